@@ -12,6 +12,7 @@
 #include "log.h"
 #include "mem.h"
 #include "old_store.h"
+#include "run_fences.h"
 #include "run_format.h"
 #include "sql.h"
 #include "store/block.h"
@@ -38,6 +39,7 @@ struct run {
 	struct bytes filter, locked;             /* owned, as is: */
 	struct bytes collections;                /* a filter; n = 0: not known */
 	sqlite3_blob *worths;                    /* NULL: nobody has asked yet */
+	struct run_fences *fences;               /* the same */
 };
 
 struct run_walk {
@@ -214,6 +216,7 @@ void run_close(struct run *r)
 		sqlite3_finalize(r->spare[i]);
 	sqlite3_finalize(r->find);
 	sqlite3_blob_close(r->worths);
+	run_fences_close(r->fences);
 	sqlite3_close(r->db);
 	old_store_close(r->old);
 	free((void *)r->filter.p);
@@ -230,13 +233,19 @@ bool run_is_busy(const struct run *r)
 
 /* --- getting ------------------------------------------------------------------------------------------------------ */
 
-/*
- * The block in which key lies, if it is anywhere.  An index that is damaged may lead to another block, in which the key would be missed; so
- * the block must say that key belongs there.
- */
+/* A damaged index may lead to another block, in which the key would be missed.  So the block must say that key belongs there. */
+static bool belongs(struct bytes key, const struct block *b, uint64_t number)
+{
+	struct bytes rest = b->rows, first, row;
+
+	if (b->until.n > 0 && bytes_cmp(key, b->until) >= 0)
+		return false;
+	return number == 1 || (block_next(&rest, &first, &row) && bytes_cmp(first, key) <= 0);
+}
+
+/* The block in which key lies, if it is anywhere. */
 static int find_block(struct run *r, struct bytes key, uint64_t *number, struct block *out)
 {
-	struct bytes rest, first, row;
 	int rc;
 
 	sql_bind(r->find, 1, key);
@@ -246,12 +255,19 @@ static int find_block(struct run *r, struct bytes key, uint64_t *number, struct 
 	*number = (uint64_t)sqlite3_column_int64(r->find, 0);
 	if (!block_open(sql_column(r->find, 1), r->number, *number, out))
 		return damaged(r, "a block");
-	rest = out->rows;
-	if (out->until.n > 0 && bytes_cmp(key, out->until) >= 0)
-		return damaged(r, "the index");
-	if (*number > 1 && (!block_next(&rest, &first, &row) || bytes_cmp(first, key) > 0))
-		return damaged(r, "the index");
-	return 0;
+	return belongs(key, out, *number) ? 0 : damaged(r, "the index");
+}
+
+/* The same, quicker; out points into room.  False: ask find_block. */
+static bool find_by_fences(struct run *r, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX], struct block *out)
+{
+	struct bytes raw;
+	uint64_t number;
+
+	if (r->fences == NULL)
+		r->fences = run_fences_open(r->db, r->blocks);
+	raw = run_fences_read(r->fences, key, room, &number);
+	return block_open(raw, r->number, number, out) && belongs(key, out, number);
 }
 
 uint64_t run_hash(struct bytes key)
@@ -262,6 +278,7 @@ uint64_t run_hash(struct bytes key)
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
 {
 	int err = fault_hit("store.read"), c = -1, found;
+	uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX];
 	struct bytes k, v;
 	struct block b;
 	uint64_t number;
@@ -272,7 +289,7 @@ int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
 		return run_space(key) == r->space ? old_store_get(r->old, without_space(key), row) : 0;
 	if (!run_filter_has(r->filter, hash))
 		return 0;
-	found = find_block(r, key, &number, &b);
+	found = find_by_fences(r, key, room, &b) ? 0 : find_block(r, key, &number, &b);
 	while (found == 0 && c < 0 && block_next(&b.rows, &k, &v))
 		c = bytes_cmp(k, key);
 	if (found == 0 && c == 0) {

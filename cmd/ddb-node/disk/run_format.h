@@ -85,6 +85,13 @@ static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
 	return sum_more(sum_more(0, (struct bytes){ head, sizeof head }), filter);
 }
 
+/*
+ * Fences: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the fences mostly tell the block
+ * of a key without a search in SQLite's index.  They need no checksum, because each block says which keys belong into it.
+ */
+#define RUN_FENCE_BYTES 8
+#define RUN_FENCES_MAX (1u << 20)                /* a run with more blocks has none */
+
 /* A damaged filter would hide rows, a damaged list of locked keys a transaction. */
 static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct bytes filter, struct bytes locked)
 {

@@ -27,7 +27,7 @@ struct run_writer {
 	sqlite3_stmt *put_block, *put_place;
 	uint64_t blocks, rows, bytes, nlocked;
 	struct buf block, first;                 /* the one under construction, and its first key */
-	struct buf locked;
+	struct buf locked, fences;
 	uint64_t *hashes;                        /* of all keys */
 	uint64_t *collections;                   /* of the partition keys that the second filter has */
 	size_t ncollections, cap_collections;
@@ -68,7 +68,7 @@ static int step(struct run_writer *w, sqlite3_stmt *s)
 /*
  * Several blocks fill a large page well; a row that is larger than most of a page does not.  In smaller pages such a row lies in overflow
  * pages, of which only the last is not full.  SQLite writes each page by itself, so they are no smaller than that needs.
- * The smallest pages are also for small runs, which have five tables like any other.
+ * The smallest pages are also for small runs, which have six tables like any other.
  */
 static unsigned page_bytes(uint64_t bytes, size_t row_bytes)
 {
@@ -96,6 +96,7 @@ struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes,
 	} else if (exec(w, text) == 0 && exec(w, "BEGIN;"
 			"CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"
 			"CREATE TABLE place (first BLOB PRIMARY KEY, number INTEGER NOT NULL) WITHOUT ROWID;"
+			"CREATE TABLE fence (keys BLOB NOT NULL);"
 			"CREATE TABLE worth (slots BLOB NOT NULL);"
 			"CREATE TABLE collection (filter BLOB NOT NULL, sum INTEGER NOT NULL);"
 			"CREATE TABLE summary (blocks INTEGER NOT NULL, filter BLOB NOT NULL, locked BLOB NOT NULL,"
@@ -119,6 +120,7 @@ void run_give_up(struct run_writer *w)
 	buf_fini(&w->block);
 	buf_fini(&w->first);
 	buf_fini(&w->locked);
+	buf_fini(&w->fences);
 	free(w->hashes);
 	free(w->collections);
 	free(w->worths);
@@ -140,6 +142,11 @@ static int end_block(struct run_writer *w, struct bytes until)
 
 static void begin_block(struct run_writer *w, struct bytes key)
 {
+	uint8_t fence[RUN_FENCE_BYTES];
+
+	store_be64(fence, bytes_head(key));
+	if (w->blocks < RUN_FENCES_MAX)
+		buf_put(&w->fences, fence, sizeof fence);
 	block_begin(&w->block);
 	buf_clear(&w->first);
 	buf_bytes(&w->first, key);
@@ -214,13 +221,30 @@ static void filter_add(uint8_t *bits, uint64_t nbits, uint64_t h)
 		bits[h % nbits / 8] |= (uint8_t)(1u << (h % nbits % 8));
 }
 
+static int put_blob(struct run_writer *w, const char *insert, struct bytes blob)
+{
+	sqlite3_stmt *s = prepare(w, insert);
+	int r;
+
+	if (s == NULL)
+		return -1;
+	sql_bind(s, 1, blob);
+	r = step(w, s);
+	sqlite3_finalize(s);
+	return r;
+}
+
+static int put_fences(struct run_writer *w)
+{
+	return w->blocks <= RUN_FENCES_MAX ? put_blob(w, "INSERT INTO fence VALUES (?1)", buf_view(&w->fences)) : 0;
+}
+
 static int put_worths(struct run_writer *w)
 {
 	uint64_t slots = run_worth_slots(w->rows), at;
 	struct bytes all = { NULL, w->rows <= RUN_WORTH_ROWS_MAX ? (size_t)slots * RUN_WORTH_BYTES : 0 };
 	uint8_t *slot = mem_new(all.n);
-	sqlite3_stmt *s = prepare(w, "INSERT INTO worth VALUES (?1)");
-	int r = -1;
+	int r;
 
 	for (uint64_t i = 0; i < w->rows && all.n > 0; i++) {
 		at = run_worth_slot(w->hashes[i], slots);
@@ -230,11 +254,7 @@ static int put_worths(struct run_writer *w)
 		store_u32(slot + at * RUN_WORTH_BYTES + 4, w->worths[i]);
 	}
 	all.p = slot;
-	if (s != NULL) {
-		sql_bind(s, 1, all);
-		r = step(w, s);
-		sqlite3_finalize(s);
-	}
+	r = put_blob(w, "INSERT INTO worth VALUES (?1)", all);
 	free(slot);
 	return r;
 }
@@ -291,7 +311,8 @@ int run_finish(struct run_writer *w)
 
 	if (w->rows == 0)
 		begin_block(w, BYTES_NONE);
-	r = end_block(w, BYTES_NONE) == 0 && put_worths(w) == 0 && put_collections(w) == 0 && put_summary(w) == 0 ? exec(w, "COMMIT") : -1;
+	r = end_block(w, BYTES_NONE) == 0 && put_fences(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 && put_summary(w) == 0 ?
+		exec(w, "COMMIT") : -1;
 	if (r == 0 && run_sums_put(w->db, w->number) != SQLITE_OK)
 		r = fail(w, "checksums");
 	run_give_up(w);
