@@ -195,8 +195,8 @@ static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 	assert(!d->submitted && !d->done && !d->ready);
 	d->job = (struct wal_disk_job){ seq, off, p, n, rest_us };
 	d->submitted = true;
-	pthread_cond_signal(&d->wake);
 	pthread_mutex_unlock(&d->lock);
+	pthread_cond_signal(&d->wake);           /* after the unlock, or the thread would wake only to wait for the lock */
 }
 
 static void disk_recycle(void *ctx, uint64_t seq)

@@ -334,6 +334,11 @@ uint64_t wal_end(const struct wal *w)
 	return w->end;
 }
 
+uint64_t wal_batch_begins(const struct wal *w)
+{
+	return wal_idle(w) ? w->end : TAILQ_LAST(&w->batches, batches)->first;
+}
+
 bool wal_idle(const struct wal *w)
 {
 	return TAILQ_EMPTY(&w->batches);

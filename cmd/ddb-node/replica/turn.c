@@ -182,7 +182,8 @@ void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 
 	if (n->promises_n > 0) {
 		last = &n->promises[(n->promises_head + n->promises_n - 1) & (n->promises_cap - 1)];
-		if (last->group == group) {              /* the same batch, as a rule: the later token stands for both */
+		/* Within one batch of the log the later token stands for both.  Across batches a busy group would never hear of a sync. */
+		if (last->group == group && last->end > wal_batch_begins(n->wal)) {
 			last->token = token;
 			last->end = end;
 			return;
