@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#define CACHED_BYTES_MAX 1024
+
 static void *or_die(void *p)
 {
 	if (p == NULL) {
@@ -16,9 +18,16 @@ static void *or_die(void *p)
 	return p;
 }
 
+/* glibc's calloc does not use the thread's cache of small pieces.  With memset here, the compiler would make a calloc of both calls. */
 void *mem_new(size_t n)
 {
-	return or_die(calloc(1, n > 0 ? n : 1));
+	void *p;
+
+	if (n > CACHED_BYTES_MAX)
+		return or_die(calloc(1, n));
+	p = or_die(malloc(n > 0 ? n : 1));
+	explicit_bzero(p, n);
+	return p;
 }
 
 /* With pages of 4 KB the processor would spend most of its time on looking up where they are. */

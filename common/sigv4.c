@@ -148,7 +148,7 @@ static EVP_MAC_CTX *signing_key(struct sigv4 *s, struct bytes id, struct bytes s
 		memcpy(slot->tag, tag, n);
 		slot->tag_n = n;
 	}
-	OPENSSL_cleanse(tag, sizeof tag);
+	OPENSSL_cleanse(tag, n);
 	return slot->mac;
 }
 

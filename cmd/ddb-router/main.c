@@ -43,6 +43,7 @@ static const struct opt opts[] = {
 static const struct opt_usage usage = { "ddb-router", NULL, "request router: DynamoDB's protocol over HTTP", opts, 0, 0, false };
 
 static struct http_server *server;
+static uv_check_t input_read;
 static uv_signal_t hup;
 static uv_timer_t look, linger;
 
@@ -171,10 +172,18 @@ static struct net_peer *dial_gac(void)
 	return p;
 }
 
+/* New requests leave before the answers to clients are written, so the nodes work meanwhile. */
+static void on_input_read(uv_check_t *h)
+{
+	(void)h;
+	net_flush(d.net);
+}
+
 static int serve(void)
 {
 	char addr[] = CLUSTER_ARCHIVE;
 	struct cluster_addrs archive = { .v = (char *[]){ addr }, .n = 1 };
+	int code;
 
 	router.loop = &d.loop;
 	router.net = d.net;
@@ -191,6 +200,8 @@ static int serve(void)
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.guard.any_key)
 		throttle_open(&router, dial_gac());
 	net_on_metrics(d.net, print_metrics, NULL);
+	uv_check_init(&d.loop, &input_read);
+	uv_check_start(&input_read, on_input_read);      /* after the server's: libuv runs the handle first that was started last */
 	router.heat = heat_new();
 	router.tails = op_stream_tails_new();
 	listen_control(&d, &router);
@@ -199,7 +210,9 @@ static int serve(void)
 	uv_timer_init(&d.loop, &look);
 	uv_timer_start(&look, on_look, RELOAD_MS, RELOAD_MS);
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
-	return daemon_run(&d, drain, NULL);
+	code = daemon_run(&d, drain, NULL);
+	uv_close((uv_handle_t *)&input_read, NULL);
+	return code;
 }
 
 int main(int argc, char **argv)

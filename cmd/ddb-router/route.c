@@ -397,7 +397,7 @@ void route_refresh(struct router *r, struct route_table *t, struct bytes key)
 		return;
 	}
 	put_lookup(r, b, t->table.name, key, t->version, 1);
-	net_requested(r->memds);
+	net_requested_lazily(r->memds);
 }
 
 void route_init(struct router *r)

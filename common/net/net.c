@@ -54,7 +54,7 @@ void net_unset_timer(struct net *n, struct net_timer *t)
 	net_wheel_unset(&n->wheel, t);
 }
 
-static void flush(struct net *n)
+void net_flush(struct net *n)
 {
 	struct net_conn *c;
 
@@ -72,7 +72,7 @@ static void on_prepare(uv_prepare_t *handle)
 
 	while (!TAILQ_EMPTY(&n->ended) || !TAILQ_EMPTY(&n->dirty)) {
 		net_call_deliver(n);
-		flush(n);
+		net_flush(n);
 	}
 	while (!LIST_EMPTY(&n->dead))
 		net_call_bury(LIST_FIRST(&n->dead));
@@ -143,7 +143,7 @@ void net_free(struct net *n)
 {
 	if (n == NULL)
 		return;
-	flush(n);
+	net_flush(n);
 	while (!LIST_EMPTY(&n->servers))
 		net_unlisten(LIST_FIRST(&n->servers));
 	while (!LIST_EMPTY(&n->peers))
@@ -425,5 +425,11 @@ struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
 
 void net_requested(struct net_peer *p)
 {
+	net_call_end(p);
+}
+
+void net_requested_lazily(struct net_peer *p)
+{
+	p->conn->frame_lazy = p->net->calls - p->calls_n >= NET_BUSY_REQUESTS;
 	net_call_end(p);
 }

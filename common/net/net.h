@@ -60,6 +60,8 @@ void net_set_incarnation(struct net *n, uint32_t incarnation);   /* for later he
 void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
 void net_metrics(struct net *n, struct buf *out);
 
+void net_flush(struct net *n);                           /* send now what would leave at the end of the turn; not from a callback of n */
+
 /* --- serving */
 
 /*
@@ -117,6 +119,9 @@ void net_redial(struct net_peer *p);
 struct buf *net_send(struct net_peer *p, unsigned type);
 void net_sent(struct net_peer *p);
 
+#define NET_BUSY_REQUESTS 8
+#define NET_GATHERED_MAX 128
+
 enum net_outcome {
 	NET_ANSWERED,
 	NET_UNSENT,                  /* never left this process: certainly not carried out */
@@ -132,5 +137,10 @@ enum net_outcome {
 struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg);
 void net_requested(struct net_peer *p);
+/*
+ * In the place of net_requested, if nobody waits for the answer.  While NET_BUSY_REQUESTS requests to other peers are outstanding, such
+ * requests gather, and leave together: when they are NET_GATHERED_MAX, with the next ordinary frame to p, or within 40 ms.
+ */
+void net_requested_lazily(struct net_peer *p);
 
 #endif

@@ -43,6 +43,9 @@ struct net_conn {
 	uint64_t read;                                   /* accepted: the highest request that was read */
 	uint64_t frame_rid;                              /* of the frame under construction */
 	unsigned frame_type;
+	bool frame_lazy;                                 /* it may wait for others */
+	unsigned gathered;                               /* lazy frames since the last flush */
+	struct net_timer gathering;                      /* set while there are some */
 	bool dirty;                                      /* in net.dirty */
 	TAILQ_ENTRY(net_conn) dirty_link;
 };

@@ -91,7 +91,21 @@ struct buf *net_link_begin(struct net_conn *c, uint64_t rid, unsigned type)
 
 	c->frame_rid = rid;
 	c->frame_type = type;
+	c->frame_lazy = false;
 	return b;
+}
+
+static void flush_soon(struct net_conn *c)
+{
+	if (c->dirty)
+		return;
+	c->dirty = true;
+	TAILQ_INSERT_TAIL(&c->net->dirty, c, dirty_link);
+}
+
+static void on_gathered(struct net_timer *t)
+{
+	flush_soon(NET_OF(t, struct net_conn, gathering));
 }
 
 bool net_link_end(struct net_conn *c)
@@ -109,15 +123,17 @@ bool net_link_end(struct net_conn *c)
 
 		trace(c, '>', c->frame_rid, c->frame_type, (struct bytes){ all.p + head, all.n - head });
 	}
-	if (!c->dirty) {
-		c->dirty = true;
-		TAILQ_INSERT_TAIL(&n->dirty, c, dirty_link);
-	}
+	if (!c->frame_lazy || ++c->gathered >= NET_GATHERED_MAX)
+		flush_soon(c);
+	else if (c->gathered == 1)
+		net_set_timer(n, &c->gathering, clock_ms(), on_gathered);
 	return true;
 }
 
 void net_link_flush(struct net_conn *c)
 {
+	c->gathered = 0;
+	net_wheel_unset(&c->net->wheel, &c->gathering);
 	net_stream_flush(&c->stream);
 	if (!c->stream.closed && c->state == NET_REFUSED && net_stream_waiting(&c->stream) == 0)
 		net_link_break(c, 0, NULL);
@@ -453,6 +469,7 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 		TAILQ_REMOVE(&n->dirty, c, dirty_link);
 	c->dirty = false;
 	net_wheel_unset(&n->wheel, &c->greeting);
+	net_wheel_unset(&n->wheel, &c->gathering);
 	delist(n, c);
 	net_stream_close(&c->stream);
 	if (p != NULL)
