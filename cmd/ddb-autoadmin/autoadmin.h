@@ -382,6 +382,8 @@ void groups_leave(struct aa *a, struct aa_node *n, uint64_t group);          /* 
 void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to);
 /* Ask the leader to put `new`, in that role, in the place of the member with index `at`; one change at a time. */
 void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at, struct aa_node *new, uint8_t role);
+struct aa_partition *groups_partition(struct aa *a, uint64_t group, const struct aa_table **of);     /* NULL: there is none; searches all */
+bool groups_names(const struct aa_group_state *s, uint32_t incarnation);     /* as a member, in the configuration of this report */
 uint32_t groups_log_member(const struct aa_group_state *s);          /* the index of a member with only a log; s->nmembers: there is none */
 bool groups_exist(struct aa *a, uint64_t group);                     /* some node has a replica */
 bool groups_up(struct aa *a, const struct aa_partition *p);          /* on a quorum of its members, and it takes requests */
@@ -389,6 +391,10 @@ struct aa_node *groups_leader(struct aa *a, uint64_t group);         /* NULL: no
 bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t);
 /* Tell nodes to drop the groups of d.  True when every node has reported that it has none of them. */
 bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent);
+
+/* --- proposed.c: unfinished changes of members -------------------------------------------------------------------------- */
+
+void proposed_ask(struct aa *a, uint64_t group);                     /* for a group without a leader */
 
 /* --- moves.c: replicas go from node to node ----------------------------------------------------------------------------- */
 

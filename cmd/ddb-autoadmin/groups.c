@@ -80,6 +80,14 @@ static void put_config(struct buf *b, const uint32_t *member, const uint8_t *rol
 	entry_put_config(b, 0, m, n);
 }
 
+bool groups_names(const struct aa_group_state *s, uint32_t incarnation)
+{
+	for (uint32_t i = 0; i < s->nmembers; i++)
+		if (s->member[i] == incarnation)
+			return true;
+	return false;
+}
+
 uint32_t groups_log_member(const struct aa_group_state *s)
 {
 	uint32_t i = 0;
@@ -327,19 +335,23 @@ void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, cons
 	leader->commands++;
 }
 
-static struct aa_partition *partition_of(struct aa *a, uint64_t group)
+struct aa_partition *groups_partition(struct aa *a, uint64_t group, const struct aa_table **of)
 {
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
-			if (t->part[i].group == group)
+			if (t->part[i].group == group) {
+				*of = t;
 				return &t->part[i];
+			}
+	*of = NULL;
 	return a->catalogue.group == group ? &a->catalogue : NULL;
 }
 
 static void on_configured(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
-	struct aa_partition *p = is_done(c->n, outcome, type, body) ? NULL : partition_of(c->n->a, c->group);
+	const struct aa_table *t;
+	struct aa_partition *p = is_done(c->n, outcome, type, body) ? NULL : groups_partition(c->n->a, c->group, &t);
 
 	if (p != NULL)
 		p->asked_at = clock_ms() + REFUSED_MS - RECONFIGURE_EVERY_MS;

@@ -124,20 +124,12 @@ static uint32_t missing(struct aa *a, const struct aa_group_state *s)
 	return there > s->nmembers / 2 && there > 1 ? at : s->nmembers;
 }
 
-/* A replica that was a member when it went away has not heard of any other configuration. */
-static bool was_member(const struct aa_group_state *has, const struct aa_node *n)
-{
-	for (uint32_t i = 0; i < has->nmembers; i++)
-		if (has->member[i] == n->incarnation)
-			return true;
-	return false;
-}
-
-/* A storage replica that is no member: it was away, or it is joining and has its rows. */
+/* A storage replica that is no member: it was away, and its configuration still names it, or it is joining and has its rows. */
 static struct aa_node *returned(struct aa *a, const struct aa_group_state *s, uint32_t at)
 {
 	for (const struct aa_group_state *has = replicas_of(a, s->group); has != NULL; has = has->next)
-		if (is_ready(has->node) && has->role != PX_LOG && (has->applied > 0 || was_member(has, has->node)) && fits(a, s, at, has->node))
+		if (is_ready(has->node) && has->role != PX_LOG && (has->applied > 0 || groups_names(has, has->node->incarnation)) &&
+		    fits(a, s, at, has->node))
 			return has->node;
 	return NULL;
 }

@@ -224,10 +224,25 @@ static bool is_complete(const struct group_now *g)
 /* A log replica goes when nobody needs it.  Before it becomes a member, it is needed because one is away. */
 static bool may_leave(const struct group_now *g, const struct aa_group_state *s)
 {
+	if (g->leader == NULL)
+		return false;                            /* the election may need this replica's vote (proposed.c) */
 	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
 		if (g->node[i] == NULL || !nodes_up(g->node[i]) || g->node[i]->sick)
 			return false;
 	return (s->applied == 0 && s->role != PX_LOG) || is_complete(g);
+}
+
+/*
+ * An empty replica asks for a snapshot only if its own configuration does not name it, and it asks only the members of that configuration.
+ * So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its node joins anew.
+ */
+static bool can_join(const struct group_now *g, const struct aa_group_state *s)
+{
+	bool knows_a_member = false;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		knows_a_member |= groups_names(s, g->s->member[i]);
+	return s->role != PX_LOG && (s->applied > 0 || (knows_a_member && !groups_names(s, s->node->incarnation)));
 }
 
 /* Nodes that have the group and are no members: the first for which there is a reason joins, the others leave. */
@@ -241,7 +256,7 @@ static struct aa_node *joining(struct aa *a, struct group_now *g, uint32_t *from
 
 		if (is_member(g, n))
 			continue;
-		if (to == NULL && s->role != PX_LOG && of < g->n && fits(g, n, of) && (*from < g->n || g->node[of]->load >= n->load + 2)) {
+		if (to == NULL && can_join(g, s) && of < g->n && fits(g, n, of) && (*from < g->n || g->node[of]->load >= n->load + 2)) {
 			to = n;
 			*from = of;
 		} else if (nodes_up(n) && n->known && may_leave(g, s) && clock_ms() >= g->p->left_at + ASK_MS) {
@@ -278,6 +293,8 @@ static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
 	uint32_t from = leaving(g);
 	struct aa_node *to;
 
+	if (g->leader == NULL && a->nnodes > g->n && may_ask(g))
+		proposed_ask(a, g->p->group);
 	if (!g->whole)
 		return;                                  /* it is healed first (groups.c, logs.c) */
 	to = joining(a, g, &from);

@@ -8,9 +8,11 @@
 #include "sim.h"
 
 #define TICK_US (60 * MS)
+#define LED_US (2 * SEC)                         /* after a leader's last report */
 #define AGAIN_US (250 * MS)
 
-enum asked { ASKED_STATUS, ASKED_CREATE, ASKED_CONFIG, ASKED_DROP, ASKED_LEAD, ASKED_TTL, ASKED_INDEXES, ASKED_BARRIER, ASKED_SPLIT };
+enum asked { ASKED_STATUS, ASKED_CREATE, ASKED_CONFIG, ASKED_DROP, ASKED_LEAD, ASKED_TTL, ASKED_INDEXES, ASKED_BARRIER, ASKED_SPLIT,
+             ASKED_PROPOSAL };
 
 /* The first global index is there from the beginning or is created later, and it stays or is deleted. */
 enum life { LIFE_STAYS, LIFE_COMES, LIFE_GOES, LIFE_COMES_AND_GOES, LIVES };
@@ -141,10 +143,17 @@ static void create(struct sim *s, unsigned i, uint32_t incarnation, unsigned typ
 	buf_fini(&b);
 }
 
+static bool is_led(const struct sim *s, const struct admin_group *g)
+{
+	return s->now < g->led_at + LED_US;
+}
+
 static void leave(struct sim *s, unsigned i, uint32_t incarnation)
 {
 	struct buf b = { 0 };
 
+	if (!is_led(s, &s->admin.group[i]))
+		return;
 	s->count.drops++;
 	msg_put_group_leave(&b, &(struct msg_group_leave){ s->admin.epoch, i + 1, incarnation }, MSG_VERSION);
 	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_DROP, i, incarnation),
@@ -408,14 +417,32 @@ void admin_tick(struct sim *s)
 	world_at(s, s->now + TICK_US + world_below(s, TICK_US), (struct sim_event){ .kind = SIM_ADMIN });
 }
 
-static void learn(struct sim *s, struct admin_group *g, uint32_t incarnation, const struct msg_group_state *m)
+static struct px_config config_of(uint64_t slot, struct bytes members)
 {
-	struct bytes rest = m->members, part;
+	struct bytes rest = members, part;
 	struct msg_member member;
-	struct px_config c = { .slot = m->config_slot };
+	struct px_config c = { .slot = slot };
 
 	while (c.n < PX_MEMBERS_MAX && msg_list_next(&rest, &part) && msg_get_member(part, &member, MSG_VERSION))
 		c.m[c.n++] = (struct px_member){ member.replica, member.role };
+	return c;
+}
+
+/* The rule of ddb-autoadmin (moves.c). */
+static bool can_join(const struct admin_group *g, uint32_t incarnation, const struct msg_group_state *m)
+{
+	struct px_config c = config_of(m->config_slot, m->members);
+	bool knows_a_member = false;
+
+	for (uint32_t i = 0; i < g->config.n; i++)
+		knows_a_member |= px_is_member(&c, g->config.m[i].replica);
+	return m->role == PX_STORAGE && (m->applied > 0 || (knows_a_member && !px_is_member(&c, incarnation)));
+}
+
+static void learn(struct sim *s, struct admin_group *g, uint32_t incarnation, const struct msg_group_state *m)
+{
+	struct px_config c = config_of(m->config_slot, m->members);
+
 	if (c.slot > g->config.slot) {
 		struct px_config before = g->config;
 
@@ -424,8 +451,32 @@ static void learn(struct sim *s, struct admin_group *g, uint32_t incarnation, co
 	}
 	if (m->leading > 0 && m->ballot >= g->leader_ballot) {
 		g->leader = incarnation;
+		g->led_at = s->now;
 		g->leader_ballot = m->ballot;
 	}
+}
+
+/* An election needs the members of a proposed configuration, too (cmd/ddb-autoadmin/proposed.c). */
+static void ask_for_proposal(struct sim *s, uint32_t incarnation, const struct msg_group_state *m)
+{
+	struct buf b = { 0 };
+
+	if (is_led(s, &s->admin.group[m->group - 1]))
+		return;
+	msg_put_group_proposal(&b, &(struct msg_group_proposal){ m->group }, MSG_VERSION);
+	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_PROPOSAL, (unsigned)m->group - 1, incarnation),
+		     MSG_group_proposal, buf_view(&b));
+	buf_fini(&b);
+}
+
+static void on_proposed(struct sim *s, const struct msg_group_proposed *m)
+{
+	const struct px_config *chosen = &s->admin.group[m->group - 1].config;
+	struct px_config c = config_of(m->slot, m->members);
+
+	for (uint32_t i = 0; i < c.n && c.slot > chosen->slot; i++)
+		if (!px_is_member(chosen, c.m[i].replica) && !s->identity[c.m[i].replica].retired)
+			create(s, (unsigned)m->group - 1, c.m[i].replica, c.m[i].role == PX_LOG ? MSG_group_log : MSG_group_create);
 }
 
 static void on_state(struct sim *s, const struct msg_node_state *m)
@@ -444,7 +495,9 @@ static void on_state(struct sim *s, const struct msg_node_state *m)
 		present[g.group - 1] = true;
 		s->identity[m->incarnation].created[g.group - 1] = true;
 		learn(s, &s->admin.group[g.group - 1], m->incarnation, &g);
-		if (moving(s, &s->admin.group[g.group - 1]) && m->incarnation == s->admin.group[g.group - 1].move_to && g.role == PX_STORAGE)
+		ask_for_proposal(s, m->incarnation, &g);
+		if (moving(s, &s->admin.group[g.group - 1]) && m->incarnation == s->admin.group[g.group - 1].move_to &&
+		    can_join(&s->admin.group[g.group - 1], m->incarnation, &g))
 			s->admin.group[g.group - 1].joined |= g.applied > 0;
 		else if (m->incarnation == s->admin.group[g.group - 1].absent)
 			continue;                        /* it is to be a member again */
@@ -466,11 +519,16 @@ static void on_state(struct sim *s, const struct msg_node_state *m)
 
 void admin_answer(struct sim *s, uint64_t rid, unsigned type, struct bytes body)
 {
+	struct msg_group_proposed proposed;
 	struct msg_node_state state;
 	struct msg_done done;
 
 	if (type == MSG_node_state && msg_get_node_state(body, &state, MSG_VERSION)) {
 		on_state(s, &state);
+		return;
+	}
+	if (type == MSG_group_proposed && msg_get_group_proposed(body, &proposed, MSG_VERSION)) {
+		on_proposed(s, &proposed);
 		return;
 	}
 	if (type == MSG_barrier_done && rid >> 56 == ASKED_BARRIER) {

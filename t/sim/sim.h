@@ -366,6 +366,7 @@ struct admin_group {
 	struct px_config first;
 	uint32_t leader;                         /* incarnation */
 	uint64_t leader_ballot;
+	uint64_t led_at;                         /* when that leader last reported */
 	uint64_t asked;                          /* when a configuration was last proposed */
 	uint64_t indexes;                        /* version of the indexes that it was last said to have */
 	bool filled;                             /* the global one knows all of it, it was said */

@@ -128,17 +128,25 @@ struct lock_table *group_locks(struct group *g)
 	return &g->locks;
 }
 
-static void put_members(const struct group *g, struct buf *list)
+static void put_members(const struct px_config *c, struct buf *list)
 {
-	for (uint32_t i = 0; i < g->config.n; i++)
-		MSG_LIST_PUT(list, member, (&(struct msg_member){ g->config.m[i].replica, g->config.m[i].role }), MSG_VERSION);
+	for (uint32_t i = 0; i < c->n; i++)
+		MSG_LIST_PUT(list, member, (&(struct msg_member){ c->m[i].replica, c->m[i].role }), MSG_VERSION);
+}
+
+uint64_t group_proposed(const struct group *g, struct buf *members)
+{
+	if (!g->ready || g->px.nconfig == 1)
+		return 0;
+	put_members(&g->px.config[1], members);
+	return g->px.config[1].slot;
 }
 
 void group_partition(const struct group *g, struct buf *out)
 {
 	struct buf members = { 0 };
 
-	put_members(g, &members);
+	put_members(&g->config, &members);
 	msg_put_partition(out, &(struct msg_partition){
 		.group = g->id, .low = g->low, .high = g->high, .ballot = g->px.promised, .leader = g->px.leader,
 		.config_slot = g->config.slot, .members = buf_view(&members),
@@ -156,7 +164,7 @@ void group_recount(struct node *n, struct group *g)
 
 void group_state(const struct node *n, const struct group *g, struct msg_group_state *out, struct buf *members)
 {
-	put_members(g, members);
+	put_members(&g->config, members);
 	*out = (struct msg_group_state){
 		.group = g->id, .table = g->table, .role = g->px.role,
 		.leading = g->px.state != PX_LEADER ? 0 : px_may_serve(&g->px, n->now) ? 2 : 1,

@@ -151,6 +151,7 @@ void *group_owner(const struct group *g);
 void group_own(struct group *g, void *owner);            /* keep this for the owner of the replicas */
 
 bool group_is_member(const struct group *g, uint32_t replica);       /* by the newest configuration that is known to be chosen */
+uint64_t group_proposed(const struct group *g, struct buf *members);     /* a configuration behind that one: its slot, or 0; appends a list */
 bool group_has_log_replica(const struct group *g);       /* in place of a member that is away */
 bool group_is_ready(const struct group *g);              /* its creation is durable: it takes part */
 bool group_has_rows(const struct group *g);              /* false: its store was damaged, and another replica's rows are on their way */

@@ -245,6 +245,25 @@ static void status(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 	buf_fini(&groups);
 }
 
+static void proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct buf b = { 0 }, members = { 0 };
+	struct msg_group_proposal m;
+	const struct group *g;
+	uint64_t slot;
+
+	if (!msg_get_group_proposal(body, &m, MSG_VERSION)) {
+		done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
+		return;
+	}
+	g = turn_find(n, m.group);
+	slot = g != NULL ? group_proposed(g, &members) : 0;
+	msg_put_group_proposed(&b, &(struct msg_group_proposed){ m.group, slot, buf_view(&members) }, MSG_VERSION);
+	turn_answer(n, conn, rid, MSG_group_proposed, buf_view(&b), 0);
+	buf_fini(&b);
+	buf_fini(&members);
+}
+
 void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	switch (type) {
@@ -258,6 +277,9 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		break;
 	case MSG_group_config:
 		configure(n, conn, rid, body);
+		break;
+	case MSG_group_proposal:
+		proposal(n, conn, rid, body);
 		break;
 	case MSG_group_lead:
 		hand_over(n, conn, rid, body);
