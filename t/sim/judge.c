@@ -58,7 +58,7 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 static bool same_as_chosen(const struct model_group *model, uint64_t slot, const struct glog_slot *at)
 {
 	return slot <= model->n && at->entry != NULL &&
-	       model_entry_hash((struct bytes){ at->entry, at->bytes }) == model->slot[slot].entry;
+	       model_entry_hash(counted_view(at->entry)) == model->slot[slot].entry;
 }
 
 /*
@@ -158,7 +158,7 @@ static void chosen(struct machine *m, struct group *g, struct model_group *model
 		model_chosen(m->s, model, slot, raw);
 		model->slot[slot].ballot = at != NULL ? at->ballot : 0;
 	} else if (at != NULL && at->entry != NULL &&
-		   model_entry_hash((struct bytes){ at->entry, at->bytes }) != model->slot[slot].entry) {
+		   model_entry_hash(counted_view(at->entry)) != model->slot[slot].entry) {
 		WRONG(m, g, "another value for slot %llu, which is chosen", U(slot));
 	}
 	buf_fini(&scratch);

@@ -5,9 +5,9 @@
 #include "cmd/ddb-node/replica/glog.h"
 #include "mem.h"
 
-static uint8_t *entry(const char *text)
+static struct counted *entry(const char *text)
 {
-	return mem_copy(text, strlen(text));
+	return counted_new(bytes_str(text));
 }
 
 TEST(an_empty_one_has_nothing)

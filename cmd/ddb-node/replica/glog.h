@@ -5,12 +5,12 @@
 #ifndef REPLICA_GLOG_H
 #define REPLICA_GLOG_H
 
-#include "bytes.h"
+#include "counted.h"
 
 struct glog_slot {
 	uint64_t ballot;             /* 0: nothing accepted here */
 	uint64_t position;
-	uint8_t *entry;              /* owned; NULL: only in the log */
+	struct counted *entry;       /* held; NULL: only in the log */
 	uint32_t bytes;
 	bool damaged;                /* its record was found corrupt */
 };
@@ -29,8 +29,8 @@ uint64_t glog_top(const struct glog *l);                 /* base - 1 if empty */
 struct glog_slot *glog_at(const struct glog *l, uint64_t slot);  /* NULL outside, or if nothing is there */
 /* About how many bytes the entries first .. last have; counts no further than `enough`.  For buffers that should not grow entry by entry. */
 size_t glog_bytes(const struct glog *l, uint64_t first, uint64_t last, size_t enough);
-/* Slot >= base.  Takes ownership of entry (may be NULL), replacing what was there. */
-void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, uint8_t *entry, uint32_t bytes);
+/* Slot >= base.  Takes over the reference to entry (may be NULL), replacing what was there. */
+void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct counted *entry, uint32_t bytes);
 void glog_forget(struct glog *l, uint64_t upto);         /* drop cached bytes of slots <= upto */
 void glog_trim(struct glog *l, uint64_t base);           /* slots below base are gone */
 void glog_lower(struct glog *l, uint64_t base);          /* slots from base on may be set; base <= the present one */

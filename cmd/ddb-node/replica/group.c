@@ -29,7 +29,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 static void drop_staged(struct group *g)
 {
 	for (size_t i = 0; g->staged != NULL && i < PX_WINDOW; i++)
-		free(g->staged[i].entry);
+		counted_drop(g->staged[i].entry);
 	free(g->staged);
 	g->staged = NULL;
 }
@@ -134,29 +134,30 @@ static void stage(struct group *g, uint64_t slot, struct bytes entry, bool fresh
 	if (g->staged == NULL)
 		g->staged = mem_new(PX_WINDOW * sizeof *g->staged);
 	s = &g->staged[slot % PX_WINDOW];
-	free(s->entry);
-	*s = (struct staged){ slot, mem_copy(entry.p, entry.n), (uint32_t)entry.n, fresh };
+	counted_drop(s->entry);
+	*s = (struct staged){ slot, counted_new(entry), fresh };
 }
 
-static void stage_noop(struct group *g, uint64_t slot)
+static void stage_noop(struct group *g, uint64_t slot, uint64_t timestamp)
 {
 	struct buf b = { 0 };
 
-	entry_put_noop(&b, 0);                   /* it gets its timestamp when it is logged */
+	entry_put_noop(&b, timestamp);
 	stage(g, slot, buf_view(&b), true);
 	buf_fini(&b);
 }
 
 /* --- px's actions ------------------------------------------------------------------------------------------------- */
 
-static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t ballot, struct bytes raw)
+/* Takes over the reference to raw. */
+static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t ballot, struct counted *raw)
 {
-	uint64_t position = group_append(n, g, SEG_ENTRY, ballot, slot, raw);
+	uint64_t position = group_append(n, g, SEG_ENTRY, ballot, slot, counted_view(raw));
 	struct entry e;
-	bool ok = entry_get(raw, &e);
+	bool ok = entry_get(counted_view(raw), &e);
 
 	assert(ok);
-	glog_set(&g->log, slot, ballot, position, mem_copy(raw.p, raw.n), (uint32_t)raw.n);
+	glog_set(&g->log, slot, ballot, position, raw, raw->n);
 	g->logged = slot;
 	g->logged_origin = e.origin;
 	if (e.timestamp > g->clock)
@@ -165,7 +166,7 @@ static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t b
 		split_logged(g, slot);
 	/* A leader needs proposed rows for conditions.  Other replicas load an entry when it is chosen. */
 	if (g->px.state == PX_LEADER && slot == g->overlay_top + 1) {
-		rows_load_entry(n, g, slot, &e);
+		rows_load_entry(n, g, slot, &e, raw);
 		g->overlay_top = slot;
 	}
 }
@@ -198,23 +199,18 @@ static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t
 {
 	struct staged *s = g->staged != NULL ? &g->staged[slot % PX_WINDOW] : NULL;
 	uint64_t before = origin_of(n, g, slot - 1);
-	struct buf b = { 0 };
 	struct entry e;
 	bool ok, orphan;
 
 	assert(s != NULL && s->entry != NULL && s->slot == slot);
-	ok = entry_get((struct bytes){ s->entry, s->bytes }, &e);
+	ok = entry_get(counted_view(s->entry), &e);
 	assert(ok);
 	orphan = !s->fresh && e.before != before && e.type != ENTRY_CONFIG;
 	if (orphan || (s->fresh && e.type == ENTRY_NOOP))
-		entry_put_noop(&b, group_timestamp(n, g));       /* later than that of the slot before, which may be new, too */
-	else
-		buf_put(&b, s->entry, s->bytes);
-	if (s->fresh || orphan)
-		entry_stamp(&b, ballot, before);
-	log_entry(n, g, slot, ballot, buf_view(&b));
-	buf_fini(&b);
-	free(s->entry);
+		stage_noop(g, slot, group_timestamp(n, g));      /* later than that of the slot before, which may be new, too */
+	if (s->fresh)
+		entry_stamp(&(struct buf){ .p = s->entry->bytes, .n = s->entry->n }, ballot, before);
+	log_entry(n, g, slot, ballot, s->entry);
 	s->entry = NULL;
 }
 
@@ -222,7 +218,7 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
 {
 	for (uint64_t slot = a->first; slot <= a->last; slot++) {
 		if (in != NULL && in->m.type == PX_ACCEPT)
-			log_entry(n, g, slot, a->ballot, in->entry[slot - in->m.first]);
+			log_entry(n, g, slot, a->ballot, counted_new(in->entry[slot - in->m.first]));
 		else
 			persist_own(n, g, slot, a->ballot);
 	}
@@ -234,7 +230,7 @@ static void learn(struct node *n, struct group *g, const struct px_action *a, co
 {
 	assert(in != NULL && in->m.type == PX_PROMISE);
 	for (uint64_t slot = a->first; slot <= a->last; slot++)
-		log_entry(n, g, slot, in->ballots[slot - in->m.first], in->entry[slot - in->m.first]);
+		log_entry(n, g, slot, in->ballots[slot - in->m.first], counted_new(in->entry[slot - in->m.first]));
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
@@ -297,7 +293,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 		stage(g, a->first, in->entry[a->first - in->m.first], false);
 		break;
 	case PX_DO_STAGE_NOOP:
-		stage_noop(g, a->first);
+		stage_noop(g, a->first, 0);      /* the no-op gets its timestamp when it is logged */
 		break;
 	case PX_DO_CHOSEN:
 		chosen(n, g, a->last);
@@ -311,7 +307,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 		/* Conditions must see inherited entries, too. */
 		rows_load(n, g, g->overlay_top + 1, a->last);
 		g->overlay_top = a->last;
-			break;
+		break;
 	case PX_DO_READY:
 		n->env.changed(n->env.ctx, g->id);
 		break;

@@ -21,10 +21,7 @@ struct version {
 	struct version *older, *newer;                   /* of the same key */
 	struct version *before, *after;                  /* in the whole overlay */
 	struct key_node *key;
-	uint64_t slot, timestamp;
-	bool deleted;
-	uint32_t image_n, lock_n;
-	uint8_t bytes[];                                 /* image, lock */
+	struct overlay_version is;
 };
 
 struct key_node {
@@ -156,6 +153,11 @@ static void remove_key(struct overlay *o, struct key_node *k)
 	free(k);
 }
 
+static size_t size_of(const struct version *v)
+{
+	return sizeof *v + v->is.image.n + v->is.lock.n;
+}
+
 /* Takes v out of both lists and frees it; its key stays, even without versions. */
 static void unlink_version(struct overlay *o, struct version *v)
 {
@@ -163,8 +165,9 @@ static void unlink_version(struct overlay *o, struct version *v)
 	*(v->newer != NULL ? &v->newer->older : &v->key->newest) = v->older;
 	*(v->before != NULL ? &v->before->after : &o->first) = v->after;
 	*(v->after != NULL ? &v->after->before : &o->last) = v->before;
-	o->held -= sizeof *v + v->image_n + v->lock_n;
+	o->held -= size_of(v);
 	o->versions--;
+	counted_drop(v->is.within);
 	free(v);
 }
 
@@ -185,7 +188,7 @@ static void link_version(struct overlay *o, struct version *v)
 	*(v->older != NULL ? &v->older->newer : &v->key->oldest) = v;
 	v->key->newest = v;
 
-	while (at != NULL && at->slot > v->slot)         /* seldom: slots mostly come in order */
+	while (at != NULL && at->is.slot > v->is.slot)         /* seldom: slots mostly come in order */
 		at = at->before;
 	v->before = at;
 	v->after = at != NULL ? at->after : o->first;
@@ -196,20 +199,14 @@ static void link_version(struct overlay *o, struct version *v)
 void overlay_put(struct overlay *o, struct bytes key, const struct overlay_version *from)
 {
 	struct key_node *k = find_or_add(o, key);
-	size_t n = from->image.n + from->lock.n;
-	struct version *v = mem_resize(NULL, sizeof *v + n);
+	struct version *v = mem_resize(NULL, sizeof *v);
 
-	assert(from->image.n <= UINT32_MAX && from->lock.n <= UINT32_MAX);
-	*v = (struct version){ .key = k, .slot = from->slot, .timestamp = from->timestamp, .deleted = from->deleted,
-			       .image_n = (uint32_t)from->image.n, .lock_n = (uint32_t)from->lock.n };
-	if (from->image.n > 0)
-		memcpy(v->bytes, from->image.p, from->image.n);
-	if (from->lock.n > 0)
-		memcpy(v->bytes + from->image.n, from->lock.p, from->lock.n);
-	assert(k->newest == NULL || k->newest->slot <= v->slot);
-	if (k->newest != NULL && k->newest->slot == v->slot)
+	*v = (struct version){ .key = k, .is = *from };
+	counted_hold(from->within);
+	assert(k->newest == NULL || k->newest->is.slot <= v->is.slot);
+	if (k->newest != NULL && k->newest->is.slot == v->is.slot)
 		unlink_version(o, k->newest);
-	o->held += sizeof *v + n;
+	o->held += size_of(v);
 	o->versions++;
 	link_version(o, v);
 }
@@ -218,15 +215,9 @@ static const struct version *version_at(const struct key_node *k, uint64_t upto)
 {
 	const struct version *v = k->newest;
 
-	while (v != NULL && v->slot > upto)
+	while (v != NULL && v->is.slot > upto)
 		v = v->older;
 	return v;
-}
-
-static void show(const struct version *v, struct overlay_version *out)
-{
-	*out = (struct overlay_version){ v->slot, v->timestamp, v->deleted, { v->bytes, v->image_n },
-					 { v->bytes + v->image_n, v->lock_n } };
 }
 
 bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struct overlay_version *out)
@@ -236,19 +227,19 @@ bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struc
 
 	if (v == NULL)
 		return false;
-	show(v, out);
+	*out = v->is;
 	return true;
 }
 
 void overlay_applied(struct overlay *o, uint64_t slot)
 {
-	while (o->first != NULL && o->first->slot <= slot)
+	while (o->first != NULL && o->first->is.slot <= slot)
 		drop(o, o->first);
 }
 
 void overlay_retract(struct overlay *o, uint64_t slot)
 {
-	while (o->last != NULL && o->last->slot >= slot)
+	while (o->last != NULL && o->last->is.slot >= slot)
 		drop(o, o->last);
 }
 
@@ -314,7 +305,7 @@ bool overlay_next(struct overlay_cursor *c, struct bytes *key, struct overlay_ve
 		if (v == NULL)
 			continue;
 		*key = (struct bytes){ k->bytes, k->n };
-		show(v, out);
+		*out = v->is;
 		return true;
 	}
 	return false;

@@ -8,7 +8,7 @@
 #ifndef REPLICA_OVERLAY_H
 #define REPLICA_OVERLAY_H
 
-#include "bytes.h"
+#include "counted.h"
 
 #define OVERLAY_NEWEST UINT64_MAX
 
@@ -19,12 +19,13 @@ struct overlay_version {
 	bool deleted;                /* the item is missing */
 	struct bytes image;          /* binary item; valid until the version is dropped, as is: */
 	struct bytes lock;           /* the lock on the item, there or not (common/lock.h); empty for none */
+	struct counted *within;      /* what image and lock point into; NULL: they outlive the overlay */
 };
 
 struct overlay *overlay_new(void);
 void overlay_free(struct overlay *o);
 
-/* Add a version (copies key and v).  Its slot is not below any other version of the key, or replaces the one with the same slot. */
+/* Add a version (copies key, holds v->within).  Its slot is not below any other version of the key, or replaces the one with the same slot. */
 void overlay_put(struct overlay *o, struct bytes key, const struct overlay_version *v);
 /* The newest version with slot <= upto.  False if there is none. */
 bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struct overlay_version *out);

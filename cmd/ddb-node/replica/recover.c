@@ -155,7 +155,7 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 	struct group *g = f->g;
 	struct applied *a;
 	struct entry e;
-	uint8_t *copy = NULL;
+	struct counted *copy = NULL;
 
 	if (rec->ballot > f->promised)
 		f->promised = rec->ballot;
@@ -179,7 +179,7 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 		return;
 	}
 	if (a == NULL || rec->slot > a->meta.applied)
-		copy = mem_copy(rec->body.p, rec->body.n);
+		copy = counted_new(rec->body);
 	glog_set(&g->log, rec->slot, rec->ballot, rec->position, copy, (uint32_t)rec->body.n);
 	if (e.timestamp > g->clock)
 		g->clock = e.timestamp;

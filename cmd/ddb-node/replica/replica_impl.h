@@ -22,8 +22,7 @@
 /* A value for a slot that is not in the log yet: proposed, inherited, or a no-op. */
 struct staged {
 	uint64_t slot;
-	uint8_t *entry;                          /* owned */
-	uint32_t bytes;
+	struct counted *entry;                   /* the only reference */
 	bool fresh;                              /* ours: not inherited from another leader */
 };
 
@@ -317,7 +316,7 @@ uint64_t group_lagging(const struct group *g);
 
 /* --- rows.c */
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to);     /* the entries of these slots into the overlay */
-void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
+void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct counted *raw);   /* e points into raw */
 void rows_load_locks(struct node *n, struct group *g);                          /* of what the store has */
 void rows_retract(struct node *n, struct group *g);                             /* all that is not chosen */
 

@@ -17,13 +17,13 @@ static void note_lock(struct node *n, struct group *g, uint64_t slot, const stru
 		lock_table_release(&g->locks, row->key, slot);
 }
 
-void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct counted *raw)
 {
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
-		struct overlay_version v = { slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock };
+		struct overlay_version v = { slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw };
 		struct lock lock;
 
 		if (row.lock.n > 0 && lock_get(row.lock, &lock) && !lock.exists) {
@@ -36,19 +36,32 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 	}
 }
 
-void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
+static struct counted *hold_entry(struct node *n, struct group *g, uint64_t slot)
 {
 	struct buf scratch = { 0 };
+	struct counted *entry;
+	struct bytes raw;
+	bool ok = wire_entry(n, g, slot, &scratch, &raw);
 
+	assert(ok);
+	entry = counted_hold(glog_at(&g->log, slot)->entry);
+	if (entry == NULL)
+		entry = counted_new(raw);
+	buf_fini(&scratch);
+	return entry;
+}
+
+void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
+{
 	for (uint64_t slot = from; slot <= to; slot++) {
-		struct bytes raw;
+		struct counted *raw = hold_entry(n, g, slot);
 		struct entry e;
-		bool ok = wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e);
+		bool ok = entry_get(counted_view(raw), &e);
 
 		assert(ok);
-		rows_load_entry(n, g, slot, &e);
+		rows_load_entry(n, g, slot, &e, raw);
+		counted_drop(raw);
 	}
-	buf_fini(&scratch);
 }
 
 struct stored {
