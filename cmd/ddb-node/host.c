@@ -5,6 +5,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 
+#include "batching.h"
 #include "catalogue.h"
 #include "clock.h"
 #include "disk/reserve.h"
@@ -18,7 +19,6 @@
 #include "paxos/px.h"
 #include "permit.h"
 
-#define TICK_MS 10
 #define ROOM_EVERY_US 250000u
 #define REST_EVERY_US 1000000u
 #define REST_MIN 5                               /* per cent of the time; a loop that waits less for something to do is busy */
@@ -49,6 +49,7 @@ struct host {
 	struct {
 		uint64_t from, idle_us;          /* when it was looked at last, and for how long the loop had waited until then */
 	} rest;
+	struct batching batching;
 	struct store_runs *stores;
 	struct net_server *server;
 	char *addr;                              /* ours, absolute */
@@ -66,6 +67,7 @@ struct host {
 	uv_async_t wal_done, store_done;
 	uv_prepare_t turn;
 	uv_timer_t tick;
+	uint64_t tick_at;                        /* when that timer fires, if it is set */
 	bool stopping;
 };
 
@@ -218,11 +220,26 @@ static void on_memds(void *arg, bool up)
 
 /* --- the loop ------------------------------------------------------------------------------------------------------- */
 
+static void on_tick(uv_timer_t *t);
+
+static void set_tick(struct host *h, uint64_t now)
+{
+	uint64_t at = node_tick_at(h->node);
+
+	if (at == h->tick_at && uv_is_active((uv_handle_t *)&h->tick))
+		return;
+	h->tick_at = at;
+	uv_timer_start(&h->tick, on_tick, at > now ? (at - now) / 1000 + 1 : 0, 0);
+}
+
 static void on_turn(uv_prepare_t *p)
 {
 	struct host *h = p->data;
+	uint64_t now = clock_us();
 
-	node_flush(h->node, clock_us());
+	node_flush(h->node, now);
+	set_tick(h, now);
+	batching_turn_ends(&h->batching, now);
 	if (h->nchanged == 0)
 		return;
 	unique(h);
@@ -407,6 +424,8 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	const char *forbidden = permit_forbids(net_conn_role(c), type, body);
 	struct host *h = arg;
 
+	if (net_conn_role(c) == NET_ROUTER)
+		batching_request(&h->batching);
 	if (forbidden != NULL)
 		net_conn_drop(c, forbidden);
 	else if (type == MSG_map_nodes)
@@ -462,6 +481,12 @@ static unsigned runs_max(void)
 	return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
 }
 
+/* The replicas of a group get the same rows.  If all wrote their runs at the same moment, no quorum would be quick then. */
+static uint64_t flush_bytes(uint32_t incarnation)
+{
+	return (uint64_t)(29 + incarnation * 3 % 7) << 20;
+}
+
 static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 {
 	char *wal = mem_fmt("%s/wal", dir), *store = mem_fmt("%s/store", dir);
@@ -469,7 +494,7 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 	reserve_open(&h->reserve, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
 	h->stores = store_runs_open(&(struct store_runs_options){ .dir = store, .past_bytes = stream_bytes, .open_max = runs_max(),
-	                              .notify = wake_store, .failed = failed, .arg = h });
+	                              .flush_bytes = flush_bytes(h->incarnation), .notify = wake_store, .failed = failed, .arg = h });
 	free(wal);
 	free(store);
 	if (h->stores != NULL)
@@ -589,7 +614,6 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	dial(h, self);
 	/* libuv runs the prepare handles started last first: the core's turn ends before the sockets' does. */
 	uv_prepare_start(&h->turn, on_turn);
-	uv_timer_start(&h->tick, on_tick, TICK_MS, TICK_MS);
 	return 0;
 }
 

@@ -57,13 +57,21 @@ void node_written(struct node *n, uint64_t now)
 	replica_written(n);
 }
 
+uint64_t node_tick_at(const struct node *n)
+{
+	return replica_tick_at(n, service_waits(n));
+}
+
 void node_tick(struct node *n, uint64_t now)
 {
 	struct group *g;
 	bool round;
 
 	turn_begin(n, now);
-	if (replica_is_over(n) || !replica_tick_is_due(n))
+	if (now < node_tick_at(n))
+		return;
+	replica_ticked(n);
+	if (replica_is_over(n))
 		return;
 	while ((g = awake_take(n)) != NULL) {
 		if (group_is_ready(g)) {

@@ -31,7 +31,8 @@ struct store_events node_store_events(struct node *n);
 void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now);       /* from another node */
 void node_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t now);
 void node_written(struct node *n, uint64_t now);         /* after wal_written: more of the log is durable */
-void node_tick(struct node *n, uint64_t now);            /* every 10 ms or so */
+void node_tick(struct node *n, uint64_t now);            /* does nothing before node_tick_at */
+uint64_t node_tick_at(const struct node *n);             /* any event may make it earlier */
 void node_flush(struct node *n, uint64_t now);           /* end of a turn */
 
 /* SIGTERM: hand leaderships over, release leases, then write the clean mark.  True once node_free may follow. */

@@ -440,6 +440,29 @@ TEST(a_group_sleeps_until_its_leader_is_silent)
 	end();
 }
 
+TEST(a_node_whose_groups_sleep_hardly_wakes)
+{
+	uint64_t ticks = 0, until;
+
+	first_start();
+	choose(2);
+	for (int i = 0; i < 20; i++) {
+		beat_for(SECOND, 0, 1);
+		w.now += TICK_US;
+		node_tick(w.n, w.now);
+		settle();
+	}
+	for (until = w.now + SECOND / 2; node_tick_at(w.n) < until; ticks++) {
+		w.now = node_tick_at(w.n);
+		node_tick(w.n, w.now);
+		settle();
+	}
+	CHECK(ticks > 0 && ticks < 4);
+	accept_upto(3);
+	CHECK(node_tick_at(w.n) <= w.now + TICK_US);
+	end();
+}
+
 #define TESTS                                                                                                          \
 	X(a_clean_stop_remembers_what_was_granted)                                                                     \
 	X(a_clean_restart_waits_for_nobody)                                                                            \
@@ -454,7 +477,8 @@ TEST(a_group_sleeps_until_its_leader_is_silent)
 	X(one_heartbeat_serves_all_groups_of_two_nodes)                                                                \
 	X(a_group_that_moves_costs_no_other_its_lease)                                                                 \
 	X(changes_that_do_not_join_what_is_known_are_not_taken)                                                        \
-	X(a_group_sleeps_until_its_leader_is_silent)
+	X(a_group_sleeps_until_its_leader_is_silent)                                                                   \
+	X(a_node_whose_groups_sleep_hardly_wakes)
 
 #define X CHECK_ONE
 CHECK_MAIN(TESTS)

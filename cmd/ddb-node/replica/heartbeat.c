@@ -367,6 +367,21 @@ bool heartbeat_lapsed(struct node *n)
 	return lapsed;
 }
 
+uint64_t heartbeat_due(const struct node *n)
+{
+	uint64_t due = n->list_n > 0 ? n->heartbeat_at : UINT64_MAX;
+
+	for (uint32_t i = 0; i < n->leases.n; i++) {
+		const struct heartbeat_peer *p = &n->peer[i];
+
+		if (p->holds && n->lease[i].held_until < due)
+			due = n->lease[i].held_until;
+		if (p->grants && n->lease[i].granted_until < due)
+			due = n->lease[i].granted_until;
+	}
+	return due;
+}
+
 /* --- groups change -------------------------------------------------------------------------------------------------- */
 
 void heartbeat_moved(struct node *n, struct group *g)

@@ -275,12 +275,21 @@ bool replica_rests(const struct node *n, const struct group *g)
 	       (g->px.state == PX_LEADER || g->px.covered != 0);
 }
 
-bool replica_tick_is_due(struct node *n)
+/* While no group is awake, ticks are for heartbeats, leases, and what can wait as long as a heartbeat. */
+uint64_t replica_tick_at(const struct node *n, bool waits)
 {
-	if (n->now < n->tick_at)
-		return false;
+	uint64_t at = n->tick_at + n->opt.heartbeat_us - TICK_US, due = heartbeat_due(n);
+
+	if (waits || n->awake_n > 0 || n->stopping > 0 || n->history_short || !LIST_EMPTY(&n->snaps))
+		return n->tick_at;
+	if (due < at)
+		at = due;
+	return at > n->tick_at ? at : n->tick_at;
+}
+
+void replica_ticked(struct node *n)
+{
 	n->tick_at = n->now + TICK_US;
-	return true;
 }
 
 static void stop_tick(struct node *n);

@@ -97,7 +97,9 @@ struct wal *replica_wal(struct node *n);
 bool replica_message(struct node *n, unsigned type, struct bytes body);  /* from another node.  False: it is not for replicas */
 bool replica_is_over(const struct node *n);              /* the clean mark is written: nothing may be promised or granted any more */
 void replica_written(struct node *n);                    /* more of the log is durable */
-bool replica_tick_is_due(struct node *n);                /* if so, the next one is later */
+/* When the next tick is due, if nothing happens before.  waits: some request waits for time to pass. */
+uint64_t replica_tick_at(const struct node *n, bool waits);
+void replica_ticked(struct node *n);                     /* one begins */
 void replica_tick(struct node *n, bool round);           /* everything but the groups; after them.  round: of awake_end */
 void replica_tick_group(struct node *n, struct group *g);
 bool replica_rests(const struct node *n, const struct group *g);         /* nothing happens to it before an event or the end of a lease */

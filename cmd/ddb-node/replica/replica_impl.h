@@ -263,7 +263,7 @@ struct node {
 	struct droppeds dropped;                 /* groups whose stores are still there */
 	struct msg_cover *left;                  /* groups that live on without us, and what we had promised there; the oldest first */
 	size_t nleft;
-	uint64_t tick_at, collect_at;
+	uint64_t tick_at, collect_at;            /* tick_at: no tick before */
 	uint64_t started, started_bytes;         /* when the log had been read, and how long it was */
 	uint64_t collect_keep, collect_after;    /* collection waits for state records; 0 = none */
 	struct snap_outs snaps;
@@ -389,6 +389,7 @@ void collect_durable(struct node *n);
 
 /* --- heartbeat.c */
 bool heartbeat_lapsed(struct node *n);                                          /* a lease has run out since the last tick */
+uint64_t heartbeat_due(const struct node *n);                                   /* when a heartbeat has to leave, or a lease runs out */
 void heartbeat_tick(struct node *n);
 void heartbeat_turn(struct node *n);                                            /* tell news to whoever has answered the last */
 void heartbeat_take(struct node *n, struct bytes body);                         /* a heartbeat */

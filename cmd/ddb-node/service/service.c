@@ -240,6 +240,11 @@ bool service_rests(struct node *n, struct group *g)
 	       (lock_table_count(group_locks(g)) == 0 && s->ttl.attribute.n == 0 && index_stream_rests(g) && backfill_rests(n, g));
 }
 
+bool service_waits(const struct node *n)
+{
+	return service_of(n)->nparked > 0;
+}
+
 void service_flush(struct node *n)
 {
 	if (service_of(n)->nparked > 0)

@@ -44,6 +44,7 @@ bool service_message(struct node *n, unsigned type, struct bytes body);  /* from
 void service_tick(struct node *n);                       /* everything but the groups */
 void service_tick_group(struct node *n, struct group *g);
 bool service_rests(struct node *n, struct group *g);     /* nothing happens to it before an event */
+bool service_waits(const struct node *n);                 /* some request waits for time to pass */
 void service_flush_group(struct node *n, struct group *g);       /* at the end of a turn that has changed it */
 void service_flush(struct node *n);                      /* at the end of a turn, before the groups */
 
