@@ -289,6 +289,29 @@ TEST(a_replica_that_was_away_gets_both)
 	stop();
 }
 
+/* That is the state of a node whose old group got a snapshot before it applied the split. */
+TEST(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
+{
+	struct store store;
+	uint32_t first;
+
+	start(3);
+	first = version + 1;
+	fill();
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	check_equal(CHILD);
+	store = store_mem_store(up(3)->store);
+	store.ops->checkpoint(store.ctx, BASE);
+	store.ops->drop(store.ctx, CHILD);
+	turn(up(3));
+	node_down(3);
+	boot(&w.peer[2]);
+	CHECK(turn_find(up(3)->n, CHILD)->rowless);
+	check_items(first);
+	check_equal(CHILD);
+	stop();
+}
+
 /* What autoadmin sends when a member has no replica of the new group. */
 static enum result create_child(struct peer *p, const struct group *like)
 {
@@ -494,5 +517,5 @@ CHECK_MAIN(X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what
 	X(a_group_of_a_global_index_can_be_split)
 	X(a_new_group_gets_half_of_the_items) X(whoever_asks_again_gets_the_same_answer) X(a_request_learns_who_has_the_key)
 	X(what_cannot_be_split_is_refused) X(a_power_cut_loses_nothing) X(a_replica_that_was_away_gets_both)
-	X(a_replica_that_was_away_makes_the_new_group_itself)
+	X(a_replica_that_was_away_makes_the_new_group_itself) X(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	X(a_replica_that_has_left_does_not_come_back) X(a_scan_that_goes_too_far_is_refused))

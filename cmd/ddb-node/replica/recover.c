@@ -368,7 +368,7 @@ uint8_t recover_role(const struct group *g, uint32_t self)
 }
 
 /*
- * The store is damaged, or there is none, because the replica has only a log.  If the log of a storage replica reaches back to the first
+ * The store is damaged, or there is none (lacks_rows).  If the log of a storage replica reaches back to the first
  * slot, the rows are made again from it.  Otherwise everything before the log is chosen, and the store had applied it, or needs not: the
  * replica has forgotten rows, but no vote.
  */
@@ -387,7 +387,7 @@ static void go_on_without_rows(struct node *n, struct found *f, bool log_only)
 	if (f->committed < g->submitted.slot)
 		f->committed = g->submitted.slot;
 	if (!log_only)
-		log_warn("group %llu: its store was damaged; fetching the rows from another replica", (unsigned long long)g->id);
+		log_warn("group %llu: its store was damaged or is missing; fetching the rows from another replica", (unsigned long long)g->id);
 }
 
 /*
@@ -414,6 +414,17 @@ static const struct birth *birth_of(const struct recovery *r, const struct found
 	return NULL;
 }
 
+/*
+ * Is the log all that the replica has?  a: its store, if it has one.  A group that a split made has no store if its parent got a snapshot
+ * before it applied the split (split.c, orphan).  Such a group is not the first of its table, and the node has other stores.
+ */
+static bool lacks_rows(const struct recovery *r, const struct found *f, const struct applied *a)
+{
+	if (a != NULL)
+		return a->meta.damaged;
+	return f->log_only || (f->g->low.n > 0 && r->applied != NULL && birth_of(r, f) == NULL);
+}
+
 static void await_rows(struct found *f, const struct birth *b)
 {
 	struct group *g = f->g;
@@ -437,8 +448,8 @@ static void start_group(struct recovery *r, struct found *f)
 
 	HASH_FIND(hh, r->applied, &g->id, sizeof g->id, a);
 	g->submitted.config = g->config;
-	if (a != NULL ? a->meta.damaged : f->log_only)
-		go_on_without_rows(n, f, a == NULL);
+	if (lacks_rows(r, f, a))
+		go_on_without_rows(n, f, a == NULL && f->log_only);
 	else if (a != NULL)
 		adopt_store(f, &a->meta);
 	else if (birth != NULL)
@@ -496,7 +507,7 @@ static bool gap(struct recovery *r, const struct found *f)
 	if (birth_of(r, f) != NULL)
 		return false;
 	HASH_FIND(hh, r->applied, &f->id, sizeof f->id, a);
-	if (a != NULL ? a->meta.damaged : f->log_only)
+	if (lacks_rows(r, f, a))
 		return l->n > 0 && f->committed > glog_top(l);
 	applied = a != NULL ? a->meta.applied : 0;
 	if (f->committed > applied && f->committed > glog_top(l))
