@@ -247,6 +247,9 @@ void gather_left(struct node *n, struct bytes body)
 	} else {
 		struct part p = { .lost = false };
 
+		/* The member may have applied deletes that are only in our log.  A missing row does not show when it went. */
+		if (g->clock > a->meta.deleted_clock)
+			a->meta.deleted_clock = g->clock;
 		buf_bytes(&p.rows, m.rows);
 		buf_bytes(&p.next, m.next);
 		take(n, g, &p);

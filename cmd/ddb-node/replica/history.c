@@ -248,8 +248,10 @@ void history_settle(struct node *n, struct group *g)
 	if (h->n > 0 && h->on != last(h)->stream)
 		end_stream(n, g, g->submitted.clock);
 	if (h->n == 0 && h->latest != 0) {
-		/* If rows are newer than their slot, the entries that made them change nothing any more, and would be missing. */
+		/* If rows or deletes are newer than their slot, the entries that made them change nothing any more, and would be missing. */
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
+		if (g->deleted_clock > h->reached)
+			h->reached = g->deleted_clock;
 		open_chapter(n, g, h->latest, h->reached)->is_short = true;
 		last(h)->ended = h->on == 0 ? h->reached : 0;
 		history_note(n, g, last(h));
