@@ -58,5 +58,23 @@ TEST(a_slow_leader_that_is_needed_goes_on)
 	stop();
 }
 
-CHECK_MAIN(X(a_leader_with_a_slow_disk_hands_over) X(a_few_slow_writes_change_nothing) X(if_all_disks_are_slow_nothing_changes)
+/* One member is away, so each write needs the leader's own disk. */
+TEST(writes_are_chosen_while_more_come_during_every_sync)
+{
+	uint64_t before;
+
+	start(3);
+	node_down(3);
+	before = turn_find(leader(BASE)->n, BASE)->chosen;
+	leader(BASE)->sync_us = 3 * STEP_US;
+	for (unsigned i = 0; i < 40; i++) {
+		send_put("key", "value", NULL, 0);
+		run(STEP_US);
+	}
+	CHECK(turn_find(leader(BASE)->n, BASE)->chosen >= before + 30);
+	stop();
+}
+
+CHECK_MAIN(X(writes_are_chosen_while_more_come_during_every_sync)
+	X(a_leader_with_a_slow_disk_hands_over) X(a_few_slow_writes_change_nothing) X(if_all_disks_are_slow_nothing_changes)
 	X(a_slow_leader_that_is_needed_goes_on))
