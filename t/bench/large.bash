@@ -1,5 +1,5 @@
 # large.bash: the part of t/bench/run that --large runs: puts and gets of items of 1 KB, with 10,000 items and with a million.
-# LARGE_ITEMS=N takes the place of the million.
+# Also puts of larger items, and idle partitions.  LARGE_ITEMS=N takes the place of the million.
 # The model has its turn after each measurement of ddb, so that what the machine's host does beside hits both: ratios are those of neighbours.
 # Each figure is a line {"NAME": VALUE} in raw.jsonl, one for each round; large.jq takes medians and makes the table.
 # shellcheck shell=bash disable=SC2016,SC2154  # what stands in single quotes is jq
@@ -83,6 +83,45 @@ latency_in_memory() { # NAME ITEMS
 	rm -rf "$memory" "${dir:?}/home"
 }
 
+# The sizes of the stores in MB, every half second, until the process has ended.  Runs vanish while du counts.
+watch_stores() { # PID
+	while kill -0 "$1" 2>/dev/null; do
+		du -sm "$dir"/home/node-?/store 2>/dev/null || :
+		sleep 0.5
+	done
+}
+
+# Ten minutes without the pauses in which merges could catch up.
+overwrites() {
+	local time=$((20 * ${seconds:-30})) before load
+	before=$(written)
+	puts overwrites ddb "$many" "$time" &
+	load=$!
+	figure 'disk MB' "$(watch_stores "$load" | sort -n | tail -1 | cut -f 1)"
+	wait "$load"
+	figure 'overwrites bytes' "$(jq -n "($(written) - $before) / 3 / ($(value overwrites) * $time * 1024)")"
+}
+
+# Of ddb, time counts until all is applied.
+larger_items() {
+	local size round system running=(ddb)
+	start_ddb
+	for system in model dynalite-memory; do
+		[[ " $systems " != *" $system "* ]] || ! "start_$system" || running+=("$system")
+	done
+	for size in 4096 102400; do
+		for system in "${running[@]}"; do
+			load_on "$system" "$size" put 0 --load >/dev/null
+		done
+		for ((round = 1; round <= rounds; round++)); do
+			for system in "${running[@]}"; do
+				measure "$round" "$system" "$size" put "${seconds:-10}"
+				figure "puts of $size, $system" "$(tail -1 "$dir/raw.jsonl" | jq .per_s)"
+			done
+		done
+	done
+}
+
 merged() {
 	bin/ddb metrics --home "$dir/home" | awk '/^ddb_store_merging/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
 }
@@ -148,10 +187,10 @@ main_large() {
 	load 'load s' ddb
 	sleep 10                                                       # writing has stopped: what is free goes back to the system
 	figure 'memory MB' "$(anonymous_mb)"
-	puts_in_turns 'many puts' "$many"
-	figure 'disk MB' "$(du -sm "$dir/home/node-a/store" | cut -f 1)"
+	in_turns puts 'many puts' "$many" "${seconds:-30}"
+	overwrites
 	gets 'many gets beside merges' ddb "$many"
-	wait_for 300 merged
+	wait_for 300 merged || say 'runs are still being merged'
 	in_turns gets 'many gets' "$many"
 	latency 'many puts' "$many"
 	restart
@@ -159,6 +198,8 @@ main_large() {
 	idle
 	stop_ddb
 	latency_in_memory 'few puts' "$few"
+	kill_all
+	larger_items
 	kill_all
 	if [[ " $systems " == *' dynalite-disk '* ]] && start_dynalite-disk; then
 		load 'dynalite load s' dynalite-disk
