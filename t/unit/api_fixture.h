@@ -98,6 +98,11 @@ void net_requested(struct net_peer *p)
 	(void)p;
 }
 
+void net_requested_lazily(struct net_peer *p)
+{
+	net_requested(p);
+}
+
 struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg)
 {
 	struct net_peer *p = mem_new(sizeof *p);
