@@ -11,10 +11,11 @@ figure() { # NAME VALUE
 	say "$1: $2"
 }
 
-# Bytes that the nodes have had written to the disk.
+# Bytes that the nodes have written to files; they sync all of them.  write_bytes would count a whole large folio of the page cache for each
+# small write, several times what the disk gets.
 written() {
 	processes ddb | while read -r name pid; do
-		[ "$name" != node ] || awk '/^write_bytes/ { print $2 }' "/proc/$pid/io"
+		[ "$name" != node ] || awk '/^wchar/ { print $2 }' "/proc/$pid/io"
 	done | awk '{ s += $1 } END { printf "%.0f", s }'
 }
 
