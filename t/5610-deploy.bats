@@ -37,6 +37,16 @@ up_with() { # VERSION
 	PATH=$TEMP/$1:$PATH cluster_start
 }
 
+# All but the router have the programs of version two already.  The table of ddb bench is there.
+up_with_old_router() {
+	local router
+	up_with two
+	router=$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)
+	echo "router $TEMP/one" >"$DDB_HOME/programs"
+	kill "$router"
+	wait_for ddb bench --load --items 1000 --duration 0
+}
+
 deploy() { # VERSION [OPTION...]
 	"$TEMP/two/ddb" deploy --watch 1s --wait "${WAIT_SECONDS}s" "${@:2}" "$TEMP/$1" 9>&- 2>&1 | tee "$TEMP/deploy"
 	return "${PIPESTATUS[0]}"
@@ -96,26 +106,23 @@ all_up() {
 }
 
 @test "deploy: it stops when requests fail, and --force goes back even if nothing works" {
-	up_with one
+	up_with_old_router
 	load_begin
-	# A router that loses its connections now and then does not know what became of its requests.
-	program_is two ddb-router "export DDB_FAULT=$(seq -s , -f net.recv:ECONNRESET:%g 80 80 1280)"
+	# A router that loses a connection to a node does not know what became of its writes.  With this load some are always under way.
+	ddb bench --workload w --items 1000 --size 100 --connections 32 --duration 10m >/dev/null 3>&- 9>&- &
+	BESIDE+=($!)
+	program_is two ddb-router "export DDB_FAULT=$(seq -s , -f net.recv:ECONNRESET:%g 101 101 1616)"
 	run -1 deploy two --watch 6s --stay
 	assert_output --regexp 'of [0-9]+ requests since its start [0-9]+ failed'
 	assert_output --partial 'with --force'
+	kill "${BESIDE[0]}"
 	run -0 deploy one --force
 	all_run one
 	load_end
 }
 
 @test "deploy: it goes back when requests take much longer than before" {
-	local router
-	# All but the router have the wanted programs already.
-	up_with two
-	router=$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)
-	echo "router $TEMP/one" >"$DDB_HOME/programs"
-	kill "$router"
-	wait_for ddb bench --load --items 1000 --duration 0
+	up_with_old_router
 	ddb bench --workload c --items 1000 --connections 128 --rate 300 --duration 10m >/dev/null 3>&- &
 	BESIDE+=($!)
 	program_is two ddb-router 'export DDB_FAULT=net.recv:delay=20ms'
