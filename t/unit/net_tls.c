@@ -280,7 +280,7 @@ TEST(requests_that_were_held_back_are_answered)
 	connect_world(&t, NET_NODE);
 	WAIT(t.w, t.w->ups == 1);
 	for (int i = 0; i < 1000; i++)
-		CHECK(ask(t.w, i, 60000));
+		CHECK(ask(t.w, i, PATIENCE_MS));
 	WAIT(t.w, t.w->ended == 1000);
 	for (int i = 0; i < 1000; i++)
 		CHECK_INT(t.w->calls[i].outcome, NET_ANSWERED);

@@ -152,6 +152,16 @@ static inline void world_free(struct world *w)
 		CHECK(cond);                                                                                           \
 	} while (0)
 
+/* Tests send 100 MB and more.  Byte by byte that takes seconds under the sanitizers, and on a busy machine more than PATIENCE_MS. */
+static inline void pad(struct buf *b, size_t n)
+{
+	static const uint8_t filler[4096];
+
+	for (; n > sizeof filler; n -= sizeof filler)
+		buf_put(b, filler, sizeof filler);
+	buf_put(b, filler, n);
+}
+
 static inline void answer(struct world *w, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf *b = net_answer(w->there, conn, rid, MSG_heartbeat_ack);
@@ -159,8 +169,7 @@ static inline void answer(struct world *w, uint64_t conn, uint64_t rid, struct b
 	if (b == NULL)
 		return;
 	buf_bytes(b, body);
-	for (size_t i = 0; i < w->answer_bytes; i++)
-		buf_u8(b, (uint8_t)i);
+	pad(b, w->answer_bytes);
 	net_answered(w->there, conn);
 }
 
