@@ -6,6 +6,7 @@
 
 struct merged_source {
 	struct bytes key, row;
+	uint64_t head;                           /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
 	bool there;
 	/* Rows at rest, */
 	struct resting_walk resting;
@@ -89,6 +90,7 @@ static int advance(struct merged *m, struct merged_source *s)
 			return 0;
 		run_key(&s->with_space, s->space, key);
 		s->key = buf_view(&s->with_space);
+		s->head = bytes_head(s->key);
 		s->there = is_in_range(m, s->key);
 		return 0;
 	}
@@ -96,6 +98,7 @@ static int advance(struct merged *m, struct merged_source *s)
 		if (next_run(m, s) < 0)
 			return -1;
 	s->there = r > 0 && is_in_range(m, s->key);
+	s->head = s->there ? bytes_head(s->key) : 0;
 	return r < 0 ? -1 : 0;
 }
 
@@ -139,6 +142,13 @@ int merged_add_old(struct merged *m, struct runs_file *const *old, size_t n)
 	return add_runs(m, old, m->reverse && n > 0 ? n - 1 : 0, n);
 }
 
+static int compare(const struct merged_source *a, const struct merged_source *b)
+{
+	if (a->head != b->head)
+		return a->head < b->head ? -1 : 1;
+	return bytes_cmp(a->key, b->key);
+}
+
 /* The source with the next key; of several the newest; n: none is left. */
 static size_t best(const struct merged *m)
 {
@@ -149,7 +159,7 @@ static size_t best(const struct merged *m)
 
 		if (!m->source[i].there)
 			continue;
-		c = at < m->n ? bytes_cmp(m->source[i].key, m->source[at].key) : 0;
+		c = at < m->n ? compare(&m->source[i], &m->source[at]) : 0;
 		if (at == m->n || (m->reverse ? c > 0 : c < 0))
 			at = i;
 	}
@@ -164,7 +174,7 @@ int merged_next(struct merged *m, struct bytes *key, struct bytes *row)
 		struct merged_source *last = &m->source[m->last];
 
 		for (size_t i = 0; i < m->n; i++)
-			if (i != m->last && m->source[i].there && bytes_eq(m->source[i].key, last->key) && advance(m, &m->source[i]) != 0)
+			if (i != m->last && m->source[i].there && compare(&m->source[i], last) == 0 && advance(m, &m->source[i]) != 0)
 				return -1;
 		if (advance(m, last) != 0)
 			return -1;

@@ -12,7 +12,7 @@
 #define RUN_VERSION 1
 
 #define RUN_FILTER_BITS 10                       /* a key: one in a hundred that is not here seems to be */
-#define RUN_FILTER_PROBES 6
+#define RUN_FILTER_PROBES 6                      /* an even number */
 
 /* Mixes 8 bytes at a time (splitmix64). */
 static inline uint64_t run_filter_hash(struct bytes key)
@@ -36,15 +36,19 @@ static inline uint64_t run_filter_hash(struct bytes key)
 	return h ^ h >> 31;
 }
 
-/* A Bloom filter: a key sets the bits h, h + d, h + 2d, ... */
+/*
+ * A Bloom filter: a key sets the bits h, h + d, h + 2d, ...  The bits are seldom in the processor's cache.  Half of the probes are made without
+ * a branch between them, so that the processor fetches their bits at the same time.
+ */
 static inline bool run_filter_has(struct bytes filter, uint64_t h)
 {
 	uint64_t bits = filter.n * 8, d = h >> 17 | 1;
+	unsigned all = 1;
 
-	for (int i = 0; i < RUN_FILTER_PROBES; i++, h += d)
-		if ((filter.p[h % bits / 8] >> (h % bits % 8) & 1) == 0)
-			return false;
-	return true;
+	for (int half = 0; half < 2 && all != 0; half++)
+		for (int i = 0; i < RUN_FILTER_PROBES / 2; i++, h += d)
+			all &= (unsigned)filter.p[h % bits / 8] >> (h % bits % 8);
+	return all != 0;
 }
 
 /*
