@@ -45,7 +45,7 @@ def row: "| " + join(" | ") + " |";
   seen("the same, before the second"; $v["many puts, disk p99 ms"]),
   seen("ms, p99 of puts at that rate with all files in memory, ten thousand items"; $v["few puts in memory at 70 % p99 ms"]),
   most("MB of anonymous memory, all processes, ten seconds after the load"; 300; $v["memory MB"]),
-  most("MB of the largest store at any moment of these overwrites (1.6 times the rows, and 256 MB)"; 1950; $v["disk MB"]),
+  most("MB of the largest store at any moment of these overwrites (1.6 times the rows, which have 1,039 MB with their keys, and 256 MB)"; 1918; $v["disk MB"]),
   most("seconds from `ddb up` to the first strong get, a million items"; 1; $v["restart s"]),
   most("% of a core for 2,000 idle partitions, three nodes"; 2; $v["idle cpu %"]),
   most("files that a node has open then"; 300; $v["idle files"]),

@@ -23,8 +23,8 @@ TEST(a_sweep_waits_until_it_is_worth_it)
 		young[i] = UNIT;
 	CHECK_INT(plan_next(young, 5, 0, 0, UNIT).kind, PLAN_REST);
 	CHECK_INT(plan_next(young, 6, 0, 0, UNIT).kind, PLAN_SWEEP);
-	CHECK_INT(plan_next(young, 8, 0, 20 * UNIT, UNIT).kind, PLAN_REST);
-	CHECK_INT(plan_next(young, 8, 0, 15 * UNIT, UNIT).kind, PLAN_SWEEP);
+	CHECK_INT(plan_next(young, 8, 0, 27 * UNIT, UNIT).kind, PLAN_REST);
+	CHECK_INT(plan_next(young, 8, 0, 26 * UNIT, UNIT).kind, PLAN_SWEEP);
 	CHECK_INT(plan_next(young, 8, 1, 1000 * UNIT, UNIT).kind, PLAN_SWEEP);   /* begun, so it goes on */
 }
 
@@ -44,6 +44,16 @@ TEST(many_young_runs_become_one)
 	CHECK(p.n <= 27);
 }
 
+TEST(young_runs_are_swept_if_there_is_no_room_to_merge_them)
+{
+	uint64_t young[21];
+
+	for (int i = 0; i < 21; i++)
+		young[i] = UNIT;
+	CHECK_INT(plan_next(young, 21, 0, 95 * UNIT, UNIT).kind, PLAN_COMPACT);  /* 42 units, of 43 */
+	CHECK_INT(plan_next(young, 21, 0, 80 * UNIT, UNIT).kind, PLAN_SWEEP);    /* of 37 */
+}
+
 TEST(parts_are_bounded)
 {
 	const uint64_t old[] = { 10, 10, 10, 10, 500, 1 };
@@ -56,7 +66,7 @@ TEST(parts_are_bounded)
 
 TEST(merges_are_gentle_while_they_keep_up)
 {
-	const uint64_t old = 100 * UNIT;         /* 12 units may come while it is swept */
+	const uint64_t old = 100 * UNIT;         /* 11 units may come while 34 are swept into it */
 	uint64_t young[80];
 
 	for (int i = 0; i < 80; i++)
@@ -64,11 +74,25 @@ TEST(merges_are_gentle_while_they_keep_up)
 	CHECK_INT(plan_pace(young, 21, 0, 0, old, UNIT), PLAN_GENTLY);           /* nothing is swept, and few are merged */
 	CHECK_INT(plan_pace(young, 26, 0, 0, old, UNIT), PLAN_STEADILY);
 	CHECK_INT(plan_pace(young, 41, 0, 0, old, UNIT), PLAN_FIRST);
-	CHECK_INT(plan_pace(young, 10, 10, 0, old, UNIT), PLAN_GENTLY);          /* nothing came */
-	CHECK_INT(plan_pace(young, 11, 10, 0, old, UNIT), PLAN_STEADILY);        /* one came, and nothing is done */
-	CHECK_INT(plan_pace(young, 13, 10, old / 5, old, UNIT), PLAN_STEADILY);
-	CHECK_INT(plan_pace(young, 13, 10, old / 2, old, UNIT), PLAN_GENTLY);
+	CHECK_INT(plan_pace(young, 34, 34, 0, old, UNIT), PLAN_GENTLY);          /* nothing came */
+	CHECK_INT(plan_pace(young, 35, 34, 0, old, UNIT), PLAN_STEADILY);        /* one came, and nothing is done */
+	CHECK_INT(plan_pace(young, 37, 34, old / 5, old, UNIT), PLAN_STEADILY);
+	CHECK_INT(plan_pace(young, 37, 34, old / 2, old, UNIT), PLAN_GENTLY);
+	CHECK_INT(plan_pace(young, 40, 34, old / 2, old, UNIT), PLAN_STEADILY);
+	CHECK_INT(plan_pace(young, 41, 34, old / 2, old, UNIT), PLAN_FIRST);     /* more than a unit behind */
 	CHECK_INT(plan_pace(young, 60, 10, old / 2, old, UNIT), PLAN_FIRST);
+}
+
+/* So it is after a restart in the middle of a sweep. */
+TEST(a_sweep_of_more_than_there_is_space_for_lets_some_rows_come)
+{
+	const uint64_t old = 120 * UNIT;
+	uint64_t young[80];
+
+	for (int i = 0; i < 80; i++)
+		young[i] = UNIT;
+	CHECK_INT(plan_pace(young, 73, 70, old / 2, old, UNIT), PLAN_GENTLY);
+	CHECK_INT(plan_pace(young, 77, 70, old / 2, old, UNIT), PLAN_FIRST);
 }
 
 /* What all this writes for new rows, and how many runs a read asks, while rows come and go at random. */
@@ -105,4 +129,6 @@ TEST(merging_costs_little)
 	CHECK(most <= PLAN_YOUNG_MAX + 1);
 }
 
-CHECK_MAIN(X(few_runs_rest) X(a_sweep_waits_until_it_is_worth_it) X(many_young_runs_become_one) X(merges_are_gentle_while_they_keep_up) X(parts_are_bounded) X(merging_costs_little))
+CHECK_MAIN(X(few_runs_rest) X(a_sweep_waits_until_it_is_worth_it) X(many_young_runs_become_one)
+	X(young_runs_are_swept_if_there_is_no_room_to_merge_them) X(merges_are_gentle_while_they_keep_up)
+	X(a_sweep_of_more_than_there_is_space_for_lets_some_rows_come) X(parts_are_bounded) X(merging_costs_little))

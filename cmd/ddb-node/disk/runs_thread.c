@@ -11,6 +11,7 @@
 #include "log.h"
 #include "mem.h"
 #include "runs_work.h"
+#include "store_vfs.h"
 
 #define NICE 10                                  /* of the thread: clients wait for the loop, and for the log */
 #define GENTLE_REST 9                            /* times as long as a piece of a merge took */
@@ -221,6 +222,18 @@ static int do_piece(struct runs_thread *t)
 	return r;
 }
 
+/* Merge so many bytes before the next job.  New rows wait meanwhile, and the node then slows down its log (DESIGN, D6). */
+static int catch_up(struct runs_thread *t, uint64_t bytes)
+{
+	int r = 0;
+
+	store_vfs_hurry(true);
+	for (uint64_t done = 0; r == 0 && done < bytes && t->work.merge != NULL; done += RUNS_PIECE_BYTES)
+		r = runs_merge_piece(&t->work);
+	store_vfs_hurry(false);
+	return r;
+}
+
 static void fail(struct runs_thread *t)
 {
 	struct runs_job *job = mem_new(sizeof *job);
@@ -241,6 +254,7 @@ static void *run(void *arg)
 	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);         /* if it fails, nothing breaks */
 	while (r == 0) {
 		struct runs_job *job;
+		uint64_t owed;
 		bool over, first;
 
 		pthread_mutex_lock(&t->lock);
@@ -252,12 +266,13 @@ static void *run(void *arg)
 			return NULL;
 		if (job != NULL && job->kind == RUNS_FLUSH)
 			note_flush(t);
+		owed = job != NULL && first ? job->bytes * PLAN_FIRST_SHARE : 0;
 		if (job != NULL)
 			r = runs_work_run(&t->work, job);
 		else
 			r = over ? -1 : do_piece(t);
-		if (r == 0 && job != NULL && first && t->work.merge != NULL)
-			r = runs_merge_piece(&t->work);
+		if (r == 0)
+			r = catch_up(t, owed);
 	}
 	fail(t);
 	return NULL;

@@ -2,15 +2,6 @@
 
 #include <stdbool.h>
 
-/*
- * While a sweep goes over all keys, so many new runs may come.  They take space beside the old runs and those that are swept, so there must
- * not be many.
- */
-static uint64_t room(uint64_t old_bytes, uint64_t unit)
-{
-	return old_bytes / 10 + 2 * unit;
-}
-
 static uint64_t sum_of(const uint64_t *v, size_t n)
 {
 	uint64_t sum = 0;
@@ -18,6 +9,12 @@ static uint64_t sum_of(const uint64_t *v, size_t n)
 	for (size_t i = 0; i < n; i++)
 		sum += v[i];
 	return sum;
+}
+
+/* Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units. */
+uint64_t plan_young_bytes_max(uint64_t old_bytes, uint64_t unit)
+{
+	return old_bytes / 20 * 9 + unit;
 }
 
 /* Merging the newest runs costs what is in them, so an older, larger run is left out. */
@@ -34,32 +31,44 @@ static size_t worth_merging(const uint64_t *young, size_t n)
 struct plan plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes, uint64_t unit)
 {
 	size_t fresh = n - swept;                        /* those that came since the sweep began */
+	size_t compact = fresh > PLAN_YOUNG_MAX ? worth_merging(young, fresh) : 0;
 	uint64_t sum = sum_of(young, n);
-	struct plan p = { .kind = PLAN_REST };
+	/* Young runs that are merged into one are on the disk twice meanwhile. */
+	bool no_room = sum + sum_of(young, compact) > plan_young_bytes_max(old_bytes, unit);
 
-	/* Many young runs are merged first, for each step of a sweep reads them all; but not if a sweep will write their rows again soon. */
-	bool many = fresh > PLAN_YOUNG_MAX, sweep = swept == 0 && sum >= PLAN_SWEEP_UNITS_MIN * unit && sum >= old_bytes / (many ? 3 : 2);
+	if (swept == 0 && sum >= PLAN_SWEEP_UNITS_MIN * unit && (sum >= old_bytes / 10 * 3 || no_room))
+		return (struct plan){ .kind = PLAN_SWEEP };
+	/* Each step of a sweep reads all young runs, and so may a client's read. */
+	if (compact > 0)
+		return (struct plan){ .kind = PLAN_COMPACT, .n = compact };
+	return (struct plan){ .kind = swept > 0 ? PLAN_SWEEP : PLAN_REST };
+}
 
-	if (many && !sweep) {
-		p.kind = PLAN_COMPACT;
-		p.n = worth_merging(young, fresh);
-	} else if (sweep || swept > 0) {
-		p.kind = PLAN_SWEEP;
-	}
-	return p;
+/*
+ * The schedule of a sweep: the bytes of new runs that may have come when it has done so much.  Swept runs stay on the disk until the sweep ends,
+ * so new ones have what is left of the space for young runs.  One unit of that is kept for a sweep that is late.
+ */
+static uint64_t may_have_come(uint64_t swept_bytes, uint64_t done, uint64_t old_bytes, uint64_t unit)
+{
+	uint64_t most = plan_young_bytes_max(old_bytes, unit) - unit, least = old_bytes / PLAN_FIRST_SHARE + unit;
+	uint64_t room = most > swept_bytes + least ? most - swept_bytes : least;
+
+	return done > 0 ? (uint64_t)((double)room * (double)done / (double)old_bytes) : 0;
 }
 
 enum plan_pace plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t done, uint64_t old_bytes, uint64_t unit)
 {
 	size_t fresh = n - swept;
-	uint64_t came = sum_of(young, fresh);
+	uint64_t came = sum_of(young, fresh), allowed;
 
 	if (fresh > 2 * PLAN_YOUNG_MAX)
 		return PLAN_FIRST;
 	if (swept == 0)
 		return fresh > PLAN_YOUNG_MAX + PLAN_YOUNG_MAX / 4 ? PLAN_STEADILY : PLAN_GENTLY;
-	/* What came, of the room for it, against what is done, of all there is to do. */
-	return came > 0 && (double)came * (double)old_bytes >= (double)done * (double)room(old_bytes, unit) ? PLAN_STEADILY : PLAN_GENTLY;
+	allowed = may_have_come(sum_of(young + fresh, swept), done, old_bytes, unit);
+	if (came > allowed + unit)
+		return PLAN_FIRST;
+	return came > 0 && came + unit > allowed ? PLAN_STEADILY : PLAN_GENTLY;
 }
 
 size_t plan_parts(const uint64_t *old, size_t n, uint64_t unit)

@@ -7,6 +7,7 @@
  * All sizes are compared with a unit: as many bytes as a run from memory has.  An old run has about as much, too, so that a step of a sweep is
  * bounded.
  * A merge takes a core and the disk from clients, so it goes no faster than it must: gently, unless new runs come in faster than it gets on.
+ * If a sweep falls behind all the same, new rows wait for it.  That bounds the space on the disk, however fast clients write.
  * Does not: read or write anything.
  */
 #ifndef STORE_PLAN_H
@@ -17,6 +18,7 @@
 
 #define PLAN_YOUNG_MAX 20                        /* more are merged */
 #define PLAN_SWEEP_UNITS_MIN 6                   /* of young runs */
+#define PLAN_FIRST_SHARE 12                      /* bytes that are merged for each byte of new rows, at the pace PLAN_FIRST */
 
 enum plan_kind { PLAN_REST, PLAN_SWEEP, PLAN_COMPACT };
 
@@ -28,8 +30,11 @@ struct plan {
 enum plan_pace {
 	PLAN_GENTLY,                             /* a tenth of the time */
 	PLAN_STEADILY,                           /* whenever nothing else is to be done */
-	PLAN_FIRST,                              /* before everything else */
+	PLAN_FIRST,                              /* new rows wait until PLAN_FIRST_SHARE times as much is merged */
 };
+
+/* What young runs may have together: those of a sweep, and those that come before the sweep ends. */
+uint64_t plan_young_bytes_max(uint64_t old_bytes, uint64_t unit);
 
 /* young: sizes, the newest first; a sweep that has begun merges the last `swept` of them. */
 struct plan plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes, uint64_t unit);
