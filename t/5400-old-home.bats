@@ -91,6 +91,27 @@ opens() { # HOW IT WAS STOPPED
 	opens killed
 }
 
+@test "an old home: ddb up says that there is no way back, and the old nodes refuse the new stores without harm" {
+	local old rc=0
+	old=$("$DDB_ROOT/t/tools/earlier" 843bfbd) || rc=$?
+	[ $rc -ne 3 ] || skip 'this checkout does not have the commit 843bfbd: git fetch --unshallow'
+	[ $rc -eq 0 ]
+	temp_dir
+	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
+	cluster_start
+	grep -F 'its stores get a new format now, which that version refuses' "$TEMP/up.log"
+	wait_for same_items letters
+	cluster_stop
+	sums() { cksum "$DDB_HOME"/node-a/wal/* "$DDB_HOME"/node-a/store/*.{db,run}; }
+	sums >"$TEMP/before"
+	run -9 timeout 120 "$old/ddb-node" --home "$DDB_HOME" --node a
+	assert_output --partial 'it was written by a newer ddb'
+	sums | diff "$TEMP/before" -
+	cluster_start
+	refute grep -F 'a new format' "$TEMP/up.log"
+	same_items letters
+}
+
 @test "an old home: tables have no limits, until it is started with --throttle" {
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
