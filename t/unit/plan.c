@@ -83,6 +83,17 @@ TEST(merges_are_gentle_while_they_keep_up)
 	CHECK_INT(plan_pace(young, 60, 10, old / 2, old, UNIT), PLAN_FIRST);
 }
 
+TEST(a_sweep_of_a_small_store_does_not_hold_back_the_first_runs)
+{
+	const uint64_t old = 3 * UNIT;
+	uint64_t young[12];
+
+	for (int i = 0; i < 12; i++)
+		young[i] = UNIT;
+	CHECK_INT(plan_pace(young, 10, 6, 0, old, UNIT), PLAN_STEADILY);
+	CHECK_INT(plan_pace(young, 11, 6, 0, old, UNIT), PLAN_FIRST);
+}
+
 /* So it is after a restart in the middle of a sweep. */
 TEST(a_sweep_of_more_than_there_is_space_for_lets_some_rows_come)
 {
@@ -131,4 +142,5 @@ TEST(merging_costs_little)
 
 CHECK_MAIN(X(few_runs_rest) X(a_sweep_waits_until_it_is_worth_it) X(many_young_runs_become_one)
 	X(young_runs_are_swept_if_there_is_no_room_to_merge_them) X(merges_are_gentle_while_they_keep_up)
+	X(a_sweep_of_a_small_store_does_not_hold_back_the_first_runs)
 	X(a_sweep_of_more_than_there_is_space_for_lets_some_rows_come) X(parts_are_bounded) X(merging_costs_little))

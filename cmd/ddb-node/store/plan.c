@@ -2,6 +2,8 @@
 
 #include <stdbool.h>
 
+#define EASY_SHARE 4                             /* a late sweep holds back nothing while it could end in time by merging so many bytes for a new one */
+
 static uint64_t sum_of(const uint64_t *v, size_t n)
 {
 	uint64_t sum = 0;
@@ -11,10 +13,15 @@ static uint64_t sum_of(const uint64_t *v, size_t n)
 	return sum;
 }
 
-/* Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units. */
+/*
+ * Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units.  A small store gets more:
+ * its sweeps begin with PLAN_SWEEP_UNITS_MIN, and would hold back new rows to save very little.
+ */
 uint64_t plan_young_bytes_max(uint64_t old_bytes, uint64_t unit)
 {
-	return old_bytes / 20 * 9 + unit;
+	uint64_t share = old_bytes / 20 * 9 + unit, least = 2 * PLAN_SWEEP_UNITS_MIN * unit;
+
+	return share > least ? share : least;
 }
 
 /* Merging the newest runs costs what is in them, so an older, larger run is left out. */
@@ -45,30 +52,31 @@ struct plan plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t ol
 }
 
 /*
- * The schedule of a sweep: the bytes of new runs that may have come when it has done so much.  Swept runs stay on the disk until the sweep ends,
- * so new ones have what is left of the space for young runs.  One unit of that is kept for a sweep that is late.
+ * The bytes of new runs that may come during a sweep.  Swept runs stay on the disk until the sweep ends, so new ones have what is left of the space
+ * for young runs.  One unit of that is kept for a sweep that is late.
  */
-static uint64_t may_have_come(uint64_t swept_bytes, uint64_t done, uint64_t old_bytes, uint64_t unit)
+static uint64_t room_for_new(uint64_t swept_bytes, uint64_t old_bytes, uint64_t unit)
 {
 	uint64_t most = plan_young_bytes_max(old_bytes, unit) - unit, least = old_bytes / PLAN_FIRST_SHARE + unit;
-	uint64_t room = most > swept_bytes + least ? most - swept_bytes : least;
 
-	return done > 0 ? (uint64_t)((double)room * (double)done / (double)old_bytes) : 0;
+	return most > swept_bytes + least ? most - swept_bytes : least;
 }
 
 enum plan_pace plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t done, uint64_t old_bytes, uint64_t unit)
 {
 	size_t fresh = n - swept;
-	uint64_t came = sum_of(young, fresh), allowed;
+	uint64_t came = sum_of(young, fresh), room, on_time;
 
 	if (fresh > 2 * PLAN_YOUNG_MAX)
 		return PLAN_FIRST;
 	if (swept == 0)
 		return fresh > PLAN_YOUNG_MAX + PLAN_YOUNG_MAX / 4 ? PLAN_STEADILY : PLAN_GENTLY;
-	allowed = may_have_come(sum_of(young + fresh, swept), done, old_bytes, unit);
-	if (came > allowed + unit)
+	/* A sweep is on time if it has done the same part of its work as new runs have taken of their room. */
+	room = room_for_new(sum_of(young + fresh, swept), old_bytes, unit);
+	on_time = done > 0 ? (uint64_t)((double)room * (double)done / (double)old_bytes) : 0;
+	if (came > on_time + unit && came + (old_bytes - done) / EASY_SHARE > room)
 		return PLAN_FIRST;
-	return came > 0 && came + unit > allowed ? PLAN_STEADILY : PLAN_GENTLY;
+	return came > 0 && came + unit > on_time ? PLAN_STEADILY : PLAN_GENTLY;
 }
 
 size_t plan_parts(const uint64_t *old, size_t n, uint64_t unit)
