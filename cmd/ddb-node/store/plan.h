@@ -7,7 +7,7 @@
  * All sizes are compared with a unit: as many bytes as a run from memory has.  An old run has about as much, too, so that a step of a sweep is
  * bounded.
  * A merge takes a core and the disk from clients, so it goes no faster than it must: gently, unless new runs come in faster than it gets on.
- * If a sweep falls behind all the same, new rows wait for it.  That bounds the space on the disk, however fast clients write.
+ * If a sweep falls behind all the same, new rows wait for it.  So young runs do not pile up on the disk.
  * Does not: read or write anything.
  */
 #ifndef STORE_PLAN_H
