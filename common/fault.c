@@ -21,6 +21,7 @@ struct fault {
 	uint64_t delay_ms;
 	bool kill;
 	uint64_t from, to;                               /* hits that are struck, inclusive */
+	uint64_t every;                                  /* of these only the multiples of this */
 	_Atomic uint64_t hits;
 	atomic_bool told;
 };
@@ -47,8 +48,11 @@ static bool parse_hits(struct fault *f, char *s)
 
 	f->from = 1;
 	f->to = UINT64_MAX;
+	f->every = 1;
 	if (s == NULL)
 		return true;
+	if (s[0] == '/')
+		return opt_u64(s + 1, &f->every) && f->every > 0;
 	if (on)
 		s[n - 1] = '\0';
 	if (!opt_u64(s, &f->from) || f->from == 0)
@@ -97,7 +101,7 @@ int fault_arm(const char *spec)
 		told[sizeof told - 1] = '\0';
 		if (faults_n == FAULT_MAX || !parse_one(&faults[faults_n], one)) {
 			log_err("DDB_FAULT: \"%s\" is %s", told,
-				faults_n == FAULT_MAX ? "one too many" : "not NAME:ERRNO|delay=TIME|kill[:N[+]]");
+				faults_n == FAULT_MAX ? "one too many" : "not NAME:ERRNO|delay=TIME|kill[:N[+]|:/N]");
 			faults_n = 0;
 			return -1;
 		}
@@ -117,7 +121,7 @@ int fault_strike(const char *name)
 		if (strcmp(f->name, name) != 0)
 			continue;
 		hit = atomic_fetch_add(&f->hits, 1) + 1;
-		if (hit < f->from || hit > f->to)
+		if (hit < f->from || hit > f->to || hit % f->every != 0)
 			continue;
 		if (!atomic_exchange(&f->told, true))
 			log_warn("fault %s: %s", f->name, f->what);

@@ -3,8 +3,8 @@
  *
  *	DDB_FAULT=wal.sync:EIO:3,store.commit:ENOSPC:5+,net.send:delay=500ms,wal.append:kill:100
  *
- * NAME:ERRNO fails every hit, :N only the Nth (from 1), :N+ the Nth and all later ones.  delay=TIME sleeps and
- * then succeeds; kill ends the process by SIGKILL.  The first time a fault strikes it is logged as
+ * NAME:ERRNO fails every hit, :N only the Nth (from 1), :N+ the Nth and all later ones, :/N every Nth.
+ * delay=TIME sleeps and then succeeds; kill ends the process by SIGKILL.  The first time a fault strikes it is logged as
  * "fault NAME: what".  Any thread may hit.
  * Cost when unarmed: one predicted branch.
  */

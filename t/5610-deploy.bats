@@ -111,8 +111,9 @@ all_up() {
 	# A router that loses a connection to a node does not know what became of its writes.  With this load some are always under way.
 	ddb bench --workload w --items 1000 --size 100 --connections 32 --duration 10m >/dev/null 3>&- 9>&- &
 	BESIDE+=($!)
-	program_is two ddb-router "export DDB_FAULT=$(seq -s , -f net.recv:ECONNRESET:%g 101 101 1616)"
-	run -1 deploy two --watch 6s --stay
+	# The faults never end, because nobody knows when deploy begins to watch.
+	program_is two ddb-router 'export DDB_FAULT=net.recv:ECONNRESET:/211'
+	run -1 deploy two --watch 10s --stay
 	assert_output --regexp 'of [0-9]+ requests since its start [0-9]+ failed'
 	assert_output --partial 'with --force'
 	kill "${BESIDE[0]}"

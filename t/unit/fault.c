@@ -39,6 +39,16 @@ TEST(the_nth_hit_alone_fails)
 	CHECK_INT(fault_hit("b"), EAGAIN);
 }
 
+TEST(every_nth_hit_fails)
+{
+	CHECK_INT(fault_arm("a:EIO:/3"), 0);
+	for (int hit = 1; hit <= 10; hit++)
+		CHECK_INT(fault_hit("a"), hit % 3 == 0 ? EIO : 0);
+	CHECK_INT(fault_arm("a:EIO:/0"), -1);
+	CHECK_INT(fault_arm("a:EIO:/"), -1);
+	CHECK_INT(fault_arm("a:EIO:/3+"), -1);
+}
+
 TEST(arming_anew_forgets_the_old)
 {
 	CHECK_INT(fault_arm("a:EIO:2"), 0);
@@ -98,5 +108,6 @@ TEST(nonsense_arms_nothing)
 }
 
 CHECK_MAIN(X(unarmed_never_strikes) X(every_hit_of_the_name_fails) X(the_nth_hit_alone_fails)
-	   X(arming_anew_forgets_the_old) X(a_delay_delays_and_succeeds) X(a_delay_and_an_error_add_up) X(kill_kills)
+	   X(every_nth_hit_fails)
+	X(arming_anew_forgets_the_old) X(a_delay_delays_and_succeeds) X(a_delay_and_an_error_add_up) X(kill_kills)
 	   X(nonsense_arms_nothing))
