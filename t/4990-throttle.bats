@@ -37,8 +37,9 @@ drain() { # TABLE [ATTRIBUTE]
 }
 
 # A router that is short of units refuses at first, and gets more a tenth of a second later, if ddb-gac has any.
+# Each item is a new one: the same item again would cost an index nothing.
 drained() { # TABLE [ATTRIBUTE]
-	! put_size "$1" more small "${2:-}" && ddb limits "$1" --json | jq -se 'any(.[]; .kind == "write" and .burst == 0)'
+	! put_size "$1" "more-$EPOCHREALTIME" small "${2:-}" && ddb limits "$1" --json | jq -se 'any(.[]; .kind == "write" and .burst == 0)'
 }
 
 @test "throttle: what is beyond is refused by the service's words, and the real CLI gets through" {
