@@ -230,14 +230,18 @@ static unsigned flush(struct store *s, const struct load *l)
 	return n;
 }
 
-/* What merges can write while so many rows are put: a tenth if they are to be gentle. */
+/* What merges can write while so many rows are put: a tenth if they are to be gentle, and at least PLAN_FIRST_SHARE if puts wait. */
 static uint64_t work(const struct store *s, const struct load *l, unsigned rows)
 {
 	uint64_t young[RUNS_MAX], done = s->swept > 0 ? count(s->old, 0, s->low[s->part]) : 0;
+	enum plan_pace pace;
 
 	for (size_t i = 0; i < s->nyoung; i++)
 		young[i] = s->young[i]->bytes;
-	return (uint64_t)l->speed * rows / (plan_pace(young, s->nyoung, s->swept, done, count(s->old, 0, KEYS), UNIT) == PLAN_GENTLY ? 10 : 1);
+	pace = plan_pace(young, s->nyoung, s->swept, done, count(s->old, 0, KEYS), UNIT);
+	if (pace == PLAN_FIRST && l->speed < PLAN_FIRST_SHARE)
+		return (uint64_t)PLAN_FIRST_SHARE * rows;
+	return (uint64_t)l->speed * rows / (pace == PLAN_GENTLY ? 10 : 1);
 }
 
 static void play(struct store *s, const struct load *l, unsigned flushes)
@@ -303,20 +307,20 @@ static void check(unsigned gb, const struct load *l, const struct bound *most)
 
 TEST(random_overwrites)
 {
-	check(1, &(struct load){ .keys = GB, .speed = 16 }, &(struct bound){ 1.5, 22, 3.2 });
-	check(10, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.6, 50, 5 });
+	check(1, &(struct load){ .keys = GB, .speed = 16 }, &(struct bound){ 1.3, 22, 4.3 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.55, 50, 5.2 });
 }
 
 TEST(random_overwrites_while_merges_are_slow)
 {
-	check(1, &(struct load){ .keys = GB, .speed = 4 }, &(struct bound){ 1.6, 30, 3.2 });
-	check(10, &(struct load){ .keys = 10 * GB, .speed = 4 }, &(struct bound){ 1.7, 50, 5 });
+	check(1, &(struct load){ .keys = GB, .speed = 4 }, &(struct bound){ 1.35, 30, 4.3 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 4 }, &(struct bound){ 1.55, 50, 5.2 });
 }
 
 TEST(overwrites_in_small_runs)
 {
-	check(1, &(struct load){ .keys = GB, .small = 50, .speed = 16 }, &(struct bound){ 1.6, 35, 3.8 });
-	check(10, &(struct load){ .keys = 10 * GB, .small = 50, .speed = 16 }, &(struct bound){ 1.7, 50, 5.5 });
+	check(1, &(struct load){ .keys = GB, .small = 50, .speed = 16 }, &(struct bound){ 1.4, 35, 4.4 });
+	check(10, &(struct load){ .keys = 10 * GB, .small = 50, .speed = 16 }, &(struct bound){ 1.7, 55, 6 });
 }
 
 TEST(a_few_keys_are_written_again_and_again)
@@ -326,7 +330,7 @@ TEST(a_few_keys_are_written_again_and_again)
 
 TEST(a_store_grows)
 {
-	check(0, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.6, 50, 5 });
+	check(0, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.6, 50, 5.5 });
 }
 
 TEST(a_store_shrinks)

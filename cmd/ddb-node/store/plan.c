@@ -38,7 +38,8 @@ static size_t worth_merging(const uint64_t *young, size_t n)
 struct plan plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes, uint64_t unit)
 {
 	size_t fresh = n - swept;                        /* those that came since the sweep began */
-	size_t compact = fresh > PLAN_YOUNG_MAX ? worth_merging(young, fresh) : 0;
+	bool many = fresh > PLAN_YOUNG_MAX || (n > 2 * PLAN_YOUNG_MAX && fresh > PLAN_YOUNG_MAX / 2);
+	size_t compact = many ? worth_merging(young, fresh) : 0;
 	uint64_t sum = sum_of(young, n);
 	/* Young runs that are merged into one are on the disk twice meanwhile. */
 	bool no_room = sum + sum_of(young, compact) > plan_young_bytes_max(old_bytes, unit);
@@ -66,17 +67,18 @@ enum plan_pace plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t
 {
 	size_t fresh = n - swept;
 	uint64_t came = sum_of(young, fresh), room, on_time;
+	enum plan_pace least = fresh > PLAN_YOUNG_MAX + PLAN_YOUNG_MAX / 4 ? PLAN_STEADILY : PLAN_GENTLY;
 
 	if (fresh > 2 * PLAN_YOUNG_MAX)
 		return PLAN_FIRST;
 	if (swept == 0)
-		return fresh > PLAN_YOUNG_MAX + PLAN_YOUNG_MAX / 4 ? PLAN_STEADILY : PLAN_GENTLY;
+		return least;
 	/* A sweep is on time if it has done the same part of its work as new runs have taken of their room. */
 	room = room_for_new(sum_of(young + fresh, swept), old_bytes, unit);
 	on_time = done > 0 ? (uint64_t)((double)room * (double)done / (double)old_bytes) : 0;
 	if (came > on_time + unit && came + (old_bytes - done) / EASY_SHARE > room)
 		return PLAN_FIRST;
-	return came > 0 && came + unit > on_time ? PLAN_STEADILY : PLAN_GENTLY;
+	return came > 0 && came + unit > on_time ? PLAN_STEADILY : least;
 }
 
 size_t plan_parts(const uint64_t *old, size_t n, uint64_t unit)
