@@ -44,10 +44,12 @@ on() { # HOST COMMAND...
 run_on() { # HOST PROGRAM OPTION...
 	local host=$1 program=$2 ready=$TEMP/ready.$1.$2
 	mkfifo "$ready"
-	DDB_HOME=$TEMP/$host nsenter -n -t "$(<"$TEMP/pids/$host")" "$program" --ready-fd 7 "${@:3}" \
-		7<>"$ready" 2>>"$TEMP/$host/log/$program" 3>&- &
-	echo $! >"$TEMP/pids/$host.$program"
-	read -r -t "$WAIT_SECONDS" _ <>"$ready" || return 1
+	# The pipe is open here before the daemon starts: a pipe that nobody has open forgets the daemon's newline.
+	{
+		DDB_HOME=$TEMP/$host nsenter -n -t "$(<"$TEMP/pids/$host")" "$program" --ready-fd 7 "${@:3}" 2>>"$TEMP/$host/log/$program" 3>&- &
+		echo $! >"$TEMP/pids/$host.$program"
+		read -r -t "$WAIT_SECONDS" -u 7 _ || return 1
+	} 7<>"$ready"
 	rm "$ready"
 }
 
