@@ -103,7 +103,7 @@ overwrites() {
 	figure 'overwrites bytes' "$(jq -n "($(written) - $before) / 3 / ($(value overwrites) * $time * 1024)")"
 }
 
-# Of ddb, time counts until all is applied.
+# Of ddb, time counts until all is applied and merged.
 larger_items() {
 	local size round system running=(ddb)
 	start_ddb

@@ -20,7 +20,8 @@ def row: "| " + join(" | ") + " |";
 
   "# Ten thousand items, and a million", "",
   "Written by `make bench ARGS=--large`, at \($m.commit), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
-  "Other work took \($m.busy) % of the cores before. Items of 1 KB, \($m.connections) connections, the load generator on the same cores. Figures are medians of \($m.rounds) rounds, in which the model (t/bench/model.c) had its turn after ddb; ratios are those of neighbours, and a million items are compared with ten thousand by what both are to the model.", "",
+  "Other work took \($m.busy) % of the cores before. Items of 1 KB, \($m.connections) connections, the load generator on the same cores. Figures are medians of \($m.rounds) rounds, in which the model (t/bench/model.c) had its turn after ddb; ratios are those of neighbours, and a million items are compared with ten thousand by what both are to the model.",
+  "With items of 4 KB and 100 KB, the time of ddb counts until the merges that follow a round have ended.", "",
   (["", "wanted", "is", ""] | row), "|---|---|--:|---|",
   least("puts, a million items / ten thousand"; 0.75; against("many puts"; "few puts")),
   seen("the same for ten minutes without a pause, by the rates alone"; ratio("overwrites"; "few puts")),

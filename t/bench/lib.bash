@@ -39,7 +39,7 @@ ddb_processes() { # HOME
 	ps -o comm=,pid= --ppid "$p" | sed 's/^ddb-//'
 }
 
-# Nothing waits to be applied.  Builds of before count only what the stores were given.
+# Nothing waits to be applied, and no merge is under way.  Builds of before count only what the stores were given.
 ddb_drained() { # HOME
 	bin/ddb metrics --home "$1" | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
 }

@@ -50,7 +50,9 @@ def op_name: {"put": "puts", "get": "strong gets", "eventual": "eventual gets"}[
   ([$m.busy, $lines[].busy_after // empty] | "Other work took \(map("\(.) %") | join(" and ")) of the cores before and after"
 	+ if max > 10 then ": **the machine was not quiet**." else "." end),
   "\($m.connections) connections, the load generator on the same cores; \($m.rounds) round\(if $m.rounds == 1 then "" else "s" end) of \($m.seconds) s a measurement, systems taking turns.",
-  "Of ddb, time counts until everything acknowledged is applied too. The model is the physical limit (t/bench/model.c); dynalite is one process, etcd three nodes behind their JSON gateway, asked at the leader.",
+  "Of ddb, time counts until everything acknowledged is applied too, and merges of the store have ended. Merges take a tenth of a core once writing has stopped, so short rounds of large items look slow.",
+  "While clients wrote, ddb answered these puts a second: \($sizes | map(. as $size | "\(middle("ddb"; "put"; $size; .throughput) | count) of \(size_name)") | join(", ")).",
+  "The model is the physical limit (t/bench/model.c); dynalite is one process, etcd three nodes behind their JSON gateway, asked at the leader.",
   "Tables have 10,000 items, that for items of 100 KB has 1,000. LARGE.md has a million items, and stricter targets.",
   "Ratios hold from machine to machine better than figures do.",
   ($lines | map(select(.left_out).left_out) | if length > 0 then "", "Left out: \(join(", "))." else empty end),
