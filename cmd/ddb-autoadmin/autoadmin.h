@@ -311,6 +311,7 @@ struct aa {
 	size_t njobs;
 	bool job_running;
 	TAILQ_HEAD(, await) awaits;              /* oldest first */
+	uint64_t await_ms;                       /* how long one waits at most */
 
 	struct push_link *links;                 /* push.c */
 	size_t nlinks;

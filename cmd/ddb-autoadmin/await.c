@@ -8,8 +8,6 @@
 #include "clock.h"
 #include "mem.h"
 
-#define AWAIT_MS_MAX 1000
-
 struct await {
 	TAILQ_ENTRY(await) all;
 	uint64_t conn, rid, until_ms;
@@ -29,7 +27,7 @@ static void add(struct aa *a, const struct await *like)
 	w = mem_copy(like, sizeof *like);
 	w->answer = bytes_copy(like->answer);
 	w->name = bytes_copy(like->name);
-	w->until_ms = clock_ms() + AWAIT_MS_MAX;
+	w->until_ms = clock_ms() + a->await_ms;
 	TAILQ_INSERT_TAIL(&a->awaits, w, all);
 }
 

@@ -12,7 +12,7 @@
 static struct daemon d = DAEMON_INIT;
 static struct aa aa = { .d = &d };
 static const char *listen_addr;
-static uint64_t lease_ms = 6000, replace_ms, split_bytes = AA_SPLIT_BYTES, split_hot_ms = AA_SPLIT_HOT_MS;
+static uint64_t lease_ms = 6000, await_ms = 1000, replace_ms, split_bytes = AA_SPLIT_BYTES, split_hot_ms = AA_SPLIT_HOT_MS;
 static struct figures figures;
 static uv_timer_t tick;
 
@@ -20,6 +20,7 @@ static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('l', "listen", "ADDR", "listen there and not where the cluster file says", &listen_addr),
 	OPT_MS(0, "lease", "TIME", "how long one that has died stays the active one", &lease_ms, 300, 60000),
+	OPT_MS(0, "table-wait", "TIME", "the answer to a change of a table waits so long for the table to be ready (1s)", &await_ms, 0, 8000),
 	OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew elsewhere when it is down for so long", &replace_ms, 1000, 30 * 86400000ull),
 	OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &split_bytes, 0, 1ull << 50),
 	OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &split_hot_ms, 0, 86400000),
@@ -113,6 +114,7 @@ static int serve(struct aa *a)
 		return DDB_EXIT_USAGE;
 	a->owner = owner_of(addr);
 	a->lease_ms = lease_ms;
+	a->await_ms = await_ms;
 	a->replace_ms = replace_ms;
 	a->split_bytes = split_bytes;
 	a->split_hot_ms = split_hot_ms;
