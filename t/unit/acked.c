@@ -70,14 +70,4 @@ static void remove_home(void)
 	free(dir);
 }
 
-TEST(begins)
-{
-	make_home();
-}
-
-TEST(ends)
-{
-	remove_home();
-}
-
-CHECK_MAIN(X(begins) X(reads_the_golden_file) X(writes_the_golden_file) X(goes_on_with_the_same_table_and_begins_anew_with_another) X(ends))
+CHECK_MAIN(make_home(); X(reads_the_golden_file) X(writes_the_golden_file) X(goes_on_with_the_same_table_and_begins_anew_with_another) remove_home();)

@@ -1,4 +1,6 @@
 /* store_runs under overwrites that never pause: merging keeps up, because new rows wait for it. */
+#include <sched.h>
+
 #include "cmd/ddb-node/disk/store_runs_impl.h"
 #include "cmd/ddb-node/store/plan.h"
 #include "dice.h"
@@ -34,11 +36,25 @@ static void write_rows(struct bench *b, uint64_t slot, unsigned first)
 	WAIT(b, b->slot + UNDER_WAY > slot);
 }
 
+/*
+ * The store's thread merges whenever it finds no batch, so a writer that lags makes the test too easy.  On one core the writer goes first,
+ * because that thread has the lower priority.
+ */
+static void keep_to_one_core(void)
+{
+	cpu_set_t one;
+
+	CPU_ZERO(&one);
+	CPU_SET(sched_getcpu(), &one);
+	CHECK_INT(sched_setaffinity(0, sizeof one, &one), 0);
+}
+
 TEST(young_runs_stay_within_their_space)
 {
 	uint64_t dice = dice_seed(1), slot = 0, young_most = 0, old_most = 0;
 	struct bench b;
 
+	keep_to_one_core();
 	start_with(&b, &(struct store_runs_options){ .flush_bytes = UNIT });
 	for (unsigned i = 0; i < KEYS; i += BATCH_ROWS)
 		write_rows(&b, ++slot, i);
