@@ -86,8 +86,9 @@ cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -f
 libs     := -Wl,--as-needed,-z,relro,-z,now -luv -lsqlite3 -lcurl -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lsmartcols -lpthread -lm
 
 # $(call stamp,FILE,TEXT): FILE holds TEXT, and is written only when that changes.  What depends on it follows.
-stamp = $(shell mkdir -p $(dir $(1)))$(file >$(1).new,$(2))$(shell \
-        { cmp -s $(1).new $(1) && rm -f $(1).new || mv -f $(1).new $(1); } 2>/dev/null)
+# A make that finds it unchanged writes nothing, so that several can run at once.
+same  = $(and $(findstring <$(strip $(1))>,<$(strip $(2))>),$(findstring <$(strip $(2))>,<$(strip $(1))>))
+stamp = $(if $(and $(wildcard $(1)),$(call same,$(file <$(1)),$(2))),,$(shell mkdir -p $(dir $(1)))$(file >$(1),$(2)))
 
 # A recipe's command, said in one word unless V=1.
 quiet = $(if $(V),,@echo '  $(1)$(if $(filter build/rel,$(build)),, [$(build:build/%=%)]) $(@:$(build)/%=%)'; )
@@ -103,7 +104,7 @@ units := $(patsubst %.c,$(build)/%,$(filter t/unit/%,$(tests)))
 fuzz  := $(patsubst %.c,$(build)/%,$(filter-out t/fuzz/driver.c,$(filter t/fuzz/%,$(tests))))
 tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
 
-.PHONY: all run check lint soak bench bench-cost sim install deb image clean unit fuzz tools
+.PHONY: all run check check-all coverage lint soak bench bench-cost sim install deb image clean unit fuzz tools
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -119,7 +120,7 @@ endif
 
 # A library that is missing is named here, once and before anything is compiled.  Those who install it first come back for `all`.
 headers := uv.h sqlite3.h curl/curl.h zlib.h zstd.h libdeflate.h openssl/ssl.h uthash.h llhttp.h libsmartcols/libsmartcols.h expat.h
-ifneq ($(filter-out clean run check soak lint deb image,$(or $(MAKECMDGOALS),all)),)
+ifneq ($(filter-out clean run check check-all coverage soak lint deb image,$(or $(MAKECMDGOALS),all)),)
 ifeq ($(wildcard $(build)/headers),)
 missing := $(shell for h in $(headers); do $(CC) $(cflags) -include $$h -E -x c /dev/null >/dev/null 2>&1 || echo $$h; done)
 $(if $(missing),$(error not installed: $(missing); `contrib/install-deps build` installs what is needed))
@@ -137,14 +138,23 @@ run:
 # ONLY="unit sim" selects families; see t/run-checks.
 check:
 	contrib/install-deps build check
-	+t/run-checks $(ONLY)
+	t/run-checks $(ONLY)
+
+check-all:
+	contrib/install-deps build check check-all
+	CHECK_ALL=1 t/run-checks $(ONLY)
+
+# Of `make check`; with CHECK_ALL=1, of `make check-all`.
+coverage:
+	contrib/install-deps build check coverage $(if $(CHECK_ALL),check-all)
+	t/coverage $(ONLY)
 
 lint:
 	+t/lint
 
 soak:
-	contrib/install-deps build check
-	+SOAK=1 t/run-checks $(ONLY)
+	contrib/install-deps build check check-all
+	SOAK=1 t/run-checks $(ONLY)
 
 bench: all tools
 	t/bench/run $(ARGS)

@@ -85,6 +85,7 @@ small_tree() {
 	done
 }
 
+# bats test_tags=long
 @test "a header's change rebuilds what includes it, and nothing else" {
 	small_tree
 	make -s
@@ -96,6 +97,7 @@ small_tree() {
 	refute_output --partial common/mem.c
 }
 
+# bats test_tags=long
 @test "a change of flags rebuilds" {
 	small_tree
 	make -s
@@ -106,6 +108,7 @@ small_tree() {
 	run -0 make -q CFLAGS=-O1
 }
 
+# bats test_tags=long
 @test "a source that goes leaves the archive" {
 	small_tree
 	echo 'int gone_now(void); int gone_now(void) { return 1; }' >common/gone.c
@@ -126,6 +129,7 @@ small_tree() {
 	assert_output 'prog: unexpected "extra"; try prog --help'
 }
 
+# bats test_tags=long
 @test "make without the libraries names them and what installs them, not a compiler's error" {
 	small_tree
 	run -2 make CC='gcc -nostdinc'
@@ -136,6 +140,7 @@ small_tree() {
 	run -0 make
 }
 
+# bats test_tags=long
 @test "install honours DESTDIR and PREFIX" {
 	small_tree
 	mkdir man

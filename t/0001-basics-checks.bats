@@ -10,8 +10,9 @@ teardown() {
 empty_tree() {
 	temp_dir
 	mkdir -p "$TEMP/t"
-	cp "$DDB_ROOT/t/run-checks" "$TEMP/t"
-	printf 'all unit fuzz tools:\n\t@true\n' >"$TEMP/Makefile"
+	cp -r "$DDB_ROOT"/t/{run-checks,runner} "$TEMP/t"
+	printf '.DEFAULT:\n\t@true\n' >"$TEMP/Makefile"
+	unset CHECK_ALL SOAK QUICK JOBS
 	cd "$TEMP" || return 1
 }
 
@@ -23,17 +24,24 @@ plant() { # FAMILY, script on stdin
 
 @test "nothing to run is a failure" {
 	empty_tree
-	run -1 t/run-checks sim
+	run -1 t/run-checks bats
 	assert_equal "${lines[-1]}" "0 passed, 0 failed, 0 skipped"
+	run -1 t/run-checks sim
+	assert_output --partial 'cannot start t/sim/run-check'
+	run -2 t/run-checks simulator
+	assert_output --partial 'there is no family simulator'
 }
 
 @test "there is something to run for each family" {
-	local name missing=
 	cd "$DDB_ROOT" || return 1
-	for name in $(t/run-checks --list | awk '/^[a-z]/ && !/^bats/ { print $1 }'); do
-		[ -x "t/$name/run-check" ] || grep -q "^family_$name()" t/run-checks || missing+=" $name"
-	done
-	assert_equal "$missing" ""
+	run -0 /usr/bin/python3 -B - <<-'END'
+		import shutil, sys
+		sys.path.insert(0, "t/runner")
+		from families import FAMILIES, Depth
+		for family in FAMILIES:
+		    jobs = family.plan(Depth.SOAK).jobs
+		    assert jobs and all(shutil.which(job.command[0]) or job.command[0].startswith("build/") for job in jobs), family.name
+	END
 }
 
 @test "passes, failures and skips are counted in both notations" {
@@ -79,20 +87,96 @@ plant() { # FAMILY, script on stdin
 	assert_equal "${lines[-1]}" "1 passed, 1 failed, 0 skipped"
 }
 
-@test "families that compute run beside those that start programs, and all are reported" {
+@test "jobs that compute run beside each other, and have ended when those that start daemons begin" {
 	empty_tree
 	mkfifo met
 	plant sim <<-'S'
 		#!/bin/sh
-		read -r word <met; echo "not ok sim # heard $word"
+		read -r word <met; echo "not ok sim # heard $word"; touch computed
+	S
+	plant crash <<-'S'
+		#!/bin/sh
+		echo crash >met; echo ok crash
 	S
 	plant kill <<-'S'
 		#!/bin/sh
-		echo kill >met; echo ok kill
+		[ -e computed ] && echo ok kill
 	S
-	run -1 timeout 60 t/run-checks sim kill
-	assert_equal "${lines[-1]}" "1 passed, 1 failed, 0 skipped"
-	assert_output --partial "heard kill"
+	run -1 timeout 60 t/run-checks kill sim crash
+	assert_equal "${lines[-1]}" "2 passed, 1 failed, 0 skipped"
+	assert_output --partial "heard crash"
+}
+
+@test "the longest job begins first, and the time of each test is noted" {
+	empty_tree
+	for family in model sim crash; do
+		printf '#!/bin/sh\necho %s >>order; seq 4 | sed "s/.*/ok number &/"\n' $family | plant $family
+	done
+	printf '%s\n' 'model 5' 'sim 40' >t/runner/times
+	JOBS=1 run -0 t/run-checks model sim crash
+	assert_equal "$(xargs <order)" 'crash sim model'
+	assert_equal "$(grep -cE '^ +[0-9.]+ s  [a-z]+: number [1-4]$' <<<"$output")" 10
+	assert_equal "$(wc -l <build/check/tests)" 12
+	assert_equal "$(cut -d ' ' -f 1 build/check/times | xargs)" 'crash model sim'
+}
+
+@test "tests that are tagged long run with CHECK_ALL=1 only" {
+	empty_tree
+	printf '%s\n' '@test "short" { true; }' '# bats test_tags=figure,long' '@test "long" { true; }' >t/1000-some.bats
+	printf '%s\n' '# bats file_tags=long' '@test "also long" { true; }' >t/1001-all.bats
+	run -0 env -i PATH="${PATH#"$BATS_LIBEXEC:"}" t/run-checks bats-1
+	assert_equal "${lines[-1]}" "1 passed, 0 failed, 0 skipped"
+	run -0 env -i PATH="${PATH#"$BATS_LIBEXEC:"}" CHECK_ALL=1 t/run-checks bats-1
+	assert_equal "${lines[-1]}" "3 passed, 0 failed, 0 skipped"
+}
+
+@test "a build that fails is a failure, and no test runs" {
+	empty_tree
+	printf '.DEFAULT:\n\t@echo "x.c:1: error: no"; false\n' >Makefile
+	printf '#!/bin/sh\necho ok sim\n' | plant sim
+	run -1 t/run-checks sim
+	assert_output --partial 'x.c:1: error: no'
+	assert_equal "${lines[-1]}" "0 passed, 1 failed, 0 skipped"
+}
+
+@test "tests that disturb a shared cluster, repeat without a cause, or assert by ! are found" {
+	temp_dir
+	cp "$DDB_ROOT/t/helpers.bash" "$TEMP"
+	sed 's/^|//; s/NOT/!/' >"$TEMP/1000-some.bats" <<-'END'
+		|load helpers
+		|shared_cluster
+		|stop() {
+		|	kill -STOP "$(pid_of ddb-node b)"
+		|}
+		|@test "rude" {
+		|	stop
+		|}
+		|@test "polite" {
+		|	expect_faults
+		|	own_cluster
+		|	stop
+		|}
+		|@test "patient" {
+		|	expect_faults
+		|	NOT grep x y
+		|	true
+		|}
+	END
+	run -1 "$DDB_ROOT/t/isolation" "$TEMP"
+	assert_line --index 0 --partial '"rude" reaches for a process of the shared cluster'
+	assert_line --index 1 --partial '"patient" calls expect_faults, and causes none'
+	assert_line --index 2 --partial '1000-some.bats:16: `! COMMAND` never fails a test'
+	assert_equal "${#lines[@]}" 3
+}
+
+@test "a held port refuses connections, and a daemon can listen there" {
+	local port
+	port=$(held_port)
+	run -7 curl -sS "http://127.0.0.1:$port/"
+	run -1 /usr/bin/python3 -c "import socket; socket.socket().bind(('127.0.0.1', $port))"
+	cluster_start --port "$port"
+	curl -fsS "http://127.0.0.1:$port/"
+	cluster_stop
 }
 
 # A fuzz target with a bug behind the letters "ab".

@@ -48,7 +48,7 @@ no_children() {
 }
 
 # bats test_tags=figure
-@test "cluster: a clean restart keeps what was written and serves within a second" {
+@test "cluster: a clean restart keeps what was written" {
 	cluster_start
 	create kept
 	for i in 1 2 3 4 5 6 7 8; do put kept "k$i"; done
@@ -60,6 +60,7 @@ no_children() {
 }
 
 @test "cluster: kill -9 of the supervisor ends all, and the next start has every write" {
+	expect_faults
 	cluster_start
 	create kept
 	for i in 1 2 3 4 5 6 7 8; do put kept "k$i"; done
@@ -71,6 +72,7 @@ no_children() {
 }
 
 @test "cluster: every daemon that is killed comes back, and the cluster with it" {
+	expect_faults
 	cluster_start
 	create kept
 	put kept before
@@ -84,6 +86,7 @@ no_children() {
 }
 
 @test "cluster: a wiped node comes back as another replica, and the data is whole" {
+	expect_faults
 	cluster_start
 	create kept
 	for i in 1 2 3 4 5 6 7 8; do put kept "k$i"; done
@@ -130,6 +133,7 @@ led_without() { # NODE
 
 @test "cluster: status -q prints nothing, and says how the cluster is" {
 	local node
+	expect_faults
 	cluster_start
 	wait_for ddb status -q
 	run -0 ddb status -q
@@ -148,6 +152,7 @@ led_without() { # NODE
 }
 
 @test "cluster: status shows processes, nodes and tables, and is negative when one is down" {
+	expect_faults
 	cluster_start
 	create shown
 	wait_for all_up
@@ -254,7 +259,7 @@ refuses_writes() {
 
 @test "cluster: a disk that fills up ends writes; reads, and deletes of tables, go on" {
 	need_root
-	need mkfs.ext4
+	need mkfs.ext4 e2fsprogs
 	unshare -m true 2>/dev/null || skip "needs to mount"
 	temp_dir
 	mkdir "$TEMP/small"

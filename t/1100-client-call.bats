@@ -132,7 +132,7 @@ seen() { # JQ-FILTER: over the requests
 }
 
 @test "call: nobody listening is exit 4 within a few seconds" {
-	run -4 timeout 20 ddb call GetItem --endpoint "http://127.0.0.1:$(free_port)"
+	run -4 timeout 20 ddb call GetItem --endpoint "http://127.0.0.1:$(held_port)"
 	assert_output --regexp "^ddb: http://127.0.0.1:[0-9]+: Connection refused$"
 }
 
@@ -201,7 +201,7 @@ seen() { # JQ-FILTER: over the requests
 	run -4 timeout 20 ddb call GetItem --home "$TEMP/home"
 	assert_output --partial "is not running"
 	# A shell with what ddb env said before it was stopped.
-	AWS_ENDPOINT_URL=http://127.0.0.1:$(free_port) DDB_HOME=$TEMP/home run -4 ddb call GetItem
+	AWS_ENDPOINT_URL=http://127.0.0.1:$(held_port) DDB_HOME=$TEMP/home run -4 ddb call GetItem
 	assert_line --partial "Connection refused"
 	assert_line --partial "is not running; \`ddb up --home $TEMP/home\` starts it"
 }

@@ -36,7 +36,7 @@ fill() {
 
 @test "data: ISO 639-3 goes in and comes back" {
 	local file=/usr/share/iso-codes/json/iso_639-3.json
-	[ -f "$file" ] || skip "needs iso-codes"
+	[ -f "$file" ] || skip "needs ISO 639-3: apt-get install iso-codes"
 	ddb create "$T" --key alpha_3:S
 	jq -c '.["639-3"][]' "$file" >"$DIR/in"
 	[ "$(wc -l <"$DIR/in")" -gt 7000 ]
@@ -61,7 +61,7 @@ fill() {
 	# Only people are told how far it is.
 	run -0 ddb load "$T-2" "$DIR/in"
 	assert_output ""
-	need script
+	need script bsdutils
 	run -0 script -qec "ddb load $T-2 '$DIR/in'" /dev/null
 	assert_output --regexp '[0-9]+ items, [0-9]+/s'
 	run -0 script -qec "ddb dump $T-2 '$DIR/again'" /dev/null
@@ -314,7 +314,7 @@ fill() {
 }
 
 @test "data: drop asks on a terminal" {
-	need script
+	need script bsdutils
 	ddb create "$T" --key pk:S
 	run script -qec "ddb drop $T" /dev/null <<<n
 	ddb desc "$T"
@@ -334,14 +334,15 @@ fill() {
 }
 
 # bats test_tags=figure
-@test "data: get is answered within 15 ms" {
+@test "data: get gives the same answer each time" {
 	local began took=()
 	fill
 	for _ in {1..9}; do
 		began=$(now_ms)
-		ddb get "$T" Bach Air >/dev/null
+		ddb get "$T" Bach Air >>"$BATS_TEST_TMPDIR/answers"
 		took+=($(($(now_ms) - began)))
 	done
+	assert_equal "$(uniq -c "$BATS_TEST_TMPDIR/answers" | awk '/"Air"/ { print $1 }')" 9
 	figure 'ddb get' 15 "${took[@]}"
 }
 

@@ -405,7 +405,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 }
 
 @test "wire: a dump tells a terminal how far it is, not at every page" {
-	need script
+	need script bsdutils
 	local item='{"pk":{"S":"a"},"size":{"N":"1"}}' pages=() i
 	for i in $(seq 200); do pages+=("200 {\"Items\":[$item],\"Count\":1,\"LastEvaluatedKey\":$item}"); done
 	answers "200 $TABLE" "$NO_TTL" "${pages[@]}" '200 {"Items":[],"Count":0}'

@@ -125,22 +125,18 @@ described() { # TABLE
 	assert [ -s "all/.$T.jsonl" ]
 	run -2 ddb dump --all all
 	assert_output --partial 'all: not empty, there is '
-	# Only these two: other tests make and drop tables meanwhile.
+	# Only these two: other tests have left tables, too.
 	mkdir some
 	cp "all/$T.jsonl" "all/.$T.jsonl" some
 	ddb dump "$T" --no-schema | sort >items
 	described "$T" >described
-	(
-		unset TEMP
-		cluster_start
-		trap 'cluster_stop; temp_remove' EXIT
-		ddb load --all some
-		diff items <(ddb dump "$T" --no-schema | sort)
-		diff described <(described "$T")
-		[ "$(ddb ttl "$T") $(ddb tag "$T")" = 'expires team=sound' ]
-		[ "$(ddb tables | xargs)" = ".$T $T" ]
-		[ "$(ddb get ".$T" AP8= --typed)" = '{"id":{"B":"AP8="},"s":{"SS":["x"]}}' ]
-	)
+	own_cluster
+	ddb load --all some
+	diff items <(ddb dump "$T" --no-schema | sort)
+	diff described <(described "$T")
+	[ "$(ddb ttl "$T") $(ddb tag "$T")" = 'expires team=sound' ]
+	[ "$(ddb tables | xargs)" = ".$T $T" ]
+	[ "$(ddb get ".$T" AP8= --typed)" = '{"id":{"B":"AP8="},"s":{"SS":["x"]}}' ]
 }
 
 @test "dump: load --all refuses what is no whole dump" {

@@ -7,7 +7,7 @@ ESC=$'\e]0;title\a'                  # would rename the window
 CSI=$'\u009b31m'                     # begins a control sequence, in one character
 
 setup() {
-	need script
+	need script bsdutils
 	T=tab$BATS_TEST_NUMBER
 	ddb create "$T" --key "k$CSI:S" --global "by-x=x$ESC"
 	ddb put "$T" "$(jq -nc --arg k "k$CSI" --arg v "two"$'\n'"lines$ESC$CSI" --arg x "x$ESC" '{($k): "a", v: $v, ($x): "\u007f"}')"

@@ -69,7 +69,7 @@ setup() {
 }
 
 @test "sql: the AWS CLI" {
-	command -v aws >/dev/null || skip 'needs awscli'
+	need aws awscli
 	eval "$(ddb env)"
 	unset -f aws
 	ddb put "$T" '[{"pk":"a","n":1},{"pk":"a","n":2},{"pk":"b","n":1}]'

@@ -71,6 +71,8 @@ last_says() { # NODE true|false
 
 @test "top: connections stay open between two looks, and a node that was started again is seen again" {
 	local top before node
+	expect_faults
+	own_cluster
 	ddb top --interval 200ms --json >"$BATS_TEST_TMPDIR/out" 3>&- &
 	top=$!
 	wait_for has_reports 1
@@ -122,7 +124,7 @@ pressed() { # KEY
 }
 
 @test "top: on a terminal it has a screen of its own, and leaves it at q and at Ctrl-C" {
-	need script
+	need script bsdutils
 	for key in q '\x03'; do
 		run -0 pressed "$key"
 		run -0 sed 1d "$BATS_TEST_TMPDIR/screen"                 # without what script says itself
@@ -132,7 +134,7 @@ pressed() { # KEY
 }
 
 @test "top: a signal ends it, and the terminal is as before" {
-	need script
+	need script bsdutils
 	local out=$BATS_TEST_TMPDIR/screen code=0
 	: >"$out"
 	script -qefc 'echo $$ >"$BATS_TEST_TMPDIR/pid"; exec ddb top --interval 200ms' "$out" >/dev/null </dev/null 3>&- &

@@ -163,7 +163,7 @@ says() {
 }
 
 @test "bench: nobody listens: exit 4; https: exit 2" {
-	run -4 ddb bench --endpoint "http://127.0.0.1:$(free_port)" --timeout 500ms
+	run -4 ddb bench --endpoint "http://127.0.0.1:$(held_port)" --timeout 500ms
 	run -2 ddb bench --endpoint https://127.0.0.1:1
 	assert_output --partial "plain HTTP only"
 }

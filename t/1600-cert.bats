@@ -86,9 +86,9 @@ serve() { # PROGRAM OPTION...
 @test "cert: a router or a client cannot act as a node or as autoadmin" {
 	local node autoadmin elsewhere pid
 	SERVING=()
-	elsewhere=tls:127.0.0.2:$(free_port)              # nobody is there
-	node=tls:127.0.0.1:$(free_port)
-	autoadmin=tls:127.0.0.1:$(free_port)
+	elsewhere=tls:127.0.0.2:$(held_port 127.0.0.2)              # nobody is there
+	node=tls:127.0.0.1:$(held_port)
+	autoadmin=tls:127.0.0.1:$(held_port)
 	printf '%s\n' 'format 1' 'cluster 000102030405060708090a0b0c0d0e0f' "node 1 a zone a addr $node incarnation 1" "memds $elsewhere" \
 		"autoadmin $autoadmin" "router $elsewhere" >"$DDB_HOME/cluster"
 	ddb cert host 127.0.0.1

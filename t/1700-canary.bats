@@ -12,7 +12,7 @@ teardown() {
 
 # In the background, and ready: $CANARY_PID, and its page at $PAGE.
 canary_start() { # OPTION...
-	PAGE=http://127.0.0.1:$(free_port)
+	PAGE=http://127.0.0.1:$(held_port)
 	ddb-canary --home "$DDB_HOME" --zone paris --listen "${PAGE#http://}" --log-level debug "$@" 2>"$TEMP/canary.log" 3>&- &
 	CANARY_PID=$!
 	wait_for curl -fsS "$PAGE/"
@@ -24,6 +24,7 @@ status_is() { # JQ-CONDITION
 
 @test "canary: it sees that requests fail, tells it, and notes it" {
 	local router
+	expect_faults
 	cluster_start
 	canary_start --alarm "cat >>$TEMP/alarms"
 	wait_for status_is '.five_minutes.sent >= 12'
@@ -70,6 +71,7 @@ status_is() { # JQ-CONDITION
 
 @test "canary: what was acknowledged is there after a crash of everything, and what is lost is found" {
 	local file
+	expect_faults
 	cluster_start
 	file=$DDB_HOME/acknowledged/paris
 	canary_start --ledger

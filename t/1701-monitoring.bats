@@ -17,6 +17,7 @@ promtool_get() {
 	cp "$DDB_ROOT/$RULES" "$DDB_ROOT/t/prometheus/ddb.test.yml" .
 }
 
+# bats test_tags=long
 @test "monitoring: alarms rise when they should, and only then" {
 	promtool_get
 	run -0 usr/bin/promtool check rules ddb.rules.yml
@@ -32,7 +33,7 @@ metrics_are_there() {
 @test "monitoring: every metric that a rule or the dashboard names exists" {
 	local page canary
 	cluster_start
-	page=127.0.0.1:$(free_port)
+	page=127.0.0.1:$(held_port)
 	ddb-canary --listen "$page" 2>"$TEMP/canary.log" 3>&- &
 	canary=$!
 	wait_for metrics_are_there

@@ -33,7 +33,7 @@ lists_tables() {
 }
 
 @test "systemd: the units of single processes are right" {
-	need systemd-analyze
+	need systemd-analyze systemd
 	temp_dir
 	cp "${units[@]}" "$DDB_ROOT/contrib/systemd/ddb.service" "$TEMP"
 	sed -i "s#/usr/local/bin#$DDB_ROOT/bin#" "$TEMP"/*.service
@@ -44,6 +44,7 @@ lists_tables() {
 
 @test "systemd: their commands run a cluster that ddb up has made" {
 	local n
+	expect_faults
 	cluster_start
 	ddb create music --key artist:S
 	ddb down

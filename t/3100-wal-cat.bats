@@ -109,6 +109,7 @@ f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1)[0]; f.seek
 	run -0 ddb-wal verify "$WAL"
 }
 
+# bats test_tags=long
 @test "wal: every flipped bit in what was synced is found" {
 	local n=0 i offset rc
 	for i in $(seq 1 40); do

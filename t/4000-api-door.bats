@@ -172,6 +172,7 @@ readable() {
 
 @test "door: keys are read again when their file changes, at once on SIGHUP" {
 	local pid
+	own_cluster
 	printf '\n[more]\naws_access_key_id = AKIAMORE\naws_secret_access_key = moremoremore\n' >>"$DDB_HOME/credentials"
 	pid=$(pgrep -f "ddb-router.*--home.*$DDB_HOME" | head -1)
 	kill -HUP "$pid"
@@ -215,6 +216,7 @@ readable() {
 }
 
 @test "door: 15 MB of anything small take little time and memory" {
+	own_cluster
 	run -0 python3 - "$(pgrep -f "ddb-router --home $DDB_HOME " | head -1)" <<-'END'
 		import json, os, re, subprocess, sys
 		def used():

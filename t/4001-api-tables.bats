@@ -160,7 +160,7 @@ OPV='One or more parameter values were invalid:'
 }
 
 @test "tables: the AWS CLI makes one, writes, reads, queries and scans its 4 partitions, and drops it" {
-	need /usr/bin/aws
+	need /usr/bin/aws awscli
 	local puts
 	run -0 awscli dynamodb create-table --table-name cli --billing-mode PAY_PER_REQUEST \
 		--attribute-definitions AttributeName=pk,AttributeType=S --key-schema AttributeName=pk,KeyType=HASH

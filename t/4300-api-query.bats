@@ -54,6 +54,7 @@ invalid() { # OPERATION REQUEST MESSAGE
 	refused "$1" "$2" ValidationException "$3"
 }
 
+# bats test_tags=long
 @test "query: every comparison of the sort key, both ways, in pages of any size" {
 	while IFS='|' read -r condition values want; do
 		for limit in 3 25; do

@@ -122,8 +122,9 @@ counted() { # TABLE N
 	wait_for counted count 10
 }
 
+# bats test_tags=long
 @test "tables: Terraform's and CloudFormation's way with one, by the AWS CLI" {
-	need /usr/bin/aws
+	need /usr/bin/aws awscli
 	local arn=arn:aws:dynamodb:us-east-1:000000000000:table/terra
 	run -0 awscli dynamodb create-table --table-name terra --billing-mode PROVISIONED \
 		--provisioned-throughput ReadCapacityUnits=1,WriteCapacityUnits=1 --tags Key=stage,Value=test \
@@ -165,8 +166,9 @@ no_index_moves() { # TABLE
 	[ "$(described "$1" '[.TableStatus, ([.GlobalSecondaryIndexes[]?.IndexStatus] | unique)]')" = '["ACTIVE",["ACTIVE"]]' ]
 }
 
+# bats test_tags=long
 @test "tables: Terraform's way with one that has indexes, by the AWS CLI" {
-	need /usr/bin/aws
+	need /usr/bin/aws awscli
 	local arn=arn:aws:dynamodb:us-east-1:000000000000:table/formed
 	run -0 awscli dynamodb create-table --table-name formed --billing-mode PAY_PER_REQUEST --tags Key=stage,Value=test \
 		--attribute-definitions AttributeName=pk,AttributeType=S AttributeName=sk,AttributeType=N AttributeName=a,AttributeType=S \

@@ -10,15 +10,14 @@ setup_file() {
 create() {
 	post CreateTable "{\"TableName\":\"$T\",\"BillingMode\":\"PAY_PER_REQUEST\",
 		\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}],
-		\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}]}" | grep -E 'CREATING|ResourceInUse'
+		\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}]}" | grep CREATING
 }
 
 setup() {
 	T=ttl$BATS_TEST_NUMBER
 	END=end$BATS_TEST_NUMBER                 # its own, so that what nodes know of it is of this table
 	NOW=$(date +%s)
-	# Again after a 500, as SDKs do: a node that the test before has killed may only be starting.
-	wait_for create
+	create
 	wait_for active "$T"
 }
 
@@ -85,14 +84,15 @@ forgotten() {
 	[ "$(expired)" -ge 3 ]
 }
 
-@test "ttl: an item goes when its time comes" {
+@test "ttl: an item goes when its time comes, and not before" {
+	local end
 	run -0 ttl "$END" true
-	put soon "{\"N\":\"$(($(date +%s) + 2))\"}"
 	past past
 	wait_for gone past
-	has soon
+	end=$((EPOCHSECONDS + 3))
+	put soon "{\"N\":\"$end\"}"
 	wait_for gone soon
-	[ "$(date +%s)" -ge "$((NOW + 2))" ]
+	[ "$EPOCHSECONDS" -ge "$end" ]
 }
 
 @test "ttl: more than fit one slice" {
@@ -142,6 +142,9 @@ forgotten() {
 }
 
 @test "ttl: it goes on when nodes restart and others lead" {
+	expect_faults
+	own_cluster --sweep 50ms --ttl-change 0
+	setup
 	run -0 ttl "$END" true
 	for node in a b c; do
 		past "before-$node"

@@ -3,7 +3,7 @@ load helpers
 shared_cluster
 
 conforms() { # DIRECTORY...
-	[ -d "$DDB_ROOT/t/sdk/node_modules/@aws-sdk" ] || skip "t/sdk/node_modules is missing: npm install --prefix t/sdk"
+	need_npm @aws-sdk
 	run node --no-warnings "$DDB_ROOT/t/sdk/conformance/run.mjs" "$@"
 	grep -v '^ok ' <<<"$output"
 	echo "# $BATS_TEST_DESCRIPTION: ${lines[-1]#\# }" >&3

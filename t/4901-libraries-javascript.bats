@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What people use above the AWS SDK for JavaScript, as its own documentation shows it: t/sdk/libraries.
+# bats file_tags=long
 load helpers
 shared_cluster
 
@@ -9,7 +10,7 @@ setup_file() {
 }
 
 library() { # FILE PACKAGE
-	[ -d "$DDB_ROOT/t/sdk/node_modules/$2" ] || skip "t/sdk/node_modules is incomplete: npm ci --prefix t/sdk"
+	need_npm "$2"
 	run node --no-warnings --test "$DDB_ROOT/t/sdk/libraries/$1.test.mjs"
 	echo "$output"
 	assert_success

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What people use above boto3, as its own documentation shows it: t/sdk/python.  The packages come from conda-forge, 100 MB.
+# bats file_tags=long
 load helpers
 shared_cluster
 

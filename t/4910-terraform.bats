@@ -2,6 +2,7 @@
 # Terraform with AWS's provider, both unmodified.  `make check` has them make tables, and lock a state.  With SOAK=1, or
 # `make soak ONLY=terraform`, they also change, import and destroy tables, and OpenTofu does the same.
 # The programs come from conda-forge, 330 MB, and stay in build/conda/terraform, where they take 1.4 GB.
+# bats file_tags=long
 load helpers
 
 setup_file() {

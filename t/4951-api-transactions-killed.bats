@@ -58,31 +58,38 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 	wait_for settled
 }
 
+@test "transactions: until one whose coordinator stopped is decided, its items refuse writes and keep their values" {
+	local step
+	for step in prepared committed; do
+		export DDB_FAULT=tx.$step:EIO:2              # the second transaction gets so far and no further
+		daemon_options ddb-node --lease 10s --lock 10m       # no node asks the ledger about it while this test runs
+		cluster_start
+		table_make even
+		table_make odd
+		succeeds first first
+		run -0 both k token
+		assert_output --partial InternalServerError
+		run -0 plain even k
+		refused TransactionConflictException 'Transaction is ongoing for the item'
+		run -0 both k another 'SET touched = :x'
+		assert_output --partial '[TransactionConflict, TransactionConflict]'
+		assert_equal "$(value even k) $(value odd k)" '- -'
+		cluster_teardown
+	done
+}
+
 # bats test_tags=figure
-@test "transactions: a coordinator that stops between two steps leaves nothing half done, and no lock for 5 s" {
-	local step began one several values
+@test "transactions: a coordinator that stops between two steps leaves nothing half done, and its locks go" {
+	local step
+	expect_faults
 	for step in begun prepared committed finished; do
 		export DDB_FAULT=tx.$step:EIO:2              # the second transaction gets so far and no further
 		cluster_start
 		table_make even
 		table_make odd
 		succeeds first first
-		began=$(now_ms)
 		run -0 both k token
 		assert_output --partial InternalServerError
-		case $step in
-		prepared | committed)
-			one=$(plain even k | jq -r '.__type + ": " + .message')
-			several=$(both k another 'SET touched = :x')        # when it comes too late to be refused, no figure changes
-			values="$(value even k) $(value odd k)"
-			# Two seconds after a transaction began, nodes ask the ledger about it.  On a slow machine that may be now.
-			if [ $(($(now_ms) - began)) -lt 1900 ]; then
-				assert_regex "$one" 'TransactionConflictException: Transaction is ongoing for the item$'
-				assert_regex "$several" '\[TransactionConflict, TransactionConflict\]'
-				assert_equal "$values" '- -'
-			fi
-			;;
-		esac
 		run -0 locked_for k
 		figure "$step: locked" 5000 "$output"
 		case $step in
@@ -103,6 +110,7 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 # bats test_tags=figure
 @test "transactions: locks outlive kill -9 of everything, and are decided as the ledger says" {
 	local step
+	expect_faults
 	for step in prepared committed; do
 		export DDB_FAULT=tx.$step:EIO:2
 		cluster_start
@@ -130,7 +138,9 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 	done
 }
 
+# bats test_tags=long
 @test "transactions: routers die between two phases under load, and every transfer happens once" {
+	expect_faults
 	# The seventeenth commit of each life is its last.
 	export DDB_FAULT=tx.prepared:kill:23,tx.committed:kill:17
 	cluster_start
@@ -155,6 +165,7 @@ kill_leaders() {
 }
 
 @test "transactions: leaders die under load, and the total never changes" {
+	expect_faults
 	cluster_start
 	bank_open
 	bank_with kill_leaders

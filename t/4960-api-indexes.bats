@@ -48,6 +48,7 @@ unexpired() { # TABLE: items with a time that is over
 	run ! grep -q 'of 800$' <<<"$output"
 }
 
+# bats test_tags=long
 @test "indexes: one is made of 20,000 items, and one dropped, while others write" {
 	indexes create "$T" local-all global-all
 	indexes fill "$T" --pks 200 --sks 100

@@ -61,8 +61,10 @@ backfilling_or_filled() {
 	backfilling "$1" || index_is tab "$1" '["ACTIVE","ACTIVE",null]'
 }
 
+# bats test_tags=long
 @test "indexes: whoever dies in the middle of a backfill, the index is made, and one that is dropped goes" {
 	local victim adding rounds=0 middle=0
+	expect_faults
 	cluster_start
 	indexes create tab local-all global-all
 	indexes fill tab "${FILLED[@]}"
@@ -110,6 +112,7 @@ in_creation() { # TABLE
 
 @test "indexes: autoadmin dies while a table with indexes is made, which is there with all of them, or not at all" {
 	local n made=0
+	expect_faults
 	cluster_start
 	for n in 1 2; do
 		ask_for "tab$n"
@@ -139,6 +142,7 @@ only_catalogue() { # GROUPS: nothing but these is left
 
 @test "indexes: a table that is deleted takes the groups of its indexes along, though nodes die meanwhile" {
 	local before
+	expect_faults
 	cluster_start
 	before=$(groups_on_nodes)
 	indexes create tab
@@ -159,8 +163,10 @@ admin_active() { # SOCKET
 	"$SAY" "$DDB_HOME" router "unix:run/$1.sock" 'admin{verb="list"}' | grep -q 'admin_done{result=0 '
 }
 
+# bats test_tags=long
 @test "indexes: of three autoadmins another one finishes what the active one began" {
 	local socket adding late=0
+	expect_faults
 	cluster_start
 	FIRST=$(pid_of ddb-autoadmin)
 	for socket in second third; do

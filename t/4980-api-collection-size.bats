@@ -40,6 +40,7 @@ fill() { # up to the limit; says how many items there are
 	assert_equal "$(jq .Count <<<"$output")" "$((n - 1))"
 }
 
+# bats test_tags=long
 @test "collections: tables without local indexes have no such limit" {
 	cluster_start --collection-size 50K
 	ddb create games -k pk --sort sk:N
@@ -51,6 +52,7 @@ is_refused() { # one more item, in a new place each time
 	! put big "$SORT" >/dev/null 2>"$TEMP/why"
 }
 
+# bats test_tags=long
 @test "collections: one that shares its partition with others is parted from them first" {
 	local i
 	cluster_start --collection-size 200K --split-bytes 200K

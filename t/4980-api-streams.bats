@@ -26,13 +26,14 @@ shared_cluster
 }
 
 @test "streams: workers that share leases as KCL does get each change once, and in order" {
-	[ -d "$DDB_ROOT/t/sdk/node_modules/@aws-sdk/client-dynamodb-streams" ] || skip "t/sdk/node_modules lacks the SDK for streams: npm install --prefix t/sdk"
+	need_npm @aws-sdk/client-dynamodb-streams
 	run -0 node --no-warnings "$DDB_ROOT/t/tools/streams.mjs" kcl --items 8 --changes 1000
 	echo "# $output" >&3
 }
 
+# bats test_tags=long
 @test "streams: a worker that dies is replaced, and nothing is missing" {
-	[ -d "$DDB_ROOT/t/sdk/node_modules/@aws-sdk/client-dynamodb-streams" ] || skip "t/sdk/node_modules lacks the SDK for streams: npm install --prefix t/sdk"
+	need_npm @aws-sdk/client-dynamodb-streams
 	run -0 node --no-warnings "$DDB_ROOT/t/tools/streams.mjs" deaths --items 8 --changes 500 --deaths 3
 	echo "# $output" >&3
 }

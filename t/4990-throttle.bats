@@ -7,9 +7,9 @@ setup_file() {
 	need jq
 	THROTTLE=1 cluster_start
 	export AWS_MAX_ATTEMPTS=10                       # of the CLI and of SDKs; their usual 3 wait for two seconds at most
-	head -c 400000 /dev/zero | tr '\0' x >"$TEMP/large"
-	head -c 60000 /dev/zero | tr '\0' x >"$TEMP/medium"
-	head -c 15000 /dev/zero | tr '\0' x >"$TEMP/small"
+	head -c 400000 /dev/zero | tr '\0' x >"$BATS_FILE_TMPDIR/large"
+	head -c 60000 /dev/zero | tr '\0' x >"$BATS_FILE_TMPDIR/medium"
+	head -c 15000 /dev/zero | tr '\0' x >"$BATS_FILE_TMPDIR/small"
 }
 
 create() { # TABLE UNITS [OPTION...]
@@ -18,7 +18,7 @@ create() { # TABLE UNITS [OPTION...]
 
 # put_size TABLE KEY FILE [ATTRIBUTE]: an item of that size.  Prints the error, and fails, if it is refused.
 put_size() {
-	jq -nc --arg t "$1" --arg k "$2" --arg a "${4:-a}" --rawfile v "$TEMP/$3" \
+	jq -nc --arg t "$1" --arg k "$2" --arg a "${4:-a}" --rawfile v "$BATS_FILE_TMPDIR/$3" \
 		'{ TableName: $t, Item: { k: { S: $k }, ($a): { S: "x" }, v: { S: $v } } }' >"$BATS_TEST_TMPDIR/put"
 	post PutItem "@$BATS_TEST_TMPDIR/put" | tee "$BATS_TEST_TMPDIR/answer"
 	! grep -q ThroughputExceeded "$BATS_TEST_TMPDIR/answer"
@@ -42,6 +42,17 @@ drained() { # TABLE [ATTRIBUTE]
 	! put_size "$1" "more-$EPOCHREALTIME" small "${2:-}" && ddb limits "$1" --json | jq -se 'any(.[]; .kind == "write" and .burst == 0)'
 }
 
+# until_refused COMMAND TABLE: units come back while a test runs, on a slow machine more of them than the requests of COMMAND use.
+# So each try after the first comes behind a write that leaves the table in debt.
+until_refused() {
+	local command=$1 table=$2
+	again() {
+		put_size "$table" "more-$EPOCHREALTIME" small || :
+		"$command"
+	}
+	"$command" || wait_for again
+}
+
 @test "throttle: what is beyond is refused by the service's words, and the real CLI gets through" {
 	create words 5
 	drain words >/dev/null
@@ -63,8 +74,10 @@ drained() { # TABLE [ATTRIBUTE]
 		jq -e '.UnprocessedItems.batch | length > 0 and length < 25' "$BATS_TEST_TMPDIR/answer"
 	}
 	wait_for some
-	post BatchWriteItem "@$BATS_TEST_TMPDIR/batch" >"$BATS_TEST_TMPDIR/answer"
-	jq -e '(.UnprocessedItems.batch | length > 0) or (.__type | endswith("ProvisionedThroughputExceededException"))' "$BATS_TEST_TMPDIR/answer"
+	none() {
+		post BatchWriteItem "@$BATS_TEST_TMPDIR/batch" | jq -e '.__type | endswith("ProvisionedThroughputExceededException")'
+	}
+	until_refused none batch
 	for i in {1..40}; do echo "{\"k\":\"load$i\"}"; done | ddb load batch
 	assert_equal "$(ddb scan batch | grep -c '"load')" 40
 }
@@ -72,15 +85,16 @@ drained() { # TABLE [ATTRIBUTE]
 @test "throttle: a transaction is cancelled for that reason" {
 	create moves 5
 	drain moves >/dev/null
-	is_cancelled() {                                 # five units come back each second
+	is_cancelled() {
 		post TransactWriteItems '{"TransactItems":[{"Put":{"TableName":"moves","Item":{"k":{"S":"a"}}}},{"Delete":{"TableName":"moves","Key":{"k":{"S":"b"}}}}]}' |
 			grep TransactionCanceledException | grep -F '"Code":"ProvisionedThroughputExceeded"'
 	}
-	wait_for is_cancelled
+	until_refused is_cancelled moves
 }
 
+# bats test_tags=long
 @test "throttle: the unmodified AWS SDK for JavaScript backs off, and finishes" {
-	[ -d "$DDB_ROOT/t/sdk/node_modules/@aws-sdk" ] || skip "t/sdk/node_modules is missing: npm install --prefix t/sdk"
+	need_npm @aws-sdk
 	create sdk 5
 	drain sdk >/dev/null
 	run node "$DDB_ROOT/t/sdk/throttle.mjs" sdk
@@ -89,7 +103,6 @@ drained() { # TABLE [ATTRIBUTE]
 	assert_equal "$(grep -c '^ok ' <<<"$output")" 5
 }
 
-# Five units come back each second, so a request may get through.
 statement_is_refused() {
 	post ExecuteStatement "{\"Statement\":\"INSERT INTO capped VALUE {'k':'s$RANDOM$RANDOM'}\"}" |
 		jq -e '.throttlingReasons[0].reason == "TableWriteMaxOnDemandThroughputExceeded"'
@@ -110,11 +123,11 @@ transaction_is_refused() {
 		(.message == "Throughput exceeds the maximum OnDemandThroughput configured on table or index") and
 		(.throttlingReasons == [{ reason: "TableWriteMaxOnDemandThroughputExceeded",
 			resource: "arn:aws:dynamodb:us-east-1:000000000000:table/capped" }])' "$BATS_TEST_TMPDIR/answer"
-	wait_for statement_is_refused
-	wait_for transaction_is_refused
+	until_refused statement_is_refused capped
+	until_refused transaction_is_refused capped
 	run -0 awscli dynamodb put-item --table-name capped --item '{"k":{"S":"later"}}'
 	run -0 ddb get capped later
-	refusals_are_told() {                            # when another test ends ddb-gac, those of before are forgotten
+	refusals_are_told() {
 		for _ in {1..3}; do put_size capped more medium || :; done
 		ddb limits capped --json | jq -e '.kind == "write" and .provisioned == 5 and .refused > 0'
 	}
@@ -154,6 +167,7 @@ transaction_is_refused() {
 }
 
 @test "throttle: without a ddb-gac requests go on and limits hold; a new one knows what was used" {
+	THROTTLE=1 own_cluster
 	create alone 5
 	drain alone >/dev/null
 	kill_gac() {
@@ -175,7 +189,8 @@ drain_is_possible() {
 }
 
 # bats test_tags=figure
-@test "throttle: ddb-gac is killed and hangs under load, and no client notices" {
+@test "throttle: ddb-gac is killed and hangs under load, and no request fails" {
+	THROTTLE=1 own_cluster
 	gac_of() {
 		pgrep -f "ddb-gac --home $DDB_HOME "
 	}

@@ -52,10 +52,9 @@ heat() { # TABLE
 
 @test "caps: batches hand back what is too much, and transactions are cancelled for that reason" {
 	heat several
-	wait_for put_large several hot                   # as soon as it has something: 391 units, so that it has nothing for 78 s
+	wait_for put_large several hot                   # as soon as it has something: 391 units, so that it is in debt for 30 s
 	run post BatchWriteItem '{"RequestItems":{"several":[{"DeleteRequest":{"Key":{"k":{"S":"hot"}}}}]}}'
 	assert_output --partial TableWriteKeyRangeThroughputExceeded
-	for i in {1..20}; do echo "{\"k\":\"cool$i\"}"; done | ddb load several
 	post BatchWriteItem "$(jq -nc '{ RequestItems: { several: [("hot", "cool1", "cool2", "cool3", "cool4") | { DeleteRequest: { Key: { k: { S: . } } } }] } }')" \
 		>"$BATS_TEST_TMPDIR/batch"
 	jq -e '.UnprocessedItems.several | any(.[]; .DeleteRequest.Key.k.S == "hot") and length < 5' "$BATS_TEST_TMPDIR/batch"

@@ -104,6 +104,7 @@ is_left_alone() { # TABLE WHY
 	assert_equal "$(partitions log)" 10
 }
 
+# bats test_tags=long
 @test "hot: a partition of a global index is split, too" {
 	ddb create colours --key k:S --provisioned 10:10 --global by-a=a:S
 	paint() {

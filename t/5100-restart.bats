@@ -66,13 +66,14 @@ killed() {
 }
 
 # bats test_tags=figure
-@test "restart: a fresh home serves within a second, its first table included" {
+@test "restart: a fresh home serves, its first table included" {
 	temp_dir
 	measure "a fresh home" 1000 fresh
 }
 
 # bats test_tags=figure
-@test "restart: after ddb down a cluster serves within a second" {
+@test "restart: after ddb down a cluster serves again" {
+	expect_faults
 	cluster_start
 	create
 	began=$(now_ms)
@@ -81,7 +82,8 @@ killed() {
 }
 
 # bats test_tags=figure
-@test "restart: after kill -9 of everything a cluster serves within lease + 1 s" {
+@test "restart: after kill -9 of everything a cluster serves again" {
+	expect_faults
 	cluster_start
 	create
 	began=$(now_ms)

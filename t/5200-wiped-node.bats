@@ -67,6 +67,7 @@ again() {
 }
 
 @test "wiped: a node whose directory vanishes under load rejoins as another replica and catches up" {
+	expect_faults
 	cluster_start
 	load_begin
 	wipe node-b
@@ -76,7 +77,9 @@ again() {
 	equal
 }
 
+# bats test_tags=long
 @test "wiped: a node whose log alone vanishes does the same" {
+	expect_faults
 	cluster_start
 	load_begin
 	wipe node-b/wal
@@ -89,7 +92,9 @@ again() {
 	equal
 }
 
+# bats test_tags=long
 @test "wiped: a node whose stores alone vanish does the same" {
+	expect_faults
 	cluster_start
 	load_begin
 	wipe node-b/store
@@ -100,6 +105,7 @@ again() {
 }
 
 @test "wiped: a directory that vanishes between kill -9 of everything and ddb up" {
+	expect_faults
 	cluster_start
 	load_begin
 	kill_all
@@ -111,7 +117,9 @@ again() {
 	equal
 }
 
+# bats test_tags=long
 @test "wiped: one node after the other, and what the first ones knew is still there" {
+	expect_faults
 	cluster_start
 	load_begin
 	wipe node-b
@@ -143,6 +151,7 @@ replaced_in_b() { # OLD NEW
 }
 
 @test "wiped: a node gets what is no longer in anybody's log as snapshots, under load" {
+	expect_faults
 	temp_dir
 	little_log
 	cluster_start
@@ -158,7 +167,9 @@ replaced_in_b() { # OLD NEW
 	equal
 }
 
+# bats test_tags=long
 @test "wiped: a node that stood still for too long gets snapshots, and stays who it is" {
+	expect_faults
 	temp_dir
 	little_log
 	cluster_start
@@ -211,6 +222,7 @@ slow_apply() {
 }
 
 @test "damaged: bodies of synced entries are fetched from the other replicas" {
+	expect_faults
 	slow_apply
 	cluster_start
 	unset DDB_FAULT
@@ -230,7 +242,9 @@ slow_apply() {
 	[ "$(incarnation b)" -eq 2 ]
 }
 
+# bats test_tags=long
 @test "damaged: a record of which nobody knows what it was costs the node its identity, and nothing else" {
+	expect_faults
 	slow_apply
 	cluster_start
 	unset DDB_FAULT
@@ -281,7 +295,9 @@ most_are_lost() {
 	equal
 }
 
+# bats test_tags=long
 @test "damaged: the logs of two nodes at different places" {
+	expect_faults
 	slow_apply
 	cluster_start
 	unset DDB_FAULT

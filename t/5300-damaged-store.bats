@@ -54,6 +54,7 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 }
 
 @test "changed bytes in a store are never answered, and are mended" {
+	expect_faults
 	fill_and_stop
 	grep -q GOODVALUE "$DDB_HOME"/node-a/store/*
 	sed -i s/GOODVALUE/BAD_VALUE/g "$DDB_HOME"/node-a/store/*
@@ -68,7 +69,9 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 	good
 }
 
+# bats test_tags=long
 @test "a store that is no database any more does not keep the cluster from starting" {
+	expect_faults
 	fill_and_stop
 	for f in "$DDB_HOME"/node-a/store/*.run; do
 		head -c 65536 /dev/zero | tr '\0' x >"$f"
@@ -83,6 +86,7 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 
 @test "each node has lost other rows, and all of them come back" {
 	local id node
+	expect_faults
 	fill_and_stop
 	mapfile -t id < <(in_order)
 	assert_equal "${#id[@]}" "$ITEMS"
@@ -102,8 +106,10 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 	assert_equal "$(ddb get items 0 | jq -r .value)" new
 }
 
+# bats test_tags=long
 @test "a row that no node has whole is told, and its table comes from the archive" {
 	local id node
+	expect_faults
 	fill_and_stop
 	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb backup items

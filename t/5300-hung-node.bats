@@ -2,8 +2,9 @@
 load helpers
 
 # bats test_tags=figure
-@test "a leader that hangs for 5 s keeps no request for longer than 4 s" {
+@test "requests to a leader that hangs are taken back, and all are answered while it still hangs" {
 	local leader node
+	expect_faults
 	cluster_start
 	ddb create tab --key pk:S
 	node=$(ddb status --json | jq -r '[.cluster.tables[].partitions[].replicas[] | select(.role == "leader").node] | group_by(.) | max_by(length)[0]')

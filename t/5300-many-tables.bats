@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A cluster with many tables comes back from a clean stop and from kill -9.  DynamoDB's own limit, with an index each:
 #
-#	TABLES=2500 INDEXES=1 ROUNDS=10 BATS_TEST_TIMEOUT=7200 bats t/5300-many-tables.bats
+#	TABLES=2500 INDEXES=1 ROUNDS=10 bats t/5300-many-tables.bats
 #
 # prints how long each restart took until a put on the first, the middle and the last table had worked.
 load helpers
@@ -44,6 +44,7 @@ check() { # WHAT
 # bats test_tags=figure
 @test "many tables come back, whatever ended the cluster" {
 	local i took=()
+	expect_faults
 	cluster_start
 	"$DDB_ROOT/t/tools/many-tables" "$TABLES" "$INDEXES"
 	for ((i = 1; i <= ROUNDS; i++)); do

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Homes that commit 843bfbd made open whole, with the transactions that were under way: t/golden/make-home says how they came about, and
 # t/golden/home-v1.json what is in them.
+# prepare: t/tools/earlier 843bfbd
 load helpers
 
 WHAT=$DDB_ROOT/t/golden/home-v1.json
@@ -91,6 +92,7 @@ opens() { # HOW IT WAS STOPPED
 	opens killed
 }
 
+# bats test_tags=long
 @test "an old home: ddb up says that there is no way back, and the old nodes refuse the new stores without harm" {
 	local old rc=0
 	old=$("$DDB_ROOT/t/tools/earlier" 843bfbd) || rc=$?

@@ -2,7 +2,7 @@
 # A node dies and stays away.  Another node of its zone takes the log of its partitions within seconds, and gives it up when the node is back.
 # How long it takes until each new write is on three disks again is measured for ROUNDS deaths.  20 times, with 20,000 items beside the load:
 #
-#	ROUNDS=20 ITEMS=20000 BATS_TEST_TIMEOUT=3600 bats -f seconds t/5500-log-replicas.bats
+#	ROUNDS=20 ITEMS=20000 bats -f "three disks" t/5500-log-replicas.bats
 load helpers
 load load
 
@@ -90,9 +90,10 @@ dies() { # NODE
 	MS=$(($(now_ms) - began))
 }
 
-# bats test_tags=figure
-@test "log replicas: after kill -9 of a node under load, three disks have each new write within seconds" {
+# bats test_tags=figure,long
+@test "log replicas: after kill -9 of a node under load, three disks have each new write again" {
 	local took=() round rounds=${ROUNDS:-3}
+	expect_faults
 	nodes_start "a a" "b b" "c c" "d a" "e b" "f c"
 	[ "$ITEMS" -eq 0 ] || ddb bench --load --items "$ITEMS" --duration 0 >/dev/null
 	load_begin
@@ -115,6 +116,7 @@ dies() { # NODE
 
 @test "log replicas: the only one that has the newest writes gives them to the next leader" {
 	local round
+	expect_faults
 	nodes_start "a a" "b b" "c c" "d a"
 	ddb create marks --key id:S >/dev/null
 	load_begin
@@ -136,7 +138,9 @@ dies() { # NODE
 	load_end
 }
 
+# bats test_tags=long
 @test "log replicas: one becomes an ordinary replica when nobody comes back" {
+	expect_faults
 	nodes_start "a a" "b b" "c c" "d a" -- --replace-after 2s
 	load_begin
 	ready

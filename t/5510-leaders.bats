@@ -16,6 +16,7 @@ restarted() { # NODE PID
 
 @test "leaders: a node that is stopped hands over what it leads, and no request fails" {
 	local node pid
+	expect_faults
 	cluster_start
 	load_begin
 	for node in a b c; do
@@ -29,6 +30,7 @@ restarted() { # NODE PID
 }
 
 @test "leaders: a node whose disk has become slow leads nothing soon, and no request fails" {
+	expect_faults
 	temp_dir
 	mkdir "$TEMP/bin"
 	cp "$DDB_ROOT"/bin/ddb* "$TEMP/bin"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # From one version to the next and back, one process after the other, while clients go on.  The load and its judge are t/kill's.
+# prepare: t/tools/earlier 6ad2515
 load helpers
 load load
 
@@ -7,6 +8,7 @@ EARLIER=6ad2515                                  # the last version of level 1
 
 setup_file() {
 	local rc=0
+	[ -z "${QUICK:-}" ] || return 0                  # the tests that need it are long ones
 	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" $EARLIER) || rc=$?
 	[ $rc -eq 0 ] || [ $rc -eq 3 ]
 	export EARLIER_BIN
@@ -53,8 +55,10 @@ level() { # JQ-FILTER
 	"$DDB_ROOT/bin/ddb" upgrade check --json | jq -e "$1" >/dev/null
 }
 
+# bats test_tags=long
 @test "upgrade: nodes of two versions are mixed in every way under load, and nothing is lost" {
 	local new=$DDB_ROOT/bin
+	expect_faults
 	two_versions
 	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive}
 	PATH=$TEMP/bin:$PATH THROTTLE=1 cluster_start
@@ -81,7 +85,9 @@ level() { # JQ-FILTER
 	load_end
 }
 
+# bats test_tags=long
 @test "upgrade: once it is finished the version before refuses the home" {
+	expect_faults
 	two_versions
 	PATH=$DDB_ROOT/bin:$PATH cluster_start
 	ddb create music --key artist:S
@@ -107,6 +113,7 @@ level() { # JQ-FILTER
 }
 
 @test "upgrade: it is not finished while a process does not answer" {
+	expect_faults
 	cluster_start
 	PAUSED=$(pgrep -f -- "ddb-node --home $DDB_HOME .*--node b")
 	kill -STOP "$PAUSED"

@@ -67,6 +67,7 @@ all_up() {
 }
 
 @test "deploy: all processes go on with other programs under load, also if it is killed in between" {
+	expect_faults
 	up_with one
 	load_begin
 	deploy two &
@@ -84,7 +85,9 @@ all_up() {
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "deploy: what does not start goes back, or with --stay by the command that it prints" {
+	expect_faults
 	up_with one
 	ddb create music --key artist:S
 	ddb put music '{"artist":"Bach"}'
@@ -106,6 +109,7 @@ all_up() {
 }
 
 @test "deploy: it stops when requests fail, and --force goes back even if nothing works" {
+	expect_faults
 	up_with_old_router
 	load_begin
 	# A router that loses a connection to a node does not know what became of its writes.  With this load some are always under way.
@@ -122,7 +126,9 @@ all_up() {
 	load_end
 }
 
+# bats test_tags=long
 @test "deploy: it goes back when requests take much longer than before" {
+	expect_faults
 	up_with_old_router
 	ddb bench --workload c --items 1000 --connections 128 --rate 300 --duration 10m >/dev/null 3>&- &
 	BESIDE+=($!)
@@ -132,8 +138,10 @@ all_up() {
 	assert_equal "$(dirname "$(readlink "/proc/$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)/exe")")" "$TEMP/one"
 }
 
+# bats test_tags=long
 @test "deploy: it goes back when a canary gets wrong answers" {
 	local home
+	expect_faults
 	up_with one
 	home=$DDB_HOME
 	# This canary does not ask the cluster, but somebody who is always wrong.
@@ -152,6 +160,7 @@ all_up() {
 
 @test "deploy: no node stops while another one is away" {
 	local paused
+	expect_faults
 	up_with one
 	paused=$(pgrep -f -- "ddb-node --home $DDB_HOME .*--node b")
 	kill -STOP "$paused"
@@ -162,6 +171,7 @@ all_up() {
 }
 
 @test "deploy: what cannot work is refused before anything changes" {
+	expect_faults
 	export DDB_HOME=$TEMP/home
 	run -2 ddb deploy "$TEMP"
 	assert_output --partial 'no programs of ddb are there'

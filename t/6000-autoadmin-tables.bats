@@ -39,6 +39,7 @@ all_active() { # N
 }
 
 @test "autoadmin: killed right after CreateTable, the table is there whole or not at all" {
+	expect_faults
 	cluster_start
 	made=0
 	for i in 1 2 3 4 5; do
@@ -62,6 +63,7 @@ all_active() { # N
 }
 
 @test "autoadmin: a table dropped while a node is down goes there as well once it is back" {
+	expect_faults
 	cluster_start
 	create gone >/dev/null
 	wait_for is_active gone
@@ -75,6 +77,7 @@ all_active() { # N
 }
 
 @test "autoadmin: with a zone down CreateTable is refused, and works again afterwards" {
+	expect_faults
 	cluster_start
 	create before >/dev/null
 	wait_for is_active before
@@ -96,6 +99,7 @@ is_read_again() {
 
 @test "autoadmin: one that has just begun waits for nodes that have not connected yet" {
 	local pid
+	expect_faults
 	cluster_start
 	pid=$(pid_of ddb-node c)
 	kill -STOP "$pid"
@@ -110,6 +114,7 @@ is_read_again() {
 }
 
 @test "autoadmin: 50 tables come and go, and no id is given out twice" {
+	expect_faults
 	cluster_start
 	for i in $(seq 50); do create "tab$i" | jq -r .TableDescription.TableId; done >"$TEMP/tables"
 	wait_for all_active 50
@@ -136,6 +141,7 @@ is_read_again() {
 }
 
 @test "autoadmin: the catalogue's leader dies during CreateTable, and what is known stays consistent" {
+	expect_faults
 	cluster_start
 	for i in 1 2 3; do
 		wait_for eval "cluster_json | jq -e '.active and ([.nodes[].up] | all)'"
@@ -146,7 +152,7 @@ is_read_again() {
 		wait "$asked" || true
 		wait_for eval "status_of tab$i | grep -qE 'ACTIVE|ResourceNotFound'"
 		if status_of "tab$i" | grep -q NotFound; then
-			! grep -q CREATING "$TEMP/answer.$i"
+			refute grep CREATING "$TEMP/answer.$i"
 			wait_for eval "create tab$i | grep -qE 'CREATING|already exists'"
 		fi
 		wait_for is_active "tab$i"
@@ -159,6 +165,7 @@ is_read_again() {
 
 # bats test_tags=figure
 @test "autoadmin: it, memds and the router die at once, and requests come back" {
+	expect_faults
 	cluster_start
 	create kept >/dev/null
 	wait_for is_active kept
@@ -177,7 +184,8 @@ is_read_again() {
 }
 
 # bats test_tags=figure
-@test "autoadmin: memds dies, and its map is whole again at once" {
+@test "autoadmin: memds dies, and its map is whole again" {
+	expect_faults
 	cluster_start
 	create kept >/dev/null
 	wait_for is_active kept
@@ -195,6 +203,7 @@ is_read_again() {
 }
 
 @test "autoadmin: it leaves with 0 while changes wait, and cannot share a socket" {
+	expect_faults
 	cluster_start
 	run -2 timeout 60 ddb-autoadmin --home "$DDB_HOME"
 	assert_output --partial autoadmin.sock

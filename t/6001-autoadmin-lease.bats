@@ -25,6 +25,7 @@ active() { # autoadmin|second
 }
 
 @test "autoadmin: of two one is active; one that was stopped past its lease changes nothing any more" {
+	expect_faults
 	cluster_start
 	FIRST=$(pgrep -f -- "^([^ ]*/)?ddb-autoadmin --home $DDB_HOME " | head -1)
 	ddb-autoadmin --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s 2>"$TEMP/second.log" 3>&- &
@@ -69,6 +70,7 @@ retried() { # TIMES
 }
 
 @test "autoadmin: with every node stopped nobody spins, and what waits is answered when they are back" {
+	expect_faults
 	cluster_start
 	touch "$TEMP/second.log"
 	post CreateTable "{\"TableName\":\"kept\",$SCHEMA}" >/dev/null

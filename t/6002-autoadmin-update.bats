@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # ddb-autoadmin: a definition that changes while it dies is the old one or the new one.
+# bats file_tags=long
 load helpers
 
 [ -z "${DDB_BIN:-}" ] || export PATH="$DDB_BIN:$PATH"
@@ -13,6 +14,7 @@ told() {
 }
 
 @test "autoadmin: killed during UpdateTable, a table is as it was or as it was asked for, never in between" {
+	expect_faults
 	cluster_start
 	post CreateTable '{"TableName":"tab","AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}],"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"ProvisionedThroughput":{"ReadCapacityUnits":1,"WriteCapacityUnits":2}}' >/dev/null
 	wait_for active tab

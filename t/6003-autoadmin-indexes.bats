@@ -94,6 +94,7 @@ groups_are() { # N: on each node, the catalogue's included
 }
 
 @test "indexes: autoadmin killed right after CreateTable, no item of the table comes before its indexes" {
+	expect_faults
 	cluster_start
 	made=0
 	for i in 1 2 3 4 5 6; do
@@ -113,7 +114,7 @@ groups_are() { # N: on each node, the catalogue's included
 		touch "$TEMP/enough"
 		wait "${writers[@]}"
 		if [ "$(status_of "tab$i")" = com.amazonaws.dynamodb.v20120810#ResourceNotFoundException ]; then
-			! grep -q '"CREATING"' "$TEMP/answer"
+			refute grep '"CREATING"' "$TEMP/answer"
 			continue
 		fi
 		there=$(($(cat "$TEMP"/put.* | wc -l) + 1))
@@ -125,7 +126,9 @@ groups_are() { # N: on each node, the catalogue's included
 	[ "$made" -ge 3 ]
 }
 
+# bats test_tags=long
 @test "indexes: one is made and dropped while autoadmin dies at any moment, and holds what its table does" {
+	expect_faults
 	cluster_start
 	create_plain tab >/dev/null
 	wait_for active tab
@@ -150,6 +153,7 @@ groups_are() { # N: on each node, the catalogue's included
 }
 
 @test "indexes: a node that dies while one is made does not hold it up, and has it once it is back" {
+	expect_faults
 	cluster_start
 	create_plain tab >/dev/null
 	wait_for active tab
@@ -164,7 +168,9 @@ groups_are() { # N: on each node, the catalogue's included
 	wait_for groups_are 9
 }
 
+# bats test_tags=long
 @test "indexes: with a zone down one cannot be made, and the table stays as it was" {
+	expect_faults
 	cluster_start
 	create_plain tab >/dev/null
 	wait_for active tab
@@ -182,6 +188,7 @@ groups_are() { # N: on each node, the catalogue's included
 }
 
 @test "indexes: what a table's indexes have goes with it" {
+	expect_faults
 	cluster_start
 	create tab >/dev/null
 	wait_for active tab
@@ -201,6 +208,7 @@ groups_are() { # N: on each node, the catalogue's included
 }
 
 @test "indexes: two at once, their leaders die, and both hold what the table does" {
+	expect_faults
 	cluster_start
 	create tab >/dev/null
 	wait_for active tab

@@ -29,6 +29,7 @@ ended() { # NODE
 }
 
 @test "nodes: one is added, an old one is drained and removed, and no request fails" {
+	expect_faults
 	cluster_start
 	load_begin
 	ddb node add d --zone zone-a 9>&-
@@ -52,7 +53,9 @@ ended() { # NODE
 	run -0 ddb scan kill --count
 }
 
+# bats test_tags=long
 @test "nodes: autoadmin dies at any step, and the next one goes on" {
+	expect_faults
 	cluster_start
 	load_begin
 	ddb node add d --zone zone-a --no-wait 9>&-
@@ -80,6 +83,7 @@ ended() { # NODE
 }
 
 @test "nodes: what cannot be is refused, and changes nothing" {
+	expect_faults
 	cluster_start
 	touch "$TEMP/load.out"
 	cp "$DDB_HOME/cluster" "$TEMP/cluster"
@@ -115,6 +119,7 @@ ended() { # NODE
 }
 
 @test "nodes: one that stays down is replaced, and gets replicas again when it is back" {
+	expect_faults
 	cluster_start --replace-after 1s
 	load_begin
 	ddb node add d --zone zone-a 9>&-
@@ -140,6 +145,7 @@ is_dead_or_gone() {
 
 @test "nodes: a node may stop unless another one is away" {
 	local b
+	expect_faults
 	cluster_start
 	ddb create music --key artist:S
 	wait_for ddb node safe a

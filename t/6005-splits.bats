@@ -80,6 +80,7 @@ pauses() {
 	echo "# $(pauses); $(grep ^put "$TEMP/load")" >&3
 }
 
+# bats test_tags=long
 @test "splits: beside 500 puts a second no request fails" {
 	cluster_start
 	ddb bench --table tab --size 200 --items 2000 --load --duration 0
@@ -122,6 +123,7 @@ is_empty() { # TABLE
 
 @test "splits: whoever dies meanwhile, each item is there once" {
 	local victim i=0
+	expect_faults
 	cluster_start
 	load_begin tab --patient
 	for victim in leader follower autoadmin everybody; do
@@ -144,8 +146,10 @@ is_empty() { # TABLE
 	check_whole tab 2000
 }
 
+# bats test_tags=long
 @test "splits: a node that was away gets both partitions, from the log or a snapshot" {
 	local pid
+	expect_faults
 	cluster_start
 	load_begin tab --patient --rate 300
 	pid=$(pid_of ddb-node c)
@@ -157,8 +161,9 @@ is_empty() { # TABLE
 	check_whole tab 2000
 }
 
+# bats test_tags=long
 @test "splits: readers of a stream get each change once, and in order" {
-	[ -d "$DDB_ROOT/t/sdk/node_modules/@aws-sdk/client-dynamodb-streams" ] || skip "t/sdk/node_modules lacks the SDK for streams: npm install --prefix t/sdk"
+	need_npm @aws-sdk/client-dynamodb-streams
 	cluster_start
 	node --no-warnings "$DDB_ROOT/t/tools/streams.mjs" tab --items 40 --changes 300 >"$TEMP/load" 2>&1 3>&- &
 	LOAD=$!

@@ -12,6 +12,7 @@ noted() { # KIND TEXT
 
 @test "events: what happens to nodes, leaders and tables is noted, and survives a restart of everything" {
 	local leader
+	expect_faults
 	THROTTLE=1 cluster_start
 	ddb create music --key k:S --provisioned 1:1
 	wait_for noted table '^created: table music$'

@@ -34,6 +34,7 @@ propose() {
 
 @test "unfinished changes: a proposed member gets the replica without which nobody can lead" {
 	local b rc=0
+	expect_faults
 	ddb node drain d                         # so that d gets no log replica in the place of b
 	b=$(pid_of ddb-node b)
 	kill -STOP "$b"
@@ -45,6 +46,7 @@ propose() {
 
 @test "unfinished changes: a replica moves to a node whose empty replica takes itself for a member" {
 	local autoadmin
+	expect_faults
 	ddb node drain a                         # now the members are b, c and d
 	ddb node drain a --cancel
 	autoadmin=$(pid_of ddb-autoadmin)

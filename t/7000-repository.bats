@@ -4,7 +4,7 @@ load helpers
 load s3
 
 setup_file() {
-	s3_start
+	s3_start_unless_quick
 }
 
 teardown_file() {
@@ -37,7 +37,7 @@ repo() {
 }
 
 @test "repository: an object is written once, read, and deleted" {
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		run -$ABSENT repo get t/1
 		run -0 repo put t/1 <<<one
@@ -57,7 +57,7 @@ repo() {
 
 @test "repository: 20 MB come back as they were" {
 	head -c 20M /dev/urandom >"$BATS_TEST_TMPDIR/large"
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		run -0 repo put large <"$BATS_TEST_TMPDIR/large"
 		repo get large | cmp - "$BATS_TEST_TMPDIR/large"
@@ -67,7 +67,7 @@ repo() {
 }
 
 @test "repository: a part of an object can be read" {
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		repo put x <<<0123456789
 		run -0 repo part x 3 4
@@ -81,7 +81,7 @@ repo() {
 
 @test "repository: names may have any characters" {
 	local name names=("AWSDynamoDB/_started" "a b+c=d&e%25f*(g)!'h'@$,;:/?#i" $'\u00fc/\u20ac.json')
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		for name in "${names[@]}"; do
 			run -0 repo put "$name" <<<"$name"
@@ -102,7 +102,7 @@ repo() {
 	local names
 	mapfile -t names < <(printf 't/%s\n' a- a. a/b a0 && seq -f 't/n/%05.0f' 1200)
 	[ "${S3_SERVER:-}" != seaweedfs ] || names[2]=t/b/b      # it lists a/b before a-: t/7001 has such a server
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		echo x | repo put other "${names[@]}" tt >/dev/null
 		run -0 repo list t/
@@ -117,7 +117,7 @@ repo() {
 
 @test "repository: of 8 writers that race for a name one wins" {
 	local i pids
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		for round in 1 2 3; do
 			pids=()
@@ -136,7 +136,7 @@ repo() {
 
 @test "repository: probe finds all as it should be, and leaves nothing" {
 	[ "${S3_SERVER:-}" != garage ] || skip "Garage overwrites what exists, and t/7002 has what probe says"
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		run -0 --separate-stderr repo probe
 		assert_equal "$output$stderr" ""
@@ -158,6 +158,7 @@ repo() {
 }
 
 # The signal comes with one of the parts in which the object is sent; the first has the request's head.
+# bats test_tags=long
 @test "repository: a put that is killed while it sends to S3 leaves nothing" {
 	on s3
 	head -c 5M /dev/urandom >"$BATS_TEST_TMPDIR/large"
@@ -170,6 +171,7 @@ repo() {
 	run -0 repo put t/1 <"$BATS_TEST_TMPDIR/large"
 }
 
+# bats test_tags=long
 @test "repository: a wrong secret, a wrong key and a missing one are refused at once" {
 	on s3
 	for command in 'put x' 'get x' 'delete x' list probe; do
@@ -188,6 +190,7 @@ repo() {
 	AWS_ACCESS_KEY_ID=wrong HOME=$BATS_TEST_TMPDIR run -0 repo --profile default get x
 }
 
+# bats test_tags=long
 @test "repository: a bucket that does not exist is an error, not an empty one" {
 	on s3
 	REPO[-1]=s3://nothing-here
@@ -198,6 +201,7 @@ repo() {
 	assert_output --partial NoSuchBucket
 }
 
+# bats test_tags=long
 @test "repository: with the bucket in the host name" {
 	on s3
 	REPO=(--endpoint "http://localhost:$(<"$S3/port")" s3://test/host)
@@ -208,6 +212,7 @@ repo() {
 	assert_output '4 a b'
 }
 
+# bats test_tags=long
 @test "repository: over TLS, with the bucket in the host name, and only with the right authority" {
 	local url
 	[ -s "$S3/port-tls" ] || skip "the tests use TLS with Ceph only"

@@ -1,13 +1,14 @@
 #!/usr/bin/env bats
 # Archives in the S3 servers that t/tools/s3-server-of starts, over all that ddb-archive does with them.  Where one can neither be found nor
 # installed, its test is skipped.  `make soak ONLY=s3` runs all other tests with a bucket over each of them, too.
+# bats file_tags=long
 load helpers
 load s3
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 	ddb down
-	[ -z "${S3_PID:-}" ] || s3_stop
+	s3_stop
 	temp_remove
 }
 

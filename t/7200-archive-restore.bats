@@ -5,7 +5,7 @@ load indexes
 
 TURNS=${TURNS:-${SOAK:+600}}
 TURNS=${TURNS:-16}
-[ -z "${SOAK:-}" ] || export BATS_TEST_TIMEOUT=3600
+[ -z "${SOAK:-}" ] || export
 SEED=${SEED:-${SOAK:+$RANDOM}}
 SEED=${SEED:-1}
 
@@ -57,8 +57,10 @@ push() {
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "restore: at any time the table is as it was then, though leaders died and the cluster was stopped meanwhile" {
 	local pid turn killed=0 from
+	expect_faults
 	cluster_start
 	indexes create tab local-all local-some global-all global-some
 	ddb ttl tab e
@@ -124,8 +126,7 @@ count() { # TABLE
 @test "push: what no log has any more is a gap, which is never restored over, and a new snapshot follows" {
 	local before between
 	temp_dir
-	little_log
-	sed -i 's/--collect 1M/& --keep-unarchived 1M/' "$TEMP/bin/ddb-node"
+	little_log --keep-unarchived 1M
 	cluster_start
 	ddb create tab --key pk:S
 	ddb put tab - <<<'{"pk":"first"}'
@@ -160,8 +161,10 @@ wipe() { # NODE
 	wait_for "$DDB_ROOT/t/kill/converged" "$DDB_HOME" 10
 }
 
+# bats test_tags=long
 @test "push: what the log of a node may have that does not answer is no gap" {
 	local a time
+	expect_faults
 	temp_dir
 	little_log
 	cluster_start
@@ -185,6 +188,7 @@ wipe() { # NODE
 
 @test "push: an archive does not take the writes of a cluster that was replaced by an older copy of itself" {
 	local archive
+	expect_faults
 	temp_dir
 	archive="dir:$TEMP/archive"
 	cluster_start

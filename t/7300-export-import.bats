@@ -6,7 +6,7 @@ load s3
 setup_file() {
 	cluster_start
 	cluster=("$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" "$AWS_REGION")
-	s3_start
+	s3_start_unless_quick
 	export AWS_ACCESS_KEY_ID=${cluster[0]} AWS_SECRET_ACCESS_KEY=${cluster[1]} AWS_REGION=${cluster[2]}
 	export AWS_ENDPOINT_URL_DYNAMODB=http://127.0.0.1:$DDB_PORT
 }
@@ -83,7 +83,7 @@ make_table() { # NAME
 
 @test "export: the files are as DynamoDB's documentation describes them" {
 	make_table full
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		run -0 --separate-stderr archive export full --bucket "$BUCKET" --prefix "$PREFIX"
 		assert_equal "$stderr" ''
@@ -179,6 +179,7 @@ filtered() { # MEMBERS VALUES: export what these expressions say, and print it
 	run -8 archive export changes --bucket "$BUCKET" --incremental-from 2000-01-01
 }
 
+# bats test_tags=long
 @test "export: a bucket that does not exist, a table that does not, and a time to come fail, and the record says why" {
 	[ "${S3_SERVER:-}" != seaweedfs ] || skip "it refuses who writes to a bucket that does not exist"
 	make_table fails
@@ -222,7 +223,7 @@ import() { # TABLE [OPTION...]
 
 @test "import: what was exported comes back as it was, in either format" {
 	make_table source
-	for kind in dir s3; do
+	for kind in $KINDS; do
 		on $kind
 		for format in DYNAMODB_JSON ION; do
 			run -0 archive export source --bucket "$BUCKET" --prefix "$PREFIX/$format" --format $format
@@ -233,6 +234,7 @@ import() { # TABLE [OPTION...]
 	done
 }
 
+# bats test_tags=long
 @test "import: rows of CSV, whose attributes are strings but for keys; of equal keys the last counts" {
 	on s3
 	printf '\xef\xbb\xbfid,n,year,by-year,note\r\na,1,1999,1999,"x, ""y""\r\nz"\r\n\r\na,1.0,2000,2000,\r\nb,-2,,,é' | store 1.csv
@@ -295,6 +297,7 @@ import() { # TABLE [OPTION...]
 	assert_output --partial '9 of 11 items were refused'
 }
 
+# bats test_tags=long
 @test "import: without a bucket, without files or over a table that exists nothing is made" {
 	[ "${S3_SERVER:-}" != seaweedfs ] || skip "it refuses who writes to a bucket that does not exist"
 	ddb create exists --key id

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # One line in the cluster file moves the archive to an object store, and everything is archived there.
+# bats file_tags=long
 load helpers
 load s3
 

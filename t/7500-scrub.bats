@@ -70,6 +70,7 @@ writes() {
 	assert_equal "$(jq '.verified_parts == .parts and .parts > 10 and .findings == 0' <<<"$output")" true
 }
 
+# bats test_tags=long
 @test "scrub: partitions that are split meanwhile have no findings, nor has their archive" {
 	cluster_start
 	fill 1000
@@ -103,6 +104,7 @@ flip_bits() { # N
 
 @test "scrub: every flipped bit is found in one pass, and no node stops" {
 	local bits=50 lives file at
+	expect_faults
 	[ -z "${SOAK:-}" ] || bits=1000
 	temp_dir
 	cluster_start
@@ -136,6 +138,7 @@ mended() { # NODE
 
 @test "scrub: a node whose file is put aside as ddb-scrub explain says is sound again" {
 	local file pid
+	expect_faults
 	temp_dir
 	cluster_start
 	fill 3000
@@ -159,6 +162,7 @@ mended() { # NODE
 
 @test "scrub: a wrong value under right checksums is found, in a replica and in the archive" {
 	local id
+	expect_faults
 	temp_dir
 	cluster_start
 	fill 500
@@ -193,6 +197,7 @@ mended() { # NODE
 
 @test "scrub: ddb up has the data verified by itself, and says when something is wrong" {
 	local file
+	expect_faults
 	temp_dir
 	cluster_start
 	fill 1000
@@ -236,6 +241,7 @@ began() {
 
 @test "scrub: a replica that is away is not taken for verified" {
 	local pid
+	expect_faults
 	temp_dir
 	cluster_start
 	ddb create items --key id:N

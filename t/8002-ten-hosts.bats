@@ -1,8 +1,9 @@
 #!/usr/bin/env bats
 # Ten hosts, and partitions by the hundred, while clients write: a host comes, another one is lost for good, and what was acknowledged stays.
 #
-#	TABLES=1500 BATS_TEST_TIMEOUT=3600 bats t/8002-ten-hosts.bats
+#	TABLES=1500 bats t/8002-ten-hosts.bats
 : "${BATS_TEST_TIMEOUT:=300}"
+# bats file_tags=long
 load helpers
 load hosts
 

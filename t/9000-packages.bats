@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The Debian packages, and the container image that is made of them.  Nothing is installed on this machine, and no container runs:
 # dpkg installs the packages under a directory, and their programs, like the image's, run as ordinary processes.
+# bats file_tags=long
 load helpers
 
 setup_file() {

@@ -8,7 +8,8 @@
 #	load helpers
 #	shared_cluster
 #
-# Tests run in parallel, those of one file too: each uses tables of its own.
+# and each of them uses tables of its own.  A test there that stops or signals a process of the cluster calls own_cluster first.  A test that
+# makes requests fail, in whatever file, calls expect_faults before it starts its cluster.  t/isolation checks both rules.
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -26,7 +27,6 @@ unset DDB_FAULT AWS_PROFILE AWS_SESSION_TOKEN AWS_CONFIG_FILE AWS_SHARED_CREDENT
 # This file is read before setup_file, and again by each test, which must know the cluster of setup_file.
 [ -n "${DDB_TESTS:-}" ] || unset DDB_HOME
 export DDB_TESTS=yes
-: "${BATS_TEST_TIMEOUT:=600}"
 
 # Only against hanging: the machine may be slow, and its disk may stall.
 WAIT_SECONDS=${WAIT_SECONDS:-120}
@@ -86,17 +86,13 @@ now_ms() {
 	echo $((${EPOCHREALTIME/./} / 1000))
 }
 
-# figure WHAT LIMIT-MS MS...: times that somebody wants.  They are printed, and the median counts.
-# `make soak ONLY=figures` judges them by LIMIT-MS, one test after the other.  `make check` runs several tests at once, on machines that others
-# use and whose disks stall: there only 50 times as much fails, as when something waits for a time that it should not need.  A test with
-# figures has the line "# bats test_tags=figure".
+# figure WHAT LIMIT-MS MS...: times that somebody wants.  They are printed.  Only `make soak ONLY=figures` judges their median by LIMIT-MS,
+# because it has the machine for itself.  A test with figures has the tag figure, and its name says what it checks without them.
 figure() {
-	local what=$1 limit=$2 median allowed=50
-	[ -z "${SOAK:-}" ] || allowed=1
+	local what=$1 limit=$2
 	shift 2
-	median=$(printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p")
 	echo "# $what: $* ms, of at most $limit" >&3
-	[ "$median" -le $((limit * allowed)) ]
+	[ -z "${JUDGE_FIGURES:-}" ] || [ "$(printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p")" -le "$limit" ]
 }
 
 is_dead() { # PID
@@ -113,14 +109,42 @@ nobody() {
 	! pgrep -f -- "--home $DDB_HOME --ready-fd"
 }
 
-# cluster_start [OPTION...]: a cluster of its own, ready to serve, at a free port.  OPTIONs go to ddb up.
+# The test stops, kills or breaks something.  Its clusters have the product's own timers, and post repeats what fails meanwhile.
+expect_faults() {
+	FAULTS=yes
+}
+
+# daemon_options PROGRAM OPTION...: this daemon of the test's clusters gets these options, too, from its next start on.
+# `ddb up` starts the programs that lie beside it, so PATH then begins with a directory of such programs.
+daemon_options() {
+	temp_dir || return 1
+	local bin=$TEMP/with-options
+	if [ ! -d "$bin" ]; then
+		mkdir "$bin"
+		ln -s "$DDB_ROOT"/bin/ddb-* "$bin"
+		ln "$DDB_ROOT/bin/ddb" "$bin" 2>/dev/null || cp "$DDB_ROOT/bin/ddb" "$bin"
+		PATH=$bin:$PATH
+	fi
+	rm "$bin/$1"
+	printf '#!/bin/sh\nexec %s "$@" %s\n' "'$DDB_ROOT/bin/$1'" "${*:2}" >"$bin/$1"
+	chmod +x "$bin/$1"
+}
+
+# cluster_start [OPTION...]: a cluster of its own, ready to serve, at a port that stays the test's when the cluster restarts.
+# OPTIONs go to ddb up.
 # Tables are not held to their provisioned throughput unless THROTTLE is set: most tests make small ones and put much into them.
+# Unless the test expects faults, a machine that stands still for some seconds causes none: no lease ends, and a table is ready when its
+# change is answered.
 # Sets and exports TEMP, DDB_HOME, DDB_PORT and what ddb env says.
 cluster_start() {
 	temp_dir || return 1
 	export DDB_HOME=${DDB_HOME_WANTED:-$TEMP/home}
 	[ -n "${THROTTLE:-}" ] || set -- --no-throttle "$@"
-	if ! ddb up -d --home "$DDB_HOME" --port 0 "$@" >"$TEMP/up.log" 2>&1 3>&-; then
+	if [ -z "${FAULTS:-}" ] && [ ! -d "$TEMP/with-options" ]; then
+		daemon_options ddb-node --lease 10s
+		daemon_options ddb-autoadmin --table-wait 8s
+	fi
+	if ! ddb up -d --home "$DDB_HOME" --port "$(held_port)" "$@" >"$TEMP/up.log" 2>&1 3>&-; then
 		echo "ddb up failed:" >&2
 		cluster_logs >&2
 		return 1
@@ -128,6 +152,14 @@ cluster_start() {
 	DDB_PORT=$(<"$DDB_HOME/port")
 	export DDB_PORT
 	eval "$(ddb env)"
+}
+
+# own_cluster [OPTION...]: in a file with a shared cluster, this test goes on with one of its own.  The file's teardown ends it.
+own_cluster() {
+	PATH=${PATH#"$TEMP/with-options:"}
+	unset TEMP
+	OWN_CLUSTER=yes
+	cluster_start "$@"
 }
 
 # Ends what cluster_start began; fails, after killing, if it does not leave by itself.
@@ -143,16 +175,8 @@ cluster_stop() {
 }
 
 # From now on ddb's nodes keep so little log that a replica which comes back needs a snapshot.
-little_log() {
-	mkdir "$TEMP/bin"
-	cp "$DDB_ROOT"/bin/ddb* "$TEMP/bin"
-	mv "$TEMP/bin/ddb-node" "$TEMP/bin/really-ddb-node"
-	cat >"$TEMP/bin/ddb-node" <<-END
-		#!/bin/bash
-		exec -a ddb-node "$TEMP/bin/really-ddb-node" "\$@" --collect 1M --watermark 2M --segment 8M
-	END
-	chmod +x "$TEMP/bin/ddb-node"
-	PATH=$TEMP/bin:$PATH
+little_log() { # [NODE-OPTION...]
+	daemon_options ddb-node --collect 1M --watermark 2M --segment 8M "$@"
 }
 
 cluster_logs() {
@@ -160,12 +184,16 @@ cluster_logs() {
 	[ -z "${DDB_HOME:-}" ] || [ ! -d "$DDB_HOME/log" ] || tail -n 20 "$DDB_HOME"/log/* 2>/dev/null
 }
 
-teardown() {
+cluster_teardown() {
 	local rc=0
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 	cluster_stop || rc=1
 	temp_remove
 	return $rc
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
 }
 
 # shared_cluster: one cluster for all tests of the file.  A file that needs more beforehand defines its own setup_file
@@ -176,14 +204,12 @@ shared_cluster() {
 	}
 
 	teardown_file() {
-		local rc=0
-		cluster_stop || rc=1
-		temp_remove
-		return $rc
+		cluster_teardown
 	}
 
 	teardown() {
 		[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+		[ -z "${OWN_CLUSTER:-}" ] || cluster_teardown
 	}
 }
 
@@ -219,10 +245,9 @@ awscli() {
 	command "$aws" --endpoint-url "http://127.0.0.1:$DDB_PORT" --region "${AWS_REGION:-us-east-1}" --output json "$@"
 }
 
-# What the service could not do for the moment is asked again, as SDKs do, unless ONCE is set.
+# A test that expects faults asks again for what the service could not do for the moment, as SDKs do, unless ONCE is set.
 # After an InternalServerError nobody knows whether it was done: then only what may be done twice.
 is_to_be_repeated() { # ANSWER TARGET BODY
-	[ -z "${ONCE:-}" ] || return 1
 	case $1 in
 	*'#ServiceUnavailable"'*) ;;
 	*'#InternalServerError"'*) [[ $2 =~ ^(Get|Put|Delete|BatchGet)Item$|^(Query|Scan|TransactGetItems)$|^(Describe|List) && $3 != *Condition* ]] ;;
@@ -232,11 +257,19 @@ is_to_be_repeated() { # ANSWER TARGET BODY
 
 # curl to the router, the answer's body on stdout: post TARGET BODY [CURL-OPTION...], signed with the cluster's key.
 post() {
-	local answer rc=0 pause=0 end=$((SECONDS + WAIT_SECONDS))
+	if [ -n "${FAULTS:-}" ] && [ -z "${ONCE:-}" ]; then
+		post_again "$@"
+	else
+		post_once "$@"
+	fi
+}
+
+post_again() {
+	local answer rc=0 end=$((SECONDS + WAIT_SECONDS))
 	answer=$(post_once "$@") || rc=$?
 	while is_to_be_repeated "$answer" "$@" && [ $SECONDS -lt $end ]; do
-		pause=$((pause < 5 ? pause + 1 : 5)) rc=0
-		sleep $pause
+		rc=0
+		sleep 0.3
 		answer=$(post_once "$@") || rc=$?
 	done
 	printf '%s' "$answer"
@@ -266,18 +299,20 @@ applied() {
 		any(.[]; .role == "leader") and length == 3 and (map(.committed, .applied) | unique | length == 1))'
 }
 
-# A port nobody listens on at this moment.
-free_port() {
-	python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
+# held_port [ADDRESS]: a port that is this test's until it ends.  Connections are refused until a daemon of the test listens there.
+held_port() {
+	"$DDB_ROOT/build/rel/t/tools/ports" $$ "${1:-127.0.0.1}"
 }
 
 need_root() {
 	[ "$EUID" -eq 0 ] || skip "needs root"
 }
 
-need() { # COMMAND...
-	local c
-	for c; do
-		command -v "$c" >/dev/null || skip "needs $c"
-	done
+# need COMMAND [PACKAGE]: the Debian package has the command's name if none is given.
+need() {
+	command -v "$1" >/dev/null || skip "needs $1: apt-get install ${2:-$1}"
+}
+
+need_npm() { # PACKAGE
+	[ -d "$DDB_ROOT/t/sdk/node_modules/$1" ] || skip "needs $1 of npm: npm ci --prefix t/sdk"
 }

@@ -25,6 +25,14 @@ s3_start() {
 	[ -s "$S3/port" ] || skip "$(<"$S3/why")"
 }
 
+# For tests that do the same over a directory and a bucket: sets and exports KINDS.  `make check` sets QUICK, and leaves the bucket out.
+s3_start_unless_quick() {
+	export KINDS=dir
+	[ -z "${QUICK:-}" ] || return 0
+	KINDS='dir s3'
+	s3_start
+}
+
 s3_says() { # FILE...: one of them is there
 	local f
 	for f; do
@@ -34,6 +42,7 @@ s3_says() { # FILE...: one of them is there
 }
 
 s3_stop() {
+	[ -n "${S3_PID:-}" ] || return 0
 	kill "$S3_PID" 2>/dev/null || :
 	wait_for is_dead "$S3_PID"
 }

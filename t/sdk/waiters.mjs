@@ -1,5 +1,4 @@
-// The waiters of the unmodified AWS SDK after CreateTable and DeleteTable: each must need one question.  Prints "ok".  A table that took
-// longer than a second, because the machine is busy, does not count; exits 77 if all did.
+// The waiters of the unmodified AWS SDK after CreateTable and DeleteTable: each must need one question.  Prints "ok".
 import assert from "node:assert/strict";
 import {
   CreateTableCommand, DeleteTableCommand, DynamoDBClient, waitUntilTableExists, waitUntilTableNotExists,
@@ -7,21 +6,16 @@ import {
 
 const client = new DynamoDBClient({ maxAttempts: 1 });
 let questions = 0;
-let counted = 0;
 client.middlewareStack.add((next, context) => (args) => {
   questions += context.commandName === "DescribeTableCommand";
   return next(args);
 }, { step: "initialize" });
 
 async function ask(command, wait, TableName) {
-  const began = performance.now();
   await client.send(command);
-  const took = performance.now() - began;
   questions = 0;
   await wait({ client, maxWaitTime: 60 }, { TableName });
-  if (took >= 1000) return;
-  counted++;
-  assert.equal(questions, 1, `${command.constructor.name}, answered after ${took} ms`);
+  assert.equal(questions, 1, command.constructor.name);
 }
 
 for (const TableName of ["waited-js-1", "waited-js-2", "waited-js-3"]) {
@@ -31,5 +25,4 @@ for (const TableName of ["waited-js-1", "waited-js-2", "waited-js-3"]) {
   }), waitUntilTableExists, TableName);
   await ask(new DeleteTableCommand({ TableName }), waitUntilTableNotExists, TableName);
 }
-if (counted === 0) process.exit(77);
 console.log("ok");

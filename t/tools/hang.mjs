@@ -1,8 +1,8 @@
 // Stops a process under load, as SIGSTOP does, and tells how long clients waited for their answers.
 //
-//	hang.mjs TABLE PID SECONDS      TABLE has the key pk:S and is written to; PID goes on after so many seconds
+//	hang.mjs TABLE PID SECONDS      TABLE has the key pk:S and is written to for so many seconds; PID goes on when all requests have ended
 //
-// A line for each operation: how many requests ended while PID stood still or after, the longest time in milliseconds, and how often
+// A line for each operation: how many requests ended while PID stood still, the longest time in milliseconds, and how often
 // each status came.  Nothing is asked again.  The endpoint and the key come from the environment, as `ddb env` sets it.
 import { Client } from "../diff/client.mjs";
 
@@ -45,11 +45,11 @@ stopped = performance.now();
 process.kill(pid, "SIGSTOP");
 try {
   await new Promise((done) => setTimeout(done, seconds * 1000));
+  over = true;
+  await Promise.all(workers);
 } finally {
   process.kill(pid, "SIGCONT");
 }
-over = true;
-await Promise.all(workers);
 for (const [op, all] of Object.entries(ended)) {
   const statuses = [...new Set(all.map((e) => e.status))].map((s) => `${s}:${all.filter((e) => e.status === s).length}`);
   console.log(op, all.length, Math.round(Math.max(...all.map((e) => e.ms))), ...statuses);

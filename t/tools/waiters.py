@@ -2,10 +2,9 @@
 """waiters.py ENDPOINT: boto3's waiters after CreateTable, UpdateTable with a new index, and DeleteTable.
 
 The waiters are botocore's: boto3 uses it, and Debian's awscli contains it.  They sleep for 20 s after a question whose answer is no.  Prints
-"ok", or what was asked twice.  A table that took longer than a second, because the machine is busy, does not count; exits 77 if all did.
+"ok", or what was asked twice.
 """
 import sys
-import time
 
 try:
     from botocore.session import get_session
@@ -17,20 +16,14 @@ questions = []
 client.meta.events.register("before-call.dynamodb.DescribeTable", lambda **kw: questions.append(1))
 KEY = {"AttributeName": "pk", "AttributeType": "S"}
 AGE = {"AttributeName": "age", "AttributeType": "N"}
-counted = 0
 
 
 def ask(what, change, waiter, name):
-    global counted
-    began = time.monotonic()
     change()
-    took = time.monotonic() - began
     questions.clear()
     client.get_waiter(waiter).wait(TableName=name)
-    if took < 1:
-        counted += 1
-        if len(questions) != 1:
-            sys.exit("%s: answered after %.3f s, then asked %d times" % (what, took, len(questions)))
+    if len(questions) != 1:
+        sys.exit("%s: asked %d times" % (what, len(questions)))
 
 
 def index(name):
@@ -46,6 +39,4 @@ for i in range(3):
     client.put_item(TableName=name, Item={"pk": {"S": "k"}, "age": {"N": "7"}})
     ask("UpdateTable", lambda: index(name), "table_exists", name)
     ask("DeleteTable", lambda: client.delete_table(TableName=name), "table_not_exists", name)
-if counted == 0:
-    sys.exit(77)
 print("ok")

@@ -9,8 +9,8 @@ import { SignatureV4 } from "@smithy/signature-v4";
 const { env } = process;
 const endpoint = new URL(env.AWS_ENDPOINT_URL_DYNAMODB ?? env.AWS_ENDPOINT_URL ?? "http://127.0.0.1:8000");
 const region = env.AWS_REGION ?? "us-east-1";
-const client = new sdk.DynamoDBClient({ maxAttempts: 10, region, endpoint: endpoint.href });
-const streamsClient = new streams.DynamoDBStreamsClient({ maxAttempts: 10, region, endpoint: endpoint.href });
+const client = new sdk.DynamoDBClient({ maxAttempts: 1, region, endpoint: endpoint.href });
+const streamsClient = new streams.DynamoDBStreamsClient({ maxAttempts: 1, region, endpoint: endpoint.href });
 // Unused connections are closed here before the server closes them: a request sent at that moment would be lost.
 const agent = new http.Agent({ keepAlive: true, timeout: 30000 });
 
@@ -40,25 +40,12 @@ function errorOf(e) {
   return { name: e.name, message: e.message, ...Object.fromEntries(Object.entries(e).filter(([k]) => isOwn(k))) };
 }
 
-// How often a request was answered 5xx or sent again.  Nobody knows then whether it was carried out once or twice.
-export let troubles = 0;
-
-const PAUSE_MS_MAX = 5000, PATIENCE_MS = 120000;
-
-// What the service could not do of a batch for the moment is sent again, as applications do.
 async function call(op, input) {
   const name = `${op}Command`;
   try {
-    for (let request = input, pause = 50, end = Date.now() + PATIENCE_MS;; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
-      const { $metadata, ...out } = await (name in sdk ? client.send(new sdk[name](request)) : streamsClient.send(new streams[name](request)));
-      troubles += $metadata.attempts > 1;
-      if (op !== "BatchWriteItem" || !Object.keys(out.UnprocessedItems ?? {}).length || Date.now() > end)
-        return { out };
-      await new Promise((done) => setTimeout(done, pause));
-      request = { ...input, RequestItems: out.UnprocessedItems };
-    }
+    const { $metadata, ...out } = await (name in sdk ? client.send(new sdk[name](input)) : streamsClient.send(new streams[name](input)));
+    return { out };
   } catch (e) {
-    troubles += !e.$metadata?.httpStatusCode || e.$metadata.httpStatusCode >= 500 || e.$metadata.attempts > 1;
     if (!e.$metadata?.httpStatusCode)
       throw e;
     return { error: errorOf(e) };
@@ -71,7 +58,6 @@ function exchange(request) {
                              method: request.method, headers: request.headers }, (r) => {
       const parts = [];
       r.on("data", (d) => parts.push(d)).on("error", reject);
-      troubles += r.statusCode >= 500;
       r.on("end", () => resolve({ status: r.statusCode, answers: r.headers, text: Buffer.concat(parts).toString() }));
     });
     q.on("error", reject).end(request.body);

@@ -27,11 +27,11 @@ import { readdir } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { make, send, troubles } from "./client.mjs";
+import { make, send } from "./client.mjs";
 import { difference, show } from "./compare.mjs";
 import { tables as common } from "./tables.mjs";
 
-const LAG_MS_MAX = 30000, TRIES = 4;
+const LAG_MS_MAX = 30000;
 const READS = new Set(["GetItem", "Query", "Scan", "BatchGetItem"]);
 const RUN = process.pid % 36 ** 3;
 const WITH_TABLE = new Set(["PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan"]);
@@ -99,15 +99,6 @@ async function run(c, number) {
   return null;
 }
 
-// A case that fails while the service is in trouble, as on a slow machine, proves nothing: again, with other keys.
-async function prove(c, number, all) {
-  for (let n = 0;; n++) {
-    const before = troubles, bad = await run(c, number + n * all).catch((e) => [String(e.stack)]);
-    if (!bad || n === TRIES - 1 || troubles === before)
-      return bad;
-  }
-}
-
 async function loaded(files) {
   const all = [], tables = { ...common }, names = new Set();
   for (const file of files) {
@@ -161,7 +152,7 @@ async function main() {
   };
   const work = async (queue) => {
     for (let i = queue.shift(); i !== undefined; i = queue.shift()) {
-      done[i] = { bad: await prove(cases[i], i + 1, cases.length) };
+      done[i] = { bad: await run(cases[i], i + 1).catch((e) => [String(e.stack)]) };
       tell();
     }
   };

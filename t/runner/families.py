@@ -1,0 +1,164 @@
+"""families: the families of tests, what must be built for each, and the jobs that run it."""
+import os
+import re
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import IntEnum
+from functools import cache, partial
+from pathlib import Path
+
+from jobs import Job
+
+
+class Depth(IntEnum):
+    QUICK = 0  # make check
+    ALL = 1  # make check-all
+    SOAK = 2  # make soak
+
+
+@dataclass
+class Plan:
+    jobs: list[Job]
+    targets: list[str] = field(default_factory=list)  # of make; the folder under build/ names the variant
+    needs_npm: bool = False
+
+
+@dataclass
+class Family:
+    name: str
+    least: Depth  # the shallowest check that has it
+    plan: Callable[[Depth], Plan]
+    what: str
+    more: str = ""  # what `make check-all` adds
+    soak: str = ""  # its long form; without one `make soak` leaves it out
+
+
+PROGRAMS = ["all", "tools"]
+FUZZ_RUNS = 5000
+BATS = ["build, lint and the tests of tests", "ddb", "ddb-memds", "logs and ddb-wal", "the API and SDKs", "restarts and lost disks",
+        "ddb-autoadmin", "ddb-archive and ddb-scrub", "several hosts", "packages and the container image"]
+
+
+def files(pattern: str) -> list[Path]:
+    return sorted(Path().glob(pattern))
+
+
+@cache
+def fixed_addresses() -> list[str]:
+    """The sanitizers of gcc 12 cannot place their memory where kernels with 32 random address bits put things."""
+    return ["setarch", "-R"] if subprocess.run("setarch -R true", shell=True, capture_output=True).returncode == 0 else []
+
+
+def lint(_: Depth) -> Plan:
+    return Plan([Job("lint", "lint", ["t/lint"], computes=True)], [*PROGRAMS, "unit", "fuzz"], needs_npm=True)
+
+
+def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
+    # A check rolls the same dice each time; without SEED a test takes new ones (t/unit/seed.h).
+    env = {} if depth == Depth.SOAK else {"SEED": os.environ.get("SEED", "1")}
+    programs = {name: f"build/{variant}/t/unit/{name}" for name in names}
+    jobs = [Job(family, name, [*fixed_addresses(), path], computes=True, env=env) for name, path in programs.items()]
+    return Plan(jobs, list(programs.values()))
+
+
+def all_units(family: str, variant: str, depth: Depth) -> Plan:
+    return units(family, variant, [path.stem for path in files("t/unit/*.c")], depth)
+
+
+def tsan(depth: Depth) -> Plan:
+    return units("tsan", "tsan", re.sub("#.*", "", Path("t/tsan").read_text()).split(), depth)
+
+
+def fuzz(depth: Depth) -> Plan:
+    """The quick check counts inputs, not seconds, so that it tries the same ones on every machine."""
+    plan, seconds = Plan([]), os.environ.get("FUZZ_SECONDS", "" if depth == Depth.QUICK else "2")
+    for source in files("t/fuzz/*.c"):
+        if source.stem == "driver":
+            continue
+        program = f"build/asan/t/fuzz/{source.stem}"
+        fewer = re.search(rf"^{source.stem} (\d+)", Path("t/fuzz/runs").read_text(), re.MULTILINE)
+        length = f"-seconds={seconds}" if seconds else f"-runs={fewer[1] if fewer else FUZZ_RUNS}"
+        command = [*fixed_addresses(), program, f"-seed={os.environ.get('FUZZ_SEED', '1')}", length]
+        plan.targets.append(program)
+        plan.jobs.append(Job("fuzz", source.stem, command, computes=True, silence_seconds=600 + float(seconds or 0)))
+        if depth == Depth.SOAK:
+            plan.jobs.append(Job("fuzz", f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True, silence_seconds=None))
+    return plan
+
+
+def script(name: str, computes: bool, targets: list[str], depth: Depth) -> Plan:
+    """t/NAME/run-check, which learns the depth from CHECK_ALL and SOAK."""
+    silence = None if depth == Depth.SOAK else 1800
+    return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=silence)], targets)
+
+
+def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | None = None, prefix: str = "") -> Plan:
+    """A job for each file: its tests run one after the other.  What a line "# prepare: COMMAND" names runs before, among jobs that compute."""
+    plan = Plan([], PROGRAMS, needs_npm=True)
+    # bats notes the stack before each command, but not in these folders.
+    env = {"BATS_DEBUG_EXCLUDE_PATHS": "/usr/lib/bats", **(env or {})}
+    for path in paths:
+        text = path.read_text()
+        if tags == "!long" and re.search(r"^# bats file_tags=.*\blong\b", text, re.MULTILINE):
+            continue
+        command = ["bats", "--tap", *(["--filter-tags", tags] if tags else []), str(path)]
+        plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env))
+        for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if tags != "!long" else []:
+            plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], computes=True))
+    return plan
+
+
+def numbered(digit: int, depth: Depth) -> Plan:
+    family, paths = f"bats-{digit}", files(f"t/{digit}[0-9][0-9][0-9]-*.bats")
+    return bats(family, paths, "!long", {"QUICK": "1"}) if depth == Depth.QUICK else bats(family, paths)
+
+
+def figures(_: Depth) -> Plan:
+    paths = [path for path in files("t/*.bats") if re.search(r"^# bats test_tags=.*\bfigure\b", path.read_text(), re.MULTILINE)]
+    return bats("figures", paths, "figure", {"JUDGE_FIGURES": "1"})
+
+
+def s3(_: Depth) -> Plan:
+    plan = bats("s3", files("t/7002-*.bats"))
+    paths = files("t/7000-*.bats") + files("t/7300-*.bats") + files("t/7401-*.bats")
+    for server in "minio", "garage", "seaweedfs":
+        plan.jobs += bats("s3", paths, env={"S3_SERVER": server}, prefix=f"{server}/").jobs
+    return plan
+
+
+def terraform(_: Depth) -> Plan:
+    return bats("terraform", files("t/4910-*.bats"))
+
+
+FAMILIES = [
+    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)"),
+    Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
+           "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
+    Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
+           soak="another seed each time"),
+    Family("tsan", Depth.ALL, tsan, "the tests named in t/tsan, with ThreadSanitizer"),
+    Family("fuzz", Depth.QUICK, fuzz, f"t/fuzz/*.c with sanitizers: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
+           "FUZZ_SECONDS a target (2)", "libFuzzer, FUZZ_SECONDS a target (600)"),
+    Family("figures", Depth.SOAK, figures, "the tests in t/*.bats that are tagged figure",
+           soak="their times are judged, with nothing else on the machine"),
+    Family("s3", Depth.SOAK, s3, "tests of archives in a bucket", soak="over MinIO, Garage and SeaweedFS"),
+    Family("terraform", Depth.SOAK, terraform, "t/4910-terraform.bats", soak="Terraform and OpenTofu change, import and destroy tables, too"),
+    Family("model", Depth.ALL, partial(script, "model", True, []), "formal models (t/model/run-check): all their states, and planted bugs",
+           soak="larger ones, up to an hour each"),
+    Family("sim", Depth.QUICK, partial(script, "sim", True, ["build/rel/t/sim/sim"]),
+           "a simulated cluster (t/sim/run-check): 100 seeds from SIM_FIRST (1)", "2,000 seeds, and planted bugs",
+           "1,000,000 seeds, or SIM_SECONDS"),
+    Family("crash", Depth.QUICK, partial(script, "crash", True, ["build/rel/t/crash/crash"]),
+           "power cuts (t/crash/run-check): CRASH_STATES (300)", "1,000 states, disks that lie, and planted bugs",
+           "CRASH_STATES (100,000), and 1,000 flipped bits"),
+    Family("kill", Depth.QUICK, partial(script, "kill", False, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
+           "20 kills, 8 under transactions, 8 with indexes, and a planted bug", "KILLS (1,000)"),
+    Family("gameday", Depth.ALL, partial(script, "gameday", False, PROGRAMS),
+           "hosts, links and disks fail while clients use a cluster (t/gameday/run-check): a minute", soak="GAMEDAY_SECONDS (1,800)"),
+    Family("diff", Depth.QUICK, partial(script, "diff", False, PROGRAMS),
+           "random requests to a cluster and to an oracle (t/diff/run-check): OPS (5,000)", "OPS (20,000), and planted bugs",
+           "OPS (1,000,000)"),
+    *(Family(f"bats-{digit}", Depth.QUICK, partial(numbered, digit), f"t/{digit}xxx-*.bats: {what}", "those that are tagged long")
+      for digit, what in enumerate(BATS)),
+]
