@@ -1,4 +1,4 @@
-# ddb: see INSTALL.  `make run` and `make check` install what is missing, build, and do what they say.
+# ddb: see INSTALL.  `make run`, `make check` and `make check-all` install what is missing, build, and do what they say.
 #
 #   make SAN=1 ...         the same with AddressSanitizer and UndefinedBehaviorSanitizer, in build/asan
 #   make TSAN=1 ...        with ThreadSanitizer, in build/tsan

@@ -119,6 +119,7 @@ small_tree() {
 	run ! grep -q gone.o <(ar t build/rel/libcommon.a)
 }
 
+# bats test_tags=long
 @test "a built program logs one line an event" {
 	small_tree
 	make -s

@@ -124,9 +124,9 @@ plant() { # FAMILY, script on stdin
 	empty_tree
 	printf '%s\n' '@test "short" { true; }' '# bats test_tags=figure,long' '@test "long" { true; }' >t/1000-some.bats
 	printf '%s\n' '# bats file_tags=long' '@test "also long" { true; }' >t/1001-all.bats
-	run -0 env -i PATH="${PATH#"$BATS_LIBEXEC:"}" t/run-checks bats-1
+	run -0 env -i PATH=/usr/bin:/bin t/run-checks bats-1
 	assert_equal "${lines[-1]}" "1 passed, 0 failed, 0 skipped"
-	run -0 env -i PATH="${PATH#"$BATS_LIBEXEC:"}" CHECK_ALL=1 t/run-checks bats-1
+	run -0 env -i PATH=/usr/bin:/bin CHECK_ALL=1 t/run-checks bats-1
 	assert_equal "${lines[-1]}" "3 passed, 0 failed, 0 skipped"
 }
 

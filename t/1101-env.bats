@@ -150,6 +150,7 @@ in_shell() { # SHELL TEXT
 	done
 }
 
+# bats test_tags=long
 @test "ddb: every command has a manual page, with its options and no others" {
 	ddb help | awk '/^Commands/ { on = 1; next } on { print $1 }' | while read -r c; do
 		[ "$c" != node ] || c=nodes              # ddb-node(8) is the program

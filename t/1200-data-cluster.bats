@@ -34,6 +34,7 @@ fill() {
 	[ ! -x /usr/bin/aws ] || awscli dynamodb scan --table-name music | jq -e '.Count == 1'
 }
 
+# bats test_tags=long
 @test "data: ISO 639-3 goes in and comes back" {
 	local file=/usr/share/iso-codes/json/iso_639-3.json
 	[ -f "$file" ] || skip "needs ISO 639-3: apt-get install iso-codes"

@@ -9,6 +9,7 @@ commands() {
 
 @test "ddb-operate(7): every command works" {
 	local line n=0 canary
+	expect_faults                                    # the page drains a node, and deploys
 	temp_dir
 	export HOME=$TEMP DDB_HOME_WANTED=$TEMP/.ddb
 	cluster_start

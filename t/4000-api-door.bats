@@ -215,6 +215,7 @@ readable() {
 	run -0 post ListTables '{}'
 }
 
+# bats test_tags=long
 @test "door: 15 MB of anything small take little time and memory" {
 	own_cluster
 	run -0 python3 - "$(pgrep -f "ddb-router --home $DDB_HOME " | head -1)" <<-'END'

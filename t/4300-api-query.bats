@@ -150,6 +150,7 @@ invalid() { # OPERATION REQUEST MESSAGE
 	refused Query "$(query '' '{}' '{"TableName":"none"}')" ResourceNotFoundException "Requested resource not found"
 }
 
+# bats test_tags=long
 @test "scan: every row once, whatever the page" {
 	for limit in 9 250 1000; do
 		run -0 pages Scan "{\"TableName\":\"nums\",\"ConsistentRead\":true,\"Limit\":$limit}"

@@ -57,6 +57,7 @@ invalid() { # OPERATION JQ MESSAGE
 	assert_equal "$(jq -c '.Responses[] | map(.pk.S)' <<<"$output")" '["old","new"]'
 }
 
+# bats test_tags=long
 @test "batch: beyond 16 MB keys are handed back, and asking for those brings the rest" {
 	for i in 1 2 3 4 5; do
 		batch BatchWriteItem "{\"two-table\": [range(10) | {PutRequest: {Item: {pk: {S: \"big-$i-\(.)\"}, v: {S: (\"x\" * 380000)}}}}]}" \

@@ -112,6 +112,7 @@ forgotten() {
 	wait_for none_left
 }
 
+# bats test_tags=long
 @test "ttl: switched off, nothing goes, and it is another attribute's turn" {
 	run -0 ttl "$END" false
 	refused 'TimeToLive is already disabled'

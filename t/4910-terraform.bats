@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Terraform with AWS's provider, both unmodified.  `make check` has them make tables, and lock a state.  With SOAK=1, or
+# Terraform with AWS's provider, both unmodified.  `make check-all` has them make tables, and lock a state.  With SOAK=1, or
 # `make soak ONLY=terraform`, they also change, import and destroy tables, and OpenTofu does the same.
 # The programs come from conda-forge, 330 MB, and stay in build/conda/terraform, where they take 1.4 GB.
 # bats file_tags=long

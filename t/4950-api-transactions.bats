@@ -180,6 +180,7 @@ works() { # OPERATION
 	[ "$(post "$1" "@$BATS_TEST_TMPDIR/in")" = '{}' ]
 }
 
+# bats test_tags=long
 @test "transactions: a hundred items and 4 MB, and not more" {
 	jq -nc '{TransactItems: [range(100) | {Put: {TableName: (if . % 2 == 0 then "even" else "odd" end), Item: {pk: {S: "h\(.)"}}}}]}' >"$BATS_TEST_TMPDIR/in"
 	wait_for works TransactWriteItems

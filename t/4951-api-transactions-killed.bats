@@ -107,7 +107,7 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 	done
 }
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "transactions: locks outlive kill -9 of everything, and are decided as the ledger says" {
 	local step
 	expect_faults
@@ -164,6 +164,7 @@ kill_leaders() {
 	done
 }
 
+# bats test_tags=long
 @test "transactions: leaders die under load, and the total never changes" {
 	expect_faults
 	cluster_start

@@ -110,6 +110,7 @@ in_creation() { # TABLE
 	grep -q CREATING "$seen"
 }
 
+# bats test_tags=long
 @test "indexes: autoadmin dies while a table with indexes is made, which is there with all of them, or not at all" {
 	local n made=0
 	expect_faults

@@ -4,6 +4,7 @@
 load helpers
 shared_cluster
 
+# bats test_tags=long
 @test "streams: the AWS CLI lists, describes and reads one" {
 	local arn shard iterator
 	ddb create cli --key id

@@ -188,7 +188,7 @@ drain_is_possible() {
 	done
 }
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "throttle: ddb-gac is killed and hangs under load, and no request fails" {
 	THROTTLE=1 own_cluster
 	gac_of() {

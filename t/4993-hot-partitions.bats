@@ -97,6 +97,7 @@ is_left_alone() { # TABLE WHY
 	assert_equal "$(partitions item)" 10
 }
 
+# bats test_tags=long
 @test "hot: a partition key to which items are added at its end is left alone, too" {
 	ddb create log --key k:S --sort s:S --provisioned 100:100
 	load_begin 1 log today

@@ -221,6 +221,7 @@ slow_apply() {
 	export DDB_FAULT=store.commit:delay=500ms
 }
 
+# bats test_tags=long
 @test "damaged: bodies of synced entries are fetched from the other replicas" {
 	expect_faults
 	slow_apply

@@ -52,6 +52,7 @@ team_is() {
 
 opens() { # HOW IT WAS STOPPED
 	local table
+	expect_faults
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-$1.tar.xz"
 	cluster_start
@@ -98,6 +99,7 @@ opens() { # HOW IT WAS STOPPED
 	old=$("$DDB_ROOT/t/tools/earlier" 843bfbd) || rc=$?
 	[ $rc -ne 3 ] || skip 'this checkout does not have the commit 843bfbd: git fetch --unshallow'
 	[ $rc -eq 0 ]
+	expect_faults
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
 	cluster_start
@@ -115,6 +117,7 @@ opens() { # HOW IT WAS STOPPED
 }
 
 @test "an old home: tables have no limits, until it is started with --throttle" {
+	expect_faults
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
 	THROTTLE=1 cluster_start

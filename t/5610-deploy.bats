@@ -158,6 +158,7 @@ all_up() {
 	all_run one
 }
 
+# bats test_tags=long
 @test "deploy: no node stops while another one is away" {
 	local paused
 	expect_faults

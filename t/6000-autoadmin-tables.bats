@@ -113,6 +113,7 @@ is_read_again() {
 	wait_for is_active early
 }
 
+# bats test_tags=long
 @test "autoadmin: 50 tables come and go, and no id is given out twice" {
 	expect_faults
 	cluster_start
@@ -140,6 +141,7 @@ is_read_again() {
 	assert_equal "$(cluster_json | jq -c '[.tables[].partitions[].replicas[] | select(.role != "follower").node] | group_by(.) | map(length)')" '[2,2,2]'
 }
 
+# bats test_tags=long
 @test "autoadmin: the catalogue's leader dies during CreateTable, and what is known stays consistent" {
 	expect_faults
 	cluster_start

@@ -93,6 +93,7 @@ groups_are() { # N: on each node, the catalogue's included
 	assert_equal "$(jq -c '[.tables[] | (.partitions, .global_indexes[].partitions)[].replicas[] | select(.role != "follower").node] | group_by(.) | map(length)' "$TEMP/status")" '[4,4,4]'
 }
 
+# bats test_tags=long
 @test "indexes: autoadmin killed right after CreateTable, no item of the table comes before its indexes" {
 	expect_faults
 	cluster_start
@@ -187,6 +188,7 @@ groups_are() { # N: on each node, the catalogue's included
 	wait_for knows tab late 1
 }
 
+# bats test_tags=long
 @test "indexes: what a table's indexes have goes with it" {
 	expect_faults
 	cluster_start

@@ -121,6 +121,7 @@ is_empty() { # TABLE
 	check_whole tab "$(awk '$1 == "items" { print $2 }' "$TEMP/load")"
 }
 
+# bats test_tags=long
 @test "splits: whoever dies meanwhile, each item is there once" {
 	local victim i=0
 	expect_faults

@@ -161,6 +161,7 @@ reach_is_told() { # DIRECTORY
 	assert_dir_exists "$table/floor"
 }
 
+# bats test_tags=long
 @test "verify: finds each object that is damaged" {
 	with_each flip
 }

@@ -91,6 +91,7 @@ push() {
 	run -0 indexes check new --within "$WAIT_SECONDS" --least 20
 }
 
+# bats test_tags=long
 @test "restore: before, during and after splits the table is as it was then" {
 	local begun times=
 	cluster_start

@@ -136,6 +136,7 @@ mended() { # NODE
 	! grep -q '^group_state{.* role=2 ' "$TEMP/state"
 }
 
+# bats test_tags=long
 @test "scrub: a node whose file is put aside as ddb-scrub explain says is sound again" {
 	local file pid
 	expect_faults

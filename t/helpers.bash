@@ -12,13 +12,20 @@
 # makes requests fail, in whatever file, calls expect_faults before it starts its cluster.  t/isolation checks both rules.
 
 bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
-bats_load_library bats-file
+# The libraries' own loaders start 17 processes, which is much of the time of a short test.
+for library in bats-support bats-assert bats-file; do
+	[ -d "/usr/lib/bats/$library/src" ] || { bats_load_library $library && continue; }
+	for part in "/usr/lib/bats/$library"/src/*.bash; do
+		# shellcheck source=/dev/null
+		. "$part"
+	done
+done
+unset library part
 
 DDB_ROOT=$(cd "${BATS_TEST_DIRNAME:?}/.." && pwd)
 export DDB_ROOT
-export PATH="$DDB_ROOT/bin:$PATH"
+# The tests are written for Debian's python3 and aws, not for those of a version manager.
+[ -n "${DDB_TESTS:-}" ] || export PATH="$DDB_ROOT/bin:/usr/bin:$PATH"
 export LC_ALL=C.UTF-8 NO_COLOR=1 AWS_PAGER=
 # What the caller's shell says about clusters and accounts is none of the tests' business.
 # MAKEFLAGS names descriptors of a jobserver that bats has taken for itself.
