@@ -110,6 +110,14 @@ arguments_of() { # NAME
 	run -0 bash -c "tr '\0' ' ' </proc/$(pid_of "$1")/cmdline"
 }
 
+@test "up: --table-wait goes to autoadmin, up to what a router waits for" {
+	up --table-wait 8s
+	arguments_of autoadmin
+	assert_output --partial '--table-wait 8000ms '
+	run -2 ddb up --table-wait 9s
+	assert_output --partial --table-wait
+}
+
 @test "up: --listen goes to the router, and local commands find it there" {
 	run -0 ddb up -d --listen 127.0.0.2:0
 	assert_line --index 0 --regexp '^DynamoDB at http://127.0.0.2:[0-9]+, region us-east-1,'

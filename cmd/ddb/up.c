@@ -166,6 +166,7 @@ static void add_autoadmin(struct up *u)
 	up_child_time(c, "--replace-after", u->replace_ms);
 	up_child_bytes(c, "--split-bytes", u->split_bytes);
 	up_child_time(c, "--split-hot", u->split_hot_ms);
+	up_child_time(c, "--table-wait", u->table_wait_ms);
 	up_child_figures(c, &u->figures);
 }
 
@@ -272,7 +273,7 @@ int up_run(int argc, char **argv)
 	uint64_t port = UP_UNSAID, wait_ms = 0;
 	struct up u = { .lock = -1, .reserved = -1, .tell = -1, .born_ms = uv_hrtime() / 1000000, .sweep_ms = UP_UNSAID,
 		.ttl_change_ms = UP_UNSAID, .archive_bytes = UP_UNSAID, .split_bytes = UP_UNSAID, .split_hot_ms = UP_UNSAID,
-		.collection_bytes = UP_UNSAID, .replace_ms = UP_UNSAID, .scrub_ms = 7 * 86400000u };
+		.collection_bytes = UP_UNSAID, .replace_ms = UP_UNSAID, .table_wait_ms = UP_UNSAID, .scrub_ms = 7 * 86400000u };
 	int replicas = -1, level = -1, code;
 	bool new_cluster = false;
 	struct buf why = { 0 };
@@ -295,6 +296,8 @@ int up_run(int argc, char **argv)
 		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &wait_ms, 100, 86400000),
 		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)", &u.sweep_ms,
 		       10, 86400000),
+		OPT_MS(0, "table-wait", "TIME", "the answer to a change of a table waits so long for the table to be ready (1s)",
+		       &u.table_wait_ms, 0, 8000),
 		OPT_MS(0, "drain-wait", "TIME", "at the end, let load balancers know for this long before requests are refused (0)",
 		       &u.drain_wait_ms, 0, 30000),
 		OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &u.ttl_change_ms,
