@@ -5,7 +5,6 @@ load indexes
 
 TURNS=${TURNS:-${SOAK:+600}}
 TURNS=${TURNS:-16}
-[ -z "${SOAK:-}" ] || export
 SEED=${SEED:-${SOAK:+$RANDOM}}
 SEED=${SEED:-1}
 

@@ -2,7 +2,6 @@
 # Ten hosts, and partitions by the hundred, while clients write: a host comes, another one is lost for good, and what was acknowledged stays.
 #
 #	TABLES=1500 bats t/8002-ten-hosts.bats
-: "${BATS_TEST_TIMEOUT:=300}"
 # bats file_tags=long
 load helpers
 load hosts

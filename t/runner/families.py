@@ -37,7 +37,7 @@ class Family:
 PROGRAMS = ["all", "tools"]
 FUZZ_RUNS = 5000
 BATS = ["build, lint and the tests of tests", "ddb", "ddb-memds", "logs and ddb-wal", "the API and SDKs", "restarts and lost disks",
-        "ddb-autoadmin", "ddb-archive and ddb-scrub", "several hosts", "packages and the container image"]
+        "ddb-autoadmin", "ddb-archive and ddb-scrub", "several hosts"]
 
 
 def files(pattern: str) -> list[Path]:
@@ -83,14 +83,13 @@ def fuzz(depth: Depth) -> Plan:
         plan.targets.append(program)
         plan.jobs.append(Job("fuzz", source.stem, command, computes=True, silence_seconds=600 + float(seconds or 0)))
         if depth == Depth.SOAK:
-            plan.jobs.append(Job("fuzz", f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True, silence_seconds=None))
+            plan.jobs.append(Job("fuzz", f"libfuzzer/{source.stem}", ["t/fuzz/libfuzzer", source.stem], computes=True))
     return plan
 
 
-def script(name: str, computes: bool, targets: list[str], depth: Depth) -> Plan:
+def script(name: str, computes: bool, targets: list[str], _: Depth) -> Plan:
     """t/NAME/run-check, which learns the depth from CHECK_ALL and SOAK."""
-    silence = None if depth == Depth.SOAK else 1800
-    return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=silence)], targets)
+    return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=1800)], targets)
 
 
 def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | None = None, prefix: str = "") -> Plan:
@@ -161,4 +160,5 @@ FAMILIES = [
            "OPS (1,000,000)"),
     *(Family(f"bats-{digit}", Depth.QUICK, partial(numbered, digit), f"t/{digit}xxx-*.bats: {what}", "those that are tagged long")
       for digit, what in enumerate(BATS)),
+    Family("bats-9", Depth.ALL, partial(numbered, 9), "t/9xxx-*.bats: packages and the container image"),
 ]
