@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What people use above boto3, as its own documentation shows it: t/sdk/python.  The packages come from conda-forge, 100 MB.
+# prepare: t/tools/packages python boto3 aioboto3=15 pynamodb=6 celery=5 cachelib=0.13 pytest
 # bats file_tags=long
 load helpers
 shared_cluster
@@ -7,7 +8,7 @@ shared_cluster
 # Such programs read at once what they have written, and most ask for no consistent reads.
 setup_file() {
 	export PYTHON WHY_NOT=
-	if PYTHON=$(CONDA_SECONDS=60 "$DDB_ROOT/t/tools/packages" python boto3 aioboto3=15 pynamodb=6 celery=5 cachelib=0.13 pytest 3>&-); then
+	if PYTHON=$("$DDB_ROOT/t/tools/packages" python boto3 aioboto3=15 pynamodb=6 celery=5 cachelib=0.13 pytest 3>&-); then
 		cluster_start --any-key
 	else
 		WHY_NOT=$PYTHON

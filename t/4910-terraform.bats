@@ -2,6 +2,7 @@
 # Terraform with AWS's provider, both unmodified.  `make check-all` has them make tables, and lock a state.  With SOAK=1, or
 # `make soak ONLY=terraform`, they also change, import and destroy tables, and OpenTofu does the same.
 # The programs come from conda-forge, 330 MB, and stay in build/conda/terraform, where they take 1.4 GB.
+# prepare: t/tools/packages terraform terraform=1.15 terraform-provider-aws=6.46
 # bats file_tags=long
 load helpers
 
@@ -20,7 +21,7 @@ teardown_file() {
 # Sets PROGRAMS, or WHY_NOT.
 get_programs() {
 	export PROGRAMS WHY_NOT=
-	PROGRAMS=$(CONDA_SECONDS=300 "$DDB_ROOT/t/tools/packages" terraform terraform=1.15 terraform-provider-aws=6.46 3>&-) || {
+	PROGRAMS=$("$DDB_ROOT/t/tools/packages" terraform terraform=1.15 terraform-provider-aws=6.46 3>&-) || {
 		WHY_NOT=$PROGRAMS
 		return 1
 	}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Archives in the S3 servers that t/tools/s3-server-of starts, over all that ddb-archive does with them.  Where one can neither be found nor
 # installed, its test is skipped.  `make soak ONLY=s3` runs all other tests with a bucket over each of them, too.
+# prepare: t/tools/conda minio-server minio && t/tools/conda garage garage && t/tools/conda seaweedfs weed
 # bats file_tags=long
 load helpers
 load s3
