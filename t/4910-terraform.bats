@@ -12,10 +12,7 @@ setup_file() {
 }
 
 teardown_file() {
-	local rc=0
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 # Sets PROGRAMS, or WHY_NOT.

@@ -6,15 +6,13 @@ load indexes
 FILLED=(--pks 120 --sks 100)
 
 teardown() {
-	local rc=0 pid
+	local pid
 	for pid in ${WRITER:-} ${OTHERS:-}; do
 		kill -KILL "$pid" 2>/dev/null || :
 	done
 	[ -z "${FIRST:-}" ] || kill -CONT "$FIRST" 2>/dev/null || :
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 # Who is to die, looked up before it matters: sets DOOMED.

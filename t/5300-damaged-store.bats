@@ -3,14 +3,6 @@
 # other nodes.
 load helpers
 
-teardown() {
-	local rc=0
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
-}
-
 ITEMS=1500
 
 # Every node has given back the log that it began with.

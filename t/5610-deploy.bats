@@ -16,6 +16,7 @@ teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cat "$TEMP/deploy"
 	for pid in "${BESIDE[@]}"; do                    # none of its processes is left
 		kill "$pid" 2>/dev/null || true
+		wait "$pid" 2>/dev/null || true
 	done
 	load_teardown
 }
@@ -37,19 +38,29 @@ up_with() { # VERSION
 	PATH=$TEMP/$1:$PATH cluster_start
 }
 
-# All but the router have the programs of version two already.  The table of ddb bench is there.
-up_with_old_router() {
-	local router
+# All other processes have the programs of version two already.  The table of ddb bench is there.
+up_with_old() { # PROCESS PROGRAM [NODE]
+	local pid
 	up_with two
-	router=$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)
-	echo "router $TEMP/one" >"$DDB_HOME/programs"
-	kill "$router"
+	pid=$(pid_of "${@:2}")
+	echo "$1 $TEMP/one" >"$DDB_HOME/programs"
+	kill "$pid"
+	wait_for is_dead "$pid"
+	wait_for pid_of "${@:2}"
+	wait_for all_up
 	wait_for ddb bench --load --items 1000 --duration 0
 }
 
 deploy() { # VERSION [OPTION...]
 	"$TEMP/two/ddb" deploy --watch 1s --wait "${WAIT_SECONDS}s" "${@:2}" "$TEMP/$1" 9>&- 2>&1 | tee "$TEMP/deploy"
 	return "${PIPESTATUS[0]}"
+}
+
+# From version one to version two.  It watches until it finds a fault, however slow the machine is.  A deploy first measures for half of that time,
+# unless it goes on with an interrupted one: so the note of one is laid there.
+deploy_until_fault() { # [OPTION...]
+	printf '%s\n' "to $TEMP/two" "from $TEMP/one" >"$DDB_HOME/deploying"
+	deploy two --watch "${WAIT_SECONDS}s" "$@"
 }
 
 # Every process but `ddb up` itself runs from there.
@@ -110,14 +121,14 @@ all_up() {
 
 @test "deploy: it stops when requests fail, and --force goes back even if nothing works" {
 	expect_faults
-	up_with_old_router
+	up_with_old router ddb-router
 	load_begin
 	# A router that loses a connection to a node does not know what became of its writes.  With this load some are always under way.
 	ddb bench --workload w --items 1000 --size 100 --connections 32 --duration 10m >/dev/null 3>&- 9>&- &
 	BESIDE+=($!)
 	# The faults never end, because nobody knows when deploy begins to watch.
 	program_is two ddb-router 'export DDB_FAULT=net.recv:ECONNRESET:/211'
-	run -1 deploy two --watch 10s --stay
+	run -1 deploy_until_fault --stay
 	assert_output --regexp 'of [0-9]+ requests since its start [0-9]+ failed'
 	assert_output --partial 'with --force'
 	kill "${BESIDE[0]}"
@@ -129,7 +140,7 @@ all_up() {
 # bats test_tags=long
 @test "deploy: it goes back when requests take much longer than before" {
 	expect_faults
-	up_with_old_router
+	up_with_old router ddb-router
 	ddb bench --workload c --items 1000 --connections 128 --rate 300 --duration 10m >/dev/null 3>&- &
 	BESIDE+=($!)
 	program_is two ddb-router 'export DDB_FAULT=net.recv:delay=20ms'
@@ -152,7 +163,7 @@ all_up() {
 	ddb-canary --zone paris --listen '' --endpoint "$AWS_ENDPOINT_URL_DYNAMODB" 3>&- 2>"$TEMP/canary.log" &
 	BESIDE+=($!)
 	wait_for awk 'NR == 1 { exit $4 == 0 }' "$DDB_HOME/run/canary-paris"
-	run -1 deploy two --watch 10s
+	run -1 deploy_until_fault
 	assert_output --regexp 'memds: canaries got [0-9]+ wrong answers since its start: '
 	refute_output --partial 'autoadmin'
 	all_run one
@@ -160,15 +171,16 @@ all_up() {
 
 # bats test_tags=long
 @test "deploy: no node stops while another one is away" {
-	local paused
+	local old paused
 	expect_faults
-	up_with one
-	paused=$(pgrep -f -- "ddb-node --home $DDB_HOME .*--node b")
+	up_with_old node-a ddb-node a
+	old=$(pid_of ddb-node a)
+	paused=$(pid_of ddb-node b)
 	kill -STOP "$paused"
 	run -1 deploy two --wait 3s
 	kill -CONT "$paused"
 	assert_output --partial 'without node a '
-	run ! grep '^node-' "$DDB_HOME/programs"
+	assert_equal "$(pid_of ddb-node a)" "$old"
 }
 
 @test "deploy: what cannot work is refused before anything changes" {

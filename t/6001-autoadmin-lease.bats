@@ -7,13 +7,10 @@ SCHEMA='"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefiniti
 SAY=$DDB_ROOT/build/rel/t/tools/say
 
 teardown() {
-	local rc=0
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || { cluster_logs; cat "$TEMP"/second.log; }
 	[ -z "${FIRST:-}" ] || kill -CONT "$FIRST" 2>/dev/null || true
 	[ -z "${SECOND:-}" ] || kill -TERM "$SECOND" 2>/dev/null || true
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 say() { # autoadmin|second MESSAGE

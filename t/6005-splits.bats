@@ -3,12 +3,9 @@
 load helpers
 
 teardown() {
-	local rc=0
 	[ -z "${LOAD:-}" ] || kill -KILL "$LOAD" 2>/dev/null || :
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 # load_begin TABLE [OPTION...]: sets LOAD.

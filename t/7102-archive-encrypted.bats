@@ -2,14 +2,6 @@
 # An archive that is encrypted: with its keys all works as without, and nobody else can read it or spoil it.
 load helpers
 
-teardown() {
-	local rc=0
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
-}
-
 archive() { # SONG: put it, and archive it
 	ddb put music "{\"artist\":\"Bach\",\"song\":\"$1\"}"
 	ddb-archive push music

@@ -22,12 +22,9 @@ archived() {
 }
 
 teardown() {
-	local rc=0
 	[ -z "${WRITER:-}" ] || kill -KILL "$WRITER" 2>/dev/null || :
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || { echo "SEED=$SEED"; archived; cluster_logs; }
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 # The process that leads the first partition of the table that has a leader.

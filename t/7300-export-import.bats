@@ -12,11 +12,8 @@ setup_file() {
 }
 
 teardown_file() {
-	local rc=0
 	s3_stop
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 teardown() {
@@ -234,7 +231,6 @@ import() { # TABLE [OPTION...]
 	done
 }
 
-# bats test_tags=long
 @test "import: rows of CSV, whose attributes are strings but for keys; of equal keys the last counts" {
 	on s3
 	printf '\xef\xbb\xbfid,n,year,by-year,note\r\na,1,1999,1999,"x, ""y""\r\nz"\r\n\r\na,1.0,2000,2000,\r\nb,-2,,,é' | store 1.csv

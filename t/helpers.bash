@@ -122,18 +122,20 @@ expect_faults() {
 }
 
 # daemon_options PROGRAM OPTION...: this daemon of the test's clusters gets these options, too, from its next start on.
-# `ddb up` starts the programs that lie beside it, so PATH then begins with a directory of such programs.
+# `ddb up` starts the programs that lie beside it, so PATH then begins with a directory of such programs.  They stand for those that PATH had.
 daemon_options() {
 	temp_dir || return 1
-	local bin=$TEMP/with-options
+	local bin=$TEMP/with-options plain
 	if [ ! -d "$bin" ]; then
+		plain=$(command -v ddb) || return 1
 		mkdir "$bin"
-		ln -s "$DDB_ROOT"/bin/ddb-* "$bin"
-		ln "$DDB_ROOT/bin/ddb" "$bin" 2>/dev/null || cp "$DDB_ROOT/bin/ddb" "$bin"
+		ln -s "${plain%/*}" "$bin/plain"
+		ln -s "${plain%/*}"/ddb-* "$bin"
+		ln "$plain" "$bin" 2>/dev/null || cp "$plain" "$bin"
 		PATH=$bin:$PATH
 	fi
 	rm "$bin/$1"
-	printf '#!/bin/sh\nexec %s "$@" %s\n' "'$DDB_ROOT/bin/$1'" "${*:2}" >"$bin/$1"
+	printf '#!/bin/sh\nexec %s "$@" %s\n' "'$(readlink "$bin/plain")/$1'" "${*:2}" >"$bin/$1"
 	chmod +x "$bin/$1"
 }
 

@@ -8,13 +8,10 @@ load_setup() {
 
 # PAUSED is a process that the test has stopped, if there is one.
 load_teardown() {
-	local rc=0
 	[ -z "${PAUSED:-}" ] || kill -CONT "$PAUSED" 2>/dev/null || true
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || { cat "$TEMP/load.out"; cluster_logs; }
 	load_stop
-	cluster_stop || rc=1
-	temp_remove
-	return $rc
+	cluster_teardown
 }
 
 setup() {
