@@ -310,6 +310,8 @@ int client_exit(const struct client_answer *a)
 		int code;
 	} types[] = {
 		{ "AccessDeniedException", DDB_EXIT_REFUSED },
+		{ "BackupInUseException", DDB_EXIT_NEGATIVE },
+		{ "BackupNotFoundException", DDB_EXIT_NEGATIVE },
 		{ "ConditionalCheckFailedException", DDB_EXIT_NEGATIVE },
 		{ "DuplicateItemException", DDB_EXIT_NEGATIVE },
 		{ "ExpiredTokenException", DDB_EXIT_REFUSED },
