@@ -34,6 +34,24 @@ heat() { # TABLE
 	return 1
 }
 
+# while_in_debt SPEND CHECK: units come back with time.  So each try of CHECK comes behind a large request, which is refused or leaves a new debt.
+while_in_debt() {
+	spend_and_check() {
+		"$1" || :
+		"$2"
+	}
+	wait_for spend_and_check "$@" || spend_and_check "$@"          # once more, for its output
+}
+
+answer_is() { # TARGET BODY JQ-FILTER
+	local answer
+	answer=$(post "$1" "$2")
+	echo "$answer"
+	jq -e "$3" <<<"$answer"
+}
+
+CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")'
+
 @test "caps: a hot partition is refused by the service's words, the others are not, and the real CLI gets through" {
 	heat words
 	jq -e '
@@ -52,14 +70,24 @@ heat() { # TABLE
 
 @test "caps: batches hand back what is too much, and transactions are cancelled for that reason" {
 	heat several
-	wait_for put_large several hot                   # as soon as it has something: 391 units, so that it is in debt for 30 s
-	run post BatchWriteItem '{"RequestItems":{"several":[{"DeleteRequest":{"Key":{"k":{"S":"hot"}}}}]}}'
-	assert_output --partial TableWriteKeyRangeThroughputExceeded
-	post BatchWriteItem "$(jq -nc '{ RequestItems: { several: [("hot", "cool1", "cool2", "cool3", "cool4") | { DeleteRequest: { Key: { k: { S: . } } } }] } }')" \
-		>"$BATS_TEST_TMPDIR/batch"
-	jq -e '.UnprocessedItems.several | any(.[]; .DeleteRequest.Key.k.S == "hot") and length < 5' "$BATS_TEST_TMPDIR/batch"
-	run post TransactWriteItems '{"TransactItems":[{"Put":{"TableName":"several","Item":{"k":{"S":"hot"}}}},{"Delete":{"TableName":"several","Key":{"k":{"S":"cool9"}}}}]}'
-	assert_output --partial '"Code":"ProvisionedThroughputExceeded"'
+	spend() {
+		put_large several hot
+	}
+	whole_batch() {
+		answer_is BatchWriteItem '{"RequestItems":{"several":[{"DeleteRequest":{"Key":{"k":{"S":"hot"}}}}]}}' \
+			'.ThrottlingReasons[0].reason == "TableWriteKeyRangeThroughputExceeded"'
+	}
+	part_of_batch() {
+		answer_is BatchWriteItem "$(jq -nc '{ RequestItems: { several: [("hot", "cool1", "cool2", "cool3", "cool4") | { DeleteRequest: { Key: { k: { S: . } } } }] } }')" \
+			'.UnprocessedItems.several | any(.[]; .DeleteRequest.Key.k.S == "hot") and length < 5'
+	}
+	transaction() {
+		answer_is TransactWriteItems \
+			'{"TransactItems":[{"Put":{"TableName":"several","Item":{"k":{"S":"hot"}}}},{"Delete":{"TableName":"several","Key":{"k":{"S":"cool9"}}}}]}' "$CANCELLED"
+	}
+	while_in_debt spend whole_batch
+	while_in_debt spend part_of_batch
+	while_in_debt spend transaction
 }
 
 @test "caps: reads have one of their own" {
@@ -77,10 +105,15 @@ heat() { # TABLE
 		grep -q TableReadKeyRangeThroughputExceeded "$BATS_TEST_TMPDIR/answer"
 	}
 	wait_for refused
-	run post Query '{"TableName":"reads","ConsistentRead":true,"KeyConditionExpression":"k=:k","ExpressionAttributeValues":{":k":{"S":"hot"}}}'
-	assert_output --partial TableReadKeyRangeThroughputExceeded
-	run post TransactGetItems '{"TransactItems":[{"Get":{"TableName":"reads","Key":{"k":{"S":"hot"}}}}]}'
-	assert_output --partial '"Code":"ProvisionedThroughputExceeded"'
+	query() {
+		answer_is Query '{"TableName":"reads","ConsistentRead":true,"KeyConditionExpression":"k=:k","ExpressionAttributeValues":{":k":{"S":"hot"}}}' \
+			'.ThrottlingReasons[0].reason == "TableReadKeyRangeThroughputExceeded"'
+	}
+	transaction() {
+		answer_is TransactGetItems '{"TransactItems":[{"Get":{"TableName":"reads","Key":{"k":{"S":"hot"}}}}]}' "$CANCELLED"
+	}
+	while_in_debt read_hot query
+	while_in_debt read_hot transaction
 }
 
 @test "caps: writes that concern a hot partition of a global index are refused, the others are not" {
@@ -110,17 +143,24 @@ heat() { # TABLE
 	put_a other green || put_a other blue || put_a other yellow      # one colour of three is in another partition at least
 	post PutItem '{"TableName":"colours","Item":{"k":{"S":"none"}}}' | jq -e '. == {}'
 	run -0 awscli dynamodb delete-item --table-name colours --key '{"k":{"S":"k2"}}'
-	wait_for put_a late red large                    # as soon as it has something; then it has nothing for 30 s,
+	wait_for put_a late red large                    # as soon as it has something
+	spend() {
+		put_a late red large
+	}
+	batch() {
+		answer_is BatchWriteItem '{"RequestItems":{"colours":[{"DeleteRequest":{"Key":{"k":{"S":"late"}}}},{"PutRequest":{"Item":{"k":{"S":"white"}}}}]}}' \
+			'[.UnprocessedItems.colours[].DeleteRequest.Key.k.S] == ["late"]'
+	}
+	transaction() {
+		answer_is TransactWriteItems '{"TransactItems":[{"Delete":{"TableName":"colours","Key":{"k":{"S":"late"}}}}]}' \
+			"$CANCELLED"' and (tostring | contains("global secondary indexes"))'
+	}
 	refused() {
 		! put_a late red
 	}
-	wait_for refused                                 # and the table's partition hears of that
-	post BatchWriteItem '{"RequestItems":{"colours":[{"DeleteRequest":{"Key":{"k":{"S":"late"}}}},{"PutRequest":{"Item":{"k":{"S":"white"}}}}]}}' \
-		>"$BATS_TEST_TMPDIR/batch"
-	jq -e '[.UnprocessedItems.colours[].DeleteRequest.Key.k.S] == ["late"]' "$BATS_TEST_TMPDIR/batch"
-	run post TransactWriteItems '{"TransactItems":[{"Delete":{"TableName":"colours","Key":{"k":{"S":"late"}}}}]}'
-	assert_output --partial '"Code":"ProvisionedThroughputExceeded"'
-	assert_output --partial 'global secondary indexes'
+	wait_for refused                                 # the table's partition has heard of the debt
+	while_in_debt spend batch
+	while_in_debt spend transaction
 }
 
 @test "caps: tables on demand have none, and a table's own partitions get their part of what is provisioned" {

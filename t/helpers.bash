@@ -127,6 +127,7 @@ daemon_options() {
 	temp_dir || return 1
 	local bin=$TEMP/with-options plain
 	if [ ! -d "$bin" ]; then
+		hash -r                                  # it may know the ddb of an earlier cluster
 		plain=$(command -v ddb) || return 1
 		mkdir "$bin"
 		ln -s "${plain%/*}" "$bin/plain"
