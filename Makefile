@@ -247,6 +247,10 @@ $(units) $(tools): $(build)/%: $(build)/%.o $(build)/libcommon.a
 
 # Code that only tests others need not be fast: this saves a quarter of the time that all tests take to compile.
 $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -O0
+# Without optimization the sanitizers cause no false warnings, so `make check` compiles these files only once.
+ifdef SAN
+$(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -Werror
+endif
 
 # Another reader of JSON, to compare ours with.
 $(build)/t/unit/json $(build)/t/fuzz/json: libs += -ljansson

@@ -51,7 +51,7 @@ def fixed_addresses() -> list[str]:
 
 
 def lint(_: Depth) -> Plan:
-    return Plan([Job("lint", "lint", ["t/lint"], computes=True)], [*PROGRAMS, "unit", "fuzz"], needs_npm=True)
+    return Plan([Job("lint", "lint", ["t/lint"], computes=True)], PROGRAMS, needs_npm=True)
 
 
 def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
