@@ -232,11 +232,11 @@ import() { # TABLE [OPTION...]
 }
 
 @test "import: rows of CSV, whose attributes are strings but for keys; of equal keys the last counts" {
-	on s3
+	on "${KINDS##* }"                                # a bucket, but in the quick check
 	printf '\xef\xbb\xbfid,n,year,by-year,note\r\na,1,1999,1999,"x, ""y""\r\nz"\r\n\r\na,1.0,2000,2000,\r\nb,-2,,,é' | store 1.csv
 	printf 'id,n,note\nb,-2,last' | gzip | store 2.csv.gz
 	printf 'id,n\nc,3\n' | iconv -t utf-16 | zstd | store 3.csv.zst
-	run -0 archive import --bucket test --prefix "$PREFIX" --format CSV --table "$(describe csv by-year)" --compression GZIP
+	run -0 archive import --bucket "$BUCKET" --prefix "$PREFIX" --format CSV --table "$(describe csv by-year)" --compression GZIP
 	run -0 ddb scan csv --typed
 	assert_equal "$(sort <<<"$output")" "$(sort <<-'END'
 		{"by-year":{"N":"2000"},"id":{"S":"a"},"n":{"N":"1"},"year":{"S":"2000"}}
