@@ -5,15 +5,14 @@ shared_cluster
 
 setup_file() {
 	need jq
-	# With 10 units a second for a partition, a few clients are a heavy load.  There is one node, because a new leader does not know what the
+	# With 10 units a second for a partition, one client is a heavy load.  There is one node, because a new leader does not know what the
 	# one before it had left.
 	THROTTLE=1 cluster_start --replicas 1 --partition-read-units 10 --partition-write-units 10 --split-hot 5s
 	head -c 60000 /dev/zero | tr '\0' x >"$TEMP/large"
 }
 
 teardown() {
-	# shellcheck disable=SC2086
-	[ -z "${LOAD:-}" ] || { kill $LOAD; wait $LOAD; } 2>/dev/null || :
+	[ -z "${LOAD:-}" ] || { kill "$LOAD"; wait "$LOAD"; } 2>/dev/null || :
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 }
 
@@ -24,26 +23,36 @@ drain() { # TABLE KEY...
 	ddb load "$1" "$BATS_TEST_TMPDIR/large"
 }
 
+# put_all BODY...: 50 a second; a line for each answer.  One curl sends all: a busy machine starts too few processes to make a partition hot.
+put_all() {
+	local body requests=()
+	for body; do
+		requests+=(--next --aws-sigv4 "aws:amz:$AWS_REGION:dynamodb" --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -N -w '\n'
+			-H 'Content-Type: application/x-amz-json-1.0' -H 'X-Amz-Target: DynamoDB_20120810.PutItem' --data-binary "$body"
+			"http://127.0.0.1:$DDB_PORT/")
+	done
+	curl --no-progress-meter --rate 50/s "${requests[@]:1}"
+}
+
 # Write one item after the other; sort keys only grow.  Each write that is carried out adds its time to the file `done`.
 write_on() { # TABLE KEY...
-	local table=$1 i=0 k
-	shift
+	local table=$1 keys=("${@:2}") i=0 bodies s answer
+	trap - DEBUG                                     # bats' own, which takes longer than a request
 	while :; do
-		for k; do
-			i=$((i + 1))
-			post PutItem "{\"TableName\":\"$table\",\"Item\":{\"k\":{\"S\":\"$k\"},\"s\":{\"S\":\"${SORT:-$(printf '%09d' $i)}\"}}}" >"$BATS_TEST_TMPDIR/answer.$BASHPID"
-			grep -q ThroughputExceeded "$BATS_TEST_TMPDIR/answer.$BASHPID" || echo "$EPOCHREALTIME" >>"$BATS_TEST_TMPDIR/done"
+		bodies=()
+		while [ ${#bodies[@]} -lt 50 ]; do
+			printf -v s %09d $((++i))
+			bodies+=("{\"TableName\":\"$table\",\"Item\":{\"k\":{\"S\":\"${keys[i % ${#keys[@]}]}\"},\"s\":{\"S\":\"${SORT:-$s}\"}}}")
+		done
+		put_all "${bodies[@]}" | while read -r answer; do
+			[ "$answer" != '{}' ] || echo "$EPOCHREALTIME" >>"$BATS_TEST_TMPDIR/done"
 		done
 	done
 }
 
-load_begin() { # CLIENTS TABLE KEY...
-	local i
-	LOAD=
-	for ((i = 0; i < $1; i++)); do
-		write_on "${@:2}" 3>&- &
-		LOAD="$LOAD $!"
-	done
+load_begin() { # TABLE KEY...
+	write_on "$@" 3>&- &
+	LOAD=$!
 }
 
 partitions() { # TABLE
@@ -73,7 +82,7 @@ has_written() { # WRITES
 	# shellcheck disable=SC2086
 	drain warm $keys
 	# shellcheck disable=SC2086
-	load_begin 4 warm $keys
+	load_begin warm $keys
 	wait_for has_partitions warm 11
 	# The first ones may have to wait for what was used before.
 	wait_for has_written $(($(written) + 120))
@@ -88,7 +97,7 @@ is_left_alone() { # TABLE WHY
 
 @test "hot: one hot item is left alone, and the log and ddb hot say why" {
 	ddb create item --key k:S --sort s:S --provisioned 100:100
-	SORT=same load_begin 2 item one
+	SORT=same load_begin item one
 	wait_for is_left_alone item 'one item has [0-9]+ % of its load'
 	run -0 ddb hot item
 	assert_output --regexp 'Partition [0-9]+ uses [0-9]+ % of what one partition may\.  A split would not help: one item has [0-9]+ % of its load\.'
@@ -100,7 +109,7 @@ is_left_alone() { # TABLE WHY
 # bats test_tags=long
 @test "hot: a partition key to which items are added at its end is left alone, too" {
 	ddb create log --key k:S --sort s:S --provisioned 100:100
-	load_begin 1 log today
+	load_begin log today
 	wait_for is_left_alone log 'one partition key has [0-9]+ % of its load, at the end of its sort keys'
 	assert_equal "$(partitions log)" 10
 }
@@ -109,10 +118,13 @@ is_left_alone() { # TABLE WHY
 @test "hot: a partition of a global index is split, too" {
 	ddb create colours --key k:S --provisioned 10:10 --global by-a=a:S
 	paint() {
-		local i=0
+		local i=0 bodies
 		while :; do
-			i=$((i + 1))
-			post PutItem "{\"TableName\":\"colours\",\"Item\":{\"k\":{\"S\":\"k$((i % 50))\"},\"a\":{\"S\":\"a$((i % 49))\"}}}" >/dev/null
+			bodies=()
+			while [ ${#bodies[@]} -lt 50 ]; do
+				bodies+=("{\"TableName\":\"colours\",\"Item\":{\"k\":{\"S\":\"k$((++i % 50))\"},\"a\":{\"S\":\"a$((i % 49))\"}}}")
+			done
+			put_all "${bodies[@]}" >/dev/null
 		done
 	}
 	paint 3>&- &
