@@ -164,6 +164,7 @@ kill_leaders() {
 	done
 }
 
+# bats test_tags=long
 @test "transactions: leaders die under load, and the total never changes" {
 	expect_faults
 	cluster_start

@@ -65,6 +65,7 @@ until_refused() {
 	run -0 ddb get words later
 }
 
+# bats test_tags=long
 @test "throttle: batches hand back what is too much, and fail if that is all" {
 	create batch 5
 	drain batch >/dev/null

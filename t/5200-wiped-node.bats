@@ -66,6 +66,7 @@ again() {
 	run -0 ddb up -d --home "$DDB_HOME" --port "$DDB_PORT" 3>&- 9>&-
 }
 
+# bats test_tags=long
 @test "wiped: a node whose directory vanishes under load rejoins as another replica and catches up" {
 	expect_faults
 	cluster_start
@@ -104,6 +105,7 @@ again() {
 	equal
 }
 
+# bats test_tags=long
 @test "wiped: a directory that vanishes between kill -9 of everything and ddb up" {
 	expect_faults
 	cluster_start

@@ -76,6 +76,7 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 	assert_equal "$(ddb get items 0 | jq -r .value)" new
 }
 
+# bats test_tags=long
 @test "each node has lost other rows, and all of them come back" {
 	local id node
 	expect_faults

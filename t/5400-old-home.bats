@@ -116,6 +116,7 @@ opens() { # HOW IT WAS STOPPED
 	same_items letters
 }
 
+# bats test_tags=long
 @test "an old home: tables have no limits, until it is started with --throttle" {
 	expect_faults
 	temp_dir

@@ -119,6 +119,7 @@ all_up() {
 	wait_for all_up
 }
 
+# bats test_tags=long
 @test "deploy: it stops when requests fail, and --force goes back even if nothing works" {
 	expect_faults
 	up_with_old router ddb-router

@@ -38,6 +38,7 @@ all_active() { # N
 	[ "$(cluster_json | jq '[.tables[] | select(.status == "ACTIVE")] | length')" -eq "$1" ]
 }
 
+# bats test_tags=long
 @test "autoadmin: killed right after CreateTable, the table is there whole or not at all" {
 	expect_faults
 	cluster_start

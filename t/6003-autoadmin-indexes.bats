@@ -153,6 +153,7 @@ groups_are() { # N: on each node, the catalogue's included
 	done
 }
 
+# bats test_tags=long
 @test "indexes: a node that dies while one is made does not hold it up, and has it once it is back" {
 	expect_faults
 	cluster_start

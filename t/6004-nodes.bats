@@ -118,6 +118,7 @@ ended() { # NODE
 	wait_for whole
 }
 
+# bats test_tags=long
 @test "nodes: one that stays down is replaced, and gets replicas again when it is back" {
 	expect_faults
 	cluster_start --replace-after 1s

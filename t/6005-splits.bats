@@ -62,6 +62,7 @@ pauses() {
 		}'
 }
 
+# bats test_tags=long
 @test "splits: under load no request fails" {
 	local before
 	cluster_start

@@ -32,6 +32,7 @@ propose() {
 	say a "$order config=$(config 1 2 "$D")}" | grep -q 'result=0 ' || say c "$order config=$(config 3 2 "$D")}" | grep -q 'result=0 '
 }
 
+# bats test_tags=long
 @test "unfinished changes: a proposed member gets the replica without which nobody can lead" {
 	local b rc=0
 	expect_faults

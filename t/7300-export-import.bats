@@ -329,6 +329,7 @@ import() { # TABLE [OPTION...]
 }
 
 # Each item comes three times, and the third one counts.  The cluster's agent also goes on with what was killed.
+# bats test_tags=long
 @test "import: killed at any step and started again, it makes the same table" {
 	local fault
 	on dir

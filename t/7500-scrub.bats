@@ -102,6 +102,7 @@ flip_bits() { # N
 	done | sort -u
 }
 
+# bats test_tags=long
 @test "scrub: every flipped bit is found in one pass, and no node stops" {
 	local bits=50 lives file at
 	expect_faults
@@ -217,6 +218,7 @@ began() {
 	ddb-scrub status --json | jq .began_ms
 }
 
+# bats test_tags=long
 @test "scrub: a run that ends early goes on where it was, also after kill -9" {
 	local pid first
 	temp_dir
