@@ -295,10 +295,19 @@ static const char *split(struct parse *p, struct bytes line)
 			i++;
 			continue;
 		}
-		while (i < line.n && line.p[i] != ' ' && line.p[i] != '\t')
-			i++;
 		if (p->words == WORDS_MAX)
 			return "too many words";
+		if (line.p[i] == '"' && p->words > 0 && bytes_is(p->word[0], "archive")) {       /* a path with blanks */
+			const uint8_t *end = memchr(line.p + i + 1, '"', line.n - i - 1);
+
+			if (end == NULL)
+				return "a double quote is not closed";
+			i = (size_t)(end - line.p) + 1;
+			p->word[p->words++] = (struct bytes){ line.p + from + 1, i - from - 2 };
+			continue;
+		}
+		while (i < line.n && line.p[i] != ' ' && line.p[i] != '\t')
+			i++;
 		p->word[p->words++] = (struct bytes){ line.p + from, i - from };
 	}
 	return NULL;
@@ -333,14 +342,22 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 	return false;
 }
 
+static void print_word(const char *word, struct buf *out)
+{
+	buf_fmt(out, word[0] == '\0' || strpbrk(word, " \t") != NULL ? " \"%s\"" : " %s", word);
+}
+
 static void print_archive(const struct cluster_archive *a, struct buf *out)
 {
 	const char *const options[][2] = { { "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile }, { "cacert", a->cacert } };
 
-	buf_fmt(out, "archive %s", a->url);
+	buf_str(out, "archive");
+	print_word(a->url, out);
 	for (size_t i = 0; i < sizeof options / sizeof *options; i++)
-		if (options[i][1] != NULL)
-			buf_fmt(out, " %s %s", options[i][0], options[i][1]);
+		if (options[i][1] != NULL) {
+			print_word(options[i][0], out);
+			print_word(options[i][1], out);
+		}
 	buf_str(out, a->path_style ? " path-style\n" : "\n");
 }
 

@@ -55,6 +55,8 @@ opens() { # HOW IT WAS STOPPED
 	expect_faults
 	temp_dir
 	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-$1.tar.xz"
+	DDB_HOME_WANTED="$TEMP/C#?%2F"                   # old stores, too, open under any path
+	mv "$TEMP/home" "$DDB_HOME_WANTED"
 	cluster_start
 	for table in letters numbers bytes; do
 		same_definition "$table"

@@ -7,6 +7,7 @@
 
 #include "daemon.h"
 #include "exit.h"
+#include "home.h"
 #include "log.h"
 #include "mem.h"
 #include "up.h"
@@ -76,8 +77,12 @@ void up_scrub_look(struct up *u)
 	if (u->scrub <= 0 || waitpid(u->scrub, &status, WNOHANG) != u->scrub)
 		return;
 	u->scrub = 0;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE)
-		log_err("some data is damaged, or differs between nodes: ddb-scrub findings --home %s", u->home);
+	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE) {
+		char *option = home_option(u->home);
+
+		log_err("some data is damaged, or differs between nodes: ddb-scrub findings%s", option);
+		free(option);
+	}
 }
 
 /* What it has verified is noted, so it may end at any moment. */

@@ -96,6 +96,23 @@ TEST(says_where_the_archive_is)
 	free(text);
 }
 
+TEST(paths_of_the_archive_may_have_blanks)
+{
+	char *text = mem_fmt("format 1\ncluster %032d\narchive \"dir:/my backups #1\" cacert \"/it's\tthis\"\n", 0);
+	struct buf why = { 0 }, printed = { 0 };
+	struct cluster c;
+
+	CHECK(cluster_parse(bytes_str(text), &c, &why));
+	cluster_print(&c, &printed);
+	cluster_fini(&c);
+	CHECK(cluster_parse(buf_view(&printed), &c, &why));
+	CHECK_STR(c.archive.url, "dir:/my backups #1");
+	CHECK_STR(c.archive.cacert, "/it's\tthis");
+	cluster_fini(&c);
+	buf_fini(&printed);
+	free(text);
+}
+
 TEST(says_which_line_is_wrong)
 {
 	static const struct {
@@ -110,6 +127,7 @@ TEST(says_which_line_is_wrong)
 		{ "format 1\ncluster 0001\n", "line 2: cluster takes 32 hexadecimal digits" },
 		{ "format 1\nregion a b\n", "line 2: region takes one name" },
 		{ "format 1\n\nwhat 1\n", "line 3: unknown word at the start of the line" },
+		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
 		{ "format 1\narchive dir:x region a region b\n",
 		  "line 2: behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE and path-style, once each" },
@@ -186,6 +204,7 @@ TEST(relative_paths_begin_at_home)
 
 CHECK_MAIN(X(reads_what_it_says)
 X(prints_what_it_reads)
-X(a_gac_is_optional) X(says_where_the_archive_is) X(says_which_line_is_wrong)
+X(a_gac_is_optional) X(says_where_the_archive_is)
+X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
 X(saves_and_loads)
 X(relative_paths_begin_at_home))

@@ -128,7 +128,7 @@ struct manifest *manifest_open(const char *path, bool look, bool *fresh)
 
 	m->path = mem_str(path);
 	m->look = look;
-	if (sqlite3_open_v2(path, &m->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK)
+	if (sql_open(path, SQL_CREATE, &m->db) != SQLITE_OK)
 		fail(m, "open");
 	else if (set_up(m, fresh) == 0)
 		return m;

@@ -78,11 +78,11 @@ static int number(struct old_store *s, const char *query, int64_t *out)
 
 /* --- opening ------------------------------------------------------------------------------------------------------ */
 
-static int open_db(struct old_store *s, const char *uri, int flags)
+static int open_db(struct old_store *s, enum sql_use use)
 {
 	int64_t id;
 
-	if (sqlite3_open_v2(uri, &s->db, flags | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK)
+	if (sql_open(s->path, use, &s->db) != SQLITE_OK)
 		return fail(s, "the header");
 	if (sqlite3_exec(s->db, "PRAGMA locking_mode=EXCLUSIVE", NULL, NULL, NULL) != SQLITE_OK)
 		return fail(s, "the header");
@@ -114,7 +114,7 @@ int old_store_settle(const char *path)
 
 	s->path = mem_str(path);
 	if (access(wal, F_OK) == 0) {
-		r = open_db(s, path, SQLITE_OPEN_READWRITE);
+		r = open_db(s, SQL_WRITE);
 		if (r == 0)
 			r = number(s, "PRAGMA wal_checkpoint(TRUNCATE)", &busy);
 		if (r == 0 && busy != 0) {
@@ -130,13 +130,12 @@ int old_store_settle(const char *path)
 struct old_store *old_store_open(const char *path, bool look)
 {
 	struct old_store *s = mem_new(sizeof *s);
-	char *uri = mem_fmt("file:%s?immutable=1", path), text[128];
+	char text[128];
 	int r;
 
 	s->path = mem_str(path);
 	s->look = look;
-	r = open_db(s, uri, SQLITE_OPEN_READONLY);
-	free(uri);
+	r = open_db(s, SQL_IMMUTABLE);
 	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", MMAP_BYTES, CACHE_KB);
 	if (r == 0 && sqlite3_exec(s->db, text, NULL, NULL, NULL) == SQLITE_OK) {
 		s->get = prepare(s, "SELECT val FROM kv WHERE key = ?1");

@@ -167,10 +167,9 @@ static int load_collections(struct run *r)
 
 static int set_up(struct run *r)
 {
-	char *uri = mem_fmt("file:%s?immutable=1", r->path), text[128];
-	int rc = sqlite3_open_v2(uri, &r->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL);
+	int rc = sql_open(r->path, SQL_IMMUTABLE, &r->db);
+	char text[128];
 
-	free(uri);
 	/* Without a mapping, an error of the disk is an error of a read, and no signal. */
 	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", r->look ? 0 : MMAP_BYTES, CACHE_KB);
 	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK || sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)

@@ -91,7 +91,7 @@ struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes,
 	sqlite3_snprintf(sizeof text, text, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE;"
 		"PRAGMA page_size=%d; PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA cache_size=-%d",
 		(int)page_bytes(bytes, row_bytes), RUN_APPLICATION_ID, RUN_VERSION, CACHE_KB);
-	if (sqlite3_open_v2(path, &w->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
+	if (sql_open(path, SQL_CREATE, &w->db) != SQLITE_OK) {
 		fail(w, "create");
 	} else if (exec(w, text) == 0 && exec(w, "BEGIN;"
 			"CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"

@@ -1,10 +1,8 @@
 #include "salvage.h"
 
 #include <sqlite3.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
-#include "mem.h"
 #include "run.h"
 #include "sql.h"
 #include "store/block.h"
@@ -35,14 +33,12 @@ static uint64_t count(sqlite3 *db, uint64_t most)
 
 static void open_run(struct salvage *s, const char *path)
 {
-	char *uri = mem_fmt("file:%s?immutable=1", path);
 	struct stat st = { .st_size = 0 };
 
 	stat(path, &st);
-	if (sqlite3_open_v2(uri, &s->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) == SQLITE_OK &&
+	if (sql_open(path, SQL_IMMUTABLE, &s->db) == SQLITE_OK &&
 	    sqlite3_prepare_v2(s->db, "SELECT data FROM block WHERE number = ?1", -1, &s->read, NULL) == SQLITE_OK)
 		s->blocks = count(s->db, (uint64_t)st.st_size / BLOCK_BYTES_MIN);
-	free(uri);
 }
 
 static bool read_block(struct salvage *s, uint64_t number, struct block *out)

@@ -1,4 +1,4 @@
-/* sql: blobs of SQLite's statements as struct bytes. */
+/* sql: opens SQLite's databases; blobs of its statements as struct bytes. */
 #ifndef DISK_SQL_H
 #define DISK_SQL_H
 
@@ -6,6 +6,15 @@
 #include <sqlite3.h>
 
 #include "bytes.h"
+
+enum sql_use {
+	SQL_IMMUTABLE,                           /* nobody changes the file, so it is read without locks */
+	SQL_WRITE,
+	SQL_CREATE,                              /* the same, and a missing file is made */
+};
+
+/* As sqlite3_open_v2, for one thread.  path is the name of a file, whatever characters it has, and never a URI. */
+int sql_open(const char *path, enum sql_use use, sqlite3 **db);
 
 /* Valid until the statement goes on. */
 static inline struct bytes sql_column(sqlite3_stmt *s, int i)

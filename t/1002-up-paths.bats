@@ -1,0 +1,44 @@
+#!/usr/bin/env bats
+# A home may have any path: its characters mean nothing to SQLite's URIs, shells, formats, globs or the lines of files.
+load helpers
+
+ODD=$'C# what?a=b&c %2F%s%n \'"\\$x`y`*[é]\tline\nbreak'
+
+# A cluster of one node in such a home, with 300 items in runs, started for the second time.
+restarted() {
+	temp_dir
+	echo 'what a URI would name' >"$TEMP/C"
+	DDB_HOME_WANTED=$TEMP/$ODD
+	cluster_start --replicas 1
+	ddb create things --key id
+	seq 300 | sed 's/.*/{"id":"&"}/' | ddb load things
+	ddb down
+	cluster_start
+}
+
+@test "paths: a home with the characters of URIs, shells and formats starts again with its items" {
+	restarted
+	assert_equal "$DDB_HOME" "$TEMP/$ODD"
+	assert_equal "$(ddb scan things -c)" 300
+	run -1 grep -h damaged "$DDB_HOME/log/node-a.log"
+	ddb status --json | jq -e .cluster.active
+	ddb down
+
+	run -0 ddb-node --check "$DDB_HOME/node-a/store"
+	cd "$TEMP"
+	ln -s "$DDB_HOME/node-a/store" file:store
+	run -0 ddb-node --rows file:store
+	run -0 ddb-node --rows "/$DDB_HOME/node-a/store"
+}
+
+# bats test_tags=long
+@test "paths: such a home is scrubbed, and archived in a directory with blanks" {
+	restarted
+	ddb down
+	echo "archive \"dir:$TEMP/my archive #1\"" >>"$DDB_HOME/cluster"
+	cluster_start
+	ddb backup things
+	[ -n "$(find "$TEMP/my archive #1" -type f)" ]
+	run -0 ddb-archive verify
+	run -0 ddb-scrub run
+}
