@@ -111,7 +111,7 @@ tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
 all: $(addprefix $(bin)/,$(programs))
 unit: $(units)
 fuzz: $(fuzz)
-tools: $(tools) $(build)/t/kill/kill
+tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so
 
 ifneq ($(MAKECMDGOALS),clean)
 $(call stamp,$(build)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(LTO) $(LDFLAGS) $(libs))
@@ -244,6 +244,11 @@ $(foreach p,$(folders),$(eval $(call uses,$(p))))
 
 $(units) $(tools): $(build)/%: $(build)/%.o $(build)/libcommon.a
 	$(link)
+
+# Programs of any kind load it, so it has no sanitizers.
+$(build)/t/tools/clock.so: t/tools/preload/clock.c $(build)/flags
+	@mkdir -p $(@D)
+	$(call quiet,cc)$(CC) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< && mv $@.$$$$ $@
 
 # Code that only tests others need not be fast: this saves a quarter of the time that all tests take to compile.
 $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -O0

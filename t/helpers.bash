@@ -140,6 +140,23 @@ daemon_options() {
 	chmod +x "$bin/$1"
 }
 
+# own_clocks: each daemon that the test starts from now on has a wall clock of its own, also after a restart.  The clocks are called
+# node-a, node-b, ..., router, autoadmin and archive (the agent and its jobs).  `TEST_CLOCK=NAME COMMAND` runs a command by the clock NAME,
+# which may be a new one.  A router refuses signatures from a clock that is 15 minutes off: `TEST_CLOCK=router post ...` signs by its own.
+own_clocks() {
+	temp_dir && mkdir -p "$TEMP/clocks" || return 1
+	export TEST_CLOCKS=$TEMP/clocks LD_PRELOAD=$DDB_ROOT/build/rel/t/tools/clock.so
+	[ -f "$LD_PRELOAD" ] || fail "there is no $LD_PRELOAD; \`make tools\` builds it"
+}
+
+# clock_set NAME OFFSET: this clock is at once so far from the machine's, as 0, +50ms, +2s, +5m or -1h.  The offset of the clock `all` is
+# added to every clock, also to that of the commands that the test runs, such as date and curl.  The test's shell keeps the machine's time.
+clock_set() {
+	local -A us=([ms]=1000 [s]=1000000 [m]=60000000 [h]=3600000000)
+	[[ $2 =~ ^(0|([-+][1-9][0-9]*)(ms|s|m|h))$ ]] || fail "clock_set: $2 is no offset such as +50ms or -1h" || return 1
+	ln -s -- $((BASH_REMATCH[2] * us[${BASH_REMATCH[3]:-s}])) "$TEST_CLOCKS/$1.new" && mv -T "$TEST_CLOCKS/$1.new" "$TEST_CLOCKS/$1"
+}
+
 # cluster_start [OPTION...]: a cluster of its own, ready to serve, at a port that stays the test's when the cluster restarts.
 # OPTIONs go to ddb up.
 # Tables are not held to their provisioned throughput unless THROTTLE is set: most tests make small ones and put much into them.
