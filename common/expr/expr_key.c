@@ -99,7 +99,7 @@ static const char too_many[] = "Conditions can be of length 1 or 2 only";
 static bool collect(struct tests *t, const struct expr_node *n)
 {
 	struct test test = { 0 };
-	size_t at;
+	size_t at = 0;
 
 	if (n->kind == EXPR_N_AND)
 		return collect(t, &t->a->nodes[n->first]) && collect(t, &t->a->nodes[n->last]);
