@@ -32,6 +32,11 @@ enum msg_hot_advice {            /* for a partition that uses nearly all that it
 	MSG_HOT_GROWING,         /* one partition key, to which items with ever higher sort keys are added, or */
 	MSG_HOT_ONE_KEY,         /* one partition key otherwise */
 };
+enum msg_clock_verdict {
+	MSG_CLOCK_GOOD,          /* the node's wall clock agrees with the majority's, or it knows no other one */
+	MSG_CLOCK_FAR,           /* a majority agrees on another time */
+	MSG_CLOCK_NO_MAJORITY,
+};
 enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
 
 /* Structs */

@@ -42,6 +42,7 @@ struct peer {
 	uint32_t id;
 	struct fake disk;
 	uint64_t sync_us, sync_at;               /* what a write to the log takes; when the present one began, 0: there is none */
+	int64_t wall_off;                        /* of its own clock, from the world's */
 	struct store_mem *store;
 	struct node *n;                          /* NULL: down */
 };
@@ -115,8 +116,7 @@ static uint64_t env_random(void *ctx)
 
 static uint64_t env_wall(void *ctx)
 {
-	(void)ctx;
-	return WALL_US + w.now + (uint64_t)w.wall_off;
+	return WALL_US + w.now + (uint64_t)(w.wall_off + ((struct peer *)ctx)->wall_off);
 }
 
 static void boot(struct peer *p)

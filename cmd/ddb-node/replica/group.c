@@ -86,14 +86,14 @@ void group_describe(const struct group *g, struct buf *out)
 
 uint64_t group_timestamp(struct node *n, struct group *g)
 {
-	uint64_t wall = n->env.wall_us(n->env.ctx);
+	uint64_t wall = turn_wall_us(n);
 
 	return wall > g->clock ? wall : g->clock + 1;
 }
 
 uint64_t group_reached(struct node *n, struct group *g)
 {
-	uint64_t wall = n->env.wall_us(n->env.ctx), time = 0;
+	uint64_t wall = turn_wall_us(n), time = 0;
 	struct buf scratch = { 0 };
 	struct bytes raw;
 	struct entry e;
@@ -189,6 +189,12 @@ static uint64_t origin_of(struct node *n, struct group *g, uint64_t slot)
 	return origin;
 }
 
+/* The appointed first leader of a group has asked nobody for a vote, so it may not have compared its clock with any other. */
+static uint64_t noop_time(struct node *n, struct group *g, uint64_t slot)
+{
+	return slot == 1 && n->clocks.n == 0 && g->config.n > 1 ? g->clock + 1 : group_timestamp(n, g);
+}
+
 /*
  * An inherited write was made for the entry that stood before it then.  If another entry stands there now, a leader in between did
  * not see the write.  So no quorum had accepted it, and it was never chosen.  It must become a no-op: its condition was true of a
@@ -207,7 +213,7 @@ static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t
 	assert(ok);
 	orphan = !s->fresh && e.before != before && e.type != ENTRY_CONFIG;
 	if (orphan || (s->fresh && e.type == ENTRY_NOOP))
-		stage_noop(g, slot, group_timestamp(n, g));      /* later than that of the slot before, which may be new, too */
+		stage_noop(g, slot, noop_time(n, g, slot));      /* later than that of the slot before, which may be new, too */
 	if (s->fresh)
 		entry_stamp(&(struct buf){ .p = s->entry->bytes, .n = s->entry->n }, ballot, before);
 	log_entry(n, g, slot, ballot, s->entry);
@@ -342,6 +348,12 @@ uint64_t group_lagging(const struct group *g)
 		if (g->px.peer[i].replica != g->px.self && g->px.peer[i].match + 1 < slot)
 			slot = g->px.peer[i].match + 1;
 	return slot;
+}
+
+bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p)
+{
+	return p->replica != n->self && !log_replica_named(g, p->replica) && !p->snapshot && !p->probing && p->covers &&
+	       p->match >= g->px.committed;
 }
 
 /* --- proposing ---------------------------------------------------------------------------------------------------- */

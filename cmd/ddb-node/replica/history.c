@@ -368,7 +368,7 @@ static struct group *oldest(struct node *n)
 
 void history_tick(struct node *n)
 {
-	uint64_t wall = n->env.wall_us(n->env.ctx), time = wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
+	uint64_t wall = turn_wall_us(n), time = wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
 	struct group *g;
 
 	if (n->now < n->history_at)

@@ -169,6 +169,12 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_heartbeat_ack:
 		heartbeat_answered(n, body);
 		return true;
+	case MSG_clock_ask:
+		compare_asked(n, body);
+		return true;
+	case MSG_clock_told:
+		compare_told(n, body);
+		return true;
 	case MSG_log_want:
 		log_replica_want(n, body);
 		return true;
@@ -299,6 +305,7 @@ void replica_tick(struct node *n, bool round)
 	if (heartbeat_lapsed(n))
 		awake_add_all(n);
 	heartbeat_tick(n);
+	compare_tick(n);
 	if (round) {
 		n->campaigns = n->counted;
 		n->counted = 0;

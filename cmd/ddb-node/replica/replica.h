@@ -10,6 +10,7 @@
 #define REPLICA_REPLICA_H
 
 #include "awake.h"
+#include "clocks.h"
 #include "entry.h"
 #include "history.h"
 #include "hold.h"
@@ -37,7 +38,7 @@ struct node_env {
 	void (*answer)(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 	void (*changed)(void *ctx, uint64_t group);      /* leadership or membership: tell the routing map */
 	uint64_t (*random)(void *ctx);
-	uint64_t (*wall_us)(void *ctx);                  /* for timestamps; may jump */
+	uint64_t (*wall_us)(void *ctx);                  /* may jump, or be wrong: decide by turn_wall_us */
 	bool (*disk_healthy)(void *ctx);                 /* no sync is overdue */
 	bool (*disk_full)(void *ctx);                    /* what is left is not for clients */
 };
@@ -120,6 +121,7 @@ uint64_t replica_retry_us(const struct node *n);
 bool replica_disk_healthy(const struct node *n);
 bool replica_disk_full(const struct node *n);
 bool replica_disk_slow(const struct node *n);            /* others should lead */
+const struct clocks *replica_clocks(const struct node *n);       /* how its wall clock compares with those of the others */
 size_t replica_leads(const struct node *n);              /* groups */
 size_t replica_thin(const struct node *n);               /* groups for which group_is_thin */
 uint64_t replica_log_bytes(const struct node *n);

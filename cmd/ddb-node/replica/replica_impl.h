@@ -273,6 +273,11 @@ struct node {
 	bool history_short;                      /* some may have to be copied */
 
 	struct slow slow;
+	struct clocks clocks;
+	struct {
+		enum msg_clock_verdict logged;
+		uint64_t hand_over_at;           /* not before */
+	} compare;
 	uint64_t stopping;                       /* since; 0 = no */
 	uint64_t clean_end;                      /* end of the clean mark; 0 = not written */
 	uint64_t alive_end;                      /* end of the record that voids the last clean mark; no grant leaves before it is durable */
@@ -313,6 +318,8 @@ void group_describe(const struct group *g, struct buf *out);                    
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
+/* For a leader: that member is another one, can lead, and misses nothing. */
+bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p);
 
 /* --- rows.c */
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to);     /* the entries of these slots into the overlay */
@@ -376,6 +383,13 @@ void log_replica_run(struct node *n, struct group *g);                          
 void slow_proposed(struct node *n, const struct group *g, uint64_t slot);
 void slow_chosen(struct node *n, const struct group *g);
 void slow_written(struct node *n);
+
+/* --- compare.c */
+void compare_tick(struct node *n);
+/* Ask for its clock, if that is not known.  The answer comes before that to what is sent next with the same `end`. */
+void compare_before(struct node *n, uint32_t replica, uint64_t end);
+void compare_asked(struct node *n, struct bytes body);
+void compare_told(struct node *n, struct bytes body);
 
 /* --- hold.c */
 void hold_take(struct node *n, struct group *g, uint64_t slot);                 /* the store has just applied the barrier there */

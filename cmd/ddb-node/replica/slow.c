@@ -26,16 +26,11 @@ void slow_chosen(struct node *n, const struct group *g)
 		n->slow.chosen_at = n->now;
 }
 
-/* Somebody else is there who can lead, and misses nothing. */
 static bool has_heir(const struct node *n, const struct group *g)
 {
-	for (uint32_t i = 0; i < g->px.npeers; i++) {
-		const struct px_progress *p = &g->px.peer[i];
-
-		if (p->replica != n->self && !log_replica_named(g, p->replica) && !p->snapshot && !p->probing && p->covers &&
-		    p->match >= g->px.committed)
+	for (uint32_t i = 0; i < g->px.npeers; i++)
+		if (group_could_lead(n, g, &g->px.peer[i]))
 			return true;
-	}
 	return false;
 }
 

@@ -54,7 +54,7 @@ uint64_t turn_now(const struct node *n)
 
 uint64_t turn_wall_us(const struct node *n)
 {
-	return n->env.wall_us(n->env.ctx);
+	return clocks_time(&n->clocks, n->now, n->env.wall_us(n->env.ctx));
 }
 
 uint32_t turn_self(const struct node *n)

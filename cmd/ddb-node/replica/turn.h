@@ -12,7 +12,7 @@ struct node;
 struct group;
 
 uint64_t turn_now(const struct node *n);                 /* monotonic; the same for all of a turn */
-uint64_t turn_wall_us(const struct node *n);             /* may jump */
+uint64_t turn_wall_us(const struct node *n);             /* the wall clock, or the majority's if that is far from it (clocks.h); may jump */
 uint32_t turn_self(const struct node *n);                /* the incarnation of this node, which is the name of its replicas */
 struct group *turn_find(const struct node *n, uint64_t group);   /* NULL: it is not here */
 void turn_changed(struct node *n, struct group *g);      /* look at the group again before the turn ends */

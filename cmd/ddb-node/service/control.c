@@ -245,6 +245,16 @@ static void status(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 	buf_fini(&groups);
 }
 
+static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
+{
+	const struct clocks *c = replica_clocks(n);
+	struct buf b = { 0 };
+
+	msg_put_clock_state(&b, &(struct msg_clock_state){ (uint8_t)c->state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) }, MSG_VERSION);
+	turn_answer(n, conn, rid, MSG_clock_state, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
 static void proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, members = { 0 };
@@ -295,6 +305,9 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		break;
 	case MSG_node_status:
 		status(n, conn, rid, body);
+		break;
+	case MSG_clock_status:
+		clock_status(n, conn, rid);
 		break;
 	default:
 		done(n, conn, rid, NULL, RESULT_NOT_SUPPORTED, "unknown message", 0);

@@ -147,7 +147,8 @@ static bool delete_slice(struct node *n, struct group *g)
 
 static bool may_delete(struct node *n, struct group *g)
 {
-	return group_may_serve(n, g) && replica_room(n) == RESULT_OK && !index_stream_behind(n, g);
+	return group_may_serve(n, g) && replica_room(n) == RESULT_OK && !index_stream_behind(n, g) &&
+	       replica_clocks(n)->latest != MSG_CLOCK_FAR;
 }
 
 /*

@@ -1,0 +1,115 @@
+/*
+ * Nodes compare their wall clocks, and one whose clock is far from the majority's hands over what it leads.  Source: DESIGN, Clocks.
+ * clocks.h decides; this file asks, answers and acts.
+ */
+#include "log.h"
+#include "replica_impl.h"
+
+#define HAND_OVER_EVERY_US 1000000u
+
+static uint64_t own_wall_us(const struct node *n)
+{
+	return n->env.wall_us(n->env.ctx);
+}
+
+/* replica 0: all other nodes. */
+static void ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
+{
+	struct buf b = { 0 };
+
+	msg_put_clock_ask(&b, &(struct msg_clock_ask){ .from = n->self, .life = n->list_life, .asked = n->now, .in_return = in_return },
+			  MSG_VERSION);
+	turn_send(n, replica, MSG_clock_ask, buf_view(&b), end);
+	buf_fini(&b);
+}
+
+void compare_before(struct node *n, uint32_t replica, uint64_t end)
+{
+	if (replica != n->self && clocks_wants(&n->clocks, replica))
+		ask(n, replica, false, end);
+}
+
+void compare_asked(struct node *n, struct bytes body)
+{
+	struct msg_clock_ask m;
+	struct buf b = { 0 };
+
+	if (!msg_get_clock_ask(body, &m, MSG_VERSION) || m.from == 0 || m.from == n->self) {
+		replica_bad_message(n);
+		return;
+	}
+	msg_put_clock_told(&b, &(struct msg_clock_told){ .from = n->self, .life = m.life, .asked = m.asked, .wall = own_wall_us(n) },
+			   MSG_VERSION);
+	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
+	buf_fini(&b);
+	if (!m.in_return && clocks_wants(&n->clocks, m.from))
+		ask(n, m.from, true, 0);
+}
+
+void compare_told(struct node *n, struct bytes body)
+{
+	struct msg_clock_told m;
+
+	if (!msg_get_clock_told(body, &m, MSG_VERSION) || m.from == 0 || m.from == n->self)
+		replica_bad_message(n);
+	else if (m.life == n->list_life)
+		clocks_told(&n->clocks, m.from, m.asked, m.wall, n->now, own_wall_us(n));
+}
+
+/* A member that could lead at once, and has a good clock; 0: there is none.  Groups differ in whom they prefer. */
+static uint32_t heir(const struct node *n, const struct group *g)
+{
+	for (uint32_t i = 0; i < g->px.npeers; i++) {
+		const struct px_progress *p = &g->px.peer[(i + turn_hash(g->id)) % g->px.npeers];
+
+		if (group_could_lead(n, g, p) && clocks_trusts(&n->clocks, p->replica))
+			return p->replica;
+	}
+	return 0;
+}
+
+/* A group without an heir keeps its leader, which goes by the majority's time. */
+static void hand_over(struct node *n)
+{
+	n->compare.hand_over_at = n->now + HAND_OVER_EVERY_US;
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (px_may_serve(&g->px, n->now) && !g->px.draining && heir(n, g) != 0)
+			group_hand_over(n, g, heir(n, g));
+}
+
+static void log_state(const struct clocks *c)
+{
+	double ahead = (double)clocks_ahead_us(c) / 1e6;
+
+	if (c->state == MSG_CLOCK_FAR)
+		log_warn("the clock is %.1f s %s the majority's: other nodes are to lead, and no items expire here; set the clock of this host",
+			 ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+	else if (c->state == MSG_CLOCK_NO_MAJORITY)
+		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: the earliest one counts; set the clocks of the hosts",
+			 (double)clocks_spread_us(c) / 1e6);
+	else
+		log_info("the clock agrees with the majority's again");
+}
+
+void compare_tick(struct node *n)
+{
+	struct clocks *c = &n->clocks;
+
+	if (clocks_tick(c, n->now, own_wall_us(n))) {
+		if (c->n < CLOCKS_PEERS_MAX)
+			ask(n, 0, false, 0);
+		else
+			for (unsigned i = 0; i < c->n; i++)
+				ask(n, c->peer[i].replica, false, 0);
+	}
+	if (c->state != n->compare.logged)
+		log_state(c);
+	n->compare.logged = c->state;
+	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->compare.hand_over_at)
+		hand_over(n);
+}
+
+const struct clocks *replica_clocks(const struct node *n)
+{
+	return &n->clocks;
+}
