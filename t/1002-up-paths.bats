@@ -8,7 +8,7 @@ ODD=$'C# what?a=b&c %2F%s%n \'"\\$x`y`*[é]\tline\nbreak'
 restarted() {
 	temp_dir
 	echo 'what a URI would name' >"$TEMP/C"
-	DDB_HOME_WANTED=$TEMP/$ODD
+	export DDB_HOME_WANTED=$TEMP/$ODD
 	cluster_start --replicas 1
 	ddb create things --key id
 	seq 300 | sed 's/.*/{"id":"&"}/' | ddb load things

@@ -20,6 +20,7 @@
 #include "permit.h"
 
 #define ROOM_EVERY_US 250000u
+#define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
 #define REST_MIN 5                               /* per cent of the time; a loop that waits less for something to do is busy */
 #define OWED 3                                   /* all three replicas may lie on one disk */
@@ -46,6 +47,7 @@ struct host {
 	struct reserve reserve;
 	uint64_t room_at;                        /* when to look at it again */
 	bool disk_full;
+	uint64_t tidy_at, shrinks;               /* when to give back space next; replica_shrinks, as of the last time */
 	struct {
 		uint64_t from, idle_us;          /* when it was looked at last, and for how long the loop had waited until then */
 	} rest;
@@ -267,6 +269,19 @@ static void look_at_room(struct host *h, uint64_t now)
 		log_info("the disk has room again");
 }
 
+/* Gives back the space of dropped groups. */
+static void tidy(struct host *h, uint64_t now)
+{
+	if (now < h->tidy_at)
+		return;
+	h->tidy_at = now + TIDY_EVERY_US;
+	store_runs_tidy(h->stores, h->disk_full);
+	metrics_set(&h->metrics.merging, store_runs_is_merging(h->stores));
+	if (h->shrinks != replica_shrinks(h->node))
+		wal_disk_shed(h->disk);
+	h->shrinks = replica_shrinks(h->node);
+}
+
 static void look_at_rest(struct host *h, uint64_t now)
 {
 	uint64_t passed = now - h->rest.from, idle_us;
@@ -287,6 +302,7 @@ static void on_tick(uv_timer_t *t)
 	struct host *h = t->data;
 
 	look_at_room(h, clock_us());
+	tidy(h, clock_us());
 	look_at_rest(h, clock_us());
 	node_tick(h->node, clock_us());
 	if (!h->stopping || !node_stopped(h->node))

@@ -193,6 +193,7 @@ TEST(a_store_has_what_was_applied_last)
 		case 1: drop(&r, g); break;
 		case 2: restart(&r); break;
 		case 3: case 4: case 5: hold(&r, g); break;
+		case 6: case 7: case 8: store_runs_tidy(r.b.s, true); break;
 		default: change_some(&r, g);
 		}
 		check(&r, g);

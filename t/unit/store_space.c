@@ -1,8 +1,10 @@
-/* store_runs under overwrites that never pause: merging keeps up, because new rows wait for it. */
+/* The space of store_runs.  Under overwrites that never pause merging keeps up, because new rows wait for it.  Dropped groups give theirs back. */
 #include <sched.h>
+#include <sys/stat.h>
 
 #include "cmd/ddb-node/disk/store_runs_impl.h"
 #include "cmd/ddb-node/store/plan.h"
+#include "cmd/ddb-node/store/history_id.h"
 #include "dice.h"
 #include "store_bench.h"
 
@@ -75,4 +77,120 @@ TEST(young_runs_stay_within_their_space)
 	stop(&b);
 }
 
-CHECK_MAIN(X(young_runs_stay_within_their_space))
+/* --- dropped groups ----------------------------------------------------------------------------------------------- */
+
+#define ROUNDS 60u
+
+/* Of the runs that count; files that are about to be removed do not. */
+static uint64_t file_bytes(struct bench *b)
+{
+	const struct runs_view *v = b->s->view;
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < v->nyoung + v->nold; i++) {
+		char *path = mem_fmt("%s/%s", b->dir, (i < v->nyoung ? v->young[i] : v->old[i - v->nyoung])->is.file);
+		struct stat st;
+
+		CHECK_INT(stat(path, &st), 0);
+		sum += (uint64_t)st.st_size;
+		free(path);
+	}
+	return sum;
+}
+
+static void write_some(struct bench *b, uint64_t group, unsigned round, unsigned rows)
+{
+	struct store_batch *t = batch(group, round + 1);
+	unsigned applied = b->applied;
+	char key[16], value[2000] = "";
+
+	memset(value, 'v', sizeof value - 1);
+	for (unsigned i = 0; i < rows; i++) {
+		snprintf(key, sizeof key, "%03u-%03u", round, i);
+		put_row(t, key, value);
+	}
+	apply(b, t);
+	WAIT(b, b->applied > applied);
+}
+
+static void tidy(struct bench *b)
+{
+	store_runs_flush(b->s);
+	WAIT(b, b->s->view->nfrozen == 0 && !store_runs_is_merging(b->s));
+	store_runs_tidy(b->s, false);
+	WAIT(b, !store_runs_is_merging(b->s));
+}
+
+static unsigned rows_of(struct bench *b, uint64_t group)
+{
+	struct store_cursor *c = b->store.ops->seek(b->store.ctx, group, BYTES_NONE, BYTES_NONE, false);
+	struct bytes key, row;
+	unsigned n = 0;
+
+	while (b->store.ops->next(c, &key, &row))
+		n++;
+	b->store.ops->close(c);
+	return n;
+}
+
+/* Three groups and two histories share all runs, and G and its history have nine tenths. */
+static uint64_t fill(struct bench *b, uint64_t unit)
+{
+	start_with(b, &(struct store_runs_options){ .flush_bytes = unit });
+	for (unsigned round = 0; round < ROUNDS; round++) {
+		write_some(b, G - 1, round, 1);
+		write_some(b, history_id(G, 1), round, 10);
+		write_some(b, G, round, 20);
+		write_some(b, history_id(H, 1), round, 1);
+		write_some(b, H, round, 1);
+	}
+	tidy(b);
+	return file_bytes(b);
+}
+
+static void check_the_rest(struct bench *b, uint64_t before)
+{
+	printf("# %llu bytes, then %llu\n", (unsigned long long)before, (unsigned long long)file_bytes(b));
+	CHECK(file_bytes(b) < before / 3);
+	CHECK(reopen(b));
+	CHECK_INT(rows_of(b, G - 1), ROUNDS);
+	CHECK_INT(rows_of(b, H), ROUNDS);
+	CHECK_INT(rows_of(b, history_id(H, 1)), ROUNDS);
+}
+
+/* With the larger unit all runs are young, with the smaller one most are old.  A start in between forgets nothing. */
+TEST(an_idle_store_gives_back_the_space_of_a_dropped_group)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		uint64_t unit = i % 2 == 0 ? 1u << 20 : 300u << 10;
+		struct bench b;
+		uint64_t before = fill(&b, unit);
+
+		CHECK_INT(b.s->view->nold > 0, i % 2);
+		b.store.ops->drop(b.store.ctx, history_id(G, 1));
+		b.store.ops->drop(b.store.ctx, G);
+		if (i >= 2)
+			CHECK(reopen_with(&b, &(struct store_runs_options){ .flush_bytes = unit }));
+		tidy(&b);
+		check_the_rest(&b, before);
+		stop(&b);
+	}
+}
+
+TEST(a_few_dead_rows_are_not_worth_writing_a_run_anew)
+{
+	struct bench b;
+	uint64_t before = fill(&b, 1u << 20);
+
+	b.store.ops->drop(b.store.ctx, H);
+	tidy(&b);
+	CHECK_INT(file_bytes(&b), before);
+	store_runs_tidy(b.s, true);                      /* but on a full disk they are */
+	WAIT(&b, !store_runs_is_merging(b.s));
+	CHECK(file_bytes(&b) < before);
+	CHECK_INT(rows_of(&b, G), 20 * ROUNDS);
+	stop(&b);
+}
+
+CHECK_MAIN(X(young_runs_stay_within_their_space) X(an_idle_store_gives_back_the_space_of_a_dropped_group)
+X(a_few_dead_rows_are_not_worth_writing_a_run_anew))

@@ -5,6 +5,7 @@
 
 #include "cmd/ddb-node/disk/manifest.h"
 #include "golden.h"
+#include "cmd/ddb-node/disk/store_runs_impl.h"
 #include "store_bench.h"
 
 /* Nearly every batch becomes a run, and runs are merged all the time. */
@@ -197,6 +198,44 @@ TEST(rows_that_nobody_has_go)
 	stop(&b);
 }
 
+static uint64_t run_bytes(struct bench *b)
+{
+	const struct runs_view *v = b->s->view;
+
+	CHECK(v->nyoung == 1 && v->nold == 0);
+	return v->young[0]->is.bytes;
+}
+
+static void tidy(struct bench *b)
+{
+	store_runs_tidy(b->s, true);
+	WAIT(b, b->s->view->nfrozen == 0 && !store_runs_is_merging(b->s));
+}
+
+/* The dead rows lie between live ones of the same space. */
+TEST(a_dropped_part_is_purged_from_the_run_that_all_share)
+{
+	char large[1000] = "";
+	struct bench b;
+	uint64_t before;
+
+	memset(large, 'v', sizeof large - 1);
+	start(&b);
+	fill(&b);
+	apply_one(&b, G, 2, "c2", large);
+	split_at(&b, G, 3, BYTES_LIT("c"), H);
+	tidy(&b);
+	before = run_bytes(&b);
+	split_at(&b, H, 4, BYTES_LIT("m"), H + 1);
+	b.store.ops->drop(b.store.ctx, H);
+	tidy(&b);
+	CHECK(b.s->view->young[b.s->view->nyoung - 1]->is.bytes + sizeof large < before);
+	CHECK(reopen(&b));
+	CHECK_STR(walk_of(&b, G, "a", false), "a=1 b=2");
+	CHECK_STR(walk_of(&b, H + 1, "a", false), "p=4 q=5");
+	stop(&b);
+}
+
 /* The first group gets a snapshot: the other one's rows must not go with its old ones, not even after a crash. */
 TEST(a_snapshot_replaces_only_one_of_them)
 {
@@ -278,4 +317,5 @@ TEST(only_a_split_changes_the_format)
 
 CHECK_MAIN(X(both_groups_have_their_rows) X(system_rows_do_not_meet) X(they_stay_apart_over_restarts_and_merges)
 	X(rows_are_counted_afterwards) X(rows_are_counted_after_a_restart) X(rows_that_nobody_has_go)
+	X(a_dropped_part_is_purged_from_the_run_that_all_share)
 	X(a_snapshot_replaces_only_one_of_them) X(a_part_can_be_split_again) X(only_a_split_changes_the_format))

@@ -8,11 +8,14 @@
 #include "runs_view.h"
 #include "store/plan.h"
 
+#define RUNS_PURGE_SPARES (6u << 20)             /* bytes of the disk that a purge leaves to the log and to flushes */
+
 enum runs_kind {
 	RUNS_LOOK,                   /* what do the rows of batch replace? */
 	RUNS_FLUSH,                  /* write what is frozen */
 	RUNS_MERGE,
 	RUNS_COUNT,                  /* what the rows in the runs add up to */
+	RUNS_MEASURE,                /* how much of one run no group has any more */
 	RUNS_FORGET,                 /* take runs out of the manifest that no group needs */
 	RUNS_INSTALL_BEGIN,
 	RUNS_INSTALL_ROWS,
@@ -39,7 +42,8 @@ struct runs_job {
 	struct store_meta meta;      /* INSTALL_END: in, and out with its counts.  COUNT: out, only these */
 	struct store_meta then;      /* COUNT: kept for the loop */
 	/*
-	 * MERGE, and COUNT without writing any: the young runs young .. young + nyoung of the view, and the old ones old .. old + nold, into runs of `level`.
+	 * MERGE, and COUNT and MEASURE without writing any: the young runs young .. young + nyoung of the view, and the old ones old .. old + nold,
+	 * into runs of `level`.
 	 * FORGET: these.
 	 */
 	size_t young, nyoung, old, nold;
@@ -47,6 +51,9 @@ struct runs_job {
 	enum manifest_level level;
 	uint64_t part_bytes;         /* an old run ends when it has so many */
 	bool last;                   /* the young runs are not needed any more */
+	bool purge;                  /* MERGE: of one run, only to give back space; it is no step of a sweep */
+	bool no_room;                /* out, of a purge: the disk has filled up meanwhile, and nothing has changed */
+	struct runs_dead dead;       /* MEASURE: out.  Of a purge: as measured */
 	uint32_t *live;              /* spaces that are in use, ascending; and all from next_space on */
 	size_t nlive;
 	uint32_t next_space;
@@ -58,6 +65,12 @@ struct runs_job {
 };
 
 void runs_job_free(struct runs_job *job);                /* on the loop */
+
+/* Of a job that is about one run. */
+static inline struct runs_file *runs_job_file(const struct runs_job *job)
+{
+	return job->nyoung > 0 ? job->view->young[job->young] : job->view->old[job->old];
+}
 
 /* The first space from `space` on that is in use. */
 static inline uint32_t runs_live_from(const struct runs_job *job, uint32_t space)
@@ -79,6 +92,8 @@ static inline uint32_t runs_live_from(const struct runs_job *job, uint32_t space
 
 /* Does some group have the row under key, which begins with its space? */
 bool runs_is_live(const struct runs_job *job, struct bytes key);
+/* The first key in from <= key <= last that no group has, into out.  False: there is none. */
+bool runs_next_dead(const struct runs_job *job, struct bytes from, struct bytes last, struct buf *out);
 /* Does some group have a row of this run, as far as its lowest and highest key tell? */
 bool runs_is_needed(const struct runs_job *job, const struct manifest_run *run);
 

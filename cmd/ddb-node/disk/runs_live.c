@@ -42,6 +42,21 @@ bool runs_is_live(const struct runs_job *job, struct bytes key)
 	return !is_of(job, at, space);
 }
 
+bool runs_next_dead(const struct runs_job *job, struct bytes from, struct bytes last, struct buf *out)
+{
+	run_key(out, run_space(from), from.n > RUN_SPACE_BYTES ? without_space(from) : BYTES_NONE);
+	while (bytes_cmp(buf_view(out), last) <= 0) {
+		uint32_t space = run_space(buf_view(out));
+		size_t at = behind(job, space, without_space(buf_view(out)));
+		struct bytes high = at > 0 && is_of(job, at - 1, space) ? job->share[at - 1]->high : BYTES_NONE;
+
+		if (!runs_is_live(job, buf_view(out)))
+			return true;
+		run_key(out, space + (high.n == 0), high);
+	}
+	return false;
+}
+
 /* Somebody has all of the space, or a part that begins before the run's last key and ends behind its first. */
 static bool touches(const struct runs_job *job, uint32_t space, const struct manifest_run *run)
 {

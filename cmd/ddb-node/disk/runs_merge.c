@@ -1,15 +1,20 @@
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "mem.h"
 #include "merged.h"
+#include "room.h"
 #include "runs_work.h"
+
+#define SEEK_BYTES (16u << 10)                   /* a seek takes as long as reading so much */
 
 struct runs_merge {
 	struct runs_job *job;
 	struct merged rows;
 	struct runs_new to;
 	uint64_t expected;                       /* bytes that are still to come, at most */
+	struct buf from;                         /* of a measuring: where it has gone on last */
 };
 
 static int add_sources(struct runs_merge *m)
@@ -45,6 +50,7 @@ static struct runs_job *end_merge(struct runs_work *w)
 
 	merged_fini(&m->rows);
 	runs_new_give_up(w, &m->to);
+	buf_fini(&m->from);
 	free(m);
 	w->merge = NULL;
 	return job;
@@ -109,7 +115,7 @@ static uint64_t replaced_bytes(const struct runs_job *job)
 
 	for (size_t i = job->young; i < job->young + job->nyoung; i++)
 		sum += job->view->young[i]->is.bytes;
-	return sum;
+	return sum > job->dead.bytes ? sum - job->dead.bytes : 0;
 }
 
 static int commit(struct runs_work *w, struct runs_job *job)
@@ -139,6 +145,57 @@ static int commit(struct runs_work *w, struct runs_job *job)
 	return r == 0 ? manifest_commit(w->manifest) : -1;
 }
 
+static int measured(struct runs_work *w, const struct manifest_run *run)
+{
+	struct stat st;
+
+	w->merge->job->dead.file_bytes = fstatat(w->fd, run->file, &st, 0) == 0 ? (uint64_t)st.st_size : run->bytes;
+	w->deliver(w->arg, end_merge(w));
+	return 0;
+}
+
+/* Rows that some group has are skipped.  So measuring costs about as much as the dead rows, however large the run is. */
+static int measure_piece(struct runs_work *w)
+{
+	struct runs_merge *m = w->merge;
+	struct runs_job *job = m->job;
+	const struct manifest_run *run = &runs_job_file(job)->is;
+	struct bytes key, row;
+
+	for (size_t bytes = 0; bytes < RUNS_PIECE_BYTES;) {
+		int r = merged_next(&m->rows, &key, &row);
+
+		if (r <= 0)
+			return r < 0 ? -1 : measured(w, run);
+		if (!runs_is_live(job, key)) {
+			job->dead.bytes += key.n + row.n;
+			bytes += key.n + row.n;
+			continue;
+		}
+		if (!runs_next_dead(job, key, run->high, &m->from))
+			return measured(w, run);
+		merged_fini(&m->rows);
+		merged_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
+		if (add_sources(m) != 0)
+			return -1;
+		bytes += SEEK_BYTES;
+	}
+	return 0;
+}
+
+/* The nodes of one disk all purge at the same time.  Each has counted on the same free space, and a write without room would end it. */
+static bool must_give_up(const struct runs_work *w)
+{
+	struct room room;
+
+	return w->merge->job->purge && room_of(w->dir, &room) && room.free < RUNS_PURGE_SPARES;
+}
+
+bool runs_merge_frees(const struct runs_work *w)
+{
+	return w->merge->job->purge || w->merge->job->kind == RUNS_MEASURE;
+}
+
 int runs_merge_piece(struct runs_work *w)
 {
 	struct runs_merge *m = w->merge;
@@ -146,6 +203,13 @@ int runs_merge_piece(struct runs_work *w)
 	size_t bytes = 0;
 	int r = 1;
 
+	if (m->job->kind == RUNS_MEASURE)
+		return measure_piece(w);
+	if (must_give_up(w)) {
+		m->job->no_room = true;
+		w->deliver(w->arg, end_merge(w));
+		return 0;
+	}
 	while (bytes < RUNS_PIECE_BYTES && (r = merged_next(&m->rows, &key, &row)) > 0) {
 		bytes += key.n + row.n;
 		if (write_row(w, m, key, row) != 0)

@@ -206,19 +206,19 @@ static struct runs_job *take(struct runs_thread *t)
 
 /*
  * After a piece of a flush the thread rests for as long as the piece took.  Then the disk is the log's, for whose syncs clients wait.  Merges
- * rest for longer, but only while they keep up with writing.
+ * rest for longer, but only while they keep up with writing, and not if they give back the space of dropped groups.
  */
 static int do_piece(struct runs_thread *t)
 {
 	uint64_t began = clock_us(), now;
-	bool flush = t->work.flush != NULL;
+	bool flush = t->work.flush != NULL, frees = !flush && runs_merge_frees(&t->work);
 	int r = flush ? runs_flush_piece(&t->work) : runs_merge_piece(&t->work);
 
 	now = clock_us();
 	if (flush)
 		t->flush_at = now + (now - began);
 	else
-		t->merge_at = now + GENTLE_REST * (now - began);
+		t->merge_at = now + (frees ? 1 : GENTLE_REST) * (now - began);
 	return r;
 }
 

@@ -10,8 +10,14 @@
 #include "run_pool.h"
 #include "store/resting.h"
 
+struct runs_dead {                               /* rows of a run that no group has any more */
+	uint64_t bytes, file_bytes;
+	uint64_t drops;                          /* as of so many of them (store_runs.drops); 0: the run was never measured */
+};
+
 struct runs_file {
 	struct manifest_run is;                  /* owned */
+	struct runs_dead dead;                   /* the loop's own */
 	unsigned refs;
 	bool past;                               /* only histories have rows in it */
 };

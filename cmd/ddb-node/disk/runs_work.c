@@ -249,6 +249,7 @@ static int carry_out(struct runs_work *w, struct runs_job *job)
 	case RUNS_FLUSH:
 	case RUNS_MERGE:
 	case RUNS_COUNT:
+	case RUNS_MEASURE:
 	case RUNS_WAKE:
 	case RUNS_ECHO:
 	case RUNS_FAILED:
@@ -264,7 +265,7 @@ int runs_work_run(struct runs_work *w, struct runs_job *job)
 		return -1;
 	if (job->kind == RUNS_FLUSH)
 		return runs_flush_begin(w, job);
-	if (job->kind == RUNS_MERGE || job->kind == RUNS_COUNT)
+	if (job->kind == RUNS_MERGE || job->kind == RUNS_COUNT || job->kind == RUNS_MEASURE)
 		return runs_merge_begin(w, job);
 	if (carry_out(w, job) != 0)
 		return -1;                               /* the job stays: its view is the loop's */

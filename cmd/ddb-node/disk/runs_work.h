@@ -40,6 +40,7 @@ void runs_flush_free(struct runs_work *w);
 /* --- a merge (runs_merge.c) */
 int runs_merge_begin(struct runs_work *w, struct runs_job *job);
 int runs_merge_piece(struct runs_work *w);               /* of the merge that is under way */
+bool runs_merge_frees(const struct runs_work *w);        /* it is there to give back space, so somebody waits for it */
 void runs_merge_free(struct runs_work *w);
 
 /* --- a run that is being written: it gets its name when it is whole and synced */

@@ -381,6 +381,7 @@ static void leave_space(struct store_runs *s, struct known *k)
 	free(k->then);
 	k->then = NULL;
 	s->dropped = true;
+	s->drops += history_id_group(k->group) == 0;     /* old chapters go all the time, and soon all others of their runs */
 	store_runs_changed(s, k, false);
 }
 
@@ -529,7 +530,14 @@ static void report(struct store_runs *s, struct runs_job *job)
 		flushed(s, job);
 		break;
 	case RUNS_MERGE:
-		store_runs_merged(s, job);
+		if (job->no_room)
+			s->merging = s->tidying = false;
+		else
+			store_runs_merged(s, job);
+		break;
+	case RUNS_MEASURE:
+		runs_job_file(job)->dead = job->dead;
+		s->merging = false;
 		break;
 	case RUNS_COUNT:
 		store_runs_counted(s, job);
@@ -606,6 +614,7 @@ struct store_runs *store_runs_open(const struct store_runs_options *o)
 	fill_in(&s->o);
 	s->dir = mem_str(o->dir);
 	s->o.dir = s->dir;
+	s->drops = 1;
 	TAILQ_INIT(&s->changed);
 	s->own_end = &s->own;
 	s->active = runs_frozen_new();

@@ -40,5 +40,10 @@ void store_runs_close(struct store_runs *s);
 bool store_runs_is_merging(const struct store_runs *s);
 uint64_t store_runs_owed(const struct store_runs *s);    /* bytes that it has yet to write */
 void store_runs_flush(struct store_runs *s);             /* begin to write them */
+/*
+ * Begin to write those runs anew in which dropped groups have left much, as far as the disk has room for that.  To be called every second or
+ * so; cheap if there are none.
+ */
+void store_runs_tidy(struct store_runs *s, bool disk_full);
 
 #endif

@@ -3,6 +3,7 @@
  *   store_runs.c        writing, and what the thread reports
  *   store_runs_read.c   rows, cursors, snapshots
  *   store_runs_merge.c  what to merge next
+ *   store_runs_purge.c  gives back the space of dropped groups
  *   store_runs_split.c  a group gets a part of another one's rows
  *   store_runs_load.c   opening: runs that are there, and stores of earlier versions
  *   store_runs_left.c   what is left of the rows of damaged stores
@@ -54,6 +55,8 @@ struct store_runs {
 	size_t uncounted;                        /* groups of which that is so, about */
 	bool merging;
 	bool dropped;                            /* a group, since dead runs were looked for */
+	uint64_t drops;                          /* 1, and how often groups of tables have left their rows since the start */
+	bool tidying, disk_full;                 /* store_runs_tidy was called, and there may be runs to measure or purge */
 	uint64_t sweep_age;                      /* a sweep merges the young runs up to this age; 0: there is none */
 	struct buf sweep_from;                   /* where its next step begins */
 
@@ -100,8 +103,12 @@ void store_runs_settle(struct store_runs *s);                  /* all rows at re
 
 /* --- store_runs_merge.c */
 void store_runs_plan(struct store_runs *s);                    /* begin a merge if one is due and none is under way */
+void store_runs_note_live(const struct store_runs *s, struct runs_job *job);   /* which rows some group has */
 void store_runs_merged(struct store_runs *s, struct runs_job *job);
 void store_runs_forgotten(struct store_runs *s, struct runs_job *job);
+
+/* --- store_runs_purge.c */
+struct runs_job *store_runs_purge(struct store_runs *s);       /* the next job that measures or purges a run, without its view; NULL: none is due */
 
 /* --- store_runs_left.c */
 /* Before groups give up their rows: keep the files that they are in.  run: as the manifest has them. */

@@ -25,7 +25,7 @@ static int by_place(const void *a, const void *b)
 }
 
 /* Rows that no group has any more are left out of what is merged. */
-static void note_live(const struct store_runs *s, struct runs_job *job)
+void store_runs_note_live(const struct store_runs *s, struct runs_job *job)
 {
 	struct known *k, *next;
 
@@ -69,7 +69,7 @@ static bool forget_dead(struct store_runs *s)
 {
 	struct runs_job *job = store_runs_job(RUNS_FORGET);
 
-	note_live(s, job);
+	store_runs_note_live(s, job);
 	job->made = mem_new((s->view->nyoung + s->view->nold) * sizeof *job->made);
 	add_dead(job, s->view->young, s->view->nyoung);
 	add_dead(job, s->view->old, s->view->nold);
@@ -162,7 +162,7 @@ static void limit_past(struct store_runs *s)
 }
 
 /* What is to be merged next; while a merge is under way, only how fast that one must go.  *past: it is of histories. */
-static struct plan plan(const struct store_runs *s, bool *past)
+static struct plan plan(const struct store_runs *s, bool *past, bool *urgent)
 {
 	const struct runs_view *v = s->view;
 	uint64_t *young = mem_new(v->nyoung * sizeof *young), old = 0, done = 0;
@@ -182,6 +182,7 @@ static struct plan plan(const struct store_runs *s, bool *past)
 	pace = plan_pace(young, n, swept, done, old, s->o.flush_bytes);
 	pace_past = plan_pace(young + n, npast, 0, 0, UINT64_MAX, s->o.flush_bytes);
 	runs_thread_pace(s->thread, pace > pace_past ? pace : pace_past);
+	*urgent = pace != PLAN_GENTLY || pace_past != PLAN_GENTLY;
 	if (!s->merging)
 		p = plan_next(young, n, swept, old, s->o.flush_bytes);
 	*past = p.kind == PLAN_REST || npast > 2 * PLAN_YOUNG_MAX;
@@ -245,11 +246,40 @@ static bool has_room(const struct store_runs *s, const struct runs_job *job)
 	return !room_of(s->dir, &room) || room.free > room.floor / 2 + old + young;
 }
 
-void store_runs_plan(struct store_runs *s)
+static bool begin_merge(struct store_runs *s, const struct plan *p, bool past)
 {
 	struct runs_job *job;
+
+	if (p->kind == PLAN_REST)
+		return false;
+	job = store_runs_job(RUNS_MERGE);
+	if (p->kind == PLAN_COMPACT)
+		compact(s->view, p, past, job);
+	else
+		sweep(s, job);
+	if (!has_room(s, job)) {
+		runs_job_free(job);
+		return false;
+	}
+	store_runs_note_live(s, job);
+	submit(s, job);
+	return true;
+}
+
+static bool begin_purge(struct store_runs *s)
+{
+	struct runs_job *job = s->tidying ? store_runs_purge(s) : NULL;
+
+	s->tidying = job != NULL;
+	if (job != NULL)
+		submit(s, job);
+	return job != NULL;
+}
+
+void store_runs_plan(struct store_runs *s)
+{
+	bool past, urgent;
 	struct plan p;
-	bool past;
 
 	if (!s->merging && s->dropped) {
 		s->dropped = false;
@@ -259,20 +289,18 @@ void store_runs_plan(struct store_runs *s)
 	if (!s->merging && s->uncounted > 0 && store_runs_count(s))
 		return;
 	limit_past(s);
-	p = plan(s, &past);
-	if (p.kind == PLAN_REST)
+	p = plan(s, &past, &urgent);
+	if (s->merging || (urgent && begin_merge(s, &p, past)) || begin_purge(s))
 		return;
-	job = store_runs_job(RUNS_MERGE);
-	if (p.kind == PLAN_COMPACT)
-		compact(s->view, &p, past, job);
-	else
-		sweep(s, job);
-	if (!has_room(s, job)) {
-		runs_job_free(job);
-		return;
-	}
-	note_live(s, job);
-	submit(s, job);
+	if (!urgent)
+		begin_merge(s, &p, past);
+}
+
+void store_runs_tidy(struct store_runs *s, bool disk_full)
+{
+	s->tidying = true;
+	s->disk_full = disk_full;
+	store_runs_plan(s);
 }
 
 /* --- the result --------------------------------------------------------------------------------------------------- */
@@ -315,7 +343,7 @@ void store_runs_merged(struct store_runs *s, struct runs_job *job)
 	if (sweeping)
 		v.old = old = replace(v.old, &v.nold, job->old, job->nold, made, n);
 	store_runs_show(s, &v);
-	if (sweeping) {
+	if (sweeping && !job->purge) {
 		buf_clear(&s->sweep_from);
 		buf_bytes(&s->sweep_from, job->until);
 		if (job->last)

@@ -224,6 +224,14 @@ struct wal_io wal_disk_io(struct wal_disk *d)
 	};
 }
 
+void wal_disk_shed(struct wal_disk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	d->shed = true;
+	pthread_cond_broadcast(&d->wake);
+	pthread_mutex_unlock(&d->lock);
+}
+
 void wal_disk_poll(struct wal_disk *d, struct wal *w)
 {
 	bool done, ready;

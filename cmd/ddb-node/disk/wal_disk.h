@@ -38,6 +38,9 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 void wal_disk_close(struct wal_disk *d);                 /* waits for what was submitted */
 struct wal_io wal_disk_io(struct wal_disk *d);
 
+/* Remove the spare segments, those that were recycled until now included. */
+void wal_disk_shed(struct wal_disk *d);
+
 /* Calls wal_written(w) if a submit is done, and wal_ready(w) if the next may come.  Spurious calls are harmless. */
 void wal_disk_poll(struct wal_disk *d, struct wal *w);
 /* No submit has been on its way for longer than most_us (now_us: clock_us). */

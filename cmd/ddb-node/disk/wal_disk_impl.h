@@ -44,6 +44,7 @@ struct wal_disk {
 	uint64_t prepare_seq, prepare_bytes;             /* 0: no order */
 	uint64_t recycle[WAL_DISK_RECYCLES_MAX];
 	size_t recycles;
+	bool shed;
 
 	/* The thread's own. */
 	uint64_t rest_until;             /* 0: takes a batch */

@@ -187,6 +187,18 @@ static int do_recycle(struct wal_disk *d, uint64_t seq)
 	return move(d, name, spare);
 }
 
+static int do_shed(struct wal_disk *d)
+{
+	char spare[WAL_DISK_NAME_BYTES];
+
+	while (d->nspares > 0) {
+		wal_disk_spare_name(spare, d->spares[--d->nspares]);
+		if (unlinkat(d->dirfd, spare, 0) != 0)
+			return wal_disk_complain(d, spare, "unlink");
+	}
+	return 0;
+}
+
 static bool may_prepare(const struct wal_disk *d)
 {
 	return d->prepare_seq != 0 && d->next.seq == 0 && clock_us() >= d->room_again;
@@ -216,6 +228,10 @@ static int work(struct wal_disk *d)
 		d->prepare_seq = 0;
 		pthread_mutex_unlock(&d->lock);
 		r = next_begin(d, seq, bytes);
+	} else if (d->shed) {
+		d->shed = false;
+		pthread_mutex_unlock(&d->lock);
+		r = do_shed(d);
 	} else if (may_write(d) && (d->next.seq == 0 || d->owed < WAL_DISK_SLICE_BYTES)) {
 		struct wal_disk_job j = d->job;
 		uint64_t start = clock_us(), end;
@@ -276,7 +292,7 @@ void *wal_disk_run(void *arg)
 
 		if (d->rest_until > 0 && clock_us() >= d->rest_until)
 			say_ready(d);
-		orders = d->recycles > 0 || may_prepare(d) || may_write(d);
+		orders = d->recycles > 0 || d->shed || may_prepare(d) || may_write(d);
 		if (!orders && d->stop)
 			break;
 		if (!orders && d->next.seq == 0) {

@@ -334,6 +334,11 @@ uint64_t wal_end(const struct wal *w)
 	return w->end;
 }
 
+uint64_t wal_segment_begins(const struct wal *w)
+{
+	return active(w)->first;
+}
+
 uint64_t wal_batch_begins(const struct wal *w)
 {
 	return wal_idle(w) ? w->end : TAILQ_LAST(&w->batches, batches)->first;

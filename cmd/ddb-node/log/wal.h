@@ -86,6 +86,7 @@ void wal_ready(struct wal *w);                   /* after that: the next one may
 void wal_ease(struct wal *w, uint64_t rest_us);  /* from now on let the disk rest so long between batches, to slow down all who write */
 uint64_t wal_durable(const struct wal *w);       /* every position below is synced */
 uint64_t wal_end(const struct wal *w);           /* position of the next record; behind it if a flush comes first */
+uint64_t wal_segment_begins(const struct wal *w);        /* the first position of the segment that is written to */
 uint64_t wal_batch_begins(const struct wal *w);  /* records from this position on share the sync of the newest one */
 bool wal_idle(const struct wal *w);              /* nothing appended that is not durable */
 

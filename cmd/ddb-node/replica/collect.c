@@ -8,6 +8,8 @@
 
 #define COLLECT_EVERY_US 500000u
 #define START_US 600000000u                      /* in which an archive says what it has yet to read */
+#define START_SHRINK_US 30000000u                /* the same after a drop: three turns of an archive that runs */
+#define SHRINK_BYTES (1u << 20)                  /* when groups with so much were dropped, the log keeps only what is needed, once */
 
 /*
  * Does the log begin behind the last checkpoint?  Recovery may have left out damaged records of applied entries.  Until the next
@@ -84,6 +86,26 @@ static bool is_short(const struct node *n)
 	return wal_bytes(n->wal) < most;
 }
 
+void collect_dropped(struct node *n, const struct group *g)
+{
+	n->dropped_bytes += g->meta.bytes + glog_bytes(&g->log, g->log.base, glog_top(&g->log), SHRINK_BYTES);
+	if (n->dropped_bytes < SHRINK_BYTES)
+		return;
+	n->dropped_bytes = 0;
+	n->shrink_upto = wal_segment_begins(n->wal);
+	n->shrinks++;
+}
+
+static bool is_shrinking(const struct node *n)
+{
+	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && (n->started_bytes == 0 || n->now >= n->started + START_SHRINK_US);
+}
+
+uint64_t replica_shrinks(const struct node *n)
+{
+	return n->shrinks;
+}
+
 static void checkpoint_ahead(struct node *n)
 {
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
@@ -100,7 +122,7 @@ void collect_tick(struct node *n)
 		return;
 	n->collect_at = n->now + COLLECT_EVERY_US;
 	checkpoint_ahead(n);
-	if (is_short(n))
+	if (is_short(n) && !is_shrinking(n))
 		return;
 	keep = keep_position(n);
 	/* Write the descriptions of groups again that are only in the part to be deleted. */
@@ -123,6 +145,7 @@ void collect_durable(struct node *n)
 
 	if (n->collect_keep == 0 || wal_durable(n->wal) < n->collect_after)
 		return;
+	n->shrinks += is_shrinking(n);
 	kept = wal_collect(n->wal, n->collect_keep);
 	n->collect_keep = 0;
 	metrics_add(&n->metrics.collected_bytes, before - wal_bytes(n->wal));

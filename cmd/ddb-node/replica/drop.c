@@ -19,6 +19,7 @@ uint64_t drop_group(struct node *n, struct group *g)
 	struct dropped *d = mem_new(sizeof *d);
 
 	d->group = g->id;
+	collect_dropped(n, g);
 	history_drop(n, g);
 	group_append(n, g, SEG_DROPPED, 0, 0, BYTES_NONE);
 	d->end = g->last_end;

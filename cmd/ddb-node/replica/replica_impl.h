@@ -266,6 +266,8 @@ struct node {
 	uint64_t tick_at, collect_at;            /* tick_at: no tick before */
 	uint64_t started, started_bytes;         /* when the log had been read, and how long it was */
 	uint64_t collect_keep, collect_after;    /* collection waits for state records; 0 = none */
+	uint64_t dropped_bytes;                  /* of groups, since the log was last made to shrink */
+	uint64_t shrink_upto, shrinks;           /* the log before this position goes, however short it is; replica_shrinks */
 	struct snap_outs snaps;
 	TAILQ_HEAD(, group) held;                /* groups that keep the state at a barrier, the newest last */
 	size_t nheld;
@@ -399,6 +401,7 @@ void hold_tick(struct node *n);
 void collect_tick(struct node *n);
 bool collect_is_ahead(const struct group *g);                                   /* it needs a checkpoint soon, and is awake until it has one */
 void collect_checkpoint(struct node *n, struct group *g);                       /* ask the store for one, if it lacks something */
+void collect_dropped(struct node *n, const struct group *g);                    /* its entries are of no use any more */
 void collect_durable(struct node *n);
 
 /* --- heartbeat.c */
