@@ -314,6 +314,16 @@ import() { # TABLE [OPTION...]
 	run -2 archive import --bucket "$BUCKET" --table /dev/null
 }
 
+@test "import: from a directory, with a folder _tmp, and with the manifests of an export at the top" {
+	on dir
+	PREFIX=x/_tmp store y <<<'{"Item":{"id":{"S":"deep"},"n":{"N":"1"}}}'
+	PREFIX=_tmp store y <<<'{"Item":{"id":{"S":"top"},"n":{"N":"1"}}}'
+	PREFIX=_tmp store 0123456789abcdef <<<'what a killed export has left'
+	PREFIX=. store manifest-summary.md5 <<<'1B2M2Y8AsgTpgAmY7PhCfg=='
+	run -0 archive import --bucket "$BUCKET" --table "$(describe temporary)"
+	assert_equal "$(ddb scan temporary | jq -r .id | sort | xargs)" 'deep top'
+}
+
 # repo.link is hit once for each object that is written to the archive or the bucket.
 @test "export: killed at any step and started again, it writes the same" {
 	local n

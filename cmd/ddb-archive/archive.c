@@ -18,14 +18,13 @@ static char *find_home(const char *wanted)
 	return user != NULL ? mem_fmt("%s/.ddb", user) : NULL;
 }
 
-/* What the options do not say stands in the cluster file; a repository that an option names has its own options. */
-static struct repo_options repo_options(const struct archive *a, const struct archive_options *o, const char *here)
+struct repo_options archive_repo_options(const struct archive *a, const struct archive_options *o)
 {
 	static const struct cluster_archive none;
 	const struct cluster_archive *c = o->repo == NULL ? &a->cluster.archive : &none;
 
 	return (struct repo_options){
-		.url = o->repo != NULL ? o->repo : c->url != NULL ? c->url : here,
+		.url = o->repo != NULL ? o->repo : c->url,
 		.endpoint = o->endpoint != NULL ? o->endpoint : c->endpoint,
 		.region = o->region != NULL ? o->region : c->region,
 		.profile = o->profile != NULL ? o->profile : c->profile,
@@ -49,9 +48,11 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 {
 	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" ARCHIVE_KEY, a->home);
 	char *turns = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_TURNS, a->home) : mem_str("");
-	struct repo_options r = repo_options(a, o, here);
+	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
 
+	if (r.url == NULL)
+		r.url = here;
 	r.careful = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;

@@ -57,6 +57,12 @@ struct archive {
 int archive_open(struct archive *a, const struct archive_options *o);
 void archive_close(struct archive *a);
 
+/*
+ * Where the archive is, and how it is reached; url is NULL if it is in the home.  What the options do not say stands in the cluster file; a
+ * repository that an option names has its own options.
+ */
+struct repo_options archive_repo_options(const struct archive *a, const struct archive_options *o);
+
 /* The options again, for another process of ddb-archive; args has room for ARCHIVE_ARGS_MAX, of which the last is NULL.  To be freed each. */
 #define ARCHIVE_ARGS_MAX 20
 void archive_args(const struct archive *a, const struct archive_options *o, char **args);

@@ -8,10 +8,15 @@
 #include <unistd.h>
 
 #include "exit.h"
+#include "log.h"
 #include "mem.h"
+#include "object.h"
 #include "repo/s3_http.h"
 
 #define NO_BUCKET "S3NoSuchBucket"
+#define DENIED "S3AccessDenied"
+#define S3 "s3://"
+#define DIR "dir:"
 
 int bucket_failed(struct record *r, struct repo *bucket, enum repo_result result)
 {
@@ -19,7 +24,7 @@ int bucket_failed(struct record *r, struct repo *bucket, enum repo_result result
 	case REPO_NO_BUCKET:
 		return record_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s", repo_why(bucket));
 	case REPO_REFUSED:
-		return record_fail(r, DDB_EXIT_REFUSED, "S3AccessDenied", "%s", repo_why(bucket));
+		return record_fail(r, DDB_EXIT_REFUSED, DENIED, "%s", repo_why(bucket));
 	case REPO_UNAVAILABLE:
 		return record_fail(r, DDB_EXIT_UNAVAILABLE, "S3Unavailable", "%s", repo_why(bucket));
 	default:
@@ -27,42 +32,126 @@ int bucket_failed(struct record *r, struct repo *bucket, enum repo_result result
 	}
 }
 
-/* The URL of a directory for the bucket, which is there. */
-static int find_directory(struct record *r, const char *name, bool make, char **url)
+/* --- the archive's prefix */
+
+/* The path without empty parts, "." and "..".  A last part without a slash stays: it may be the beginning of a longer one. */
+static char *resolve(const char *path)
 {
-	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name);
+	char *out = mem_str(path);
+	size_t n = 0;
+
+	for (const char *slash; (slash = strchr(path, '/')) != NULL; path = slash + 1) {
+		struct bytes part = { (const uint8_t *)path, (size_t)(slash - path) };
+
+		if (bytes_is(part, "..")) {
+			for (n -= n > 0; n > 0 && out[n - 1] != '/';)
+				n--;
+		} else if (part.n > 0 && !bytes_is(part, ".")) {
+			memcpy(out + n, path, part.n + 1);
+			n += part.n + 1;
+		}
+	}
+	strcpy(out + n, path);
+	return out;
+}
+
+bool bucket_is_archives(const struct bucket *b, const char *name)
+{
+	char *whole = mem_fmt("%s%s", b->path, name), *resolved = resolve(whole), *archive = resolve(b->archive);
+	bool is = bytes_starts(bytes_str(whole), bytes_str(archive)) || bytes_starts(bytes_str(resolved), bytes_str(archive));
+
+	free(whole);
+	free(resolved);
+	free(archive);
+	return is;
+}
+
+/* --- opening */
+
+static char *real_folder(const char *path)
+{
+	char *real = realpath(path, NULL), *folder = mem_fmt("%s/", real != NULL ? real : path);
+
+	free(real);
+	return folder;
+}
+
+/* archive: the URL of a directory, or NULL. */
+static int find_directory(struct record *r, const char *archive, const char *name, bool make, struct bucket *b)
+{
+	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name), *here = mem_fmt("%s/archive", r->a->home);
 	int code = 0;
 
 	if (make && ((mkdir(all, 0700) != 0 && errno != EEXIST) || (mkdir(path, 0700) != 0 && errno != EEXIST)))
 		code = record_fail(r, DDB_EXIT_IO, "S3Error", "%s: %s", path, strerror(errno));
 	else if (access(path, X_OK) != 0)
 		code = record_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s: %s", path, strerror(errno));
-	*url = mem_fmt("dir:%s", path);
+	b->path = real_folder(path);
+	b->archive = real_folder(archive != NULL ? archive + strlen(DIR) : here);
+	free(here);
 	free(path);
 	free(all);
 	return code;
 }
 
-int bucket_open(struct record *r, const struct archive_options *o, struct bytes name, bool make, struct repo **out)
+/* NULL: the record has none. */
+static char *asked(const struct record *r, const char *name)
 {
-	char *text = mem_copy(name.p, name.n), *url = NULL;
+	struct bytes v = object_bytes(r->asked, name);
+
+	return v.n > 0 ? mem_copy(v.p, v.n) : NULL;
+}
+
+static int open_repo(struct record *r, struct repo_options o, bool s3, struct bucket *b)
+{
+	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = asked(r, "BucketOwner"), *key = asked(r, "SseKey");
+	struct bytes algorithm = object_bytes(r->asked, "SseAlgorithm");
 	struct buf why = { 0 };
 	int code = 0;
 
-	if (!s3_http_is_bucket(text))
-		code = record_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name", text);
-	else if (o->repo != NULL && strncmp(o->repo, "s3://", 5) == 0)
-		url = mem_fmt("s3://%s", text);
-	else
-		code = find_directory(r, text, make, &url);
-	if (code == 0) {
-		*out = repo_open(&(struct repo_options){ .url = url, .endpoint = o->endpoint, .region = o->region, .cacert = o->cacert,
-			.path_style = o->path_style, .bytes_per_s = o->bytes_per_s }, &why);
-		if (*out == NULL)
-			code = record_fail(r, DDB_EXIT_USAGE, "S3Error", "%.*s", (int)why.n, (const char *)why.p);
-	}
+	o.url = url;
+	o.any_name = true;
+	o.owner = owner;
+	o.kms_key = key;
+	o.encryption = bytes_is(algorithm, "AES256") ? "AES256" : algorithm.n > 0 || key != NULL ? "aws:kms" : NULL;
+	if (!s3 && o.encryption != NULL)
+		log_warn("%s is a directory, so the files of the export are not encrypted", b->path);
+	b->repo = repo_open(&o, &why);
+	if (b->repo == NULL)
+		code = record_fail(r, DDB_EXIT_USAGE, "S3Error", "%.*s", (int)why.n, (const char *)why.p);
 	buf_fini(&why);
 	free(url);
-	free(text);
+	free(owner);
+	free(key);
 	return code;
+}
+
+int bucket_open(struct record *r, const struct archive_options *o, const char *prefix, bool write, struct bucket *out)
+{
+	struct repo_options archive = archive_repo_options(r->a, o);
+	bool s3 = archive.url != NULL && bytes_starts(bytes_str(archive.url), BYTES_LIT(S3));
+	char *name = asked(r, "Bucket");
+	int code = 0;
+
+	*out = (struct bucket){ .repo = NULL };
+	if (name == NULL || !s3_http_is_bucket(name)) {
+		code = record_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name", name != NULL ? name : "");
+	} else if (s3) {
+		out->path = mem_fmt("%s/", name);
+		out->archive = mem_fmt("%s/", archive.url + strlen(S3));
+	} else {
+		code = find_directory(r, archive.url, name, write, out);
+	}
+	if (code == 0 && bucket_is_archives(out, prefix))
+		code = record_fail(r, DDB_EXIT_REFUSED, DENIED, "the cluster keeps its archive at this place of the bucket %s; name another "
+			"prefix or another bucket", name);
+	free(name);
+	return code == 0 ? open_repo(r, archive, s3, out) : code;
+}
+
+void bucket_close(struct bucket *b)
+{
+	repo_close(b->repo);
+	free(b->path);
+	free(b->archive);
 }

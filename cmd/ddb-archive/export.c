@@ -20,7 +20,7 @@
 
 struct export {
 	struct record *r;
-	struct repo *bucket;
+	struct bucket bucket;
 	struct past past;
 	char *root, *dir;                        /* PREFIX/AWSDynamoDB, and that of this export in it */
 	const char *id;
@@ -182,7 +182,7 @@ static int export_part(struct export *e, size_t i)
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Files")), item_build_open(&b, ITEM_L);
-	code = export_file_begin(&e->file, e->r, e->bucket, stem, e->ion, &b);
+	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
 	if (code == 0)
 		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e) :
 			past_items(e->r->a, &e->past, i, e->time, add_item, e);
@@ -292,22 +292,29 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	buf_u8(out, '\n');
 }
 
-/* The file, and its MD5 in base64 in another one. */
+static int put_file(struct export *e, const char *stem, const char *suffix, struct bytes data)
+{
+	char *name = mem_fmt("%s/%s.%s", e->dir, stem, suffix);
+	int code = export_file_put(e->r, e->bucket.repo, name, data);
+
+	free(name);
+	return code;
+}
+
+/* The file, and its MD5 in base64 under two names: the one that the service writes, and the one in its guide. */
 static int put_manifest(struct export *e, const char *stem, struct bytes text)
 {
-	char *name = mem_fmt("%s/%s.json", e->dir, stem), *checksum = mem_fmt("%s/%s.checksum", e->dir, stem);
+	static const char *const suffixes[] = { "md5", "checksum" };
 	struct buf sum = { 0 };
 	struct json_write w = { .b = &sum };
 	uint8_t md5[16];
-	int code = export_file_put(e->r, e->bucket, name, text);
+	int code = put_file(e, stem, "json", text);
 
 	export_file_md5(text, md5);
 	json_write_base64(&w, (struct bytes){ md5, sizeof md5 });
-	if (code == 0)
-		code = export_file_put(e->r, e->bucket, checksum, (struct bytes){ sum.p + 1, sum.n - 2 });
+	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes && code == 0; i++)
+		code = put_file(e, stem, suffixes[i], (struct bytes){ sum.p + 1, sum.n - 2 });
 	buf_fini(&sum);
-	free(name);
-	free(checksum);
 	return code;
 }
 
@@ -336,15 +343,16 @@ static int open_bucket(struct export *e, const struct archive_options *o)
 {
 	struct bytes prefix = object_bytes(e->r->asked, "Prefix");
 	char *started;
-	int code = bucket_open(e->r, o, object_bytes(e->r->asked, "Bucket"), true, &e->bucket);
+	int code;
 
 	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
 		prefix.n--;
 	e->root = mem_fmt("%.*s%sAWSDynamoDB", (int)prefix.n, (const char *)prefix.p, prefix.n > 0 ? "/" : "");
 	e->dir = mem_fmt("%s/%s", e->root, e->id);
 	started = mem_fmt("%s/_started", e->dir);
+	code = bucket_open(e->r, o, started, true, &e->bucket);
 	if (code == 0)
-		code = export_file_put(e->r, e->bucket, started, BYTES_NONE);
+		code = export_file_put(e->r, e->bucket.repo, started, BYTES_NONE);
 	free(started);
 	return code;
 }
@@ -396,6 +404,7 @@ int export_run(struct record *r, const struct archive_options *o)
 	item_build_item(&end);
 	if (code == 0) {
 		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
+		object_put_u64(&end, e.changes ? "To" : "Time", e.time);
 		object_put_u64(&end, "Items", e.items);
 		object_put_u64(&end, "Bytes", e.bytes);
 		item_build_name(&end, BYTES_LIT("Manifest")), item_build_s(&end, bytes_str(manifest));
@@ -404,7 +413,7 @@ int export_run(struct record *r, const struct archive_options *o)
 	code = record_done(r, code, &end);
 	item_build_fini(&end);
 	item_build_fini(&e.build);
-	repo_close(e.bucket);
+	bucket_close(&e.bucket);
 	past_fini(&e.past);
 	buf_fini(&e.files);
 	buf_fini(&e.projected);

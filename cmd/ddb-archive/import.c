@@ -25,7 +25,7 @@ struct source {                                  /* an object in the bucket */
 
 struct import {
 	struct record *r;
-	struct repo *bucket;
+	struct bucket bucket;
 	struct source *source;
 	size_t sources;
 	struct import_format format;
@@ -54,12 +54,12 @@ struct import {
 /* What an export has beside its items. */
 static bool is_manifest(const char *name)
 {
-	static const char *const names[] = { "/manifest-files.checksum", "/manifest-files.json", "/manifest-summary.checksum",
-		"/manifest-summary.json" };
-	const char *last = strrchr(name, '/');
+	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json", "manifest-files.md5", "manifest-summary.checksum",
+		"manifest-summary.json", "manifest-summary.md5" };
+	const char *slash = strrchr(name, '/');
 
-	for (size_t i = 0; i < sizeof names / sizeof *names && last != NULL; i++)
-		if (strcmp(last, names[i]) == 0)
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
 			return true;
 	return false;
 }
@@ -69,7 +69,7 @@ static bool add_source(void *arg, const char *name, uint64_t bytes)
 {
 	struct import *m = arg;
 
-	if (bytes > 0 && !is_manifest(name)) {
+	if (bytes > 0 && !is_manifest(name) && !bucket_is_archives(&m->bucket, name)) {
 		m->source = mem_resize(m->source, (m->sources + 1) * sizeof *m->source);
 		m->source[m->sources++] = (struct source){ mem_str(name), bytes };
 	}
@@ -80,13 +80,13 @@ static int find_sources(struct import *m, const struct archive_options *o)
 {
 	struct bytes wanted = object_bytes(m->r->asked, "Prefix");
 	char *prefix = mem_copy(wanted.p, wanted.n);
-	int code = bucket_open(m->r, o, object_bytes(m->r->asked, "Bucket"), false, &m->bucket);
+	int code = bucket_open(m->r, o, prefix, false, &m->bucket);
 	enum repo_result listed;
 
 	if (code == 0) {
-		listed = repo_list(m->bucket, prefix, NULL, add_source, m);
+		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
 		if (listed != REPO_OK)
-			code = bucket_failed(m->r, m->bucket, listed);
+			code = bucket_failed(m->r, m->bucket.repo, listed);
 		else if (m->sources == 0)
 			code = record_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey", "the bucket has no files whose names begin with \"%s\"", prefix);
 	}
@@ -292,7 +292,7 @@ static int read_file(struct import *m, const struct source *s)
 	const char *why;
 	int code = 0;
 
-	if (!import_file_open(&f, m->bucket, s->name, s->bytes, &m->format))
+	if (!import_file_open(&f, m->bucket.repo, s->name, s->bytes, &m->format))
 		code = record_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s", m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
 		if (seen++ < skip)
@@ -307,7 +307,7 @@ static int read_file(struct import *m, const struct source *s)
 			code = take_item(m);
 	}
 	if (code == 0 && r == IMPORT_FILE_FAILED && f.result != REPO_OK) {
-		code = bucket_failed(m->r, m->bucket, f.result);
+		code = bucket_failed(m->r, m->bucket.repo, f.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
 		refuse(m, s->name, f.line, f.message);   /* the rest of the file */
@@ -413,7 +413,7 @@ int import_run(struct record *r, const struct archive_options *o)
 	for (size_t i = 0; i < m.sources; i++)
 		free(m.source[i].name);
 	free(m.source);
-	repo_close(m.bucket);
+	bucket_close(&m.bucket);
 	index_set_fini(&m.indexes);
 	place_fini(&m.to);
 	key_hasher_free(m.hasher);

@@ -8,7 +8,7 @@
 #define ASK(rest) "{\"TableArn\":\"" ARN "\",\"S3Bucket\":\"my-bucket\"" rest "}"
 #define CHANGES(spec) ",\"ExportType\":\"INCREMENTAL_EXPORT\",\"IncrementalExportSpecification\":{" spec "}"
 #define OPV "One or more parameter values were invalid: "
-#define HEAD(status) "{\"ExportArn\":\"" ID "\",\"Status\":\"" status "\",\"Type\":\"FULL_EXPORT\",\"Format\":\"DYNAMODB_JSON\",\"TableId\":\"0-1\"," \
+#define HEAD(status) "{\"ExportArn\":\"" ID "\",\"Status\":\"" status "\",\"Format\":\"DYNAMODB_JSON\",\"TableId\":\"0-1\"," \
 	"\"TableName\":\"tab\",\"Bucket\":\"my-bucket\",\"Started\":1700000000123"
 
 static uint64_t now;                             /* seconds; the table can be restored to those from 2 days ago until a minute ago */
@@ -38,9 +38,9 @@ TEST(an_export_is_asked_for_and_described)
 	begin(&f);
 	told(&f, "ExportTableToPointInTime", ASK(""), 200, "{\"ExportDescription\":{\"ExportArn\":\"" ID "\",\"ExportStatus\":\"IN_PROGRESS\","
 	     "\"StartTime\":1700000000.123,\"TableId\":\"0-1\",\"S3Bucket\":\"my-bucket\",\"ExportFormat\":\"DYNAMODB_JSON\","
-	     "\"ExportType\":\"FULL_EXPORT\",\"TableArn\":\"" ARN "\"}}", NULL);
+	     "\"TableArn\":\"" ARN "\",\"ExportTime\":1700000000.123,\"S3SseAlgorithm\":\"AES256\"}}", NULL);
 	CHECK_STR(asked("export-create")->name, "tab");
-	CHECK_STR(asked("export-create")->body, "{\"Bucket\":\"my-bucket\",\"Format\":\"DYNAMODB_JSON\",\"TableId\":\"0-1\",\"Type\":\"FULL_EXPORT\"}");
+	CHECK_STR(asked("export-create")->body, "{\"Bucket\":\"my-bucket\",\"Format\":\"DYNAMODB_JSON\",\"TableId\":\"0-1\"}");
 	agent_says("export-get", RESULT_OK, HEAD("COMPLETED") ",\"Ended\":1700000005000,\"Manifest\":\"AWSDynamoDB/1/manifest-summary.json\","
 	           "\"Items\":3,\"Bytes\":45,\"Time\":1700000000500000}");
 	told(&f, "DescribeExport", "{\"ExportArn\":\"" ID "\"}", 200, "\"EndTime\":1700000005,\"ExportManifest\":\"AWSDynamoDB/1/manifest-summary.json\"",
@@ -58,7 +58,7 @@ TEST(everything_that_is_asked_for_is_passed_on)
 
 	begin(&f);
 	snprintf(body, sizeof body, ASK(",\"ExportTime\":%llu.5,\"ClientToken\":\"t\",\"S3BucketOwner\":\"000000000000\",\"S3Prefix\":\"a/b\","
-	         "\"S3SseAlgorithm\":\"KMS\",\"S3SseKmsKeyId\":\"k\",\"ExportFormat\":\"ION\""), (unsigned long long)now - 100);
+	         "\"S3SseAlgorithm\":\"KMS\",\"S3SseKmsKeyId\":\"k\",\"ExportFormat\":\"ION\",\"ExportType\":\"FULL_EXPORT\""), (unsigned long long)now - 100);
 	told(&f, "ExportTableToPointInTime", body, 200, NULL);
 	snprintf(want, sizeof want, "{\"Bucket\":\"my-bucket\",\"BucketOwner\":\"000000000000\",\"ClientToken\":\"t\",\"Format\":\"ION\",\"Prefix\":\"a/b\","
 	         "\"SseAlgorithm\":\"KMS\",\"SseKey\":\"k\",\"TableId\":\"0-1\",\"Time\":%llu500000,\"Type\":\"FULL_EXPORT\"}", (unsigned long long)now - 100);

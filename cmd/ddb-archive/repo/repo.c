@@ -17,32 +17,44 @@
 
 static const struct repo_kind *const kinds[] = { &repo_dir, &repo_s3 };
 
-bool repo_is_text(const char *s)
+/* May every character be in a name? */
+static bool is_text(const char *s, bool any)
 {
-	for (const char *c = s; *c != '\0'; c++)
+	for (const char *c = s; *c != '\0' && !any; c++)
 		if ((unsigned char)*c < ' ' || *c == 0x7f)
 			return false;
 	return strlen(s) <= REPO_NAME_BYTES_MAX && bytes_utf8(bytes_str(s));
 }
 
-bool repo_is_name(const char *name)
+/* Can a directory have it? */
+static bool is_path(const char *name, bool any)
 {
-	static const char *const never[] = { "", ".", "..", "_tmp" };
-
-	if (!repo_is_text(name))
+	if (!is_text(name, any))
 		return false;
 	for (;;) {
-		size_t n = strcspn(name, "/");
+		struct bytes part = { (const uint8_t *)name, strcspn(name, "/") };
 
-		if (n > REPO_PART_BYTES_MAX)
+		if (part.n == 0 || part.n > REPO_PART_BYTES_MAX || bytes_is(part, ".") || bytes_is(part, "..") || (!any && bytes_is(part, "_tmp")))
 			return false;
-		for (size_t i = 0; i < sizeof never / sizeof *never; i++)
-			if (n == strlen(never[i]) && memcmp(name, never[i], n) == 0)
-				return false;
-		if (name[n] != '/')
-			return name[n] == '\0';
-		name += n + 1;
+		if (name[part.n] == '\0')
+			return true;
+		name += part.n + 1;
 	}
+}
+
+bool repo_is_name(const char *name)
+{
+	return is_path(name, false);
+}
+
+static bool is_flat(const struct repo *r)
+{
+	return r->any_name && r->kind == &repo_s3;
+}
+
+bool repo_takes(const struct repo *r, const char *name)
+{
+	return is_flat(r) ? name[0] != '\0' && is_text(name, true) : is_path(name, r->any_name);
 }
 
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
@@ -93,6 +105,7 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			if (r == NULL)
 				return NULL;
 			r->kind = kinds[i];
+			r->any_name = o->any_name;
 			r->turns = o->turns != NULL ? turns_new(o->turns) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL, .optional = o->key_optional,
 				.careful = o->careful };
@@ -173,7 +186,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	enum repo_result result;
 
 	assert(!out->over);
-	if (!repo_is_name(name))
+	if (!repo_takes(r, name))
 		return bad_name(r, name);
 	result = read_keys(r);
 	if (result != REPO_OK)
@@ -209,7 +222,7 @@ enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, 
 
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out)
 {
-	return repo_is_name(name) ? r->kind->get(r, name, 0, 0, out) : bad_name(r, name);
+	return repo_takes(r, name) ? r->kind->get(r, name, 0, 0, out) : bad_name(r, name);
 }
 
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
@@ -268,7 +281,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 	struct buf sealed = { 0 };
 	struct bytes stored = data;
 
-	if (!repo_is_name(name))
+	if (!repo_takes(r, name))
 		return bad_name(r, name);
 	result = read_keys(r);
 	if (result == REPO_OK && r->keys.seal == NULL && r->keys.careful)
@@ -294,7 +307,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	return repo_is_name(name) ? r->kind->delete(r, name) : bad_name(r, name);
+	return repo_takes(r, name) ? r->kind->delete(r, name) : bad_name(r, name);
 }
 
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after, bool (*each)(void *arg, const char *name, uint64_t bytes),
@@ -302,7 +315,7 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
 {
 	const char *last = strrchr(prefix, '/');
 	char *folder = last != NULL ? mem_copy(prefix, (size_t)(last - prefix)) : NULL;
-	bool fine = (folder == NULL || repo_is_name(folder)) && repo_is_text(prefix);
+	bool fine = (folder == NULL || is_flat(r) || repo_takes(r, folder)) && is_text(prefix, r->any_name);
 
 	free(folder);
 	if (!fine)

@@ -7,7 +7,7 @@
  * An object is written once, whole, and never changes.  An object is there entirely or not at all, also after a power cut.
  * Names are UTF-8 without control characters.  Their parts between slashes are neither empty nor ".", ".." or "_tmp", and have at most
  * REPO_PART_BYTES_MAX bytes.  If there is an object a, there must be none a/b, because a directory cannot keep both.
- * A bucket may have objects with other names, which somebody else has put there: they are not listed.
+ * A bucket may have objects with other names, which somebody else has put there: they are not listed, except with any_name.
  * One thread at a time may use a struct repo.
  * With a key file objects are encrypted (seal.h); those that are not are read all the same.
  * Does not: know what the objects hold, log.
@@ -43,6 +43,8 @@ struct repo_options {
 	const char *profile;                     /* whose key to use, even if the environment has one, as `ddb env` sets it for a cluster */
 	const char *region;
 	const char *cacert;                      /* PEM file; AWS_CA_BUNDLE */
+	const char *owner;                       /* the account that must own the bucket */
+	const char *encryption, *kms_key;        /* how the server is to encrypt what is put: AES256 or aws:kms, and with which key */
 	bool path_style;                         /* https://HOST/BUCKET instead of https://BUCKET.HOST */
 	const char *turns;                       /* NULL: the server never overwrites; otherwise see turns.h */
 	uint64_t bytes_per_s;                    /* 0: no limit */
@@ -50,6 +52,7 @@ struct repo_options {
 	/* Encrypt with the first of these keys.  The file is read again when it changes.  NULL, or key_optional and no such file: do not encrypt. */
 	const char *key_file;
 	bool key_optional;
+	bool any_name;                           /* the objects are other people's: every name counts that the bucket or the directory can have */
 	bool careful;                            /* write nothing without a key where others write with one (repo_note_key) */
 };
 

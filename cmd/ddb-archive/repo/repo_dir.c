@@ -3,7 +3,7 @@
  *
  * A put writes a file in _tmp, syncs it, links it to its name, which fails if the name is taken, and syncs the directories above.  While
  * it does that, it holds a flock on the file.  So what a killed put has left in _tmp is known by its free lock, and the first put
- * of another process removes it.  No object's name has a part "_tmp".
+ * of another process removes it.  No name in an archive has a part "_tmp".
  */
 #include <dirent.h>
 #include <errno.h>
@@ -92,6 +92,14 @@ static struct repo *dir_open(const struct repo_options *o, const char *place, st
 
 /* --- put */
 
+/* Of a file in _tmp.  Where the objects are other people's, so may be the other files there. */
+static bool is_temporary(const char *name)
+{
+	uint8_t random[8];
+
+	return bytes_hex(bytes_str(name), random, sizeof random);
+}
+
 /* Removes what killed puts have left. */
 static void remove_old(struct dir *d)
 {
@@ -100,7 +108,7 @@ static void remove_old(struct dir *d)
 	struct dirent *e;
 
 	while (all != NULL && (e = readdir(all)) != NULL) {
-		int file = e->d_name[0] != '.' ? openat(fd, e->d_name, O_RDONLY | O_CLOEXEC) : -1;
+		int file = is_temporary(e->d_name) ? openat(fd, e->d_name, O_RDONLY | O_CLOEXEC) : -1;
 
 		if (file >= 0 && flock(file, LOCK_EX | LOCK_NB) == 0)
 			unlinkat(fd, e->d_name, 0);
@@ -361,7 +369,8 @@ static int entry_read(const struct list *l, int fd, const char *folder, const ch
 {
 	struct stat st;
 
-	if (!repo_is_name(name) || strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX)
+	if (!repo_takes(&l->d->repo, name) || strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
+	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(name)))
 		return 0;
 	if (fstatat(fd, name, &st, 0) != 0)
 		return errno == ENOENT ? 0 : -1;         /* deleted meanwhile */

@@ -12,6 +12,7 @@
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
+	bool any_name;                           /* repo_options */
 	struct turns *turns;                     /* repo.c's own; NULL: the other side keeps to the rules */
 	struct repo_keys {                       /* repo.c's own */
 		struct seal *seal;               /* NULL: there is no key */
@@ -38,8 +39,8 @@ struct repo_kind {
 
 extern const struct repo_kind repo_dir, repo_s3;
 
-bool repo_is_name(const char *name);
-bool repo_is_text(const char *s);                /* may every character be in a name? */
+bool repo_is_name(const char *name);             /* of an archive's object */
+bool repo_takes(const struct repo *r, const char *name);         /* can r have an object of this name? */
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
 #endif

@@ -98,7 +98,7 @@ struct object {
 
 /* What one answer lists. */
 struct page {
-	const char *prefix;
+	const struct s3 *s;
 	struct object *objects;
 	size_t n, cap;
 	char *key, *token;
@@ -117,13 +117,13 @@ static char *decode(char *key, int *n)
 /* Takes the object whose element has ended, if it is one of the repository's. */
 static void take_object(struct page *p)
 {
-	size_t n = strlen(p->prefix);
+	size_t n = strlen(p->s->prefix);
 	int key_n = 0;
 	char *key = p->key != NULL ? decode(p->key, &key_n) : NULL;
 
 	if (key == NULL) {
 		p->bad = true;
-	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->prefix, n) == 0 && repo_is_name(key + n)) {
+	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->s->prefix, n) == 0 && repo_takes(&p->s->repo, key + n)) {
 		if (p->n == p->cap) {
 			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
 			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
@@ -224,7 +224,7 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 	bool more = true;
 
 	for (unsigned idle = 0; more && result == REPO_OK; idle++) {
-		struct page p = { .prefix = s->prefix };
+		struct page p = { .s = s };
 
 		result = idle < IDLE_PAGES_MAX ? read_page(s, prefix, after, token, &p)
 		                               : repo_fail(r, REPO_FAILED, "s3: the list of objects does not end");

@@ -24,7 +24,7 @@
 #define CLOCK_WRONG_S 300
 #define ERROR_BYTES_MAX ((size_t)64 << 10)
 #define WHY_BYTES_MAX 768
-#define HEADERS_MAX 8
+#define HEADERS_MAX 12
 
 struct s3_http {
 	CURL *curl;
@@ -33,6 +33,7 @@ struct s3_http {
 	char cred_error[CRED_ERROR_MAX];
 	char *server, *host, *root;                      /* "http://host:port", the Host header, "" or "/bucket" */
 	char *region, *cacert;
+	char *owner, *encryption, *kms_key;              /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms;         /* free_ms: when the limit allows the next request */
 	int64_t ahead_s;                                 /* the server's clock less ours */
 	uint64_t dice;
@@ -114,6 +115,20 @@ static bool find_server(struct s3_http *h, const struct repo_options *o, const c
 	return fine;
 }
 
+static char *copy(const char *s)
+{
+	return s != NULL ? mem_str(s) : NULL;
+}
+
+/* Can it be the value of a header?  A client of the API has chosen it. */
+static bool is_value(const char *s)
+{
+	for (; s != NULL && *s != '\0'; s++)
+		if ((unsigned char)*s <= ' ' || (unsigned char)*s >= 0x7f)
+			return false;
+	return true;
+}
+
 struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why)
 {
 	struct s3_http *h = mem_new(sizeof *h);
@@ -129,13 +144,20 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 		buf_fmt(why, "%.100s: no region can have this name", h->region);
 		goto bad;
 	}
+	if (!is_value(o->owner) || !is_value(o->kms_key)) {
+		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
+		goto bad;
+	}
 	if (!find_server(h, o, bucket, why))
 		goto bad;
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (h->curl = curl_easy_init()) == NULL) {
 		buf_str(why, "libcurl does not start");
 		goto bad;
 	}
-	h->cacert = cacert != NULL ? mem_str(cacert) : NULL;
+	h->cacert = copy(cacert);
+	h->owner = copy(o->owner);
+	h->encryption = copy(o->encryption);
+	h->kms_key = copy(o->kms_key);
 	h->sigv4 = sigv4_new();
 	h->cred = cred_client(o->profile, h->cred_error);
 	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
@@ -163,6 +185,9 @@ void s3_http_free(struct s3_http *h)
 	free(h->root);
 	free(h->region);
 	free(h->cacert);
+	free(h->owner);
+	free(h->encryption);
+	free(h->kms_key);
 	free(h);
 }
 
@@ -217,6 +242,12 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Content-MD5"), bytes_str(sum) };
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
 	}
+	if (put && h->encryption != NULL)
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"), bytes_str(h->encryption) };
+	if (put && h->kms_key != NULL)
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption-aws-kms-key-id"), bytes_str(h->kms_key) };
+	if (h->owner != NULL)
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-expected-bucket-owner"), bytes_str(h->owner) };
 	if (r->n > 0) {
 		snprintf(range, sizeof range, "bytes=%llu-%llu", (unsigned long long)r->from, (unsigned long long)(r->from + r->n - 1));
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Range"), bytes_str(range) };

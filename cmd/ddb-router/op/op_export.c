@@ -65,6 +65,17 @@ static void write_filter(struct json_write *w, struct bytes export)
 		json_write_name(w, "FilterSpecification"), json_write_raw(w, text);
 }
 
+/* What the client has left open.  An export without a time is as of its start, and tells the exact time when it is done. */
+static void write_defaults(struct json_write *w, struct bytes export)
+{
+	struct value v;
+
+	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
+		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
+	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
+		json_write_name(w, "S3SseAlgorithm"), json_write_str(w, op_recovery_s(export, "SseKey").n > 0 ? "KMS" : "AES256");
+}
+
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	static const struct op_job_member members[] = {
@@ -86,6 +97,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 	json_write_object(w);
 	op_job_write(w, m->body, members, N(members));
 	op_job_write_table(w, op_recovery_s(m->body, "ExportArn"));
+	write_defaults(w, m->body);
 	write_changes(w, m->body);
 	write_filter(w, m->body);
 	json_write_object_end(w);
@@ -104,6 +116,8 @@ static void summary(struct json_write *w, struct bytes export)
 	};
 
 	op_job_write(w, export, members, N(members));
+	if (op_recovery_s(export, "Type").n == 0)
+		json_write_name(w, "ExportType"), json_write_str(w, "FULL_EXPORT");
 }
 
 static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -141,7 +155,7 @@ static void create(struct api_req *q, struct bytes definition)
 	op_job_put_time(q, b, API_EXPORT_TIME, "Time");
 	op_job_put_time(q, b, API_EXPORT_FROM, "From");
 	op_job_put_time(q, b, API_EXPORT_TO, "To");
-	item_build_name(b, BYTES_LIT("Type")), item_build_s(b, is_incremental(q) ? BYTES_LIT("INCREMENTAL_EXPORT") : BYTES_LIT("FULL_EXPORT"));
+	op_job_put(q, b, API_EXPORT_TYPE, "Type");
 	item_build_name(b, BYTES_LIT("Format"));
 	item_build_s(b, q->m[API_EXPORT_FORMAT].given ? q->m[API_EXPORT_FORMAT].s : BYTES_LIT("DYNAMODB_JSON"));
 	if (is_incremental(q)) {

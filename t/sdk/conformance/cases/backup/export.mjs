@@ -66,14 +66,17 @@ const flows = [
 
     const request = { TableArn, S3Bucket, S3Prefix: TableName, ClientToken: TableName };
     const { ExportDescription: begun } = await ok("ExportTableToPointInTime", request);
-    like({ ExportStatus: "IN_PROGRESS", TableArn, S3Bucket, S3Prefix: TableName, ExportType: "FULL_EXPORT" },
-         Object.fromEntries(["ExportStatus", "TableArn", "S3Bucket", "S3Prefix", "ExportType"].map((m) => [m, begun[m]])));
+    like({ ExportStatus: "IN_PROGRESS", TableArn, S3Bucket, S3Prefix: TableName, S3SseAlgorithm: "AES256" },
+         Object.fromEntries(["ExportStatus", "TableArn", "S3Bucket", "S3Prefix", "S3SseAlgorithm"].map((m) => [m, begun[m]])));
+    assert.equal(begun.ExportType, undefined);
+    assert.ok(begun.ExportTime);
     assert.equal((await ok("ExportTableToPointInTime", request)).ExportDescription.ExportArn, begun.ExportArn);
     await fails("ExportTableToPointInTime", { ...request, S3Prefix: "other" }, { name: "ExportConflictException",
                 message: "Export conflict: Duplicate request detected with conflicting parameters" });
     const done = await exported(begun.ExportArn);
     assert.equal(done.ExportStatus, "COMPLETED", done.FailureMessage);
     assert.equal(done.ItemCount, 2);
+    assert.ok(done.ExportTime);
     assert.deepEqual((await ok("ListExports", { TableArn })).ExportSummaries,
                      [{ ExportArn: begun.ExportArn, ExportStatus: "COMPLETED", ExportType: "FULL_EXPORT" }]);
 
