@@ -16,8 +16,13 @@ export class Client {
     this.agent = new http.Agent({ keepAlive: true, maxSockets: connections, timeout: 30000 });
   }
 
+  // The time that requests are signed with, in milliseconds.
+  now() {
+    return Date.now();
+  }
+
   signed(target, body) {
-    const time = new Date().toISOString().replace(/[-:]|\.\d{3}/g, ""),
+    const time = new Date(this.now()).toISOString().replace(/[-:]|\.\d{3}/g, ""),
       day = time.slice(0, 8),
       scope = `${day}/${this.region}/dynamodb/aws4_request`;
     const headers = {

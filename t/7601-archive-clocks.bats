@@ -1,0 +1,126 @@
+#!/usr/bin/env bats
+# Backups and transactions when one clock is far from the others, or all clocks step.
+load helpers
+
+begin() { # [OPTION...]
+	own_clocks
+	cluster_start "$@"
+	ddb create music --key id >/dev/null
+}
+
+# Eight items, so that each partition has some.
+put_all() { # VALUE
+	printf "{\"id\":\"%s\",\"v\":\"$1\"}\n" {1..8} | ddb put music -
+}
+
+backup_has() { # VALUE: a backup that is made now has all items, with this value
+	local arn
+	arn=$(ddb backup music)
+	ddb restore "$arn" --as "copy-$1"
+	assert_equal "$(ddb scan "copy-$1" --consistent | jq -r .v | uniq -c | xargs)" "8 $1"
+}
+
+# add TOKEN [AMOUNT]: one transaction adds to two items, signed by the router's clock.
+add() {
+	TEST_CLOCK=router post TransactWriteItems "$(jq -nc --arg token "$1" --arg amount "${2:-1}" '{ ClientRequestToken: $token, TransactItems: [
+		("1", "2") | { Update: { TableName: "music", Key: { id: { S: . } }, UpdateExpression: "ADD n :n", ExpressionAttributeValues: { ":n": { N: $amount } } } }] }')"
+}
+
+sums() {
+	TEST_CLOCK=router ddb scan music --consistent | jq '.n // empty' | xargs
+}
+
+step_ahead_and_back() {
+	ddb recovery music on >/dev/null
+	ddb-archive push music
+	clock_set all +5m
+	put_all old
+	clock_set all 0
+}
+
+@test "clocks: a backup has the newest items after all clocks were five minutes ahead" {
+	begin
+	step_ahead_and_back
+	put_all new
+	backup_has new
+}
+
+# bats test_tags=long
+@test "clocks: it has them also if everything was restarted after that" {
+	expect_faults
+	begin
+	step_ahead_and_back
+	ddb down
+	cluster_start
+	backup_has old
+	put_all new
+	backup_has new
+}
+
+# bats test_tags=long
+@test "clocks: a backup keeps its items when all clocks step back after it" {
+	local arn
+	begin
+	clock_set all +5m
+	put_all old
+	arn=$(ddb backup music)
+	clock_set all -1h
+	put_all new
+	backup_has new
+	ddb restore "$arn" --as before
+	assert_equal "$(ddb scan before --consistent | jq -r .v | uniq -c | xargs)" "8 old"
+}
+
+@test "clocks: a router that is an hour ahead moves neither the times of entries nor those of commits" {
+	local soon
+	begin
+	ddb-archive push music
+	clock_set router +1h
+	assert_equal "$(add first) $(add second)" '{} {}'
+	clock_set router 0
+	ddb put music '{"id":"1","v":"later"}'
+	ddb-archive push music
+	soon=$(date -u -d '+1 minute' +%FT%T)
+	run -0 ddb-archive cat music
+	[ "${#lines[@]}" -ge 5 ]
+	assert_equal "$(awk -v soon="$soon" '$1 > soon' <<<"$output")" ''
+	run -0 ddb-archive restore music --print --offline
+	assert_line '{"id":{"S":"2"},"n":{"N":"2"}}'
+	[[ $(ddb-archive list music --json | jq -r .to) < $soon ]]
+}
+
+is_gone() { # ID
+	[ "$(TEST_CLOCK=router post GetItem "{\"TableName\":\"music\",\"Key\":{\"id\":{\"S\":\"$1\"}},\"ConsistentRead\":true}")" = '{}' ]
+}
+
+# bats test_tags=long
+@test "clocks: a router that is an hour behind commits, and its tokens outlast the sweeps for expired items" {
+	begin --sweep 1s
+	ddb ttl music until
+	put_all old
+	clock_set router -1h
+	assert_equal "$(add token)" '{}'
+	for _ in 1 2 3; do
+		TEST_CLOCK=router ddb put music "{\"id\":\"brief\",\"until\":$((EPOCHSECONDS - 1))}"
+		wait_for is_gone brief
+	done
+	assert_equal "$(add token)" '{}'
+	assert_equal "$(sums)" '1 1'
+	run -0 add token 5
+	assert_output --partial IdempotentParameterMismatchException
+	clock_set router 0
+	assert_equal "$(add token) $(add other)" '{} {}'
+	assert_equal "$(sums)" '2 2'
+}
+
+# bats test_tags=long
+@test "clocks: an agent that is an hour ahead or behind makes whole backups" {
+	local offset
+	begin
+	for offset in -1h +1h 0; do
+		clock_set archive "$offset"
+		put_all "at${offset#+}"
+		backup_has "at${offset#+}"
+	done
+	[[ $(ddb-archive list music --json | jq -r .to) < $(date -u -d '+1 minute' +%FT%T) ]]
+}

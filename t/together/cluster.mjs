@@ -1,0 +1,162 @@
+// A cluster as `ddb up` runs it, each process with its own clock, and what the test does to it.
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Client, Unavailable } from "../diff/client.mjs";
+
+const LIBRARY = new URL("../../build/rel/t/tools/clock.so", import.meta.url).pathname;
+const WAIT_MS = Number(process.env.WAIT_SECONDS ?? 120) * 1000;           // only against hanging
+
+// Call `attempt` until it returns something true, and return that.
+export async function until(what, attempt) {
+  const end = Date.now() + WAIT_MS;
+  for (let nap = 10; ; nap = Math.min(nap + 10, 250)) {
+    const result = await attempt();
+    if (result) return result;
+    if (Date.now() > end) throw new Error(`not within ${WAIT_MS / 1000} s: ${typeof what === "function" ? what() : what}`);
+    await pause(nap);
+  }
+}
+
+// Of a process that may end at any moment.
+function proc(pid, file) {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, "latin1");
+  } catch (e) {
+    if (!["ENOENT", "ESRCH"].includes(e.code)) throw e;
+    return "";
+  }
+}
+
+const children = (pid) => proc(pid, `task/${pid}/children`).split(" ").filter(Boolean).map(Number);
+const family = (pid) => [pid, ...children(pid).flatMap(family)];
+const isDead = (pid) => proc(pid, "cmdline") === "";
+
+function signal(pid, name) {
+  try {
+    process.kill(pid, name);
+  } catch (e) {
+    if (e.code !== "ESRCH") throw e;
+  }
+}
+
+export class Cluster {
+  port = 0;
+  nodes = ["a", "b", "c"];
+
+  constructor(bin, home, clocks) {
+    Object.assign(this, { bin, home, clocks });
+    const own = Object.entries(process.env).filter(([name]) => !/^(AWS_|DDB_|TEST_CLOCK)/.test(name));
+    this.env = { ...Object.fromEntries(own), DDB_HOME: home, LD_PRELOAD: LIBRARY, TEST_CLOCKS: clocks.dir };
+  }
+
+  // Resolves to what the program prints; rejects with its message.
+  async run(program, args, env) {
+    try {
+      return (await promisify(execFile)(`${this.bin}/${program}`, args.map(String), { env: { ...this.env, ...env }, maxBuffer: 1 << 30, timeout: WAIT_MS })).stdout;
+    } catch (e) {
+      throw new Error(`${program} ${args.join(" ")}: exit ${e.code ?? e.signal}: ${e.stderr?.trim()}`, { cause: e });
+    }
+  }
+
+  ddb(...args) {
+    return this.run("ddb", args);
+  }
+
+  archive(...args) {
+    return this.run("ddb-archive", args, { TEST_CLOCK: "archive" });
+  }
+
+  // For commands that may fail while processes are killed.
+  insist(command) {
+    let why;
+    return until(() => why, () => command().then((out) => ({ out }), (e) => void (why = e.message))).then((done) => done.out);
+  }
+
+  async up(...options) {
+    await this.insist(() => this.ddb("up", "-d", "--port", this.port, "--no-throttle", "--sweep", "1s", "--scrub", "0", ...options));
+    this.port = Number(readFileSync(`${this.home}/port`, "latin1"));
+    this.supervisor = Number(readFileSync(`${this.home}/ddb.pid`, "latin1"));
+    if (this.client) return;
+    const env = await this.ddb("env"), value = (name) => env.match(new RegExp(`${name}='?([^'\\s;]+)`))[1];
+    this.client = new Client({
+      endpoint: `http://127.0.0.1:${this.port}`, region: value("AWS_REGION"), connections: 32,
+      accessKeyId: value("AWS_ACCESS_KEY_ID"), secretAccessKey: value("AWS_SECRET_ACCESS_KEY"),
+    });
+    this.client.now = () => this.clocks.now("router");                     // it rightly refuses signatures from a far clock
+  }
+
+  // One request: { body } if it was carried out, else { error: its type, body, unknown: it may have been carried out }.
+  async send(operation, request) {
+    try {
+      const { status, body } = await this.client.send(operation, request);
+      return status === 200 ? { body } : { error: body.__type.replace(/.*#/, ""), body, unknown: status === 500 };
+    } catch (e) {
+      if (!(e instanceof Unavailable)) throw e;
+      return { error: "no answer", body: { message: e.message }, unknown: true };
+    }
+  }
+
+  // A request that is sent until it is carried out, or refused for another reason than a fault or a step of the router's clock.
+  async call(operation, request) {
+    let answer;
+    await until(() => `${operation}: ${JSON.stringify(answer.body)}`, async () => !isPassing((answer = await this.send(operation, request))));
+    if (answer.error) throw new Error(`${operation} ${JSON.stringify(request)}: ${answer.error}: ${answer.body.message}`);
+    return answer.body;
+  }
+
+  async scan(TableName, IndexName) {
+    const items = [];
+    let ExclusiveStartKey;
+    do {
+      const page = await this.call("Scan", { TableName, IndexName, ConsistentRead: !IndexName, ExclusiveStartKey });
+      items.push(...page.Items);
+      ExclusiveStartKey = page.LastEvaluatedKey;
+    } while (ExclusiveStartKey);
+    return items;
+  }
+
+  active(TableName) {
+    return until(`table ${TableName} is ACTIVE`, async () => (await this.call("DescribeTable", { TableName })).Table.TableStatus === "ACTIVE");
+  }
+
+  // kill -9 of a daemon and of what it has started: "router", "archive", "autoadmin" or "node-a".  The supervisor starts it again.
+  async kill(name) {
+    const [program, node] = name.split("-");
+    const pid = await until(`${name} runs`, () => children(this.supervisor).find((child) => {
+      const args = proc(child, "cmdline").split("\0");
+      return args[0].endsWith(`ddb-${program}`) && (!node || args[args.indexOf("--node") + 1] === node);
+    }));
+    for (const p of family(pid)) signal(p, "SIGKILL");
+  }
+
+  // kill -9 of everything.
+  async killAll() {
+    if (!this.supervisor) return;
+    signal(this.supervisor, "SIGSTOP");
+    const all = family(this.supervisor);
+    this.supervisor = undefined;
+    for (const pid of all) signal(pid, "SIGKILL");
+    await until("all processes have ended", () => all.every(isDead));
+  }
+
+  async nodeList() {
+    return (await this.insist(() => this.ddb("node", "--json"))).trim().split("\n").map((line) => JSON.parse(line));
+  }
+
+  // A new node takes over all replicas of an old one, which is removed.  A command whose answer was lost may have worked.
+  async replace(old, name) {
+    const find = async (wanted) => (await this.nodeList()).find((n) => n.name === wanted), { zone } = await find(old);
+    await this.insist(async () => (await find(name)) ?? this.ddb("node", "add", name, "--zone", zone, "--no-wait"));
+    await until(`node ${name} is up`, async () => (await find(name))?.up);
+    this.nodes = this.nodes.map((n) => (n === old ? name : n));
+    await this.insist(() => this.ddb("node", "drain", old));
+    await this.insist(async () => (await find(old)) && this.ddb("node", "remove", old));
+  }
+}
+
+// Is this an answer that faults explain?
+export function isPassing({ error, body, unknown }) {
+  return unknown || error === "ServiceUnavailable" || (error === "InvalidSignatureException" && /Signature (expired|not yet current)/.test(body.message));
+}
