@@ -24,6 +24,10 @@ enum msg_returns {
 	MSG_RETURN_UPDATED_NEW,
 };
 
+/* get.consistent and scan.consistent.  LAST_RESORT: eventually consistent, and only to a replica that has passed the same read on. */
+enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
+#define MSG_PASSED_ON "may be behind, at slot "  /* and a number: the text with which a replica passes an eventually consistent read on */
+
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 enum msg_hot_advice {            /* for a partition that uses nearly all that it may */
 	MSG_HOT_UNKNOWN,         /* too little is known of its keys */

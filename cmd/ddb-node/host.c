@@ -85,8 +85,8 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 
 		if (replica != 0 && net_peer_incarnation(p) != replica)
 			continue;
-		/* A node of version 2 would count the question as a bad message. */
-		b = type != MSG_clock_ask || net_peer_version(p) >= 3 ? net_send(p, type) : NULL;
+		/* A node of version 2 would count these questions as bad messages. */
+		b = (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3 ? net_send(p, type) : NULL;
 		if (b != NULL) {
 			buf_bytes(b, body);
 			net_sent(p);

@@ -49,6 +49,8 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"write\"", "", &s->writes),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"scan\"", "", &s->scans),
 		METRICS_COUNT("ddb_node_refused_total", NULL, "requests refused", &r->refused),
+		METRICS_COUNT("ddb_node_reads_passed_on_total", NULL, "eventually consistent reads left to a replica that knows more", &r->passed_on),
+		METRICS_COUNT("ddb_node_reads_last_resort_total", NULL, "those answered although no replica was known to be up to date", &r->last_resorts),
 		METRICS_COUNT("ddb_node_elections_total", NULL, "leaderships won", &r->elections),
 		METRICS_COUNT("ddb_node_stepdowns_total", NULL, "changes of the leader followed", &r->stepdowns),
 		METRICS_COUNT("ddb_node_snapshots_total", "direction=\"sent\"", "snapshots", &r->snapshots_sent),

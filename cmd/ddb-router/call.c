@@ -4,6 +4,9 @@
  * A node that hangs keeps its connections open and never answers.  So while a call waits, on_look asks memds every LOOK_MS which node leads
  * the partition, and checks whether the old node has answered any request in the meantime.  If another node leads and the old one is silent,
  * the router closes the connection to the old one.  Its calls then end as if the node had died, and on_answer decides about each of them.
+ *
+ * A replica that may be more than a second behind passes an eventually consistent read on (DESIGN, Eventually consistent reads).  The read then
+ * makes a round without pauses: the leader, the other replicas, and as the last resort the one that has most.
  */
 #include <stdlib.h>
 
@@ -11,6 +14,7 @@
 #include "heat.h"
 #include "log.h"
 #include "mem.h"
+#include "msg.h"
 #include "net/net_timer.h"
 #include "pause.h"
 #include "router.h"
@@ -22,6 +26,16 @@
 #define LOOK_MS 250                              /* how often a waiting call checks its node */
 #define SILENT_LOOKS_LED 2                       /* checks without an answer after which a node hangs, if another one leads */
 #define SILENT_LOOKS_READ 6                      /* the same for a read that any replica can answer alone */
+#define RARE_MS 100                              /* a partition that was not read for so long has no load to spread */
+
+/* The replicas that a read has been sent to. */
+struct round {
+	uint64_t group;                          /* after a split the key may be another one's, and a new round begins */
+	uint32_t asked[ROUTER_MEMBERS_MAX], n;
+	uint32_t best;                           /* of those that have passed it on; 0: none has */
+	uint64_t best_slot;
+	bool last_resort;                        /* the last attempt was that */
+};
 
 struct call {
 	struct net_timer look;                   /* first; set while it waits for an answer */
@@ -34,9 +48,11 @@ struct call {
 	uint64_t ballot;                         /* of the partition, as the last attempt was made */
 	uint64_t heard;                          /* answers from that replica at the last look */
 	unsigned silent;                         /* looks since its last answer */
+	struct round round;                      /* of a READ_ANY */
 };
 
 static void try(void *call);
+static void send_to_one(struct call *c);
 
 static void finish(struct call *c, enum result result, struct bytes body)
 {
@@ -93,11 +109,28 @@ static void refetch(struct call *c)
 	route_fetch_by(c->r, c->t->table.name, c->q.key, by < c->q.deadline_ms ? by : c->q.deadline_ms, fetched, c);
 }
 
+/* True if the refusal's text says that the replica passes the read on. */
+static bool note_passed_on(struct call *c, struct bytes text)
+{
+	struct bytes head = BYTES_LIT(MSG_PASSED_ON);
+	uint64_t slot = 0;
+
+	if (c->q.kind != CALL_READ_ANY || !bytes_starts(text, head))
+		return false;
+	for (size_t i = head.n; i < text.n; i++)
+		slot = slot * 10 + (uint64_t)(text.p[i] - '0');
+	if (c->round.best == 0 || slot > c->round.best_slot) {
+		c->round.best = c->tried;
+		c->round.best_slot = slot;
+	}
+	return true;
+}
+
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct call *c = arg;
 	struct cur cur = cur_of(body);
-	struct bytes partition;
+	struct bytes text, partition;
 	enum result result;
 
 	(void)type;
@@ -114,7 +147,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	}
 	/* Every answer of a node begins alike: result, text, partition (messages.def). */
 	result = cur_u16(&cur);
-	cur_lenbytes(&cur);
+	text = cur_lenbytes(&cur);
 	partition = cur_lenbytes(&cur);
 	if (cur.bad)
 		result = RESULT_INTERNAL;
@@ -124,6 +157,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	}
 	if (route_learn(c->r, c->t, partition))
 		later(c, RESULT_NOT_LEADER, BYTES_NONE); /* the partition was split: the next attempt goes where the key is now */
+	else if (!c->round.last_resort && note_passed_on(c, text))
+		send_to_one(c);
 	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || c->attempts % 8 == 0)
 		refetch(c);
 	else
@@ -171,14 +206,11 @@ static void on_look(struct net_timer *timer)
 	}
 }
 
-/* The replica to ask: the leader, if it is known.  Otherwise, and for reads that any replica serves, the next one that is up. */
-static uint32_t choose(struct call *c, const struct route_part *p)
+/* The leader, if it is known.  Otherwise the next replica that is up. */
+static uint32_t choose_leader(struct call *c, const struct route_part *p)
 {
-	if (c->q.kind != CALL_READ_ANY && p->leader != 0 && route_peer(c->r, p->leader) != NULL &&
-	    !(p->leader == c->tried && (c->lost || c->attempts > 2)))
+	if (p->leader != 0 && route_peer(c->r, p->leader) != NULL && !(p->leader == c->tried && (c->lost || c->attempts > 2)))
 		return p->leader;
-	if (c->attempts == 1 && route_peer(c->r, c->q.replica) != NULL)
-		return c->q.replica;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
 		uint32_t m = p->member[c->r->turn++ % p->nmembers];
 
@@ -188,10 +220,73 @@ static uint32_t choose(struct call *c, const struct route_part *p)
 	return route_peer(c->r, c->tried) != NULL ? c->tried : 0;
 }
 
+static bool may_ask(const struct call *c, uint32_t replica)
+{
+	for (uint32_t i = 0; i < c->round.n; i++)
+		if (c->round.asked[i] == replica)
+			return false;
+	return replica != 0 && c->round.n < ROUTER_MEMBERS_MAX && route_peer(c->r, replica) != NULL;
+}
+
+/* A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh only while they are read. */
+static uint32_t next_of_round(struct call *c, const struct route_part *p)
+{
+	if (c->attempts == 1 && may_ask(c, c->q.replica))
+		return c->q.replica;
+	if ((c->round.best != 0 || p->read_ms + RARE_MS <= clock_ms()) && may_ask(c, p->leader))
+		return p->leader;
+	for (uint32_t i = 0; i < p->nmembers; i++) {
+		uint32_t m = p->member[c->r->turn++ % p->nmembers];
+
+		if (may_ask(c, m))
+			return m;
+	}
+	return 0;
+}
+
+static uint32_t choose_any(struct call *c, struct route_part *p)
+{
+	bool goes_on = c->round.group == p->group && !c->round.last_resort;
+	uint32_t replica = goes_on ? next_of_round(c, p) : 0;
+
+	if (replica == 0 && goes_on && c->round.best != 0) {
+		c->round.last_resort = true;
+		return c->round.best;
+	}
+	if (replica == 0) {
+		c->round = (struct round){ .group = p->group };
+		replica = next_of_round(c, p);
+	}
+	p->read_ms = clock_ms();
+	if (replica != 0)
+		c->round.asked[c->round.n++] = replica;
+	return replica;
+}
+
+/* The caller's get or scan, marked as the last resort. */
+static void encode_last_resort(const struct call *c, const struct route_part *p, unsigned version, struct buf *out)
+{
+	struct buf plain = { 0 };
+	struct msg_scan scan;
+	struct msg_get get;
+
+	c->q.encode(c->q.arg, c->t, p, version, &plain);
+	if (c->q.type == MSG_get && msg_get_get(buf_view(&plain), &get, version)) {
+		get.consistent = MSG_READ_LAST_RESORT;
+		msg_put_get(out, &get, version);
+	} else if (c->q.type == MSG_scan && msg_get_scan(buf_view(&plain), &scan, version)) {
+		scan.consistent = MSG_READ_LAST_RESORT;
+		msg_put_scan(out, &scan, version);
+	} else {
+		buf_bytes(out, buf_view(&plain));
+	}
+	buf_fini(&plain);
+}
+
 /* Transactions count their items themselves, because several share a message. */
 static void count(const struct call *c, const struct route_part *p)
 {
-	if (c->attempts > 1)
+	if (c->attempts > 1 || c->round.n > 0)
 		return;
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
 		heat_add(c->r->heat, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
@@ -204,15 +299,13 @@ static void parted(void *call)
 	finish(call, RESULT_NO_GROUP, BYTES_NONE);
 }
 
-static void try(void *call)
+static void send_to_one(struct call *c)
 {
-	struct call *c = call;
-	const struct route_part *p = route_part(c->t, c->q.key);
+	struct route_part *p = route_part(c->t, c->q.key);
 	uint64_t by = clock_ms() + READ_ATTEMPT_MS;
 	struct net_peer *peer;
 	struct buf *b;
 
-	c->attempts++;
 	if (c->q.kind == CALL_WRITE || by > c->q.deadline_ms)
 		by = c->q.deadline_ms;
 	if (p == NULL) {
@@ -224,7 +317,11 @@ static void try(void *call)
 		return;
 	}
 	count(c, p);
-	c->tried = choose(c, p);
+	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
+	if (c->round.last_resort && c->q.type == MSG_changes) {
+		finish(c, RESULT_NOT_READY, BYTES_NONE);         /* no replica has anything new */
+		return;
+	}
 	peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;
 	b = peer != NULL ? net_request(peer, c->q.type, by, on_answer, c) : NULL;
 	if (b == NULL) {
@@ -234,12 +331,23 @@ static void try(void *call)
 			later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
-	c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
+	if (c->round.last_resort)
+		encode_last_resort(c, p, net_peer_version(peer), b);
+	else
+		c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
 	net_requested(peer);
 	c->ballot = p->ballot;
 	c->heard = net_peer_heard(peer);
 	c->silent = 0;
 	net_set_timer(c->r->net, &c->look, clock_ms() + LOOK_MS, on_look);
+}
+
+static void try(void *call)
+{
+	struct call *c = call;
+
+	c->attempts++;
+	send_to_one(c);
 }
 
 void call_start(struct router *r, struct route_table *t, const struct call_request *q)

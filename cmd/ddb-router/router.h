@@ -70,6 +70,7 @@ struct route_part {
 	uint64_t group, ballot, config_slot;
 	uint32_t leader;                         /* replica; 0 = unknown */
 	uint64_t asked_ms;                       /* when memds was last asked about it because somebody waits */
+	uint64_t read_ms;                        /* when it was last asked for an eventually consistent read */
 	uint32_t nmembers;
 	uint32_t member[ROUTER_MEMBERS_MAX];     /* those that hold data */
 };

@@ -232,6 +232,76 @@ TEST(a_read_leaves_a_replica_that_hangs)
 	teardown(&f);
 }
 
+#define EVENTUAL_GET "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"a\"}}}"
+
+/* The node that has a get now, without the loop having run; *how: what kind of read it is. */
+static uint32_t get_is_at(uint8_t *how)
+{
+	struct sent *s = sent_find(MSG_get);
+	struct msg_get m = { 0 };
+
+	CHECK(s != NULL && msg_get_get(buf_view(&s->body), &m, MSG_VERSION));
+	*how = m.consistent;
+	return s != NULL ? s->peer->incarnation : 0;
+}
+
+TEST(a_read_that_is_passed_on_goes_to_the_leader_at_once)
+{
+	struct fixture f;
+	struct http_req req;
+	unsigned passed = 0;
+	uint8_t how;
+
+	setup(&f, 0);
+	warm(&f);
+	for (unsigned i = 0; i < 100; i++) {
+		ask(&f, &req, "GetItem", EVENTUAL_GET);
+		memds_answers();
+		if (get_is_at(&how) != cluster.leader) {
+			CHECK(i > 0);                    /* a partition that is rarely read is read at its leader */
+			passed++;
+			node_answers(RESULT_NOT_LEADER, MSG_PASSED_ON "7", true);
+		}
+		CHECK(get_is_at(&how) == cluster.leader && how == MSG_READ_EVENTUAL);
+		node_answers(RESULT_OK, "", false);
+		CHECK_INT(req.status, 200);
+		done(&req);
+	}
+	CHECK(passed > 30);
+	teardown(&f);
+}
+
+TEST(the_last_resort_is_the_replica_that_has_most_after_all_were_asked)
+{
+	struct fixture f;
+	struct http_req req;
+	uint8_t how;
+
+	setup(&f, 0);
+	warm(&f);
+	cluster.node[0]->up = false;
+	ask(&f, &req, "GetItem", EVENTUAL_GET);
+	for (unsigned round = 0; round < 2; round++) {
+		unsigned asked = 0;
+
+		CHECK(run_until(&f, node_asked));
+		for (unsigned i = 0; i < 2; i++) {
+			uint32_t at = get_is_at(&how);
+
+			asked |= 1u << at;
+			CHECK_INT(how, MSG_READ_EVENTUAL);
+			node_answers(RESULT_NOT_LEADER, at == 2 + round ? MSG_PASSED_ON "100" : MSG_PASSED_ON "99", true);
+		}
+		CHECK_INT(asked, 1u << 2 | 1u << 3);
+		CHECK(get_is_at(&how) == 2 + round && how == MSG_READ_LAST_RESORT);
+		node_answers(round == 0 ? RESULT_NOT_LEADER : RESULT_OK, round == 0 ? MSG_PASSED_ON "100" : "", true);
+		CHECK(!node_asked());                    /* the next round comes after a pause */
+	}
+	CHECK_INT(req.status, 200);
+	done(&req);
+	teardown(&f);
+}
+
 TEST(a_leader_that_is_slow_is_waited_for)
 {
 	uint64_t end;
@@ -630,6 +700,7 @@ CHECK_MAIN(X(a_miss_waits_for_memds_and_a_hit_does_not) X(a_refused_request_is_s
            X(without_a_good_signature_nothing_happens) X(a_write_follows_the_leader)
            X(a_write_of_unknown_outcome_is_not_sent_again) X(a_leader_that_hangs_is_left_once_another_leads)
            X(a_leader_that_is_slow_is_waited_for) X(a_read_leaves_a_replica_that_hangs) X(what_was_not_carried_out_is_sent_again)
+           X(a_read_that_is_passed_on_goes_to_the_leader_at_once) X(the_last_resort_is_the_replica_that_has_most_after_all_were_asked)
            X(refusals_are_told_as_the_table_has_them) X(no_table) X(another_table_of_the_same_name)
            X(a_global_index_is_a_table_of_its_own) X(a_new_index_is_found) X(a_write_is_answered_when_its_global_indexes_have_it)
 	   X(a_put_that_no_index_can_hold_is_refused) X(memds_down_does_not_stop_what_is_cached) X(too_many_at_once_get_503)

@@ -202,6 +202,8 @@ TEST(replicas_that_do_not_lead_allow_a_third)
 	CHECK_INT(write_one(0, LARGE), RESULT_OK);
 	pass(1000000);
 	other = leader(BASE) == &w.peer[0] ? &w.peer[1] : &w.peer[0];
+	read_one(other, 3, false);                       /* it asks the leader what is chosen */
+	pass(4 * STEP_US);
 	while (n < 1000 && read_one(other, 3, false) == RESULT_OK)
 		n++;
 	CHECK_INT(result_of(), RESULT_THROTTLED);

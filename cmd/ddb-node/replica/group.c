@@ -41,6 +41,7 @@ void group_free(struct node *n, struct group *g)
 	gather_free(g);
 	hold_release(n, g);
 	heartbeat_forget(n, g);
+	fresh_forget(g);
 	n->events.closed(n, g);
 	if (g->changed)
 		STAILQ_REMOVE(&n->changed, g, group, changed_next);
@@ -248,6 +249,7 @@ static void chosen(struct node *n, struct group *g, uint64_t last)
 		g->overlay_top = last;
 	}
 	g->chosen = last;
+	fresh_chosen(n, g);
 	slow_chosen(n, g);
 	lock_table_chosen(&g->locks, last);
 	split_chosen(n, g);

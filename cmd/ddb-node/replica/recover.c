@@ -444,6 +444,7 @@ static void start_group(struct recovery *r, struct found *f)
 	struct node *n = r->n;
 	struct group *g = f->g;
 	struct px_start start = { .self = n->self, .silent_until = n->silent_until, .unknown_first = 1 };
+	uint64_t noted = f->committed;
 	struct applied *a;
 
 	HASH_FIND(hh, r->applied, &g->id, sizeof g->id, a);
@@ -488,6 +489,8 @@ static void start_group(struct recovery *r, struct found *f)
 		return;
 	}
 	g->ready = true;
+	if (g->chosen > noted)
+		fresh_chosen(n, g);                      /* only the store knows it, and a power cut may take that */
 	px_init(&g->px, &n->px_options, &n->leases, &start, n->now, &n->actions);
 	group_act(n, g, NULL);
 	split_chosen(n, g);

@@ -44,6 +44,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	turn_init(n);
 	STAILQ_INIT(&n->dropped);
 	LIST_INIT(&n->snaps);
+	LIST_INIT(&n->unnoted);
 	TAILQ_INIT(&n->listed);
 	TAILQ_INIT(&n->awake);
 	TAILQ_INIT(&n->held);
@@ -143,8 +144,12 @@ static void on_px(struct node *n, struct bytes body)
 
 	if (!wire_get(body, &id, in)) {
 		replica_bad_message(n);
-	} else if (in->m.to == n->self && !is_too_much(n, &in->m)) {
+	} else if (in->m.to == n->self) {
 		g = turn_find(n, id);
+		if (g != NULL && in->m.type == PX_ACCEPT)
+			fresh_heard(n, g, in->m.committed);
+		if (is_too_much(n, &in->m))
+			return;
 		if (in->m.type == PX_RELEASE && n->stopping > 0)
 			in->m.target = 0;                /* we are leaving, too: somebody else may lead */
 		/* What a snapshot is about to replace does not vote meanwhile.  Without a beginning no log can be continued. */
@@ -174,6 +179,12 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		return true;
 	case MSG_clock_told:
 		compare_told(n, body);
+		return true;
+	case MSG_chosen_ask:
+		fresh_asked(n, body);
+		return true;
+	case MSG_chosen_told:
+		fresh_told(n, body);
 		return true;
 	case MSG_log_want:
 		log_replica_want(n, body);
@@ -290,6 +301,8 @@ uint64_t replica_tick_at(const struct node *n, bool waits)
 		return n->tick_at;
 	if (due < at)
 		at = due;
+	if (fresh_due(n) < at)
+		at = fresh_due(n);
 	return at > n->tick_at ? at : n->tick_at;
 }
 
@@ -335,6 +348,7 @@ void replica_flush_group(struct node *n, struct group *g)
 void replica_flush(struct node *n)
 {
 	heartbeat_turn(n);
+	fresh_flush(n);
 	wal_flush(n->wal);
 }
 
@@ -370,6 +384,7 @@ static void stop_tick(struct node *n)
 		return;
 	if (heartbeat_granted_until(n) > n->now && n->now < n->stopping + STOP_GRACE_US)
 		return;
+	fresh_note(n);
 	replica_record(n, true);
 	n->clean_end = wal_end(n->wal);
 	wal_flush(n->wal);

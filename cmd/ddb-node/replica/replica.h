@@ -12,6 +12,7 @@
 #include "awake.h"
 #include "clocks.h"
 #include "entry.h"
+#include "fresh.h"
 #include "history.h"
 #include "hold.h"
 #include "image.h"
@@ -67,6 +68,7 @@ void replica_options_default(struct replica_options *o);
 
 struct replica_metrics {
 	struct metrics_count refused, chosen, elections, stepdowns, snapshots_sent, snapshots_got, collected_bytes, bad_messages, history_cut;
+	struct metrics_count passed_on, last_resorts;
 	struct metrics_hist apply_lag_us;
 };
 

@@ -100,6 +100,16 @@ struct slow {
 	uint64_t until;                          /* we should not lead before */
 };
 
+/* How much of what is chosen a replica is known to have (fresh.c). */
+struct fresh {
+	uint64_t until;                          /* it is fresh until then, */
+	uint64_t wanted, then_until;             /* and once it has this slot, until then */
+	uint64_t ask_at;                         /* no question to the leader before */
+	uint64_t told, told_at;                  /* the highest slot that a leader has called chosen, and when it did so last */
+	bool unnoted;                            /* the log does not say yet how far the group has chosen: it is in node->unnoted */
+	LIST_ENTRY(group) next;
+};
+
 struct group {
 	UT_hash_handle hh;
 	uint64_t id, table;
@@ -130,6 +140,7 @@ struct group {
 	uint64_t overlay_top;                    /* slots up to here are in the overlay (or in the store) */
 	struct lock_table locks;                 /* keys that transactions may have locked */
 	uint64_t chosen;                         /* px's committed, as far as its actions were carried out */
+	struct fresh fresh;
 	uint64_t clock;                          /* highest timestamp seen in this log */
 	uint64_t deleted_clock;                  /* and of a delete that the store has */
 
@@ -239,6 +250,8 @@ struct node {
 	STAILQ_HEAD(, group) changed;
 	const struct group *flushing;            /* not to be put there */
 	uint64_t nwaiters;
+	LIST_HEAD(, group) unnoted;
+	uint64_t unnoted_since;                  /* when the first of them came */
 
 	struct pendings pending;
 	struct pendings loopback;                /* messages to ourselves, until the turn ends */
@@ -392,6 +405,16 @@ void compare_tick(struct node *n);
 void compare_before(struct node *n, uint32_t replica, uint64_t end);
 void compare_asked(struct node *n, struct bytes body);
 void compare_told(struct node *n, struct bytes body);
+
+/* --- fresh.c */
+void fresh_heard(struct node *n, struct group *g, uint64_t chosen);             /* a leader says that this slot is chosen */
+void fresh_asked(struct node *n, struct bytes body);
+void fresh_told(struct node *n, struct bytes body);
+void fresh_chosen(struct node *n, struct group *g);                             /* more is chosen: the log must say so within FRESH_US */
+void fresh_note(struct node *n);                                                /* append that now, for all groups */
+void fresh_flush(struct node *n);                                               /* the same if it is due, at the end of a turn */
+uint64_t fresh_due(const struct node *n);                                       /* when a turn has to end for that */
+void fresh_forget(struct group *g);                                             /* it goes */
 
 /* --- hold.c */
 void hold_take(struct node *n, struct group *g, uint64_t slot);                 /* the store has just applied the barrier there */

@@ -17,7 +17,7 @@ struct waiter {
 	struct bytes body;                       /* owned */
 };
 
-static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r, struct bytes why)
+static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r, struct bytes why)
 {
 	struct buf b = { 0 };
 
@@ -55,9 +55,27 @@ static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t r
 	default:
 		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
 	}
-	metrics_add(&n->metrics.refused, 1);
 	n->env.answer(n->env.ctx, conn, rid, type, buf_view(&b));
 	buf_fini(&b);
+}
+
+static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r, struct bytes why)
+{
+	metrics_add(&n->metrics.refused, 1);
+	send_refusal(n, where, conn, rid, type, r, why);
+}
+
+/* Routers of version 2 try another replica after both results.  If none answers, they give a stream's reader an empty page after NOT_READY. */
+void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
+{
+	struct buf partition = { 0 }, why = { 0 };
+
+	group_partition(g, &partition);
+	buf_fmt(&why, MSG_PASSED_ON "%llu", (unsigned long long)g->chosen);
+	metrics_add(&n->metrics.passed_on, 1);
+	send_refusal(n, buf_view(&partition), conn, rid, type, type == MSG_changes_page ? RESULT_NOT_READY : RESULT_NOT_LEADER, buf_view(&why));
+	buf_fini(&partition);
+	buf_fini(&why);
 }
 
 void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r, const char *text)

@@ -24,5 +24,7 @@ void wait_read(struct node *n, struct group *g, uint64_t slot, uint64_t conn, ui
 void wait_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t conn, uint64_t rid, unsigned type);
 /* Refuse a request with an answer of this type.  g, if not NULL, tells the asker where the partition is. */
 void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r, const char *text);
+/* Refuse an eventually consistent read because g is not fresh.  The asker is told who leads, and how much this replica has. */
+void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type);
 
 #endif

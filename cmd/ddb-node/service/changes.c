@@ -42,6 +42,18 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 	buf_fini(&out);
 }
 
+/* What a replica has of a stream is right, however old it is.  Only "there is nothing new" must come from a fresh one. */
+static bool is_news(const struct msg_changes *m, const struct history_page *p)
+{
+	return p->changes.n > 0 || p->ended || p->next_time > m->after_time;
+}
+
+static bool is_fresh(struct node *n, struct group *g)
+{
+	fresh_renew(n, g);
+	return fresh_is(n, g);
+}
+
 static uint32_t at_most(uint32_t wanted, uint32_t max)
 {
 	return wanted > 0 && wanted < max ? wanted : max;
@@ -67,7 +79,9 @@ void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	else if (!history_read(n, g, &(struct history_query){ m.stream, m.after_time, m.after_n, at_most(m.limit, CHANGES_MAX),
 							       at_most(m.bytes_max, BYTES_MAX) }, &page))
 		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
-	else
+	else if (is_news(&m, &page) || is_fresh(n, g))
 		send_page(n, g, conn, rid, &page);
+	else
+		wait_pass_on(n, g, conn, rid, MSG_changes_page);
 	buf_fini(&page.changes);
 }

@@ -47,10 +47,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		wait_refuse_key(n, g, m.key, conn, rid, MSG_got);
 		return;
 	}
-	if (m.consistent && !(group_leads(g))) {
-		wait_refuse(n, g, conn, rid, MSG_got, RESULT_NOT_LEADER, NULL);
+	if (!service_may_read(n, g, conn, rid, MSG_got, &m.consistent))
 		return;
-	}
 	if (!caps_allow(n, g, CAPS_READ, m.cap)) {
 		wait_refuse(n, g, conn, rid, MSG_got, RESULT_THROTTLED, NULL);
 		return;

@@ -232,14 +232,12 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	s.g = service_route(n, conn, rid, MSG_page, m->group, m->table, m->schema);
 	if (s.g == NULL)
 		return;
-	if (m->consistent && !(group_leads(s.g))) {
-		wait_refuse(n, s.g, conn, rid, MSG_page, RESULT_NOT_LEADER, NULL);
-		return;
-	}
 	if (is_outdated(&s, &left)) {
 		wait_refuse_key(n, s.g, left, conn, rid, MSG_page);
 		return;
 	}
+	if (!service_may_read(n, s.g, conn, rid, MSG_page, &m->consistent))
+		return;
 	if (!caps_allow(n, s.g, CAPS_READ, m->cap)) {
 		wait_refuse(n, s.g, conn, rid, MSG_page, RESULT_THROTTLED, NULL);
 		return;

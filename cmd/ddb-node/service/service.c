@@ -133,6 +133,27 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 	return r == RESULT_OK;
 }
 
+bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent)
+{
+	bool last_resort = *consistent == MSG_READ_LAST_RESORT;
+
+	*consistent = *consistent != MSG_READ_EVENTUAL && !last_resort;
+	if (*consistent) {
+		if (!group_leads(g))
+			wait_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
+		return group_leads(g);
+	}
+	fresh_renew(n, g);
+	if (fresh_is(n, g))
+		return true;
+	if (last_resort && fresh_is_last_resort(n, g)) {
+		metrics_add(&replica_metrics(n)->last_resorts, 1);
+		return true;
+	}
+	wait_pass_on(n, g, conn, rid, type);
+	return false;
+}
+
 void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	switch (type) {

@@ -56,6 +56,8 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 /* The group, if a request for it belongs here; else it is refused and NULL returned. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table, uint32_t schema);
 bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);    /* else it is refused */
+/* The same for a get or a scan.  *consistent: an enum msg_read; afterwards 1 for a strongly consistent read, and 0 for others. */
+bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent);
 
 /* --- indexes.c */
 /* The indexes that the group maintains, as of its newest proposed state, without any n = 0.  Valid until its next entry. */

@@ -220,7 +220,7 @@ static void told(void *arg, enum result result, struct route_table *t, struct by
 		x->oldest = m.oldest_time;
 	}
 	if (x->part.n == 0) {
-		if (result == RESULT_NOT_READY)          /* the group has not begun the stream yet */
+		if (result == RESULT_NOT_READY)          /* the group has not begun the stream yet, or no replica has anything new */
 			answer(q, true);
 		else
 			refuse(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result);

@@ -1,0 +1,138 @@
+#include "fresh.h"
+
+#include "replica_impl.h"
+
+#define RENEW_US 250000u                         /* between two questions */
+#define NOTE_SOON_US 200000u                     /* from then on a note joins other records on their way to the disk */
+#define NOTE_US 500000u                          /* then it gets a sync of its own; the rest of FRESH_US is for the disk */
+
+/* --- what a replica can prove --------------------------------------------------------------------------------------- */
+
+/* Until when it is fresh, if it had all that was chosen at `at`. */
+static uint64_t good_until(const struct node *n, uint64_t at)
+{
+	return at + FRESH_US - (uint64_t)FRESH_US * n->opt.drift_permille / 1000;
+}
+
+static uint64_t fresh_until(const struct group *g)
+{
+	return g->chosen >= g->fresh.wanted && g->fresh.then_until > g->fresh.until ? g->fresh.then_until : g->fresh.until;
+}
+
+bool fresh_is(const struct node *n, const struct group *g)
+{
+	uint64_t span = good_until(n, 0);
+
+	return n->now < fresh_until(g) || px_may_serve(&g->px, n->now > span ? n->now - span : 0);
+}
+
+bool fresh_is_last_resort(const struct node *n, const struct group *g)
+{
+	bool lags = g->chosen < g->fresh.told && n->now < g->fresh.told_at + FRESH_US;
+	bool installs = g->install.complete || (g->install.transfer != 0 && n->now < g->install.heard + FRESH_US);
+
+	return n->now >= n->started + FRESH_US && !lags && !installs && g->chosen > 0 && g->chosen >= g->config.slot;
+}
+
+void fresh_heard(struct node *n, struct group *g, uint64_t chosen)
+{
+	if (chosen < g->fresh.told)
+		return;
+	g->fresh.told = chosen;
+	g->fresh.told_at = n->now;
+}
+
+/* --- asking the leader ---------------------------------------------------------------------------------------------- */
+
+void fresh_renew(struct node *n, struct group *g)
+{
+	struct buf b = { 0 };
+
+	if (g->px.leader == 0 || g->px.leader == n->self || n->now < g->fresh.ask_at)
+		return;
+	g->fresh.ask_at = n->now + RENEW_US;
+	msg_put_chosen_ask(&b, &(struct msg_chosen_ask){ .group = g->id, .from = n->self, .life = n->list_life, .asked = n->now }, MSG_VERSION);
+	turn_send(n, g->px.leader, MSG_chosen_ask, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+/* A leader without its lease may have been replaced, and says nothing. */
+void fresh_asked(struct node *n, struct bytes body)
+{
+	struct msg_chosen_ask m;
+	struct buf b = { 0 };
+	struct group *g;
+
+	if (!msg_get_chosen_ask(body, &m, MSG_VERSION) || m.from == 0) {
+		replica_bad_message(n);
+		return;
+	}
+	g = turn_find(n, m.group);
+	if (g == NULL || !g->ready || !px_may_serve(&g->px, n->now))
+		return;
+	msg_put_chosen_told(&b, &(struct msg_chosen_told){ .group = g->id, .life = m.life, .asked = m.asked, .chosen = g->chosen }, MSG_VERSION);
+	turn_send(n, m.from, MSG_chosen_told, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+void fresh_told(struct node *n, struct bytes body)
+{
+	struct msg_chosen_told m;
+	struct group *g;
+
+	if (!msg_get_chosen_told(body, &m, MSG_VERSION)) {
+		replica_bad_message(n);
+		return;
+	}
+	g = turn_find(n, m.group);
+	if (g == NULL || m.life != n->list_life || m.asked > n->now || good_until(n, m.asked) <= g->fresh.then_until)
+		return;
+	g->fresh.until = fresh_until(g);
+	g->fresh.wanted = m.chosen;
+	g->fresh.then_until = good_until(n, m.asked);
+	fresh_heard(n, g, m.chosen);
+}
+
+/* --- what the log knows to be chosen -------------------------------------------------------------------------------- */
+
+void fresh_chosen(struct node *n, struct group *g)
+{
+	if (g->fresh.unnoted)
+		return;
+	if (LIST_EMPTY(&n->unnoted))
+		n->unnoted_since = n->now;
+	g->fresh.unnoted = true;
+	LIST_INSERT_HEAD(&n->unnoted, g, fresh.next);
+}
+
+void fresh_forget(struct group *g)
+{
+	if (g->fresh.unnoted)
+		LIST_REMOVE(g, fresh.next);
+	g->fresh.unnoted = false;
+}
+
+void fresh_note(struct node *n)
+{
+	struct group *g;
+
+	while ((g = LIST_FIRST(&n->unnoted)) != NULL) {
+		fresh_forget(g);
+		/* Not by group_append: no message has to wait for this record. */
+		if (!g->rowless)
+			wal_append(n->wal, SEG_CHOSEN, g->id, 0, g->chosen, BYTES_NONE);
+	}
+}
+
+uint64_t fresh_due(const struct node *n)
+{
+	return LIST_EMPTY(&n->unnoted) ? UINT64_MAX : n->unnoted_since + NOTE_US;
+}
+
+void fresh_flush(struct node *n)
+{
+	if (n->now < n->unnoted_since + NOTE_SOON_US || replica_is_over(n))
+		return;
+	if (n->now >= fresh_due(n) || !wal_idle(n->wal))
+		fresh_note(n);
+}
