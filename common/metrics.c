@@ -83,8 +83,9 @@ static void put_name(struct buf *out, const struct metrics_row *r, const char *s
 }
 
 /*
- * One line for each power of two, because dashboards cannot use more; empty lines at both ends are left out.  Each bucket is
- * read only once, so the lines add up to _count even while other threads observe values.
+ * One line for each power of two, because dashboards cannot use more.  Every histogram has the same lines, empty or not: a sum over
+ * processes is wrong where one of them lacks a line.  The last bucket has no upper bound, so it counts only for +Inf.
+ * Each bucket is read only once, so the lines add up to _count even while other threads observe values.
  */
 static void print_hist(const struct metrics_row *r, struct buf *out)
 {
@@ -94,9 +95,9 @@ static void print_hist(const struct metrics_row *r, struct buf *out)
 
 	for (size_t i = 0; i < METRICS_BUCKETS; i++)
 		n += seen[i] = load(&r->of.hist->bucket[i]);
-	for (size_t i = 0, before = 0; i < METRICS_BUCKETS && (before < n || i % 16 != 0); i++) {
+	for (size_t i = 0, before = 0; i < METRICS_BUCKETS - 1; i++) {
 		before += seen[i];
-		if (i % 16 != 15 || before == 0)
+		if (i % 16 != 15)
 			continue;
 		snprintf(le, sizeof le, "%.9g", (double)bucket_end(i) * scale);
 		put_name(out, r, "_bucket", le);

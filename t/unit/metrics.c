@@ -67,25 +67,42 @@ TEST(histograms_print_cumulative_powers_of_two)
 	CHECK(strstr((char *)b.p, "ddb_put_seconds_count{zone=\"a\"} 4\n") != NULL);
 	buf_fini(&b);
 	metrics_print(rows + 1, 1, &b);
-	CHECK_STR(text(&b), "# HELP ddb_size_bytes size\n# TYPE ddb_size_bytes histogram\n"
-			    "ddb_size_bytes_bucket{le=\"+Inf\"} 0\nddb_size_bytes_sum 0\nddb_size_bytes_count 0\n");
+	CHECK(strstr(text(&b), "# TYPE ddb_size_bytes histogram\nddb_size_bytes_bucket{le=\"15\"} 0\n") != NULL);
+	CHECK(strstr((char *)b.p, "ddb_size_bytes_bucket{le=\"+Inf\"} 0\nddb_size_bytes_sum 0\nddb_size_bytes_count 0\n") != NULL);
 	buf_fini(&b);
 }
 
-/* Else a reader would take them to be larger than anything that was printed. */
-TEST(the_largest_values_have_a_line)
+/* The lines of a histogram that has one observation, or none if value is 0, with all values cut off. */
+static void put_bounds(uint64_t value, struct buf *out)
 {
-	static struct metrics_hist waits;
-	const struct metrics_row row = METRICS_HIST("ddb_wait_seconds", NULL, "time", &waits, METRICS_US);
+	struct metrics_hist h = { 0 };
+	const struct metrics_row row = METRICS_HIST("ddb_wait_seconds", NULL, "time", &h, METRICS_US);
 	struct buf b = { 0 };
 
-	metrics_observe(&waits, 20000);
-	metrics_observe(&waits, 20000);
+	if (value > 0)
+		metrics_observe(&h, value);
 	metrics_print(&row, 1, &b);
-	CHECK_STR(text(&b), "# HELP ddb_wait_seconds time\n# TYPE ddb_wait_seconds histogram\n"
-			    "ddb_wait_seconds_bucket{le=\"0.032767\"} 2\nddb_wait_seconds_bucket{le=\"+Inf\"} 2\n"
-			    "ddb_wait_seconds_sum 0.04\nddb_wait_seconds_count 2\n");
+	for (const char *p = text(&b); (p = strstr(p, "le=")) != NULL; p++)
+		buf_fmt(out, "%.*s ", (int)strcspn(p, "}"), p);
 	buf_fini(&b);
+}
+
+/* Prometheus adds up the lines of equal bounds.  A fast node without the high lines would make the slow one's share look large. */
+TEST(all_histograms_have_the_same_bounds)
+{
+	static const uint64_t values[] = { 1, 20000, 9000000, UINT64_MAX >> 8 };
+	struct buf empty = { 0 };
+
+	put_bounds(0, &empty);
+	CHECK(strstr(text(&empty), "le=\"0.016383\" le=\"0.032767\" ") != NULL);
+	for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+		struct buf b = { 0 };
+
+		put_bounds(values[i], &b);
+		CHECK_STR(text(&b), (char *)empty.p);
+		buf_fini(&b);
+	}
+	buf_fini(&empty);
 }
 
 TEST(quantiles_are_at_most_a_sixteenth_high)
@@ -149,5 +166,5 @@ TEST(process_metrics_are_plausible)
 	buf_fini(&b);
 }
 
-CHECK_MAIN(X(counters_and_gauges_print) X(histograms_print_cumulative_powers_of_two) X(the_largest_values_have_a_line)
+CHECK_MAIN(X(counters_and_gauges_print) X(histograms_print_cumulative_powers_of_two) X(all_histograms_have_the_same_bounds)
 	   X(quantiles_are_at_most_a_sixteenth_high) X(bucket_ends_are_their_own) X(process_metrics_are_plausible))
