@@ -42,6 +42,26 @@ lists_tables() {
 	assert_output ''
 }
 
+setting_of() { # UNIT NAME
+	sed -n "s/^$2=//p" "$DDB_ROOT/contrib/systemd/$1.service"
+}
+
+seconds_of() { # FILE MACRO
+	echo $(($(awk -v name="$2" '$1 == "#define" && $2 == name { print $3 }' "$DDB_ROOT/$1") / 1000))
+}
+
+@test "systemd: ddb up alone is told to stop, and every unit has time for its slowest stop" {
+	local step drain unit phases=4 drain_wait=30
+	step=$(seconds_of cmd/ddb/up.h UP_STOP_MS_MAX)
+	drain=$(seconds_of common/daemon.h DAEMON_DRAIN_MS_MAX)
+	assert_equal "$(setting_of ddb KillMode) $(setting_of ddb OOMPolicy)" 'mixed continue'
+	assert [ "$(setting_of ddb TimeoutStopSec)" -gt $((phases * step + drain_wait)) ]
+	assert [ "$(setting_of ddb-router TimeoutStopSec)" -gt $((drain + drain_wait)) ]
+	for unit in ddb-{memds,autoadmin,gac,node@,canary}; do
+		assert [ "$(setting_of "$unit" TimeoutStopSec)" -gt "$drain" ]
+	done
+}
+
 @test "systemd: their commands run a cluster that ddb up has made" {
 	local n
 	expect_faults
