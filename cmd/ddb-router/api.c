@@ -188,6 +188,10 @@ static bool at_door(struct api *a, struct http_req *http)
 		api_answer_text(http, a->leaving ? 503 : 200, bytes_str(text));
 		return false;
 	}
+	if ((bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")) && bytes_is(m->path, "/ready") && a->ready != NULL) {
+		a->ready(http, a->leaving);
+		return false;
+	}
 	if (cors_preflight(m)) {
 		api_answer_text(http, 200, BYTES_NONE);
 		return false;
@@ -259,6 +263,7 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->keys = keys;
 	a->sigv4 = sigv4_new();
 	a->traffic = traffic_new();
+	a->ready = o->ready;
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
 	a->ops = mem_new(api_ops_n * sizeof *a->ops);

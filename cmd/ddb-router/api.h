@@ -452,6 +452,7 @@ void api_collection(struct json_write *w, const struct route_table *t, struct by
 /* --- api.c -------------------------------------------------------------------------------------------------------- */
 
 struct api_options {
+	void (*ready)(struct http_req *http, bool leaving);      /* answers GET /ready; NULL: there is no such route */
 	const char *credentials;                 /* path */
 	unsigned inflight_max;                   /* 0: API_INFLIGHT_DEFAULT */
 };

@@ -28,6 +28,7 @@ struct api {
 	struct json_write w;
 	struct api_op_metrics *ops;              /* one for each row of api_ops */
 	struct traffic *traffic;
+	void (*ready)(struct http_req *http, bool leaving);
 	bool leaving;                            /* api_leaves */
 	bool stranger_said;                      /* a refusal of auth_guard is in the log */
 	struct metrics_count refused, overloaded, unknown;       /* at the door: not authentic, no room, no such operation */

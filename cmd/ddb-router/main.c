@@ -11,6 +11,7 @@
 #include "log.h"
 #include "mem.h"
 #include "op/op_stream_tail.h"
+#include "ready.h"
 #include "throttle.h"
 
 #define RELOAD_MS 2000                           /* how often the credentials are looked at, and tails of streams */
@@ -36,13 +37,14 @@ static const struct opt opts[] = {
 	OPT_STR(0, "tls-password", "FILE", "the first line decrypts the private key", &tls_password),
 	OPT_U64(0, "connections", "N", "clients at once (4096)", &connections, 1, 1 << 20),
 	OPT_U64(0, "inflight", "N", "requests in hand at once (8192)", &inflight, 1, 1 << 20),
-	OPT_MS(0, "drain-wait", "TIME", "before leaving, say so at GET / for this long, and go on serving (0)", &drain_wait_ms, 0, 30000),
+	OPT_MS(0, "drain-wait", "TIME", "before leaving, say so at GET /ready for this long, and go on serving (0)", &drain_wait_ms, 0, 30000),
 	OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &ttl_change_ms, 0, 86400000),
 	OPT_END
 };
 static const struct opt_usage usage = { "ddb-router", NULL, "request router: DynamoDB's protocol over HTTP", opts, 0, 0, false };
 
 static struct http_server *server;
+static struct ready *ready;
 static uv_check_t input_read;
 static uv_signal_t hup;
 static uv_timer_t look, linger;
@@ -115,7 +117,7 @@ static void stop_serving(uv_timer_t *t)
 	http_drain(server, drained, NULL);
 }
 
-/* Load balancers look at GET / every few seconds.  Until they have, requests still come. */
+/* Load balancers look at GET /ready every few seconds.  Until they have, requests still come. */
 static void drain(void *arg)
 {
 	(void)arg;
@@ -132,10 +134,16 @@ static char *in_home(const char *given, const char *name)
 	return given != NULL ? mem_str(given) : mem_fmt("%s/%s", d.home, name);
 }
 
+static void on_ready(struct http_req *http, bool leaving)
+{
+	ready_answer(ready, http, leaving);
+}
+
 static bool open_api(void)
 {
-	struct api_options o = { .credentials = in_home(credentials, "credentials"), .inflight_max = (unsigned)inflight };
+	struct api_options o = { .credentials = in_home(credentials, "credentials"), .inflight_max = (unsigned)inflight, .ready = on_ready };
 
+	ready = ready_new(&router);
 	router.api = api_new(&router, &o);
 	free((char *)o.credentials);
 	return router.api != NULL;
@@ -237,6 +245,7 @@ int main(int argc, char **argv)
 	daemon_close(&d);
 	route_fini(&router);
 	api_free(router.api);
+	ready_free(ready);
 	throttle_free(router.throttle);
 	heat_free(router.heat);
 	op_stream_tails_free(router.tails);

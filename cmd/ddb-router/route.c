@@ -199,7 +199,7 @@ static void add_node(struct router *r, const struct msg_node *m)
 	if (peer == NULL)
 		free(addr);
 	else
-		r->node[r->nnodes++] = (struct route_node){ m->incarnation, addr, peer };
+		r->node[r->nnodes++] = (struct route_node){ m->incarnation, addr, peer, bytes_fnv(BYTES_FNV, m->zone) };
 }
 
 /* The list is complete.  A node that is not in it, such as the old incarnation of a wiped node, is retired. */

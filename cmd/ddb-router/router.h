@@ -37,6 +37,7 @@ struct route_node {
 	uint32_t incarnation;
 	char *addr;
 	struct net_peer *peer;
+	uint64_t zone;                           /* a hash of its name */
 };
 
 struct router {

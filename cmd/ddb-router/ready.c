@@ -1,0 +1,172 @@
+#include "ready.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "clock.h"
+#include "log.h"
+#include "mem.h"
+
+#define NO_GROUP UINT64_MAX                      /* no node has it, so each refuses at once, without its disk */
+
+struct zone {
+	struct check *check;
+	uint64_t id;
+	bool answered;
+};
+
+struct check {
+	struct ready *ready;                     /* NULL: the verdict is given, and only silent nodes are still waited for */
+	struct zone zone[ROUTER_NODES_MAX];
+	size_t zones, answered;
+	size_t nodes_due;
+	bool memds_due, memds_answered;
+};
+
+struct ready {
+	struct router *r;
+	struct http_req **waiting;               /* for the check under way; the server limits their number */
+	size_t nwaiting;
+	bool leaving;
+	char *why;                               /* the last verdict; NULL: ready */
+	uint64_t kept_until_ms;
+};
+
+struct ready *ready_new(struct router *r)
+{
+	struct ready *y = mem_new(sizeof *y);
+
+	y->r = r;
+	return y;
+}
+
+void ready_free(struct ready *y)
+{
+	if (y == NULL)
+		return;
+	free(y->waiting);
+	free(y->why);
+	free(y);
+}
+
+static void answer(const struct ready *y, struct http_req *http)
+{
+	const char *why = y->leaving ? "this router is leaving" : y->why;
+	char *text = why != NULL ? mem_fmt("not ready: %s\n", why) : mem_str("ready\n");
+
+	http_answer(http, why != NULL ? 503 : 200, "text/plain", bytes_str(text));
+	free(text);
+}
+
+static bool has_most_zones(const struct check *c)
+{
+	return 2 * c->answered > c->zones;
+}
+
+static void give_verdict(struct check *c)
+{
+	struct ready *y = c->ready;
+	struct http_req **waiting = y->waiting;
+	size_t n = y->nwaiting;
+	char *why = NULL;
+
+	if (!c->memds_answered)
+		why = mem_str("memds does not answer, or does not know all tables yet");
+	else if (!has_most_zones(c))
+		why = mem_fmt("nodes answer in %zu of %zu zones, which is no majority", c->answered, c->zones);
+	if (why != NULL && (y->why == NULL || strcmp(why, y->why) != 0))
+		log_warn("is not ready: %s", why);
+	else if (why == NULL && y->why != NULL)
+		log_info("is ready again");
+	free(y->why);
+	y->why = why;
+	y->kept_until_ms = clock_ms() + READY_KEPT_MS;
+	y->waiting = NULL;                       /* an answer may bring the next request of its connection */
+	y->nwaiting = 0;
+	c->ready = NULL;
+	for (size_t i = 0; i < n; i++)
+		answer(y, waiting[i]);
+	free(waiting);
+}
+
+/* A node that hangs does not delay the verdict if the others are enough. */
+static void go_on(struct check *c)
+{
+	if (c->memds_due)
+		return;
+	if (c->ready != NULL && (c->nodes_due == 0 || !c->memds_answered || has_most_zones(c)))
+		give_verdict(c);
+	if (c->nodes_due == 0)
+		free(c);
+}
+
+static void on_node(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct zone *z = arg;
+
+	(void)type, (void)body;
+	if (outcome == NET_ANSWERED && !z->answered) {
+		z->answered = true;
+		z->check->answered++;
+	}
+	z->check->nodes_due--;
+	go_on(z->check);
+}
+
+static struct zone *zone_of(struct check *c, uint64_t id)
+{
+	for (size_t i = 0; i < c->zones; i++)
+		if (c->zone[i].id == id)
+			return &c->zone[i];
+	c->zone[c->zones] = (struct zone){ .check = c, .id = id };
+	return &c->zone[c->zones++];
+}
+
+static void ask_node(struct check *c, const struct route_node *n, uint64_t deadline_ms)
+{
+	struct zone *z = zone_of(c, n->zone);
+	struct net_peer *p = route_peer(c->ready->r, n->incarnation);
+	struct buf *b = p != NULL ? net_request(p, MSG_get, deadline_ms, on_node, z) : NULL;
+
+	if (b == NULL)
+		return;
+	msg_put_get(b, &(struct msg_get){ .group = NO_GROUP }, net_peer_version(p));
+	net_requested(p);
+	c->nodes_due++;
+}
+
+/* "No such table" is an answer from a complete map.  It also brings the list of nodes up to date. */
+static void on_memds(void *arg, enum result result, struct route_table *t)
+{
+	struct check *c = arg;
+
+	(void)t;
+	c->memds_due = false;
+	c->memds_answered = result != RESULT_UNAVAILABLE;
+	go_on(c);
+}
+
+static void begin_check(struct ready *y)
+{
+	uint64_t deadline_ms = clock_ms() + READY_WAIT_MS;
+	struct check *c = mem_new(sizeof *c);
+
+	c->ready = y;
+	c->memds_due = true;
+	for (size_t i = 0; i < y->r->nnodes; i++)
+		ask_node(c, &y->r->node[i], deadline_ms);
+	route_fetch_by(y->r, BYTES_LIT("ready?"), BYTES_NONE, deadline_ms, on_memds, c);
+}
+
+void ready_answer(struct ready *y, struct http_req *http, bool leaving)
+{
+	y->leaving = leaving;
+	if (leaving || clock_ms() < y->kept_until_ms) {
+		answer(y, http);
+		return;
+	}
+	y->waiting = mem_resize(y->waiting, (y->nwaiting + 1) * sizeof *y->waiting);
+	y->waiting[y->nwaiting++] = http;
+	if (y->nwaiting == 1)
+		begin_check(y);
+}
