@@ -31,6 +31,7 @@ status_is() { # JQ-CONDITION
 	# On a slow machine a request may take longer than the canary waits.
 	wait_for status_is '.state == "ok"'
 	assert status_is '.zone == "paris" and .five_minutes.wrong == 0'
+	assert status_is ".cluster == $(ddb status --json | jq .cluster.cluster)"
 	run -0 curl -fsS "$PAGE/metrics"
 	assert_line --regexp '^ddb_canary_requests_total\{instance="canary-paris",op="put",result="ok"\} [0-9]'
 	assert_line 'ddb_canary_wrong_total{instance="canary-paris"} 0'
@@ -38,6 +39,10 @@ status_is() { # JQ-CONDITION
 	router=$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)
 	kill -STOP "$router"
 	wait_for status_is '.state == "unavailable"'
+	assert status_is '.days[-1].percent < 100'
+	run -0 curl -fsS "$PAGE/"
+	assert_output --partial '<h1 class="bad">Requests fail</h1>'
+	assert_output --regexp '<rect class="bad" x="28[67]" width="1"'
 	kill -CONT "$router"
 	wait_for test -s "$TEMP/alarms"
 	assert_equal "$(sed -n 1p "$TEMP/alarms" | cut -d '(' -f 1)" 'ddb paris: requests fail; `ddb status` says what is down '

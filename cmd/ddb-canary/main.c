@@ -14,7 +14,7 @@
 static struct daemon d = DAEMON_INIT;
 static struct canary canary = { .acked = -1 };
 static struct gather gather;
-static struct page page = { .canary = &canary, .gather = &gather };
+static struct page page = { .canary = &canary, .gather = &gather, .cluster = &d.cluster };
 static struct http_server *server;
 static uv_timer_t timer;
 
@@ -40,9 +40,10 @@ static const struct opt_usage usage = { "ddb-canary", NULL, "measure availabilit
 
 static void on_tick(uv_timer_t *t)
 {
+	bool written = canary_tick(&canary);
+
 	(void)t;
-	if (canary_tick(&canary))
-		page_refresh(&page, clock_wall_us() / 1000000);
+	page_refresh(&page, clock_wall_us() / 1000000, written);
 }
 
 static void on_drained(void *arg)
@@ -110,7 +111,7 @@ static int serve(void)
 	if (code != 0)
 		return code;
 	gather_start(&gather, &canary, &d.cluster);
-	page_refresh(&page, clock_wall_us() / 1000000);
+	page_refresh(&page, clock_wall_us() / 1000000, true);
 	uv_timer_init(&d.loop, &timer);
 	uv_timer_start(&timer, on_tick, 1000, 1000);
 	daemon_ready(&d);

@@ -1,96 +1,52 @@
 #include "page.h"
 
-#include <inttypes.h>
-#include <string.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "clock.h"
 #include "json/json.h"
+#include "mem.h"
 
-#define BAR_WIDTH 8
-#define BAR_STEP 10
-#define BAR_HEIGHT 40
+#define READ_SECONDS 30
 
-/* --- days --------------------------------------------------------------------------------------------------------- */
-
-static void add(void *arg, const struct availability *a)
+void page_refresh(struct page *p, uint64_t now, bool written)
 {
-	struct page_day *d = arg;
-
-	d->sent += a->sent - (a->refused < a->sent ? a->refused : a->sent);
-	d->failed += a->failed;
-	d->wrong += a->wrong;
+	if (!written && now - p->read_at < READ_SECONDS)
+		return;
+	p->read_at = now;
+	past_read(&p->past, p->canary->o.home, now);
 }
 
-void page_refresh(struct page *p, uint64_t now)
+static struct page_view *view_new(const struct page *p)
 {
-	uint64_t today = now - now % AVAILABILITY_DAY_SECONDS;
-	unsigned first = today == p->today ? PAGE_DAYS - 1 : 0;
+	struct page_view *v = mem_new(sizeof *v);
+	struct canary *c = p->canary;
 
-	p->today = today;
-	for (unsigned i = first; i < PAGE_DAYS; i++) {
-		p->day[i] = (struct page_day){ 0 };
-		availability_read(p->canary->o.home, today - (uint64_t)(PAGE_DAYS - 1 - i) * AVAILABILITY_DAY_SECONDS, add, &p->day[i]);
-	}
+	for (size_t i = 0; i < sizeof p->cluster->id; i++)
+		snprintf(v->cluster + 2 * i, 3, "%02x", p->cluster->id[i]);
+	v->region = p->cluster->region;
+	v->zone = c->o.zone;
+	v->objective = c->o.objective;
+	v->now = clock_wall_us() / 1000000;
+	v->past = p->past;
+	pthread_mutex_lock(&c->lock);
+	v->succeeded_at = c->tally.succeeded_at;
+	v->state = tally_state(&c->tally, v->now);
+	v->seconds = tally_last(&c->tally, v->now, PAGE_NOW_SECONDS);
+	v->minutes = tally_last(&c->tally, v->now, AVAILABILITY_SECONDS);
+	v->hour = tally_last(&c->tally, v->now, TALLY_HOUR_SECONDS);
+	buf_bytes(&v->why, buf_view(&c->why));
+	tally_each(&c->tally, past_add, &v->past);
+	pthread_mutex_unlock(&c->lock);
+	return v;
 }
 
-static double percent(uint64_t sent, uint64_t failed)
+static void view_free(struct page_view *v)
 {
-	return sent > 0 ? 100.0 * (double)(sent - failed) / (double)sent : 0;
-}
-
-/* --- for people --------------------------------------------------------------------------------------------------- */
-
-static const char *class_of(const struct page *p, const struct page_day *d)
-{
-	uint64_t bad = d->failed + d->wrong;
-
-	if (d->sent == 0)
-		return "none";
-	if (d->wrong == 0 && percent(d->sent, bad) >= p->canary->o.objective)
-		return "good";
-	return d->wrong == 0 && percent(d->sent, bad) >= 99 ? "fair" : "bad";
-}
-
-static void put_bars(const struct page *p, struct buf *out)
-{
-	char date[AVAILABILITY_DATE_BYTES];
-
-	buf_fmt(out, "<svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"the last %d days\">", PAGE_DAYS * BAR_STEP, BAR_HEIGHT, PAGE_DAYS);
-	for (int i = 0; i < PAGE_DAYS; i++) {
-		const struct page_day *d = &p->day[i];
-
-		availability_date(p->today - (uint64_t)(PAGE_DAYS - 1 - i) * AVAILABILITY_DAY_SECONDS, date);
-		buf_fmt(out, "<rect class=\"%s\" x=\"%d\" width=\"%d\" height=\"%d\" rx=\"2\"><title>%s: ", class_of(p, d), i * BAR_STEP, BAR_WIDTH, BAR_HEIGHT, date);
-		if (d->sent == 0)
-			buf_str(out, "nothing is known");
-		else
-			buf_fmt(out, "%.3f %% of %" PRIu64 " requests", percent(d->sent, d->failed + d->wrong), d->sent);
-		buf_str(out, "</title></rect>");
-	}
-	buf_fmt(out, "</svg><p class=\"days\"><span>%d days ago</span><span>today</span></p>", PAGE_DAYS - 1);
-}
-
-static void put_page(const struct page *p, enum tally_state state, struct tally_sum minutes, struct tally_sum hour, struct buf *out)
-{
-	static const char *const heads[] = { "All is well", "Requests fail", "Answers are wrong" };
-	static const char *const classes[] = { "good", "bad", "bad" };
-
-	buf_str(out, "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
-		"<meta http-equiv=\"refresh\" content=\"30\"><title>ddb</title><style>"
-		":root{color-scheme:light dark;--good:#2a8c4a;--fair:#c98a00;--bad:#c8352b;--none:#9993}"
-		"body{font:16px/1.5 system-ui,sans-serif;max-width:60rem;margin:2rem auto;padding:0 1rem}"
-		"h1{border-left:.4rem solid;padding-left:.8rem}h1.good{border-color:var(--good)}h1.bad{border-color:var(--bad)}"
-		"svg{width:100%;display:block}.good{fill:var(--good)}.fair{fill:var(--fair)}.bad{fill:var(--bad)}.none{fill:var(--none)}"
-		".days{display:flex;justify-content:space-between;margin:.3rem 0;opacity:.7;font-size:.85rem}"
-		"td,th{text-align:right;padding:.2rem 1.2rem .2rem 0;font-variant-numeric:tabular-nums}td:first-child,th:first-child{text-align:left}"
-		"</style></head><body>");
-	buf_fmt(out, "<h1 class=\"%s\">%s</h1>", classes[state], heads[state]);
-	put_bars(p, out);
-	buf_fmt(out, "<table><tr><th>seen from %s</th><th>requests</th><th>failed</th><th>wrong</th></tr>", p->canary->o.zone);
-	buf_fmt(out, "<tr><td>5 minutes</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td></tr>", minutes.sent, minutes.failed, minutes.wrong);
-	buf_fmt(out, "<tr><td>an hour</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td></tr></table>", hour.sent, hour.failed, hour.wrong);
-	buf_fmt(out, "<p>The objective is %g %% of requests. One failure in five minutes is %.2f %%, so such an objective can only be told from a day.</p>"
-		"</body></html>\n", p->canary->o.objective, 100.0 / (AVAILABILITY_SECONDS * TALLY_OPS));
+	if (v == NULL)
+		return;
+	buf_fini(&v->why);
+	free(v);
 }
 
 /* --- for programs ------------------------------------------------------------------------------------------------- */
@@ -105,30 +61,36 @@ static void put_sum(struct json_write *w, const char *name, struct tally_sum s)
 	json_write_object_end(w);
 }
 
-static void put_json(const struct page *p, enum tally_state state, struct tally_sum minutes, struct tally_sum hour, struct buf *out)
+static void put_days(struct json_write *w, const struct past *p)
 {
-	struct json_write w = { .b = out };
 	char date[AVAILABILITY_DATE_BYTES];
 
-	json_write_object(&w);
-	json_write_name(&w, "state"), json_write_str(&w, alarm_states[state]);
-	json_write_name(&w, "zone"), json_write_str(&w, p->canary->o.zone);
-	put_sum(&w, "five_minutes", minutes);
-	put_sum(&w, "hour", hour);
-	json_write_name(&w, "days");
-	json_write_array(&w);
-	for (int i = 0; i < PAGE_DAYS; i++) {
-		const struct page_day *d = &p->day[i];
-
-		if (d->sent == 0)
+	json_write_name(w, "days");
+	json_write_array(w);
+	for (size_t i = 0; i < PAST_DAYS; i++) {
+		if (p->day[i].sent == 0)
 			continue;
-		availability_date(p->today - (uint64_t)(PAGE_DAYS - 1 - i) * AVAILABILITY_DAY_SECONDS, date);
-		json_write_object(&w);
-		json_write_name(&w, "day"), json_write_str(&w, date);
-		json_write_name(&w, "percent"), json_write_double(&w, percent(d->sent, d->failed + d->wrong), 4);
-		json_write_object_end(&w);
+		availability_date(past_day_begin(p, i), date);
+		json_write_object(w);
+		json_write_name(w, "day"), json_write_str(w, date);
+		json_write_name(w, "percent"), json_write_double(w, past_percent(&p->day[i]), 4);
+		json_write_object_end(w);
 	}
-	json_write_array_end(&w);
+	json_write_array_end(w);
+}
+
+static void put_json(const struct page_view *v, struct buf *out)
+{
+	struct json_write w = { .b = out };
+
+	json_write_object(&w);
+	json_write_name(&w, "state"), json_write_str(&w, alarm_states[v->state]);
+	json_write_name(&w, "zone"), json_write_str(&w, v->zone);
+	json_write_name(&w, "cluster"), json_write_str(&w, v->cluster);
+	json_write_name(&w, "time"), json_write_u64(&w, v->now);
+	put_sum(&w, "five_minutes", v->minutes);
+	put_sum(&w, "hour", v->hour);
+	put_days(&w, &v->past);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }
@@ -138,33 +100,28 @@ static void put_json(const struct page *p, enum tally_state state, struct tally_
 void page_answer(struct http_req *req, void *arg)
 {
 	struct page *p = arg;
-	struct canary *c = p->canary;
 	const struct httpmsg *m = http_msg(req);
-	uint64_t now = clock_wall_us() / 1000000;
 	const char *type = "text/html; charset=utf-8";
-	struct tally_sum minutes, hour;
-	enum tally_state state;
+	struct page_view *v = NULL;
 	struct buf out = { 0 };
 	int status = 200;
 
-	pthread_mutex_lock(&c->lock);
-	state = tally_state(&c->tally, now);
-	minutes = tally_last(&c->tally, now, AVAILABILITY_SECONDS);
-	hour = tally_last(&c->tally, now, TALLY_HOUR_SECONDS);
 	if (!bytes_eq(m->method, BYTES_LIT("GET"))) {
 		status = 405;
 	} else if (bytes_eq(m->path, BYTES_LIT("/"))) {
-		put_page(p, state, minutes, hour, &out);
+		v = view_new(p);
+		page_html(v, &out);
 	} else if (bytes_eq(m->path, BYTES_LIT("/status.json"))) {
 		type = "application/json";
-		put_json(p, state, minutes, hour, &out);
+		v = view_new(p);
+		put_json(v, &out);
 	} else if (bytes_eq(m->path, BYTES_LIT("/metrics"))) {
 		type = "text/plain; version=0.0.4";
 		gather_read(p->gather, &out);
 	} else {
 		status = 404;
 	}
-	pthread_mutex_unlock(&c->lock);
 	http_answer(req, status, status == 200 ? type : NULL, buf_view(&out));
+	view_free(v);
 	buf_fini(&out);
 }

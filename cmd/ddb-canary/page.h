@@ -1,6 +1,6 @@
 /*
  * page: what a canary shows over HTTP: / for people, /status.json, and /metrics for Prometheus.
- * The page is one file without scripts.  It has the days that are in the home's files of availability, of all zones.
+ * The page is one file without scripts.  It has what is in the home's files of availability, of all zones, and what this canary has seen since.
  */
 #ifndef CANARY_PAGE_H
 #define CANARY_PAGE_H
@@ -8,21 +8,34 @@
 #include "canary.h"
 #include "gather.h"
 #include "http.h"
+#include "past.h"
 
-#define PAGE_DAYS 90
-
-struct page_day {
-	uint64_t sent, failed, wrong;
-};
+#define PAGE_NOW_SECONDS 10
 
 struct page {
 	struct canary *canary;
 	struct gather *gather;
-	uint64_t today;                                  /* seconds since 1970, its begin; 0: nothing was read yet */
-	struct page_day day[PAGE_DAYS];                  /* the last is today */
+	const struct cluster *cluster;
+	struct past past;                                /* as in the files */
+	uint64_t read_at;                                /* seconds since 1970 */
 };
 
-void page_refresh(struct page *p, uint64_t now);         /* reads files: today's, and after midnight all */
+/* Once a second.  Reads the files if this canary has written to them, and now and then for what others have. */
+void page_refresh(struct page *p, uint64_t now, bool written);
 void page_answer(struct http_req *req, void *page);      /* a handler for http_listen */
+
+/* All that the page shows at one moment. */
+struct page_view {
+	char cluster[33];                                /* its id */
+	const char *region, *zone;
+	double objective;
+	uint64_t now, succeeded_at;                      /* seconds since 1970 */
+	enum tally_state state;
+	struct tally_sum seconds, minutes, hour;         /* the last PAGE_NOW_SECONDS, five minutes, and hour */
+	struct buf why;                                  /* what was wrong last */
+	struct past past;
+};
+
+void page_html(const struct page_view *v, struct buf *out);      /* page_html.c */
 
 #endif

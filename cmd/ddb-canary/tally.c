@@ -20,7 +20,7 @@ static uint64_t quantile(const struct tally_cell *c, unsigned percent)
 	return c->answers == 0 ? 0 : c->us[(c->answers - 1) * percent / 100];
 }
 
-static void put_line(const struct tally *t, enum tally_op op, struct tally_cell *c, struct buf *out)
+static void give_line(const struct tally *t, enum tally_op op, struct tally_cell *c, void (*each)(void *arg, const struct availability *a), void *arg)
 {
 	struct availability a = { .begin = t->begin, .failed = c->n[TALLY_FAILED], .wrong = c->n[TALLY_WRONG], .refused = c->n[TALLY_REFUSED] };
 
@@ -33,15 +33,25 @@ static void put_line(const struct tally *t, enum tally_op op, struct tally_cell 
 	a.p99_us = quantile(c, 99);
 	snprintf(a.zone, sizeof a.zone, "%s", t->zone);
 	snprintf(a.op, sizeof a.op, "%s", tally_names[op]);
-	availability_put(out, &a);
+	each(arg, &a);
+}
+
+void tally_each(struct tally *t, void (*each)(void *arg, const struct availability *a), void *arg)
+{
+	for (enum tally_op op = 0; op < TALLY_OPS; op++)
+		give_line(t, op, &t->cell[op], each, arg);
+}
+
+static void put_line(void *out, const struct availability *a)
+{
+	availability_put(out, a);
 }
 
 bool tally_turn(struct tally *t, uint64_t now, struct buf *out)
 {
 	if (now / AVAILABILITY_SECONDS == t->begin / AVAILABILITY_SECONDS)
 		return false;
-	for (enum tally_op op = 0; op < TALLY_OPS; op++)
-		put_line(t, op, &t->cell[op], out);
+	tally_each(t, put_line, out);
 	memset(t->cell, 0, sizeof t->cell);
 	t->begin = now - now % AVAILABILITY_SECONDS;
 	return true;
