@@ -8,6 +8,7 @@
 #include "mem.h"
 
 #define FAMILIES_MAX 4096
+#define UP "# HELP ddb_up 1: the process answers\n# TYPE ddb_up gauge\nddb_up "
 
 struct family {
 	struct bytes name;                               /* owned */
@@ -138,9 +139,11 @@ size_t collect_ask(struct collect *c, const char *home, const struct cluster *cl
 			answered++;
 		}
 	}
-	for (size_t i = 0; answered > 0 && i < *all; i++)
+	for (size_t i = 0; answered > 0 && i < *all; i++) {
+		collect_add(c, asks[i].name, asks[i].answered ? BYTES_LIT(UP "1") : BYTES_LIT(UP "0"));
 		if (!asks[i].answered)
 			log_warn("%s does not answer", asks[i].name);
+	}
 	ask_free(asks, *all);
 	return answered;
 }

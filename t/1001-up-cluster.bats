@@ -124,6 +124,7 @@ led_without() { # NODE
 	ddb down 3>&- &
 	pid=$!
 	wait_for leaves
+	assert_equal "$(curl -sS -w '%{http_code}' "http://127.0.0.1:$DDB_PORT/ready")" $'not ready: this router is leaving\n503'
 	put kept a
 	has kept a
 	kill "$(pgrep -P "$(<"$DDB_HOME/ddb.pid")" ddb-router)"          # a second signal does not wait
@@ -187,6 +188,7 @@ led_without() { # NODE
 	assert_equal "$(grep -c '^process_resident_memory_bytes{instance="' <<<"$output")" 7
 	assert_line --regexp '^process_start_time_seconds\{instance="node-b"\} [0-9.]+$'
 	assert_equal "$(grep '^# TYPE' <<<"$output" | awk '{ print $3 }' | sort | uniq -d)" ""
+	assert_line 'ddb_up{instance="node-b"} 1'
 	# Every sample belongs to the family above it.
 	run -0 awk '/^# TYPE/ { family = $3; next } /^#/ { next } index($0, family) != 1 { print; bad = 1 } END { exit bad }' <<<"$output"
 	ddb down
@@ -245,12 +247,17 @@ fill_and_make_room() {
 	wait_for refuses_writes
 	grep -F 'The disks are full, so writes are refused until there is room' "$TEMP/why"
 	ddb status 2>&1 | grep -E ' [0-9]+ MB are left on the disk of .*: writes are refused'
+	! ddb status -q 2>"$TEMP/why" || return 1
+	grep -E 'on the disk of node-.: writes are refused' "$TEMP/why"
+	wait_for sh -c 'ddb events | grep "the disk of node . is full"'
 	[ "$(ddb get kept before)" = '{"pk":"before"}' ]
 	ddb drop doomed --yes
 	! ddb get doomed before || return 1
 	rm "$DDB_HOME/filler"
 	wait_for ddb put kept '{"pk":"after"}' --timeout 2s
 	[ "$(ddb scan kept | wc -l)" = 2 ]
+	wait_for ddb status -q
+	wait_for sh -c 'ddb events | grep "the disk of node . works again"'
 }
 
 refuses_writes() {

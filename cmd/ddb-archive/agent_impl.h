@@ -29,6 +29,7 @@ struct agent {
 	struct archive a;
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
+	struct health *health;
 	char *options[ARCHIVE_ARGS_MAX];         /* of every job; owned */
 	uv_timer_t look, prune;
 	uv_prepare_t end;                        /* while stopping: is everything over? */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "exit.h"
+#include "health.h"
 #include "log.h"
 #include "mem.h"
 #include "object.h"
@@ -59,8 +60,12 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	a->everything = strncmp(r.url, "s3:", 3) == 0;
 	r.turns = a->everything ? turns : NULL;
 	a->repo = repo_open(&r, &why);
-	if (a->repo == NULL)
-		log_err("%.*s", (int)why.n, (const char *)why.p);
+	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
+	if (a->repo == NULL) {
+		buf_u8(&why, 0);
+		log_err("%s", (const char *)why.p);
+		health_note(HEALTH_UNWRITABLE, (const char *)why.p);
+	}
 	buf_fini(&why);
 	free(here);
 	free(key);
@@ -99,6 +104,7 @@ void archive_close(struct archive *a)
 	link_close(a->link);
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
+	free(a->dir);
 	free(a->home);
 }
 
@@ -148,6 +154,8 @@ char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)
 {
 	log_err("%s: %s", name, repo_why(a->repo));
+	if (r != REPO_ABSENT && r != REPO_EXISTS)
+		health_note(HEALTH_FAILED, repo_why(a->repo));
 	switch (r) {
 	case REPO_ABSENT:
 	case REPO_EXISTS:

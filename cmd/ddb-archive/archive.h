@@ -48,6 +48,7 @@ struct archive {
 	struct cluster cluster;
 	struct link *link;
 	struct repo *repo;
+	char *dir;                               /* the repository, if that is a directory; else NULL */
 	bool everything;                         /* all tables are archived all the time, not only those with point-in-time recovery */
 	char id[33];                             /* of the cluster, as in names */
 	bool verbose;

@@ -6,6 +6,7 @@
 #include "clock.h"
 #include "cmd.h"
 #include "exit.h"
+#include "health.h"
 #include "log.h"
 #include "mem.h"
 
@@ -111,6 +112,9 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->look.data = g->prune.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
 	uv_timer_start(&g->look, on_look, 200, LOOK_MS);
+	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
+	if (g->health == NULL)
+		return DDB_EXIT_IO;
 	agent_go_on(g);
 	daemon_ready(&g->d);
 	return daemon_run(&g->d, drain, g);
@@ -152,10 +156,12 @@ int cmd_agent(int argc, char **argv)
 			uv_close((uv_handle_t *)&g->prune, NULL);
 			uv_close((uv_handle_t *)&g->end, NULL);
 		}
+		health_close(g->health);
 		archive_close(&g->a);
 		item_build_fini(&g->build);
 	}
 	daemon_close(&g->d);
+	health_free(g->health);
 	job_list_free(g->jobs);
 	agent_forget_tables(g);
 	for (size_t i = 0; g->options[i] != NULL; i++)

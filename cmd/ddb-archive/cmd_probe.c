@@ -1,14 +1,45 @@
 /* probe: can the repository be used? */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "archive.h"
+#include "clock.h"
 #include "cmd.h"
+#include "exit.h"
+#include "health.h"
+#include "mem.h"
 #include "out.h"
 
 #define RETRY_MS 2000                            /* whoever asks wants to know soon */
 
+/* Only whether an object can be written: the archive works with a server that overwrites, too.  The agent decides when to try again. */
+static int probe_for_agent(const struct archive_options *o)
+{
+	char *name = mem_fmt("probe/%016" PRIx64 "-%d", clock_wall_us(), (int)getpid());
+	struct archive a;
+	bool written;
+
+	if (archive_open(&a, o) == 0) {
+		written = repo_put(a.repo, name, BYTES_LIT("probe")) == REPO_OK;
+		health_note(written ? HEALTH_WRITABLE : HEALTH_UNWRITABLE, written ? "" : repo_why(a.repo));
+		if (written)
+			repo_delete(a.repo, name);
+	}
+	archive_close(&a);
+	free(name);
+	return DDB_EXIT_DONE;
+}
+
 int cmd_probe(int argc, char **argv)
 {
 	struct archive_options o = { .retry_ms = RETRY_MS };
-	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
+	bool for_agent = false;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		OPT_FLAG(0, "for-agent", "only write an object, and tell the agent that has started this process", &for_agent),
+		OPT_END
+	};
 	const struct opt_usage usage = { "ddb-archive probe", NULL, "try whether the repository can be used", opts, 0, 0, false };
 	struct buf about = { 0 };
 	struct archive a;
@@ -16,6 +47,8 @@ int cmd_probe(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
+	if (for_agent)
+		return probe_for_agent(&o);
 	code = archive_open(&a, &o);
 	if (code == 0) {
 		r = repo_probe(a.repo);

@@ -30,6 +30,7 @@
 #include "paxos.h"
 #include "result.h"
 #include "table.h"
+#include "trouble.h"
 
 #define AA_NODES_MAX CLUSTER_NODES_MAX
 #define AA_INCARNATION_MAX 0xffffffu             /* of a ballot, 24 bits name its replica */
@@ -197,6 +198,7 @@ struct aa_partition {
 	uint64_t moved_at, left_at;              /* when a node was last asked to join or to hand over, and to leave (moves.c) */
 	uint64_t log_at;                         /* and to join for the log (logs.c) */
 	uint32_t led_by, told_new;               /* events: who led it last, and who was to be a member */
+	uint64_t unled_at;                       /* since when nobody leads it; 0: somebody does */
 	uint64_t told_slot;                      /* in place of one of this configuration */
 	uint64_t created_at[AA_MEMBERS_MAX];     /* when each member was last asked to create the group */
 	uint64_t parent, cut;                    /* the group that it was a part of, until that time (lineage.h); 0: it was made with the table */
@@ -325,6 +327,10 @@ struct aa {
 	struct events_limit *limits;
 	uint64_t limits_at;
 	bool limits_known;                       /* what was refused before this process began is not news */
+	struct aa_trouble *troubles;             /* troubles.c */
+	uint64_t troubles_at;
+	struct trouble findings;                 /* of the scrub, in this home */
+	struct net_peer *autoadmins;             /* the active one is told of them; NULL: there were none yet */
 	struct metrics_count changes, heals, moved, split;
 };
 
@@ -423,6 +429,19 @@ void splits_forget(struct aa *a, const struct aa_table *t);          /* the writ
 /* --- logs.c: log replicas in the place of storage replicas that are away -------------------------------------------------- */
 
 void logs_tick(struct aa *a);
+
+/* --- troubles.c: what is wrong at present --------------------------------------------------------------------------------- */
+
+enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
+struct json_write;
+
+/* A trouble begins, or lasts for TROUBLE_KEPT_MS more; with an empty text it is over.  Kind and source name it. */
+void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text);
+void troubles_told(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);    /* verb trouble */
+void troubles_tick(struct aa *a);
+void troubles_write(const struct aa *a, struct json_write *w);       /* the member "troubles" of the report, if there are any */
+void troubles_metrics(const struct aa *a, struct buf *out);
+void troubles_clear(struct aa *a);
 
 /* --- events.c: what has happened ------------------------------------------------------------------------------------------ */
 

@@ -10,6 +10,7 @@
 #define START_MS 3000                            /* for nodes to be there when this autoadmin becomes active */
 #define LEADERS_MS 1000
 #define LEADERS_REST 100                         /* looking at all partitions takes one of so many parts of the time at most */
+#define UNLED_MS 10000                           /* no election takes so long */
 #define ASK_MS 2000
 #define VERSION "ddb_build_info{version=\""
 
@@ -122,6 +123,7 @@ static void look_at_leader(struct aa *a, struct aa_partition *p)
 	const struct aa_node *leader = groups_leader(a, p->group), *before;
 	char *text, *old;
 
+	p->unled_at = leader != NULL ? 0 : p->unled_at != 0 ? p->unled_at : clock_ms();
 	if (leader == NULL || p->led_by == leader->incarnation)
 		return;
 	if (p->led_by != 0) {                            /* else nobody knows who has led it, or it is new */
@@ -139,13 +141,31 @@ static void look_at_leader(struct aa *a, struct aa_partition *p)
 static void look_at_leaders(struct aa *a)
 {
 	uint64_t began = clock_cpu_ms();
+	struct buf unled = { 0 };
+	size_t more = 0;
 
 	if (clock_ms() < a->leaders_at)
 		return;
 	look_at_leader(a, &a->catalogue);
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
-		for (size_t i = 0; t->serving && i < t->nparts; i++)
-			look_at_leader(a, &t->part[i]);
+		for (size_t i = 0; t->serving && i < t->nparts; i++) {
+			struct aa_partition *p = &t->part[i];
+
+			look_at_leader(a, p);
+			if (p->unled_at == 0 || clock_ms() < p->unled_at + UNLED_MS)
+				continue;
+			if (unled.n > 0)
+				more++;
+			else
+				buf_fmt(&unled, "requests fail, because partition %llu of table %.*s", (unsigned long long)p->group,
+				        (int)t->t.name.n, (const char *)t->t.name.p);
+		}
+	if (more > 0)
+		buf_fmt(&unled, " and %zu more", more);
+	if (unled.n > 0)
+		buf_fmt(&unled, " %s no leader; most replicas of a partition must be up and reach each other", more > 0 ? "have" : "has");
+	troubles_set(a, TROUBLES_QUORUM, BYTES_LIT(""), buf_view(&unled));
+	buf_fini(&unled);
 	a->leaders_at = clock_ms() + LEADERS_MS + aa_rest_ms(clock_cpu_ms() - began, LEADERS_REST);
 }
 

@@ -55,6 +55,7 @@ static void on_tick(uv_timer_t *t)
 	hot_tick(a);
 	learn_tick(a);
 	state_run(a);
+	troubles_tick(a);
 	events_tick(a);
 	await_run(a);
 }
@@ -70,6 +71,7 @@ static void on_metrics(void *arg, struct buf *out)
 	};
 
 	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	troubles_metrics(a, out);
 }
 
 /* The owner number of a lease: a hash of the address, so that a restarted process has the same number. */
@@ -154,6 +156,7 @@ int main(int argc, char **argv)
 	}
 	daemon_close(&d);
 	state_clear(&aa);
+	troubles_clear(&aa);
 	events_free(&aa);
 	events_limits_free(&aa);
 	nodes_fini(&aa);

@@ -167,6 +167,7 @@ void report_write(struct aa *a, struct buf *out)
 	json_write_array_end(&w);
 	if (a->splits != NULL)
 		put_splits(a, &w);
+	troubles_write(a, &w);
 	json_write_object_end(&w);
 	buf_fini(&id);
 }

@@ -313,6 +313,8 @@ void tables_admin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 		level_raise(a, conn, rid, m.body);
 	else if (bytes_is(m.verb, "event"))
 		events_told(a, conn, rid, &m);
+	else if (bytes_is(m.verb, "trouble"))
+		troubles_told(a, conn, rid, &m);
 	else if (bytes_is(m.verb, "events"))
 		events_admin(a, conn, rid, &m);
 	else if (tables_hidden(m.name))

@@ -41,6 +41,8 @@ void status_read_process(struct status_process *p, struct bytes metrics)
 	p->rss_bytes = samples_value(metrics, "process_resident_memory_bytes");
 	p->start_s = samples_value(metrics, "process_start_time_seconds");
 	p->any_key = samples_value(metrics, "ddb_router_any_key") != 0;
+	p->disk_full = samples_value(metrics, "ddb_node_disk_full") != 0;
+	p->disk_free_bytes = samples_value(metrics, "ddb_node_disk_free_bytes");
 	p->version = version_of(metrics);
 }
 
@@ -168,6 +170,18 @@ static void gather(struct status *s)
 	}
 	read_reports(s, asks + n, admins);
 	ask_free(asks, n + admins);
+	status_find_troubles(s);
+}
+
+static bool all_answer(const struct status *s)
+{
+	return s->up == s->processes_n && s->all_up;
+}
+
+static void say_troubles(const struct status *s)
+{
+	for (size_t i = 0; i < s->troubles_n; i++)
+		log_warn("%s", s->troubles[i].text);
 }
 
 /* What is wrong, and what to do. */
@@ -186,9 +200,8 @@ static void explain(const struct status *s)
 			log_warn("%s is down; why is in %s/log, or on the terminal of `ddb up`", p->name, s->home);
 	}
 	home_say_lost(s->home, &s->cluster);
-	if (s->report.n > 0 && !s->active)
-		log_warn("no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
-	if (room_of(s->home, &room) && room_is_full(&room))
+	say_troubles(s);
+	if (!all_answer(s) && room_of(s->home, &room) && room_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 			 (unsigned long long)(room.free >> 20), s->home);
 	if (s->why.n > 0)
@@ -199,7 +212,7 @@ static int verdict(const struct status *s)
 {
 	if (s->up == 0)
 		return DDB_EXIT_UNAVAILABLE;
-	return s->up < s->processes_n || !s->all_up ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;
+	return all_answer(s) && s->troubles_n == 0 ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
 }
 
 static int show(struct status *s, bool json)
@@ -232,7 +245,7 @@ int status_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_FLAG('j', "json", "one JSON object", &json),
-		OPT_FLAG('q', "quiet", "print nothing: the exit status says whether all is well", &quiet),
+		OPT_FLAG('q', "quiet", "print no tables: the exit status says whether all is well", &quiet),
 		OPT_END
 	};
 	const struct opt_usage usage = { "ddb status", NULL, "show the processes and tables of a cluster", opts, 0, 0, false };
@@ -248,6 +261,8 @@ int status_run(int argc, char **argv)
 	code = cluster_load(s.home, &s.cluster);
 	if (code == 0 && quiet) {
 		gather(&s);
+		if (all_answer(&s))
+			say_troubles(&s);
 		code = verdict(&s);
 	} else if (code == 0) {
 		code = show(&s, json);
@@ -262,6 +277,7 @@ int status_run(int argc, char **argv)
 		free(s.processes[i].version);
 	}
 	free(s.processes);
+	status_free_troubles(&s);
 	free(s.endpoint);
 	buf_fini(&s.report);
 	buf_fini(&s.why);

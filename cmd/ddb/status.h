@@ -1,5 +1,5 @@
 /*
- * status: what `ddb status` knows, and how it is shown.  status.c asks; status_show.c prints.
+ * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong; status_show.c prints.
  */
 #ifndef DDB_STATUS_H
 #define DDB_STATUS_H
@@ -21,6 +21,12 @@ struct status_process {
 	double cpu_s, rss_bytes, start_s;                /* 0: not known */
 	char *version;                                   /* of ddb; NULL: not known */
 	bool any_key;                                    /* a router that checks no signatures */
+	bool disk_full;                                  /* a node that refuses writes for lack of room */
+	double disk_free_bytes;
+};
+
+struct status_trouble {
+	char *kind, *text;
 };
 
 struct status {
@@ -34,7 +40,14 @@ struct status {
 	bool active;                                     /* the report says that an autoadmin is active */
 	struct buf report;                               /* from autoadmin, a JSON object; empty: there is none */
 	struct buf why;                                  /* why there is no report */
+	struct status_trouble *troubles;                 /* what is wrong, apart from processes that do not answer */
+	size_t troubles_n;
 };
+
+/* Any trouble makes `ddb status` fail.  kind: as in ddb-events(1); the text says what is wrong, and what follows from it. */
+void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void status_find_troubles(struct status *s);             /* in the processes' metrics, the report and the home */
+void status_free_troubles(struct status *s);
 
 void status_read_process(struct status_process *p, struct bytes metrics);
 void status_read_answer(struct status *s, bool answered, struct bytes answer);   /* of autoadmin: admin_done */

@@ -64,6 +64,15 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);
+	json_write_name(&w, "troubles");
+	json_write_array(&w);
+	for (size_t i = 0; i < s->troubles_n; i++) {
+		json_write_object(&w);
+		json_write_name(&w, "kind"), json_write_str(&w, s->troubles[i].kind);
+		json_write_name(&w, "text"), json_write_str(&w, s->troubles[i].text);
+		json_write_object_end(&w);
+	}
+	json_write_array_end(&w);
 	json_write_name(&w, "cluster");
 	if (s->report.n > 0)
 		json_write_raw(&w, buf_view(&s->report));
@@ -296,7 +305,7 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 /* Members that the table leaves out; if something is wrong, a message says it. */
 static bool is_inner(const char *name)
 {
-	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0;
+	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0;
 }
 
 /* r->token is the object. */
@@ -307,7 +316,10 @@ static void show_object(struct json_read *r, const char *title, struct buf *out)
 
 		switch (json_read_next(r)) {
 		case JSON_ARRAY:
-			show_list(r, name, out);
+			if (is_inner(name))
+				json_read_skip(r);
+			else
+				show_list(r, name, out);
 			break;
 		case JSON_OBJECT:
 			show_object(r, name, out);

@@ -1,7 +1,8 @@
 # Alarms for a ddb cluster.  Prometheus reads the metrics of all processes from the page of a ddb-canary(8):
 #
-#	scrape_configs: [{ job_name: ddb, static_configs: [{ targets: ["127.0.0.1:8001"] }] }]
+#	scrape_configs: [{ job_name: ddb, honor_labels: true, static_configs: [{ targets: ["127.0.0.1:8001"] }] }]
 #
+# Without honor_labels Prometheus puts the canary's address in the label `instance`, and no alarm names its process.
 # severity: page wakes somebody up, ticket can wait until the morning.
 groups:
   - name: ddb-clients
@@ -95,6 +96,52 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes no writes: its disk is full"
           action: "Free some space, or drop a table: reads and drops still work."
+
+      - alert: DdbDiskHangs
+        expr: ddb_autoadmin_troubles{kind="disk"} > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "the disk of a node does not finish its writes"
+          action: "`ddb status` names the node; see the log of that host's kernel."
+
+      - alert: DdbNoLeader
+        expr: ddb_autoadmin_troubles{kind="quorum"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "some partitions have no leader, so requests for their items fail"
+          action: "`ddb status` names a table, and says which nodes are down."
+
+      - alert: DdbNoControlPlane
+        expr: max(ddb_autoadmin_active) == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "no autoadmin is active: no table is made, changed or healed"
+          action: "Most replicas of the catalogue must be up.  `ddb status`"
+
+      - alert: DdbArchiveFails
+        expr: ddb_autoadmin_troubles{kind="archive"} > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "the archive cannot be written, so backups and point-in-time recovery fall behind"
+          action: "`ddb status` says why; `ddb-archive probe` tries it."
+
+      - alert: DdbScrubFinding
+        expr: ddb_autoadmin_troubles{kind="scrub"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "some data is damaged, or differs between nodes"
+          action: "`ddb status` names the host; there `ddb-scrub findings`, and `ddb-scrub explain ID`."
+
+      - alert: DdbProcessDown
+        expr: ddb_up == 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has not answered for five minutes"
+          action: "`ddb status` says whether it is down or hangs."
 
       - alert: DdbThinGroups
         expr: ddb_node_thin_groups > 0

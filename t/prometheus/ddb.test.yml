@@ -13,6 +13,13 @@ tests:
       - { series: 'ddb_memds_complete{instance="memds"}', values: '1x120' }
       - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x120' }
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
+      - { series: 'ddb_up{instance="archive"}', values: '1x107 0x2 1x9' }
       - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '0x120' }
       - { series: 'ddb_node_elections_total{instance="node-a"}', values: '5x120' }
       - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
@@ -32,6 +39,12 @@ tests:
       - { eval_time: 110m, alertname: DdbIndexGap }
       - { eval_time: 110m, alertname: DdbMapIncomplete }
       - { eval_time: 110m, alertname: DdbDiskFull }
+      - { eval_time: 110m, alertname: DdbDiskHangs }
+      - { eval_time: 110m, alertname: DdbNoLeader }
+      - { eval_time: 110m, alertname: DdbNoControlPlane }
+      - { eval_time: 110m, alertname: DdbArchiveFails }
+      - { eval_time: 110m, alertname: DdbScrubFinding }
+      - { eval_time: 110m, alertname: DdbProcessDown }
       - { eval_time: 110m, alertname: DdbThinGroups }
       - { eval_time: 110m, alertname: DdbSlowDisk }
       - { eval_time: 110m, alertname: DdbElections }
@@ -47,6 +60,13 @@ tests:
       - { series: 'ddb_memds_complete{instance="memds"}', values: '0x120' }
       - { series: 'ddb_node_index_gaps_total{instance="node-a"}', values: '0x108 1x12' }
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
+      - { series: 'ddb_up{instance="archive"}', values: '0x120' }
       - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '2x120' }
       - { series: 'ddb_node_elections_total{instance="node-a"}', values: '0+5x120' }
       - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
@@ -77,6 +97,12 @@ tests:
           - { labels: '{alertname="DdbIndexLag"}', value: 1 }
           - { labels: '{alertname="DdbMapIncomplete"}', value: 1 }
           - { labels: '{alertname="DdbDiskFull"}', value: 1 }
+          - { labels: '{alertname="DdbDiskHangs"}', value: 1 }
+          - { labels: '{alertname="DdbNoLeader"}', value: 1 }
+          - { labels: '{alertname="DdbNoControlPlane"}', value: 1 }
+          - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
+          - { labels: '{alertname="DdbScrubFinding"}', value: 1 }
+          - { labels: '{alertname="DdbProcessDown"}', value: 1 }
           - { labels: '{alertname="DdbThinGroups"}', value: 1 }
           - { labels: '{alertname="DdbSlowDisk"}', value: 1 }
           - { labels: '{alertname="DdbApplyLag"}', value: 1 }

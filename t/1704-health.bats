@@ -1,0 +1,117 @@
+#!/usr/bin/env bats
+# What is wrong with a cluster whose processes all run: GET /ready, the verdict of ddb status, events and metrics.
+load helpers
+
+noted() { # KIND TEXT
+	ddb events --since 1d --json | jq -se --arg kind "$1" --arg text "$2" 'any(.[]; .kind == $kind and (.text | test($text)))'
+}
+
+troubles_are() { # KIND NUMBER
+	ddb metrics | grep -Fx "ddb_autoadmin_troubles{instance=\"autoadmin\",kind=\"$1\"} $2"
+}
+
+says() { # TEXT: ddb status -q fails with it
+	local code=0
+	ddb status -q 2>"$TEMP/said" || code=$?
+	[ "$code" = 1 ] && grep -E "$1" "$TEMP/said"
+}
+
+ready_is() { # STATUS TEXT
+	[ "$(curl -sS -m 30 -w '%{http_code}' "http://127.0.0.1:$DDB_PORT/ready")" = "$2"$'\n'"$1" ]
+}
+
+@test "health: GET /ready fails while the router hears no memds, or nodes of too few zones" {
+	local a b memds
+	expect_faults
+	cluster_start
+	a=$(pid_of ddb-node a) b=$(pid_of ddb-node b) memds=$(pid_of ddb-memds)
+	wait_for ready_is 200 ready
+
+	# A stopped process keeps its connections open, as a cut link does.
+	kill -STOP "$a" "$b"
+	wait_for ready_is 503 'not ready: nodes answer in 1 of 3 zones, which is no majority'
+	run -0 curl -fsS "http://127.0.0.1:$DDB_PORT/"
+	assert_output --partial healthy
+	kill -CONT "$b"
+	wait_for ready_is 200 ready
+	kill -CONT "$a"
+
+	kill -STOP "$memds"
+	wait_for ready_is 503 'not ready: memds does not answer, or does not know all tables yet'
+	run -0 curl -sS --parallel --parallel-immediate --head "http://127.0.0.1:$DDB_PORT/ready?[1-20]"
+	assert_equal "$(grep -c 'HTTP/1.1 503' <<<"$output")" 20
+	kill -CONT "$memds"
+	wait_for ready_is 200 ready
+}
+
+# bats test_tags=long
+@test "health: an archive that cannot be written is a trouble until it can be" {
+	cluster_start
+	ddb create music --key k:S
+	run -0 ddb status -q
+	troubles_are archive 0
+	rm -rf "$DDB_HOME/archive"
+	: >"$DDB_HOME/archive"                           # no permission stops root
+	wait_for says '^ddb: the archive cannot be written from .*: .*archive.*Not a directory'
+	assert_equal "$(ddb status --json | jq -c '[.troubles[].kind]')" '["archive"]'
+	troubles_are archive 1
+	wait_for noted archive '^the archive cannot be written'
+	rm "$DDB_HOME/archive"
+	wait_for ddb status -q
+	wait_for noted archive '^the archive works again'
+	troubles_are archive 0
+	assert_equal "$(find "$DDB_HOME/archive" -path '*probe*' -type f)" ''
+}
+
+# bats test_tags=long
+@test "health: an archive that fails only for some objects is a trouble, too" {
+	local id
+	cluster_start
+	ddb create music --key k:S
+	id=$(ddb status --json | jq -r .cluster.cluster)
+	mkdir -p "$DDB_HOME/archive/$id"
+	: >"$DDB_HOME/archive/$id/t"                     # where the objects of tables belong
+	post UpdateContinuousBackups '{"TableName":"music","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}'
+	wait_for says '^ddb: the archive fails for .*Not a directory'
+}
+
+@test "health: an open finding of the scrub is a trouble until a run finds the data sound" {
+	cluster_start
+	mkdir -p "$DDB_HOME/scrub/findings"
+	echo '{"id":"0123abcd","verdict":"media","scope":"store/a","first_us":1,"last_us":1,"node":"a","file":"1.run","from":0,"to":9}' \
+		>"$DDB_HOME/scrub/findings/0123abcd.json"
+	run -0 ddb-scrub findings
+	assert_output --partial 'node a: 1.run is damaged'
+	wait_for noted scrub '^the scrub has 1 open finding in '
+	troubles_are scrub 1
+	run -1 ddb status -q
+	assert_output --regexp '^ddb: the scrub has 1 open finding in [^ ]*: some data is damaged[^:]*$'
+	ddb-scrub run --limit-rate 1G
+	run -0 ddb status -q
+	wait_for noted scrub '^the scrub has no open finding any more'
+	troubles_are scrub 0
+}
+
+# bats test_tags=long
+@test "health: partitions without a leader are a trouble" {
+	local other stopped
+	expect_faults
+	cluster_start
+	ddb node add d --zone zone-a
+	ddb node add e --zone zone-b
+	ddb create music --key k:S
+	# The catalogue keeps its quorum without these two, and a partition of the table does not.
+	has_pair() {
+		other=$(ddb status --json | jq -er '.cluster | [.catalogue.replicas[].node] as $cat |
+			first(.tables[].partitions[] | [.replicas[].node] | select(length == 3) | select(. - $cat | length > 0) |
+			(. - $cat) + (. - (. - $cat)) | .[:2] | join(" "))')
+	}
+	wait_for has_pair
+	stopped=("$(pid_of ddb-node "${other% *}")" "$(pid_of ddb-node "${other#* }")")
+	kill -STOP "${stopped[@]}"
+	wait_for noted quorum '^requests fail, because partition [0-9]+ of table music .*no leader'
+	troubles_are quorum 1
+	kill -CONT "${stopped[@]}"
+	wait_for noted quorum '^every partition has a leader again$'
+	wait_for ddb status -q
+}
