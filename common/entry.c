@@ -79,13 +79,19 @@ static bool get_split(struct cur *c, struct entry *out)
 bool entry_get(struct bytes raw, struct entry *out)
 {
 	struct cur c = cur_of(raw);
+	uint8_t version = cur_u8(&c);
 
 	memset(out, 0, sizeof *out);
-	if (raw.n > ENTRY_BYTES_MAX || cur_u8(&c) != ENTRY_VERSION)
+	if (raw.n > ENTRY_BYTES_MAX || (version != ENTRY_VERSION && version != ENTRY_VERSION_COMMIT))
 		return false;
 	out->type = cur_u8(&c);
 	out->timestamp = cur_u64(&c);
 	out->origin = out->before = cur_u64(&c);
+	if (version == ENTRY_VERSION_COMMIT) {
+		out->commit = cur_u64(&c);
+		if (out->type != ENTRY_WRITE || out->commit == 0 || out->commit >= out->timestamp)
+			return false;
+	}
 	switch (out->type) {
 	case ENTRY_NOOP:
 		out->before = cur_u64(&c);
@@ -166,20 +172,22 @@ void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows)
 	buf_varint(b, nrows);
 }
 
-struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint32_t nrows)
+struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint64_t commit, uint32_t nrows)
 {
-	size_t count = nrows < 0x80 ? 1 : 2;
-	uint8_t *p = b->p + ENTRY_WRITE_ROOM - HEAD_END - count;
+	size_t head = commit > 0 ? HEAD_END + sizeof commit : HEAD_END, count = nrows < 0x80 ? 1 : 2;
+	uint8_t *p = b->p + ENTRY_WRITE_ROOM - head - count;
 
-	assert(nrows >= 1 && nrows <= ENTRY_ROWS_MAX && b->n > ENTRY_WRITE_ROOM && !b->over);
-	p[0] = ENTRY_VERSION;
+	assert(nrows >= 1 && nrows <= ENTRY_ROWS_MAX && b->n > ENTRY_WRITE_ROOM && !b->over && (commit == 0 || commit < timestamp));
+	p[0] = commit > 0 ? ENTRY_VERSION_COMMIT : ENTRY_VERSION;
 	p[1] = ENTRY_WRITE;
 	store_u64(p + HEAD_TIMESTAMP, timestamp);
 	store_u64(p + HEAD_ORIGIN, 0);
-	p[HEAD_END] = (uint8_t)(nrows & 0x7f);
+	if (commit > 0)
+		store_u64(p + HEAD_END, commit);
+	p[head] = (uint8_t)(nrows & 0x7f);
 	if (count == 2) {
-		p[HEAD_END] |= 0x80;
-		p[HEAD_END + 1] = (uint8_t)(nrows >> 7);
+		p[head] |= 0x80;
+		p[head + 1] = (uint8_t)(nrows >> 7);
 	}
 	return (struct bytes){ p, (size_t)(b->p + b->n - p) };
 }
@@ -258,6 +266,8 @@ void entry_json(struct bytes raw, struct buf *out)
 		return;
 	}
 	buf_fmt(out, "{\"timestamp\":%" PRIu64 ",\"origin\":%" PRIu64, e.timestamp, e.origin);
+	if (e.commit > 0)
+		buf_fmt(out, ",\"commit\":%" PRIu64, e.commit);
 	if (e.type == ENTRY_NOOP)
 		buf_fmt(out, ",\"type\":\"noop\",\"before\":%" PRIu64, e.before);
 	else if (e.type == ENTRY_BARRIER)

@@ -2,8 +2,9 @@
  * entry: the content of a slot in a group's log, byte for byte the same on every replica (DESIGN, D6).
  * On disk it is the body of a record, which also has the ballot and checksums: common/seg.h.
  *
- * Bytes: u8 format version (1), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a group's log),
+ * Bytes: u8 format version (1 or 2), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a group's log),
  * u64 origin (ballot of the leader that proposed it first), then
+ * in version 2, which only a WRITE has that commits a transaction: u64 commit timestamp, not 0 and earlier than the entry's.  Then
  *   NOOP    u64 before: the origin of the entry in the slot before
  *   WRITE   varint rows (1..ENTRY_ROWS_MAX), then each: u8 flags, key, [new image], [old image], [lock]  (varint length + bytes)
  *           rows of items, each followed by its rows in local indexes; system rows (ddb-stream(5))
@@ -21,6 +22,7 @@
 #include "bytes.h"
 
 #define ENTRY_VERSION 1
+#define ENTRY_VERSION_COMMIT 2           /* needs LEVEL_COMMIT_TIMES */
 #define ENTRY_OPS_MAX 100                /* changes of items that one entry makes */
 #define ENTRY_INDEX_ROWS_MAX 10          /* of an item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */
@@ -47,7 +49,7 @@ enum entry_type {
  */
 enum { ENTRY_ROW_PUT = 1, ENTRY_ROW_DELETE = 2, ENTRY_ROW_OLD = 4, ENTRY_ROW_EXPIRED = 8, ENTRY_ROW_LOCK = 16 };
 
-#define ENTRY_WRITE_ROOM 20
+#define ENTRY_WRITE_ROOM 28
 
 struct entry_row {
 	uint8_t flags;
@@ -64,6 +66,7 @@ struct entry {
 	enum entry_type type;
 	uint64_t timestamp;
 	uint64_t origin, before;         /* before: the origin that the entry in the slot before must have */
+	uint64_t commit;                 /* WRITE: the commit timestamp of the transaction that it commits; 0: none */
 	uint32_t nrows;                  /* WRITE */
 	struct bytes rows;               /* WRITE: encoded; walk with entry_row_next */
 	uint64_t child;                  /* SPLIT */
@@ -87,9 +90,9 @@ void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows);     /* 
 void entry_put_row(struct buf *b, const struct entry_row *row);
 /*
  * The same when the number of rows was not known before: b has ENTRY_WRITE_ROOM unused bytes, then nrows rows.  Returns the entry, which
- * is a part of b.
+ * is a part of b.  commit: as in struct entry.
  */
-struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint32_t nrows);
+struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint64_t commit, uint32_t nrows);
 void entry_stamp(struct buf *b, uint64_t origin, uint64_t before);           /* the one entry in b; before: of a NOOP */
 /* One JSON object without a newline, for people; keys and images in hexadecimal. */
 void entry_json(struct bytes raw, struct buf *out);

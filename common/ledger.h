@@ -4,7 +4,8 @@
  *   pk      S   the client's token, or a random id; the key, hash only
  *   id      B   the transaction's id: 16 bytes, random, never used again
  *   state   S   P pending, C committed, X cancelled.  Only P ever changes, by a condition on id and state
- *   hash    B   of the request        time   N  its timestamp
+ *   hash    B   of the request        time   N  when it began, in microseconds
+ *   commit  N   with C: the commit timestamp, which is later than all its locks.  Missing or 0: an earlier version took part
  *   reads   B   with C and a client's token: what the same request costs when it comes again.  Half read units, 4 bytes for each
  *               table, in the order in which the request names them.  Rows of earlier versions lack it
  *   until   N   seconds since 1970: the row expires then.  A row with C gets it only when every group has finished
@@ -22,6 +23,7 @@
 #define LEDGER_HASH "hash"
 #define LEDGER_UNTIL "until"
 #define LEDGER_TIME "time"
+#define LEDGER_COMMIT "commit"
 #define LEDGER_READS "reads"
 
 #define LEDGER_PENDING "P"

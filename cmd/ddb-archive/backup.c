@@ -40,7 +40,7 @@ int backup_ask(struct archive *a, struct bytes name, struct bytes definition, co
 	return code;
 }
 
-int backup_done(struct record *r, uint64_t time)
+int backup_done(struct record *r, uint64_t time, uint64_t finished)
 {
 	struct item_build more;
 	int code;
@@ -48,6 +48,7 @@ int backup_done(struct record *r, uint64_t time)
 	item_build_init(&more);
 	item_build_item(&more);
 	object_put_u64(&more, "Time", time);
+	object_put_u64(&more, "Finished", finished);
 	code = record_done(r, 0, &more);
 	item_build_fini(&more);
 	return code;

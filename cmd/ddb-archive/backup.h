@@ -13,8 +13,8 @@
 
 /* Write down that a backup is wanted.  definition: the table's, as autoadmin describes it; type: USER or SYSTEM.  id is set. */
 int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type, char id[RECORD_ID_MAX]);
-/* The archive has everything up to `time`. */
-int backup_done(struct record *r, uint64_t time);
+/* The archive has everything up to `time`.  finished: as in struct keep_backup. */
+int backup_done(struct record *r, uint64_t time, uint64_t finished);
 /* The item that agent.h describes, whole and closed.  DDB_EXIT_NEGATIVE, without a message: there is no such backup. */
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out);
 

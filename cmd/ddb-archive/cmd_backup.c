@@ -13,10 +13,10 @@
 /* Archive what the table was given until it was asked for, and note the time that was reached. */
 static int fulfil(struct archive *a, struct record *r)
 {
-	uint64_t wanted = 1000 * object_u64(r->asked, "Created") + 999;
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char name[TABLE_NAME_MAX + 1];
 	struct push p = { .reach = 0 };
+	uint64_t time = 0;
 	int code;
 
 	snprintf(name, sizeof name, "%.*s", (int)is.n, (const char *)is.p);
@@ -25,10 +25,10 @@ static int fulfil(struct archive *a, struct record *r)
 		log_err("table %s was deleted, and made anew", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	while (code == 0 && p.reach < wanted)
-		code = push_run(a, &p);
 	if (code == 0)
-		code = backup_done(r, p.reach);
+		code = push_settle(a, &p, &time);
+	if (code == 0)
+		code = backup_done(r, time, push_newest(&p));
 	push_end(&p);
 	return code;
 }

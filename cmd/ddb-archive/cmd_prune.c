@@ -2,7 +2,7 @@
  * prune: deletes what no restore needs any more.
  *
  * Of each partition there stay the newest snapshot that is as old as the limit, and all after it; and for each backup the newest snapshot
- * before its time, and the log from there to the first entry behind its time, which proves that nothing is missing.
+ * before its time, and the log from there to the first entry behind the end of its locks, which proves that nothing is missing.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -105,10 +105,10 @@ static int keep_parent(struct prune *p, const struct inventory_group *g, uint64_
 	return code;
 }
 
-/* What a restore to that time needs. */
-static int keep_time(struct prune *p, const struct inventory_group *g, uint64_t time)
+/* What a restore of the backup needs. */
+static int keep_backup(struct prune *p, const struct inventory_group *g, const struct keep_backup *b)
 {
-	const struct inventory_snapshot *s = inventory_at(g, time);
+	const struct inventory_snapshot *s = inventory_at(g, b->time);
 	const struct keep_range *range = s != NULL ? keep_of(&p->keep, g->group, s->slot) : NULL;
 	struct lineage l;
 	uint64_t next;
@@ -118,13 +118,13 @@ static int keep_time(struct prune *p, const struct inventory_group *g, uint64_t 
 		return 0;
 	if (range != NULL && range->next == 0)
 		return 0;
-	code = end_of(p, g, s != NULL ? s->slot : 1, time, &next);
+	code = end_of(p, g, s != NULL ? s->slot : 1, b->finished, &next);
 	keep_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 1, next);
-	return code == 0 && s == NULL ? keep_parent(p, g, time) : code;
+	return code == 0 && s == NULL ? keep_parent(p, g, b->time) : code;
 }
 
 /* ends: the table is gone, and so is all that was in it as of the limit. */
-static int keep_group(struct prune *p, const struct inventory_group *g, const uint64_t *time, size_t times, bool ends)
+static int keep_group(struct prune *p, const struct inventory_group *g, const struct keep_backup *backup, size_t backups, bool ends)
 {
 	const struct inventory_snapshot *s = inventory_at(g, p->limit);
 	int code = 0;
@@ -136,8 +136,8 @@ static int keep_group(struct prune *p, const struct inventory_group *g, const ui
 		if (s == NULL)
 			code = keep_parent(p, g, p->limit);
 	}
-	for (size_t k = 0; k < times && code == 0; k++)
-		code = keep_time(p, g, time[k]);
+	for (size_t k = 0; k < backups && code == 0; k++)
+		code = keep_backup(p, g, &backup[k]);
 	if (!keep_any(&p->keep, g->group))
 		keep_add(&p->keep, g->group, UINT64_MAX, 0);     /* nothing */
 	return code;
@@ -381,10 +381,11 @@ static uint64_t period(const struct prune *p, uint64_t *created)
 static int one(void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
-	uint64_t created, *time = NULL, within, end;
+	struct keep_backup *backup = NULL;
+	uint64_t created, within, end;
 	bool ends;
-	size_t times;
-	int code = keep_times(&p->a, i->table, &time, &times);
+	size_t backups;
+	int code = keep_backups(&p->a, i->table, &backup, &backups);
 
 	p->i = i;
 	within = period(p, &created);
@@ -395,7 +396,7 @@ static int one(void *arg, struct inventory *i)
 	if (code == 0)
 		code = inventory_times(&p->a, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = keep_group(p, &i->group[g], time, times, ends);
+		code = keep_group(p, &i->group[g], backup, backups, ends);
 	for (size_t g = 0; g < i->groups && code == 0; g++) {
 		size_t before = p->names;
 
@@ -403,7 +404,7 @@ static int one(void *arg, struct inventory *i)
 		if (p->names > before && !ends && !p->dry)
 			code = check_first(p, &i->group[g]);
 	}
-	if (code == 0 && ends && times == 0)
+	if (code == 0 && ends && backups == 0)
 		choose_rest(p);
 	if (code == 0 && p->names > 0)
 		code = p->dry ? say(p, p->names, p->bytes) : carry_out(p);
@@ -413,7 +414,7 @@ static int one(void *arg, struct inventory *i)
 	p->name = NULL;
 	p->names = 0;
 	keep_fini(&p->keep);
-	free(time);
+	free(backup);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
 	return code == DDB_EXIT_NEGATIVE ? 0 : code;     /* the other tables are pruned all the same */
 }

@@ -123,7 +123,7 @@ int cmd_restore(int argc, char **argv)
 		code = past_find(&r.a, argv[i], &r.past);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: the archive has none of this name", argv[i]);
-	if (reach > r.past.reach)
+	if (reach > 0)
 		r.past.reach = reach;
 	if (code == 0)
 		code = choose_time(&r, text, now);

@@ -17,14 +17,17 @@ struct held {                                    /* a locked item */
 struct committed {
 	uint64_t time;
 	struct held *held;                       /* by key */
+	struct newest *images;                   /* enum committed_image by key */
 	struct newest *found;                    /* txids */
+	bool by_txid;
 };
 
-struct committed *committed_new(void)
+struct committed *committed_new(bool by_txid)
 {
 	struct committed *c = mem_new(sizeof *c);
 
-	c->found = newest_new();
+	c->by_txid = by_txid;
+	committed_begin(c, 0);
 	return c;
 }
 
@@ -53,7 +56,9 @@ uint64_t committed_time(const struct committed *c)
 void committed_begin(struct committed *c, uint64_t time)
 {
 	committed_end(c);
+	newest_free(c->images);
 	newest_free(c->found);
+	c->images = newest_new();
 	c->found = newest_new();
 	c->time = time;
 }
@@ -63,6 +68,7 @@ void committed_free(struct committed *c)
 	if (c == NULL)
 		return;
 	committed_end(c);
+	newest_free(c->images);
 	newest_free(c->found);
 	free(c);
 }
@@ -83,18 +89,40 @@ static void hold(struct committed *c, const struct entry_row *row)
 }
 
 /* A locked item changes only when its transaction ends: by a commit to the new image, otherwise to the old one. */
-void committed_row(struct committed *c, const struct entry_row *row)
+static void finish(struct committed *c, const struct held *h, const struct entry *e, struct bytes image)
+{
+	bool changed = !bytes_eq(image, h->old), later = e->timestamp > c->time;
+	bool committed = e->commit > 0 ? e->commit <= c->time : changed && !later;
+
+	if (committed && c->by_txid)
+		newest_note(c->found, (struct bytes){ h->txid, sizeof h->txid }, 1);
+	if (later && (e->commit > 0 || !changed))
+		newest_note(c->images, h->key, committed ? COMMITTED_NEW : COMMITTED_OLD);
+}
+
+void committed_row(struct committed *c, const struct entry *e, const struct entry_row *row)
 {
 	struct held *h;
 
 	HASH_FIND(hh, c->held, row->key.p, row->key.n, h);
-	if (h != NULL) {
-		if (row->lock.n == 0 && bytes_eq(row->image, h->image) && !bytes_eq(h->old, h->image))
-			newest_note(c->found, (struct bytes){ h->txid, sizeof h->txid }, 1);
+	if (row->lock.n == 0 && h != NULL) {
+		finish(c, h, e, row->image);
 		release(c, h);
-	}
-	if (row->lock.n > 0)
+	} else if (row->lock.n > 0 && e->timestamp <= c->time) {
+		if (h != NULL)
+			release(c, h);           /* the transaction was prepared again */
 		hold(c, row);
+	}
+}
+
+bool committed_waits(const struct committed *c)
+{
+	return c->held != NULL;
+}
+
+enum committed_image committed_image(struct committed *c, struct bytes key)
+{
+	return (enum committed_image)newest_of(c->images, key);
 }
 
 bool committed_has(struct committed *c, struct bytes txid)

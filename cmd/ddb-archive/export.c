@@ -373,7 +373,7 @@ static int run(struct export *e, const struct archive_options *o, const char *ta
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return record_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name", table);
-	if (reach > e->past.reach)
+	if (reach > 0)
 		e->past.reach = reach;
 	if (code == 0 && !read_filter(e))
 		code = record_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter", "table %s: the filter is of another version of ddb", table);

@@ -175,7 +175,18 @@ static bool has_ended(struct followed *f)
 	return true;
 }
 
-static void bring_up_to_date(struct archive *a, struct followed *f, char *const *options, const struct stop *stop)
+/* The latest entry of all tables.  Each must get as far, or a recovery to one time would leave that entry out. */
+static uint64_t newest_of_all(const struct followed *all)
+{
+	uint64_t time = 0;
+
+	for (const struct followed *f = all; f != NULL; f = f->hh.next)
+		if (f->begun && f->wanted && push_newest(&f->p) > time)
+			time = push_newest(&f->p);
+	return time;
+}
+
+static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options, const struct stop *stop)
 {
 	int code = 0;
 
@@ -183,6 +194,7 @@ static void bring_up_to_date(struct archive *a, struct followed *f, char *const 
 		code = push_begin(a, f->name, &f->p);
 		f->p.log_only = f->begun = true;
 	}
+	f->p.wanted = newest > f->reach ? newest : f->reach;
 	if (code == 0)
 		code = push_run(a, &f->p);
 	if (code == 0 && f->p.due && f->snapshot == 0)
@@ -232,11 +244,11 @@ int follow_run(struct archive *a, char *const *options)
 	if (reach_get(a, &reached.v, &reached.n) != 0)
 		return DDB_EXIT_UNAVAILABLE;
 	while (!stop_asked(&stop)) {
-		uint64_t until = clock_ms() + EVERY_MS;
+		uint64_t until = clock_ms() + EVERY_MS, newest = newest_of_all(all);
 
 		if (read_list(a, &all))
 			for (f = all; f != NULL && !stop_asked(&stop); f = f->hh.next)
-				bring_up_to_date(a, f, options, &stop);
+				bring_up_to_date(a, f, newest, options, &stop);
 		tell(a, all, &reached);
 		rest(all, until, &stop);
 	}

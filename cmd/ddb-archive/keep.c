@@ -61,7 +61,8 @@ const struct keep_range *keep_of(const struct keep *k, uint64_t group, uint64_t 
 
 struct times {
 	struct archive *a;
-	uint64_t table, *v;
+	uint64_t table;
+	struct keep_backup *v;
 	size_t n;
 	struct item_build one;
 	int code;
@@ -76,20 +77,22 @@ static bool take_backup(void *arg, const char *id)
 	if (code != 0 && code != DDB_EXIT_NEGATIVE)
 		t->code = code;
 	if (time > 0 && object_u64(item_build_view(&t->one), "Table") == t->table) {
+		uint64_t finished = object_u64(item_build_view(&t->one), "Finished");
+
 		t->v = mem_resize(t->v, (t->n + 1) * sizeof *t->v);
-		t->v[t->n++] = time;
+		t->v[t->n++] = (struct keep_backup){ time, finished > time ? finished : time };
 	}
 	return t->code == 0;
 }
 
 static int time_order(const void *pa, const void *pb)
 {
-	const uint64_t *a = pa, *b = pb;
+	const struct keep_backup *a = pa, *b = pb;
 
-	return *a < *b ? -1 : *a > *b;
+	return a->time < b->time ? -1 : a->time > b->time;
 }
 
-int keep_times(struct archive *a, uint64_t table, uint64_t **time, size_t *n)
+int keep_backups(struct archive *a, uint64_t table, struct keep_backup **out, size_t *n)
 {
 	struct times t = { .a = a, .table = table };
 	int code;
@@ -99,7 +102,7 @@ int keep_times(struct archive *a, uint64_t table, uint64_t **time, size_t *n)
 	item_build_fini(&t.one);
 	if (t.n > 1)
 		qsort(t.v, t.n, sizeof *t.v, time_order);
-	*time = t.v;
+	*out = t.v;
 	*n = t.n;
 	return code != 0 ? code : t.code;
 }

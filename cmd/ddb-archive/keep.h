@@ -21,8 +21,13 @@ int keep_load(struct archive *a, uint64_t table, uint64_t time, struct keep *out
 int keep_save(struct archive *a, uint64_t table, uint64_t time, const struct keep *k);
 void keep_fini(struct keep *k);
 
-/* The times of the table's backups, ascending; to be freed.  What is archived was complete up to each of them. */
-int keep_times(struct archive *a, uint64_t table, uint64_t **time, size_t *n);
+struct keep_backup {
+	uint64_t time;                           /* what is archived was complete up to then */
+	uint64_t finished;                       /* the entries up to then end the locks of that time */
+};
+
+/* The table's backups, ascending; to be freed. */
+int keep_backups(struct archive *a, uint64_t table, struct keep_backup **out, size_t *n);
 
 /* In any order; ranges that touch become one. */
 void keep_add(struct keep *k, uint64_t group, uint64_t from, uint64_t next);

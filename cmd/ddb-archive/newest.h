@@ -10,8 +10,8 @@
 struct newest;
 
 struct newest *newest_new(void);
-void newest_free(struct newest *n);
-void newest_note(struct newest *n, struct bytes key, uint64_t number);  /* number > 0, and higher than all before */
+void newest_free(struct newest *n);              /* NULL is fine */
+void newest_note(struct newest *n, struct bytes key, uint64_t number);  /* number > 0; it replaces the one before */
 uint64_t newest_of(struct newest *n, struct bytes key);                 /* 0: the key never came */
 
 #endif

@@ -47,7 +47,7 @@ static bool take_definition(struct past *out, struct bytes head)
 	past_fini(out);
 	if (!table_init(&out->table, object_bytes(head, "Definition")) || !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
 		return false;
-	out->committed = committed_new();
+	out->committed = committed_new(true);
 	out->group = mem_new(item_count(v.body) * sizeof *out->group + 1);
 	out->low = mem_new(item_count(v.body) * sizeof *out->low + 1);
 	out->high = mem_new(item_count(v.body) * sizeof *out->high + 1);
@@ -237,29 +237,46 @@ struct items {
 	struct replay log;
 	uint64_t number;                         /* versions seen so far */
 	struct newest *newest;
+	struct committed *own;                   /* by the log of this partition; NULL: locked items stay as they are */
 	struct key_hasher *hasher;
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
 };
 
-static int note_row(void *arg, const struct entry_row *row)
+static int note_row(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct items *i = arg;
 
-	newest_note(i->newest, row->key, ++i->number);
+	if (e->timestamp <= i->log.time)
+		newest_note(i->newest, row->key, ++i->number);
+	if (i->own != NULL)
+		committed_row(i->own, e, row);
 	return 0;
 }
 
-static int commit_row(void *arg, const struct entry_row *row)
+static bool own_waits(void *arg)
 {
-	committed_row(arg, row);
+	const struct items *i = arg;
+
+	return i->own != NULL && committed_waits(i->own);
+}
+
+static int commit_row(void *arg, const struct entry *e, const struct entry_row *row)
+{
+	committed_row(arg, e, row);
 	return 0;
+}
+
+static bool commit_waits(void *arg)
+{
+	return committed_waits(arg);
 }
 
 /*
  * Look for the snapshot to begin with; use returns DDB_EXIT_WINDOW if the log behind it has a gap.
  *
- * A snapshot shows no locks.  So one that is a little older than log->time is better: then the log has the locks of that time.
+ * A snapshot shows no locks.  Those of earlier versions may be as of a time at which there were some.  So one that is a little older than
+ * log->time is better: then the log has the locks of that time.
  */
 static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest,
 	int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
@@ -321,7 +338,7 @@ static int read_commits(struct items *i, struct replay *log, uint64_t slot, stru
 	return code;
 }
 
-/* Is an item new that is still locked?  The first one that asks has the log of all partitions read for that. */
+/* For a lock whose end has no commit timestamp.  The first one that asks has the log of all partitions read for that. */
 static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 {
 	struct committed *c = i->p->committed;
@@ -333,6 +350,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 			struct replay log = log_of(i->a, i->p, g, i->log.time);
 
 			log.row = commit_row;
+			log.goes_on = commit_waits;
 			log.arg = c;
 			code = with_snapshot(i, i->p, &log, read_commits);
 		}
@@ -341,18 +359,22 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 	return code;
 }
 
-static int emit_row(void *arg, const struct entry_row *row)
+static int emit_row(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct bytes image = row->image;
 	struct items *i = arg;
-	bool committed;
 	struct lock l;
 	int code = 0;
 
+	(void)e;
 	if (newest_of(i->newest, row->key) != ++i->number || (row->flags & ENTRY_ROW_DELETE))
 		return 0;
-	if (!i->p->alone && row->lock.n > 0 && lock_get(row->lock, &l) && l.kind != LOCK_CHECK) {
-		code = look_up_commit(i, l.txid, &committed);
+	if (i->own != NULL && row->lock.n > 0 && lock_get(row->lock, &l) && l.kind != LOCK_CHECK) {
+		enum committed_image which = committed_image(i->own, row->key);
+		bool committed = which == COMMITTED_NEW;
+
+		if (which == COMMITTED_UNKNOWN)
+			code = look_up_commit(i, l.txid, &committed);
 		if (code == 0 && committed)
 			image = l.image;
 	}
@@ -409,10 +431,12 @@ static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 	return code;
 }
 
-static int replay(struct items *i, uint64_t slot, int (*row)(void *arg, const struct entry_row *row))
+static int replay(struct items *i, uint64_t slot, int (*row)(void *arg, const struct entry *e, const struct entry_row *row),
+	bool (*goes_on)(void *arg))
 {
 	i->number = 0;
 	i->log.row = row;
+	i->log.goes_on = goes_on;
 	return replay_run(&i->log, slot);
 }
 
@@ -424,9 +448,11 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	(void)log;
 	i->newest = newest_new();
 	i->log.kept = &kept;
-	code = replay(i, slot, note_row);
+	if (i->own != NULL)
+		committed_begin(i->own, i->log.time);
+	code = replay(i, slot, note_row, own_waits);
 	if (code == 0)
-		code = replay(i, slot, emit_row);
+		code = replay(i, slot, emit_row, NULL);
 	i->log.kept = NULL;
 	replay_forget(&kept);
 	if (code == 0)
@@ -442,6 +468,7 @@ int past_items(struct archive *a, const struct past *p, size_t group, uint64_t t
 	int code;
 
 	i.log.arg = &i;
+	i.own = p->alone ? NULL : committed_new(false);
 	code = with_snapshot(&i, p, &i.log, read_items);
 	if (code == DDB_EXIT_WINDOW) {
 		when_print(&text, time);
@@ -449,6 +476,7 @@ int past_items(struct archive *a, const struct past *p, size_t group, uint64_t t
 			(const char *)p->table.name.p, (int)text.n, (const char *)text.p);
 	}
 	buf_fini(&text);
+	committed_free(i.own);
 	key_hasher_free(i.hasher);
 	return code;
 }
@@ -456,15 +484,17 @@ int past_items(struct archive *a, const struct past *p, size_t group, uint64_t t
 struct changed {
 	uint64_t from, until;
 	struct newest *out;
-	const struct replay *log;
 };
 
-static int note_change(void *arg, const struct entry_row *row)
+/* An item that is locked at `from` may be committed before `until`, and finished after it.  Then no entry between the two has it. */
+static int note_change(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct changed *c = arg;
 
-	if (c->log->seen > c->from)
-		newest_note(c->out, row->key, c->log->seen);
+	if (e->timestamp > c->from)
+		newest_note(c->out, row->key, e->commit > c->from ? e->commit : e->timestamp);
+	else if (row->lock.n > 0)
+		newest_note(c->out, row->key, c->from + 1);
 	return 0;
 }
 
@@ -477,13 +507,12 @@ static int read_changed(struct items *i, struct replay *log, uint64_t slot, stru
 	(void)head;
 	all.time = c->until;
 	all.newest = false;                              /* before `from`, but not before `until` */
-	c->log = &all;
 	return replay_run(&all, slot);
 }
 
 int past_changed(struct archive *a, const struct past *p, size_t group, uint64_t from, uint64_t until, struct newest *out)
 {
-	struct changed c = { from, until, out, NULL };
+	struct changed c = { from, until, out };
 	struct replay log = log_of(a, p, group, from);
 	int code;
 

@@ -38,7 +38,7 @@ int past_begins(struct archive *a, const struct past *p, uint64_t *time);
  */
 int past_items(struct archive *a, const struct past *p, size_t group, uint64_t time, int (*each)(void *arg, struct bytes item), void *arg);
 /*
- * Note in `out` when each key of a partition was last written, if that was after `from`, up to `until`.  The item may be as before.
+ * Note in `out` when each key of a partition was last written, if that was after `from`, up to `until`.  Others may be noted, too.
  * DDB_EXIT_WINDOW: the archive has a gap there.
  */
 int past_changed(struct archive *a, const struct past *p, size_t group, uint64_t from, uint64_t until, struct newest *out);

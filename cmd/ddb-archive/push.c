@@ -4,12 +4,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clock.h"
 #include "exit.h"
 #include "fault.h"
+#include "leader.h"
 #include "lineage.h"
 #include "log.h"
 #include "mem.h"
 #include "push_part.h"
+#include "reach.h"
+
+#define AGAIN_MS_MAX 200
+#define LAG_US 10000000u                         /* so much a partition may be behind until the next push_run */
 
 static void put_partitions(const struct place *p, struct item_build *b)
 {
@@ -201,7 +207,7 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 	enum result r = place_find(a->link, &a->cluster, table, &p->place);
 
 	p->chain = NULL;
-	p->version = p->reach = p->told = p->floor = 0;
+	p->version = p->reach = p->confirmed = p->told = p->floor = 0;
 	if (r == RESULT_OK)
 		return begin(a, p);
 	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
@@ -274,11 +280,16 @@ int push_run(struct archive *a, struct push *p)
 	if (code == 0 && p->version != p->place.table.version)
 		code = put_definition(a, p);
 	p->due = false;
-	/* Snapshots take a while.  The partitions that came before them are then archived up to an earlier time than the snapshots show. */
-	for (int pass = 0; pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p)); pass++)
+	p->confirmed = 0;
+	/* Snapshots take a while, and clocks differ.  So some partitions may be archived up to an earlier time than others have entries of. */
+	for (int pass = 0; pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p) || reach + LAG_US < p->wanted); pass++) {
 		code = push_parts(a, p, &reach);
+		if (push_newest(p) > p->wanted && !p->final)
+			p->wanted = push_newest(p);
+	}
 	if (code != 0 || reach < begins(p))
 		return code;
+	p->confirmed = reach;
 	if (reach > p->reach)
 		p->reach = reach;
 	/* First how far the archive goes, then where it begins: an archive that has a beginning always has an end. */
@@ -299,15 +310,79 @@ void push_end(struct push *p)
 	p->chain = NULL;
 }
 
+/* --- a time that is final ----------------------------------------------------------------------------------------- */
+
+uint64_t push_newest(const struct push *p)
+{
+	uint64_t time = 0;
+
+	for (size_t i = 0; i < p->place.parts; i++) {
+		time = p->chain[i].time > time ? p->chain[i].time : time;
+		time = p->chain[i].snapshot_time > time ? p->chain[i].snapshot_time : time;
+	}
+	return time;
+}
+
+/* Push until all leaders have confirmed p->wanted, or any time if `any`.  Locks and splits take a moment. */
+static int run_until(struct archive *a, struct push *p, bool any)
+{
+	uint64_t end = 0;
+
+	for (unsigned i = 1;; i++) {
+		int code = push_run(a, p);
+
+		if (code != 0 || (p->confirmed > 0 && (any || p->confirmed >= p->wanted)))
+			return code;
+		end = end == 0 ? clock_ms() + LEADER_LOCK_MS : end;
+		if (clock_ms() >= end) {
+			log_err("table %.*s: %s", (int)p->place.table.name.n, (const char *)p->place.table.name.p, leader_why(RESULT_CONFLICT));
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		link_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
+	}
+}
+
+/* An acknowledged write is chosen, and so are all entries of an acknowledged transaction.  So after one push the archive has their times. */
+static int choose_time(struct archive *a, struct push *p, uint64_t *time)
+{
+	int code = run_until(a, p, true);
+
+	if (code == 0)
+		code = reach_of(a, p->place.table.id, time);
+	*time = p->reach > *time ? p->reach : *time;
+	*time = push_newest(p) > *time ? push_newest(p) : *time;
+	return code;
+}
+
+int push_settle(struct archive *a, struct push *p, uint64_t *time)
+{
+	bool choose = *time == 0;
+	int code;
+
+	do {
+		p->final = false;
+		code = choose ? choose_time(a, p, time) : 0;
+		p->wanted = *time;
+		p->final = true;
+		if (code == 0)
+			code = run_until(a, p, false);
+	} while (code == 0 && choose && *time < p->floor);       /* there was a gap meanwhile */
+	return code;
+}
+
+uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time)
+{
+	char *name = mem_fmt("%.*s", (int)table.n, (const char *)table.p);
+	struct push p = { .reach = 0 };
+	bool done = place_is_reached(a->link, &a->cluster) && place_find(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
+		(id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
+
+	push_end(&p);
+	free(name);
+	return done ? time : 0;
+}
+
 uint64_t push_now(struct archive *a, const char *table)
 {
-	uint64_t reach = 0;
-	struct push p = { .reach = 0 };
-
-	if (!place_is_reached(a->link, &a->cluster) || place_find(a->link, &a->cluster, table, &p.place) != RESULT_OK)
-		return 0;
-	if (begin(a, &p) == 0 && push_run(a, &p) == 0)
-		reach = p.reach;
-	push_end(&p);
-	return reach;
+	return push_until(a, bytes_str(table), 0, 0);
 }

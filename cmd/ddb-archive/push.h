@@ -10,6 +10,9 @@ struct push {                                    /* of one table; it may be push
 	struct chain *chain;                     /* one a partition */
 	uint64_t version;                        /* of the definition that is archived */
 	uint64_t reach;                          /* all partitions are archived up to this time, in microseconds since 1970 */
+	uint64_t confirmed;                      /* the same, as the leaders said in the last push_run; 0: not all did */
+	uint64_t wanted;                         /* a partition whose time is earlier is advanced to this one; the caller may raise it */
+	bool final;                              /* and so is one whose log has no entry that is as late */
 	uint64_t told;                           /* and the archive says so up to this one */
 	uint64_t floor;                          /* since then it has no gap */
 	bool snapshot;                           /* set by the caller: take one of each partition that has changed since the last */
@@ -23,10 +26,18 @@ int push_run(struct archive *a, struct push *p);         /* all that was written
 int push_tell(struct archive *a, struct push *p);        /* say in the archive up to which time it is complete */
 void push_end(struct push *p);
 
+uint64_t push_newest(const struct push *p);      /* no archived entry or snapshot is later */
 /*
- * Archive what was written until now, if the table is still there.  Returns the time up to which that is done; 0: not at all.
+ * Make the archive final up to *time: it has all writes and transactions up to then, and no others can get such a time, whatever clocks do.
+ * *time = 0: a time is chosen that is later than all writes that were acknowledged before.  0, or an exit code after saying why.
+ */
+int push_settle(struct archive *a, struct push *p, uint64_t *time);
+
+/*
+ * push_settle for a table that may be gone.  Returns the time up to which that is done; 0: not at all.  id: the table's; 0: any.
  * A table that is gone, or a cluster that is down, is no mistake here: then the archive ends earlier.
  */
-uint64_t push_now(struct archive *a, const char *table);
+uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time);
+uint64_t push_now(struct archive *a, const char *table);         /* the same with id and time 0 */
 
 #endif

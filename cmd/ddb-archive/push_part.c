@@ -5,6 +5,7 @@
 #include "clock.h"
 #include "entry.h"
 #include "exit.h"
+#include "leader.h"
 #include "log.h"
 #include "reach.h"
 #include "snapshot.h"
@@ -19,7 +20,7 @@
 static int no_answer(const struct push_part *o, enum result r)
 {
 	log_err("table %.*s, partition %" PRIu64 ": %s", (int)o->p->place.table.name.n, (const char *)o->p->place.table.name.p, o->at->group,
-		r == RESULT_UNAVAILABLE ? "no node answers" : result_info(r)->name);
+		leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -101,17 +102,10 @@ static void keep_logs(const struct push_part *o)
 struct reading {
 	struct buf entries;
 	uint64_t upto;                           /* what was chosen at the first question; later entries can wait */
-	uint64_t chosen, time;                   /* as the leader said last */
+	uint64_t time;                           /* with these, the log is complete up to then */
 	uint64_t lost;                           /* no log has the entries behind these, up to that slot; 0: they have */
 	bool split;                              /* some of the keys are another partition's, which is not known yet */
 };
-
-static bool is_split(const struct push_part *o, struct bytes partition)
-{
-	struct msg_partition m;
-
-	return partition.n > 0 && msg_get_partition(partition, &m, MSG_VERSION) && !bytes_eq(m.high, o->at->high);
-}
 
 static uint64_t count(struct bytes entries)
 {
@@ -145,10 +139,9 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			code = DDB_EXIT_NEGATIVE;
 			break;
 		}
-		to->chosen = m.chosen;
-		to->time = m.time;
-		to->split |= is_split(o, m.partition);
+		to->split |= leader_is_split(o->at, m.partition);
 		to->upto = to->upto == 0 ? m.chosen : to->upto;
+		to->time = m.chosen == to->upto ? m.time : to->time;
 		if (from <= m.chosen && (m.first > from || m.entries.n == 0)) {
 			uint64_t begins = m.first > from ? m.first : m.chosen + 1;
 			bool lost;
@@ -188,7 +181,7 @@ static int push_log(const struct push_part *o, uint64_t *reach)
 		else if (code == 0 && r.lost > 0)
 			code = lose(o, r.lost);
 	} while (code == 0 && o->c->next <= r.upto);
-	*reach = r.split ? 0 : o->c->next > r.chosen && r.time > o->c->time ? r.time : o->c->time;
+	*reach = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
 	return code;
 }
@@ -223,13 +216,28 @@ int push_part_check(const struct push_part *o)
 	return code;
 }
 
+/* Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader, whose clock is behind. */
+static bool is_behind(const struct push_part *o, uint64_t reach)
+{
+	return o->c->time < o->p->wanted && (o->p->final || reach < o->p->wanted);
+}
+
+static int advance(const struct push_part *o, uint64_t *reach)
+{
+	uint64_t newest;
+	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->place.table.id, o->at }, o->p->wanted, &newest);
+
+	return r == RESULT_OK ? push_log(o, reach) : no_answer(o, r);
+}
+
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */
 
-static bool is_due(const struct push_part *o)
+/* now: by the leader's clock. */
+static bool is_due(const struct push_part *o, uint64_t now)
 {
 	const struct chain *c = o->c;
 	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
-	bool wanted = o->p->snapshot || clock_wall_us() > c->snapshot_time + SNAPSHOT_AFTER_US;
+	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
 
 	return c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most || (c->next > c->snapshot && wanted);
 }
@@ -278,11 +286,14 @@ int push_part_run(const struct push_part *o, uint64_t *reach)
 {
 	int code = 0;
 
+	*reach = 0;
 	if (o->c->next > 0)
 		code = push_log(o, reach);
-	if (code == 0 && is_due(o) && o->p->log_only) {
+	if (code == 0 && o->c->next > 0 && is_behind(o, *reach))
+		code = advance(o, reach);
+	if (code == 0 && is_due(o, *reach) && o->p->log_only) {
 		o->p->due = true;
-	} else if (code == 0 && is_due(o)) {
+	} else if (code == 0 && is_due(o, *reach)) {
 		code = take_snapshot(o);
 		if (code == 0)
 			code = push_log(o, reach);

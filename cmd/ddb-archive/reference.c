@@ -34,17 +34,22 @@ void reference_add(struct tally *t, struct bytes item)
 
 /*
  * item has a row for each key that has an item or is locked; what is missing is NULL.  txid: of the transaction that has locked it, and after:
- * the item as that one leaves it.  committed: the transactions of which some item is seen to have become what they wanted.
+ * the item as that one leaves it.  waits: the end of that lock is yet to come.  committed: the transactions of which some item is seen to have
+ * become what they wanted in time, or has a commit timestamp that is in time.
  */
 static const char schema[] = "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
-	"CREATE TABLE item (key BLOB PRIMARY KEY, item BLOB, txid BLOB, after BLOB) WITHOUT ROWID;"
+	"CREATE TABLE item (key BLOB PRIMARY KEY, item BLOB, txid BLOB, after BLOB, waits INT) WITHOUT ROWID;"
+	"CREATE INDEX waiting ON item (key) WHERE waits;"
 	"CREATE TABLE committed (txid BLOB PRIMARY KEY) WITHOUT ROWID; BEGIN";
 
-enum { COMMIT, PUT, STATEMENTS };
+enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
 
 static const char *const statements[STATEMENTS] = {
 	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND item IS NOT ?2",
-	"REPLACE INTO item VALUES (?1, ?2, ?3, ?4)",
+	"REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
+	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
+	"UPDATE item SET waits = 0 WHERE key = ?1",
+	"SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
 };
 
 static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE item END AS now FROM item)"
@@ -57,6 +62,7 @@ struct replay {
 	const struct past *p;
 	struct bytes low, high;                  /* of the partition: its parent's log has other keys, too */
 	uint64_t time, next;                     /* next: the slot that is to be applied */
+	uint64_t parted;                         /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
 	sqlite3 *db;
 	sqlite3_stmt *s[STATEMENTS];
 	struct key_hasher *hasher;
@@ -92,6 +98,18 @@ static int run(struct replay *r, size_t which, const struct bytes *v, int n)
 	rc = sqlite3_step(s);
 	sqlite3_reset(s);
 	return rc == SQLITE_DONE ? 0 : failed(r);
+}
+
+/* Is an item of this partition locked?  The partitions come in the order of their keys. */
+static bool waits(struct replay *r)
+{
+	sqlite3_stmt *s = r->s[WAITS];
+	bool any;
+
+	sqlite3_bind_blob(s, 1, r->low.n > 0 ? r->low.p : (const uint8_t *)"", (int)r->low.n, SQLITE_STATIC);
+	any = sqlite3_step(s) == SQLITE_ROW;
+	sqlite3_reset(s);
+	return any;
 }
 
 static int count(struct replay *r, struct tally *out)
@@ -172,6 +190,14 @@ static int take_row(struct replay *r, const struct entry_row *row)
 	return code == 0 ? run(r, PUT, v, 4) : code;
 }
 
+/* A row that is later than the time.  It counts only if it ends a lock of then. */
+static int take_later_row(struct replay *r, const struct entry *e, const struct entry_row *row)
+{
+	int code = e->commit > 0 && e->commit <= r->time ? run(r, COMMIT_LATER, &row->key, 1) : 0;
+
+	return code == 0 && row->lock.n == 0 ? run(r, END, &row->key, 1) : code;
+}
+
 static int take_log(struct replay *r, struct bytes head, struct bytes data)
 {
 	uint64_t slot = object_u64(head, "First");
@@ -189,10 +215,10 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 			return DDB_EXIT_NEGATIVE;
 		}
 		r->next = slot + 1;
-		r->over = e.timestamp > r->time;
+		r->over = e.timestamp > r->parted || (e.timestamp > r->time && !waits(r));
 		for (rows = r->over ? BYTES_NONE : e.rows; code == 0 && entry_row_next(&rows, &row);)
 			if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
-				code = take_row(r, &row);
+				code = e.timestamp > r->time ? take_later_row(r, &e, &row) : take_row(r, &row);
 	}
 	return code;
 }
@@ -205,11 +231,12 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
  */
 static int choose(const struct replay *r, const struct inventory_snapshot **out)
 {
-	const struct inventory_snapshot *last = inventory_at(r->g, r->time), *s = last;
+	uint64_t time = r->time < r->parted ? r->time : r->parted;
+	const struct inventory_snapshot *last = inventory_at(r->g, time), *s = last;
 	struct keep keep = { .n = 0 };
 	int code = r->i->pruned > 0 ? keep_load(r->a, r->i->table, r->i->pruned, &keep) : 0;
 
-	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > r->time) && !s->begins && s > r->g->snapshot && s[-1].read &&
+	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > time) && !s->begins && s > r->g->snapshot && s[-1].read &&
 	       s[-1].slot == s->previous && keep_of(&keep, r->g->group, s[-1].slot) == keep_of(&keep, r->g->group, s->slot))
 		s--;
 	*out = s;
@@ -223,7 +250,7 @@ static int replay(struct replay *r);
 static int replay_parent(struct replay *r)
 {
 	const struct inventory_group *g = r->g;
-	uint64_t time = r->time;
+	uint64_t parted = r->parted;
 	struct lineage l;
 	int code;
 
@@ -232,9 +259,9 @@ static int replay_parent(struct replay *r)
 		r->g = g;
 		return DDB_EXIT_NEGATIVE;
 	}
-	r->time = time < l.time ? time : l.time;
+	r->parted = l.time;
 	code = replay(r);
-	r->time = time;
+	r->parted = parted;
 	r->g = g;
 	return code;
 }
@@ -272,7 +299,7 @@ static int replay(struct replay *r)
 
 int reference_tally(struct archive *a, const struct inventory *i, const struct past *p, uint64_t time, struct tally *out)
 {
-	struct replay r = { .a = a, .i = i, .p = p, .time = time, .hasher = key_hasher_new() };
+	struct replay r = { .a = a, .i = i, .p = p, .time = time, .parted = UINT64_MAX, .hasher = key_hasher_new() };
 	int code = open_tables(&r);
 
 	*out = (struct tally){ .items = 0 };

@@ -11,6 +11,7 @@
 #include "log.h"
 #include "mem.h"
 #include "object.h"
+#include "push.h"
 
 /* The table keeps clients out as long as its definition has `Restore`; so it is never seen half full. */
 static int create(struct archive *a, const struct past *p, uint64_t time, const char *name, bool whole)
@@ -83,6 +84,16 @@ static int take_item(void *arg, struct bytes item)
 	return fill_item(f->fill, item);
 }
 
+/* The time of a backup is final.  Another one may only have been promised by the leaders of that moment. */
+static void settle(struct archive *a, struct bytes restore)
+{
+	struct past p = { .groups = 0 };
+
+	if (object_bytes(restore, "Backup").n == 0 && past_table(a, object_u64(restore, "Table"), &p) == 0)
+		push_until(a, p.table.name, p.table.id, object_u64(restore, "Time"));
+	past_fini(&p);
+}
+
 /* restore: the attribute of the table's definition. */
 static int fill_from(struct archive *a, const struct place *to, struct bytes restore)
 {
@@ -104,7 +115,8 @@ static int fill_from(struct archive *a, const struct place *to, struct bytes res
 	return code;
 }
 
-static int fill_locked(struct archive *a, const char *name)
+/* settled: the caller has seen to it that the time is final, or the source is not in this cluster. */
+static int fill_locked(struct archive *a, const char *name, bool settled)
 {
 	struct place to;
 	enum result found = place_find(a->link, &a->cluster, name, &to);
@@ -115,8 +127,11 @@ static int fill_locked(struct archive *a, const char *name)
 		log_err("table %s: %s", name, found == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
 		return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
-	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore))
+	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
+		if (!settled)
+			settle(a, restore.body);
 		code = finish(a, name, fill_from(a, &to, restore.body));
+	}
 	place_fini(&to);
 	return code;
 }
@@ -127,7 +142,7 @@ int remake_fill(struct archive *a, const char *name)
 
 	if (fd < 0)
 		return DDB_EXIT_BUSY;
-	code = fill_locked(a, name);
+	code = fill_locked(a, name, false);
 	close(fd);
 	return code;
 }
@@ -143,7 +158,7 @@ int remake_table(struct archive *a, const struct past *p, uint64_t time, const c
 	}
 	code = create(a, p, time, name, whole);
 	if (code == 0)
-		code = fill_locked(a, name);
+		code = fill_locked(a, name, true);
 	close(fd);
 	return code;
 }

@@ -61,6 +61,11 @@ static enum repo_result read_segment(struct replay *r, const char *name, struct 
 	return got;
 }
 
+static bool is_wanted(const struct replay *r, uint64_t time)
+{
+	return time <= r->time || (r->goes_on != NULL && r->goes_on(r->arg));
+}
+
 /* The entries from slot `first` on; those that another segment has given already are skipped. */
 static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 {
@@ -78,13 +83,13 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 		}
 		if (slot < r->next)
 			continue;
-		r->over = e.timestamp > r->until;
+		r->over = e.timestamp > r->parted || !is_wanted(r, e.timestamp);
 		r->seen = e.timestamp;
 		if (r->over || e.type != ENTRY_WRITE)
 			continue;
 		for (rest = e.rows; code == 0 && entry_row_next(&rest, &row);)
 			if (!key_is_system(row.key) && key_local(row.key) == 0 && replay_has(r, row.key))
-				code = r->row(r->arg, &row);
+				code = r->row(r->arg, &e, &row);
 	}
 	return code;
 }
@@ -92,21 +97,21 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 /* Is there a backup as of that time?  Then the archive was complete up to it. */
 static bool is_backup(const struct replay *r)
 {
-	uint64_t *time;
+	struct keep_backup *backup;
 	bool found = false;
 	size_t n;
 
-	if (keep_times(r->a, r->table, &time, &n) == 0)
+	if (keep_backups(r->a, r->table, &backup, &n) == 0)
 		for (size_t i = 0; i < n; i++)
-			found |= time[i] == r->time;
-	free(time);
+			found |= backup[i].time == r->time;
+	free(backup);
 	return found;
 }
 
 /* The next entry is missing.  known: it is later than that. */
 static void gap(struct replay *r, uint64_t known)
 {
-	r->over = r->until <= known || r->seen == r->until || (r->newest && is_backup(r));
+	r->over = r->until <= known || r->seen == r->parted || (r->seen >= r->time && !is_wanted(r, UINT64_MAX)) || (r->newest && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
@@ -236,11 +241,13 @@ static void look_behind(struct replay *r, const char *group)
 	free(after);
 }
 
-/* One log, from that slot on.  since: no segment that begins before that slot has it. */
-static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since)
+/* One log, from that slot on.  since: no segment that begins before that slot has it.  left: so many splits follow. */
+static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, size_t left)
 {
 	char *group = archive_group(r->a, r->table, of);
 
+	r->parted = left > 0 ? r->split[left - 1].time : UINT64_MAX;
+	r->until = r->parted < r->time ? r->parted : r->time;
 	r->next = slot;
 	r->over = false;
 	r->code = 0;
@@ -259,11 +266,8 @@ int replay_run(struct replay *r, uint64_t slot)
 	size_t left = r->splits;
 
 	r->seen = 0;
-	r->until = left > 0 && r->split[left - 1].time < r->time ? r->split[left - 1].time : r->time;
-	run(r, r->group, slot, r->since);
-	while (r->code == 0 && left-- > 0 && r->split[left].time < r->time) {
-		r->until = left > 0 && r->split[left - 1].time < r->time ? r->split[left - 1].time : r->time;
-		run(r, r->split[left].group, r->split[left].first, r->split[left].first);
-	}
+	run(r, r->group, slot, r->since, left);
+	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1))
+		run(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
 	return r->code;
 }

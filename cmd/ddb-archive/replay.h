@@ -29,16 +29,18 @@ struct replay {
 	} split[REPLAY_SPLITS_MAX];              /* the newest first: the last one follows `group` */
 	size_t splits;
 	/* Called for every row of an item, in order; not for those of indexes and of the partition itself.  Not 0: an exit code that ends this. */
-	int (*row)(void *arg, const struct entry_row *row);
+	int (*row)(void *arg, const struct entry *e, const struct entry_row *row);
+	bool (*goes_on)(void *arg);              /* is the next entry wanted, though it is later than `time`?  NULL: none is */
 	void *arg;
 	struct replay_kept *kept;                /* NULL: none are kept */
 	bool newest;                             /* it begins with the newest snapshot before that time */
 	uint64_t since;                          /* the slot of the snapshot before the one with which it begins; 0: there is none */
-	uint64_t seen;                           /* time of the last entry: while row is called, of its entry */
 	/* private */
+	uint64_t seen;                           /* time of the last entry */
 	uint64_t next;                           /* the slot that must follow */
-	uint64_t until;                          /* time, or that of the split after which another log goes on */
-	bool over;                               /* an entry came that is later than that */
+	uint64_t parted;                         /* the time of the split after which another log goes on; UINT64_MAX: there is none */
+	uint64_t until;                          /* the earlier of that and `time` */
+	bool over;                               /* an entry came that is not wanted */
 	bool missing;                            /* a segment came that begins behind `next`, or says that no log had these entries */
 	uint64_t known;                          /* then: they are later than that */
 	int code;

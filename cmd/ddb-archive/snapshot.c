@@ -6,11 +6,12 @@
 
 #include "clock.h"
 #include "exit.h"
+#include "leader.h"
 #include "log.h"
 #include "mem.h"
 
 #define PAGE_BYTES (1u << 20)
-#define TIME_TRIES 100
+#define STALLED_TRIES 50                         /* about a second */
 
 struct taking {
 	struct archive *a;
@@ -30,7 +31,7 @@ struct taking {
 static int fail(const struct taking *t, enum result r)
 {
 	log_err("table %.*s, partition %" PRIu64 ": a snapshot ends early: %s", (int)t->p->table.name.n, (const char *)t->p->table.name.p,
-		t->part->group, result_info(r)->name);
+		t->part->group, leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -117,24 +118,27 @@ static int read_all(struct taking *t)
 	return code;
 }
 
-/* A time that no item here is newer than.  From then on, the snapshot can be brought to any moment. */
+/*
+ * A time that no item here is newer than.  From then on, the snapshot can be brought to any moment.  It shows no locks, so it waits until all
+ * that were taken before its slot have ended.
+ */
 static enum result read_time(struct taking *t, uint64_t *time)
 {
-	struct msg_log_part m = { .time = 0 };
-	enum result r = RESULT_OK;
-	struct buf q = { 0 };
+	const struct leader l = { t->a->link, t->p->table.id, t->part };
+	uint64_t end = clock_ms() + LEADER_LOCK_MS, newest, complete = 0;
+	enum result r = leader_advance(&l, 0, &newest);
 
-	msg_put_log_read(&q, &(struct msg_log_read){ .group = t->part->group, .table = t->p->table.id, .from = t->slot, .consistent = 1 },
-		MSG_VERSION);
-	for (unsigned i = 0; i < TIME_TRIES && r == RESULT_OK && m.time == 0; i++) {
+	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
 		link_rest(t->a->link, i);
-		r = place_ask(t->a->link, t->part, MSG_log_read, buf_view(&q), &t->answer);
-		if (r == RESULT_OK && !msg_get_log_part(buf_view(&t->answer), &m, MSG_VERSION))
-			r = RESULT_INTERNAL;
+		if (i == STALLED_TRIES)                  /* the next leader may have an earlier time */
+			r = leader_advance(&l, newest, time);
+		if (r == RESULT_OK)
+			r = clock_ms() < end ? leader_complete(&l, t->slot, &complete) : RESULT_CONFLICT;
 	}
-	buf_fini(&q);
-	*time = m.time;
-	return r == RESULT_OK && m.time == 0 ? RESULT_UNAVAILABLE : r;
+	if (r == RESULT_OK)
+		r = leader_advance(&l, 0, &newest);
+	*time = newest > complete ? newest : complete;
+	return r;
 }
 
 static int end(struct taking *t, uint64_t *time)

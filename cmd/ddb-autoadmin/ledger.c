@@ -36,6 +36,10 @@ void ledger_make(struct aa *a, uint64_t conn, uint64_t rid)
 	struct item_build b;
 	struct buf request = { 0 };
 
+	if (!level_may(a, LEVEL_COMMIT_TIMES) && a->rising) {    /* so that the first transaction has a commit timestamp, too */
+		tables_answer(a, conn, rid, RESULT_IN_USE, "the level is being raised", BYTES_NONE, false);
+		return;
+	}
 	item_build_init(&b);
 	define(&b);
 	msg_put_admin(&request, &(struct msg_admin){ .verb = BYTES_LIT("create"), .body = item_build_view(&b) },

@@ -82,6 +82,9 @@ static void on_done(struct aa *a, void *arg, enum result result)
 	if (result == RESULT_OK) {
 		a->level = r->level;
 		log_info("the cluster is at level %u from now on", a->level);
+		for (size_t i = 0; i < a->nnodes; i++)
+			if (nodes_up(a->node[i]))
+				level_tell(a, a->node[i]);
 		if (r->conn != 0)
 			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at level %u", a->level);
 		else

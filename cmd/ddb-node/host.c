@@ -429,6 +429,8 @@ static void take_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 
 	if (msg_get_level(body, &m, MSG_VERSION))
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : note_level(h, m.level);
+	if (r == RESULT_OK)
+		service_raise_level(h->node, m.level);
 	b = net_answer(h->d->net, conn, rid, MSG_done);
 	if (b == NULL)
 		return;
@@ -602,6 +604,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
 	options.replica.boot_id = h->boot_id;
+	options.service.level = h->d->cluster.level;
 	h->overdue_us = options.replica.lease_us / 2;
 	io = wal_disk_io(h->disk);
 	store = store_runs_store(h->stores);

@@ -57,6 +57,7 @@ struct router {
 	size_t held_bytes;                       /* against ROUTER_HELD_BYTES_MAX */
 	unsigned tx_behind;                      /* answered transactions whose row in the ledger is not marked as done yet */
 	void (*tx_idle)(struct router *r);       /* called when tx_behind becomes 0; NULL: nobody waits */
+	uint64_t ledger_us, ledger_at_us;        /* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
 	struct router_metrics metrics;
 	struct throttle *throttle;               /* holds tables to their provisioned throughput; NULL: nobody does */
 	struct heat *heat;                       /* NULL: nobody counts */

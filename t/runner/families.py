@@ -70,6 +70,13 @@ def tsan(depth: Depth) -> Plan:
     return units("tsan", "tsan", re.sub("#.*", "", Path("t/tsan").read_text()).split(), depth)
 
 
+def mutants(_: Depth) -> Plan:
+    patches = [str(path) for path in files("t/unit/mutants/*.patch")]
+    finders = {re.findall(r"^Found by: (.*)", Path(patch).read_text(), re.MULTILINE)[0] for patch in patches}
+    return Plan([Job("mutants", "mutants", ["t/mutants/run", *patches], computes=True, env={"MUTANT_SEEDS": "1"})],
+                [f"build/rel/{finder}" for finder in sorted(finders)])
+
+
 def fuzz(depth: Depth) -> Plan:
     """The quick check counts inputs, not seconds, so that it tries the same ones on every machine."""
     plan, seconds = Plan([]), os.environ.get("FUZZ_SECONDS", "" if depth == Depth.QUICK else "2")
@@ -136,6 +143,7 @@ FAMILIES = [
            "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
     Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
            soak="another seed each time"),
+    Family("mutants", Depth.ALL, mutants, "bugs against backups and commit timestamps (t/unit/mutants), which unit tests must find"),
     Family("tsan", Depth.ALL, tsan, "the tests named in t/tsan, with ThreadSanitizer"),
     Family("fuzz", Depth.QUICK, fuzz, f"t/fuzz/*.c with sanitizers: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
            "FUZZ_SECONDS a target (2)", "libFuzzer, FUZZ_SECONDS a target (600)"),

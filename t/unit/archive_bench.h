@@ -164,7 +164,7 @@ static inline const char *items_at(uint64_t time)
 	uint64_t group[] = { 7, 8 };
 	struct bytes none[] = { BYTES_NONE, BYTES_NONE };
 	struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
-		.group = group, .low = none, .high = none, .groups = 2, .committed = committed_new() };
+		.group = group, .low = none, .high = none, .groups = 2, .committed = committed_new(true) };
 	struct buf b = { 0 };
 	int code = past_items(&bench, &p, bench_group - 7, time, print_item, &b);
 

@@ -99,7 +99,7 @@ static void check_at(uint64_t time)
 	struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
 	struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
 				     .definition = item_build_view(&definition) },
-		.group = group, .low = low, .high = high, .groups = 2, .committed = committed_new() };
+		.group = group, .low = low, .high = high, .groups = 2, .committed = committed_new(true) };
 
 	for (size_t g = 0; g < 2; g++)
 		CHECK_INT(past_items(&bench, &p, g, time, take, values), 0);

@@ -277,7 +277,7 @@ static void finish(struct bytes txid, const char *key)
 
 	key_begin(&k, w.hasher, (struct value){ .tag = ITEM_S, .body = bytes_str(key) });
 	buf_lenbytes(&keys, buf_view(&k));
-	msg_put_tx_finish(&b, &(struct msg_tx_finish){ BASE, TABLE, txid, 1, buf_view(&keys) }, MSG_VERSION);
+	msg_put_tx_finish(&b, &(struct msg_tx_finish){ BASE, TABLE, txid, 1, buf_view(&keys), 0 }, MSG_VERSION);
 	node_request(leader(BASE)->n, 1, 1, MSG_tx_finish, buf_view(&b), w.now);
 	run(10 * STEP_US);
 	buf_fini(&b);

@@ -271,7 +271,7 @@ static void finish(bool commit, const char *const *items, size_t n)
 		base_key(item(items[i]), &key);
 		buf_lenbytes(&keys, buf_view(&key));
 	}
-	msg_put_tx_finish(&b, &(struct msg_tx_finish){ G, G, TX, commit, buf_view(&keys) }, MSG_VERSION);
+	msg_put_tx_finish(&b, &(struct msg_tx_finish){ G, G, TX, commit, buf_view(&keys), 0 }, MSG_VERSION);
 	buf_fini(&keys);
 	buf_fini(&key);
 	request_of(leader(), MSG_tx_finish, &b);

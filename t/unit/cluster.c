@@ -121,7 +121,7 @@ TEST(says_which_line_is_wrong)
 		{ "", "line 0: no format line" },
 		{ "cluster 000102030405060708090a0b0c0d0e0f\n", "line 1: the first line is to be: format 1" },
 		{ "format 1\n", "line 1: no cluster line" },
-		{ "format 3\nwhatever\n", "line 1: made by a newer version of ddb, whose format this one cannot read" },
+		{ "format 4\nwhatever\n", "line 1: made by a newer version of ddb, whose format this one cannot read" },
 		{ "format 1\nformat 1\n", "line 2: a second format" },
 		{ "format 01\n", "line 1: format takes one number" },
 		{ "format 1\ncluster 0001\n", "line 2: cluster takes 32 hexadecimal digits" },

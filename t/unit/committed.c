@@ -1,5 +1,6 @@
 /* committed, past: items that a transaction holds are restored as it ended, if it had been committed by then. */
 #include "archive_bench.h"
+#include "exit.h"
 #include "lock.h"
 
 static const uint8_t tx1[LOCK_TXID_N] = { 1 }, tx2[LOCK_TXID_N] = { 2 };
@@ -31,6 +32,25 @@ static void add_lock(struct buf *list, uint64_t slot, const uint8_t *tx, uint8_t
 	buf_fini(&e);
 	buf_fini(&k);
 	buf_fini(&lock);
+}
+
+/* The entry that ends such a lock by a commit. */
+static void add_commit(struct buf *list, uint64_t slot, uint64_t commit, const char *key, uint64_t v)
+{
+	struct buf e = { 0 }, k = { 0 };
+	struct item_build b;
+
+	item_build_init(&b);
+	item_of(&b, key, v);
+	key_of(item_build_view(&b), &k);
+	buf_room(&e, ENTRY_WRITE_ROOM);
+	e.n = ENTRY_WRITE_ROOM;
+	entry_put_row(&e, &(struct entry_row){ .flags = v > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE, .key = buf_view(&k),
+		.image = v > 0 ? item_build_view(&b) : BYTES_NONE });
+	buf_lenbytes(list, entry_write_around(&e, slot * 1000, commit, 1));
+	item_build_fini(&b);
+	buf_fini(&e);
+	buf_fini(&k);
 }
 
 /* The log of a partition behind an empty snapshot. */
@@ -123,4 +143,92 @@ TEST(checked_items_stay_as_they_are)
 	bench_close();
 }
 
-CHECK_MAIN(X(all_of_a_transaction_is_there_or_nothing) X(a_cancelled_transaction_changes_nothing) X(checked_items_stay_as_they_are))
+/* Partition 8 is not archived at all: it may be of another table. */
+TEST(the_commit_timestamp_decides_though_the_item_changes_later)
+{
+	struct buf list = { 0 };
+
+	bench_open();
+	add_entry(&list, 1, "a", 1);
+	add_lock(&list, 2, tx1, LOCK_DELETE, "a", 1, 0);
+	add_lock(&list, 3, tx1, LOCK_PUT, "b", 0, 9);
+	add_lock(&list, 4, tx1, LOCK_PUT, "b", 0, 9);    /* prepared again */
+	add_entry(&list, 5, "c", 5);
+	add_commit(&list, 6, 4500, "a", 0);
+	add_commit(&list, 7, 4500, "b", 9);
+	add_lock(&list, 8, tx2, LOCK_PUT, "b", 9, 7);
+	add_entry(&list, 9, "b", 9);                     /* cancelled */
+	archive(7, &list);
+	CHECK_STR(items_at(3000), "a=1 ");
+	CHECK_STR(items_at(4499), "a=1 ");
+	CHECK_STR(items_at(4500), "b=9 ");
+	CHECK_STR(items_at(6500), "b=9 c=5 ");
+	CHECK_STR(items_at(8000), "c=5 b=9 ");
+	buf_fini(&list);
+	bench_close();
+}
+
+/* The leader of 8 had not heard of the level yet. */
+TEST(one_commit_timestamp_decides_for_partitions_that_wrote_none)
+{
+	struct buf list = { 0 };
+
+	bench_open();
+	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_commit(&list, 2, 1001, "a", 9);
+	archive(7, &list);
+	add_lock(&list, 1, tx1, LOCK_PUT, "c", 0, 9);
+	add_entry(&list, 2, "c", 9);
+	archive(8, &list);
+	check_both(1000, "", "");
+	check_both(1001, "a=9 ", "c=9 ");
+	buf_fini(&list);
+	bench_close();
+}
+
+TEST(a_time_is_refused_if_the_end_of_its_lock_is_missing)
+{
+	struct buf list = { 0 };
+	struct chain c;
+
+	bench_open();
+	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_entry(&list, 2, "b", 2);
+	archive(7, &list);
+	c = chain_of_bench();
+	c.next = 4;
+	add_entry(&list, 4, "b", 4);
+	CHECK_INT(chain_append(&bench, &c, buf_view(&list)), 0);
+	CHECK_STR(items_at(999), "");
+	CHECK_INT(atoi(items_at(1500) + strlen("exit ")), DDB_EXIT_WINDOW);
+	buf_fini(&list);
+	bench_close();
+}
+
+TEST(a_commit_between_two_times_is_a_change_though_no_entry_is)
+{
+	struct bytes none = BYTES_NONE;
+	struct past p = { .table = { .id = TABLE }, .group = &bench_group, .low = &none, .high = &none, .groups = 1 };
+	struct newest *changed = newest_new();
+	struct buf list = { 0 }, key = { 0 };
+	struct item_build b;
+
+	bench_open();
+	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_commit(&list, 2, 1500, "a", 9);
+	archive(7, &list);
+	item_build_init(&b);
+	item_of(&b, "a", 9);
+	key_of(item_build_view(&b), &key);
+	CHECK_INT(past_changed(&bench, &p, 0, 1200, 1800, changed), 0);
+	CHECK(newest_of(changed, buf_view(&key)) > 1200);
+	newest_free(changed);
+	item_build_fini(&b);
+	buf_fini(&key);
+	buf_fini(&list);
+	bench_close();
+}
+
+CHECK_MAIN(X(all_of_a_transaction_is_there_or_nothing) X(a_cancelled_transaction_changes_nothing) X(checked_items_stay_as_they_are)
+	   X(the_commit_timestamp_decides_though_the_item_changes_later) X(one_commit_timestamp_decides_for_partitions_that_wrote_none)
+	   X(a_time_is_refused_if_the_end_of_its_lock_is_missing) X(a_commit_between_two_times_is_a_change_though_no_entry_is))

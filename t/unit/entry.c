@@ -141,12 +141,12 @@ TEST(rows_may_be_counted_when_they_are_there)
 		buf_clear(&b);
 		buf_clear(&around);
 		entry_put_write(&b, STAMP, counts[i]);
-		buf_put(&around, "what is here is written over", ENTRY_WRITE_ROOM);
+		buf_put(&around, "what is here is written over!", ENTRY_WRITE_ROOM);
 		for (uint32_t n = 0; n < counts[i]; n++) {
 			entry_put_row(&b, &put);
 			entry_put_row(&around, &put);
 		}
-		CHECK(bytes_eq(buf_view(&b), entry_write_around(&around, STAMP, counts[i])));
+		CHECK(bytes_eq(buf_view(&b), entry_write_around(&around, STAMP, 0, counts[i])));
 		CHECK(entry_get(buf_view(&b), &e) && e.nrows == counts[i]);
 	}
 	buf_fini(&b);
@@ -227,5 +227,34 @@ TEST(hash_depends_on_slot_and_history)
 	CHECK(memcmp(&a, &b, sizeof a) != 0 && memcmp(&a, &c, sizeof a) != 0 && memcmp(&b, &c, sizeof a) != 0);
 }
 
-CHECK_MAIN(X(bytes_are_golden) X(what_was_put_is_got) X(rows_may_be_counted_when_they_are_there) X(shortened_or_lengthened_is_refused) X(malformed_is_refused)
+TEST(a_commit_timestamp_makes_version_2)
+{
+	struct buf b = { 0 }, text = { 0 }, json = { 0 };
+	struct bytes raw;
+	struct entry e;
+	uint8_t *p;
+
+	buf_room(&b, ENTRY_WRITE_ROOM);
+	b.n = ENTRY_WRITE_ROOM;
+	entry_put_row(&b, &put);
+	raw = entry_write_around(&b, STAMP, STAMP - 1, 1);
+	golden_line(&text, "commit", raw);
+	entry_json(raw, &json);
+	buf_fmt(&text, "json %.*s\n", (int)json.n, (char *)json.p);
+	CHECK(golden_same("t/golden/entry-v2.txt", &text));
+	CHECK(entry_get(raw, &e) && e.type == ENTRY_WRITE && e.timestamp == STAMP && e.commit == STAMP - 1 && e.nrows == 1);
+	p = b.p + (raw.p - b.p);
+	store_u64(p + 18, STAMP);
+	CHECK(!entry_get(raw, &e));
+	store_u64(p + 18, 0);
+	CHECK(!entry_get(raw, &e));
+	store_u64(p + 18, 1);
+	p[1] = ENTRY_BARRIER;
+	CHECK(!entry_get((struct bytes){ p, 26 }, &e));
+	buf_fini(&b);
+	buf_fini(&text);
+	buf_fini(&json);
+}
+
+CHECK_MAIN(X(a_commit_timestamp_makes_version_2) X(bytes_are_golden) X(what_was_put_is_got) X(rows_may_be_counted_when_they_are_there) X(shortened_or_lengthened_is_refused) X(malformed_is_refused)
            X(hash_depends_on_slot_and_history))

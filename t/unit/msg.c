@@ -67,7 +67,7 @@ TEST(matches_the_golden_files)
 	buf_fini(&a);
 }
 
-TEST(what_version_2_adds_matches_the_golden_file)
+static void check_added(unsigned version, const char *golden)
 {
 	struct buf hex = { 0 }, old = { 0 }, new = { 0 };
 
@@ -75,15 +75,25 @@ TEST(what_version_2_adds_matches_the_golden_file)
 		unsigned n = 0, again = 0;
 
 		buf_clear(&old), buf_clear(&new);
-		fill_all[i].fill(&old, &n, 1);
-		fill_all[i].fill(&new, &again, 2);
+		fill_all[i].fill(&old, &n, version - 1);
+		fill_all[i].fill(&new, &again, version);
 		if (!bytes_eq(buf_view(&old), buf_view(&new)))
 			golden_line(&hex, fill_all[i].name, buf_view(&new));
 	}
-	CHECK(golden_same("t/golden/msg-v2.txt", &hex));
+	CHECK(golden_same(golden, &hex));
 	buf_fini(&hex);
 	buf_fini(&old);
 	buf_fini(&new);
+}
+
+TEST(what_version_2_adds_matches_the_golden_file)
+{
+	check_added(2, "t/golden/msg-v2.txt");
+}
+
+TEST(what_version_3_adds_matches_the_golden_file)
+{
+	check_added(3, "t/golden/msg-v3.txt");
 }
 
 TEST(types_are_distinct_and_have_names)
@@ -167,6 +177,7 @@ CHECK_MAIN(X(every_message_comes_back_as_it_was)
 X(short_and_long_messages_are_refused)
 X(matches_the_golden_files)
 X(what_version_2_adds_matches_the_golden_file)
+X(what_version_3_adds_matches_the_golden_file)
 X(types_are_distinct_and_have_names)
 X(lists_hold_parts_of_any_length)
 X(a_buffer_that_is_too_small_takes_nothing)

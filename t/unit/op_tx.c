@@ -1,5 +1,6 @@
 /* Transactions over a fake of the nodes. */
 #include "cmd/ddb-router/op/op_tx.h"
+#include "define.h"
 #include "op_tx_fake.h"
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
@@ -730,7 +731,62 @@ TEST(a_partition_that_is_split_meanwhile_gets_two_messages)
 	tear_down();
 }
 
-CHECK_MAIN(X(all_kinds_in_two_tables_are_committed) X(a_token_is_remembered) X(a_row_not_done_is_finished_and_never_replaced)
+#define HOUR 3600000000
+
+TEST(the_commit_timestamp_is_later_than_all_locks_also_when_the_request_is_repeated)
+{
+	set_up();
+	memcpy(fake.locked_us, (uint64_t[]){ 100, 200, 900, 400 }, 4 * sizeof(uint64_t));
+	fake.no_finish = true;
+	fake.patience_ms = 100;
+	write_items(ALL, TOKEN);
+	CHECK_INT(fake.commit_us, 901);
+	fake.no_finish = false;
+	write_items(ALL, TOKEN);
+	answered("{}");
+	CHECK(fake.n_prepare == 0 && fake.n_commit > 0);
+	CHECK_INT(fake.commit_us, 901);
+	fake.locked_us[1] = 0;                           /* a node of an earlier version */
+	write_items(ALL, "");
+	CHECK_INT(fake.commit_us, 0);
+	tear_down();
+}
+
+TEST(neither_the_routers_clock_nor_the_ledgers_moves_others_forward)
+{
+	set_up();
+	fake.ledger_ahead_us = -HOUR;
+	write_items(ALL, "");
+	CHECK(fake.timestamp < clock_wall_us() - HOUR / 2);
+	fake.ledger_ahead_us = HOUR;
+	write_items(ALL, "");
+	CHECK(fake.timestamp <= clock_wall_us());
+	tear_down();
+}
+
+TEST(a_token_is_remembered_whatever_the_routers_clock_says)
+{
+	uint64_t until;
+
+	set_up();
+	fake.ledger_ahead_us = HOUR;
+	write_items(ALL, TOKEN);
+	CHECK(define_u64(fake.row[0].item, LEDGER_UNTIL, UINT64_MAX, &until) && until > (clock_wall_us() + HOUR) / 1000000);
+	fake.ledger_ahead_us = -HOUR;
+	change(&fake.row[0], LEDGER_COMMITTED, 1, (clock_wall_us() - HOUR) / 1000000 + 600);
+	fake.router.ledger_us = 0;                       /* the router has just started */
+	for (int i = 0; i < 2; i++) {
+		write_items(ALL, TOKEN);
+		answered("{}");
+		CHECK_INT(fake.n_prepare, 0);
+		write_items(PUT("one", "k0"), "");
+	}
+	tear_down();
+}
+
+CHECK_MAIN(X(the_commit_timestamp_is_later_than_all_locks_also_when_the_request_is_repeated)
+	   X(neither_the_routers_clock_nor_the_ledgers_moves_others_forward) X(a_token_is_remembered_whatever_the_routers_clock_says)
+	   X(all_kinds_in_two_tables_are_committed) X(a_token_is_remembered) X(a_row_not_done_is_finished_and_never_replaced)
 	   X(a_running_one_is_in_progress_until_its_coordinator_is_lost) X(reasons_are_positional)
 	   X(only_shares_that_locked_are_let_go) X(an_item_written_later_asks_for_a_later_time)
 	   X(ledger_steps_are_tried_again_when_in_doubt) X(what_the_ledger_does_not_say_is_unknown)

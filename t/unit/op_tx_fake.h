@@ -51,6 +51,9 @@ static struct {
 	unsigned n_ledger, n_prepare, n_finish, n_commit, n_get, admins, fetches, refreshes;
 	uint8_t id[LEDGER_ID_N];                 /* of the last prepare */
 	uint64_t timestamp, begun_us;            /* begun_us: when the ledger took the row */
+	int64_t ledger_ahead_us;                 /* of the router's clock */
+	uint64_t locked_us[8];                   /* when "k0", "k1", .. are locked */
+	uint64_t commit_us;                      /* of the last commit */
 	bool absent, ended;                      /* the ledger is not there */
 	struct buf out, message;
 	struct json_write w;
@@ -305,13 +308,15 @@ static enum result serve_ledger(struct bytes request, struct buf *answer)
 	if (fake.ledger_cancels && op.kind == MSG_OP_UPDATE)
 		change(row_of(op.key), LEDGER_CANCELLED, 1, 1);
 	fake.n_ledger++;
-	fake.begun_us = clock_wall_us();
+	fake.begun_us = 0;
 	old = row_of(op.key)->item.p != NULL ? bytes_copy(row_of(op.key)->item) : BYTES_NONE;
 	if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))
 		result = apply(&op, row_of(op.key));
 	if (fails != RESULT_OK)
 		result = fails;
-	msg_put_written(answer, &(struct msg_written){ .result = (uint16_t)result,
+	if (result == RESULT_OK)
+		fake.begun_us = clock_wall_us() + (uint64_t)fake.ledger_ahead_us;
+	msg_put_written(answer, &(struct msg_written){ .result = (uint16_t)result, .timestamp = fake.begun_us,
 	                .attributes = result == RESULT_CONDITION_FAILED ? old : BYTES_NONE }, MSG_VERSION);
 	free((void *)old.p);
 	return result;
@@ -343,7 +348,7 @@ static enum result op_result(struct bytes key, uint64_t *time)
 {
 	enum result r = fake.refuse[number_of(key)];
 
-	*time = 0;
+	*time = r == RESULT_OK ? fake.locked_us[number_of(key)] : 0;
 	if (r != RESULT_CONFLICT || fake.conflicts == 0)
 		return r;
 	*time = fake.later;
@@ -365,7 +370,7 @@ static enum result serve_prepare(struct bytes request, struct buf *answer)
 	CHECK(m.ledger_key.p[0] >> 7 == m.ledger_group);
 	memcpy(fake.id, m.txid.p, LEDGER_ID_N);
 	fake.timestamp = m.timestamp;
-	CHECK(m.timestamp >= fake.begun_us);
+	CHECK(m.timestamp >= fake.begun_us || fake.ledger_ahead_us > 0);
 	for (rest = m.ops; msg_list_next(&rest, &part);) {
 		struct msg_tx_result r = { .old_bytes = fake.big ? 300000 : 2000, .new_bytes = 10, .text = BYTES_LIT("why") };
 
@@ -406,6 +411,8 @@ static enum result serve_finish(struct bytes request, struct buf *answer)
 	for (c = cur_of(m.keys); !cur_done(&c) && !c.bad;)
 		check_place(cur_lenbytes(&c), m.group);
 	CHECK(!c.bad);
+	CHECK(fake.n_commit == 0 || m.time == fake.commit_us);
+	fake.commit_us = m.time;
 	fake.n_commit += m.commit;
 	msg_put_tx_finished(answer, &(struct msg_tx_finished){ .result = (uint16_t)fails }, MSG_VERSION);
 	return fails;

@@ -310,7 +310,7 @@ static void let_go(const char *key)
 	struct buf b = { 0 }, keys = { 0 };
 
 	buf_lenbytes(&keys, bytes_str(key));
-	msg_put_tx_finish(&b, &(struct msg_tx_finish){ G, G, BYTES_LIT("0123456789abcdef"), 0, buf_view(&keys) }, MSG_VERSION);
+	msg_put_tx_finish(&b, &(struct msg_tx_finish){ G, G, BYTES_LIT("0123456789abcdef"), 0, buf_view(&keys), 0 }, MSG_VERSION);
 	request(MSG_tx_finish, &b);
 	buf_fini(&keys);
 	settle();

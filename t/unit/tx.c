@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "check.h"
+#include "cmd/ddb-node/service/service_impl.h"
 #include "expr/expr.h"
 #include "item/item.h"
 #include "item/item_build.h"
@@ -218,6 +219,8 @@ static unsigned prepare_one(struct bench *b, struct bytes txid, uint64_t timesta
 	return prepare(b, txid, timestamp, &ops);
 }
 
+static uint64_t commit_time;                     /* of the next finish, and of the next row of the ledger */
+
 static unsigned finish(struct bench *b, struct bytes txid, bool commit, const char *const *keys)
 {
 	struct buf out = { 0 }, list = { 0 };
@@ -225,7 +228,7 @@ static unsigned finish(struct bench *b, struct bytes txid, bool commit, const ch
 
 	for (; *keys != NULL; keys++)
 		buf_lenbytes(&list, bytes_str(*keys));
-	msg_put_tx_finish(&out, &(struct msg_tx_finish){ 1, 1, txid, commit, buf_view(&list) }, MSG_VERSION);
+	msg_put_tx_finish(&out, &(struct msg_tx_finish){ 1, 1, txid, commit, buf_view(&list), commit_time }, MSG_VERSION);
 	ask(b, MSG_tx_finish, &out);
 	buf_fini(&list);
 	assert(b->type == MSG_tx_finished && msg_get_tx_finished(buf_view(&b->body), &a, MSG_VERSION));
@@ -531,6 +534,8 @@ static void put_ledger(struct bench *b, struct bytes txid, const char *state)
 	item_build_b(&i, txid);
 	item_build_name(&i, BYTES_LIT(LEDGER_STATE));
 	item_build_s(&i, bytes_str(state));
+	if (commit_time > 0)
+		item_build_name(&i, BYTES_LIT(LEDGER_COMMIT)), item_build_u64(&i, commit_time);
 	item_build_close(&i);
 	MSG_LIST_PUT(&ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = LEDGER, .item = item_build_view(&i) }), MSG_VERSION);
 	CHECK_INT(write_ops(b, &ops), RESULT_OK);
@@ -661,12 +666,12 @@ TEST(nobody_is_believed_about_what_was_not_asked)
 
 	start(&b);
 	CHECK_INT(prepare_one(&b, TX1, later(&b), MSG_OP_PUT, "k", "new"), RESULT_OK);
-	msg_put_tx_told(&body, &(struct msg_tx_told){ TX1, LEDGER, MSG_TX_CANCELLED }, MSG_VERSION);
+	msg_put_tx_told(&body, &(struct msg_tx_told){ TX1, LEDGER, MSG_TX_CANCELLED, 0 }, MSG_VERSION);
 	node_message(b.n, MSG_tx_told, buf_view(&body), b.now);
 	run(&b, 20000);
 	CHECK(look(&b, "k").locked);
 	bad = replica_metrics(b.n)->bad_messages.v;
-	body.p[body.n - 1] = 3;                          /* no state */
+	body.p[body.n - 9] = 3;                          /* no state */
 	node_message(b.n, MSG_tx_told, buf_view(&body), b.now);
 	node_message(b.n, MSG_tx_told, BYTES_LIT("x"), b.now);
 	node_message(b.n, MSG_tx_ask, BYTES_LIT("x"), b.now);
@@ -760,10 +765,134 @@ TEST(large_items_fill_several_entries)
 	stop(&b);
 }
 
+/* --- commit timestamps -------------------------------------------------------------------------------------------- */
+
+#define HOUR 3600000000u
+
+/* The last chosen entry; its rows are not valid. */
+static struct entry last_entry(struct bench *b)
+{
+	struct buf scratch = { 0 };
+	struct bytes bytes;
+	struct entry e;
+
+	assert(group_entry(b->n, turn_find(b->n, 1), chosen(b), &scratch, &bytes) && entry_get(bytes, &e));
+	buf_fini(&scratch);
+	return e;
+}
+
+static uint64_t complete_until(struct bench *b)
+{
+	struct buf out = { 0 };
+	struct msg_log_part a;
+
+	msg_put_log_read(&out, &(struct msg_log_read){ .group = 1, .table = 1, .from = 1, .consistent = 1 }, MSG_VERSION);
+	ask(b, MSG_log_read, &out);
+	assert(msg_get_log_part(buf_view(&b->body), &a, MSG_VERSION) && a.result == RESULT_OK);
+	return a.time;
+}
+
+static unsigned advance(struct bench *b, uint64_t time)
+{
+	struct buf out = { 0 };
+
+	msg_put_log_advance(&out, &(struct msg_log_advance){ 1, 1, time }, MSG_VERSION);
+	ask(b, MSG_log_advance, &out);
+	return load_u16(b->body.p);
+}
+
+TEST(a_prepare_tells_when_it_locked_and_a_commit_is_later_than_its_timestamp)
+{
+	uint64_t locked;
+	struct bench b;
+
+	start(&b);
+	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
+	locked = last_entry(&b).timestamp;
+	CHECK_INT(result[0].time, locked);
+	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
+	CHECK_INT(result[0].time, locked);
+	commit_time = UINT64_MAX;
+	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_INTERNAL);
+	commit_time = locked + 2000000;                  /* another group's clock is ahead */
+	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_OK);
+	CHECK_INT(last_entry(&b).commit, commit_time);
+	CHECK(last_entry(&b).timestamp > commit_time);
+	commit_time = 0;
+	stop(&b);
+}
+
+TEST(below_its_level_a_commit_timestamp_moves_the_clock_but_is_not_written)
+{
+	struct bench b;
+
+	start(&b);
+	service_of(b.n)->opt.level = LEVEL_COMMIT_TIMES - 1;
+	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
+	commit_time = WALL + HOUR;
+	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_OK);
+	CHECK_INT(last_entry(&b).commit, 0);
+	CHECK(last_entry(&b).timestamp > commit_time);
+	commit_time = 0;
+	stop(&b);
+}
+
+TEST(without_a_coordinator_the_commit_timestamp_is_the_ledgers)
+{
+	struct bench b;
+
+	commit_time = WALL + 2500000;
+	start(&b);
+	put_ledger(&b, TX1, "C");
+	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
+	run(&b, 3000000);
+	CHECK_INT(last_entry(&b).commit, commit_time);
+	commit_time = 0;
+	stop(&b);
+}
+
+TEST(the_log_is_not_complete_behind_a_lock)
+{
+	uint64_t locked;
+	struct bench b;
+
+	start(&b);
+	CHECK_INT(prepare_one(&b, TX1, 1, MSG_OP_PUT, "k", "new"), RESULT_OK);
+	locked = last_entry(&b).timestamp;
+	CHECK_INT(write_one(&b, MSG_OP_PUT, "other", "x", NULL), RESULT_OK);
+	CHECK_INT(complete_until(&b), locked - 1);
+	run(&b, 500000);                                 /* the same from the store */
+	CHECK_INT(complete_until(&b), locked - 1);
+	CHECK_INT(FINISH(&b, TX1, false, "k"), RESULT_OK);
+	CHECK(complete_until(&b) >= last_entry(&b).timestamp);
+	stop(&b);
+}
+
+TEST(an_advanced_time_outlives_the_process)
+{
+	uint64_t slot;
+	struct bench b;
+
+	start(&b);
+	slot = chosen(&b);
+	CHECK_INT(advance(&b, 0), RESULT_OK);
+	CHECK_INT(advance(&b, UINT64_MAX), RESULT_INTERNAL);
+	CHECK_INT(chosen(&b), slot);
+	CHECK_INT(advance(&b, WALL + HOUR), RESULT_OK);
+	CHECK_INT(last_entry(&b).timestamp, WALL + HOUR);
+	restart(&b);
+	CHECK_INT(write_one(&b, MSG_OP_PUT, "k", "x", NULL), RESULT_OK);
+	CHECK(last_entry(&b).timestamp > WALL + HOUR);
+	stop(&b);
+}
+
 CHECK_MAIN(X(what_is_prepared_stays_as_it_was_and_belongs_to_its_transaction) X(what_is_let_go_is_as_before)
 	   X(each_kind_does_what_it_says) X(every_operation_gets_its_reason_and_nothing_is_locked)
 	   X(a_prepare_may_be_repeated_until_all_is_over) X(an_item_from_the_future_takes_others_along)
 	   X(what_is_no_request_is_refused) X(a_reader_sees_what_is_locked_and_what_has_changed)
 	   X(the_ledger_is_asked_what_became_of_it) X(what_is_undecided_is_cancelled) X(many_left_alone_are_free_as_soon)
 	   X(only_what_is_chosen_is_told) X(nobody_is_believed_about_what_was_not_asked) X(only_a_leader_answers)
-	   X(locks_outlive_the_process) X(large_items_fill_several_entries))
+	   X(locks_outlive_the_process) X(large_items_fill_several_entries)
+	   X(a_prepare_tells_when_it_locked_and_a_commit_is_later_than_its_timestamp)
+	   X(below_its_level_a_commit_timestamp_moves_the_clock_but_is_not_written) X(without_a_coordinator_the_commit_timestamp_is_the_ledgers)
+	   X(the_log_is_not_complete_behind_a_lock) X(an_advanced_time_outlives_the_process))

@@ -392,6 +392,19 @@ enum result group_propose(struct node *n, struct group *g, struct bytes entry, u
 	return split_is_proposed(g) ? RESULT_NOT_READY : propose(n, g, entry, NULL, slot);
 }
 
+enum result group_advance(struct node *n, struct group *g, uint64_t time, uint64_t *slot)
+{
+	struct buf entry = { 0 };
+	enum result r;
+
+	if (time > g->clock)
+		g->clock = time - 1;
+	entry_put_noop(&entry, 0);                       /* it gets its timestamp when it is logged */
+	r = group_propose(n, g, buf_view(&entry), slot);
+	buf_fini(&entry);
+	return r;
+}
+
 enum result group_configure(struct node *n, struct group *g, struct bytes config, uint64_t expect_slot)
 {
 	struct buf entry = { 0 };

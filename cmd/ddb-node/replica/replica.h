@@ -191,6 +191,7 @@ void group_keep_log(struct node *n, struct group *g, uint64_t slot);     /* from
 uint64_t group_timestamp(struct node *n, struct group *g);       /* next of the group's hybrid clock */
 /* Propose an entry.  OK: it will be chosen or retracted, at *slot.  Else it was not proposed, and a client may be told this. */
 enum result group_propose(struct node *n, struct group *g, struct bytes entry, uint64_t *slot);
+enum result group_advance(struct node *n, struct group *g, uint64_t time, uint64_t *slot);       /* the same for a no-op, at `time` or later */
 /* Propose the configuration that this entry holds, if that of expect_slot still governs. */
 enum result group_configure(struct node *n, struct group *g, struct bytes config, uint64_t expect_slot);
 void group_hand_over(struct node *n, struct group *g, uint32_t target);  /* lead no more, in favour of target; 0: of anybody */

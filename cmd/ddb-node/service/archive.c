@@ -15,6 +15,14 @@ static void take(struct node *n, struct group *g, uint32_t bytes_max, struct msg
 	buf_fini(&scratch);
 }
 
+/* A transaction's commit timestamp is later than its locks, and may be only a little later.  So no time is complete behind a lock. */
+static uint64_t complete_until(struct node *n, struct group *g)
+{
+	uint64_t reached = group_reached(n, g), locked = tx_oldest_lock(n, g);
+
+	return locked > 0 && locked <= reached ? locked - 1 : reached;
+}
+
 void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_log_part part = { .result = RESULT_OK };
@@ -38,7 +46,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	}
 	part.first = m.from > group_log_begins(g) ? m.from : group_log_begins(g);
 	part.chosen = group_chosen(g);
-	part.time = m.consistent ? group_reached(n, g) : 0;
+	part.time = m.consistent ? complete_until(n, g) : 0;
 	take(n, g, m.bytes_max < BYTES_MAX ? m.bytes_max : BYTES_MAX, &part, &entries);
 	group_partition(g, &partition);
 	part.partition = buf_view(&partition);
@@ -50,4 +58,37 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	buf_fini(&out);
 	buf_fini(&partition);
 	buf_fini(&entries);
+}
+
+void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_barrier_done done = { .result = RESULT_OK };
+	struct buf partition = { 0 }, out = { 0 };
+	struct msg_log_advance m;
+	struct group *g;
+	enum result r;
+
+	if (!msg_get_log_advance(body, &m, MSG_VERSION) || m.time > SERVICE_TIME_US_MAX) {
+		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
+		return;
+	}
+	g = turn_find(n, m.group);
+	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
+		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
+		return;
+	}
+	r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;
+	if (r == RESULT_OK && m.time > 0)
+		r = group_advance(n, g, m.time, &done.slot);
+	if (r != RESULT_OK) {
+		wait_refuse(n, g, conn, rid, MSG_barrier_done, r, NULL);
+		return;
+	}
+	group_partition(g, &partition);
+	done.partition = buf_view(&partition);
+	done.time = group_clock(g);
+	msg_put_barrier_done(&out, &done, MSG_VERSION);
+	wait_read(n, g, done.slot, conn, rid, MSG_barrier_done, buf_view(&out));
+	buf_fini(&out);
+	buf_fini(&partition);
 }

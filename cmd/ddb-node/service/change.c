@@ -193,13 +193,13 @@ size_t change_worst(const struct index_set *set, size_t image_bytes)
 
 /* --- proposing ---------------------------------------------------------------------------------------------------- */
 
-static struct bytes entry_of(struct change_part *p, uint64_t timestamp)
+static struct bytes entry_of(struct change_part *p, uint64_t timestamp, uint64_t commit)
 {
 	struct system_key key = system_row_outbox(timestamp);
 
 	if (p->moves.n > 0)
 		put_row(p, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&key), .image = buf_view(&p->moves) });
-	return entry_write_around(&p->rows, timestamp, p->nrows);
+	return entry_write_around(&p->rows, timestamp, commit, p->nrows);
 }
 
 /*
@@ -215,7 +215,7 @@ enum result change_propose(struct change *c, uint64_t after, uint64_t *slot)
 		timestamp = after + 1;
 	for (size_t i = 0; i <= c->nfull && v == RESULT_OK; i++) {
 		c->timestamp = timestamp++;
-		v = group_propose(c->n, c->g, entry_of(i < c->nfull ? &c->full[i] : &c->part, c->timestamp), slot);
+		v = group_propose(c->n, c->g, entry_of(i < c->nfull ? &c->full[i] : &c->part, c->timestamp, c->commit), slot);
 	}
 	return v;
 }

@@ -30,6 +30,7 @@ struct change {
 	const struct index_set *set;
 	bool over;
 	bool apart;                              /* set by the caller: items that do not fit into one entry may go into several */
+	uint64_t commit;                         /* set by the caller: the entries' commit timestamp, no later than `after`; 0: none */
 	struct change_part part;                 /* under construction */
 	struct change_part *full;                /* complete entries, to be proposed before part */
 	size_t nfull;

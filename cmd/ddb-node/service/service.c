@@ -11,6 +11,7 @@
 void service_options_default(struct service_options *o)
 {
 	*o = (struct service_options){
+		.level = LEVEL_LAST,
 		.lock_us = 2000000, .ttl_pass_us = 10000000, .ttl_rows = 64, .ttl_bytes = 256u << 10,
 		.index_batch_us = 10000, .index_batch_rows = 16, .index_lag_max_us = 10000000,
 		.collection_bytes = 10ull << 30,
@@ -41,6 +42,12 @@ void service_free(struct service *s)
 struct service_metrics *service_metrics(struct node *n)
 {
 	return &service_of(n)->metrics;
+}
+
+void service_raise_level(struct node *n, uint32_t level)
+{
+	if (level > service_of(n)->opt.level)
+		service_of(n)->opt.level = level;
 }
 
 void service_set_busy(struct node *n, bool busy)
@@ -168,6 +175,9 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 		break;
 	case MSG_log_read:
 		archive_read(n, conn, rid, body);
+		break;
+	case MSG_log_advance:
+		archive_advance(n, conn, rid, body);
 		break;
 	case MSG_changes:
 		changes_read(n, conn, rid, body);

@@ -6,10 +6,12 @@
 #ifndef SERVICE_SERVICE_H
 #define SERVICE_SERVICE_H
 
+#include "level.h"
 #include "metrics.h"
 #include "replica/replica.h"
 
 struct service_options {
+	uint32_t level;              /* of the cluster (level.h) */
 	uint64_t lock_us;            /* what a transaction has held for longer is asked about; 2 s */
 	uint64_t ttl_pass_us;        /* a pass over a group's items in search of expired ones begins at most that often; 10 s */
 	uint32_t ttl_rows;           /* looked at in one slice of a pass; 64 */
@@ -36,6 +38,7 @@ void service_free(struct service *s);
 /* With these, and the service as their owner, replicas are made (replica_new). */
 extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
+void service_raise_level(struct node *n, uint32_t level);
 /* The node has hardly any time left, so partitions get no more than their caps (caps.h). */
 void service_set_busy(struct node *n, bool busy);
 

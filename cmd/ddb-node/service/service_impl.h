@@ -48,6 +48,9 @@ static inline struct service_group *service_group(const struct group *g)
 	return group_owner(g);
 }
 
+/* The year 10000.  No message may have a later time, for that moves the clock of a group, which never goes back. */
+#define SERVICE_TIME_US_MAX 253402300800000000u
+
 /* Read a request with all fields, or one of a process of an earlier version, which lacks the last ones. */
 #define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
 
@@ -92,6 +95,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- archive.c */
 void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
+void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- changes.c */
 void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
@@ -104,6 +108,7 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
+uint64_t tx_oldest_lock(struct node *n, struct group *g);                       /* its time, as of what is chosen; UINT64_MAX: none */
 void tx_ask(struct node *n, struct bytes body);
 void tx_told(struct node *n, struct bytes body);
 void tx_tick(struct node *n, struct group *g);                                  /* ask about what has been held for too long */

@@ -35,9 +35,10 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 	return good;
 }
 
+/* The entries are later than the commit timestamp.  So whoever locks or writes one of the items next gets a later time. */
 enum result tx_finish_propose(struct tx_finishing *f)
 {
-	enum result v = change_propose(&f->change, 0, &f->depends);
+	enum result v = change_propose(&f->change, f->time, &f->depends);
 
 	if (v == RESULT_OK)
 		metrics_add(f->commit ? &service_of(f->n)->metrics.tx_committed : &service_of(f->n)->metrics.tx_cancelled, 1);
@@ -45,11 +46,12 @@ enum result tx_finish_propose(struct tx_finishing *f)
 }
 
 /* Each key is finished by itself, so the keys need not be in one entry. */
-void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit)
+void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit, uint64_t time)
 {
-	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit };
+	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit, .time = commit ? time : 0 };
 	change_begin(&f->change, n, g);
 	f->change.apart = true;
+	f->change.commit = service_of(n)->opt.level >= LEVEL_COMMIT_TIMES ? f->time : 0;
 }
 
 void tx_finishing_fini(struct tx_finishing *f)
@@ -85,7 +87,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 	bool any;
 
-	if (!msg_get_tx_finish(body, &m, MSG_VERSION) || m.txid.n != LOCK_TXID_N) {
+	if (!SERVICE_GET(tx_finish, body, &m) || m.txid.n != LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
 		wait_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
 		return;
 	}
@@ -93,7 +95,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	g = service_route(n, conn, rid, MSG_tx_finished, m.group, m.table, g != NULL ? group_schema(g) : 0);
 	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_finished))
 		return;
-	tx_finishing_init(&f, n, g, m.txid, m.commit != 0);
+	tx_finishing_init(&f, n, g, m.txid, m.commit != 0, m.time);
 	r = finish_keys(&f, m.keys, &elsewhere);
 	any = r == RESULT_OK && change_any(&f.change);
 	v = any ? tx_finish_propose(&f) : RESULT_OK;
@@ -109,6 +111,18 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	}
 	buf_fini(&out);
 	tx_finishing_fini(&f);
+}
+
+uint64_t tx_oldest_lock(struct node *n, struct group *g)
+{
+	struct image im = { 0 };
+	uint64_t oldest = UINT64_MAX;
+
+	for (const struct lock_table_key *k = group_locks(g)->keys; k != NULL; k = k->hh.next)
+		if (image_look(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked && im.time < oldest)
+			oldest = im.time;
+	buf_fini(&im.row);
+	return oldest;
 }
 
 /* --- get ---------------------------------------------------------------------------------------------------------- */

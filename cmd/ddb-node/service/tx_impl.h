@@ -9,13 +9,14 @@ struct tx_finishing {                            /* the commit or cancellation o
 	struct group *g;
 	struct bytes txid;
 	bool commit;
+	uint64_t time;                           /* the commit timestamp; 0: there is none */
 	uint32_t keys;                           /* number of keys so far */
 	struct change change;
 	uint64_t depends;                        /* the newest slot that the answer rests on */
 };
 
 /* --- tx.c */
-void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit);
+void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit, uint64_t time);
 void tx_finishing_fini(struct tx_finishing *f);
 /* Finish one key.  A key without a lock of this transaction is left alone: it is finished, or was never prepared.
  * False: its row cannot be read. */

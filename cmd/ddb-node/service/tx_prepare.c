@@ -9,7 +9,6 @@
 #include "tx_impl.h"
 
 #define LOCKS_MAX 65536u                         /* in the lock table of a group */
-#define TIME_US_MAX 253402300800000000u          /* the year 10000.  A timestamp moves the clock of the group, which never goes back */
 
 static const char malformed[] = "malformed request";
 
@@ -81,6 +80,7 @@ static enum result evaluate(struct preparing *p, struct part *t)
 		return RESULT_CONFLICT;
 	if (own && t->old.lock.timestamp >= p->m.timestamp) {
 		t->effect.image = t->old.lock.image;
+		t->result.time = t->old.time;
 		t->kept = true;
 		return RESULT_OK;
 	}
@@ -223,6 +223,16 @@ static void charge(const struct preparing *p)
 	}
 }
 
+/* Proposing may free the old images.  No result points into them, because no op was refused. */
+static enum result propose_locks(struct preparing *p)
+{
+	enum result v = change_propose(&p->change, p->m.timestamp, &p->depends);
+
+	for (uint32_t i = 0; i < p->nparts; i++)
+		p->part[i].result.time = p->change.timestamp;
+	return v;
+}
+
 static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 {
 	enum result v = RESULT_OK;
@@ -249,10 +259,10 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 	}
 	if (good && p->m.cap > 0)
 		charge(p);
-	put_prepared(p, good, &out);
 	any = change_any(&p->change);
 	if (any)
-		v = change_propose(&p->change, p->m.timestamp, &p->depends);
+		v = propose_locks(p);
+	put_prepared(p, good, &out);
 	metrics_add(&service_of(p->n)->metrics.tx_prepared, any && v == RESULT_OK);
 	if (v == RESULT_OK)
 		(any ? wait_written : wait_read)(p->n, p->g, p->depends, conn, rid, MSG_tx_prepared, buf_view(&out));
@@ -266,7 +276,7 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct preparing p = { .n = n, .result = RESULT_OK };
 
 	if (!SERVICE_GET(tx_prepare, body, &p.m) || p.m.txid.n != LOCK_TXID_N || p.m.ledger_key.n == 0 ||
-	    p.m.ledger_key.n > LOCK_LEDGER_KEY_MAX || p.m.timestamp > TIME_US_MAX) {
+	    p.m.ledger_key.n > LOCK_LEDGER_KEY_MAX || p.m.timestamp > SERVICE_TIME_US_MAX) {
 		wait_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
 		return;
 	}

@@ -2,6 +2,7 @@
  * decides.  Source: as tx.c. */
 #include <string.h>
 
+#include "define.h"
 #include "item/item.h"
 #include "item/item_edit.h"
 #include "ledger.h"
@@ -94,13 +95,25 @@ static uint8_t fate(const struct image *im, struct bytes txid)
 	return attribute_is(im->item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_CANCELLED)) ? MSG_TX_CANCELLED : 0;
 }
 
+/* Below that level the other node may be of a version that knows no commit timestamps. */
+static void tell(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
+{
+	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
+	struct buf b = { 0 };
+
+	if (state != MSG_TX_COMMITTED || !define_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
+		told.time = 0;
+	msg_put_tx_told(&b, &told, service_of(n)->opt.level >= LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
+	turn_send(n, m->from, MSG_tx_told, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
 /* Answers only what is decided and chosen.  The other node asks again. */
 void tx_ask(struct node *n, struct bytes body)
 {
 	struct msg_tx_ask m;
 	struct image im = { 0 };
 	struct group *g;
-	struct buf b = { 0 };
 	uint8_t state;
 	bool pending;
 
@@ -118,24 +131,21 @@ void tx_ask(struct node *n, struct bytes body)
 			give_up(n, g, m.ledger_key, im.item);
 		if (im.slot > group_chosen(g) || !group_may_serve(n, g))
 			state = 0;
-		if (state != 0) {
-			msg_put_tx_told(&b, &(struct msg_tx_told){ m.txid, m.ledger_key, state }, MSG_VERSION);
-			turn_send(n, m.from, MSG_tx_told, buf_view(&b), 0);
-		}
+		if (state != 0)
+			tell(n, &m, state, im.item);
 	}
-	buf_fini(&b);
 	buf_fini(&im.row);
 }
 
-static void told_group(struct node *n, struct group *g, struct bytes txid, bool commit)
+static void told_group(struct node *n, struct group *g, const struct msg_tx_told *m)
 {
 	struct tx_finishing f;
 	struct lock_table_key *k;
 	bool ok = true;
 
-	tx_finishing_init(&f, n, g, txid, commit);
+	tx_finishing_init(&f, n, g, m->txid, m->state == MSG_TX_COMMITTED, m->time);
 	TAILQ_FOREACH(k, &group_locks(g)->asked, next)
-		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, txid.p, LOCK_TXID_N) == 0)
+		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, m->txid.p, LOCK_TXID_N) == 0)
 			ok = tx_finish_one(&f, (struct bytes){ k->key, k->n });
 	if (change_any(&f.change) && tx_finish_propose(&f) == RESULT_OK)
 		metrics_add(&service_of(n)->metrics.tx_recovered, 1);
@@ -146,12 +156,12 @@ void tx_told(struct node *n, struct bytes body)
 {
 	struct msg_tx_told m;
 
-	if (!msg_get_tx_told(body, &m, MSG_VERSION) || m.txid.n != LOCK_TXID_N ||
+	if (!SERVICE_GET(tx_told, body, &m) || m.txid.n != LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX ||
 	    (m.state != MSG_TX_CANCELLED && m.state != MSG_TX_COMMITTED)) {
 		replica_bad_message(n);
 		return;
 	}
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;)
 		if (group_leads(g) && !TAILQ_EMPTY(&group_locks(g)->asked) && replica_room(n) == RESULT_OK)
-			told_group(n, g, m.txid, m.state == MSG_TX_COMMITTED);
+			told_group(n, g, &m);
 }

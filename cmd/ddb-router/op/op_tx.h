@@ -69,6 +69,7 @@ struct op_tx_item {
 	enum result result;                      /* RESULT_OK, or why the transaction cannot be */
 	struct buf text;                         /* that in words */
 	struct bytes got;                        /* owned; the item that failed the condition, or was read */
+	uint64_t locked_us;                      /* it was locked by then; 0: its leader does not tell */
 	uint32_t old_bytes, new_bytes;           /* old_bytes: also of what was read */
 	struct buf indexes;                      /* index_units: what writing it costs in the indexes of its table */
 	bool found, locked, steady;              /* reading; steady: nothing has changed since the round before */
@@ -115,11 +116,13 @@ struct op_tx {
 	uint8_t id[LEDGER_ID_N], hash[OP_TX_HASH_N];
 	enum result failed;
 	uint64_t timestamp, later;               /* microseconds; later: what CONFLICTs ask for, 0 for nothing */
+	uint64_t commit;                         /* the commit timestamp, once all items are locked; 0: there is none */
 	struct {
 		struct route_table *route;       /* held */
 		struct buf pk, key;
 		uint64_t group;                  /* once the row is there */
 		unsigned step, attempts;
+		uint64_t asked_us;               /* clock_us of the last attempt */
 		bool doubt;                      /* an attempt of this step may have been carried out */
 		struct buf reads;                /* an earlier request's row: as in ledger.h */
 		bool finished;                   /* an earlier request's row: every item has changed */
@@ -163,6 +166,9 @@ void op_tx_free(struct op_tx *tx);                                              
 enum djson_result op_tx_read_items(struct op_tx *tx, struct json_read *r, struct djson_error *e);
 
 /* --- op_tx_ledger.c ----------------------------------------------------------------------------------------------- */
+
+/* A time that has passed by two clocks: the router's, and that of the ledger's leader.  0: the ledger has not answered this router yet. */
+uint64_t op_tx_ledger_passed(const struct router *r);
 
 enum op_tx_step { OP_TX_BEGIN, OP_TX_COMMIT, OP_TX_CANCEL, OP_TX_DONE };
 enum op_tx_fate {

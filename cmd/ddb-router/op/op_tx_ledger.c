@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "clock.h"
+#include "define.h"
 #include "mem.h"
 #include "op_tx.h"
 #include "pause.h"
@@ -13,6 +14,7 @@
 #define ATTEMPT_MS 2000
 #define ATTEMPTS_MAX 16
 #define FIND_MS 20                               /* between questions whether the ledger is there by now */
+#define AHEAD_US_MAX 86400000000u                /* a day: if the ledger is further ahead, its clock was wrong once */
 #define VALUES_MAX 1024                          /* bytes of a condition's values */
 
 /* --- finding it --------------------------------------------------------------------------------------------------- */
@@ -93,6 +95,29 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
 	next(tx);
 }
 
+/* --- its time ----------------------------------------------------------------------------------------------------- */
+
+/* By the clock of the ledger's leader, estimated from its last answer.  0: this router has had none. */
+static uint64_t ledger_now(const struct router *r)
+{
+	return r->ledger_us > 0 ? r->ledger_us + (clock_us() - r->ledger_at_us) : 0;
+}
+
+uint64_t op_tx_ledger_passed(const struct router *r)
+{
+	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(r);
+
+	return own_us < ledger_us ? own_us : ledger_us;
+}
+
+/* If a row expired early, a repeated request would be carried out again.  So the later of the two clocks counts. */
+static uint64_t until(const struct op_tx *tx)
+{
+	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(tx->r);
+
+	return (ledger_us > own_us && ledger_us < own_us + AHEAD_US_MAX ? ledger_us : own_us) / 1000000 + OP_TX_WINDOW_S;
+}
+
 /* --- one step ----------------------------------------------------------------------------------------------------- */
 
 struct words {                                   /* of a condition or an update */
@@ -151,11 +176,6 @@ static struct bytes id_of(const struct op_tx *tx)
 	return (struct bytes){ tx->id, sizeof tx->id };
 }
 
-static uint64_t until(void)
-{
-	return clock_wall_us() / 1000000 + OP_TX_WINDOW_S;
-}
-
 static void whole_row(const struct op_tx *tx, struct item_build *b)
 {
 	item_build_reset(b);
@@ -164,8 +184,8 @@ static void whole_row(const struct op_tx *tx, struct item_build *b)
 	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
 	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, BYTES_LIT(LEDGER_PENDING));
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
-	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, until());
-	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, tx->timestamp);
+	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, until(tx));
+	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
 	item_build_close(b);
 }
 
@@ -175,7 +195,7 @@ static bool has_token(const struct op_tx *tx)
 	return tx->ledger.pk.n <= OP_TX_TOKEN_MAX;
 }
 
-static void begin_condition(struct words *w, struct buf *c)
+static void begin_condition(const struct op_tx *tx, struct words *w, struct buf *c)
 {
 	uint64_t now_us = clock_wall_us();
 
@@ -187,7 +207,7 @@ static void begin_condition(struct words *w, struct buf *c)
 	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
 	word_number(w, ":stale", now_us - OP_TX_STALE_US);
 	word_number(w, ":soon", now_us + OP_TX_STALE_US);        /* or else clocks have been put back since */
-	word_number(w, ":now", now_us / 1000000);
+	word_number(w, ":now", op_tx_ledger_passed(tx->r) / 1000000);
 	compile(w, "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
 	           "#until < :now", NULL, c, NULL);
 }
@@ -215,13 +235,15 @@ static void commit(const struct op_tx *tx, struct words *w, struct buf *c, struc
 	word(w, ":id", ITEM_B, id_of(tx));
 	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
 	word(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	word_name(w, "#commit", LEDGER_COMMIT);
+	word_number(w, ":commit", tx->commit);
 	if (has_token(tx)) {
 		put_reads(tx, &reads);
 		word_name(w, "#reads", LEDGER_READS);
 		word(w, ":reads", ITEM_B, buf_view(&reads));
 	}
-	compile(w, "#id = :id AND #state = :p",
-	        has_token(tx) ? "SET #state = :c, #reads = :reads REMOVE #until" : "SET #state = :c REMOVE #until", c, u);
+	compile(w, "#id = :id AND #state = :p", has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until" :
+	                                                        "SET #state = :c, #commit = :commit REMOVE #until", c, u);
 	buf_fini(&reads);
 }
 
@@ -241,7 +263,7 @@ static void put_op(const struct op_tx *tx, struct words *w, struct item_build *r
 {
 	switch (tx->ledger.step) {
 	case OP_TX_BEGIN:
-		begin_condition(w, c);
+		begin_condition(tx, w, c);
 		whole_row(tx, row);
 		op->kind = MSG_OP_PUT;
 		op->item = item_build_view(row);
@@ -255,7 +277,7 @@ static void put_op(const struct op_tx *tx, struct words *w, struct item_build *r
 		word(w, ":id", ITEM_B, id_of(tx));
 		if (has_token(tx)) {
 			word_name(w, "#until", LEDGER_UNTIL);
-			word_number(w, ":until", until());
+			word_number(w, ":until", until(tx));
 		}
 		compile(w, "#id = :id", has_token(tx) ? "SET #until = :until" : NULL, c, u);
 		op->kind = has_token(tx) ? MSG_OP_UPDATE : MSG_OP_DELETE;
@@ -339,6 +361,8 @@ static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 	if (!item_get(row, BYTES_LIT(LEDGER_ID), &v) || v.tag != ITEM_B || v.body.n != sizeof tx->id)
 		return OP_TX_MISMATCH;
 	memcpy(tx->id, v.body.p, sizeof tx->id);
+	if (!define_u64(row, LEDGER_COMMIT, UINT64_MAX, &tx->commit))
+		tx->commit = 0;
 	tx->ledger.finished = item_get(row, BYTES_LIT(LEDGER_UNTIL), &v);
 	buf_clear(&tx->ledger.reads);
 	if (item_get(row, BYTES_LIT(LEDGER_READS), &v) && v.tag == ITEM_B)
@@ -366,6 +390,8 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 	tx->ledger.group = p != NULL ? p->group : tx->ledger.group;
 	tx->ledger.doubt |= result_info(result)->applied == RESULT_MAYBE && result != RESULT_OK;
 	if (result == RESULT_OK) {
+		tx->r->ledger_us = m.timestamp;
+		tx->r->ledger_at_us = tx->ledger.asked_us;
 		tx->ledger.then(tx, OP_TX_WRITTEN);
 	} else if (result == RESULT_CONDITION_FAILED) {
 		tx->ledger.then(tx, judge(tx, m.attributes));
@@ -383,6 +409,7 @@ static void attempt(struct op_tx *tx)
 	uint64_t by = clock_ms() + ATTEMPT_MS;
 
 	tx->ledger.attempts++;
+	tx->ledger.asked_us = clock_us();
 	call_start(tx->r, tx->ledger.route, &(struct call_request){
 		.kind = CALL_WRITE, .type = MSG_write, .key = buf_view(&tx->ledger.key), .encode = encode,
 		.deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms, .done = written, .arg = tx });

@@ -48,7 +48,7 @@ static void encode_finish(const struct op_tx_share *s, const struct route_part *
 		buf_lenbytes(&keys, op_tx_key(s->tx, i));
 	msg_put_tx_finish(out, &(struct msg_tx_finish){
 		.group = p->group, .table = s->table->route->table.id,
-		.txid = { s->tx->id, sizeof s->tx->id }, .commit = commit, .keys = buf_view(&keys) }, version);
+		.txid = { s->tx->id, sizeof s->tx->id }, .commit = commit, .keys = buf_view(&keys), .time = commit ? s->tx->commit : 0 }, version);
 	buf_fini(&keys);
 }
 
@@ -251,6 +251,7 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 static void take_result(struct op_tx *tx, struct op_tx_item *i, const struct msg_tx_result *m)
 {
 	i->result = m->result;
+	i->locked_us = m->result == RESULT_OK ? m->time : 0;
 	i->old_bytes = m->old_bytes;
 	i->new_bytes = m->new_bytes;
 	buf_clear(&i->text);
@@ -346,6 +347,20 @@ static bool is_too_large(struct op_tx *tx)
 	return false;
 }
 
+/* Later than every lock, by the clocks of the groups.  So no group has called that time complete (DESIGN, The archive). */
+static uint64_t commit_time(const struct op_tx *tx)
+{
+	uint64_t latest = 0;
+
+	for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
+		if (i->locked_us == 0)
+			return 0;
+		if (i->locked_us > latest)
+			latest = i->locked_us;
+	}
+	return latest + 1;
+}
+
 static void prepare(struct op_tx *tx);
 
 static void prepared(struct op_tx *tx)
@@ -360,6 +375,7 @@ static void prepared(struct op_tx *tx)
 		op_tx_due(tx);
 		cancel(tx, RESULT_OK);
 	} else if (ok) {
+		tx->commit = commit_time(tx);
 		op_tx_ledger_write(tx, OP_TX_COMMIT, clock_ms() + OP_TX_STEP_MS, decided);
 	} else if (worth_another(tx)) {
 		prepare(tx);
@@ -371,10 +387,13 @@ static void prepared(struct op_tx *tx)
 	}
 }
 
-/* The timestamp is taken as late as possible, because an item that was written after it refuses the prepare. */
+/*
+ * The timestamp is taken as late as possible, because an item that was written after it refuses the prepare.  But it moves the clocks of the
+ * groups, which never go back.  So the router's clock alone does not decide it.
+ */
 static void prepare(struct op_tx *tx)
 {
-	uint64_t by = clock_ms() + OP_TX_STEP_MS, now_us = clock_wall_us();
+	uint64_t by = clock_ms() + OP_TX_STEP_MS, now_us = op_tx_ledger_passed(tx->r);
 
 	if (tx->later > tx->timestamp)
 		tx->timestamp = tx->later;
@@ -477,7 +496,7 @@ static void start(struct op_tx *tx)
 	if (!op_tx_admit(tx, THROTTLE_WRITE))
 		return;
 	throw(tx->id, sizeof tx->id);
-	tx->timestamp = clock_wall_us();
+	tx->timestamp = tx->commit = 0;
 	buf_clear(&tx->ledger.pk);
 	if (token->given) {
 		buf_bytes(&tx->ledger.pk, token->s);
