@@ -24,6 +24,7 @@
 #define CONVERGED_S 120
 #define INDEXED_S 120
 #define LOCK_MS 5000                                     /* no lock outlives its coordinator by more */
+#define STALE_MS 5000                                    /* no eventually consistent read lacks an item of this age */
 #define LEASE_MS 1000                                    /* as ddb-node's own default */
 #define AFTER_LEASE_MS 1000                              /* what the cluster has beyond it */
 
@@ -414,6 +415,17 @@ static void judge_kills(struct run *r)
 		judge_index_kills(r);
 }
 
+/* Beside another test the load may be too short to seek anything. */
+static void judge_staleness(struct run *r, enum marks_place place)
+{
+	const struct marks_figures *f = &work_marks(r->work)->figures[place];
+	char text[200];
+
+	snprintf(text, sizeof text, "%" PRIu64 " of %" PRIu64 " eventual reads of the %s were stale, by %.3f s at most, of %d", f->lacked, f->sought,
+	         place == MARKS_TABLE ? "table" : "global index", (double)f->stalest_ns / 1e9, STALE_MS / 1000);
+	verdict(r, f->stalest_ns < STALE_MS * INT64_C(1000000) && (f->sought > 0 || r->attach != NULL), text);
+}
+
 static void judge(struct run *r)
 {
 	const struct work_counts *c = work_counts(r->work);
@@ -428,6 +440,9 @@ static void judge(struct run *r)
 	verdict(r, c->broken == 0, text);
 	verdict(r, r->read_all, "every key was read at the end");
 	verdict(r, r->filled, "data that rested meanwhile is all there");
+	judge_staleness(r, MARKS_TABLE);
+	if (r->indexes)
+		judge_staleness(r, MARKS_INDEX);
 	failed = r->failed;
 	check_history(r, work_hist(r->work));
 	if (r->transactions)

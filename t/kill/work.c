@@ -15,14 +15,14 @@
 #define TRIES 8                                          /* to find a key whose partition is not busy */
 
 const char *const work_kinds[WORK_KINDS] = { "put", "cas", "get", "eventual get", "append", "list", "eventual list",
-	"query", "scan", "local query", "tx append", "tx list" };
+	"query", "scan", "local query", "tx append", "tx list", "mark", "eventual seek", "index seek" };
 
 /* Of a hundred. */
 static const unsigned share[][WORK_KINDS] = {
-	[WORK_MIXED] = { 15, 16, 28, 8, 12, 10, 4, 5, 2 },
-	[WORK_INDEXES] = { 20, 18, 12, 3, 10, 6, 2, 4, 2, [WORK_LOCAL] = 23 },
-	[WORK_TRANSACTIONS] = { [WORK_APPEND] = 10, [WORK_LIST] = 12, [WORK_ELIST] = 3, [WORK_TX_APPEND] = 45,
-		[WORK_TX_LIST] = 30 },
+	[WORK_MIXED] = { 15, 16, 24, 5, 12, 10, 3, 5, 2, [WORK_MARK] = 1, [WORK_SEEK] = 7 },
+	[WORK_INDEXES] = { 20, 18, 7, 2, 10, 5, 1, 3, 2, [WORK_LOCAL] = 20, [WORK_MARK] = 1, [WORK_SEEK] = 3, [WORK_SEEK_INDEX] = 8 },
+	[WORK_TRANSACTIONS] = { [WORK_APPEND] = 10, [WORK_LIST] = 10, [WORK_ELIST] = 2, [WORK_TX_APPEND] = 45,
+		[WORK_TX_LIST] = 29, [WORK_MARK] = 1, [WORK_SEEK] = 3 },
 };
 #define CHECK_EVERY 4                                    /* transactions */
 
@@ -48,6 +48,8 @@ struct work {
 	struct json_read json;
 	struct work_answer answer;
 	struct hist hist;
+	struct marks marks;
+	uint32_t marks_put;
 	struct work_counts counts;
 	struct work_op *last;                            /* to be read at the end: a stack */
 	size_t last_n, last_open;                        /* open: asked, not answered */
@@ -139,7 +141,7 @@ static bool is_list(enum work_kind k)
 
 bool work_writes(const struct work_op *op)
 {
-	return op->kind == WORK_PUT || op->kind == WORK_CAS || op->kind == WORK_APPEND || op->kind == WORK_TX_APPEND;
+	return op->kind == WORK_PUT || op->kind == WORK_CAS || op->kind == WORK_APPEND || op->kind == WORK_TX_APPEND || op->kind == WORK_MARK;
 }
 
 static void count_use(struct work *w, struct item *i, const struct work_op *op)
@@ -205,6 +207,25 @@ static bool choose_tx(struct work *w, struct work_op *op, const unsigned *busy, 
 	return true;
 }
 
+static enum marks_place place_of(const struct work_op *op)
+{
+	return op->kind == WORK_SEEK_INDEX ? MARKS_INDEX : MARKS_TABLE;
+}
+
+static bool choose_mark(struct work *w, struct work_op *op, const unsigned *busy, unsigned max)
+{
+	unsigned partition;
+
+	if (op->kind == WORK_MARK || !marks_pick(&w->marks, place_of(op), dice(w), &op->item, &op->age_ns)) {
+		op->kind = WORK_MARK;
+		op->item = MARKS_FIRST + w->marks_put++;
+		op->value = ++w->values;
+	}
+	partition = partition_of(w, 'r', op->item);
+	op->partitions = 1u << partition;
+	return busy[partition] < max;
+}
+
 static bool choose(struct work *w, struct work_op *op, const unsigned *busy, unsigned max)
 {
 	unsigned roll = (unsigned)(dice(w) % 100);
@@ -215,6 +236,8 @@ static bool choose(struct work *w, struct work_op *op, const unsigned *busy, uns
 		roll -= share[w->load][op->kind++];
 	if (op->kind == WORK_TX_APPEND || op->kind == WORK_TX_LIST)
 		return choose_tx(w, op, busy, max);
+	if (op->kind >= WORK_MARK)
+		return choose_mark(w, op, busy, max);
 	i = pick(w, is_list(op->kind), busy, max);
 	if (i == NULL)
 		return false;
@@ -387,13 +410,16 @@ static bool read_rows(struct work *w, const struct work_op *op, const struct his
 static bool read_good(struct work *w, const struct work_op *op, const struct hist_op *times)
 {
 	const struct work_answer *a = &w->answer;
+	bool seeks = op->kind == WORK_SEEK || op->kind == WORK_SEEK_INDEX;
 
 	if (op->kind == WORK_QUERY || op->kind == WORK_SCAN || op->kind == WORK_LOCAL)
 		return read_rows(w, op, times);
 	if (a->rows_n > 1 || (a->rows_n == 1 && (a->rows[0].item != op->item || a->rows[0].row != op->row ||
 	                                         a->rows[0].list != is_list(op->kind))))
 		return false;
-	saw(w, times, is_list(op->kind), op->kind == WORK_EGET || op->kind == WORK_ELIST, op->item, op->row,
+	if (seeks)
+		marks_sought(&w->marks, place_of(op), op->item, op->age_ns, a->rows_n > 0);
+	saw(w, times, is_list(op->kind), op->kind == WORK_EGET || op->kind == WORK_ELIST || seeks, op->item, op->row,
 	    a->rows_n > 0 ? &a->rows[0] : NULL);
 	return true;
 }
@@ -457,7 +483,7 @@ static void wrote_tx(struct work *w, const struct work_op *op, const struct hist
 static void wrote(struct work *w, const struct work_op *op, const struct hist_op *times, enum hist_outcome outcome)
 {
 	static const enum hist_kind kinds[WORK_KINDS] = { [WORK_PUT] = HIST_PUT, [WORK_CAS] = HIST_CAS,
-		[WORK_APPEND] = HIST_APPEND };
+		[WORK_APPEND] = HIST_APPEND, [WORK_MARK] = HIST_PUT };
 	struct hist_op o = *times;
 
 	o.kind = (uint8_t)kinds[op->kind];
@@ -470,6 +496,8 @@ static void wrote(struct work *w, const struct work_op *op, const struct hist_op
 	hist_add(&w->hist, o, NULL, 0);
 	if (outcome != HIST_OK)
 		return;
+	if (op->kind == WORK_MARK)
+		marks_add(&w->marks, op->item);
 	if (!is_list(op->kind)) {
 		learn(w, op->item, op->row, op->value);
 		return;
@@ -524,6 +552,8 @@ bool work_done(struct work *w, const struct work_op *op, int64_t from_ns, int64_
 	bool condition = outcome == HIST_NO && end == WORK_ANSWERED && status == 400 && op->kind == WORK_CAS;
 
 	w->counts.n[op->kind][outcome]++;
+	if (outcome == HIST_OK && work_writes(op))
+		marks_wrote(&w->marks, to_ns);
 	if (op->kind == WORK_TX_APPEND) {
 		wrote_tx(w, op, &times, outcome);
 	} else if (work_writes(op)) {
@@ -542,6 +572,11 @@ bool work_done(struct work *w, const struct work_op *op, int64_t from_ns, int64_
 const struct hist *work_hist(const struct work *w)
 {
 	return &w->hist;
+}
+
+const struct marks *work_marks(const struct work *w)
+{
+	return &w->marks;
 }
 
 const struct work_counts *work_counts(const struct work *w)

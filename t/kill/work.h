@@ -13,6 +13,8 @@
  * Or the mixed load on a table with indexes, with strong queries of a local one.  A register with value n lies at n in "byv";
  * unless 3 divides n, also in the local "byw", and unless 4 does, in the global "byg": rows move, come
  * and go.  An append moves its list in "byg".
+ *
+ * Each load also puts marks, and seeks them by eventually consistent reads of the table and of "byg" (marks.h).
  * Does not: I/O, read a clock, judge.
  */
 #ifndef T_KILL_WORK_H
@@ -20,6 +22,7 @@
 
 #include "bytes.h"
 #include "hist.h"
+#include "marks.h"
 
 #define WORK_TABLE_PARTITIONS 4                          /* of a new on-demand table */
 #define WORK_TABLES 2
@@ -46,6 +49,9 @@ enum work_kind {
 	WORK_LOCAL,                                      /* a query of a local index */
 	WORK_TX_APPEND,
 	WORK_TX_LIST,
+	WORK_MARK,
+	WORK_SEEK,                                       /* a mark, by a query of the table */
+	WORK_SEEK_INDEX,
 	WORK_KINDS
 };
 
@@ -56,6 +62,7 @@ struct work_op {
 	uint32_t item, row;                              /* of a register, or the list's number */
 	uint32_t partitions;                             /* bits: those it needs */
 	uint64_t value, expect;
+	int64_t age_ns;                                  /* of the mark that is sought */
 	uint64_t tx;                                     /* of a transaction, as are: */
 	uint32_t list[WORK_TX_LISTS_MAX];
 	unsigned lists;
@@ -128,6 +135,7 @@ bool work_done(struct work *w, const struct work_op *op, int64_t from_ns, int64_
                struct bytes body);
 
 const struct hist *work_hist(const struct work *w);
+const struct marks *work_marks(const struct work *w);
 const struct work_counts *work_counts(const struct work *w);
 
 #endif

@@ -139,6 +139,16 @@ const char *work_json_ask(const struct work_op *op, const char *table, unsigned 
 		pad(b, dice);
 		buf_str(b, "}}");
 		return "PutItem";
+	case WORK_MARK:
+		buf_str(b, "\"Item\":{");
+		key(b, op);
+		buf_fmt(b, ",\"v\":{\"N\":\"%" PRIu64 "\"},\"g\":{\"S\":\"r%" PRIu32 "\"}}}", op->value, op->item);
+		return "PutItem";
+	case WORK_SEEK:
+	case WORK_SEEK_INDEX:
+		buf_fmt(b, "%s = :p\",\"ExpressionAttributeValues\":{\":p\":{\"S\":\"r%" PRIu32 "\"}}}", op->kind == WORK_SEEK ?
+		        "\"KeyConditionExpression\":\"pk" : "\"IndexName\":\"byg\",\"KeyConditionExpression\":\"g", op->item);
+		return "Query";
 	case WORK_CAS:
 		cas(b, op);
 		buf_str(b, "}");
