@@ -204,8 +204,7 @@ is_there() {
 		    ask("DeleteItem", TableName="fresh", Key=key)
 		    check("delete", blue, [f"t{n}-{i}" for i in range(3)])
 		print(len(stale), "of 280 stale:", stale[:10])
-		# A machine that stands still for 100 ms may make one late, as the manual page says.
-		assert len(stale) <= 14
+		assert not stale
 	END
 	echo "$output"
 }

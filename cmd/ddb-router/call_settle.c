@@ -7,15 +7,13 @@
 #include "clock.h"
 #include "mem.h"
 #include "msg.h"
-#include "net/net_wheel.h"
 #include "router.h"
 
-#define WAIT_MS (100 - NET_WHEEL_STEP_MS)        /* the limit is 100 ms, and a deadline may be met a step late */
+#define WAIT_MS 5000                             /* enough for a change of leaders, and for a machine that is busy */
 
 struct settle {
 	struct router *r;
 	struct call_request q;                   /* as the caller made it; the key is owned */
-	struct route_table *t;                   /* held */
 	struct bytes answer;                     /* owned */
 };
 
@@ -36,43 +34,39 @@ static bool whole(void *arg, const struct route_part *p)
 static void finish(struct settle *s, enum result result, struct route_table *t, struct bytes body)
 {
 	s->q.done(s->q.arg, result, t, body);
-	route_release(s->t);
 	free((void *)s->answer.p);
 	free((void *)s->q.key.p);
 	free(s);
 }
 
-/* The indexes have the write, or the leader refused, or time is over.  The write itself was carried out in any case. */
-static void settled(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+/* The indexes have the write, or time is over.  The write itself was carried out in any case. */
+static void settled(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct settle *s = arg;
 
-	(void)outcome;
-	(void)type;
+	(void)result;
 	(void)body;
-	finish(s, RESULT_OK, s->t, s->answer);
+	finish(s, RESULT_OK, t, s->answer);
+}
+
+static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+{
+	(void)arg;
+	(void)t;
+	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
 }
 
 static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct settle *s = arg;
-	const struct route_part *p = result == RESULT_OK ? route_part(t, s->q.key) : NULL;
-	struct net_peer *leader = p != NULL ? route_peer(s->r, p->leader) : NULL;
-	struct buf *b;
 
-	if (leader == NULL) {
+	if (result != RESULT_OK) {
 		finish(s, result, t, body);
 		return;
 	}
 	s->answer = bytes_copy(body);
-	s->t = route_hold(t);
-	b = net_request(leader, MSG_index_wait, clock_ms() + WAIT_MS, settled, s);
-	if (b == NULL) {
-		finish(s, RESULT_OK, s->t, s->answer);
-		return;
-	}
-	msg_put_index_wait(b, &(struct msg_index_wait){ .group = p->group }, MSG_VERSION);
-	net_requested(leader);
+	call_start(s->r, t, &(struct call_request){ .kind = CALL_READ_LEADER, .type = MSG_index_wait, .key = s->q.key,
+						    .deadline_ms = clock_ms() + WAIT_MS, .encode = encode_wait, .done = settled, .arg = s });
 }
 
 struct call_request call_settle(struct router *r, const struct route_table *t, const struct call_request *q)

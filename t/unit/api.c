@@ -488,6 +488,11 @@ TEST(a_global_index_is_a_table_of_its_own)
 	teardown(&f);
 }
 
+static bool index_wait_asked(void)
+{
+	return sent_find(MSG_index_wait) != NULL;
+}
+
 /* With --any-key, whatever becomes of the wait. */
 TEST(a_write_is_answered_when_its_global_indexes_have_it)
 {
@@ -511,8 +516,13 @@ TEST(a_write_is_answered_when_its_global_indexes_have_it)
 		CHECK_INT(req.status, 0);
 		CHECK(sent_find(MSG_index_wait) != NULL && msg_get_index_wait(buf_view(&sent_find(MSG_index_wait)->body), &m, MSG_VERSION));
 		CHECK_INT(m.group, 10);
+		if (ends[i] != NET_ANSWERED) {                   /* the next leader is asked */
+			sent_end(sent_find(MSG_index_wait), ends[i], 0, NULL);
+			CHECK(run_until(&f, index_wait_asked));
+			CHECK_INT(req.status, 0);
+		}
 		msg_put_done(&out, &(struct msg_done){ .result = RESULT_OK }, MSG_VERSION);
-		sent_end(sent_find(MSG_index_wait), ends[i], MSG_done, &out);
+		sent_end(sent_find(MSG_index_wait), NET_ANSWERED, MSG_done, &out);
 		CHECK_INT(req.status, 200);
 		CHECK_INT(req.answers, 1);
 		done(&req);

@@ -468,6 +468,27 @@ static bool is_told(enum result result)
 	return w.type == MSG_done && msg_get_done(buf_view(&w.answer), &m, MSG_VERSION) && m.result == result;
 }
 
+TEST(a_router_that_waits_is_sent_to_the_next_leader)
+{
+	struct peer *p;
+
+	start_spread(3);
+	w.fate = lose_answers;
+	put("key", "x", NULL);
+	p = leader(BASE);
+	ask_whether_known(p);
+	group_hand_over(p->n, turn_find(p->n, BASE), 0);
+	run(100000);
+	CHECK(is_told(RESULT_NOT_LEADER));
+	ask_whether_known(leader(BASE));
+	run(300000);
+	CHECK_INT(w.type, 0);
+	w.fate = NULL;
+	settle();
+	CHECK(is_told(RESULT_OK));
+	stop();
+}
+
 TEST(a_router_that_waits_hears_when_the_indexes_have_a_write)
 {
 	start_spread(3);
@@ -721,7 +742,8 @@ X(a_leader_of_old_does_no_harm)
 X(a_restart_forgets_nothing)
 X(what_is_not_chosen_is_not_told)
 X(nothing_is_promised_before_it_is_chosen)
-X(a_router_that_waits_hears_when_the_indexes_have_a_write) X(an_index_may_change_its_leader)
+X(a_router_that_waits_is_sent_to_the_next_leader)
+	X(a_router_that_waits_hears_when_the_indexes_have_a_write) X(an_index_may_change_its_leader)
 X(a_leader_that_leaves_leaves_the_rest_to_the_next)
 X(an_index_that_is_gone_holds_nothing_up)
 X(groups_may_go_while_others_talk_to_them)

@@ -70,6 +70,7 @@ struct index_stream *index_stream_leading(struct node *n, struct group *g)
 	struct index_stream *f = service_group(g)->stream;
 
 	if (!group_leads(g)) {
+		index_stream_wait_refuse(n, g, f);
 		if (f->ballot != 0)
 			forget(f);
 		return NULL;

@@ -86,6 +86,7 @@ void index_stream_take_forget(struct index_stream *f);                          
 
 /* --- index_stream_wait.c */
 void index_stream_wait_answer(struct node *n, struct group *g, struct index_stream *f); /* whoever waits for nothing more */
+void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f); /* routers are to ask the next leader */
 void index_stream_wait_forget(struct index_stream *f);                                  /* the others hear nothing */
 
 /* --- index_stream_elder.c */

@@ -19,6 +19,13 @@ void index_stream_wait_forget(struct index_stream *f)
 		drop_first(f);
 }
 
+void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f)
+{
+	for (const struct asking *a; (a = STAILQ_FIRST(&f->asking)) != NULL; drop_first(f))
+		if (a->heir == 0)
+			wait_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
+}
+
 static void tell(struct node *n, struct group *g, const struct asking *a)
 {
 	struct buf out = { 0 };
