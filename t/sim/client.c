@@ -355,6 +355,8 @@ void client_wake(struct sim *s, uint32_t client)
 		else if (!proof)
 			choose_write(s, &op);
 		op.floor = s->group[op.group].floor;
+		if (op.kind == OP_GET_EVENTUAL || op.kind == OP_SCAN_EVENTUAL)
+			op.floor = stale_floor(&s->group[op.group], s->now);
 		c->op = new_op(s);
 		if (s->group[op.group].ttl)
 			op.ends = choose_end(s, c->op);

@@ -37,6 +37,8 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 	if (!msg_get_px(body, &p, MSG_VERSION) || p.group == 0 || p.group > m->s->ngroups || p.from != m->incarnation)
 		world_fail(m->s, "machine %u: sends what nobody can read", m->index);
 	w = &identity(m)->word[p.group - 1];
+	if (p.type == PX_RELEASE && replica_clocks(m->node)->state == MSG_CLOCK_FAR)
+		m->s->yielded_at[p.group - 1] = m->s->now;
 	if (p.type == PX_ACCEPT)
 		check_proposal(m, &m->s->group[p.group - 1], &p);
 	if (p.type == PX_PREPARE || p.type == PX_ACCEPT ||
@@ -308,6 +310,7 @@ void judge_step(struct machine *m)
 	struct sim *s = m->s;
 
 	replica_check(m->node);
+	stale_step(m);
 	if (service_metrics(m->node)->index_gaps.v > 0)
 		world_fail(s, "machine %u: an index is told what came after something that it does not know", m->index);
 	for (uint32_t i = 0; i < s->ngroups; i++) {

@@ -229,6 +229,7 @@ void machine_start(struct machine *m)
 	store_mem_events(m->store, &events, store_failed, m);
 	store_mem_checkpoint_every(m->store, s->checkpoint_every);
 	m->up = true;
+	stale_started(m, m->flipped);
 	chaos_recovered(m, false);
 	judge_started(m);
 	admin_bootstrap(m);
@@ -258,6 +259,7 @@ void machine_bury(struct machine *m)
 	if (m->dying == CRASH_NONE)
 		return;
 	world_say(s, "machine %u: %s", m->index, m->dying == CRASH_POWER ? "loses power" : "its process ends");
+	stale_stopped(m);
 	disk_crash(&m->disk, m->dying);
 	s->count.snapshots += replica_metrics(m->node)->snapshots_got.v;
 	s->count.tx_recovered += service_metrics(m->node)->tx_recovered.v;

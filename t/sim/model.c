@@ -1,7 +1,7 @@
 /*
  * The oracle: applies the chosen entries of a group to its keys, in order, and checks that the leader was right to propose
  * them.  An answer must fit the state after some entry, and that state must not be older than what was known when the request
- * was made.
+ * was made; for an eventually consistent read, than what was chosen a second before.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -380,7 +380,7 @@ static struct model_slot *add_slot(struct sim *s, struct model_group *g, uint64_
 			   U(slot));
 	at = &g->slot[slot];
 	*at = (struct model_slot){ .entry = model_entry_hash(raw), .state = g->slot[slot - 1].state,
-				   .timestamp = e->timestamp, .deleted = -1 };
+				   .timestamp = e->timestamp, .chosen_at = s->now, .deleted = -1 };
 	entry_hash_next(&at->state, slot, raw);
 	g->n = slot;
 	return at;
@@ -590,7 +590,7 @@ void model_got(struct sim *s, struct op *op, uint32_t id, const struct msg_got *
 
 	if (m->found && !read_item(m->item, &x))
 		wrong(s, g, 0, id, "reads an item that nobody wrote");
-	p = first_fit(g, op->key[0], op->kind == OP_GET ? op->floor : 0, fits_seen, &x);
+	p = first_fit(g, op->key[0], op->floor, fits_seen, &x);
 	if (p == SIM_NEVER)
 		world_fail(s,
 			   "group %llu, operation %u reads key %u: %s %u, which was not there in slots %llu to %llu",
@@ -649,7 +649,7 @@ void model_page(struct sim *s, struct op *op, uint32_t id, const struct msg_page
 	struct page *p = mem_new(sizeof *p);
 	struct bytes rest = m->items, item;
 	unsigned count = 0, last = 0, at;
-	uint64_t slot, floor = op->kind == OP_SCAN ? op->floor : 0;
+	uint64_t slot, floor = op->floor;
 
 	for (; msg_list_next(&rest, &item); count++) {
 		unsigned key = key_in_item(s, g, item);

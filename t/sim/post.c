@@ -80,7 +80,7 @@ static void deliver(struct sim *s, struct sim_event e, unsigned type, struct byt
 
 static const char *asker(uint64_t conn)
 {
-	return conn == ADMIN_CONN ? "autoadmin" : conn >= BANK_CONN ? "teller" : "client";
+	return conn == ADMIN_CONN ? "autoadmin" : conn == STALE_CONN ? "reader" : conn >= BANK_CONN ? "teller" : "client";
 }
 
 void post_request(struct sim *s, uint32_t machine, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -103,6 +103,10 @@ void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned typ
 
 		snprintf(who, sizeof who, "%u answers %s %llu:", from->incarnation, asker(conn), U(conn));
 		world_show(s, who, type, body);
+	}
+	if (conn == STALE_CONN) {
+		stale_answered(from, rid, body);
+		return;
 	}
 	if (type == MSG_written && conn < SIM_CLIENTS_MAX && s->op[rid >> 8].capped)
 		judge_paid(from, &s->op[rid >> 8], body);

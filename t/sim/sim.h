@@ -8,7 +8,7 @@
  *   judge.c    checks the nodes after every step            model.c    oracle: state of the items, and possible answers
  *   bank.c     transactions, whose coordinators may die     books.c    oracle for the transactions
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
- *   program.c  expressions
+ *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
  * decision depends on a pointer or a real clock.  Times are microseconds of true time, except for those of a machine's clock.
@@ -69,6 +69,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(clock_jumps) X(restarts)                                                                                     \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_recovered) X(log_replicas) X(log_forgets) X(cut_links) X(touches) X(moved_keys) X(splits) X(feeds) X(fed_changes) \
+	X(passed_on) X(follower_reads) X(index_reads) X(last_resorts) X(remembered)                                    \
 	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories) X(convergence_us)
 
 struct sim_counts {
@@ -99,6 +100,7 @@ enum sim_event_kind {
 	SIM_PHASE,                   /* look whether this part of the run is over */
 	SIM_BANK,                    /* a teller wakes, or looks whether its answers have come */
 	SIM_ECHO,                    /* a message of a transaction arrives once more */
+	SIM_READER,                  /* the reader of stale.c wakes */
 };
 
 struct sim_packet {
@@ -154,6 +156,19 @@ struct disk {
 
 enum crash { CRASH_NONE, CRASH_KILL, CRASH_POWER };
 
+#define STALE_SAMPLES 12
+
+/* What the replicas of a machine knew to be chosen (stale.c). */
+struct stale {
+	uint64_t started;            /* the process, by the machine's clock */
+	uint64_t stepped;            /* when it did something last */
+	uint64_t appended, appended_at;          /* an end of the log that is not durable yet, and since when */
+	uint64_t steady_since;       /* neither process nor disk has stood still */
+	struct { uint64_t at, chosen[SIM_GROUPS_MAX]; } sample[STALE_SAMPLES];   /* the newest first */
+	uint32_t incarnation;        /* that stopped, and what it must know when it starts: */
+	uint64_t knew[SIM_GROUPS_MAX];
+};
+
 struct machine {
 	struct sim *s;
 	uint32_t index, incarnation;
@@ -181,6 +196,8 @@ struct machine {
 	uint64_t damaged_chosen[SIM_GROUPS_MAX];
 	bool flipped;                /* not yet seen by a recovery */
 	bool rots;                   /* it goes on with a log that is damaged: others must be whole until it has come back */
+
+	struct stale stale;
 
 	/* judge: as of this life */
 	uint64_t seen_chosen[SIM_GROUPS_MAX], seen_submitted[SIM_GROUPS_MAX], led[SIM_GROUPS_MAX];
@@ -222,7 +239,7 @@ struct op {
 	uint8_t attempts;
 	uint32_t client, expect;                 /* TEST_EQUAL: id */
 	uint32_t pad;
-	uint64_t floor;                          /* slots up to here were known to somebody when it began */
+	uint64_t floor;                          /* slots up to here were known to somebody when it began; or see stale_floor */
 	uint64_t slot;                           /* where it was chosen; 0 = not */
 	uint64_t began;
 	uint64_t ends;                           /* what it puts expires then, seconds since 1970; 0: never */
@@ -260,6 +277,7 @@ struct model_slot {
 	struct entry_hash state;
 	uint64_t timestamp;
 	uint64_t ballot;                         /* in which it was seen to be chosen first */
+	uint64_t chosen_at;                      /* and when */
 	uint32_t id;                             /* op, 0 = none */
 	int8_t deleted;                          /* key deleted by an entry that names no op; -1 = none */
 	bool claimed;                            /* and the one who did it is known */
@@ -463,6 +481,7 @@ struct sim {
 	bool written_since[SIM_GROUPS_MAX];      /* a write succeeded after healing */
 	uint64_t leaders[SIM_GROUPS_MAX];        /* highest ballot seen leading */
 	uint64_t led[SIM_GROUPS_MAX];            /* the same when one link was cut */
+	uint64_t yielded_at[SIM_GROUPS_MAX];     /* when a leader whose clock is wrong last handed over */
 	uint64_t wall_max_s;                     /* the latest wall time that any node has read */
 	struct sim_counts count;
 };
@@ -614,6 +633,15 @@ void past_init(struct sim *s);
 void past_fini(struct sim *s);
 void past_entry(struct sim *s, const struct model_group *g, const struct entry *e);
 bool past_settled(struct sim *s, const char **why);              /* all histories are whole again; ends the run if one is wrong */
+
+/* --- stale.c */
+#define STALE_CONN 999u
+uint64_t stale_floor(const struct model_group *g, uint64_t began);       /* the slots that an eventually consistent read must have */
+void stale_read(struct sim *s);                                  /* one read; plans the next one */
+void stale_answered(struct machine *m, uint64_t rid, struct bytes body);
+void stale_step(struct machine *m);
+void stale_stopped(struct machine *m);
+void stale_started(struct machine *m, bool flipped);
 
 /* --- judge.c */
 void judge_step(struct machine *m);

@@ -262,6 +262,7 @@ static void init(struct sim *s)
 	world_at(s, s->now + 100 * MS, (struct sim_event){ .kind = SIM_ADMIN });
 	world_at(s, s->now + 300 * MS + world_spread(s, s->k.fault_us), (struct sim_event){ .kind = SIM_FAULT });
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_PHASE });
+	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_READER });
 	s->phase_at = s->now;
 }
 
@@ -290,11 +291,11 @@ static uint64_t cut_us(const struct sim *s)
 	return 2 * s->options.replica.lease_us + 4 * s->options.replica.election_us;
 }
 
-/* A leader that some replica cannot hear, or that cannot hear it, goes on leading: a quorum is all it needs. */
+/* A leader that some replica cannot hear, or that cannot hear it, goes on leading: a quorum is all it needs, and a right clock. */
 static void check_leaders(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->ngroups; i++)
-		if (s->leaders[i] != s->led[i])
+		if (s->leaders[i] != s->led[i] && s->yielded_at[i] + SEC < s->phase_at)
 			world_fail(s, "group %u: another leader, in ballot %llx, though only one link was cut", i + 1, U(s->leaders[i]));
 }
 
@@ -403,6 +404,9 @@ static void one(struct sim *s, struct sim_event *e)
 		break;
 	case SIM_BANK:
 		bank_wake(s, e->machine, (uint32_t)e->a, (uint8_t)e->b);
+		break;
+	case SIM_READER:
+		stale_read(s);
 		break;
 	case SIM_ECHO:
 		bank_echo(s, (uint32_t)e->a, (uint8_t)e->machine, e->b != 0);
