@@ -28,6 +28,7 @@ static const char style[] =
 	"svg{width:100%;display:block}rect{fill:var(--c)}line{stroke:var(--none)}text{fill:currentColor;opacity:.7;font-size:.8rem}"
 	"path{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round;vector-effect:non-scaling-stroke}"
 	".chart{height:7rem;width:calc(100% - 5rem);margin:0 1rem 2.2rem 4rem}.chart,.chart svg{overflow:visible}"
+	".chart .good{opacity:.35}.chart .bad{stroke:var(--c);stroke-width:2;vector-effect:non-scaling-stroke}"
 	".days{display:flex;justify-content:space-between;opacity:.7;font-size:.8rem}table{margin:1.2rem 0}"
 	"td,th{text-align:right;padding:.2rem 1.2rem .2rem 0;font-variant-numeric:tabular-nums}td:first-child,th:first-child{text-align:left}";
 
@@ -59,12 +60,13 @@ static const char *class_of(const struct page_view *v, const struct past_sum *s)
 	return s->wrong == 0 && past_percent(s) >= FAIR_PERCENT ? "fair" : "bad";
 }
 
+/* A failure is never rounded away. */
 static void put_share(struct buf *out, const struct past_sum *s)
 {
 	if (s->sent == 0)
 		buf_str(out, "nothing is known");
 	else
-		buf_fmt(out, "%.3f %% of %" PRIu64 " requests", past_percent(s), s->sent);
+		buf_fmt(out, "%.3f %% of %" PRIu64 " requests", s->failed + s->wrong > 0 ? fmin(past_percent(s), 99.999) : 100, s->sent);
 }
 
 /* --- now ---------------------------------------------------------------------------------------------------------- */
