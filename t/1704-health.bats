@@ -1,6 +1,13 @@
 #!/usr/bin/env bats
 # What is wrong with a cluster whose processes all run: GET /ready, the verdict of ddb status, events and metrics.
 load helpers
+load s3
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	[ -z "${FAKE_PID:-}" ] || kill "$FAKE_PID"
+	cluster_teardown
+}
 
 noted() { # KIND TEXT
 	ddb events --since 1d --json | jq -se --arg kind "$1" --arg text "$2" 'any(.[]; .kind == $kind and (.text | test($text)))'
@@ -75,6 +82,24 @@ ready_is() { # STATUS TEXT
 	wait_for says '^ddb: the archive fails for .*Not a directory'
 }
 
+# bats test_tags=long
+@test "health: a bucket that refuses the key is a trouble until it takes it" {
+	cluster_start
+	ddb down
+	fake_start
+	export AWS_SHARED_CREDENTIALS_FILE=$TEMP/keys
+	printf '[backups]\naws_access_key_id = AKIDEXAMPLE\naws_secret_access_key = secret\n' >"$TEMP/keys"
+	chmod 600 "$TEMP/keys"
+	echo "archive s3://backups/ddb endpoint http://127.0.0.1:$(<"$FAKE/port") profile backups path-style" >>"$DDB_HOME/cluster"
+	cluster_start
+	ddb create music --key k:S
+	run -0 ddb status -q
+	fake_does '403 AccessDenied'
+	wait_for says '^ddb: the archive cannot be written from .*AccessDenied'
+	fake_does ok
+	wait_for ddb status -q
+}
+
 @test "health: an open finding of the scrub is a trouble until a run finds the data sound" {
 	cluster_start
 	mkdir -p "$DDB_HOME/scrub/findings"
@@ -114,4 +139,21 @@ ready_is() { # STATUS TEXT
 	kill -CONT "${stopped[@]}"
 	wait_for noted quorum '^every partition has a leader again$'
 	wait_for ddb status -q
+}
+
+# bats test_tags=long
+@test "health: a control plane that has lost its lease is a trouble" {
+	local a b
+	expect_faults
+	daemon_options ddb-autoadmin --lease 1s
+	cluster_start
+	a=$(pid_of ddb-node a) b=$(pid_of ddb-node b)
+	kill -STOP "$a" "$b"
+	is_inactive() {
+		ddb status --json | jq -e 'any(.troubles[]; .kind == "control")'
+	}
+	wait_for is_inactive
+	kill -CONT "$a" "$b"
+	wait_for ddb status -q
+	ddb metrics | grep -Fx 'ddb_autoadmin_active{instance="autoadmin"} 1'
 }

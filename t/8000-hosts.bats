@@ -66,6 +66,25 @@ all_are_up() {
 	assert_equal "$(find "$TEMP"/? -type s)" ''
 }
 
+# bats test_tags=long
+@test "hosts: findings of the scrub on the hosts of both autoadmins make ddb status fail on a third" {
+	local host
+	cluster_on_hosts
+	wait_for on c ddb status -q
+	for host in a b; do
+		mkdir -p "$TEMP/$host/scrub/findings"
+		echo '{}' >"$TEMP/$host/scrub/findings/0123abcd.json"
+	done
+	has_both() {
+		on c ddb status --json | jq -e '[.troubles[].kind] == ["scrub", "scrub"]'
+	}
+	wait_for has_both
+	run -1 on c ddb status -q
+	assert_output --partial "$TEMP/b: some data is damaged"
+	rm "$TEMP"/[ab]/scrub/findings/0123abcd.json
+	wait_for on c ddb status -q
+}
+
 @test "hosts: another host is added while the cluster serves" {
 	cluster_on_hosts
 	on c ddb create notes --key id

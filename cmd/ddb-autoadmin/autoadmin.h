@@ -257,6 +257,8 @@ struct aa_job {
 	uint64_t queued_at;                      /* set by state_job */
 };
 
+enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
+
 struct aa {
 	struct daemon *d;
 	struct item_build build;
@@ -328,7 +330,8 @@ struct aa {
 	uint64_t limits_at;
 	bool limits_known;                       /* what was refused before this process began is not news */
 	struct aa_trouble *troubles;             /* troubles.c */
-	uint64_t troubles_at;
+	char *recalled[TROUBLES_KINDS];          /* the last event of that kind, if it is a beginning and nobody has told of it since */
+	uint64_t troubles_at, recalled_until;
 	struct trouble findings;                 /* of the scrub, in this home */
 	struct net_peer *autoadmins;             /* the active one is told of them; NULL: there were none yet */
 	struct metrics_count changes, heals, moved, split;
@@ -432,12 +435,13 @@ void logs_tick(struct aa *a);
 
 /* --- troubles.c: what is wrong at present --------------------------------------------------------------------------------- */
 
-enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
 struct json_write;
 
 /* A trouble begins, or lasts for TROUBLE_KEPT_MS more; with an empty text it is over.  Kind and source name it. */
 void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text);
 void troubles_told(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);    /* verb trouble */
+/* An event from the catalogue, the oldest first.  So a trouble that outlasts an autoadmin begins once, and one that does not gets its end. */
+void troubles_recall(struct aa *a, struct bytes kind, struct bytes text);
 void troubles_tick(struct aa *a);
 void troubles_write(const struct aa *a, struct json_write *w);       /* the member "troubles" of the report, if there are any */
 void troubles_metrics(const struct aa *a, struct buf *out);

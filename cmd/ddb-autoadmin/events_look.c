@@ -30,10 +30,10 @@ static void set_version(struct aa_node *n, struct bytes version)
 	n->version[size] = '\0';
 }
 
-/* A line that an earlier active autoadmin has written: what does it say of a node? */
+/* A line that an earlier active autoadmin has written: what does it say of a node, or of a trouble? */
 void events_recall(struct aa *a, const char *line)
 {
-	struct buf kind = { 0 }, name = { 0 }, version = { 0 };
+	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
 	struct aa_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name) ? by_name(a, buf_view(&name)) : NULL;
 
 	if (n != NULL && bytes_is(buf_view(&kind), "away"))
@@ -46,6 +46,9 @@ void events_recall(struct aa *a, const char *line)
 		if (blank != NULL)
 			set_version(n, (struct bytes){ blank + 1, (size_t)(version.p + version.n - blank - 1) });
 	}
+	if (n == NULL && events_member(line, "text", &text))
+		troubles_recall(a, buf_view(&kind), buf_view(&text));
+	buf_fini(&text);
 	buf_fini(&kind);
 	buf_fini(&name);
 	buf_fini(&version);

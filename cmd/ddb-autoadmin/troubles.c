@@ -11,6 +11,7 @@
 #include "mem.h"
 
 #define TROUBLES_MAX (2 * AA_NODES_MAX)          /* of each kind that is told one for each host */
+#define SILENT "no longer reported: "
 
 struct aa_trouble {
 	struct aa_trouble *next;
@@ -38,8 +39,28 @@ static void forget(struct aa_trouble **at)
 	free(t);
 }
 
+static void forget_recalled(struct aa *a, enum troubles_kind kind)
+{
+	free(a->recalled[kind]);
+	a->recalled[kind] = NULL;
+}
+
+void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
+{
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
+		if (!bytes_is(kind, kinds[k].name))
+			continue;
+		forget_recalled(a, k);
+		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
+			a->recalled[k] = mem_copy(text.p, text.n);
+		a->recalled_until = clock_ms() + TROUBLE_KEPT_MS;
+	}
+}
+
 void troubles_clear(struct aa *a)
 {
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
+		forget_recalled(a, k);
 	while (a->troubles != NULL)
 		forget(&a->troubles);
 }
@@ -54,6 +75,7 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 	t = *at;
 	if (text.n == 0 && t != NULL) {
 		events_say(a, kinds[kind].name, NULL, "%s%s", kinds[kind].over, t->source);
+		forget_recalled(a, kind);
 		forget(at);
 	}
 	if (text.n == 0 || before >= TROUBLES_MAX)
@@ -62,8 +84,10 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 		t = *at = mem_new(sizeof *t);
 		t->kind = kind;
 		t->source = mem_copy(source.p, source.n);
-		events_say(a, kinds[kind].name, NULL, "%.*s", (int)text.n, (const char *)text.p);
+		if (a->recalled[kind] == NULL || !bytes_is(text, a->recalled[kind]))
+			events_say(a, kinds[kind].name, NULL, "%.*s", (int)text.n, (const char *)text.p);
 	}
+	forget_recalled(a, kind);
 	free(t->text);
 	t->text = mem_copy(text.p, text.n);
 	t->until_ms = clock_ms() + TROUBLE_KEPT_MS;
@@ -116,8 +140,13 @@ void troubles_tick(struct aa *a)
 			at = &(*at)->next;
 			continue;
 		}
-		events_say(a, kinds[(*at)->kind].name, NULL, "no longer reported: %s", (*at)->text);
+		events_say(a, kinds[(*at)->kind].name, NULL, SILENT "%s", (*at)->text);
 		forget(at);
+	}
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS && now >= a->recalled_until; k++) {
+		if (a->recalled[k] != NULL)
+			events_say(a, kinds[k].name, NULL, SILENT "%s", a->recalled[k]);
+		forget_recalled(a, k);
 	}
 }
 

@@ -159,6 +159,7 @@ static void begin(struct aa *a, uint64_t epoch)
 
 static void end(struct aa *a)
 {
+	troubles_clear(a);
 	events_free(a);
 	item_build_fini(&a->build);
 }
@@ -315,5 +316,50 @@ TEST(only_the_newest_stay)
 	forget_all();
 }
 
-CHECK_MAIN(X(a_row_matches_the_golden_file) X(events_of_many_partitions_are_one) X(a_write_without_an_answer_is_repeated_in_place)
+/* Time passes for an autoadmin whose home has no findings. */
+static void pass(struct aa *a, uint64_t ms)
+{
+	static char home[] = "t/golden";
+	static struct daemon d = { .home = home };
+
+	a->d = &d;
+	now_ms += ms;
+	troubles_tick(a);
+	write_all(a);
+}
+
+TEST(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
+{
+	const struct bytes here = BYTES_LIT("a:/ddb"), full = BYTES_LIT("it is full");
+	struct aa a;
+
+	begin(&a, 1);
+	troubles_set(&a, TROUBLES_ARCHIVE, here, full);
+	troubles_set(&a, TROUBLES_ARCHIVE, here, full);
+	pass(&a, 0);
+	check_last(&a, "\"number\":2,\"kind\":\"archive\",\"text\":\"it is full\"");
+	end(&a);
+
+	begin(&a, 2);                            /* it lasts, and is then over */
+	troubles_set(&a, TROUBLES_ARCHIVE, here, full);
+	troubles_set(&a, TROUBLES_ARCHIVE, here, BYTES_NONE);
+	pass(&a, TROUBLE_KEPT_MS);
+	check_last(&a, "\"number\":4,\"kind\":\"archive\",\"text\":\"the archive works again for a:/ddb\"");
+	troubles_set(&a, TROUBLES_SCRUB, here, BYTES_LIT("damage"));
+	pass(&a, 0);
+	end(&a);
+
+	begin(&a, 3);                            /* this one has ended while none was active */
+	pass(&a, TROUBLE_KEPT_MS);
+	check_last(&a, "\"number\":7,\"kind\":\"scrub\",\"text\":\"no longer reported: damage\"");
+	troubles_set(&a, TROUBLES_ARCHIVE, here, full);  /* and its teller dies */
+	pass(&a, TROUBLE_KEPT_MS);
+	check_last(&a, "\"number\":9,\"kind\":\"archive\",\"text\":\"no longer reported: it is full\"");
+	CHECK(a.troubles == NULL);
+	end(&a);
+	forget_all();
+}
+
+CHECK_MAIN(X(a_trouble_has_one_beginning_and_one_end_whoever_is_active)
+X(a_row_matches_the_golden_file) X(events_of_many_partitions_are_one) X(a_write_without_an_answer_is_repeated_in_place)
 X(the_next_autoadmin_goes_on_where_this_one_ended) X(only_the_newest_stay))
