@@ -368,6 +368,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
+	history_is_settled(n, g);                        /* copying begins now, also if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);
 	g->state_position = group_append(n, g, SEG_STATE, g->px.promised, g->chosen, buf_view(&b));
