@@ -103,8 +103,22 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
 	return ok;
 }
 
+/* A hidden table may take over the groups of an older one, which is deleted (DESIGN, Streams).  Appends the name of that one. */
+static void find_former(struct map *m, const struct msg_map_table *msg, unsigned version, struct buf *name)
+{
+	struct bytes list = msg->partitions, part;
+	struct msg_partition p;
+	struct perkle_entry e;
+	struct map_stored t;
+
+	if (bytes_starts(msg->name, BYTES_LIT("#")) && msg_list_next(&list, &part) && msg_get_partition(part, &p, version) &&
+	    map_store_group(m, p.group, &e) && map_store_table(m, map_store_name(e.key), &t) && t.version < msg->version &&
+	    !bytes_eq(t.name, msg->name))
+		buf_bytes(name, t.name);
+}
+
 /* False unless the partitions are well-formed, follow one another and may belong to the table. */
-static bool check_partitions(struct map *m, struct bytes name, struct bytes list, unsigned version)
+static bool check_partitions(struct map *m, struct bytes name, struct bytes former, struct bytes list, unsigned version)
 {
 	struct msg_partition p, before = { 0 };
 	struct bytes rest = list, part;
@@ -116,7 +130,7 @@ static bool check_partitions(struct map *m, struct bytes name, struct bytes list
 			return false;
 		if (n > 0 && (before.high.n == 0 || bytes_cmp(p.low, before.high) < 0))
 			return false;
-		if (map_store_group(m, p.group, &e) && !bytes_eq(map_store_name(e.key), name))
+		if (map_store_group(m, p.group, &e) && !bytes_eq(map_store_name(e.key), name) && !bytes_eq(map_store_name(e.key), former))
 			return false;
 		before = p;
 	}
@@ -221,13 +235,13 @@ static void remove_table(struct map *m, struct bytes name)
 	changed(m);
 }
 
-enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *msg, unsigned version)
+static enum map_result take_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former, unsigned version)
 {
 	struct map_stored t;
 	bool is_new = !check_name(msg->name) || !map_store_table(m, msg->name, &t);
 
 	if (!check_name(msg->name) || msg->definition.n > TABLE_DEFINITION_MAX || (is_new && m->tables == MAP_TABLES_MAX) ||
-	    !check_partitions(m, msg->name, msg->partitions, version))
+	    !check_partitions(m, msg->name, former, msg->partitions, version))
 		return MAP_BAD;
 	if (is_fenced(m, msg->epoch, source))
 		return MAP_FENCED;
@@ -240,8 +254,21 @@ enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_t
 	map_store_mention(m, msg->name, MAP_BY_AUTOADMIN);
 	map_store_define(m, msg->name, msg->version, msg->definition);
 	replace_partitions(m, msg->name, msg->partitions, version);
+	if (former.n > 0)
+		map_store_drop(m, former);               /* only now: what nodes have said of its groups goes with them */
 	changed(m);
 	return MAP_OK;
+}
+
+enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *msg, unsigned version)
+{
+	struct buf former = { 0 };
+	enum map_result r;
+
+	find_former(m, msg, version, &former);
+	r = take_table(m, source, msg, buf_view(&former), version);
+	buf_fini(&former);
+	return r;
 }
 
 enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *msg, unsigned version)

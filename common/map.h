@@ -41,7 +41,8 @@ enum map_result {
 /*
  * Messages from autoadmin.
  *   source  identifies its connection, grows with every new one
- * A table's version grows with every change under its name, even when the table is dropped and created again.
+ * A table's version grows with every change under its name, even when the table is dropped and created again.  A hidden table that has the
+ * groups of an older table takes its place.
  */
 enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_table *t, unsigned version);
 enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_nodes *n, unsigned version);

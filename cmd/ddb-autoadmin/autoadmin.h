@@ -9,7 +9,7 @@
  *   "node"   INCARNATION   number N, name S, zone S, addr S, retired BOOL, attempt N, wanted S ("draining", "lost"; missing: active)
  *                          attempt 1: it was added, and has never joined.  If the newest incarnation of a number is retired, the node was removed
  *   "table"  NAME          definition B (an item), partitions B (list of partition messages, as created); the rows of a global index
- *                          are those of a table "#<id of its table>.<id of the index>"
+ *                          are those of a table "#<id of its table>.<id of the index>"; the streams of a deleted table those of "#<its id>.stream" (deleted.c)
  *   "drop"   TABLE-ID      groups B (u64 each) of a deleted table that nodes must still drop
  *   "level"  "cluster"     level N, born N (level.c).  Missing: 1 and 1
  *   "event"  PLACE         number N, event S: what has happened, as JSON (events.c)
@@ -41,6 +41,7 @@
 #define AA_TABLES_MAX NODE_GROUPS_MAX            /* those of global indexes included */
 #define AA_SPLITS_MAX 4                          /* at the same time */
 #define AA_SPLIT_BYTES ((uint64_t)10 << 30)      /* a partition of the service has about as many at most */
+#define AA_STREAM_MS (24u * 3600000)             /* a stream can be read for so long after it has ended */
 #define AA_SPLIT_HOT_MS 60000u
 /* A table, the tables of all its indexes, old and new, the list of dropped groups, and splits that end with them */
 #define AA_JOB_OPS_MAX (2 + 2 * INDEX_GLOBAL_MAX + AA_SPLITS_MAX)
@@ -210,6 +211,7 @@ struct aa_table {
 	struct table t;
 	struct aa_partition *part;
 	size_t nparts;
+	bool deleted;                            /* it is what is left of a deleted table, for its streams (deleted.c) */
 	bool serving;                            /* every group is up on a quorum: ACTIVE */
 	bool made;                               /* in this epoch: so no replica can have moved away unnoticed */
 	bool checked;                            /* in this epoch it was checked whether the table's groups were ever created */
@@ -300,6 +302,8 @@ struct aa {
 	struct tables_new *making;               /* the tables which that write creates */
 	struct aa_table *tables;                 /* uthash by name */
 	size_t creating;                         /* tables that are not serving */
+	size_t deleted;                          /* tables that are */
+	uint64_t stream_ms;                      /* how long they stay */
 	uint64_t created_at;                     /* when a table was last added, or began to serve */
 	bool moving;                             /* some table has an index that is CREATING or DELETING */
 	struct aa_drop *drops;
@@ -428,6 +432,19 @@ void splits_clear(struct aa *a);
 /* The table t is deleted in the write w.  Splits of it that have begun end with it: their groups are added to d, their rows go. */
 void splits_drop(struct aa *a, struct cat_write *w, struct aa_drop *d, const struct aa_table *t);
 void splits_forget(struct aa *a, const struct aa_table *t);          /* the write is done */
+/* t gets another name in the write w, and its splits go on; splits_renamed: the write is done. */
+void splits_rename(struct aa *a, struct cat_write *w, const struct aa_table *t, struct bytes name);
+void splits_renamed(struct aa *a, const struct aa_table *t, struct bytes name);
+
+/* --- deleted.c: deleted tables stay as hidden ones while their streams can be read ---------------------------------------- */
+
+bool deleted_may(struct aa *a, const struct aa_table *t);            /* would t stay?  The first question may raise the level */
+void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, struct table *rest);       /* rest: out, the definition of what stays */
+struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struct table *rest);          /* the write is done; t is still to go */
+struct bytes deleted_name(struct bytes definition);                  /* that it had; n = 0: the table is not deleted */
+void deleted_settle(struct aa *a);                                   /* drops those whose time is over */
+/* Verb stream.  m: a table's name; body: the label of a stream, u64.  The answer's body is the name of the hidden table that has it. */
+void deleted_find(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 /* --- logs.c: log replicas in the place of storage replicas that are away -------------------------------------------------- */
 
@@ -581,6 +598,8 @@ bool tables_stream_any(struct bytes definition);         /* does it have a strea
 bool tables_stream_is_due(struct bytes definition);      /* an earlier version of ddb has enabled a stream: groups do not know it */
 /* Add Streams as they are now that the definition has changed; old is the one before.  True: groups must be told. */
 bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old);
+uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t);      /* its streams can be read, in ms since 1970; 0: it has none */
+bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label);    /* and it can be read */
 void tables_stream_told(struct bytes definition, struct item_build *b);         /* for group_indexes */
 void tables_stream_describe(const struct aa_table *t, struct item_build *b);
 /*
@@ -595,6 +614,7 @@ void tables_stream_find(struct aa *a, uint64_t conn, uint64_t rid, const struct 
  */
 void tables_drop_groups(struct aa_drop *d, const struct aa_table *t);
 void tables_put_drop(struct aa *a, struct cat_write *w, const struct aa_drop *d);
+void tables_delete(struct aa *a, struct bytes name);     /* by autoadmin itself */
 void tables_gone(struct aa *a, struct bytes name);
 void tables_dropped(struct aa *a, struct aa_drop *d);
 /*

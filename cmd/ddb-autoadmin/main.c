@@ -13,6 +13,7 @@ static struct daemon d = DAEMON_INIT;
 static struct aa aa = { .d = &d };
 static const char *listen_addr;
 static uint64_t lease_ms = 6000, await_ms = 1000, replace_ms, split_bytes = AA_SPLIT_BYTES, split_hot_ms = AA_SPLIT_HOT_MS;
+static uint64_t stream_ms = AA_STREAM_MS;
 static struct figures figures;
 static uv_timer_t tick;
 
@@ -24,6 +25,7 @@ static const struct opt opts[] = {
 	OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew elsewhere when it is down for so long", &replace_ms, 1000, 30 * 86400000ull),
 	OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &split_bytes, 0, 1ull << 50),
 	OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &split_hot_ms, 0, 86400000),
+	OPT_MS(0, "stream", "TIME", "the stream of a deleted table can be read for so long (24h)", &stream_ms, 0, AA_STREAM_MS),
 	FIGURES_OPTS(figures),
 	OPT_END
 };
@@ -120,6 +122,7 @@ static int serve(struct aa *a)
 	a->replace_ms = replace_ms;
 	a->split_bytes = split_bytes;
 	a->split_hot_ms = split_hot_ms;
+	a->stream_ms = stream_ms;
 	a->figures = figures;
 	a->level = a->born = LEVEL_FIRST;
 	LIST_INIT(&a->calls);

@@ -132,7 +132,7 @@ static void put_splits(const struct aa *a, struct json_write *w)
 	json_write_array_end(w);
 }
 
-/* Hidden tables with the rows of global indexes.  They are shown with their tables. */
+/* Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted tables. */
 static bool is_rows(const struct aa_table *t)
 {
 	return tables_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);

@@ -241,5 +241,6 @@ void settle_all(struct aa *a)
 		next = t->hh.next;
 		settle(a, t, &sent);
 	}
+	deleted_settle(a);
 	settle_drops(a, &sent);
 }

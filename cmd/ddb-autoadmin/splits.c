@@ -179,6 +179,26 @@ void splits_forget(struct aa *a, const struct aa_table *t)
 			at = &(*at)->next;
 }
 
+void splits_rename(struct aa *a, struct cat_write *w, const struct aa_table *t, struct bytes name)
+{
+	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
+		if (s->table == t->t.id) {
+			struct aa_split renamed = *s;
+
+			renamed.name = name;
+			put_row(a, w, &renamed);
+		}
+}
+
+void splits_renamed(struct aa *a, const struct aa_table *t, struct bytes name)
+{
+	for (struct aa_split *s = a->splits; s != NULL; s = s->next)
+		if (s->table == t->t.id) {
+			free((void *)s->name.p);
+			s->name = bytes_copy(name);
+		}
+}
+
 /* --- 1. a split begins ---------------------------------------------------------------------------------------------------- */
 
 struct beginning {
@@ -632,7 +652,8 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 /* By itself. */
 static bool may_part(const struct aa_table *t)
 {
-	return t->serving && !t->t.restoring && !tables_index_moving(t) && !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < AA_PARTITIONS_MAX;
+	return t->serving && !t->deleted && !t->t.restoring && !tables_index_moving(t) && !bytes_is(t->t.name, LEDGER_TABLE) &&
+	       t->nparts < AA_PARTITIONS_MAX;
 }
 
 bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)

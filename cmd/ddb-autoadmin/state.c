@@ -116,6 +116,8 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 		return NULL;
 	}
 	HASH_ADD_KEYPTR(hh, a->tables, t->t.name.p, t->t.name.n, t);
+	t->deleted = tables_hidden(t->t.name) && deleted_name(definition).n > 0;
+	a->deleted += t->deleted;
 	a->creating++;
 	a->created_at = clock_ms();
 	return t;
@@ -145,6 +147,7 @@ void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
 void state_remove_table(struct aa *a, struct aa_table *t)
 {
 	state_serving(a, t, true);
+	a->deleted -= t->deleted;
 	HASH_DEL(a->tables, t);
 	free_table(t);
 }

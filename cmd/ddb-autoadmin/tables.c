@@ -153,6 +153,7 @@ struct deleting {
 	uint64_t conn, rid;
 	struct bytes name;                       /* owned */
 	struct aa_drop *drop;                    /* owned until done */
+	struct table rest;                       /* what stays for its streams; id 0: nothing */
 };
 
 static void free_deleting(struct deleting *d)
@@ -160,6 +161,7 @@ static void free_deleting(struct deleting *d)
 	if (d->drop != NULL)
 		free(d->drop->group);
 	free(d->drop);
+	table_fini(&d->rest);
 	free((void *)d->name.p);
 	free(d);
 }
@@ -208,17 +210,24 @@ static bool build_delete(struct aa *a, void *arg, struct cat_write *w)
 	a->next.version++;
 	d->drop = mem_new(sizeof *d->drop);
 	d->drop->table = t->t.id;
-	tables_drop_groups(d->drop, t);
-	splits_drop(a, w, d->drop, t);
+	if (deleted_may(a, t)) {
+		deleted_put(a, w, t, &d->rest);
+	} else {
+		tables_drop_groups(d->drop, t);
+		splits_drop(a, w, d->drop, t);
+	}
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		rows = t->indexes.v[i].local ? NULL : state_table(a, t->indexes.v[i].table);
 		if (rows == NULL)
 			continue;
+		if (d->rest.id != 0)
+			d->drop->table = rows->t.id;     /* the table's own number is for the day when its groups go */
 		tables_drop_groups(d->drop, rows);
 		splits_drop(a, w, d->drop, rows);
 		cat_delete(a, w, "table", rows->t.name);
 	}
-	tables_put_drop(a, w, d->drop);
+	if (d->drop->n > 0)
+		tables_put_drop(a, w, d->drop);
 	cat_delete(a, w, "table", d->name);
 	return true;
 }
@@ -245,7 +254,8 @@ void tables_dropped(struct aa *a, struct aa_drop *d)
 static void on_deleted(struct aa *a, void *arg, enum result r)
 {
 	struct deleting *d = arg;
-	struct aa_table *t = state_table(a, d->name);
+	struct aa_table *t = state_table(a, d->name), *rest = NULL;
+	struct bytes answer;
 
 	if (r != RESULT_OK || t == NULL) {
 		tables_answer(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL, BYTES_NONE, false);
@@ -254,13 +264,28 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 	}
 	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = d->name, .before = "deleted: " });
 	tables_describe_as(a, t, TABLE_DELETING, &a->build);
+	answer = bytes_copy(item_build_view(&a->build));
+	if (d->rest.id != 0)
+		rest = deleted_add(a, t, &d->rest);
+	else if (!t->deleted && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000)
+		events_say(a, "table", NULL, "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day", (int)d->name.n,
+			   (const char *)d->name.p);
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (!t->indexes.v[i].local)
 			tables_gone(a, t->indexes.v[i].table);
 	tables_gone(a, d->name);
-	await_drop(a, d->conn, d->rid, item_build_view(&a->build), d->drop);
-	tables_dropped(a, d->drop);
-	d->drop = NULL;
+	if (rest != NULL) {
+		rest->pushed = a->pushes;                /* the answer waits until its groups refuse items, and memds lacks the old name */
+		await_table(a, d->conn, d->rid, answer, rest);
+		settle_table(a, rest);
+	} else {
+		await_drop(a, d->conn, d->rid, answer, d->drop);
+	}
+	if (d->drop->n > 0) {
+		tables_dropped(a, d->drop);
+		d->drop = NULL;
+	}
+	free((void *)answer.p);
 	free_deleting(d);
 }
 
@@ -278,12 +303,19 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 		free(text);
 		return;
 	}
+	if (t != NULL)
+		deleted_may(a, t);                       /* if the level has to rise, that is written first */
 	d = mem_new(sizeof *d);
 	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name) };
 	if (!state_job(a, &(struct aa_job){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
 		tables_answer(a, conn, rid, RESULT_OVERLOADED, NULL, BYTES_NONE, false);
 		free_deleting(d);
 	}
+}
+
+void tables_delete(struct aa *a, struct bytes name)
+{
+	delete(a, 0, 0, name, false);
 }
 
 /* --- dispatch ------------------------------------------------------------------------------------------------------------ */
@@ -335,6 +367,8 @@ void tables_admin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 		archived(a, conn, rid, m.body.n > 0);
 	else if (bytes_is(m.verb, "streams"))
 		tables_stream_find(a, conn, rid, &m);
+	else if (bytes_is(m.verb, "stream"))
+		deleted_find(a, conn, rid, &m);
 	else if (bytes_is(m.verb, "list"))
 		list(a, conn, rid, m.name, m.limit);
 	else

@@ -172,7 +172,7 @@ static size_t count_partitions(const struct aa *a)
 	size_t n = 0;
 
 	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
-		n += t->nparts;
+		n += t->deleted ? 0 : t->nparts;
 	return n;
 }
 
@@ -288,7 +288,7 @@ static bool build_create(struct aa *a, void *arg, struct cat_write *w)
 		free(text);
 		return false;
 	}
-	if (HASH_COUNT(a->tables) >= AA_TABLES_MAX)
+	if (HASH_COUNT(a->tables) - a->deleted >= AA_TABLES_MAX)
 		return refuse_create(a, c, RESULT_LIMIT, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 	a->next.version++;
 	c->new.next = a->making;

@@ -13,8 +13,6 @@
 #include "mem.h"
 #include "when.h"
 
-#define READABLE_MS (24u * 3600000)              /* after it has ended */
-
 struct stream {
 	uint64_t label, ended;                   /* 0: there is none; it goes on */
 	struct bytes view;
@@ -107,7 +105,7 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
 			s.ended = ms;
 			changed = true;
 		}
-		if (s.ended == 0 || s.ended + READABLE_MS > ms)
+		if (s.ended == 0 || s.ended + AA_STREAM_MS > ms)
 			put(b, &s);
 	}
 	if (now.label > 0 && !found) {
@@ -127,6 +125,31 @@ void tables_stream_told(struct bytes definition, struct item_build *b)
 	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, s.label);
 	if (s.ended > 0)
 		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
+	if (deleted_name(definition).n > 0)
+		item_build_name(b, BYTES_LIT("Deleted")), item_build_bool(b, true);
+}
+
+static uint64_t until(const struct aa *a, const struct aa_table *t, const struct stream *s)
+{
+	return s->ended == 0 ? UINT64_MAX : s->ended + (t->deleted ? a->stream_ms : AA_STREAM_MS);
+}
+
+uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t)
+{
+	struct stream s = newest(t->t.definition);
+
+	return s.label > 0 ? until(a, t, &s) : 0;
+}
+
+bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label)
+{
+	struct item_iter it = listed(t->t.definition);
+	struct stream s;
+
+	while (next(&it, &s))
+		if (s.label == label)
+			return until(a, t, &s) > clock_wall_us() / 1000;
+	return false;
 }
 
 void tables_stream_describe(const struct aa_table *t, struct item_build *b)
@@ -165,11 +188,12 @@ static struct found *find(const struct aa *a, struct bytes name, size_t *n)
 	*n = 0;
 	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
 		struct item_iter it = listed(t->t.definition);
+		struct bytes its = t->deleted ? deleted_name(t->t.definition) : t->t.name;
 
-		while (!tables_hidden(t->t.name) && (name.n == 0 || bytes_eq(t->t.name, name)) && next(&it, &s))
-			if (s.ended == 0 || s.ended + READABLE_MS > ms) {
+		while (!tables_hidden(its) && (name.n == 0 || bytes_eq(its, name)) && next(&it, &s))
+			if (until(a, t, &s) > ms) {
 				v = mem_resize(v, (*n + 1) * sizeof *v);
-				v[(*n)++] = (struct found){ s.label, t->t.name };
+				v[(*n)++] = (struct found){ s.label, its };
 			}
 	}
 	if (*n > 0)

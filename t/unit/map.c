@@ -268,6 +268,29 @@ TEST(a_full_push_forgets_what_it_does_not_mention)
 	map_free(m);
 }
 
+TEST(a_hidden_table_takes_over_the_groups_of_a_deleted_one)
+{
+	struct map *m = map_new();
+	struct msg_partition p = { 0 };
+	struct buf out = { 0 };
+	struct msg_route r;
+	struct bytes part;
+
+	CHECK_INT(tell(m, 1, 1, "orders", 5, three, 3), MAP_OK);
+	CHECK(push(m, (struct part){ three[0].group, three[0].low, three[0].high, 9, 77, 2 }));
+	CHECK_INT(tell(m, 1, 1, "#7.stream", 4, three, 3), MAP_BAD);
+	CHECK_INT(tell(m, 1, 1, "other", 6, three, 3), MAP_BAD);
+	CHECK_INT(tell(m, 1, 1, "#7.stream", 6, three, 3), MAP_OK);
+	CHECK(map_state(m).tables == 1 && map_state(m).groups == 3);
+	CHECK_INT(forget(m, 1, 1, "orders"), MAP_OK);
+	map_route(m, &(struct msg_lookup){ .table = BYTES_LIT("#7.stream") }, V, &out);
+	CHECK(msg_get_route(buf_view(&out), &r, V) && msg_list_next(&r.partitions, &part) && msg_get_partition(part, &p, V));
+	CHECK_INT(p.ballot, 77);                         /* what the nodes have said is not lost */
+	CHECK_INT(map_complete(m, 1, &(struct msg_map_complete){ 1, 1 }), MAP_OK);
+	buf_fini(&out);
+	map_free(m);
+}
+
 TEST(nonsense_changes_nothing)
 {
 	static const struct part bad[][2] = {
@@ -514,5 +537,6 @@ X(what_nodes_say_first_is_remembered)
 X(a_split_replaces_partitions)
 X(a_former_autoadmin_is_fenced)
 X(a_full_push_forgets_what_it_does_not_mention)
+X(a_hidden_table_takes_over_the_groups_of_a_deleted_one)
 X(nonsense_changes_nothing)
 X(agrees_with_a_model))

@@ -236,6 +236,27 @@ TEST(a_dropped_part_is_purged_from_the_run_that_all_share)
 	stop(&b);
 }
 
+TEST(an_emptied_group_keeps_its_system_rows_and_spares_its_sibling)
+{
+	struct buf row = { 0 };
+	struct bench b;
+
+	start(&b);
+	fill(&b);
+	split_at(&b, G, 2, BYTES_LIT("m"), H);
+	b.store.ops->empty(b.store.ctx, G);
+	tidy(&b);
+	for (int life = 0; life < 2; life++) {
+		CHECK_STR(walk_of(&b, G, "a", false), "");
+		CHECK_STR(value_of(row_of(&b, G, BYTES_LIT("\0i"), &row)), "indexes");
+		CHECK(meta_of(&b, G).rows == 0 && meta_of(&b, G).applied == 2);
+		CHECK_STR(walk_of(&b, H, "a", false), "p=4 q=5");
+		CHECK(reopen(&b));
+	}
+	buf_fini(&row);
+	stop(&b);
+}
+
 /* The first group gets a snapshot: the other one's rows must not go with its old ones, not even after a crash. */
 TEST(a_snapshot_replaces_only_one_of_them)
 {
@@ -317,5 +338,5 @@ TEST(only_a_split_changes_the_format)
 
 CHECK_MAIN(X(both_groups_have_their_rows) X(system_rows_do_not_meet) X(they_stay_apart_over_restarts_and_merges)
 	X(rows_are_counted_afterwards) X(rows_are_counted_after_a_restart) X(rows_that_nobody_has_go)
-	X(a_dropped_part_is_purged_from_the_run_that_all_share)
+	X(a_dropped_part_is_purged_from_the_run_that_all_share) X(an_emptied_group_keeps_its_system_rows_and_spares_its_sibling)
 	X(a_snapshot_replaces_only_one_of_them) X(a_part_can_be_split_again) X(only_a_split_changes_the_format))

@@ -370,7 +370,7 @@ static void install_abort(void *ctx, uint64_t group)
 	submit_for(ctx, k, store_runs_job(RUNS_INSTALL_ABORT));
 }
 
-static void leave_space(struct store_runs *s, struct known *k)
+void store_runs_leave_space(struct store_runs *s, struct known *k)
 {
 	struct runs_frozen *active = *store_runs_active(s, k->group);
 
@@ -390,7 +390,7 @@ static void drop(void *ctx, uint64_t group)
 	struct store_runs *s = ctx;
 	struct known *k = store_runs_know(s, group);
 
-	leave_space(s, k);
+	store_runs_leave_space(s, k);
 	k->space = k->coming = 0;
 	k->installing = false;
 	k->meta = (struct store_meta){ 0 };
@@ -401,7 +401,7 @@ static void drop(void *ctx, uint64_t group)
 
 static void installed(struct store_runs *s, struct known *k, struct runs_job *job)
 {
-	leave_space(s, k);
+	store_runs_leave_space(s, k);
 	k->space = job->space;
 	k->coming = 0;
 	k->installing = false;
@@ -707,6 +707,7 @@ struct store store_runs_store(struct store_runs *s)
 		.install_end = install_end,
 		.install_abort = install_abort,
 		.drop = drop,
+		.empty = store_runs_empty,
 	};
 
 	return (struct store){ &ops, s };

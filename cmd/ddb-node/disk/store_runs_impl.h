@@ -4,7 +4,7 @@
  *   store_runs_read.c   rows, cursors, snapshots
  *   store_runs_merge.c  what to merge next
  *   store_runs_purge.c  gives back the space of dropped groups
- *   store_runs_split.c  a group gets a part of another one's rows
+ *   store_runs_split.c  a group gets a part of another one's rows, or keeps only its system rows
  *   store_runs_load.c   opening: runs that are there, and stores of earlier versions
  *   store_runs_left.c   what is left of the rows of damaged stores
  */
@@ -55,6 +55,7 @@ struct store_runs {
 	size_t uncounted;                        /* groups of which that is so, about */
 	bool merging;
 	bool dropped;                            /* a group, since dead runs were looked for */
+	bool emptied;                            /* a group, and no flush that says so was submitted yet */
 	uint64_t drops;                          /* 1, and how often groups of tables have left their rows since the start */
 	bool tidying, disk_full;                 /* store_runs_tidy was called, and there may be runs to measure or purge */
 	uint64_t sweep_age;                      /* a sweep merges the young runs up to this age; 0: there is none */
@@ -73,6 +74,7 @@ struct runs_frozen **store_runs_active(struct store_runs *s, uint64_t group);  /
 void store_runs_leave_active(struct store_runs *s, uint64_t group);            /* someone may be reading what would change */
 void store_runs_submit(struct store_runs *s, struct runs_job *job);
 struct runs_job *store_runs_job(enum runs_kind kind);
+void store_runs_leave_space(struct store_runs *s, struct known *k);            /* its rows there are dead from now on */
 void store_runs_freeze(struct store_runs *s);                  /* what rests in memory, into a run */
 
 /* --- views: v becomes the present one; its arrays are the caller's */
@@ -95,6 +97,7 @@ bool store_runs_damaged(const struct store_cursor *c);
 /* --- store_runs_split.c */
 /* b has been applied.  at: its `split`. */
 void store_runs_split(struct store_runs *s, struct known *k, const struct store_batch *b, struct bytes at);
+void store_runs_empty(void *ctx, uint64_t group);
 void store_runs_add(struct store_runs *s, const struct known *k, struct store_batch *b);       /* b's rows go to rest, in their spaces */
 
 bool store_runs_count(struct store_runs *s);                   /* begin to count the rows of a group, if some are to be counted and can be */

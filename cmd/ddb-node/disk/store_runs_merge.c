@@ -281,6 +281,10 @@ void store_runs_plan(struct store_runs *s)
 	bool past, urgent;
 	struct plan p;
 
+	/* The manifest must have the new space of an emptied group before it loses rows of the old one. */
+	if (s->emptied)
+		store_runs_freeze(s);
+	s->emptied = false;
 	if (!s->merging && s->dropped) {
 		s->dropped = false;
 		if (forget_dead(s))

@@ -132,6 +132,28 @@ void store_runs_split(struct store_runs *s, struct known *k, const struct store_
 	s->uncounted++;
 }
 
+void store_runs_empty(void *ctx, uint64_t group)
+{
+	const struct system_key kinds[] = {
+		system_row_source(0), system_row_backfill(0), system_row_indexes(), system_row_outbox(0), system_row_parent(0), system_row_split(0),
+	};
+	struct store_runs *s = ctx;
+	struct known *k = store_runs_known(s, group);
+	struct store_batch b = { .group = group };
+
+	if (k == NULL || k->space == 0)
+		return;
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		copy_kind(s, k, kinds[i], &b);
+	store_runs_leave_active(s, group);
+	store_runs_leave_space(s, k);
+	k->space = s->next_space++;
+	rest(s, k->space, &b);
+	store_counted(&k->meta, &(struct store_meta){ 0 });
+	store_runs_changed(s, k, true);
+	s->emptied = true;
+}
+
 /* --- counting ----------------------------------------------------------------------------------------------------- */
 
 /*

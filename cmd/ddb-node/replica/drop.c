@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "item/item.h"
 #include "log.h"
 #include "mem.h"
 #include "replica_impl.h"
@@ -27,6 +28,36 @@ uint64_t drop_group(struct node *n, struct group *g)
 	STAILQ_INSERT_TAIL(&n->dropped, d, next);
 	log_info("group %llu: dropped", (unsigned long long)d->group);
 	return d->end;
+}
+
+/* --- groups of a deleted table that stay for its stream ------------------------------------------------------------- */
+
+static bool is_deleted(struct node *n, struct group *g)
+{
+	struct system_key key = system_row_indexes();
+	struct image im = { 0 };
+	struct value v;
+	bool is = image_look(n, g, system_row_view(&key), g->meta.applied, &im) && im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
+
+	buf_fini(&im.row);
+	return is;
+}
+
+/*
+ * Each replica does this by itself, without an entry: nobody reads or compares the items any more.  They may come back, by a power cut, a
+ * snapshot or a transaction that ends late, and then go again.
+ */
+void drop_items(struct node *n, struct group *g)
+{
+	if (!apply_rests(g) || !is_deleted(n, g) || split_keeps(n, g))
+		return;
+	g->archive_until = 0;
+	if (g->history.emptied && g->meta.rows == 0)
+		return;
+	g->history.emptied = true;
+	collect_dropped(n, g);
+	n->store.ops->empty(n->store.ctx, g->id);
+	group_recount(n, g);
 }
 
 /* --- groups that live on elsewhere -------------------------------------------------------------------------------- */

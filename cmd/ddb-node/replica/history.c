@@ -14,6 +14,7 @@
 #include "store/system_row.h"
 
 #define TRIM_US 10000000u                        /* how often old chapters are looked for */
+#define ENDED_US 1000000u                        /* and so soon after a stream has ended: its table may be deleted */
 #define CHAPTERS 12                              /* into which the time that is kept is divided, */
 #define CHAPTERS_OF_ALL 16                       /* and the space that all histories may take */
 #define FIRST 4096                               /* number of a group's first chapter; those that are copied come before it */
@@ -277,12 +278,12 @@ bool history_hear(struct group *g, struct bytes definition, uint64_t time)
 {
 	struct heard heard = hear(definition);
 	struct history *h = &g->history;
+	bool turns = (heard.on ? heard.stream : 0) != h->on;
 
-	if ((heard.on ? heard.stream : 0) == h->on)
-		return false;
-	know(h, &heard);
-	h->turned = time;
-	return true;
+	know(h, &heard);                                 /* a stream may have ended before the group heard of its beginning */
+	if (turns)
+		h->turned = time;
+	return turns;
 }
 
 /* --- writing -------------------------------------------------------------------------------------------------------- */
@@ -303,6 +304,8 @@ void history_submit(struct node *n, struct group *g)
 	end_stream(n, g, h->turned);
 	if (h->on != 0)
 		open_chapter(n, g, h->on, h->turned);
+	else if (n->history_at > n->now + ENDED_US)
+		n->history_at = n->now + ENDED_US;
 	h->turned = 0;
 }
 
@@ -375,8 +378,11 @@ void history_tick(struct node *n)
 		return;
 	n->history_at = n->now + (n->opt.stream_us / CHAPTERS < TRIM_US ? n->opt.stream_us / CHAPTERS : TRIM_US);
 	for (g = n->groups; g != NULL; g = g->hh.next)
-		if (g->history.n > 0 && history_is_settled(n, g))
+		if ((g->history.n > 0 || g->meta.applied > 0) && history_is_settled(n, g)) {
 			trim_old(n, g, time);
+			if (g->history.latest != 0 && g->history.on == 0)
+				drop_items(n, g);
+		}
 	while (n->history_bytes > n->opt.stream_bytes && (g = oldest(n)) != NULL) {
 		metrics_add(&n->metrics.history_cut, g->history.v[0].bytes);
 		trim(n, g);

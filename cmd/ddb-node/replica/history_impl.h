@@ -53,6 +53,8 @@ struct history {
 	uint64_t latest;                         /* of the last one that it had */
 	uint64_t reached;                        /* the chapters had all changes up to then when the node started */
 
+	bool emptied;                            /* the table is deleted, and the store was told to remove the items */
+
 	/* for the next batch */
 	struct history_rows rows;
 	uint64_t turned;                         /* the last entry has turned the stream on or off; 0: it has not */

@@ -349,6 +349,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 /* --- create.c and drop.c */
 void create_durable(struct node *n);                                            /* the log moved: groups may be ready */
 bool drop_is_pending(const struct node *n, uint64_t group);                     /* its store is still there */
+void drop_items(struct node *n, struct group *g);                               /* if its table is deleted, and only the history is wanted */
 void drop_durable(struct node *n);                                              /* the log moved: stores go */
 uint64_t drop_left(const struct node *n, uint64_t group);                       /* what was promised before the group was left; 0: nothing */
 void drop_returned(struct node *n, uint64_t group);                             /* the group's own record in the log has that now */

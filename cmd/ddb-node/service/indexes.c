@@ -1,5 +1,6 @@
 /* Which indexes a group maintains: a system row, written like any other, so that each write knows whether it comes before or after. */
 #include "change.h"
+#include "item/item.h"
 #include "log.h"
 #include "service_impl.h"
 #include "store/system_row.h"
@@ -15,6 +16,7 @@ static struct service_group *known(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 	struct image im = { 0 };
+	struct value v;
 
 	if (s->indexes_known)
 		return s;
@@ -22,6 +24,7 @@ static struct service_group *known(struct node *n, struct group *g)
 	s->indexes = (struct index_set){ 0 };
 	if (look(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
 		log_err("group %llu: the system row with its indexes is malformed", (unsigned long long)group_id(g));
+	s->deleted = im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
 	s->indexes_slot = im.slot;
 	s->indexes_known = true;
 	buf_fini(&im.row);
@@ -31,6 +34,11 @@ static struct service_group *known(struct node *n, struct group *g)
 const struct index_set *indexes_of(struct node *n, struct group *g)
 {
 	return &known(n, g)->indexes;
+}
+
+bool indexes_deleted(struct node *n, struct group *g)
+{
+	return known(n, g)->deleted;
 }
 
 uint64_t indexes_slot(struct node *n, struct group *g)

@@ -22,7 +22,7 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 		return;
 	}
 	g = turn_find(n, m.group);
-	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
+	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table || (group_leads(g) && indexes_deleted(n, g))) {
 		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
 		return;
 	}

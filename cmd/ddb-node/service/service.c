@@ -119,6 +119,10 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 		wait_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
 		return NULL;
 	}
+	if (indexes_deleted(n, g)) {                     /* the router's cache is outdated; the name may be another table's by now */
+		wait_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
+		return NULL;
+	}
 	if (group_schema(g) != schema) {
 		wait_refuse(n, g, conn, rid, type, RESULT_STALE_SCHEMA, NULL);
 		return NULL;

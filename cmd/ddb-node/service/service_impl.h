@@ -30,6 +30,7 @@ struct service {                                 /* of a node */
 struct service_group {                           /* what the service keeps of a group */
 	struct index_set indexes;                /* as of the newest proposed state, if indexes_known (indexes_of) */
 	uint64_t indexes_slot;                   /* the slot that wrote them; 0: none that is still in flight */
+	bool deleted;                            /* as of the same state: indexes_deleted */
 	bool indexes_known;
 	struct index_stream *stream;             /* owned (index_stream.h) */
 	struct backfill backfill;
@@ -65,6 +66,7 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 /* --- indexes.c */
 /* The indexes that the group maintains, as of its newest proposed state, without any n = 0.  Valid until its next entry. */
 const struct index_set *indexes_of(struct node *n, struct group *g);
+bool indexes_deleted(struct node *n, struct group *g);                          /* the table is; the group stays for its stream alone */
 uint64_t indexes_version(struct node *n, struct group *g);                      /* of those that are chosen; 0 = none */
 /* Have the group maintain these from the entry on that says so. */
 enum result indexes_set(struct node *n, struct group *g, struct bytes definition);

@@ -128,6 +128,11 @@ struct store_ops {
 	void (*install_abort)(void *ctx, uint64_t group);
 	/* Remove the store, its files and its installation.  Readers see none from now on. */
 	void (*drop)(void *ctx, uint64_t group);
+	/*
+	 * Remove all rows but the system rows, at once; the slot stays.  No batch or installation of the group may be under way.  A power cut may
+	 * bring all of them back.  The simulator deletes no tables, and its store lacks this.
+	 */
+	void (*empty)(void *ctx, uint64_t group);
 };
 
 /* Implemented by the node core; called on the loop. */

@@ -203,17 +203,15 @@ static void write_key(struct json_write *w, struct bytes definition)
 	json_write_array_end(w);
 }
 
-static void found(void *arg, enum result result, const struct route_whole *t)
+static void found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)
 {
-	struct api_req *q = arg;
 	struct bytes arn = q->m[API_STREAM_ARN].s;
 	struct op_stream_arn at;
-	struct op_stream s;
 	struct buf label = { 0 };
 	struct json_write *w;
 
 	op_stream_arn_read(arn, api_arn_region(q), &at);
-	if (result == RESULT_NO_TABLE || (result == RESULT_OK && !op_stream_find(t->definition, at.label_ms, clock_wall_us() / 1000, &s))) {
+	if (result == RESULT_NO_TABLE) {
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream: %.*s not found", (int)arn.n, (const char *)arn.p);
 		return;
 	}
@@ -226,17 +224,17 @@ static void found(void *arg, enum result result, const struct route_whole *t)
 	json_write_object(w);
 	json_write_name(w, "StreamArn");
 	json_write_string(w, arn);
-	op_stream_label(&label, s.label_ms);
+	op_stream_label(&label, s->label_ms);
 	write_text(w, "StreamLabel", &label);
 	json_write_name(w, "StreamStatus");
-	json_write_str(w, s.ended_ms > 0 ? "DISABLED" : "ENABLED");
+	json_write_str(w, s->ended_ms > 0 ? "DISABLED" : "ENABLED");
 	json_write_name(w, "StreamViewType");
-	json_write_string(w, s.view);
-	api_answer_time(w, "CreationRequestDateTime", s.label_ms * 1000);
+	json_write_string(w, s->view);
+	api_answer_time(w, "CreationRequestDateTime", s->label_ms * 1000);
 	json_write_name(w, "TableName");
 	json_write_string(w, at.table);
 	write_key(w, t->definition);
-	write_shards(w, q, t, &s);
+	write_shards(w, q, t, s);
 	json_write_object_end(w);
 	buf_fini(&label);
 	api_end(q);
@@ -251,5 +249,5 @@ void op_stream_describe(struct api_req *q)
 	else if (limit_of(q) > LIST_MAX)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum: %d", LIST_MAX);
 	else
-		route_whole(q->r, at.table, q->deadline_ms, found, q);
+		op_stream_table(q, &at, found);
 }

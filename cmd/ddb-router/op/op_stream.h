@@ -89,6 +89,17 @@ uint32_t op_stream_range(struct bytes high, bool open);          /* a checksum o
 /* A short key that belongs to the partition which begins with low, also after it has split. */
 void op_stream_key(struct bytes low, struct op_stream_iterator *i);
 
+/* --- op_stream_table.c: the table that has a stream; it may be deleted, and another one may have its name ---------------- */
+
+/* RESULT_NO_TABLE: there is no such stream.  t and s are valid during the call, if the result is OK. */
+typedef void op_stream_found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s);
+
+void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done);         /* uses q->own until it calls done */
+/* Ask autoadmin for the hidden table that is left of a deleted one.  done hands its result to op_stream_deleted_result; m->body is the name. */
+void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
+		       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
+enum result op_stream_deleted_result(enum result result);
+
 /* --- op_stream_record.c ------------------------------------------------------------------------------------------------ */
 
 struct op_stream_writer {

@@ -189,17 +189,15 @@ static void begin(struct api_req *q, const struct op_stream_shard *s, const stru
 	}
 }
 
-static void found(void *arg, enum result result, const struct route_whole *t)
+static void found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *stream)
 {
 	struct op_stream_shards all = { .n = 0 };
 	uint64_t now_ms = clock_wall_us() / 1000;
 	const struct op_stream_shard *s;
-	struct api_req *q = arg;
-	struct op_stream stream;
 	struct op_stream_arn at;
 
 	op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_region(q), &at);
-	if (result == RESULT_NO_TABLE || (result == RESULT_OK && !op_stream_find(t->definition, at.label_ms, now_ms, &stream))) {
+	if (result == RESULT_NO_TABLE) {
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream does not exist");
 		return;
 	}
@@ -207,12 +205,12 @@ static void found(void *arg, enum result result, const struct route_whole *t)
 		api_refuse(q, result, NULL);
 		return;
 	}
-	op_stream_shards(t, &stream, now_ms, &all);
+	op_stream_shards(t, stream, now_ms, &all);
 	s = shard_of(q, &all);
 	if (s == NULL)
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Shard does not exist");
 	else
-		begin(q, s, &stream, at.table);
+		begin(q, s, stream, at.table);
 	op_stream_shards_fini(&all);
 }
 
@@ -226,5 +224,5 @@ void op_stream_iterator(struct api_req *q)
 	else if (why != NULL)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "%s", why);
 	else
-		route_whole(q->r, at.table, q->deadline_ms, found, q);
+		op_stream_table(q, &at, found);
 }

@@ -30,6 +30,7 @@ struct reading {
 	struct op_stream stream;
 	uint64_t closed;                         /* when the shard closed; 0: it is open */
 	bool ended;                              /* it did so because the stream has ended */
+	bool deleted;                            /* the table with the ARN's name, if there is one, does not have the stream */
 	uint32_t asked[ROUTER_MEMBERS_MAX];      /* replicas */
 	size_t nasked;
 	struct buf part;                         /* the best answer so far, a changes_page */
@@ -220,7 +221,11 @@ static void told(void *arg, enum result result, struct route_table *t, struct by
 		x->oldest = m.oldest_time;
 	}
 	if (x->part.n == 0) {
-		if (result == RESULT_NOT_READY)          /* the group has not begun the stream yet, or no replica has anything new */
+		/*
+		 * The group has not begun the stream yet, or no replica has anything new.  Or the table was deleted just now, and the next request
+		 * looks for what is left of it.
+		 */
+		if (result == RESULT_NOT_READY || (!x->deleted && (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)))
 			answer(q, true);
 		else
 			refuse(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result);
@@ -292,20 +297,36 @@ static bool take(struct api_req *q, struct route_table *t)
 	if (!route_serves(t) || !op_stream_find(t->table.definition, x->arn.label_ms, clock_wall_us() / 1000, &x->stream))
 		return false;
 	q->table = route_hold(t);
-	api_for(q, t);
+	if (!x->deleted)
+		api_for(q, t);
 	return true;
+}
+
+static void fetched(void *arg, enum result result, struct route_table *t);
+
+static void named(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	if (result == RESULT_OK)
+		route_fetch(q->r, m->body, BYTES_NONE, fetched, q);
+	else
+		fetched(q, op_stream_deleted_result(result), NULL);
 }
 
 static void fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
+	struct reading *x = q->own;
 
-	if (result == RESULT_NO_TABLE || (result == RESULT_OK && !take(q, t)))
-		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream does not exist");
-	else if (result != RESULT_OK)
-		api_refuse(q, result, NULL);
-	else
+	if (result == RESULT_OK && take(q, t)) {
 		begin(q);
+	} else if (result != RESULT_OK && result != RESULT_NO_TABLE) {
+		api_refuse(q, result, NULL);
+	} else if (x->deleted) {
+		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream does not exist");
+	} else {
+		x->deleted = true;
+		op_stream_deleted(q, &x->arn, named);
+	}
 }
 
 /* What is wrong with the iterator. */

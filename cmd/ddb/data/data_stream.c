@@ -124,6 +124,24 @@ static int list_shards(struct data_stream *s)
 
 /* --- where to begin ------------------------------------------------------------------------------------------------ */
 
+/* The newest stream of a table that was deleted; NULL: none is left. */
+static char *left_stream(struct data *d)
+{
+	struct bytes list, first, raw;
+	struct json_read r;
+	char *arn = NULL;
+
+	data_begin(d);
+	if (data_try(d, DATA_SHARD_OP("ListStreams")) != 200 || !data_member(buf_view(&d->answer.body), "Streams", &list))
+		return NULL;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &first) &&
+	    data_member(first, "StreamArn", &raw))
+		arn = data_text(raw);
+	json_read_fini(&r);
+	return arn;
+}
+
 static int find_stream(struct data_stream *s, struct data *d)
 {
 	struct bytes table, raw;
@@ -131,7 +149,16 @@ static int find_stream(struct data_stream *s, struct data *d)
 
 	*s = (struct data_stream){ .d = d, .begun_ms = clock_wall_us() / 1000 };
 	data_begin(d);
-	code = data_call(d, "DescribeTable");
+	code = data_try(d, "DescribeTable") == 200 ? 0 : -1;
+	if (code != 0 && strcmp(d->answer.type, "ResourceNotFoundException") != 0)
+		return data_fail(d);
+	if (code != 0) {
+		s->arn = left_stream(d);
+		if (s->arn != NULL)
+			return 0;
+		data_begin(d);
+		code = data_call(d, "DescribeTable");    /* says what is missing */
+	}
 	if (code != 0)
 		return code;
 	if (!data_member(buf_view(&d->answer.body), "Table", &table))

@@ -1,0 +1,128 @@
+/*
+ * The streams of a deleted table can be read for a day.  So its groups stay, as those of a hidden table "#<id>.stream", which is healed and
+ * moved like any other.  Its definition has the same Id, the keys, Splits and Streams, and DeletedTable: the name that it had.  The groups are
+ * told so with their indexes; then they refuse all but readers of streams, and give up their items.  Source: DESIGN, Streams.
+ */
+#include <assert.h>
+#include <stdio.h>
+
+#include "autoadmin.h"
+#include "clock.h"
+#include "define.h"
+#include "level.h"
+
+#define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)    /* of all deleted tables; the oldest go early, so that new tables always have room */
+#define AGAIN_MS 1000                            /* a deletion that has failed is tried again then */
+
+struct bytes deleted_name(struct bytes definition)
+{
+	struct bytes name;
+
+	return define_s(definition, "DeletedTable", &name) ? name : BYTES_NONE;
+}
+
+bool deleted_may(struct aa *a, const struct aa_table *t)
+{
+	return !t->deleted && !t->t.restoring && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000 &&
+	       level_may(a, LEVEL_DELETED_STREAMS);
+}
+
+void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, struct table *rest)
+{
+	static const char *const kept[] = { "Id", "Schema", "TableStatus", "TableArn", "BillingMode", "KeySchema", "AttributeDefinitions", "Splits" };
+	struct item_build *b = &a->build;
+	struct buf partitions = { 0 };
+	struct value v;
+	char name[32];
+	bool ok;
+
+	snprintf(name, sizeof name, "#%llu.stream", (unsigned long long)t->t.id);
+	item_build_reset(b);
+	item_build_item(b);
+	for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+		if (item_get(t->t.definition, bytes_str(kept[i]), &v))
+			item_build_name(b, bytes_str(kept[i])), item_build_raw(b, v.raw);
+	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, bytes_str(name));
+	item_build_name(b, BYTES_LIT("DeletedTable")), item_build_s(b, t->t.name);
+	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->next.version);
+	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, a->next.version);
+	tables_stream_list(b, ITEM_EMPTY, t->t.definition);
+	ok = item_build_close(b) && item_build_ok(b) && table_init(rest, item_build_view(b));
+	assert(ok);
+	state_partitions(t, &partitions);
+	tables_put_row(a, w, rest->name, rest->definition, buf_view(&partitions), NULL);
+	splits_rename(a, w, t, rest->name);
+	buf_fini(&partitions);
+}
+
+struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struct table *rest)
+{
+	struct buf partitions = { 0 };
+	struct aa_table *added;
+
+	state_partitions(t, &partitions);
+	added = state_add_table(a, rest->definition, buf_view(&partitions));
+	buf_fini(&partitions);
+	assert(added != NULL);
+	added->checked = true;
+	state_serving(a, added, true);
+	splits_renamed(a, t, rest->name);
+	push_table(a, added, false);                     /* before t goes there, and with it who leads the groups */
+	return added;
+}
+
+/* --- their end ---------------------------------------------------------------------------------------------------------- */
+
+static bool stays(const struct aa_table *t)
+{
+	return t->deleted && (t->moved_at == 0 || clock_ms() >= t->moved_at + AGAIN_MS);
+}
+
+static void end(struct aa *a, struct aa_table *t)
+{
+	t->moved_at = clock_ms();
+	tables_delete(a, t->t.name);
+}
+
+static struct aa_table *oldest(struct aa *a)
+{
+	struct aa_table *old = NULL;
+
+	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+		if (stays(t) && (old == NULL || t->t.version < old->t.version))
+			old = t;
+	return old;
+}
+
+void deleted_settle(struct aa *a)
+{
+	uint64_t ms = clock_wall_us() / 1000;
+	size_t partitions = 0;
+	struct aa_table *t;
+
+	for (t = a->deleted > 0 ? a->tables : NULL; t != NULL; t = t->hh.next)
+		if (stays(t) && tables_stream_until(a, t) <= ms)
+			end(a, t);
+		else if (stays(t))
+			partitions += t->nparts;
+	while (partitions > PARTITIONS_MAX && (t = oldest(a)) != NULL) {
+		struct bytes name = deleted_name(t->t.definition);
+
+		events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = name,
+					       .before = "too many streams of deleted tables are kept, so the oldest go early: " });
+		partitions -= t->nparts < partitions ? t->nparts : partitions;
+		end(a, t);
+	}
+}
+
+void deleted_find(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	uint64_t label = m->body.n == 8 ? load_u64(m->body.p) : 0;
+
+	for (const struct aa_table *t = a->deleted > 0 ? a->tables : NULL; t != NULL; t = t->hh.next)
+		if (t->deleted && bytes_eq(deleted_name(t->t.definition), m->name) && tables_stream_has(a, t, label)) {
+			tables_answer(a, conn, rid, RESULT_OK, NULL, t->t.name, false);
+			return;
+		}
+	tables_not_found(a, conn, rid, m->name);
+}

@@ -1,0 +1,188 @@
+#!/usr/bin/env bats
+# The stream of a deleted table stays for a day, and nothing else of the table does.
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	[ -z "${OTHER:-}" ] || kill "$OTHER" 2>/dev/null || :
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
+}
+
+streams() { # OPERATION BODY
+	ddb call "DynamoDBStreams_20120810.$1" "$2"
+}
+
+arns() { # TABLE: the newest first
+	streams ListStreams "{\"TableName\":\"$1\"}" | jq -r '.Streams[].StreamArn'
+}
+
+with_stream() { # TABLE [OPTION...]
+	ddb create "$@" --key id
+	ddb call UpdateTable "{\"TableName\":\"$1\",\"StreamSpecification\":{\"StreamEnabled\":true,\"StreamViewType\":\"KEYS_ONLY\"}}" >/dev/null
+	wait_for active "$1"
+}
+
+numbers() { # TABLE FIRST LAST [BYTES]
+	seq "$2" "$3" | sed "s/.*/{\"id\":\"&\",\"c\":\"red\",\"v\":\"$(printf "%0${4:-1}d" 0)\"}/" | ddb load "$1"
+}
+
+iterator() { # ARN SHARD
+	streams GetShardIterator "{\"StreamArn\":\"$1\",\"ShardId\":\"$2\",\"ShardIteratorType\":\"TRIM_HORIZON\"}" | jq -re .ShardIterator
+}
+
+# Prints the keys of all records up to the end of the shard.
+drain() { # ITERATOR
+	local next=$1 page end=$((SECONDS + WAIT_SECONDS))
+	while [ "$next" != null ]; do
+		[ $SECONDS -lt $end ] || return 1
+		page=$(streams GetRecords "{\"ShardIterator\":\"$next\"}") || return 1
+		jq -r '.Records[].dynamodb.Keys.id.S' <<<"$page"
+		next=$(jq -r .NextShardIterator <<<"$page")
+	done
+}
+
+shards() { # ARN
+	streams DescribeStream "{\"StreamArn\":\"$1\"}" | jq -r '.StreamDescription.Shards[].ShardId'
+}
+
+has_all() { # ARN LAST: its records are those of the items 1 to LAST
+	local shard
+	for shard in $(shards "$1"); do
+		drain "$(iterator "$1" "$shard")"
+	done | sort -n | cmp - <(seq "$2")
+}
+
+replicas_are() { # COUNT: on each node
+	ddb status --json | jq -e "all(.cluster.nodes[]; .groups == $1)"
+}
+
+@test "a deleted table: its stream is read to the end, beside that of a new table of the same name" {
+	local old new shard early=()
+	cluster_start
+	with_stream songs --global by-c=c:S
+	numbers songs 1 20
+	ddb split songs
+	numbers songs 21 40
+	old=$(arns songs)
+	for shard in $(shards "$old"); do
+		early+=("$(iterator "$old" "$shard")")
+	done
+	ddb tail songs --from start --state state >lines 3>&- &
+	OTHER=$!
+	wait_for test -s state
+
+	ddb drop songs --yes
+	wait "$OTHER"
+	assert_equal "$(wc -l <lines)" 40
+	assert_equal "$(ddb tail songs --from start -q | wc -l)" 40
+	assert_equal "$(ddb tables)" ''
+	ddb status --json | jq -e '.cluster.tables == []'
+	ddb status -q
+	wait_for replicas_are 6                          # the catalogue and five partitions: the index is gone
+
+	with_stream songs
+	numbers songs 1 3
+	{ read -r new && read -r shard; } < <(arns songs)
+	assert_equal "$shard" "$old"
+	streams DescribeStream "{\"StreamArn\":\"$old\"}" | jq -e '.StreamDescription | .StreamStatus == "DISABLED" and .TableName == "songs" and
+		.KeySchema[0].AttributeName == "id" and (.Shards | length == 6 and all(.SequenceNumberRange.EndingSequenceNumber))'
+	streams DescribeStream "{\"StreamArn\":\"$new\"}" | jq -e '.StreamDescription.StreamStatus == "ENABLED"'
+	for shard in "${early[@]}"; do
+		drain "$shard"
+	done | sort -n | cmp - <(seq 40)
+	assert_equal "$(ddb scan songs -c --consistent)" 3
+
+	ddb drop songs --yes
+	has_all "$new" 3
+	run ! streams DescribeStream "{\"StreamArn\":\"${old/songs/other}\"}"
+	assert_output --partial ResourceNotFoundException
+}
+
+# bats test_tags=long
+@test "a deleted table: a router that has not heard of it writes to the new table, and all goes when the time is over" {
+	local old port
+	temp_dir
+	daemon_options ddb-node --lease 10s
+	daemon_options ddb-autoadmin --table-wait 8s
+	cluster_start --replicas 1
+	with_stream songs
+	ddb-router --home "$DDB_HOME" --listen 127.0.0.1:0 --port-file "$PWD/port" 3>&- 2>router.log &
+	OTHER=$!
+	wait_for test -s port
+	port=$(<port)
+	DDB_PORT=$port run -0 post PutItem '{"TableName":"songs","Item":{"id":{"S":"1"}}}'
+	assert_output '{}'
+	old=$(arns songs)
+	ddb drop songs --yes
+	ddb create songs --key id
+	DDB_PORT=$port run -0 post PutItem '{"TableName":"songs","Item":{"id":{"S":"2"}}}'
+	assert_output '{}'
+	assert_equal "$(ddb scan songs --consistent)" '{"id":"2"}'
+	has_all "$old" 1
+	kill "$OTHER"
+
+	ddb down
+	daemon_options ddb-autoadmin --stream 1ms
+	cluster_start
+	wait_for replicas_are 5
+	assert_equal "$(arns songs)" ''
+	run ! streams DescribeStream "{\"StreamArn\":\"$old\"}"
+	assert_output --partial ResourceNotFoundException
+}
+
+stores_are_below() { # MB
+	[ "$(du -sm "$DDB_HOME"/node-?/store | sort -n | tail -1 | cut -f1)" -lt "$1" ]
+}
+
+# bats test_tags=long
+@test "a deleted table: its items' space comes back, and its stream survives kills and the move to another node" {
+	local arn
+	expect_faults
+	cluster_start
+	ddb create songs --key id
+	numbers songs 1001 1500 40000                    # before the stream, which would have them, too
+	ddb call UpdateTable '{"TableName":"songs","StreamSpecification":{"StreamEnabled":true,"StreamViewType":"KEYS_ONLY"}}'
+	numbers songs 1 200
+	arn=$(arns songs)
+	ddb down
+	cluster_start
+	refute stores_are_below 20
+	ddb drop songs --yes
+	wait_for -t 60 stores_are_below 4
+
+	kill -KILL "$(pid_of ddb-node a)" "$(pid_of ddb-node b)" "$(pid_of ddb-node c)" "$(pid_of ddb-autoadmin)" "$(pid_of ddb-memds)"
+	wait_for has_all "$arn" 200
+	wait_for ddb status -q
+	run -0 ddb-scrub run
+	ddb node add d --zone zone-a
+	ddb node drain a
+	ddb node remove a
+	copied() { [ "$(ddb metrics | awk '/^ddb_node_stream_bytes/ && $NF > 0 { print $NF }' | uniq -c | awk '{ print $1 }')" = 3 ]; }
+	wait_for copied
+	has_all "$arn" 200
+	stores_are_below 4
+}
+
+# bats test_tags=long
+@test "a deleted table: until an upgrade is finished its stream goes with it, so that the version before can come back" {
+	expect_faults
+	temp_dir
+	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v1-clean.tar.xz"
+	cluster_start
+	with_stream songs
+	ddb drop songs --yes
+	assert_equal "$(arns songs)" ''
+	ddb status --json | jq -e '.cluster.level == 1'
+	told() { ddb events | grep -F 'table songs: its stream went with it'; }
+	wait_for told
+
+	ddb upgrade finish
+	with_stream songs
+	numbers songs 1 5
+	ddb drop songs --yes
+	has_all "$(arns songs)" 5
+}
