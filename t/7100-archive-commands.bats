@@ -41,7 +41,7 @@ objects() {
 
 # The partition of music that has all items, and its segments and snapshots.
 partition() {
-	dirname "$(find "$BASE" -path '*/g/*/log' | sort | tail -n 1)"
+	dirname "$(dirname "$(dirname "$(objects | grep '/snap/.*/00000000$' | tail -n 1)")")"
 }
 
 @test "list: tables with their window, for people and as JSON" {
@@ -57,7 +57,7 @@ partition() {
 }
 
 @test "list: segments, snapshots and gaps" {
-	run -0 jq -se 'length == 5 and (map(.slot) | . == sort)' <(ddb-archive list music --segments --json)
+	run -0 jq -se 'group_by(.partition) | max_by(length) | length >= 5 and (map(.slot) | . == sort)' <(ddb-archive list music --segments --json)
 	run -0 jq -se 'map(select(.items == 5 and .state == "whole")) | length == 1' <(ddb-archive list music --snapshots --json)
 	run -0 ddb-archive list --gaps
 	assert_output ''
@@ -289,7 +289,7 @@ restored() { # TABLE
 	assert_equal "${#lines[@]}" 3
 	run -0 ddb-archive cat music --from-time "$(<"$TEMP/fourth")"
 	assert_equal "${#lines[@]}" 2
-	run -0 jq -se 'length == 5 and all(.entry.type == "write" and .slot > 0)' <(ddb-archive cat music --json)
+	run -0 jq -se 'map(select(.entry.type != "noop")) | length == 5 and all(.entry.type == "write" and .slot > 0)' <(ddb-archive cat music --json)
 	run -2 ddb-archive cat music --from-time yesterday
 }
 

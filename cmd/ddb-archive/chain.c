@@ -80,6 +80,7 @@ static bool follow(struct chain *c, struct bytes raw)
 	c->next = object_u64(head, "Last") + 1;
 	c->whole = object_u64(head, "Whole");
 	c->time = object_u64(head, "LastTime");
+	c->quiet = object_u64(head, "Quiet");
 	c->number = object_u64(head, "Number");
 	memcpy(c->before, object_sum(raw).p, sizeof c->before);
 	return true;
@@ -177,7 +178,7 @@ int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t
 /* --- a new segment ------------------------------------------------------------------------------------------------ */
 
 struct segment {
-	uint64_t last, whole;
+	uint64_t last, whole, quiet;
 	uint64_t first_time, last_time;
 	struct bytes entries;                    /* none: a gap */
 };
@@ -198,6 +199,7 @@ static bool measure(struct segment *s, uint64_t first)
 		if (!entry_get(cur_lenbytes(&c), &e))
 			return false;
 		s->last_time = e.timestamp;
+		s->quiet = e.type == ENTRY_WRITE || e.type == ENTRY_SPLIT ? 0 : s->quiet + 1;
 		if (n == 0)
 			s->first_time = e.timestamp;
 	}
@@ -219,6 +221,8 @@ static void make(const struct chain *c, const struct segment *s, struct buf *out
 	object_put_u64(&head, "FirstTime", s->first_time);
 	object_put_u64(&head, "LastTime", s->last_time);
 	object_put_u64(&head, "Number", c->number + 1);
+	if (s->quiet > 0)
+		object_put_u64(&head, "Quiet", s->quiet);
 	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
 	item_build_close(&head);
 	object_make(&head, s->entries, out);
@@ -281,7 +285,7 @@ static int put(struct archive *a, struct chain *c, const struct segment *s)
 
 int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 {
-	struct segment s = { .whole = c->whole, .entries = entries };
+	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
 	if (!measure(&s, c->next)) {
 		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group, c->next);

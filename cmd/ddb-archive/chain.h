@@ -22,6 +22,7 @@ struct chain {
 	uint8_t before[OBJECT_SUM_BYTES];        /* the checksum of the last segment; zeros: there is none */
 	uint64_t number;                         /* of the last segment: one more than that of the segment before it; 0: none has one */
 	uint64_t time;                           /* of the last entry that is archived; 0: there is none since the snapshot */
+	uint64_t quiet;                          /* so many of the last entries have changed no row */
 	uint64_t snapshot, snapshot_bytes;       /* slot and size of the newest whole snapshot; 0: there is none */
 	uint64_t snapshot_time;
 	bool begins;                             /* there is a gap before that snapshot, or nothing */

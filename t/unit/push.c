@@ -8,6 +8,7 @@
 
 struct leader_fake {
 	uint64_t time[ENTRIES_MAX + 1], chosen;  /* of the entry in each slot */
+	bool noop[ENTRIES_MAX + 1];
 	uint64_t wall, promised;
 	uint64_t locked;                         /* since then; 0: nothing is */
 	unsigned reads;                          /* the lock ends after so many more reads of the log */
@@ -42,7 +43,12 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 	}
 	for (uint64_t slot = m.from; m.bytes_max > 0 && slot <= l->chosen; slot++) {
 		buf_clear(&e);
-		entry_put_noop(&e, l->time[slot]);
+		if (l->noop[slot]) {
+			entry_put_noop(&e, l->time[slot]);
+		} else {
+			entry_put_write(&e, l->time[slot], 1);
+			entry_put_row(&e, &(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = BYTES_LIT("key") });
+		}
 		buf_lenbytes(&entries, buf_view(&e));
 	}
 	l->promised = max_of(l->wall, l->time[l->chosen]);
@@ -67,8 +73,10 @@ enum result place_ask(struct link *link, struct place_part *p, unsigned type, st
 		return RESULT_NOT_SUPPORTED;
 	} else {
 		CHECK(type == MSG_log_advance && msg_get_log_advance(body, &m, MSG_VERSION));
-		if (m.time > 0)
+		if (m.time > 0) {
 			append(l, m.time);
+			l->noop[l->chosen] = true;
+		}
 		msg_put_barrier_done(answer, &(struct msg_barrier_done){ .result = RESULT_OK, .time = l->time[l->chosen] }, MSG_VERSION);
 	}
 	return RESULT_OK;
@@ -159,6 +167,22 @@ TEST(no_later_leader_can_write_before_a_final_time)
 	stop(&p);
 }
 
+TEST(the_no_op_of_a_backup_causes_no_snapshot)
+{
+	uint64_t time = 0;
+	struct push p;
+
+	start(&p);
+	CHECK_INT(push_settle(&bench, &p, &time), 0);
+	push_end(&p);
+	p = (struct push){ .snapshot = true };
+	CHECK_INT(push_begin(&bench, "t", &p), 0);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(p.chain[0].next, 3);
+	CHECK_INT(p.chain[0].snapshot, 2);
+	stop(&p);
+}
+
 TEST(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 {
 	uint64_t written;
@@ -223,4 +247,4 @@ TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 CHECK_MAIN(X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
-	   X(nodes_of_an_earlier_version_are_taken_at_their_word))
+	   X(the_no_op_of_a_backup_causes_no_snapshot) X(nodes_of_an_earlier_version_are_taken_at_their_word))
