@@ -36,6 +36,7 @@ void cluster_fini(struct cluster *c)
 	free(c->archive.region);
 	free(c->archive.profile);
 	free(c->archive.cacert);
+	free(c->archive.role);
 	*c = (struct cluster){ 0 };
 }
 
@@ -233,7 +234,7 @@ static const char *take_archive(struct parse *p)
 {
 	struct cluster_archive *a = &p->c->archive;
 	const struct { const char *name; char **value; } options[] = {
-		{ "endpoint", &a->endpoint }, { "region", &a->region }, { "profile", &a->profile }, { "cacert", &a->cacert },
+		{ "endpoint", &a->endpoint }, { "region", &a->region }, { "profile", &a->profile }, { "cacert", &a->cacert }, { "role", &a->role },
 	};
 	const struct bytes *w = p->word;
 
@@ -252,9 +253,11 @@ static const char *take_archive(struct parse *p)
 		while (k < sizeof options / sizeof *options && !bytes_is(w[i], options[k].name))
 			k++;
 		if (k == sizeof options / sizeof *options || i + 1 == p->words || *options[k].value != NULL)
-			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE and path-style, once each";
+			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each";
 		*options[k].value = text_of(w[++i]);
 	}
+	if (a->role != NULL && strcmp(a->role, "web-identity") != 0 && strcmp(a->role, "container") != 0 && strcmp(a->role, "instance") != 0)
+		return "role takes web-identity, container or instance";
 	return NULL;
 }
 
@@ -349,7 +352,9 @@ static void print_word(const char *word, struct buf *out)
 
 static void print_archive(const struct cluster_archive *a, struct buf *out)
 {
-	const char *const options[][2] = { { "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile }, { "cacert", a->cacert } };
+	const char *const options[][2] = {
+		{ "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile }, { "cacert", a->cacert }, { "role", a->role },
+	};
 
 	buf_str(out, "archive");
 	print_word(a->url, out);

@@ -7,7 +7,7 @@
  *	region us-east-1
  *	node NUMBER NAME zone ZONE addr ADDR incarnation N
  *	memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
- *	archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [path-style]
+ *	archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
  * The incarnation of a node in this file is its first one.  Later ones are given out by the catalogue, which does not
  * exist yet when the nodes first start.
  * Does not: keep comments, resolve or connect to addresses.
@@ -24,6 +24,7 @@
 #define CLUSTER_ADDR_MAX 1024
 #define CLUSTER_FILE_BYTES_MAX ((size_t)4 << 20)
 #define CLUSTER_ARCHIVE "unix:run/archive.sock"          /* where ddb-archive answers ddb-router, in every home */
+#define CLUSTER_ROUTER "DDB_ROUTER"                      /* in ddb-archive's environment: the URL of its host's router */
 #define CLUSTER_GAC "unix:run/gac.sock"
 #define CLUSTER_THROTTLE "throttle"                      /* this empty file in the home says the same as the line "gac " CLUSTER_GAC */
 
@@ -41,6 +42,7 @@ struct cluster_addrs {
 struct cluster_archive {                                 /* where ddb-archive keeps what it keeps; repo.h there says what these are */
 	char *url;                                       /* NULL: in the home */
 	char *endpoint, *region, *profile, *cacert;      /* NULL: not said */
+	char *role;                                      /* web-identity, container or instance; NULL: none is used */
 	bool path_style;
 };
 

@@ -18,7 +18,7 @@
  */
 
 struct cred {
-	char *path;                                      /* NULL: from the environment */
+	char *path;                                      /* NULL: of cred_of */
 	bool own;
 	struct buf text;                                 /* what the keys are views of */
 	struct cred_key *keys;
@@ -244,7 +244,7 @@ void cred_free(struct cred *c)
 	free(c);
 }
 
-static struct cred *open_named(const char *path, bool own, char *error)
+struct cred *cred_open(const char *path, bool own, char *error)
 {
 	struct cred *c = mem_new(sizeof *c);
 
@@ -256,11 +256,6 @@ static struct cred *open_named(const char *path, bool own, char *error)
 		return NULL;
 	}
 	return c;
-}
-
-struct cred *cred_open(const char *path, bool own, char *error)
-{
-	return open_named(path, own, error);
 }
 
 int cred_reload(struct cred *c, char *error)
@@ -275,7 +270,7 @@ int cred_reload(struct cred *c, char *error)
 	if (st.st_mtim.tv_sec == c->seen.st_mtim.tv_sec && st.st_mtim.tv_nsec == c->seen.st_mtim.tv_nsec &&
 	    st.st_ino == c->seen.st_ino && st.st_size == c->seen.st_size && st.st_mode == c->seen.st_mode)
 		return 0;
-	fresh = open_named(c->path, c->own, error);
+	fresh = cred_open(c->path, c->own, error);
 	if (fresh == NULL) {
 		c->seen = st;                            /* so that the same error is reported only once */
 		return -1;
@@ -396,19 +391,39 @@ int cred_create(const char *path, char *error)
 
 /* --- the client's side -------------------------------------------------------------------------------------------- */
 
-static const char *env(const char *name)
+static struct bytes take(struct cur *c, struct bytes like)
 {
-	const char *v = getenv(name);
+	return like.n > 0 ? cur_bytes(c, like.n) : BYTES_NONE;
+}
 
-	return v != NULL && v[0] != '\0' ? v : NULL;
+struct cred *cred_of(struct cred_key key)
+{
+	struct cred *c;
+	struct cur text;
+
+	if (!plain(key.id, CRED_ID_BYTES_MAX) || !plain(key.secret, CRED_SECRET_BYTES_MAX) ||
+	    (key.token.n > 0 && !plain(key.token, CRED_TOKEN_BYTES_MAX)))
+		return NULL;
+	c = mem_new(sizeof *c);
+	buf_room(&c->text, key.profile.n + key.id.n + key.secret.n + key.token.n);       /* so that growing leaves no copy behind */
+	buf_bytes(&c->text, key.profile);
+	buf_bytes(&c->text, key.id);
+	buf_bytes(&c->text, key.secret);
+	buf_bytes(&c->text, key.token);
+	text = cur_of(buf_view(&c->text));
+	c->keys = mem_new(sizeof *c->keys);
+	c->n = 1;
+	c->keys->profile = take(&text, key.profile);
+	c->keys->id = take(&text, key.id);
+	c->keys->secret = take(&text, key.secret);
+	c->keys->token = take(&text, key.token);
+	return c;
 }
 
 static struct cred *from_env(char *error)
 {
-	const char *id = env("AWS_ACCESS_KEY_ID"), *secret = env("AWS_SECRET_ACCESS_KEY");
-	const char *token = env("AWS_SESSION_TOKEN");
-	size_t id_n, secret_n, token_n = token != NULL ? strlen(token) : 0;
-	struct cred_key *k;
+	const char *id = profile_env("AWS_ACCESS_KEY_ID"), *secret = profile_env("AWS_SECRET_ACCESS_KEY");
+	const char *token = profile_env("AWS_SESSION_TOKEN");
 	struct cred *c;
 
 	if (id == NULL || secret == NULL) {
@@ -416,112 +431,64 @@ static struct cred *from_env(char *error)
 		     id != NULL ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID");
 		return NULL;
 	}
-	id_n = strlen(id);
-	secret_n = strlen(secret);
-	if (!plain((struct bytes){ (const uint8_t *)id, id_n }, CRED_ID_BYTES_MAX) ||
-	    !plain((struct bytes){ (const uint8_t *)secret, secret_n }, CRED_SECRET_BYTES_MAX) ||
-	    (token_n > 0 && !plain((struct bytes){ (const uint8_t *)token, token_n }, CRED_TOKEN_BYTES_MAX))) {
+	c = cred_of((struct cred_key){ BYTES_LIT("environment"), bytes_str(id), bytes_str(secret), token != NULL ? bytes_str(token) : BYTES_NONE });
+	if (c == NULL)
 		fail(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY or AWS_SESSION_TOKEN is too long or has blanks");
-		return NULL;
-	}
-	c = mem_new(sizeof *c);
-	buf_str(&c->text, id);
-	buf_str(&c->text, secret);
-	if (token_n > 0)
-		buf_str(&c->text, token);
-	k = c->keys = mem_new(sizeof *k);
-	c->n = 1;
-	k->profile = BYTES_LIT("environment");
-	k->id = (struct bytes){ c->text.p, id_n };
-	k->secret = (struct bytes){ c->text.p + id_n, secret_n };
-	if (token_n > 0)
-		k->token = (struct bytes){ c->text.p + id_n + secret_n, token_n };
 	return c;
+}
+
+static struct cred *from_text(struct bytes text, const char *path, const char *kind, const char *name, char *error)
+{
+	struct cred_key k = { bytes_str(name), profile_find(text, kind, name, "aws_access_key_id"),
+		profile_find(text, kind, name, "aws_secret_access_key"), profile_find(text, kind, name, "aws_session_token") };
+	struct cred *c = cred_of(k);
+
+	if (k.id.n == 0 && k.secret.n == 0)
+		fail(error, "%s: no profile [%.100s] with a key in it", path, name);
+	else if (k.id.n == 0 || k.secret.n == 0)
+		fail(error, "%s: [%.100s] has no %s", path, name, k.id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
+	else if (c == NULL)
+		fail(error, "%s: the key, the secret or the token of [%.100s] is too long or has blanks in it", path, name);
+	return c;
+}
+
+struct cred *cred_from(enum profile_file file, const char *profile, char *error)
+{
+	char *path = profile_path(file);
+	struct buf text = { 0 };
+	struct cred *c = NULL;
+
+	if (path == NULL)
+		fail(error, "no credentials: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE and HOME are all unset");
+	else if (profile_read(file, &text) != 0)
+		fail(error, "%s: %s", path, strerror(errno));
+	else
+		c = from_text(buf_view(&text), path, file == PROFILE_CONFIG ? "profile" : "", profile_name(profile), error);
+	profile_forget(&text);
+	free(path);
+	return c;
+}
+
+bool cred_is_in_env(const char *profile)
+{
+	return profile == NULL && (profile_env("AWS_ACCESS_KEY_ID") != NULL || profile_env("AWS_SECRET_ACCESS_KEY") != NULL);
 }
 
 struct cred *cred_client(const char *profile, char *error)
 {
-	const char *file = env("AWS_SHARED_CREDENTIALS_FILE"), *home = env("HOME");
-	const struct cred_key *found;
-	struct cred_key first;
-	struct cred *c;
-	char *path;
-
-	if (profile == NULL && (env("AWS_ACCESS_KEY_ID") != NULL || env("AWS_SECRET_ACCESS_KEY") != NULL))
-		return from_env(error);
-	if (profile == NULL)
-		profile = env("AWS_PROFILE") != NULL ? env("AWS_PROFILE") : "default";
-	if (file == NULL && home == NULL) {
-		fail(error, "no credentials: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE and HOME are all unset");
-		return NULL;
-	}
-	path = file != NULL ? mem_str(file) : mem_fmt("%s/.aws/credentials", home);
-	c = open_named(path, false, error);
-	free(path);
-	if (c == NULL)
-		return NULL;
-	found = cred_profile(c, profile);
-	if (found == NULL) {
-		fail(error, "%s: no profile [%.100s] with a key in it", c->path, profile);
-		cred_free(c);
-		return NULL;
-	}
-	first = *found;
-	c->keys[0] = first;
-	c->n = 1;
-	return c;
-}
-
-/* [default], or [profile NAME] */
-static bool is_section(struct bytes line, const char *profile)
-{
-	struct bytes name = trim((struct bytes){ line.p + 1, line.n - 1 - (line.p[line.n - 1] == ']') });
-
-	if (bytes_starts(name, BYTES_LIT("profile ")))
-		name = trim((struct bytes){ name.p + 8, name.n - 8 });
-	return bytes_is(name, profile);
-}
-
-static char *find_region(struct bytes text, const char *profile)
-{
-	bool here = false;
-
-	while (text.n > 0) {
-		struct bytes line = next_line(&text), value;
-		const uint8_t *eq = line.n > 0 ? memchr(line.p, '=', line.n) : NULL;
-
-		if (line.n > 0 && line.p[0] == '[')
-			here = is_section(line, profile);
-		if (!here || eq == NULL || !bytes_is(trim((struct bytes){ line.p, (size_t)(eq - line.p) }), "region"))
-			continue;
-		value = trim((struct bytes){ eq + 1, line.n - (size_t)(eq + 1 - line.p) });
-		return mem_copy(value.p, value.n);
-	}
-	return NULL;
+	return cred_is_in_env(profile) ? from_env(error) : cred_from(PROFILE_CREDENTIALS, profile, error);
 }
 
 char *cred_client_region(const char *profile)
 {
-	const char *file = env("AWS_CONFIG_FILE"), *home = env("HOME");
-	char error[CRED_ERROR_MAX], *region = NULL;
-	struct cred *c;
+	char *region = profile_env("AWS_REGION") == NULL ? profile_env_or("AWS_DEFAULT_REGION", profile, "region") : NULL;
 
-	if (env("AWS_REGION") != NULL || env("AWS_DEFAULT_REGION") != NULL || (file == NULL && home == NULL))
-		return mem_str(cred_region());
-	if (profile == NULL)
-		profile = env("AWS_PROFILE") != NULL ? env("AWS_PROFILE") : "default";
-	c = mem_new(sizeof *c);
-	c->path = file != NULL ? mem_str(file) : mem_fmt("%s/.aws/config", home);
-	buf_init(&c->text, CRED_FILE_BYTES_MAX + 4096);
-	if (read_file(c, error) == 0)                    /* without the file nothing is said */
-		region = find_region(buf_view(&c->text), profile);
-	cred_free(c);
 	return region != NULL ? region : mem_str(cred_region());
 }
 
 const char *cred_region(void)
 {
-	if (env("AWS_REGION") != NULL)
-		return env("AWS_REGION");
-	return env("AWS_DEFAULT_REGION") != NULL ? env("AWS_DEFAULT_REGION") : "us-east-1";
+	if (profile_env("AWS_REGION") != NULL)
+		return profile_env("AWS_REGION");
+	return profile_env("AWS_DEFAULT_REGION") != NULL ? profile_env("AWS_DEFAULT_REGION") : "us-east-1";
 }

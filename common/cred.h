@@ -16,6 +16,7 @@
 #include <stddef.h>
 
 #include "bytes.h"
+#include "profile.h"
 
 #define CRED_FILE_BYTES_MAX ((size_t)1 << 20)
 #define CRED_KEYS_MAX 1024
@@ -54,11 +55,16 @@ int cred_reload(struct cred *c, char *error);
  * A profile given as argument wins over the environment's key.  Returns a set whose cred_first is the key, or NULL.
  */
 struct cred *cred_client(const char *profile, char *error);
+bool cred_is_in_env(const char *profile);                /* does cred_client look no further than the environment? */
+/* The key of a profile (NULL: as above) in one of AWS's files, which is read as profile.h says.  NULL with error set. */
+struct cred *cred_from(enum profile_file file, const char *profile, char *error);
+/* A set with a copy of this key.  NULL: a part of it is missing, too long, or has blanks. */
+struct cred *cred_of(struct cred_key key);
 
 /* AWS_REGION, else AWS_DEFAULT_REGION, else "us-east-1". */
 const char *cred_region(void);
 
-/* The client's: the same, but before "us-east-1" that of the profile, as above, in AWS_CONFIG_FILE or ~/.aws/config.  To be freed. */
+/* The client's: the same, but before "us-east-1" that of the profile, as above, in AWS's files.  To be freed. */
 char *cred_client_region(const char *profile);
 
 void cred_free(struct cred *c);                          /* wipes the secrets */

@@ -80,11 +80,64 @@ requests() { # METHOD
 	assert_equal "$(requests GET)" 2
 }
 
-@test "repository: nothing is sent to where a redirect points" {
-	fake_does moved
+@test "repository: a redirect changes the region, and nothing is sent to where it points" {
+	local how
+	for how in moved 'moved 307 TemporaryRedirect' 'moved 400 AuthorizationHeaderMalformed'; do
+		: >"$FAKE/seen"
+		fake_does "$how"
+		run -0 repo put x y <<<one
+		assert_equal "$(sed -E 's|^PUT /test/. .*/[0-9]{8}/([^/]*)/s3/.*|\1|' "$FAKE/seen" | xargs)" 'us-east-1 eu-north-1 eu-north-1'
+		repo delete x
+		repo delete y
+	done
+	: >"$FAKE/seen"
+	fake_does restless
 	run -$FAILED repo put x <<<one
-	assert_output --partial eu-north-1
-	assert_equal "$(requests PUT)" 1
+	assert_output --partial 'the bucket is in the region eu-west-1'
+	assert_equal "$(requests PUT)" 2
+	refute grep elsewhere "$FAKE/seen"
+}
+
+@test "repository: a list that breaks off, or is an error with status 200, is asked for again" {
+	run -0 repo put x <<<one
+	fake_does garbage error ok
+	run -0 repo --retry 30 list
+	assert_output '4 x'
+	fake_does garbage
+	run -$UNAVAILABLE repo --retry 1ms list
+	assert_output --partial '200, but the answer is not XML'
+}
+
+versions() { # PREFIX: the keys in the first page of versions
+	curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&prefix=$1" | grep -oP '(?<=<Key>)[^<]*' | xargs
+}
+
+@test "repository: in a versioned bucket a deleted object leaves no version and no marker" {
+	fake_does versions
+	run -0 repo put x x2 <<<one
+	for _ in 1 2 3; do
+		curl -s -X DELETE "http://127.0.0.1:$(<"$FAKE/port")/test/x"
+		repo put x <<<two
+	done
+	run -0 repo delete x
+	assert_output ''
+	assert_equal "$(versions x)" x2
+}
+
+@test "repository: where versions must stay, an object is deleted all the same" {
+	fake_does 'versions locked'
+	run -0 repo put a b c d <<<one
+	for name in a c d; do
+		run -0 repo delete $name
+		assert_output --regexp 'versions stay: .*403 AccessDenied'
+	done
+	run -0 repo list
+	assert_output '4 b'
+	run -0 repo deleted ''
+	assert_output $'a\nc\nd'
+	fake_does '501 NotImplemented'
+	run -0 repo deleted ''
+	assert_output ''
 }
 
 @test "repository: probe refuses a server that overwrites objects" {

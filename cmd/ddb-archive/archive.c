@@ -6,6 +6,7 @@
 
 #include "exit.h"
 #include "health.h"
+#include "home.h"
 #include "log.h"
 #include "mem.h"
 #include "object.h"
@@ -29,6 +30,7 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 		.endpoint = o->endpoint != NULL ? o->endpoint : c->endpoint,
 		.region = o->region != NULL ? o->region : c->region,
 		.profile = o->profile != NULL ? o->profile : c->profile,
+		.role = o->profile == NULL ? c->role : NULL, .router = a->router,
 		.cacert = o->cacert != NULL ? o->cacert : c->cacert,
 		.path_style = o->path_style || c->path_style,
 		.bytes_per_s = o->bytes_per_s, .retry_ms = o->retry_ms,
@@ -95,6 +97,9 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	memcpy(a->id, hex.p, sizeof a->id - 1);
 	buf_fini(&hex);
 	log_limit(o->quiet ? LOG_LEVEL_ERR : o->verbose ? LOG_LEVEL_INFO : LOG_LEVEL_WARN);
+	a->router = home_endpoint(a->home);
+	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
+		a->router = mem_str(getenv(CLUSTER_ROUTER));
 	a->link = link_open(a->home, &a->cluster);
 	return open_repo(a, o);
 }
@@ -105,6 +110,7 @@ void archive_close(struct archive *a)
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
 	free(a->dir);
+	free(a->router);
 	free(a->home);
 }
 

@@ -45,6 +45,7 @@ struct archive_options {
 
 struct archive {
 	char *home;
+	char *router;                            /* its URL; NULL: none is running */
 	struct cluster cluster;
 	struct link *link;
 	struct repo *repo;

@@ -11,7 +11,7 @@
 #include "log.h"
 #include "mem.h"
 #include "object.h"
-#include "repo/s3_http.h"
+#include "repo/s3_place.h"
 
 #define NO_BUCKET "S3NoSuchBucket"
 #define DENIED "S3AccessDenied"
@@ -134,7 +134,7 @@ int bucket_open(struct record *r, const struct archive_options *o, const char *p
 	int code = 0;
 
 	*out = (struct bucket){ .repo = NULL };
-	if (name == NULL || !s3_http_is_bucket(name)) {
+	if (name == NULL || !s3_place_is_bucket(name)) {
 		code = record_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name", name != NULL ? name : "");
 	} else if (s3) {
 		out->path = mem_fmt("%s/", name);

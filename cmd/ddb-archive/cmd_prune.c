@@ -22,6 +22,7 @@
 #include "mem.h"
 #include "object.h"
 #include "out.h"
+#include "purge.h"
 #include "report.h"
 #include "table.h"
 
@@ -32,9 +33,9 @@
 struct prune {
 	struct archive a;
 	struct cron cron;
-	uint64_t now, within_ms, most;           /* within_ms 0: as long as the table's recovery says */
+	uint64_t now, within_ms;                 /* within_ms 0: as long as the table's recovery says */
 	bool dry, quiet, refused;                /* refused: a table was left as it is, because something is damaged */
-	uint64_t deleted;
+	uint64_t left;                           /* how many objects may still be deleted */
 	/* of one table: */
 	struct inventory *i;
 	struct keep keep;
@@ -236,7 +237,7 @@ static int delete_one(struct prune *p, const char *name)
 
 	if (r != REPO_OK)
 		return archive_failed(&p->a, name, r);
-	p->deleted++;
+	p->left--;
 	return 0;
 }
 
@@ -332,14 +333,14 @@ static int say(const struct prune *p, size_t deleted, uint64_t bytes)
 
 static int carry_out(struct prune *p)
 {
-	uint64_t before = p->i->bytes;
+	uint64_t before = p->i->bytes, kept = repo_kept(p->a.repo, NULL);
 	struct inventory after = { .table = 0 };
 	size_t n = 0;
 	int code = note(p), looked;
 
 	for (; n < p->names && code == 0; n++) {
 		cron_show(&p->cron, "%s: %zu of %zu objects", p->i->name, n, p->names);
-		if (p->deleted >= p->most || cron_over(&p->cron)) {
+		if (p->left == 0 || cron_over(&p->cron)) {
 			code = DDB_EXIT_INCOMPLETE;
 			break;
 		}
@@ -353,7 +354,7 @@ static int carry_out(struct prune *p)
 	if (looked == 0)
 		looked = inventory_read(&p->a, p->i->table, &after);
 	if (looked == 0) {
-		looked = say(p, n, before > after.bytes ? before - after.bytes : 0);
+		looked = say(p, n, before > after.bytes && repo_kept(p->a.repo, NULL) == kept ? before - after.bytes : 0);
 		inventory_fini(&after);
 	}
 	return looked != 0 ? looked : code;
@@ -393,6 +394,8 @@ static int one(void *arg, struct inventory *i)
 	p->floor = p->bytes = 0;
 	end = i->reach > 0 ? i->reach : created;
 	ends = end < p->limit && live_table(&p->a, i->name, i->table) == LIVE_GONE;
+	if (code == 0 && !p->dry)
+		code = purge_table(&p->a, &p->cron, i, &p->left);
 	if (code == 0)
 		code = inventory_times(&p->a, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
@@ -417,6 +420,15 @@ static int one(void *arg, struct inventory *i)
 	free(backup);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
 	return code == DDB_EXIT_NEGATIVE ? 0 : code;     /* the other tables are pruned all the same */
+}
+
+static void warn_of_versions(const struct prune *p)
+{
+	const char *why;
+
+	if (repo_kept(p->a.repo, &why) > 0)
+		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key s3:ListBucketVersions and "
+			 "s3:DeleteObjectVersion, or let a lifecycle rule expire them", why);
 }
 
 /* Backups that were made because a table was dropped go after 35 days. */
@@ -469,7 +481,7 @@ int cmd_prune(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	struct cron_options when = { .jitter_ms = 0 };
 	uint64_t max_bytes = 0;
-	struct prune p = { .now = clock_wall_us(), .most = UINT64_MAX, .cron.lock = -1 };
+	struct prune p = { .now = clock_wall_us(), .left = UINT64_MAX, .cron.lock = -1 };
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
@@ -477,7 +489,7 @@ int cmd_prune(int argc, char **argv)
 			UINT64_MAX / 1000000),
 		OPT_FLAG('n', "dry-run", "only say what would be deleted", &p.dry),
 		OPT_SIZE(0, "max-bytes", "BYTES", "shorten that until the archive has no more than this", &max_bytes, 1, 1ull << 50),
-		OPT_U64(0, "max-delete", "N", "delete no more objects than this", &p.most, 1, UINT64_MAX),
+		OPT_U64(0, "max-delete", "N", "delete no more objects than this", &p.left, 1, UINT64_MAX),
 		OPT_END
 	};
 	const struct opt_usage usage = { "ddb-archive prune", "[TABLE...]", "delete what no restore needs any more", opts, 0, -1, false };
@@ -493,6 +505,10 @@ int cmd_prune(int argc, char **argv)
 		code = inventory_each(&p.a, argv + i, (size_t)(argc - i), one, &p);
 	if (code == 0 && max_bytes > 0 && !p.dry)
 		code = shrink(&p, argv + i, (size_t)(argc - i), max_bytes);
+	if (code == 0 && !p.dry)
+		code = purge_reach(&p.a, &p.cron, &p.left);
+	if (code == 0)
+		warn_of_versions(&p);
 	code = cron_end(&p.cron, code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code);
 	archive_close(&p.a);
 	return code;

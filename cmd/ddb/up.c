@@ -173,7 +173,11 @@ static void add_autoadmin(struct up *u)
 static void add_archive(struct up *u)
 {
 	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "archive", "ddb-archive");
+	char *at = endpoint_text(u->at.host, u->at.port), *url = mem_fmt("http://%s", at);
 
+	setenv(CLUSTER_ROUTER, url, 1);                  /* the agent starts before the home has a port */
+	free(url);
+	free(at);
 	up_child_command(c, "agent");
 	up_child_bytes(c, "--archive-bytes", u->archive_bytes);
 }

@@ -1,8 +1,10 @@
 /*
  * repo: objects of a repository (cmd/ddb-archive/repo), for tests.
- * usage: repo [--endpoint URL] [--profile P] [--region R] [--cacert FILE] [--path-style] [--turns FILE] [--bytes-per-s N] [--retry TIME] URL COMMAND
+ * usage: repo [--endpoint URL] [--profile P] [--role KIND] [--region R] [--cacert FILE] [--path-style] [--turns FILE] [--bytes-per-s N]
+ *             [--retry TIME] URL COMMAND
  *   put NAME...                     each with what stdin holds; says "put NAME" after each
  *   get NAME | delete NAME | probe
+ *   deleted PREFIX                  a line for each deleted object that has versions
  *   part NAME FROM N                N bytes of it
  *   list [PREFIX [AFTER]]           a line each: bytes and name
  * Exits 0, or with the number of the first other repo_result after telling why.  DDB_FAULT arms faults.
@@ -22,6 +24,7 @@ static struct repo_options o;
 static const struct opt opts[] = {
 	OPT_STR(0, "endpoint", "URL", "of the server", &o.endpoint),
 	OPT_STR(0, "profile", "NAME", "whose key to use", &o.profile),
+	OPT_STR(0, "role", "KIND", "the key is that of a role: web-identity, container or instance", &o.role),
 	OPT_STR(0, "region", "REGION", "of the bucket", &o.region),
 	OPT_STR(0, "cacert", "FILE", "who signs the server's certificate", &o.cacert),
 	OPT_FLAG(0, "path-style", "the bucket is in the path, not in the host name", &o.path_style),
@@ -79,10 +82,17 @@ static bool print(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
+static bool print_name(void *arg, const char *name)
+{
+	(void)arg;
+	puts(name);
+	return true;
+}
+
 int main(int argc, char **argv)
 {
 	int i = opt_parse(&usage, argc, argv), n = argc - i - 2;
-	const char *command = argv[i + 1];
+	const char *command = argv[i + 1], *kept;
 	char **names = argv + i + 2;
 	enum repo_result result = REPO_FAILED;
 	struct buf why = { 0 };
@@ -105,6 +115,8 @@ int main(int argc, char **argv)
 		result = get(r, names[0], names[1], names[2]);
 	else if (strcmp(command, "delete") == 0 && n == 1)
 		result = repo_delete(r, names[0]);
+	else if (strcmp(command, "deleted") == 0 && n == 1)
+		result = repo_list_deleted(r, names[0], print_name, NULL);
 	else if (strcmp(command, "probe") == 0 && n == 0)
 		result = repo_probe(r);
 	else if (strcmp(command, "list") == 0 && n <= 2)
@@ -113,6 +125,8 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "there is no such command, or not with so many names: %s", command);
 	if (result != REPO_OK)
 		log_err("%s", repo_why(r));
+	if (repo_kept(r, &kept) > 0)
+		log_warn("versions stay: %s", kept);
 	repo_close(r);
 	return (int)result;
 }

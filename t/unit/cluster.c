@@ -76,7 +76,7 @@ TEST(a_gac_is_optional)
 
 TEST(says_where_the_archive_is)
 {
-	static const char line[] = "archive s3://bucket/ddb endpoint http://127.0.0.1:9000 region here profile backups cacert /etc/ca.pem path-style\n";
+	static const char line[] = "archive s3://bucket/ddb endpoint http://127.0.0.1:9000 region here profile backups cacert /etc/ca.pem role container path-style\n";
 	char *text = mem_fmt("%s\n%s", good, line);
 	struct buf why = { 0 }, printed = { 0 };
 	struct cluster c;
@@ -85,6 +85,7 @@ TEST(says_where_the_archive_is)
 	CHECK_STR(c.archive.url, "s3://bucket/ddb");
 	CHECK_STR(c.archive.endpoint, "http://127.0.0.1:9000");
 	CHECK_STR(c.archive.profile, "backups");
+	CHECK_STR(c.archive.role, "container");
 	CHECK(c.archive.path_style);
 	cluster_print(&c, &printed);
 	cluster_fini(&c);
@@ -130,7 +131,8 @@ TEST(says_which_line_is_wrong)
 		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
 		{ "format 1\narchive dir:x region a region b\n",
-		  "line 2: behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE and path-style, once each" },
+		  "line 2: behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each" },
+		{ "format 1\narchive s3://bucket role admin\n", "line 2: role takes web-identity, container or instance" },
 		{ "format 1\nmemds run/memds.sock\n", "line 2: takes unix:PATH, tcp:HOST:PORT or tls:HOST:PORT" },
 		{ "format 1\nnode 0 n zone z addr unix:x incarnation 1\n",
 		  "line 2: number and incarnation are numbers from 1 on" },

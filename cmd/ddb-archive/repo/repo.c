@@ -323,6 +323,25 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
 	return r->kind->list(r, prefix, after != NULL ? after : "", each, arg);
 }
 
+/* --- versions */
+
+uint64_t repo_kept(const struct repo *r, const char **why)
+{
+	if (why != NULL)
+		*why = r->kept_why;
+	return r->kept;
+}
+
+enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg)
+{
+	return r->kind->list_deleted != NULL ? r->kind->list_deleted(r, prefix, each, arg) : REPO_OK;
+}
+
+enum repo_result repo_purge(struct repo *r, const char *name)
+{
+	return !repo_takes(r, name) ? bad_name(r, name) : r->kind->purge != NULL ? r->kind->purge(r, name) : REPO_OK;
+}
+
 /* --- probe */
 
 struct probe {

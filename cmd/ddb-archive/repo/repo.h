@@ -39,8 +39,10 @@ enum repo_result {
 struct repo_options {
 	const char *url;                         /* dir:PATH or s3://BUCKET[/PREFIX] */
 	/* s3 only.  What is NULL is looked for as AWS's tools do: in the environment, then in ~/.aws, then AWS itself is meant. */
-	const char *endpoint;                    /* https://HOST[:PORT]; AWS_ENDPOINT_URL_S3 */
+	const char *endpoint;                    /* https://HOST[:PORT]; s3_place.h */
+	const char *router;                      /* the cluster's own URL, which is never taken for S3's; NULL: unknown */
 	const char *profile;                     /* whose key to use, even if the environment has one, as `ddb env` sets it for a cluster */
+	const char *role;                        /* web-identity, container or instance: use that role's key; NULL: never */
 	const char *region;
 	const char *cacert;                      /* PEM file; AWS_CA_BUNDLE */
 	const char *owner;                       /* the account that must own the bucket */
@@ -79,6 +81,15 @@ uint64_t repo_stored_bytes(const struct repo *r, uint64_t n);                   
 const char *repo_key(const struct repo *r);                                              /* the id of the key that is used; NULL: none is */
 enum repo_result repo_note_key(struct repo *r);                                          /* others see that it is encrypted */
 enum repo_result repo_delete(struct repo *r, const char *name);                          /* REPO_OK, too, if there is none */
+
+/*
+ * In a versioned bucket repo_delete also deletes the object's versions.  If the bucket refuses that, the object is deleted all the same.
+ * repo_kept counts these objects; *why, unless why is NULL, is the reason for the last one.
+ */
+uint64_t repo_kept(const struct repo *r, const char **why);
+/* The deleted objects of which versions or delete markers are left, as repo_list does it.  None where versions cannot be listed. */
+enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg);
+enum repo_result repo_purge(struct repo *r, const char *name);                           /* deletes the versions of one of them */
 
 /*
  * All objects whose names begin with prefix and come after `after` (NULL: all), in the order of their bytes, until each returns false.

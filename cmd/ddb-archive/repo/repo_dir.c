@@ -449,4 +449,4 @@ static void dir_about(struct repo *r, struct buf *out)
 	buf_fmt(out, "directory %s\n", ((struct dir *)r)->path);
 }
 
-const struct repo_kind repo_dir = { "dir:", dir_open, dir_close, dir_put, dir_get, dir_delete, dir_list, dir_about };
+const struct repo_kind repo_dir = { "dir:", dir_open, dir_close, dir_put, dir_get, dir_delete, dir_list, dir_about, NULL, NULL };

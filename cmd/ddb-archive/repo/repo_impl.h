@@ -12,6 +12,8 @@
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
+	uint64_t kept;                           /* repo_kept */
+	char kept_why[REPO_WHY_BYTES_MAX];
 	bool any_name;                           /* repo_options */
 	struct turns *turns;                     /* repo.c's own; NULL: the other side keeps to the rules */
 	struct repo_keys {                       /* repo.c's own */
@@ -35,6 +37,9 @@ struct repo_kind {
 	enum repo_result (*list)(struct repo *r, const char *prefix, const char *after,
 		bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
 	void (*about)(struct repo *r, struct buf *out);
+	/* NULL: the kind has no versions. */
+	enum repo_result (*list_deleted)(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg);
+	enum repo_result (*purge)(struct repo *r, const char *name);
 };
 
 extern const struct repo_kind repo_dir, repo_s3;

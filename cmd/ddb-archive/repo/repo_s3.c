@@ -1,5 +1,6 @@
 /* A repository in a bucket: an object has the key PREFIX/NAME. */
 #include <curl/curl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,9 +8,9 @@
 #include "opt.h"
 #include "repo_impl.h"
 #include "s3_http.h"
+#include "s3_versions.h"
 #include "s3_xml.h"
 
-#define PAGE_BYTES_MAX ((size_t)16 << 20)                /* S3 lists 1,000 objects at once */
 #define IDLE_PAGES_MAX 100                               /* pages in a row that bring nothing new */
 
 struct s3 {
@@ -60,7 +61,7 @@ static enum repo_result ask_object(struct repo *r, const char *method, const cha
 {
 	struct s3 *s = (struct s3 *)r;
 	char *key = mem_fmt("%s%s", s->prefix, name);
-	enum repo_result result = ask(s, &(struct s3_http_request){ method, key, "", body, from, n }, out);
+	enum repo_result result = ask(s, &(struct s3_http_request){ method, key, "", body, from, n, false }, out);
 
 	free(key);
 	return result;
@@ -80,13 +81,56 @@ static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, 
 	return ask_object(r, "GET", name, BYTES_NONE, from, n, out);
 }
 
+/* Whoever withholds the permission, or locks objects, wants the versions to stay. */
+static enum repo_result s3_purge(struct repo *r, const char *name)
+{
+	struct s3 *s = (struct s3 *)r;
+	char *key = mem_fmt("%s%s", s->prefix, name);
+	enum repo_result result = s3_versions_purge(s->http, key);
+
+	free(key);
+	if (result == REPO_UNAVAILABLE)
+		return repo_fail(r, result, "%s", s3_http_why(s->http));
+	if (result != REPO_OK) {
+		r->kept++;
+		snprintf(r->kept_why, sizeof r->kept_why, "%s", s3_http_why(s->http));
+	}
+	return REPO_OK;
+}
+
 static enum repo_result s3_delete(struct repo *r, const char *name)
 {
 	struct buf none = { 0 };
 	enum repo_result result = ask_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
 
 	buf_fini(&none);
+	if (result == REPO_OK && s3_http_marked(((struct s3 *)r)->http))
+		return s3_purge(r, name);
 	return result == REPO_ABSENT ? REPO_OK : result;
+}
+
+struct deleted {
+	const struct s3 *s;
+	bool (*each)(void *arg, const char *name);
+	void *arg;
+};
+
+static bool take_deleted(void *arg, const char *key)
+{
+	const struct deleted *d = arg;
+	const char *name = key + strlen(d->s->prefix);
+
+	return !repo_takes(&d->s->repo, name) || d->each(d->arg, name);
+}
+
+static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg)
+{
+	struct s3 *s = (struct s3 *)r;
+	char *whole = mem_fmt("%s%s", s->prefix, prefix);
+	enum repo_result result = s3_versions_deleted(s->http, whole, take_deleted, &(struct deleted){ s, each, arg });
+
+	free(whole);
+	return result == REPO_UNAVAILABLE ? repo_fail(r, result, "%s", s3_http_why(s->http)) : REPO_OK;
 }
 
 /* --- list */
@@ -193,7 +237,7 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	struct buf query = { 0 }, answer;
 	enum repo_result result;
 
-	buf_init(&answer, PAGE_BYTES_MAX);
+	buf_init(&answer, S3_HTTP_PAGE_BYTES_MAX);
 	if (token != NULL)
 		s3_http_param(&query, "continuation-token", token);
 	s3_http_param(&query, "encoding-type", "url");
@@ -202,7 +246,7 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	if (after[0] != '\0' && token == NULL)
 		s3_http_param(&query, "start-after", start);
 	buf_u8(&query, 0);
-	result = ask(s, &(struct s3_http_request){ "GET", "", (const char *)query.p, BYTES_NONE, 0, 0 }, &answer);
+	result = ask(s, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p }, &answer);
 	if (result == REPO_OK && (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
 		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is no list of objects");
 	else if (result == REPO_OK && p->disorder)
@@ -261,4 +305,4 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_about(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://", s3_open, s3_close, s3_put, s3_get, s3_delete, s3_list, s3_about };
+const struct repo_kind repo_s3 = { "s3://", s3_open, s3_close, s3_put, s3_get, s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };

@@ -10,9 +10,11 @@
 #include <sys/random.h>
 
 #include "clock.h"
-#include "cred.h"
 #include "dice.h"
 #include "mem.h"
+#include "profile.h"
+#include "s3_key.h"
+#include "s3_place.h"
 #include "s3_xml.h"
 #include "sigv4.h"
 
@@ -23,16 +25,15 @@
 #define SILENCE_S_MAX 30                                 /* without a byte in either direction */
 #define CLOCK_WRONG_S 300
 #define ERROR_BYTES_MAX ((size_t)64 << 10)
-#define WHY_BYTES_MAX 768
+#define WHY_BYTES_MAX 1000
 #define HEADERS_MAX 12
 
 struct s3_http {
 	CURL *curl;
 	struct sigv4 *sigv4;
-	struct cred *cred;                               /* NULL: cred_error says why */
-	char cred_error[CRED_ERROR_MAX];
-	char *server, *host, *root;                      /* "http://host:port", the Host header, "" or "/bucket" */
-	char *region, *cacert;
+	struct s3_place place;
+	struct s3_key *key;
+	char *cacert;
 	char *owner, *encryption, *kms_key;              /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms;         /* free_ms: when the limit allows the next request */
 	int64_t ahead_s;                                 /* the server's clock less ours */
@@ -41,79 +42,7 @@ struct s3_http {
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
 
-/* --- where the bucket is */
-
-bool s3_http_is_bucket(const char *s)
-{
-	size_t n = strlen(s);
-
-	return n >= 3 && n <= 63 && strspn(s, "abcdefghijklmnopqrstuvwxyz0123456789.-") == n && s[0] != '.' && s[0] != '-';
-}
-
-static bool is_region(const char *s)
-{
-	size_t n = strlen(s);
-
-	return n > 0 && n <= SIGV4_SCOPE_BYTES_MAX && strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == n;
-}
-
-/* Takes scheme, host and port from an URL that has nothing else; port is empty where it is the scheme's own. */
-static bool read_endpoint(const char *url, char **scheme, char **host, char **port)
-{
-	CURLU *u = curl_url();
-	char *path = NULL, *user = NULL, *query = NULL, *at = NULL;
-	bool fine;
-
-	fine = u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK && curl_url_get(u, CURLUPART_SCHEME, &at, 0) == CURLUE_OK &&
-	       (strcmp(at, "http") == 0 || strcmp(at, "https") == 0) && curl_url_get(u, CURLUPART_PATH, &path, 0) == CURLUE_OK &&
-	       strcmp(path, "/") == 0 && curl_url_get(u, CURLUPART_USER, &user, 0) == CURLUE_NO_USER &&
-	       curl_url_get(u, CURLUPART_QUERY, &query, 0) == CURLUE_NO_QUERY;
-	if (fine) {
-		*scheme = mem_str(at);
-		curl_free(at);
-		at = NULL;
-		fine = curl_url_get(u, CURLUPART_HOST, &at, 0) == CURLUE_OK;
-		*host = mem_str(fine ? at : "");
-		curl_free(at);
-		at = NULL;
-		*port = curl_url_get(u, CURLUPART_PORT, &at, CURLU_NO_DEFAULT_PORT) == CURLUE_OK ? mem_fmt(":%s", at) : mem_str("");
-	}
-	curl_free(at);
-	curl_free(path);
-	curl_free(user);
-	curl_free(query);
-	curl_url_cleanup(u);
-	return fine;
-}
-
-static const char *env(const char *name)
-{
-	const char *v = getenv(name);
-
-	return v != NULL && v[0] != '\0' ? v : NULL;
-}
-
-static bool find_server(struct s3_http *h, const struct repo_options *o, const char *bucket, struct buf *why)
-{
-	const char *given = o->endpoint != NULL ? o->endpoint : env("AWS_ENDPOINT_URL_S3");
-	char *url = given != NULL ? mem_str(given)
-	                          : mem_fmt("https://s3.%s.amazonaws.com%s", h->region, strncmp(h->region, "cn-", 3) == 0 ? ".cn" : "");
-	char *scheme = NULL, *host = NULL, *port = NULL;
-	bool fine = read_endpoint(url, &scheme, &host, &port);
-
-	if (fine) {
-		h->host = o->path_style ? mem_fmt("%s%s", host, port) : mem_fmt("%s.%s%s", bucket, host, port);
-		h->server = mem_fmt("%s://%s", scheme, h->host);
-		h->root = o->path_style ? mem_fmt("/%s", bucket) : mem_str("");
-	} else {
-		buf_fmt(why, "%.200s: an endpoint is https://HOST or https://HOST:PORT", url);
-	}
-	free(url);
-	free(scheme);
-	free(host);
-	free(port);
-	return fine;
-}
+/* --- the bucket */
 
 static char *copy(const char *s)
 {
@@ -132,34 +61,27 @@ static bool is_value(const char *s)
 struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why)
 {
 	struct s3_http *h = mem_new(sizeof *h);
-	const char *cacert = o->cacert != NULL ? o->cacert : env("AWS_CA_BUNDLE");
+	struct repo_options found = *o;
 	uint64_t seed = 0;
 
-	h->region = o->region != NULL ? mem_str(o->region) : cred_client_region(o->profile);
-	if (!s3_http_is_bucket(bucket)) {
-		buf_fmt(why, "%.100s: no bucket can have this name", bucket);
+	if (!s3_place_init(&h->place, o, bucket, why))
 		goto bad;
-	}
-	if (!is_region(h->region)) {
-		buf_fmt(why, "%.100s: no region can have this name", h->region);
-		goto bad;
-	}
 	if (!is_value(o->owner) || !is_value(o->kms_key)) {
 		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
 		goto bad;
 	}
-	if (!find_server(h, o, bucket, why))
-		goto bad;
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (h->curl = curl_easy_init()) == NULL) {
 		buf_str(why, "libcurl does not start");
 		goto bad;
 	}
-	h->cacert = copy(cacert);
+	h->cacert = o->cacert != NULL ? mem_str(o->cacert) : profile_env_or("AWS_CA_BUNDLE", o->profile, "ca_bundle");
 	h->owner = copy(o->owner);
 	h->encryption = copy(o->encryption);
 	h->kms_key = copy(o->kms_key);
 	h->sigv4 = sigv4_new();
-	h->cred = cred_client(o->profile, h->cred_error);
+	found.region = h->place.region;
+	found.cacert = h->cacert;
+	h->key = s3_key_new(&found);
 	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
 	h->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
@@ -178,12 +100,9 @@ void s3_http_free(struct s3_http *h)
 		return;
 	curl_easy_cleanup(h->curl);
 	sigv4_free(h->sigv4);
-	cred_free(h->cred);
+	s3_key_free(h->key);
 	buf_fini(&h->error);
-	free(h->server);
-	free(h->host);
-	free(h->root);
-	free(h->region);
+	s3_place_fini(&h->place);
 	free(h->cacert);
 	free(h->owner);
 	free(h->encryption);
@@ -194,6 +113,12 @@ void s3_http_free(struct s3_http *h)
 const char *s3_http_why(const struct s3_http *h)
 {
 	return h->why;
+}
+
+enum repo_result s3_http_fail(struct s3_http *h, const char *why)
+{
+	snprintf(h->why, sizeof h->why, "%s%s: %s", h->place.server, h->place.root, why);
+	return REPO_FAILED;
 }
 
 void s3_http_param(struct buf *query, const char *name, const char *value)
@@ -217,11 +142,15 @@ static void md5(struct bytes body, char out[25])
 	EVP_EncodeBlock((unsigned char *)out, raw, 16);
 }
 
-/* The headers of r as libcurl wants them, signed at this moment. */
-static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const char *path, bool put)
+static uint64_t server_us(const struct s3_http *h)
 {
-	const struct cred_key *key = cred_first(h->cred);
-	int64_t now_s = (int64_t)(clock_wall_us() / 1000000) + h->ahead_s;
+	return clock_wall_us() + (uint64_t)(h->ahead_s * 1000000);
+}
+
+/* The headers of r as libcurl wants them, signed at this moment. */
+static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key, const char *path, bool put)
+{
+	int64_t now_s = (int64_t)(server_us(h) / 1000000);
 	char date[SIGV4_DATE_BYTES], hash[SIGV4_HASH_BYTES], sum[25];
 	struct httpmsg_header headers[HEADERS_MAX];
 	struct sigv4_req signs = { bytes_str(r->method), bytes_str(path), bytes_str(r->query), headers, 0, BYTES_NONE };
@@ -232,7 +161,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 
 	sigv4_date(now_s, date);
 	sigv4_hash(h->sigv4, r->body, hash);
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->host) };
+	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->place.host) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-date"), bytes_str(date) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-content-sha256"), bytes_str(hash) };
 	if (key->token.n > 0)
@@ -254,7 +183,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	}
 	signs.headers_n = n;
 	signs.body_hash = bytes_str(hash);
-	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->region), BYTES_LIT("s3") }, now_s, &auth);
+	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->place.region), BYTES_LIT("s3") }, now_s, &auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&auth) };
 	for (size_t i = 0; i < n; i++) {
 		char *line = mem_fmt("%.*s: %.*s", (int)headers[i].name.n, (const char *)headers[i].name.p, (int)headers[i].value.n,
@@ -270,7 +199,6 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 struct answer {
 	struct s3_http *h;
 	struct buf *out;
-	char code[64], message[256];                     /* what an error says */
 };
 
 static size_t on_body(char *at, size_t one, size_t n, void *arg)
@@ -287,18 +215,6 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	return a->out->over ? 0 : one * n;
 }
 
-static void on_error(void *arg, const char *parent, const char *name, const char *text)
-{
-	struct answer *a = arg;
-
-	if (strcmp(parent, "Error") != 0)
-		return;
-	if (strcmp(name, "Code") == 0)
-		snprintf(a->code, sizeof a->code, "%s", text);
-	else if (strcmp(name, "Message") == 0)
-		snprintf(a->message, sizeof a->message, "%s", text);
-}
-
 static const char *header(struct s3_http *h, const char *name)
 {
 	struct curl_header *found;
@@ -306,12 +222,19 @@ static const char *header(struct s3_http *h, const char *name)
 	return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : NULL;
 }
 
+bool s3_http_marked(struct s3_http *h)
+{
+	const char *marker = header(h, "x-amz-delete-marker");
+
+	return marker != NULL && strcmp(marker, "true") == 0;
+}
+
 /* What to do after an attempt. */
-enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK };
+enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK, AGAIN_WITH_A_NEW_KEY, AGAIN_IN_ITS_REGION };
 
 static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result, enum repo_result what, const char *why)
 {
-	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->server, h->root, r->key, why);
+	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->place.server, h->place.root, r->key, why);
 	*result = what;
 	return what == REPO_UNAVAILABLE ? AGAIN : DONE;
 }
@@ -346,12 +269,14 @@ static int64_t clock_error(struct s3_http *h)
 
 void s3_http_about(struct s3_http *h, struct buf *out)
 {
-	const struct cred_key *key = h->cred != NULL ? cred_first(h->cred) : NULL;
+	const struct cred_key *key = s3_key_get(h->key, server_us(h));
+	const char *why;
 	int64_t ahead_s = header(h, "Date") != NULL ? clock_error(h) + h->ahead_s : 0;
 
-	buf_fmt(out, "server %s%s, region %s\n", h->server, h->root, h->region);
+	buf_fmt(out, "server %s%s, region %s\n", h->place.server, h->place.root, h->place.region);
+	s3_key_trouble(h->key, &why);
 	if (key == NULL)
-		buf_fmt(out, "no key: %s\n", h->cred_error);
+		buf_fmt(out, "no key: %s\n", why);
 	else
 		buf_fmt(out, "key %.*s (%.*s)\n", (int)key->id.n, (const char *)key->id.p, (int)key->profile.n, (const char *)key->profile.p);
 	if (header(h, "Date") == NULL)
@@ -362,39 +287,70 @@ void s3_http_about(struct s3_http *h, struct buf *out)
 		buf_fmt(out, "the server's clock is %lld s %s\n", (long long)(ahead_s < 0 ? -ahead_s : ahead_s), ahead_s < 0 ? "behind" : "ahead");
 }
 
-static enum next judge_status(struct s3_http *h, const struct s3_http_request *r, long status, struct answer *a, enum repo_result *result)
+/* The key may have expired, or our clock may be wrong. */
+static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why, enum repo_result *result)
+{
+	int64_t ahead_s = clock_error(h);
+
+	fail(h, r, result, REPO_REFUSED, why);
+	if (ahead_s < CLOCK_WRONG_S && ahead_s > -CLOCK_WRONG_S)
+		return r->optional ? DONE : AGAIN_WITH_A_NEW_KEY;
+	h->ahead_s += ahead_s;
+	return AGAIN_BY_ITS_CLOCK;
+}
+
+/* A redirect, or a request that the server finds wrong. */
+static enum next judge_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e, const char *what,
+	enum repo_result *result)
+{
+	const char *told = header(h, "x-amz-bucket-region"), *region = told != NULL ? told : e->region;
+	char why[WHY_BYTES_MAX / 2 + 200];
+
+	if (region[0] != '\0' && strcmp(region, h->place.region) != 0)
+		snprintf(why, sizeof why, "%.300s; the bucket is in the region %.64s, not %.64s", what, region, h->place.region);
+	else if (strcmp(e->code, "AuthorizationHeaderMalformed") == 0)
+		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what, h->place.region);
+	else
+		return fail(h, r, result, REPO_FAILED, what);
+	fail(h, r, result, REPO_FAILED, why);
+	return s3_place_move(&h->place, region) ? AGAIN_IN_ITS_REGION : DONE;
+}
+
+static enum next judge_status(struct s3_http *h, const struct s3_http_request *r, long status, enum repo_result *result)
 {
 	char why[WHY_BYTES_MAX / 2];
-	const char *region;
-	int64_t ahead_s;
+	struct s3_xml_error e;
 
-	s3_xml_read(buf_view(&h->error), on_error, a);
-	snprintf(why, sizeof why, "%ld %s%s%s", status, a->code[0] != '\0' ? a->code : "without S3's reason", a->message[0] != '\0' ? ": " : "",
-	         a->message);
+	s3_xml_error(buf_view(&h->error), &e);
+	snprintf(why, sizeof why, "%ld %s%s%s", status, e.code[0] != '\0' ? e.code : "without S3's reason", e.message[0] != '\0' ? ": " : "",
+	         e.message);
 	if (status == 412)
 		return fail(h, r, result, REPO_EXISTS, why);
-	if (status == 404 && strcmp(a->code, "NoSuchBucket") == 0)
+	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
 		return fail(h, r, result, REPO_NO_BUCKET, why);
-	if (status == 404 && strcmp(a->code, "NoSuchKey") == 0)
+	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
 		return fail(h, r, result, REPO_ABSENT, "there is none");
-	if (strcmp(a->code, "ExpiredToken") == 0 || strcmp(a->code, "InvalidToken") == 0)
-		return fail(h, r, result, REPO_REFUSED, why);
-	if (status == 401 || status == 403) {
-		ahead_s = clock_error(h);
+	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 || strcmp(e.code, "TokenRefreshRequired") == 0) {
 		fail(h, r, result, REPO_REFUSED, why);
-		if (ahead_s < CLOCK_WRONG_S && ahead_s > -CLOCK_WRONG_S)
-			return DONE;
-		h->ahead_s += ahead_s;
-		return AGAIN_BY_ITS_CLOCK;
+		return AGAIN_WITH_A_NEW_KEY;
 	}
-	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 || strcmp(a->code, "RequestTimeout") == 0)
+	if (status == 401 || status == 403)
+		return judge_refusal(h, r, why, result);
+	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 || strcmp(e.code, "RequestTimeout") == 0)
 		return fail(h, r, result, REPO_UNAVAILABLE, why);
-	region = header(h, "x-amz-bucket-region");
-	if (region != NULL && strcmp(region, h->region) != 0)
-		snprintf(why, sizeof why, "%ld: the bucket is in the region %.64s, not %s", status, region, h->region);
-	else if (strcmp(a->code, "AuthorizationHeaderMalformed") == 0)
-		snprintf(why, sizeof why, "%ld %s: %.160s; does the server want another region than %.64s?", status, a->code, a->message, h->region);
-	return fail(h, r, result, REPO_FAILED, why);
+	return judge_region(h, r, &e, why, result);
+}
+
+/* S3 sends the status before it has made the list, and may fail later. */
+static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, struct bytes list, enum repo_result *result)
+{
+	char why[WHY_BYTES_MAX / 2];
+	struct s3_xml_error e;
+
+	if (!s3_xml_error(list, &e))
+		return fail(h, r, result, REPO_UNAVAILABLE, "200, but the answer is not XML");
+	snprintf(why, sizeof why, "200, but %s: %s", e.code, e.message);
+	return e.code[0] != '\0' ? fail(h, r, result, REPO_UNAVAILABLE, why) : DONE;
 }
 
 static void set(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url, struct curl_slist *headers, bool put)
@@ -438,19 +394,20 @@ static char *path_of(const struct s3_http *h, const char *key)
 {
 	struct buf path = { 0 };
 
-	buf_fmt(&path, "%s/", h->root);
+	buf_fmt(&path, "%s/", h->place.root);
 	sigv4_encode(&path, bytes_str(key), true);
 	buf_u8(&path, 0);
 	return (char *)path.p;
 }
 
-static enum next attempt(struct s3_http *h, const struct s3_http_request *r, struct buf *out, enum repo_result *result)
+static enum next attempt(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key, struct buf *out, enum repo_result *result)
 {
 	bool put = strcmp(r->method, "PUT") == 0;
-	char *path = path_of(h, r->key), *url = mem_fmt("%s%s%s%s", h->server, path, r->query[0] != '\0' ? "?" : "", r->query);
-	struct curl_slist *headers = sign(h, r, path, put);
+	char *path = path_of(h, r->key), *url = mem_fmt("%s%s%s%s", h->place.server, path, r->query[0] != '\0' ? "?" : "", r->query);
+	struct curl_slist *headers = sign(h, r, key, path, put);
 	struct answer a = { .h = h, .out = out };
 	enum next next = DONE;
+	size_t n = out->n;
 	long status = 0;
 	CURLcode code;
 
@@ -459,12 +416,13 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, str
 	set(h, r, &a, url, headers, put);
 	code = curl_easy_perform(h->curl);
 	curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+	*result = REPO_OK;
 	if (code != CURLE_OK)
 		next = judge_error(h, r, code, out->over, result);
 	else if (status / 100 != 2)
-		next = judge_status(h, r, status, &a, result);
-	else
-		*result = REPO_OK;
+		next = judge_status(h, r, status, result);
+	else if (r->key[0] == '\0')
+		next = judge_list(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE, result);
 	curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, NULL);
 	curl_slist_free_all(headers);
 	free(path);
@@ -489,17 +447,50 @@ static void count_bytes(struct s3_http *h, uint64_t start_ms, uint64_t bytes)
 		h->free_ms = start_ms + bytes * 1000 / h->bytes_per_s;
 }
 
+/* Without a key, or after a refusal where no new one could be had, that is the reason. */
+static enum next blame_key(struct s3_http *h, bool refused, enum repo_result *result)
+{
+	size_t n = refused ? strlen(h->why) : 0;
+	const char *why;
+	enum repo_result trouble = s3_key_trouble(h->key, &why);
+
+	if (trouble == REPO_OK)
+		return DONE;
+	snprintf(h->why + n, sizeof h->why - n, "%s%s", refused ? "; there is no new key: " : "", why);
+	*result = trouble;
+	return trouble == REPO_UNAVAILABLE ? AGAIN : DONE;
+}
+
+/* DONE or AGAIN, after each remedy was tried once at most. */
+static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_request *r, struct buf *out, enum repo_result *result)
+{
+	unsigned tried = 0;
+	size_t n = out->n;
+
+	for (;;) {
+		const struct cred_key *key = s3_key_get(h->key, server_us(h));
+		enum next next;
+
+		if (key == NULL)
+			return blame_key(h, false, result);
+		out->n = n;
+		next = attempt(h, r, key, out, result);
+		if (next == DONE || next == AGAIN)
+			return next;
+		if (tried & 1u << next)
+			return DONE;
+		tried |= 1u << next;
+		if (next == AGAIN_WITH_A_NEW_KEY && !s3_key_renew(h->key, server_us(h)))
+			return blame_key(h, true, result);
+	}
+}
+
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out)
 {
 	enum repo_result result = REPO_REFUSED;
 	uint64_t end_ms = 0, most_ms = PAUSE_MS;
-	bool corrected = false;
 	size_t n = out->n;
 
-	if (h->cred == NULL) {
-		snprintf(h->why, sizeof h->why, "%s", h->cred_error);
-		return REPO_REFUSED;
-	}
 	for (;;) {
 		uint64_t now = clock_ms();
 		enum next next;
@@ -509,14 +500,10 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 			now = clock_ms();
 		}
 		out->n = n;
-		next = attempt(h, r, out, &result);
+		next = attempt_with_remedies(h, r, out, &result);
 		count_bytes(h, now, r->body.n + out->n - n);
-		if (next == DONE || (next == AGAIN_BY_ITS_CLOCK && corrected))
+		if (next == DONE)
 			break;
-		if (next == AGAIN_BY_ITS_CLOCK) {
-			corrected = true;
-			continue;
-		}
 		now = clock_ms();
 		if (end_ms == 0)
 			end_ms = now + h->retry_ms;

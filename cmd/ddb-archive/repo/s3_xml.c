@@ -2,6 +2,7 @@
 
 #include <expat.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 #define DEPTH_MAX 16
@@ -70,4 +71,24 @@ bool s3_xml_read(struct bytes xml, void (*value)(void *arg, const char *parent, 
 	fine = xml.n <= INT_MAX && XML_Parse(r.parser, (const char *)xml.p, (int)xml.n, XML_TRUE) == XML_STATUS_OK;
 	XML_ParserFree(r.parser);
 	return fine;
+}
+
+static void on_error(void *arg, const char *parent, const char *name, const char *text)
+{
+	struct s3_xml_error *e = arg;
+
+	if (strcmp(parent, "Error") != 0)
+		return;
+	if (strcmp(name, "Code") == 0)
+		snprintf(e->code, sizeof e->code, "%s", text);
+	else if (strcmp(name, "Message") == 0)
+		snprintf(e->message, sizeof e->message, "%s", text);
+	else if (strcmp(name, "Region") == 0)
+		snprintf(e->region, sizeof e->region, "%s", text);
+}
+
+bool s3_xml_error(struct bytes xml, struct s3_xml_error *out)
+{
+	*out = (struct s3_xml_error){ .code = "" };
+	return s3_xml_read(xml, on_error, out);
 }

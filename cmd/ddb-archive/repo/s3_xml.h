@@ -17,4 +17,11 @@
  */
 bool s3_xml_read(struct bytes xml, void (*value)(void *arg, const char *parent, const char *name, const char *text), void *arg);
 
+struct s3_xml_error {                                    /* what is not said is empty */
+	char code[64], message[256], region[80];
+};
+
+/* What an answer's element Error says.  Returns false if this is not XML. */
+bool s3_xml_error(struct bytes xml, struct s3_xml_error *out);
+
 #endif

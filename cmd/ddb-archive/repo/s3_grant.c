@@ -1,0 +1,85 @@
+#include "s3_grant.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "json/json.h"
+#include "profile.h"
+#include "s3_xml.h"
+#include "when.h"
+
+enum field { ID, SECRET, TOKEN, EXPIRATION, VERSION, FIELDS };
+
+static void take(struct buf field[FIELDS], struct bytes name, struct bytes value)
+{
+	static const struct { const char *name; enum field field; } names[] = {
+		{ "AccessKeyId", ID }, { "SecretAccessKey", SECRET }, { "SessionToken", TOKEN }, { "Token", TOKEN }, { "Expiration", EXPIRATION },
+		{ "Version", VERSION },
+	};
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		if (bytes_is(name, names[i].name)) {
+			buf_clear(&field[names[i].field]);
+			buf_bytes(&field[names[i].field], value);
+		}
+	}
+}
+
+static bool read_json(struct bytes text, struct buf field[FIELDS])
+{
+	struct json_read r;
+	bool fine;
+
+	json_read_init(&r, text, JSON_DEPTH_MAX);
+	fine = json_read_next(&r) == JSON_OBJECT;
+	while (fine && json_read_next(&r) == JSON_KEY) {
+		struct bytes name = r.str;
+		enum json_token token = json_read_next(&r);
+
+		if (token == JSON_STRING || token == JSON_NUMBER)
+			take(field, name, r.str);
+		fine = json_read_skip(&r);
+	}
+	fine = fine && json_read_finish(&r);
+	json_read_fini(&r);
+	return fine;
+}
+
+static void on_value(void *arg, const char *parent, const char *name, const char *text)
+{
+	if (strcmp(parent, "Credentials") == 0)
+		take(arg, bytes_str(name), bytes_str(text));
+}
+
+/* RFC 3339.  when_parse also takes "now" and "2h ago", which are no such times. */
+static bool read_time(struct buf *text, uint64_t *us)
+{
+	if (text->n == 0)
+		return true;
+	buf_u8(text, 0);
+	return text->p[0] >= '0' && text->p[0] <= '9' && strchr((const char *)text->p, '-') != NULL && when_parse((const char *)text->p, 0, us);
+}
+
+bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from, struct s3_grant *out, char *error)
+{
+	struct buf field[FIELDS] = { { 0 } };
+	const char *wrong = NULL;
+
+	*out = (struct s3_grant){ .cred = NULL };
+	if (form == S3_GRANT_STS ? !s3_xml_read(text, on_value, field) : !read_json(text, field))
+		wrong = form == S3_GRANT_STS ? "the answer is not XML" : "the answer is no JSON object";
+	else if (form == S3_GRANT_PROCESS && !bytes_is(buf_view(&field[VERSION]), "1"))
+		wrong = "the answer must have \"Version\": 1";
+	else if (field[ID].n == 0 || field[SECRET].n == 0)
+		wrong = "the answer has no AccessKeyId or no SecretAccessKey";
+	else if (!read_time(&field[EXPIRATION], &out->expires_us))
+		wrong = "the answer's Expiration is no time like 2026-12-23T16:00:00Z";
+	else if ((out->cred = cred_of((struct cred_key){ bytes_str(from), buf_view(&field[ID]), buf_view(&field[SECRET]),
+			buf_view(&field[TOKEN]) })) == NULL)
+		wrong = "the answer's key, secret or token is too long or has blanks";
+	if (wrong != NULL)
+		snprintf(error, CRED_ERROR_MAX, "%.200s: %s", from, wrong);
+	for (size_t i = 0; i < FIELDS; i++)
+		profile_forget(&field[i]);
+	return wrong == NULL;
+}

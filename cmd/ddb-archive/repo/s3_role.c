@@ -1,0 +1,295 @@
+#include "s3_role.h"
+
+#include <arpa/inet.h>
+#include <curl/curl.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "file.h"
+#include "mem.h"
+#include "profile.h"
+#include "s3_place.h"
+#include "s3_xml.h"
+#include "sigv4.h"
+
+#define CONNECT_MS 2000
+#define ANSWER_MS 10000
+#define ECS_AGENT "169.254.170.2"
+#define METADATA_SERVICE "http://169.254.169.254"
+#define ROLES "/latest/meta-data/iam/security-credentials/"
+
+struct asking {
+	const struct repo_options *o;
+	char *error;
+	struct buf token, answer;                        /* token: proves who asks; ends with a 0 */
+};
+
+struct request {
+	const char *method, *url;
+	const char *header, *value;                      /* value NULL: none */
+	const char *form;                                /* NULL: none, and the server is on this machine or its link */
+};
+
+static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+
+static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...)
+{
+	int n = snprintf(a->error, CRED_ERROR_MAX, "role %.20s: ", a->o->role);
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(a->error + n, CRED_ERROR_MAX - (size_t)n, fmt, ap);
+	va_end(ap);
+	return result;
+}
+
+/* --- a request */
+
+static size_t on_body(char *at, size_t one, size_t n, void *arg)
+{
+	struct buf *b = arg;
+
+	buf_put(b, at, one * n);
+	return b->over ? 0 : one * n;
+}
+
+static enum repo_result judge(struct asking *a, const char *url, long status)
+{
+	struct s3_xml_error e;
+
+	if (status == 200)
+		return REPO_OK;
+	s3_xml_error(buf_view(&a->answer), &e);
+	return fail(a, status >= 500 || status == 429 || strcmp(e.code, "IDPCommunicationError") == 0 || strcmp(e.code, "Throttling") == 0 ?
+		REPO_UNAVAILABLE : REPO_REFUSED, "%.150s: %ld%s%s%s%s", url, status, e.code[0] != '\0' ? " " : "", e.code,
+		e.message[0] != '\0' ? ": " : "", e.message);
+}
+
+static enum repo_result send_request(struct asking *a, struct request r)
+{
+	char *line = r.value != NULL ? mem_fmt("%s: %s", r.header, r.value) : NULL;
+	struct curl_slist *headers = line != NULL ? curl_slist_append(NULL, line) : NULL;
+	CURL *c = curl_easy_init();
+	CURLcode code = CURLE_FAILED_INIT;
+	long status = 0;
+
+	buf_clear(&a->answer);
+	if (c != NULL) {
+		curl_easy_setopt(c, CURLOPT_URL, r.url);
+		curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
+		curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
+		curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+		curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)ANSWER_MS);
+		curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
+		curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_body);
+		curl_easy_setopt(c, CURLOPT_WRITEDATA, &a->answer);
+		curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, r.method);
+		if (a->o->cacert != NULL)
+			curl_easy_setopt(c, CURLOPT_CAINFO, a->o->cacert);
+		if (strcmp(r.method, "GET") != 0)
+			curl_easy_setopt(c, CURLOPT_POSTFIELDS, r.form != NULL ? r.form : "");
+		if (r.form == NULL)
+			curl_easy_setopt(c, CURLOPT_PROXY, "");
+		code = curl_easy_perform(c);
+		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
+	}
+	curl_easy_cleanup(c);
+	curl_slist_free_all(headers);
+	free(line);
+	if (code == CURLE_OK)
+		return judge(a, r.url, status);
+	return fail(a, code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL ? REPO_REFUSED :
+		REPO_UNAVAILABLE, "%.150s: %s", r.url, curl_easy_strerror(code));
+}
+
+/* Ends the text with a 0 in the place of its last line's end.  False unless it is one line, which a header can have. */
+static bool make_line(struct buf *text)
+{
+	while (text->n > 0 && (text->p[text->n - 1] == '\n' || text->p[text->n - 1] == '\r'))
+		text->n--;
+	for (size_t i = 0; i < text->n; i++)
+		if (text->p[i] < ' ' || text->p[i] >= 0x7f)
+			return false;
+	buf_u8(text, 0);
+	return text->n > 1 && !text->over;
+}
+
+/* Each time anew: whoever runs the container replaces the file. */
+static enum repo_result read_token(struct asking *a, const char *path)
+{
+	if (file_read(path, &a->token) != 0)
+		return fail(a, REPO_REFUSED, "%.300s: %s", path, strerror(errno));
+	return make_line(&a->token) ? REPO_OK : fail(a, REPO_REFUSED, "%.300s: a token is one line of text", path);
+}
+
+/* --- web identity */
+
+static enum repo_result ask_sts(struct asking *a, const char *arn)
+{
+	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"), *url = s3_place_configured(a->o, "sts");
+	struct buf form = { 0 };
+	enum repo_result result;
+
+	if (url == NULL)
+		url = s3_place_of_aws("sts", a->o->region);
+	buf_str(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
+	sigv4_encode(&form, bytes_str(arn), false);
+	buf_str(&form, "&RoleSessionName=");
+	sigv4_encode(&form, bytes_str(session != NULL ? session : "ddb-archive"), false);
+	buf_str(&form, "&WebIdentityToken=");
+	sigv4_encode(&form, bytes_str((const char *)a->token.p), false);
+	buf_u8(&form, 0);
+	result = send_request(a, (struct request){ .method = "POST", .url = url, .form = (const char *)form.p });
+	profile_forget(&form);
+	free(session);
+	free(url);
+	return result;
+}
+
+static enum repo_result web_identity(struct asking *a)
+{
+	char *path = profile_env_or("AWS_WEB_IDENTITY_TOKEN_FILE", a->o->profile, "web_identity_token_file");
+	char *arn = profile_env_or("AWS_ROLE_ARN", a->o->profile, "role_arn");
+	enum repo_result result = REPO_REFUSED;
+
+	if (path == NULL || arn == NULL)
+		fail(a, result, "set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or web_identity_token_file and role_arn in the profile");
+	else if (read_token(a, path) == REPO_OK)
+		result = ask_sts(a, arn);
+	free(path);
+	free(arn);
+	return result;
+}
+
+/* --- container */
+
+bool s3_role_is_agent(const char *url)
+{
+	static const char *const hosts[] = { "localhost", "[::1]", ECS_AGENT, "169.254.170.23", "[fd00:ec2::23]" };
+	CURLU *u = curl_url();
+	char *scheme = NULL, *host = NULL;
+	struct in_addr v4;
+	bool is = false;
+
+	if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK && curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+	    curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
+		is = inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == 127;
+		for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
+			is |= strcasecmp(host, hosts[i]) == 0;
+		is = strcmp(scheme, "https") == 0 || (is && strcmp(scheme, "http") == 0);
+	}
+	curl_free(scheme);
+	curl_free(host);
+	curl_url_cleanup(u);
+	return is;
+}
+
+static enum repo_result read_containers_token(struct asking *a)
+{
+	const char *path = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"), *token = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+
+	if (path != NULL)
+		return read_token(a, path);
+	if (token == NULL)
+		return REPO_OK;
+	buf_str(&a->token, token);
+	return make_line(&a->token) ? REPO_OK : fail(a, REPO_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
+}
+
+static enum repo_result container(struct asking *a)
+{
+	const char *relative = profile_env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), *full = profile_env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+	enum repo_result result = REPO_REFUSED;
+	char *url;
+
+	if (relative == NULL && full == NULL)
+		return fail(a, result, "neither AWS_CONTAINER_CREDENTIALS_RELATIVE_URI nor AWS_CONTAINER_CREDENTIALS_FULL_URI is set");
+	url = relative != NULL ? mem_fmt("http://" ECS_AGENT "%s", relative) : mem_str(full);
+	if (!s3_role_is_agent(url))
+		fail(a, result, "%.200s: the URL must begin with https://, or name a loopback address or the agent of ECS or EKS", url);
+	else if (read_containers_token(a) == REPO_OK)
+		result = send_request(a, (struct request){ "GET", url, "Authorization", (const char *)a->token.p, NULL });
+	free(url);
+	return result;
+}
+
+/* --- instance */
+
+static enum repo_result ask_metadata(struct asking *a, struct bytes service, const char *path)
+{
+	char *url = mem_fmt("%.*s%s", (int)service.n, (const char *)service.p, path);
+	enum repo_result result = send_request(a, a->token.n == 0 ? (struct request){ "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds", "60", NULL } :
+		(struct request){ "GET", url, "X-aws-ec2-metadata-token", (const char *)a->token.p, NULL });
+
+	free(url);
+	return result;
+}
+
+/* A session's token, the name of the instance's role, and the role's key. */
+static enum repo_result ask_instance(struct asking *a, struct bytes service)
+{
+	enum repo_result result = ask_metadata(a, service, "/latest/api/token");
+	struct buf path = { 0 };
+
+	if (result != REPO_OK)
+		return result;
+	buf_bytes(&a->token, buf_view(&a->answer));
+	if (!make_line(&a->token))
+		return fail(a, REPO_UNAVAILABLE, "the metadata service gave no token");
+	result = ask_metadata(a, service, ROLES);
+	if (result != REPO_OK)
+		return result;
+	if (!make_line(&a->answer))
+		return fail(a, REPO_REFUSED, "the metadata service names no role; attach one to the instance");
+	buf_fmt(&path, ROLES "%s", (const char *)a->answer.p);
+	buf_u8(&path, 0);
+	result = ask_metadata(a, service, (const char *)path.p);
+	buf_fini(&path);
+	return result;
+}
+
+static enum repo_result instance(struct asking *a)
+{
+	const char *disabled = profile_env("AWS_EC2_METADATA_DISABLED");
+	enum repo_result result;
+	struct bytes service;
+	char *given;
+
+	if (disabled != NULL && strcasecmp(disabled, "true") == 0)
+		return fail(a, REPO_REFUSED, "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it for ddb-archive and `ddb up`");
+	given = profile_env_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", a->o->profile, "ec2_metadata_service_endpoint");
+	service = bytes_str(given != NULL ? given : METADATA_SERVICE);
+	service.n -= service.n > 0 && service.p[service.n - 1] == '/';
+	result = ask_instance(a, service);
+	free(given);
+	return result;
+}
+
+enum repo_result s3_role_ask(const struct repo_options *o, struct s3_grant *out, char *error)
+{
+	static const struct {
+		const char *name;
+		enum repo_result (*ask)(struct asking *a);
+		enum s3_grant_form form;
+	} roles[] = { { "web-identity", web_identity, S3_GRANT_STS }, { "container", container, S3_GRANT_METADATA },
+		{ "instance", instance, S3_GRANT_METADATA } };
+	struct asking a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
+	enum repo_result result = fail(&a, REPO_REFUSED, "there are only web-identity, container and instance");
+	char *from = mem_fmt("role %s", o->role);
+
+	for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
+		if (strcmp(o->role, roles[i].name) != 0)
+			continue;
+		result = roles[i].ask(&a);
+		if (result == REPO_OK && !s3_grant_read(buf_view(&a.answer), roles[i].form, from, out, error))
+			result = REPO_UNAVAILABLE;
+	}
+	profile_forget(&a.token);
+	profile_forget(&a.answer);
+	free(from);
+	return result;
+}

@@ -1,0 +1,192 @@
+#include "s3_versions.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mem.h"
+#include "s3_xml.h"
+
+#define PURGE_PAGES_MAX 100                              /* of one key's versions; the others go the next time */
+
+/* --- a page */
+
+struct reading {
+	struct s3_versions_page *p;
+	size_t cap;
+	struct s3_version next;
+	bool is_list, bad, tells_latest;
+};
+
+static void replace(char **s, const char *text)
+{
+	free(*s);
+	*s = mem_str(text);
+}
+
+/* A version that does not say whether it is the latest must not be taken for an old one. */
+static void take_version(struct reading *r, bool marker)
+{
+	struct s3_versions_page *p = r->p;
+
+	if (r->next.key == NULL || r->next.id == NULL || r->next.id[0] == '\0' || !r->tells_latest) {
+		r->bad = true;
+		return;
+	}
+	if (p->n == r->cap) {
+		r->cap = r->cap > 0 ? 2 * r->cap : 16;
+		p->v = mem_resize(p->v, r->cap * sizeof *p->v);
+	}
+	r->next.marker = marker;
+	p->v[p->n++] = r->next;
+	r->next = (struct s3_version){ .key = NULL };
+	r->tells_latest = false;
+}
+
+static bool is_entry(const char *name)
+{
+	return strcmp(name, "Version") == 0 || strcmp(name, "DeleteMarker") == 0;
+}
+
+static void on_value(void *arg, const char *parent, const char *name, const char *text)
+{
+	struct reading *r = arg;
+
+	if (is_entry(parent)) {
+		if (strcmp(name, "Key") == 0) {
+			replace(&r->next.key, text);
+		} else if (strcmp(name, "VersionId") == 0) {
+			replace(&r->next.id, text);
+		} else if (strcmp(name, "IsLatest") == 0) {
+			r->next.latest = strcmp(text, "false") != 0;
+			r->tells_latest = true;
+		}
+	} else if (strcmp(parent, "ListVersionsResult") == 0) {
+		if (is_entry(name))
+			take_version(r, strcmp(name, "DeleteMarker") == 0);
+		else if (strcmp(name, "IsTruncated") == 0)
+			r->p->more = strcmp(text, "true") == 0;
+	} else if (parent[0] == '\0') {
+		r->is_list = strcmp(name, "ListVersionsResult") == 0;
+	}
+}
+
+bool s3_versions_page_init(struct s3_versions_page *p, struct bytes xml)
+{
+	struct reading r = { .p = p };
+	bool fine;
+
+	*p = (struct s3_versions_page){ .n = 0 };
+	fine = s3_xml_read(xml, on_value, &r) && r.is_list && !r.bad;
+	free(r.next.key);
+	free(r.next.id);
+	return fine;
+}
+
+void s3_versions_page_fini(struct s3_versions_page *p)
+{
+	for (size_t i = 0; i < p->n; i++) {
+		free(p->v[i].key);
+		free(p->v[i].id);
+	}
+	free(p->v);
+}
+
+/* --- requests */
+
+/* after: a key, or "".  s3_versions_page_fini in any case. */
+static enum repo_result read_page(struct s3_http *h, const char *prefix, const char *after, struct s3_versions_page *p)
+{
+	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
+	enum repo_result result;
+
+	*p = (struct s3_versions_page){ .n = 0 };
+	if (after[0] != '\0')
+		s3_http_param(&query, "key-marker", after);
+	s3_http_param(&query, "prefix", prefix);
+	s3_http_param(&query, "versions", "");
+	buf_u8(&query, 0);
+	result = s3_http_do(h, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p, .optional = true }, &answer);
+	if (result == REPO_OK && !s3_versions_page_init(p, buf_view(&answer)))
+		result = s3_http_fail(h, "the answer is no list of versions");
+	buf_fini(&query);
+	buf_fini(&answer);
+	return result;
+}
+
+static enum repo_result delete(struct s3_http *h, const struct s3_version *v)
+{
+	struct buf query = { 0 }, none = { 0 };
+	enum repo_result result;
+
+	s3_http_param(&query, "versionId", v->id);
+	buf_u8(&query, 0);
+	result = s3_http_do(h, &(struct s3_http_request){ .method = "DELETE", .key = v->key, .query = (const char *)query.p, .optional = true }, &none);
+	buf_fini(&query);
+	buf_fini(&none);
+	return result == REPO_ABSENT ? REPO_OK : result;
+}
+
+/* *done: the page had all versions of the key, which come before those of longer keys. */
+static enum repo_result purge_page(struct s3_http *h, const char *key, const struct s3_versions_page *p, bool *done)
+{
+	const struct s3_version *marker = NULL;
+	enum repo_result result = REPO_OK;
+
+	*done = !p->more;
+	for (size_t i = 0; i < p->n && result == REPO_OK; i++) {
+		if (strcmp(p->v[i].key, key) != 0)
+			*done = true;
+		else if (!p->v[i].latest)
+			result = delete(h, &p->v[i]);
+		else if (p->v[i].marker)
+			marker = &p->v[i];
+	}
+	return result == REPO_OK && *done && marker != NULL ? delete(h, marker) : result;
+}
+
+enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
+{
+	enum repo_result result = REPO_OK;
+	bool done = false;
+
+	for (unsigned i = 0; !done && result == REPO_OK; i++) {
+		struct s3_versions_page p;
+
+		if (i == PURGE_PAGES_MAX)
+			return s3_http_fail(h, "the list of an object's versions does not end");
+		result = read_page(h, key, "", &p);
+		if (result == REPO_OK)
+			result = purge_page(h, key, &p, &done);
+		s3_versions_page_fini(&p);
+	}
+	return result;
+}
+
+/* A key's newest version comes first, so a page may begin with the next key. */
+enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key), void *arg)
+{
+	enum repo_result result = REPO_OK;
+	char *after = mem_str("");
+
+	for (bool more = true; more && result == REPO_OK;) {
+		struct s3_versions_page p;
+		const char *last = after;
+		bool wanted = true;
+
+		result = read_page(h, prefix, after, &p);
+		for (size_t i = 0; i < p.n && result == REPO_OK && wanted; i++) {
+			if (strcmp(p.v[i].key, last) > 0)
+				last = p.v[i].key;
+			if (p.v[i].latest && p.v[i].marker && strcmp(p.v[i].key, after) > 0 && bytes_starts(bytes_str(p.v[i].key), bytes_str(prefix)))
+				wanted = each(arg, p.v[i].key);
+		}
+		more = wanted && p.more;
+		if (last != after)
+			replace(&after, last);
+		else if (result == REPO_OK && more)
+			result = s3_http_fail(h, "the list of versions does not end");
+		s3_versions_page_fini(&p);
+	}
+	free(after);
+	return result;
+}

@@ -1,0 +1,32 @@
+/* s3_grant: any bytes are refused with a reason, or are a key that can stand in a header. */
+#include "cmd/ddb-archive/repo/s3_grant.h"
+
+#include <assert.h>
+
+#include "when.h"
+
+static bool is_plain(struct bytes v)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (v.p[i] <= ' ' || v.p[i] >= 0x7f)
+			return false;
+	return true;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
+{
+	for (enum s3_grant_form form = S3_GRANT_PROCESS; form <= S3_GRANT_STS; form++) {
+		char error[CRED_ERROR_MAX] = "";
+		struct s3_grant g;
+
+		if (s3_grant_read((struct bytes){ data, n }, form, "fuzz", &g, error)) {
+			const struct cred_key *k = cred_first(g.cred);
+
+			assert(k->id.n > 0 && k->secret.n > 0 && is_plain(k->id) && is_plain(k->token) && g.expires_us <= WHEN_MAX);
+			cred_free(g.cred);
+		} else {
+			assert(g.cred == NULL && error[0] != '\0');
+		}
+	}
+	return 0;
+}
