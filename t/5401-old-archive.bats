@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# A home that commit 8781f6b made opens, and its archive restores.  t/golden/make-home-v2 says how they came about.
+load helpers
+
+AT_BACKUP='a99 b101 c100 d100 e100 f100 g100 h100'
+BETWEEN='a99 b101 c98 d102 e100 f100 g100 h100'
+ARCHIVED='a99 b101 c98 d102 e97 f103 h100'
+AT_END='a103 b101 c98 d102 e97 f103 h96'
+
+# The clocks go on from the time when the home was stopped: streams and points in time are not kept for ever.
+setup() {
+	own_clocks
+	tar -C "$TEMP" -xJf "$DDB_ROOT/t/golden/home-v2.tar.xz"
+	clock_set all "$(printf '%+dms' $(($(<"$TEMP/end") / 1000 + 60000 - $(now_ms))))"
+}
+
+has() { # MONEY TABLE [OPTION...]
+	assert_equal "$(ddb scan "${@:2}" | jq -r '"\(.id)\(.money)"' | sort | xargs)" "$1"
+}
+
+has_with_indexes() { # MONEY TABLE
+	has "$1" "$2" --consistent
+	has "$1" "$2" --index by-money --consistent
+	wait_for has "$1" "$2" --index by-town
+}
+
+printed() { # [OPTION...]
+	ddb-archive restore bank --print "$@" | jq -r '.id.S + .money.N' | sort | xargs
+}
+
+@test "a home of 8781f6b: it opens with its indexes, stream and last transaction, and its backup and earlier times restore" {
+	expect_faults
+	cluster_start
+	wait_for has "$AT_END" bank --consistent
+	has_with_indexes "$AT_END" bank
+	assert_equal "$(ddb ttl bank)" until
+	assert_equal "$(ddb tail bank --from start --once --quiet | jq -r '.dynamodb.NewImage | select(.id.S == "a").money.N' | xargs)" '100 99 103'
+	ddb restore "$(<"$TEMP/backup")" --as at-backup
+	has_with_indexes "$AT_BACKUP" at-backup
+	assert_equal "$(printed --to-time "$(<"$TEMP/between")")" "$BETWEEN"
+	assert_equal "$(printed)" "$AT_END"
+	ddb-archive verify
+}
+
+# bats test_tags=long
+@test "a home of 8781f6b: at the newest level its archive goes on, and all earlier times stay restorable" {
+	local arn later='a103 b96 c103 d102 e97 f103 h96'
+	expect_faults
+	cluster_start
+	ddb upgrade finish
+	wait_for has "$AT_END" bank --consistent
+	run -0 post TransactWriteItems "$(jq -nc '{ ClientRequestToken: "later", TransactItems: [(["b", "-5"], ["c", "5"]) | { Update: { TableName: "bank",
+		Key: { id: { S: .[0] }, kind: { S: "account" } }, UpdateExpression: "ADD money :n", ExpressionAttributeValues: { ":n": { N: .[1] } } } }] }')"
+	assert_output '{}'
+	arn=$(ddb backup bank)
+	ddb-archive snapshot bank
+	ddb-archive prune --quiet
+	ddb restore "$arn" --as later
+	has_with_indexes "$later" later
+	ddb restore bank --to-time "$(<"$TEMP/between")" --as between
+	has_with_indexes "$BETWEEN" between
+	ddb restore "$(<"$TEMP/backup")" --as at-backup
+	has "$AT_BACKUP" at-backup --consistent
+	ddb restore "$(<"$TEMP/backup-notes")" --as old-notes
+	assert_equal "$(ddb scan old-notes --consistent)" '{"id":"1","text":"kept"}'
+	assert_equal "$(printed)" "$later"
+	ddb-archive verify
+	ddb-archive drill bank
+}
+
+# bats test_tags=long
+@test "an archive of 8781f6b: a new cluster recovers all its tables" {
+	DDB_HOME_WANTED=$TEMP/new cluster_start
+	ddb-archive recover --repo "dir:$TEMP/home/archive"
+	has_with_indexes "$ARCHIVED" bank
+	assert_equal "$(ddb scan notes --consistent)" '{"id":"1","text":"kept"}'
+}
