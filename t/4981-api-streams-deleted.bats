@@ -134,6 +134,23 @@ replicas_are() { # COUNT: on each node
 	assert_output --partial ResourceNotFoundException
 }
 
+# bats test_tags=long
+@test "a deleted table: a split that has begun is finished, and no change is missing" {
+	local arn
+	DDB_FAULT=autoadmin.split.noted:delay=3s cluster_start
+	with_stream first
+	ddb drop first --yes                             # the level rises
+	with_stream songs
+	numbers songs 1 40
+	arn=$(arns songs)
+	ddb split songs --no-wait 3>&- &
+	wait_for grep -q 'fault autoadmin.split.noted' "$DDB_HOME/log/autoadmin.log"
+	ddb drop songs --yes
+	wait_for replicas_are 10
+	wait_for grep -q 'stream: partition . is split' "$DDB_HOME/log/autoadmin.log"
+	has_all "$arn" 40
+}
+
 stores_are_below() { # MB
 	[ "$(du -sm "$DDB_HOME"/node-?/store | sort -n | tail -1 | cut -f1)" -lt "$1" ]
 }

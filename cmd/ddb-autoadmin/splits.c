@@ -173,7 +173,7 @@ void splits_drop(struct aa *a, struct cat_write *w, struct aa_drop *d, const str
 void splits_forget(struct aa *a, const struct aa_table *t)
 {
 	for (struct aa_split **at = &a->splits; *at != NULL;)
-		if ((*at)->table == t->t.id)
+		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name))     /* else they were renamed, and go on */
 			drop(at);
 		else
 			at = &(*at)->next;
