@@ -25,6 +25,7 @@ static const char *log_program = "ddb";
 static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing;                 /* the terminal's last line tells of progress */
+static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
 
 /* An inherited JOURNAL_STREAM says nothing of a stderr that has been redirected since. */
 static bool is_journal(int fd)
@@ -154,6 +155,10 @@ static void say(enum log_level level, const char *fmt, va_list ap)
 	if ((size_t)n >= sizeof text)
 		while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80)
 			len--;
+	if (level == LOG_LEVEL_ERR) {
+		memcpy(log_error, text, len);
+		log_error[len] = '\0';
+	}
 	n = (int)put_erase(line);
 	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
@@ -171,6 +176,11 @@ void log_err(const char *fmt, ...)
 	va_start(ap, fmt);
 	say(LOG_LEVEL_ERR, fmt, ap);
 	va_end(ap);
+}
+
+const char *log_last_error(void)
+{
+	return log_error;
 }
 
 void log_warn(const char *fmt, ...)

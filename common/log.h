@@ -26,6 +26,9 @@ void log_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
+/* The text of this thread's last log_err, for whoever passes a reason on; empty: there was none. */
+const char *log_last_error(void);
+
 /*
  * Show the progress of a long command, if stderr is a terminal: one line, which the next output replaces.  An empty text
  * removes the line.  Only one thread may call this.
