@@ -307,6 +307,7 @@ struct aa {
 	uint64_t created_at;                     /* when a table was last added, or began to serve */
 	bool moving;                             /* some table has an index that is CREATING or DELETING */
 	struct aa_drop *drops;
+	struct aa_failure *failures;             /* uthash by name, oldest first */
 	struct aa_split *splits;                 /* oldest first, as are: */
 	struct aa_split *refused;                /* those that a leader has refused, until whoever asked for them has heard it */
 	struct figures figures;
@@ -463,6 +464,15 @@ void troubles_tick(struct aa *a);
 void troubles_write(const struct aa *a, struct json_write *w);       /* the member "troubles" of the report, if there are any */
 void troubles_metrics(const struct aa *a, struct buf *out);
 void troubles_clear(struct aa *a);
+
+/* --- failures.c: why restores have failed ----------------------------------------------------------------------------------- */
+
+/* A table that cannot be filled is deleted.  The reason is an event; this process also tells it to whoever asks for the table. */
+void failures_add(struct aa *a, struct bytes table, struct bytes item);  /* item: it has the reason as Failure, or nothing is noted */
+const char *failures_of(struct aa *a, struct bytes table);       /* a message for clients; NULL: none is known */
+void failures_forget(struct aa *a, struct bytes table);
+void failures_free(struct aa *a);
+void failures_told(struct aa *a, uint64_t conn, uint64_t rid, struct bytes text);        /* verb restore-event: times are lost */
 
 /* --- events.c: what has happened ------------------------------------------------------------------------------------------ */
 

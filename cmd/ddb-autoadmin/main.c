@@ -161,6 +161,7 @@ int main(int argc, char **argv)
 	state_clear(&aa);
 	troubles_clear(&aa);
 	events_free(&aa);
+	failures_free(&aa);
 	events_limits_free(&aa);
 	nodes_fini(&aa);
 	free(aa.links);

@@ -80,7 +80,9 @@ void tables_describe(struct aa *a, struct aa_table *t, struct item_build *b)
 
 void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name)
 {
-	char *text = mem_fmt("Requested resource not found: Table: %.*s not found", (int)name.n, (const char *)name.p);
+	const char *failure = failures_of(a, name);
+	char *text = failure != NULL ? mem_str(failure) :
+		mem_fmt("Requested resource not found: Table: %.*s not found", (int)name.n, (const char *)name.p);
 
 	tables_answer(a, conn, rid, RESULT_NO_TABLE, text, BYTES_NONE, false);
 	free(text);
@@ -147,6 +149,18 @@ static void archived(struct aa *a, uint64_t conn, uint64_t rid, bool all)
 	buf_fini(&list);
 }
 
+/* The name of a table that is being restored from the backup with this ARN; empty: there is none. */
+static void restored_from(struct aa *a, uint64_t conn, uint64_t rid, struct bytes arn)
+{
+	const struct aa_table *t = a->tables;
+	struct value v;
+
+	while (t != NULL && !(t->t.restoring && item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Backup"), &v) &&
+	                      bytes_eq(v.body, arn)))
+		t = t->hh.next;
+	tables_answer(a, conn, rid, RESULT_OK, NULL, t != NULL ? t->t.name : BYTES_NONE, false);
+}
+
 /* --- delete -------------------------------------------------------------------------------------------------------------- */
 
 struct deleting {
@@ -154,6 +168,7 @@ struct deleting {
 	struct bytes name;                       /* owned */
 	struct aa_drop *drop;                    /* owned until done */
 	struct table rest;                       /* what stays for its streams; id 0: nothing */
+	bool failed;                             /* ddb-archive could not fill it */
 };
 
 static void free_deleting(struct deleting *d)
@@ -201,7 +216,7 @@ static bool build_delete(struct aa *a, void *arg, struct cat_write *w)
 		free_deleting(d);
 		return false;
 	}
-	if (item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE) {
+	if (!d->failed && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE) {
 		tables_answer(a, d->conn, d->rid, RESULT_INVALID, "Resource cannot be deleted as it is currently protected against deletion. "
 			      "Disable deletion protection first.", BYTES_NONE, false);
 		free_deleting(d);
@@ -289,14 +304,23 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 	free_deleting(d);
 }
 
-/* failed: a table that cannot be restored goes, too. */
-static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, bool failed)
+/* An import has the attribute Restore, too, but no source. */
+static bool is_restored(const struct aa_table *t)
+{
+	struct value v;
+
+	return item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Table"), &v);
+}
+
+/* Dropping a table ends its restore.  body: empty, or ddb-archive cannot fill the table, and may say why. */
+static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
 {
 	struct aa_table *t = state_table(a, name);
+	bool failed = t != NULL && t->t.restoring && body.n > 0;
 	struct deleting *d;
 	char *text;
 
-	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(failed && t->t.restoring && t->serving)) {
+	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
 			       tables_status(t) == TABLE_CREATING ? "created" : "updated", (int)name.n, (const char *)name.p);
 		tables_answer(a, conn, rid, RESULT_IN_USE, text, BYTES_NONE, false);
@@ -305,8 +329,10 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 	}
 	if (t != NULL)
 		deleted_may(a, t);                       /* if the level has to rise, that is written first */
+	if (failed)
+		failures_add(a, name, body);
 	d = mem_new(sizeof *d);
-	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name) };
+	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed };
 	if (!state_job(a, &(struct aa_job){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
 		tables_answer(a, conn, rid, RESULT_OVERLOADED, NULL, BYTES_NONE, false);
 		free_deleting(d);
@@ -315,7 +341,7 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 
 void tables_delete(struct aa *a, struct bytes name)
 {
-	delete(a, 0, 0, name, false);
+	delete(a, 0, 0, name, BYTES_NONE);
 }
 
 /* --- dispatch ------------------------------------------------------------------------------------------------------------ */
@@ -347,6 +373,10 @@ void tables_admin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 		events_told(a, conn, rid, &m);
 	else if (bytes_is(m.verb, "trouble"))
 		troubles_told(a, conn, rid, &m);
+	else if (bytes_is(m.verb, "restored-from"))
+		restored_from(a, conn, rid, m.body);
+	else if (bytes_is(m.verb, "restore-event"))
+		failures_told(a, conn, rid, m.body);
 	else if (bytes_is(m.verb, "events"))
 		events_admin(a, conn, rid, &m);
 	else if (tables_hidden(m.name))
@@ -360,7 +390,7 @@ void tables_admin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 	else if (bytes_is(m.verb, "update"))
 		tables_update(a, conn, rid, m.name, m.body);
 	else if (bytes_is(m.verb, "delete"))
-		delete(a, conn, rid, m.name, m.body.n > 0);
+		delete(a, conn, rid, m.name, m.body);
 	else if (bytes_is(m.verb, "split"))
 		splits_admin(a, conn, rid, &m);
 	else if (bytes_is(m.verb, "archived"))

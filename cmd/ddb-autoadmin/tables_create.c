@@ -318,6 +318,7 @@ static void on_created(struct aa *a, void *arg, enum result r)
 	if (t == NULL) {
 		tables_answer(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL, BYTES_NONE, false);
 	} else {
+		failures_forget(a, t->t.name);
 		events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "created: " });
 		tables_describe_as(a, t, TABLE_CREATING, &a->build);
 		await_table(a, c->conn, c->rid, item_build_view(&a->build), t);
