@@ -313,6 +313,7 @@ int client_exit(const struct client_answer *a)
 		{ "BackupInUseException", DDB_EXIT_NEGATIVE },
 		{ "BackupNotFoundException", DDB_EXIT_NEGATIVE },
 		{ "ConditionalCheckFailedException", DDB_EXIT_NEGATIVE },
+		{ "ContinuousBackupsUnavailableException", DDB_EXIT_UNAVAILABLE },
 		{ "DuplicateItemException", DDB_EXIT_NEGATIVE },
 		{ "ExpiredTokenException", DDB_EXIT_REFUSED },
 		{ "IncompleteSignatureException", DDB_EXIT_REFUSED },

@@ -64,3 +64,66 @@ can_restore_after() { # TABLE TIME
 	run -0 ddb recovery timed
 	assert_output off
 }
+
+@test "restore: without recovery it takes the newest backup, with it the latest time or --backup, and it says which" {
+	local arn
+	table_with_item tour
+	run -2 ddb restore tour --as none
+	assert_output --partial 'its recovery is off, and it has no backup'
+	ddb backup tour
+	ddb put tour '{"id":"1","v":"kept"}'
+	arn=$(ddb backup tour)
+	ddb put tour '{"id":"1","v":"new"}'
+	run -0 --separate-stderr ddb restore tour --as tour-off
+	assert_output ''
+	assert_regex "$stderr" "table tour-off is restored from the backup $arn, as of 2[0-9T:.-]+Z"
+	ddb recovery tour on
+	run -0 ddb restore tour --as tour-on
+	assert_output --partial 'is restored from table tour, as of 2'
+	ddb restore tour --backup --as tour-backup
+	assert_equal "$(for t in off on backup; do ddb get "tour-$t" 1 --consistent; done | jq -r .v | xargs)" 'kept new kept'
+	run -2 ddb restore tour --backup --to-time now --as none
+}
+
+@test "restore: the new table needs a valid name, which may be the longest" {
+	local name
+	table_with_item named
+	ddb backup named
+	for name in r5 '#ledger' 'a/b' "$(printf 'x%.0s' {1..256})"; do
+		run -2 ddb restore named --as "$name"
+		run -2 ddb-archive restore named --as "$name"
+	done
+	name=$(printf 'x%.0s' {1..255})
+	ddb restore named --as "$name"
+	assert_equal "$(ddb get "$name" 1 --consistent | jq -r .v)" old
+}
+
+@test "recovery: the earliest time that is announced stays, and can be restored" {
+	local earliest
+	table_with_item early
+	earliest=$(ddb call UpdateContinuousBackups '{"TableName":"early","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}' |
+		jq -e .ContinuousBackupsDescription.PointInTimeRecoveryDescription.EarliestRestorableDateTime)
+	ddb put early '{"id":"1","v":"new"}'
+	ddb-archive push early
+	assert_equal "$(ddb call DescribeContinuousBackups '{"TableName":"early"}' | jq '.[].PointInTimeRecoveryDescription.EarliestRestorableDateTime')" \
+		"$earliest"
+	ddb restore early --to-time "$earliest" --as earliest
+	assert_equal "$(ddb get earliest 1 --consistent | jq -r .v)" old
+}
+
+@test "restore: a dropped table comes back from the backup that it left, and an earlier one of a name by its time" {
+	local arn time
+	table_with_item twice
+	ddb recovery twice on
+	ddb drop twice --yes
+	time=$(ddb-archive list --json twice | jq -r .to)
+	arn=$(ddb call ListBackups '{"TableName":"twice","BackupType":"SYSTEM"}' | jq -r '.BackupSummaries[0].BackupArn')
+	run -2 ddb backup --delete "$arn"
+	assert_output --partial 'expires after 35 days'
+	ddb restore twice --as undropped
+	assert_equal "$(ddb get undropped 1 --consistent | jq -r .v)" old
+	ddb create twice --key id
+	ddb put twice '{"id":"1","v":"second"}'
+	assert_equal "$(ddb-archive restore twice --print | jq -r .v.S)" second
+	assert_equal "$(ddb-archive restore twice --print --to-time "$time" | jq -r .v.S)" old
+}

@@ -28,17 +28,25 @@ is_archived() { # TABLE TIME
 }
 
 @test "archive: another cluster gets all tables of a lost one, with indexes and settings" {
-	local t
+	local t before earlier
 	begin "$TEMP/lost"
 	ddb create people --key id --global by-town=town >/dev/null
 	ddb create notes --key id --sort at:N >/dev/null
 	recover people
 	recover notes
 	ddb tag people team=blue
+	ddb create kept --key id
+	ddb put kept '{"id":"first"}'
+	ddb backup kept
+	ddb drop kept --yes
+	ddb create kept --key id
+	ddb put kept '{"id":"second"}'
+	ddb backup kept
 	for i in 1 2 3 4 5; do
 		ddb put people "{\"id\":\"$i\",\"town\":\"t$((i % 2))\"}"
 		ddb put notes "{\"id\":\"$i\",\"at\":$i}"
 	done
+	before=$(date +%s.%N)
 	ddb del people 5
 	t=$(date +%s.%N)
 	wait_for is_archived people "$t"
@@ -49,9 +57,15 @@ is_archived() { # TABLE TIME
 	rm -r "$TEMP/lost"
 
 	begin "$TEMP/new"
-	run -0 ddb-archive recover --repo "dir:$TEMP/archive"
-	assert_output ""
-	assert_equal "$(ddb tables | xargs)" "notes people"
+	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --dry-run
+	assert_line --regexp '^people +followed .* common time +planned'
+	assert_equal "$(ddb tables)" ""
+	run -8 ddb-archive recover --repo "dir:$TEMP/archive" --to-time now
+	ddb-archive recover --repo "dir:$TEMP/archive" --json >"$TEMP/list"
+	assert_equal "$(jq -r 'select(.state == "followed").time' "$TEMP/list" | uniq -c | awk '{ print $1 }')" 2
+	earlier=$(jq -r 'select(.state == "dropped").as' "$TEMP/list")
+	assert_equal "$(ddb tables | xargs)" "kept $earlier notes people"
+	assert_equal "$(ddb scan kept --consistent) $(ddb scan "$earlier" --consistent)" '{"id":"second"} {"id":"first"}'
 	assert_equal "$(ddb scan people | jq -r .id | sort | grep -v late | xargs)" "1 2 3 4"
 	assert_equal "$(ddb query people --index by-town t1 | jq -r .id | sort | xargs)" "1 3"
 	assert_equal "$(ddb scan notes | wc -l)" 5
@@ -59,4 +73,14 @@ is_archived() { # TABLE TIME
 	assert_output --partial blue
 	ddb put people '{"id":"6","town":"t1"}'
 	run -1 ddb-archive recover --repo "dir:$TEMP/new/archive"
+
+	# What is left out is no success, and the rest comes back.
+	ddb recovery people off
+	ddb drop people --yes
+	ddb drop kept --yes
+	find "$TEMP/archive" -name 00000000 | sort | tail -n 1 | xargs rm
+	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before" kept notes people
+	assert_output --partial 'table notes is left out: this cluster has one of that name'
+	assert_line --regexp '^kept +not followed .* left out'
+	assert_equal "$(ddb scan people --consistent | jq -r .id | sort | xargs)" "1 2 3 4 5"
 }

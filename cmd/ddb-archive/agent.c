@@ -4,6 +4,7 @@
 
 #include "agent_impl.h"
 #include "exit.h"
+#include "log.h"
 #include "mem.h"
 #include "object.h"
 
@@ -34,9 +35,15 @@ void agent_answer_built(const struct asker *q)
 	agent_answer(q, RESULT_OK, BYTES_NONE, item_build_view(&q->g->build), false);
 }
 
+/* Asking again helps only if the repository did not answer, so anything else is an error that clients do not repeat. */
 void agent_fail(const struct asker *q, int code)
 {
-	agent_answer(q, code == DDB_EXIT_UNAVAILABLE ? RESULT_UNAVAILABLE : RESULT_INTERNAL, BYTES_NONE, BYTES_NONE, false);
+	bool away = code == DDB_EXIT_UNAVAILABLE;
+	char *text = mem_fmt("The archive cannot be used: %s. %s; ddb-archive probe tries it", log_last_error(),
+		away ? "Its server does not answer" : "Give ddb-archive the right and the room to write there, or name another archive in the cluster file");
+
+	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text), BYTES_NONE, false);
+	free(text);
 }
 
 /* --- records ------------------------------------------------------------------------------------------------------ */
@@ -143,7 +150,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	if (type != MSG_admin || !msg_get_admin(body, &m, MSG_VERSION))
 		net_conn_drop(c, "not a question for the archive");
 	else if (bytes_is(m.verb, "window"))
-		agent_window(&q, m.name);
+		agent_window(&q, &m);
 	else if (bytes_starts(m.verb, BYTES_LIT("backup-")))
 		agent_backup(&q, &m);
 	else if (bytes_is(m.verb, "restore"))

@@ -5,7 +5,10 @@
  * Questions are `admin` messages and answers `admin_done` (common/messages.def), as between ddb-router and ddb-autoadmin.
  *
  *	verb            name        body                        answer
- *	window          table       -                           Earliest, Latest: times to which the table can be restored; nothing: none yet
+ *	window          table       Table, its id; First:       Earliest, Latest: times to which the table can be restored; nothing: none yet
+ *	                            "probe", try to write, or
+ *	                            "push", begin to archive
+ *	                            it; all may be missing
  *	backup-create   table       BackupName, Definition;     a backup
  *	                            Type, USER if it is missing
  *	backup-get      ARN         -                           a backup
@@ -15,7 +18,8 @@
  *	                            missing
  *	restore         new table   Definition of it; Backup,   what autoadmin answers to `create`
  *	                            an ARN, or Source, a
- *	                            table's name, and Time;
+ *	                            table's name, with Table,
+ *	                            its id, and Time;
  *	                            without Time: the latest
  *	export-create   table       what was asked for: see     an export
  *	                            below
@@ -30,6 +34,7 @@
  *	BackupArn, BackupName, Status (CREATING, AVAILABLE, DELETED), Type (USER, SYSTEM)
  *	Created (ms)                    when it was asked for
  *	Time                            the table is in it as it was then; missing while it is CREATING
+ *	Lost                            why it cannot be restored; then it is DELETED
  *	Items, Bytes                    of the table when it was asked for
  *	Table, TableName, Definition    the source: its id, its name, and as autoadmin describes it
  *

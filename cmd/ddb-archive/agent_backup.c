@@ -33,13 +33,15 @@ void agent_know_table(struct agent *g, uint64_t table, struct bytes name)
 	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
 }
 
-/* By its id if the table is known: else the archive is searched for the name. */
-static int find_table(struct agent *g, struct bytes name, struct past *out)
+/* By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier table may have had. */
+static int find_table(struct agent *g, struct bytes name, uint64_t id, struct past *out)
 {
 	struct agent_table *k;
 	char *text;
 	int code;
 
+	if (id > 0)
+		return past_table(&g->a, id, out);
 	HASH_FIND(hh, g->tables, name.p, name.n, k);
 	if (k != NULL)
 		return past_table(&g->a, k->table, out);
@@ -49,15 +51,43 @@ static int find_table(struct agent *g, struct bytes name, struct past *out)
 	return code;
 }
 
-void agent_window(const struct asker *q, struct bytes table)
+static int try_writing(struct archive *a)
 {
+	char id[RECORD_ID_MAX], *name;
+	enum repo_result r;
+	int code;
+
+	record_id(id);
+	name = mem_fmt("probe/%s", id);
+	r = repo_put(a->repo, name, BYTES_LIT("probe"));
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	if (code == 0)
+		repo_delete(a->repo, name);
+	free(name);
+	return code;
+}
+
+void agent_window(const struct asker *q, const struct msg_admin *m)
+{
+	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, first = object_bytes(body, "First");
 	struct agent *g = q->g;
 	struct past p;
 	uint64_t begins;
+	int code = bytes_is(first, "probe") ? try_writing(&g->a) : 0;
 
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	if (bytes_is(first, "push") && table_name_ok(m->name)) {
+		char *name = mem_copy(m->name.p, m->name.n);
+
+		job_start(g->jobs, (const char *const[]){ "push", "--", name, NULL });
+		free(name);
+	}
 	item_build_reset(&g->build);
 	item_build_item(&g->build);
-	if (find_table(g, table, &p) == 0 && past_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
+	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && past_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
 		object_put_u64(&g->build, "Earliest", begins);
 		object_put_u64(&g->build, "Latest", p.reach);
 	}
@@ -108,11 +138,17 @@ static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 static void delete(const struct asker *q, struct bytes arn)
 {
 	char id[RECORD_ID_MAX];
+	struct bytes is;
 	int code;
 
 	if (!find_backup(q, arn, true))
 		return;
-	code = record_delete(&q->g->a, BACKUP_KIND, agent_id_of(arn, BACKUP_KIND, id));
+	is = item_build_view(&q->g->build);
+	if (bytes_is(object_bytes(is, "Type"), "SYSTEM") && object_u64(is, "Time") > 0 && backup_why_lost(is).n == 0) {
+		agent_refuse(q, RESULT_INVALID, "The backup of a deleted table expires after 35 days, and cannot be deleted", arn);
+		return;
+	}
+	code = backup_delete(&q->g->a, agent_id_of(arn, BACKUP_KIND, id));
 	if (code == 0)
 		agent_answer_built(q);
 	else
@@ -176,6 +212,10 @@ static bool find_source(const struct asker *q, struct bytes body, struct past *p
 			return false;
 		is = item_build_view(&g->build);
 		*time = object_u64(is, "Time");
+		if (backup_why_lost(is).n > 0) {
+			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored", backup_why_lost(is));
+			return false;
+		}
 		if (*time == 0) {
 			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
 			return false;
@@ -183,12 +223,15 @@ static bool find_source(const struct asker *q, struct bytes body, struct past *p
 		code = past_table(&g->a, object_u64(is, "Table"), p);
 	} else {
 		*time = object_u64(body, "Time");
-		code = find_table(g, object_bytes(body, "Source"), p);
+		code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
 	}
-	if (code != 0) {
-		agent_answer(q, RESULT_UNAVAILABLE, BYTES_LIT("The archive does not have the table"), BYTES_NONE, false);
+	if (code == DDB_EXIT_NEGATIVE)
+		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME, BYTES_LIT("The table's definition in the archive is damaged, "
+			"missing or not written yet. If the table is still there, ddb-archive push TABLE writes it"), BYTES_NONE, false);
+	else if (code != 0)
+		agent_fail(q, code);
+	if (code != 0)
 		return false;
-	}
 	if (backup.n > 0)
 		return true;                             /* what it needs is kept, however old it is */
 	if (*time == 0)
@@ -214,7 +257,7 @@ void agent_restore(const struct asker *q, const struct msg_admin *m)
 		return;
 	}
 	if (find_source(q, body, &p, &time)) {
-		define_restore(&g->build, definition, &(struct define_source){ &p.table, object_bytes(body, "Backup"), time });
+		define_restore(&g->build, definition, &(struct define_source){ &p.table, object_bytes(body, "Backup"), time, NULL });
 		kept = mem_copy(q, sizeof *q);
 		b = net_request(g->autoadmin, MSG_admin, clock_ms() + CREATE_MS, created, kept);
 		if (b == NULL) {

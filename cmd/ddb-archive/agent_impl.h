@@ -31,7 +31,8 @@ struct agent {
 	struct jobs *jobs;
 	struct health *health;
 	char *options[ARCHIVE_ARGS_MAX];         /* of every job; owned */
-	uv_timer_t look, prune;
+	uv_timer_t look, prune, mend;
+	uint64_t mend_ms;
 	uv_prepare_t end;                        /* while stopping: is everything over? */
 	uint64_t max_bytes;                      /* of the archive; 0: no limit */
 	struct agent_table *tables;              /* uthash by name: those with point-in-time recovery */
@@ -48,7 +49,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 void agent_answer(const struct asker *q, enum result r, struct bytes text, struct bytes body, bool more);
 void agent_refuse(const struct asker *q, enum result r, const char *what, struct bytes name);    /* "WHAT: NAME" */
 void agent_answer_built(const struct asker *q);          /* what is in g->build */
-void agent_fail(const struct asker *q, int code);        /* an exit code of the archive's functions */
+void agent_fail(const struct asker *q, int code);        /* an exit code of the archive's functions, which have said why */
 
 /* ARN is that of a record if it ends with /KIND/ID. */
 const char *agent_id_of(struct bytes arn, const char *kind, char id[RECORD_ID_MAX]);     /* NULL: it is none */
@@ -74,7 +75,7 @@ void agent_list(const struct asker *q, const struct agent_list *l);
 /* --- agent_backup.c */
 void agent_know_table(struct agent *g, uint64_t table, struct bytes name);
 void agent_forget_tables(struct agent *g);
-void agent_window(const struct asker *q, struct bytes table);
+void agent_window(const struct asker *q, const struct msg_admin *m);
 void agent_backup(const struct asker *q, const struct msg_admin *m);     /* verbs backup-* */
 void agent_restore(const struct asker *q, const struct msg_admin *m);
 

@@ -1,5 +1,6 @@
 #include "archive.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 #include "log.h"
 #include "mem.h"
 #include "object.h"
+
+#define LOCK_NAME_MAX 200                        /* of a table in a file's name; a longer one is cut, and its hash follows */
 
 static char *find_home(const char *wanted)
 {
@@ -155,6 +158,16 @@ char *archive_table(const struct archive *a, uint64_t table)
 char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
 {
 	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64, a->id, table, group);
+}
+
+int archive_lock_file(const struct archive *a, const char *kind, const char *table)
+{
+	char *path = strlen(table) <= LOCK_NAME_MAX ? mem_fmt("%s/run/%s-%s.lock", a->home, kind, table) :
+		mem_fmt("%s/run/%s-%.*s-%016" PRIx64 ".lock", a->home, kind, LOCK_NAME_MAX, table, bytes_fnv(BYTES_FNV, bytes_str(table)));
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	free(path);
+	return fd;
 }
 
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)

@@ -72,6 +72,9 @@ void archive_args(const struct archive *a, const struct archive_options *o, char
 char *archive_table(const struct archive *a, uint64_t table);                  /* CLUSTER/t/TABLE; to be freed, as is */
 char *archive_group(const struct archive *a, uint64_t table, uint64_t group);  /* CLUSTER/t/TABLE/g/GROUP */
 
+/* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  -1: errno says why. */
+int archive_lock_file(const struct archive *a, const char *kind, const char *table);
+
 /* Say what went wrong with an object, and return the exit code for that. */
 int archive_failed(const struct archive *a, const char *name, enum repo_result r);
 /* The head of an object of so many bytes, without reading all of it; it lies in raw.  head->n = 0: it makes no sense. */

@@ -1,7 +1,10 @@
 #include "backup.h"
 
 #include "clock.h"
+#include "log.h"
 #include "object.h"
+
+#define LOST_KIND "lost"
 
 static void copy(struct item_build *b, struct bytes from, const char *name, const char *as)
 {
@@ -54,28 +57,70 @@ int backup_done(struct record *r, uint64_t time, uint64_t finished)
 	return code;
 }
 
-int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
+int backup_lose(struct archive *a, const char *id, const char *why)
 {
 	struct item_build b;
-	struct item_iter it;
-	struct bytes name;
-	struct value v;
 	int code;
 
 	item_build_init(&b);
-	code = record_get(a, BACKUP_KIND, id, &b);
-	if (code == 0) {
-		bool done = object_u64(item_build_view(&b), "Time") > 0;
-
-		item_build_reset(out);
-		item_build_item(out);
-		for (it = item_iter(item_build_view(&b)); item_next_pair(&it, &name, &v);)
-			if (!bytes_is(name, "Status"))
-				item_build_name(out, name), item_build_raw(out, v.raw);
-		item_build_name(out, BYTES_LIT("Status"));
-		item_build_s(out, bytes_str(deleted ? "DELETED" : done ? "AVAILABLE" : "CREATING"));
-		item_build_close(out);
-	}
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
+	item_build_close(&b);
+	log_warn("backup %s cannot be restored: %s", id, why);
+	code = record_is_there(a, LOST_KIND, id) ? 0 : record_ask(a, LOST_KIND, id, &b);
 	item_build_fini(&b);
+	return code;
+}
+
+int backup_regain(struct archive *a, const char *id)
+{
+	return record_delete(a, LOST_KIND, id);
+}
+
+int backup_delete(struct archive *a, const char *id)
+{
+	int code = record_delete(a, BACKUP_KIND, id);
+
+	return code == 0 ? backup_regain(a, id) : code;
+}
+
+struct bytes backup_why_lost(struct bytes backup)
+{
+	return object_bytes(backup, "Lost");
+}
+
+static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted)
+{
+	struct item_iter it = item_iter(record);
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(out);
+	item_build_item(out);
+	while (item_next_pair(&it, &name, &v))
+		if (!bytes_is(name, "Status"))
+			item_build_name(out, name), item_build_raw(out, v.raw);
+	if (lost.n > 0)
+		item_build_name(out, BYTES_LIT("Lost")), item_build_s(out, bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
+	item_build_name(out, BYTES_LIT("Status"));
+	item_build_s(out, bytes_str(deleted || lost.n > 0 ? "DELETED" : object_u64(record, "Time") > 0 ? "AVAILABLE" : "CREATING"));
+	item_build_close(out);
+}
+
+int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
+{
+	struct item_build b, mark;
+	struct bytes lost = BYTES_NONE;
+	int code;
+
+	item_build_init(&b);
+	item_build_init(&mark);
+	code = record_get(a, BACKUP_KIND, id, &b);
+	if (code == 0 && record_get(a, LOST_KIND, id, &mark) == 0)
+		lost = backup_why_lost(item_build_view(&mark));
+	if (code == 0)
+		describe(out, item_build_view(&b), lost, deleted);
+	item_build_fini(&b);
+	item_build_fini(&mark);
 	return code;
 }

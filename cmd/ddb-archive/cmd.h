@@ -12,6 +12,7 @@ int cmd_export(int argc, char **argv);
 int cmd_import(int argc, char **argv);
 int cmd_key(int argc, char **argv);
 int cmd_list(int argc, char **argv);
+int cmd_mend(int argc, char **argv);
 int cmd_probe(int argc, char **argv);
 int cmd_prune(int argc, char **argv);
 int cmd_push(int argc, char **argv);

@@ -12,6 +12,7 @@
 
 #define LOOK_MS 2000                             /* how often it looks which tables are archived or restored */
 #define PRUNE_MS 3600000                         /* how often it deletes what no restore needs any more */
+#define MEND_MS (6 * 3600000)                    /* how often it reads what a restore to the latest time needs */
 #define RETRY_MS 2000                            /* who asks waits for the repository for no longer */
 
 /* --- what there is to do ------------------------------------------------------------------------------------------ */
@@ -38,7 +39,7 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 		char *table = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
 
 		if (restoring)
-			job_start(g->jobs, (const char *const[]){ "restore", "--fill", table, NULL });
+			job_start(g->jobs, (const char *const[]){ "restore", "--fill", "--", table, NULL });
 		else
 			agent_know_table(g, id, name);
 		recovery |= !restoring;
@@ -60,6 +61,13 @@ static void on_prune(uv_timer_t *t)
 	else
 		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", NULL });
 	free(most);
+}
+
+static void on_mend(uv_timer_t *t)
+{
+	struct agent *g = t->data;
+
+	job_start(g->jobs, (const char *const[]){ "mend", NULL });
 }
 
 static void on_look(uv_timer_t *t)
@@ -91,6 +99,7 @@ static void drain(void *arg)
 
 	uv_timer_stop(&g->look);
 	uv_timer_stop(&g->prune);
+	uv_timer_stop(&g->mend);
 	job_stop(g->jobs);
 	uv_prepare_start(&g->end, on_end);
 }
@@ -108,9 +117,11 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->jobs = job_list_new(&g->d.loop, g->options);
 	uv_timer_init(&g->d.loop, &g->look);
 	uv_timer_init(&g->d.loop, &g->prune);
+	uv_timer_init(&g->d.loop, &g->mend);
 	uv_prepare_init(&g->d.loop, &g->end);
-	g->look.data = g->prune.data = g->end.data = g;
+	g->look.data = g->prune.data = g->mend.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
+	uv_timer_start(&g->mend, on_mend, g->mend_ms, g->mend_ms);
 	uv_timer_start(&g->look, on_look, 200, LOOK_MS);
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
 	if (g->health == NULL)
@@ -134,6 +145,7 @@ int cmd_agent(int argc, char **argv)
 		OPT_STR(0, "cacert", "FILE", "certificates to trust, in PEM", &o.cacert),
 		OPT_SIZE(0, "archive-bytes", "BYTES", "keep no more than this: the window to restore from becomes shorter", &g->max_bytes, 1u << 20,
 			 1ull << 50),
+		OPT_MS(0, "mend-every", "TIME", "look for damage, and mend it, so often (6h)", &g->mend_ms, 100, UINT64_MAX / 1000000),
 		OPT_FLAG(0, "path-style", "the bucket is a part of the path, not of the host", &o.path_style),
 		OPT_END
 	};
@@ -141,6 +153,7 @@ int cmd_agent(int argc, char **argv)
 	int code;
 
 	g->d = unopened;
+	g->mend_ms = MEND_MS;
 	log_open("ddb-archive");
 	opt_parse(&usage, argc, argv);
 	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);
@@ -154,6 +167,7 @@ int cmd_agent(int argc, char **argv)
 		if (g->jobs != NULL) {
 			uv_close((uv_handle_t *)&g->look, NULL);
 			uv_close((uv_handle_t *)&g->prune, NULL);
+			uv_close((uv_handle_t *)&g->mend, NULL);
 			uv_close((uv_handle_t *)&g->end, NULL);
 		}
 		health_close(g->health);

@@ -6,9 +6,12 @@
 #include "cmd.h"
 #include "exit.h"
 #include "log.h"
+#include "mend.h"
 #include "object.h"
 #include "out.h"
 #include "push.h"
+
+#define SYSTEM_READ_MS 10000                     /* DeleteTable waits for such a backup, and has half a minute */
 
 /* Archive what the table was given until it was asked for, and note the time that was reached. */
 static int fulfil(struct archive *a, struct record *r)
@@ -17,20 +20,30 @@ static int fulfil(struct archive *a, struct record *r)
 	char name[TABLE_NAME_MAX + 1];
 	struct push p = { .reach = 0 };
 	uint64_t time = 0;
-	int code;
+	int code, lock;
 
 	snprintf(name, sizeof name, "%.*s", (int)is.n, (const char *)is.p);
+	lock = push_lock(a, name);
 	code = push_begin(a, name, &p);
 	if (code == 0 && p.place.table.id != object_u64(r->asked, "Table")) {
 		log_err("table %s was deleted, and made anew", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
-		code = push_settle(a, &p, &time);
+		code = mend_table(a, &p, &time, bytes_is(object_bytes(r->asked, "Type"), "SYSTEM") ? SYSTEM_READ_MS : 0);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	push_end(&p);
+	push_unlock(lock);
 	return code;
+}
+
+/* A backup that nobody will try again is not CREATING for ever. */
+static int conclude(struct archive *a, const char *id, int code)
+{
+	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW)
+		backup_lose(a, id, log_last_error());
+	return code == 0 ? backup_regain(a, id) : code;
 }
 
 static int ask(struct archive *a, const char *table, const char *name, char id[RECORD_ID_MAX])
@@ -75,7 +88,7 @@ int cmd_backup(int argc, char **argv)
 	if (code == 0)
 		code = record_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)
-		code = fulfil(&a, &r);
+		code = conclude(&a, id, fulfil(&a, &r));
 	if (code == 0 && wanted == NULL)
 		code = out_write(bytes_str(strcat(id, "\n")));
 	record_close(&r);

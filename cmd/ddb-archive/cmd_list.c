@@ -6,6 +6,7 @@
 #include "exit.h"
 #include "inventory.h"
 #include "log.h"
+#include "loss.h"
 #include "object.h"
 #include "report.h"
 
@@ -116,6 +117,25 @@ static int show_gaps(struct list *l, const struct inventory *i, const struct inv
 	return code;
 }
 
+struct losses {
+	struct list *l;
+	const char *table;
+};
+
+static int show_loss(void *arg, const struct loss *loss)
+{
+	const struct losses *of = arg;
+
+	return report_row(&of->l->report, (const struct report_value[]){
+		{ .name = "table", .text = of->table },
+		{ .name = "partition", REPORT_NUMBER, .number = loss->group },
+		{ .name = "from", REPORT_TIME, .number = loss->from },
+		{ .name = "to", REPORT_TIME, .number = loss->to },
+		{ .name = "from_slot", REPORT_NUMBER, .none = true },
+		{ .name = "to_slot", REPORT_NUMBER, .none = true },
+	}, 6);
+}
+
 static int show(void *arg, struct inventory *i)
 {
 	struct list *l = arg;
@@ -125,7 +145,7 @@ static int show(void *arg, struct inventory *i)
 		return show_table(l, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
 		code = l->segments ? show_segments(l, i, &i->group[g]) : l->snapshots ? show_snapshots(l, i, &i->group[g]) : show_gaps(l, i, &i->group[g]);
-	return code;
+	return code == 0 && l->gaps ? loss_each(&l->a, i->table, show_loss, &(struct losses){ l, i->name }) : code;
 }
 
 int cmd_list(int argc, char **argv)

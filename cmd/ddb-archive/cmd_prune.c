@@ -442,7 +442,7 @@ static bool drop_system_backup(void *arg, const char *id)
 	if (backup_get(&p->a, id, false, &b) == 0) {
 		is = item_build_view(&b);
 		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") && object_u64(is, "Created") * 1000 + SYSTEM_DAYS * DAY_US < p->now)
-			record_delete(&p->a, BACKUP_KIND, id);
+			backup_delete(&p->a, id);
 	}
 	item_build_fini(&b);
 	return true;

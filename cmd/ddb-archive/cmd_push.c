@@ -5,6 +5,7 @@
 #include "cron.h"
 #include "exit.h"
 #include "follow.h"
+#include "job.h"
 #include "live.h"
 #include "push.h"
 
@@ -13,11 +14,12 @@
 static int push_one(struct archive *a, const char *table)
 {
 	struct push p = { .reach = 0 };
-	int code = push_begin(a, table, &p);
+	int lock = job_is_one() ? push_lock(a, table) : -1, code = push_begin(a, table, &p);
 
 	if (code == 0)
 		code = push_run(a, &p);
 	push_end(&p);
+	push_unlock(lock);
 	return code;
 }
 

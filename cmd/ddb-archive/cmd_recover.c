@@ -3,15 +3,35 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup.h"
+#include "clock.h"
 #include "cmd.h"
 #include "exit.h"
+#include "inventory.h"
+#include "keep.h"
+#include "live.h"
 #include "log.h"
 #include "mem.h"
+#include "object.h"
 #include "reach.h"
 #include "remake.h"
+#include "report.h"
+#include "salvage.h"
 #include "when.h"
 
 #define ID_DIGITS 32
+
+struct recover {
+	struct archive old;                      /* this cluster, with the lost one's id */
+	struct salvage *table;                   /* ascending by id */
+	size_t tables;
+	char **names;                            /* of the tables that are wanted; none: all */
+	size_t names_n;
+	struct item_build build;
+	bool dry, incomplete;
+};
+
+/* --- what the archive has ----------------------------------------------------------------------------------------- */
 
 static bool take_first(void *arg, const char *name, uint64_t bytes)
 {
@@ -24,6 +44,7 @@ static bool take_first(void *arg, const char *name, uint64_t bytes)
 static int find_cluster(struct archive *a, char id[ID_DIGITS + 1])
 {
 	char *after = NULL, *first;
+	struct buf all = { 0 };
 	unsigned n = 0;
 	int code = 0;
 
@@ -38,77 +59,282 @@ static int find_cluster(struct archive *a, char id[ID_DIGITS + 1])
 			code = archive_failed(a, "the repository", r);
 		if (first == NULL || strlen(first) < ID_DIGITS)
 			break;
-		if (strncmp(first, a->id, ID_DIGITS) != 0 && ++n == 1)
+		if (strspn(first, "0123456789abcdef") == ID_DIGITS && strncmp(first, a->id, ID_DIGITS) != 0) {
 			memcpy(id, first, ID_DIGITS);
+			buf_fmt(&all, "%s%s", n++ > 0 ? ", " : "", id);
+		}
 		after = mem_fmt("%.*s/z", ID_DIGITS, first);
 		free(first);
 	} while (code == 0);
 	free(first);
 	free(after);
-	if (code == 0 && n != 1) {
-		log_err(n == 0 ? "the repository has no other cluster's archive" : "the repository has several clusters: name one with --cluster");
-		code = n == 0 ? DDB_EXIT_NEGATIVE : DDB_EXIT_USAGE;
+	if (code == 0 && n == 0) {
+		log_err("the repository has no other cluster's archive: name the lost one's with --repo");
+		code = DDB_EXIT_NEGATIVE;
+	} else if (code == 0 && n > 1) {
+		log_err("the repository has several clusters: name one with --cluster: %.*s", (int)all.n, (const char *)all.p);
+		code = DDB_EXIT_USAGE;
+	}
+	buf_fini(&all);
+	return code;
+}
+
+static struct salvage *find(struct recover *r, uint64_t id)
+{
+	for (size_t i = 0; i < r->tables; i++)
+		if (r->table[i].id == id)
+			return &r->table[i];
+	return NULL;
+}
+
+/* Of a table that was dropped long ago, prune has left only what its backups need. */
+static bool has_only_backups(struct archive *a, const struct inventory *i)
+{
+	struct keep keep = { .n = 0 };
+	bool only = i->pruned > 0 && keep_load(a, i->table, i->pruned, &keep) == 0;
+
+	for (size_t g = 0; g < i->groups && only; g++)
+		only = keep_any(&keep, i->group[g].group) && keep_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
+	keep_fini(&keep);
+	return only;
+}
+
+static int add_table(void *arg, struct inventory *i)
+{
+	struct recover *r = arg;
+	bool ended = has_only_backups(&r->old, i), recovery = false;
+	struct table t;
+
+	if (i->definition.n > 0 && table_init(&t, i->definition)) {
+		recovery = t.recovery;
+		table_fini(&t);
+	}
+	r->table = mem_resize(r->table, (r->tables + 1) * sizeof *r->table);
+	r->table[r->tables++] = (struct salvage){ .id = i->table, .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
+		.begins = inventory_begins(i), .floor = i->floor, .reach = ended ? 0 : i->reach, .dropped = ended,
+		.recovery = recovery };
+	return 0;
+}
+
+static int by_time(const void *pa, const void *pb)
+{
+	const uint64_t *a = pa, *b = pb;
+
+	return *a < *b ? -1 : *a > *b;
+}
+
+static bool is_wanted(const struct recover *r, struct bytes name)
+{
+	for (size_t i = 0; i < r->names_n; i++)
+		if (bytes_is(name, r->names[i]))
+			return true;
+	return r->names_n == 0;
+}
+
+/* A backup that is marked as lost counts, too: this repository may be a sound copy. */
+static bool add_backup(void *arg, const char *id)
+{
+	struct recover *r = arg;
+	struct bytes is, name;
+	struct salvage *s;
+
+	if (backup_get(&r->old, id, false, &r->build) != 0) {
+		r->incomplete = true;
+		return true;
+	}
+	is = item_build_view(&r->build);
+	name = object_bytes(is, "TableName");
+	s = find(r, object_u64(is, "Table"));
+	if (object_u64(is, "Time") == 0 || !is_wanted(r, name))
+		return true;
+	if (s == NULL || s->name == NULL) {
+		log_err("table %.*s has the backup %s, but its definition is damaged or missing", (int)name.n, (const char *)name.p, id);
+		r->incomplete = true;
+		return true;
+	}
+	s->backup = mem_resize(s->backup, (s->backups + 1) * sizeof *s->backup);
+	s->backup[s->backups++] = object_u64(is, "Time");
+	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
+	s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
+	return true;
+}
+
+static int read_followed(struct recover *r)
+{
+	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
+	struct reach *reach;
+	size_t n;
+	int code = reach_get(&r->old, &reach, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		struct salvage *s = find(r, reach[i].table);
+
+		if (s != NULL) {
+			/* The list is not written again when recovery is turned off for the last table. */
+			s->followed = reach[i].followed && !s->dropped && (s->recovery || r->old.everything);
+		} else if (reach[i].followed && r->names_n == 0) {
+			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing", reach[i].table);
+			r->incomplete = true;
+		}
+	}
+	if (code == 0 && n == 0 && repo_list(r->old.repo, prefix, NULL, take_first, &there) == REPO_OK && there != NULL) {
+		log_err("%s is damaged: tables may come back as of earlier times than the archive has, and not as of one time", there);
+		r->incomplete = true;
+	}
+	free(there);
+	free(prefix);
+	free(reach);
+	return code;
+}
+
+static int read_archive(struct recover *r)
+{
+	int code = inventory_each(&r->old, r->names, r->names_n, add_table, r);
+
+	if (code == 0)
+		code = record_list(&r->old, BACKUP_KIND, add_backup, r);
+	if (code == 0)
+		code = read_followed(r);
+	if (code == 0 && r->tables == 0) {
+		log_err("the repository has no table of cluster %s", r->old.id);
+		code = DDB_EXIT_NEGATIVE;
 	}
 	return code;
 }
 
-static int remake(struct archive *a, const char *from, uint64_t table, bool verbose)
+/* --- bringing it back --------------------------------------------------------------------------------------------- */
+
+static int remake(struct recover *r, const struct salvage *s)
 {
-	struct archive old = *a;
-	struct buf when = { 0 };
 	struct past p;
-	char *name;
+	int code = past_table(&r->old, s->id, &p);
+
+	if (code == 0)
+		code = remake_table(&r->old, &p, s->time, s->as, !s->earlier);
+	past_fini(&p);
+	return code;
+}
+
+/* Returns the word for the list.  If the archive is damaged, an earlier backup is better than nothing. */
+static const char *bring_back(struct recover *r, struct salvage *s)
+{
+	bool first = true;
 	int code;
 
-	memcpy(old.id, from, sizeof old.id);
-	code = past_table(&old, table, &p);
-	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %" PRIu64 ": the archive does not have it", table);
-	if (code == 0) {
-		name = mem_fmt("%.*s", (int)p.table.name.n, (const char *)p.table.name.p);
-		code = remake_table(&old, &p, p.reach, name, true);
-		when_print(&when, p.reach);
-		if (code == 0 && verbose)
-			log_info("table %s is as it was at %.*s", name, (int)when.n, (const char *)when.p);
-		free(name);
+	if (s->how == SALVAGE_LATER)
+		return "made later";
+	if (s->how == SALVAGE_NONE) {
+		log_err("table %s (%" PRIu64 ") is left out: %s", s->name != NULL ? s->name : "?", s->id,
+			s->name == NULL ? "its definition is damaged or missing" : "the archive has no snapshot or backup of it that is early enough");
+	} else if (live_table(&r->old, s->as, 0) == LIVE_THERE) {
+		log_err("table %s is left out: this cluster has one of that name", s->as);
+	} else if (r->dry) {
+		return "planned";
+	} else {
+		while (((code = remake(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) && salvage_fall_back(s))
+			first = false;
+		r->incomplete |= !first;
+		if (code == 0)
+			return first ? "recovered" : "recovered in part";
 	}
-	past_fini(&p);
-	buf_fini(&when);
-	return code;
+	r->incomplete = true;
+	s->time = 0;
+	return "left out";
+}
+
+static int show(struct report *report, const struct salvage *s, const char *result)
+{
+	const char *source = s->time == 0 ? "-" : s->how == SALVAGE_COMMON ? "common time" : s->how == SALVAGE_OWN ? "own time" : "backup";
+
+	return report_row(report, (const struct report_value[]){
+		{ .name = "table", .text = s->name != NULL ? s->name : "?" },
+		{ .name = "state", .text = s->dropped || s->earlier ? "dropped" : s->followed ? "followed" : "not followed" },
+		{ .name = "from", REPORT_TIME, .number = s->reach > 0 ? s->floor : 0 },
+		{ .name = "to", REPORT_TIME, .number = s->reach },
+		{ .name = "backups", REPORT_NUMBER, .number = s->backups },
+		{ .name = "as", .text = s->time > 0 ? s->as : "-" },
+		{ .name = "time", REPORT_TIME, .number = s->time },
+		{ .name = "source", .text = source },
+		{ .name = "result", .text = result },
+	}, 9);
+}
+
+static int run(struct recover *r, const struct salvage_wish *wish, bool json)
+{
+	uint64_t common = salvage_common(r->table, r->tables);
+	struct buf end = { 0 };
+	struct report report;
+	int code = 0, ended;
+	size_t later = 0;
+
+	if (wish->time > common && !wish->apart) {
+		when_print(&end, common);
+		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it can be had", (int)end.n,
+			(const char *)end.p);
+		buf_fini(&end);
+		return DDB_EXIT_WINDOW;
+	}
+	salvage_plan(r->table, r->tables, wish);
+	report_begin(&report, json);
+	for (struct salvage *s = r->table; s < r->table + r->tables && code == 0; s++) {
+		const char *result = bring_back(r, s);
+
+		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX && s->how != SALVAGE_COMMON && !wish->apart)
+			log_warn("table %s does not have the common time, so its transactions with other tables may be torn", s->name);
+		later += s->how == SALVAGE_LATER;
+		code = show(&report, s, result);
+	}
+	ended = report_end(&report);
+	if (code == 0 && later == r->tables) {
+		log_err("--to-time: all tables were made later");
+		code = DDB_EXIT_WINDOW;
+	}
+	return code != 0 ? code : ended != 0 ? ended : r->incomplete ? DDB_EXIT_INCOMPLETE : 0;
 }
 
 int cmd_recover(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	const char *cluster = NULL;
+	struct salvage_wish wish = { .time = 0 };
+	struct recover r = { .tables = 0 };
+	const char *cluster = NULL, *when = NULL;
+	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "cluster", "ID", "the lost cluster, 32 digits (the only other one in the repository)", &cluster),
+		OPT_STR(0, "to-time", "TIME", "as the tables were then (the latest time that those with recovery have in common)", &when),
+		OPT_FLAG(0, "apart", "each table as late as its own archive goes; transactions across tables may be torn", &wish.apart),
+		OPT_FLAG('n', "dry-run", "only list what the archive has, and what would be made", &r.dry),
+		OPT_FLAG('j', "json", "one JSON object a line", &json),
 		OPT_END
 	};
-	const struct opt_usage usage = { "ddb-archive recover", NULL, "make all tables of a lost cluster anew, in this one", opts, 0, 0, false };
+	const struct opt_usage usage = { "ddb-archive recover", "[TABLE...]", "make all tables of a lost cluster anew, in this one", opts, 0, -1, false };
+	int i = opt_parse(&usage, argc, argv), code;
 	char id[ID_DIGITS + 1] = "";
-	struct reach *tables = NULL;
-	struct archive a, old;
-	int code, worst = 0;
-	size_t n = 0;
+	struct archive a;
 
-	opt_parse(&usage, argc, argv);
-	if (cluster != NULL && strlen(cluster) != ID_DIGITS)
+	if (cluster != NULL && (strlen(cluster) != ID_DIGITS || strspn(cluster, "0123456789abcdef") != ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
+	if (when != NULL && !when_parse(when, clock_wall_us(), &wish.time))
+		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
+	if (when != NULL && wish.time == 0)
+		wish.time = 1;                           /* 0 would be the latest */
+	r.names = argv + i;
+	r.names_n = (size_t)(argc - i);
+	item_build_init(&r.build);
 	code = archive_open(&a, &o);
 	if (code == 0 && cluster != NULL)
 		memcpy(id, cluster, ID_DIGITS);
 	else if (code == 0)
 		code = find_cluster(&a, id);
-	old = a;
-	memcpy(old.id, id, sizeof id);
+	r.old = a;
+	memcpy(r.old.id, id, sizeof id);
 	if (code == 0)
-		code = reach_get(&old, &tables, &n);
-	for (size_t i = 0; i < n; i++)
-		if (tables[i].followed && remake(&a, id, tables[i].table, o.verbose) != 0)
-			worst = DDB_EXIT_INCOMPLETE;
-	free(tables);
+		code = read_archive(&r);
+	if (code == 0)
+		code = run(&r, &wish, json);
+	salvage_free(r.table, r.tables);
+	item_build_fini(&r.build);
 	archive_close(&a);
-	return code != 0 ? code : worst;
+	return code;
 }

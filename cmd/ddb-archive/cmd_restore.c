@@ -3,6 +3,7 @@
 #include "cmd.h"
 #include "exit.h"
 #include "import.h"
+#include "inventory.h"
 #include "json/item_json.h"
 #include "log.h"
 #include "out.h"
@@ -68,24 +69,65 @@ static int go_on(struct archive *a, const struct archive_options *o, const char 
 
 /* --- when --------------------------------------------------------------------------------------------------------- */
 
-static int choose_time(struct restore *r, const char *text, uint64_t now)
+struct choice {                                  /* among the tables that have had one name, oldest first */
+	uint64_t time;                           /* 0: the latest */
+	uint64_t table, last;
+};
+
+/* The last one whose archive had begun by that time, or else the first. */
+static int choose(void *arg, struct inventory *i)
+{
+	struct choice *c = arg;
+
+	if (c->time == 0 || c->table == 0 || inventory_begins(i) <= c->time)
+		c->table = i->table;
+	c->last = i->table;
+	return 0;
+}
+
+/* reach: of the table that has the name now; 0: unknown. */
+static int find_table(struct restore *r, char *name, uint64_t reach)
+{
+	struct choice c = { .time = r->time };
+	int code = inventory_each(&r->a, &name, 1, choose, &c);
+
+	if (code != 0)
+		return code;
+	code = past_table(&r->a, c.table, &r->past);
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("table %s: its definition in the archive is damaged", name);
+	if (reach > 0 && c.table == c.last)
+		r->past.reach = reach;
+	return code;
+}
+
+/* r->time: 0, or what text means. */
+static int choose_time(struct restore *r, const char *text)
 {
 	struct buf end = { 0 };
 
-	if (text == NULL) {
+	if (r->time == 0)
 		r->time = r->past.reach;
-		return 0;
-	}
-	if (!when_parse(text, now, &r->time)) {
-		log_err("--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
-		return DDB_EXIT_USAGE;
-	}
 	if (r->time <= r->past.reach)
 		return 0;
 	when_print(&end, r->past.reach);
 	log_err("--to-time %s: the archive ends at %.*s", text, (int)end.n, (const char *)end.p);
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
+}
+
+static int make_table(struct restore *r, const char *name, bool quiet)
+{
+	int code = remake_table(&r->a, &r->past, r->time, name, false);
+	struct buf time = { 0 };
+
+	when_print(&time, r->time);
+	log_limit(quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
+	if (code == 0)
+		log_info("table %s is restored from table %.*s, as of %.*s", name, (int)r->past.table.name.n, (const char *)r->past.table.name.p,
+			 (int)time.n, (const char *)time.p);
+	buf_fini(&time);
+	return code;
 }
 
 int cmd_restore(int argc, char **argv)
@@ -104,11 +146,17 @@ int cmd_restore(int argc, char **argv)
 	};
 	const struct opt_usage usage = { "ddb-archive restore", "TABLE", "make a table as another one was at some time", opts, 1, 1, false };
 	int i = opt_parse(&usage, argc, argv), code;
-	uint64_t now = clock_wall_us(), reach = 0;
 	struct restore r = { .time = 0 };
+	uint64_t reach = 0;
 
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
+	if (as != NULL && !table_name_ok(bytes_str(as)))
+		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
+	if (text != NULL && !when_parse(text, clock_wall_us(), &r.time))
+		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
+	if (text != NULL && r.time == 0)
+		r.time = 1;                              /* 0 would be the latest */
 	code = archive_open(&r.a, &o);
 	if (fill) {
 		if (code == 0)
@@ -120,15 +168,11 @@ int cmd_restore(int argc, char **argv)
 	if (code == 0 && !offline)
 		reach = push_now(&r.a, argv[i]);
 	if (code == 0)
-		code = past_find(&r.a, argv[i], &r.past);
-	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %s: the archive has none of this name", argv[i]);
-	if (reach > 0)
-		r.past.reach = reach;
+		code = find_table(&r, argv[i], reach);
 	if (code == 0)
-		code = choose_time(&r, text, now);
+		code = choose_time(&r, text);
 	if (code == 0)
-		code = print ? print_items(&r) : remake_table(&r.a, &r.past, r.time, as, false);
+		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
 	past_fini(&r.past);
 	archive_close(&r.a);
 	return code;

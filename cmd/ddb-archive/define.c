@@ -83,6 +83,8 @@ void define_restore(struct item_build *b, struct bytes definition, const struct 
 	item_build_name(b, BYTES_LIT("Backup")), item_build_s(b, from->backup);
 	item_build_name(b, BYTES_LIT("Source")), item_build_s(b, from->table->name);
 	item_build_name(b, BYTES_LIT("SourceArn")), item_build_s(b, from->table->arn);
+	if (from->cluster != NULL)
+		item_build_name(b, BYTES_LIT("Cluster")), item_build_s(b, bytes_str(from->cluster));
 	object_put_u64(b, "Table", from->table->id);
 	object_put_u64(b, "Time", from->time);
 	item_build_close(b);

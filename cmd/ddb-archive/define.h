@@ -16,6 +16,7 @@ struct define_source {                           /* what a table is restored fro
 	const struct table *table;
 	struct bytes backup;                     /* ARN, or empty */
 	uint64_t time;
+	const char *cluster;                     /* whose archive has it; NULL: this one's */
 };
 /* The same definition with the attribute Restore: `ddb-archive restore --fill` finds there what to do. */
 void define_restore(struct item_build *b, struct bytes definition, const struct define_source *from);

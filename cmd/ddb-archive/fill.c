@@ -75,11 +75,12 @@ static int send_again(struct fill *f)
 		r = place_ask(f->link, b->part, MSG_write, buf_view(&b->ops), &answer);
 		if (r != RESULT_OK) {
 			bool told = msg_get_written(buf_view(&answer), &m, MSG_VERSION) && m.text.n > 0;
-			const char *why = result_info(r)->name;
+			const char *why = r == RESULT_DISK_FULL ? "the disks are full; make room, as by dropping a table, and try again" :
+				result_info(r)->name;
 
 			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group, (int)(told ? m.text.n : strlen(why)),
 				told ? (const char *)m.text.p : why);
-			code = DDB_EXIT_UNAVAILABLE;
+			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO : DDB_EXIT_UNAVAILABLE;
 		}
 		free_batch(b);
 	}
@@ -126,10 +127,9 @@ int fill_item(struct fill *f, struct bytes item)
 	return send_batch(f, b);
 }
 
-int fill_end(struct fill *f)
+/* code: not 0 if nothing more is to be sent. */
+static int end(struct fill *f, int code)
 {
-	int code = 0;
-
 	for (size_t i = 0; i < f->to->parts; i++) {
 		struct batch *b = f->open[i];
 
@@ -152,4 +152,14 @@ int fill_end(struct fill *f)
 	free(f->open);
 	free(f);
 	return code;
+}
+
+int fill_end(struct fill *f)
+{
+	return end(f, 0);
+}
+
+void fill_abandon(struct fill *f)
+{
+	end(f, DDB_EXIT_INCOMPLETE);
 }

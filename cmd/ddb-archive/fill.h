@@ -12,5 +12,6 @@ struct fill;
 struct fill *fill_begin(struct link *l, const struct place *to);
 int fill_item(struct fill *f, struct bytes item);        /* 0, or an exit code after saying why */
 int fill_end(struct fill *f);                            /* when all are written; the same.  Frees f */
+void fill_abandon(struct fill *f);                       /* frees f without sending the rest */
 
 #endif

@@ -142,13 +142,14 @@ static void tell(struct archive *a, const struct followed *tables, struct reache
 /* `ddb-archive push TABLE` takes the snapshots that are due. */
 static void start_snapshot(struct followed *f, char *const *options, const struct stop *stop)
 {
-	char *args[ARGS_MAX], push[] = "push";
+	char *args[ARGS_MAX], push[] = "push", operands[] = "--";
 	size_t n = 0;
 
 	args[n++] = program_invocation_name;
 	args[n++] = push;
-	for (size_t i = 0; options[i] != NULL && n < ARGS_MAX - 2; i++)
+	for (size_t i = 0; options[i] != NULL && n < ARGS_MAX - 3; i++)
 		args[n++] = options[i];
+	args[n++] = operands;
 	args[n++] = f->name;
 	args[n] = NULL;
 	f->snapshot = fork();

@@ -9,6 +9,7 @@
 #include "log.h"
 #include "mem.h"
 #include "reach.h"
+#include "table.h"
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
@@ -274,6 +275,18 @@ int inventory_times(struct archive *a, struct inventory *i)
 			if (i->group[g].snapshot[s].whole && !i->group[g].snapshot[s].read)
 				code = read_end(a, i, i->group[g].group, &i->group[g].snapshot[s]);
 	return code;
+}
+
+uint64_t inventory_begins(const struct inventory *i)
+{
+	uint64_t time = i->floor > 0 ? i->floor : UINT64_MAX;
+	struct table t;
+
+	if (i->definition.n > 0 && table_init(&t, i->definition)) {
+		time = t.created_ms * 1000 < time ? t.created_ms * 1000 : time;
+		table_fini(&t);
+	}
+	return time;
 }
 
 const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group)

@@ -55,6 +55,8 @@ int inventory_read(struct archive *a, uint64_t table, struct inventory *out);
 void inventory_fini(struct inventory *i);
 
 int inventory_times(struct archive *a, struct inventory *i);
+/* When the table was made, or its floor if that is earlier, as the clock of a leader may be.  UINT64_MAX: nothing says. */
+uint64_t inventory_begins(const struct inventory *i);
 const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group);        /* NULL: nothing is there */
 
 /* The newest sound snapshot as of `time` or earlier, after inventory_times; NULL: there is none. */

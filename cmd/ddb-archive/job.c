@@ -222,6 +222,11 @@ void job_lead(void)
 	setenv(LEADER, pid, 1);
 }
 
+bool job_is_one(void)
+{
+	return getenv(LEADER) != NULL;
+}
+
 void job_follow(void)
 {
 	const char *leader = getenv(LEADER);

@@ -27,6 +27,7 @@ void job_end(struct jobs *j, const char *const *args);
 
 /* In the process of a job: end when the one that started it does. */
 void job_follow(void);
+bool job_is_one(void);                           /* is this process a job? */
 void job_lead(void);                             /* processes that this one starts from now on end with it */
 
 #endif

@@ -57,7 +57,7 @@ enum live_there live_table(struct archive *a, const char *name, uint64_t id)
 	if (r == RESULT_NO_TABLE) {
 		there = LIVE_GONE;
 	} else if (r == RESULT_OK && table_init(&t, m.body)) {
-		there = t.id == id ? LIVE_THERE : LIVE_GONE;
+		there = t.id == id || id == 0 ? LIVE_THERE : LIVE_GONE;
 		table_fini(&t);
 	}
 	buf_fini(&answer);

@@ -13,7 +13,7 @@ int live_archived(struct archive *a, int (*each)(void *arg, const char *name, ui
 
 enum live_there { LIVE_UNKNOWN, LIVE_THERE, LIVE_GONE };
 
-/* Is the table with this name and id still in the cluster?  Another one of the same name does not count. */
+/* Is the table with this name and id still in the cluster?  Another one of the same name does not count, unless id is 0. */
 enum live_there live_table(struct archive *a, const char *name, uint64_t id);
 
 #endif

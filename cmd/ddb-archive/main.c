@@ -20,6 +20,7 @@ static const struct opt_command commands[] = {
 	{ "import", "make a table from files in a bucket", cmd_import },
 	{ "key", "encrypt what is archived from now on, with a new key", cmd_key },
 	{ "list", "show what the archive has", cmd_list },
+	{ "mend", "take a new snapshot where the archive is damaged", cmd_mend },
 	{ "probe", "try whether the repository can be used", cmd_probe },
 	{ "prune", "delete what no restore needs any more", cmd_prune },
 	{ "push", "bring the archive of tables up to date", cmd_push },

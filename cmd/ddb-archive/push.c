@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include "clock.h"
 #include "exit.h"
@@ -30,6 +32,20 @@ static void put_partitions(const struct place *p, struct item_build *b)
 	item_build_close(b);
 }
 
+/* Deletes the object if it is damaged. */
+static bool make_room(struct archive *a, const char *name)
+{
+	struct buf raw = { 0 };
+	struct bytes head;
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	bool damaged = r == REPO_FAILED || (r == REPO_OK && !object_open(buf_view(&raw), &head, NULL));
+
+	buf_fini(&raw);
+	if (damaged)
+		log_warn("%s is damaged, and written again", name);
+	return damaged && repo_delete(a->repo, name) == REPO_OK;
+}
+
 static int put_definition(struct archive *a, struct push *p)
 {
 	const struct table *t = &p->place.table;
@@ -47,6 +63,8 @@ static int put_definition(struct archive *a, struct push *p)
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
+	if (r == REPO_EXISTS && make_room(a, name))
+		r = repo_put(a->repo, name, buf_view(&raw));
 	item_build_fini(&head);
 	buf_fini(&raw);
 	if (r == REPO_OK)
@@ -106,7 +124,7 @@ static int tell_floor(struct archive *a, struct push *p)
 	for (size_t i = 0; i < p->place.parts; i++)
 		if (p->chain[i].begins && p->chain[i].snapshot_time > floor)
 			floor = p->chain[i].snapshot_time;
-	return floor > p->floor ? put_time(a, p, "floor", floor, &p->floor) : 0;
+	return push_floor(a, p, floor);
 }
 
 struct times {
@@ -301,6 +319,26 @@ int push_run(struct archive *a, struct push *p)
 int push_tell(struct archive *a, struct push *p)
 {
 	return p->reach > p->told ? put_time(a, p, "reach", p->reach, &p->told) : 0;
+}
+
+int push_floor(struct archive *a, struct push *p, uint64_t time)
+{
+	return time > p->floor ? put_time(a, p, "floor", time, &p->floor) : 0;
+}
+
+int push_lock(struct archive *a, const char *table)
+{
+	int fd = archive_lock_file(a, "push", table);
+
+	if (fd >= 0)
+		flock(fd, LOCK_EX);
+	return fd;
+}
+
+void push_unlock(int lock)
+{
+	if (lock >= 0)
+		close(lock);
 }
 
 void push_end(struct push *p)

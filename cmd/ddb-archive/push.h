@@ -24,9 +24,17 @@ struct push {                                    /* of one table; it may be push
 int push_begin(struct archive *a, const char *table, struct push *p);
 int push_run(struct archive *a, struct push *p);         /* all that was written before; snapshots where one is due */
 int push_tell(struct archive *a, struct push *p);        /* say in the archive up to which time it is complete */
+int push_floor(struct archive *a, struct push *p, uint64_t time);        /* and that it has no gap only since that time */
 void push_end(struct push *p);
 
 uint64_t push_newest(const struct push *p);      /* no archived entry or snapshot is later */
+/*
+ * Processes of one home that take snapshots of a table take turns: a second first snapshot would move a floor that clients were told, and two
+ * that mend would delete each other's objects.  Waits for the lock; -1: the home has no place for one.
+ */
+int push_lock(struct archive *a, const char *table);
+void push_unlock(int lock);
+
 /*
  * Make the archive final up to *time: it has all writes and transactions up to then, and no others can get such a time, whatever clocks do.
  * *time = 0: a time is chosen that is later than all writes that were acknowledged before.  0, or an exit code after saying why.

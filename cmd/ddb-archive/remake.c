@@ -1,15 +1,19 @@
 #include "remake.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "backup.h"
 #include "define.h"
 #include "exit.h"
+#include "fault.h"
 #include "fill.h"
+#include "live.h"
 #include "log.h"
 #include "mem.h"
+#include "mend.h"
 #include "object.h"
 #include "push.h"
 
@@ -18,13 +22,13 @@ static int create(struct archive *a, const struct past *p, uint64_t time, const 
 {
 	struct buf answer = { 0 };
 	struct item_build like, b;
-	struct msg_admin_done m;
+	struct msg_admin_done m = { 0 };
 	enum result result;
 
 	item_build_init(&like);
 	item_build_init(&b);
 	define_like(&like, p->table.definition, bytes_str(name), whole);
-	define_restore(&b, item_build_view(&like), &(struct define_source){ .table = &p->table, .time = time });
+	define_restore(&b, item_build_view(&like), &(struct define_source){ .table = &p->table, .time = time, .cluster = a->id });
 	result = place_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s cannot be created: %.*s", name, (int)m.text.n, (const char *)m.text.p);
@@ -34,21 +38,34 @@ static int create(struct archive *a, const struct past *p, uint64_t time, const 
 	return result == RESULT_OK ? 0 : result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
-/* The table is full, and opens; or it cannot be filled, and goes. */
-static int finish(struct archive *a, const char *name, int code)
+/* Would another attempt end in the same way?  A full disk counts: the half-filled table itself takes room that others need. */
+static bool is_final(int code)
 {
+	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO || code == DDB_EXIT_REFUSED;
+}
+
+/* The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it. */
+static int finish(struct archive *a, const char *name, uint64_t id, int code, const char *why)
+{
+	enum live_there there = live_table(a, name, id);
 	struct buf answer = { 0 };
 	struct item_build change;
 	struct msg_admin_done m;
-	bool never = code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
-	enum result result = RESULT_OK;
+	enum result result;
 
+	if (there == LIVE_GONE) {
+		log_err("table %s was dropped while it was restored", name);
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (there == LIVE_UNKNOWN || (code != 0 && !is_final(code)))
+		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
 	item_build_init(&change);
 	item_build_item(&change);
 	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
+	if (code != 0)
+		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);
-	if (code == 0 || never)
-		result = place_admin(a->link, &a->cluster, never ? "delete" : "update", bytes_str(name), item_build_view(&change), &answer, &m);
+	result = place_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name), item_build_view(&change), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s: %s", name, result_info(result)->name);
 	item_build_fini(&change);
@@ -57,22 +74,23 @@ static int finish(struct archive *a, const char *name, int code)
 }
 
 /* One process fills a table.  Another one would go on when the table is open already, and overwrite what clients write. */
-static int lock(struct archive *a, const char *name)
+static int lock(struct archive *a, const char *name, int *fd)
 {
-	char *path = mem_fmt("%s/run/restore-%s.lock", a->home, name);
-	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0) {
-		close(fd);
-		fd = -1;
+	*fd = archive_lock_file(a, "restore", name);
+	if (*fd < 0) {
+		log_err("table %s: its lock in %s/run cannot be made: %m", name, a->home);
+		return DDB_EXIT_IO;
 	}
-	free(path);
-	return fd;
+	if (flock(*fd, LOCK_EX | LOCK_NB) == 0)
+		return 0;
+	close(*fd);
+	return DDB_EXIT_BUSY;
 }
 
 struct filling {
 	struct fill *fill;
 	uint64_t items;
+	int code;                                /* of writing */
 };
 
 static int take_item(void *arg, struct bytes item)
@@ -81,7 +99,7 @@ static int take_item(void *arg, struct bytes item)
 
 	if (++f->items % 1000 == 0)
 		log_progress("%llu items", (unsigned long long)f->items);
-	return fill_item(f->fill, item);
+	return f->code = fill_item(f->fill, item);
 }
 
 /* The time of a backup is final.  Another one may only have been promised by the leaders of that moment. */
@@ -94,29 +112,59 @@ static void settle(struct archive *a, struct bytes restore)
 	past_fini(&p);
 }
 
-/* restore: the attribute of the table's definition. */
-static int fill_from(struct archive *a, const struct place *to, struct bytes restore)
+/* restore: the attribute of the table's definition.  *damaged: the archive is at fault. */
+static int fill_from(struct archive *a, const struct place *to, struct bytes restore, bool *damaged)
 {
+	struct bytes cluster = object_bytes(restore, "Cluster");
 	struct filling f = { .items = 0 };
+	struct archive from = *a;
 	struct past p;
-	int code = past_table(a, object_u64(restore, "Table"), &p), ended;
+	int code;
 
+	if (cluster.n == sizeof from.id - 1)
+		memcpy(from.id, cluster.p, cluster.n);
+	code = past_table(&from, object_u64(restore, "Table"), &p);
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %.*s: the archive does not have its source", (int)to->table.name.n, (const char *)to->table.name.p);
+		log_err("table %.*s: the definition of its source in the archive is damaged or missing", (int)to->table.name.n,
+			(const char *)to->table.name.p);
 	if (code == 0) {
+		fault_hit("restore.fill");
 		f.fill = fill_begin(a->link, to);
 		for (size_t i = 0; i < p.groups && code == 0; i++)
-			code = past_items(a, &p, i, object_u64(restore, "Time"), take_item, &f);
-		ended = fill_end(f.fill);
-		code = code != 0 ? code : ended;
+			code = past_items(&from, &p, i, object_u64(restore, "Time"), take_item, &f);
+		if (code == 0)
+			code = f.code = fill_end(f.fill);
+		else
+			fill_abandon(f.fill);
 		log_progress("%s", "");
 	}
+	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) && strcmp(from.id, a->id) == 0;
 	past_fini(&p);
 	return code;
 }
 
-/* settled: the caller has seen to it that the time is final, or the source is not in this cluster. */
-static int fill_locked(struct archive *a, const char *name, bool settled)
+/* The backup is marked before the table goes: whoever hears of the failure finds it no longer AVAILABLE. */
+static int fill_table(struct archive *a, const char *name, const struct place *to, struct bytes restore, bool mend)
+{
+	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
+	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
+	bool damaged;
+	int code = fill_from(a, to, restore, &damaged);
+	char *why = mem_str(log_last_error());
+
+	if (damaged && id != NULL && record_is_id(id + 1))
+		backup_lose(a, id + 1, why);
+	code = finish(a, name, to->table.id, code, why);
+	if (damaged && mend && live_table(a, source_name, object_u64(restore, "Table")) == LIVE_THERE)
+		mend_named(a, source_name);
+	free(why);
+	free(backup);
+	free(source_name);
+	return code;
+}
+
+/* for_agent: the source is in this cluster, and nobody has seen to it that the time is final. */
+static int fill_locked(struct archive *a, const char *name, bool for_agent)
 {
 	struct place to;
 	enum result found = place_find(a->link, &a->cluster, name, &to);
@@ -128,9 +176,9 @@ static int fill_locked(struct archive *a, const char *name, bool settled)
 		return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
-		if (!settled)
+		if (for_agent)
 			settle(a, restore.body);
-		code = finish(a, name, fill_from(a, &to, restore.body));
+		code = fill_table(a, name, &to, restore.body, for_agent);
 	}
 	place_fini(&to);
 	return code;
@@ -138,11 +186,11 @@ static int fill_locked(struct archive *a, const char *name, bool settled)
 
 int remake_fill(struct archive *a, const char *name)
 {
-	int fd = lock(a, name), code;
+	int fd, code = lock(a, name, &fd);
 
-	if (fd < 0)
-		return DDB_EXIT_BUSY;
-	code = fill_locked(a, name, false);
+	if (code != 0)
+		return code;
+	code = fill_locked(a, name, true);
 	close(fd);
 	return code;
 }
@@ -150,15 +198,15 @@ int remake_fill(struct archive *a, const char *name)
 /* The lock comes first: else the cluster's agent would fill the table, too. */
 int remake_table(struct archive *a, const struct past *p, uint64_t time, const char *name, bool whole)
 {
-	int fd = lock(a, name), code;
+	int fd, code = lock(a, name, &fd);
 
-	if (fd < 0) {
+	if (code == DDB_EXIT_BUSY)
 		log_err("table %s: another process restores it", name);
-		return DDB_EXIT_BUSY;
-	}
+	if (code != 0)
+		return code;
 	code = create(a, p, time, name, whole);
 	if (code == 0)
-		code = fill_locked(a, name, true);
+		code = fill_locked(a, name, false);
 	close(fd);
 	return code;
 }

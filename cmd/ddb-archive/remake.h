@@ -14,6 +14,7 @@
  * 0, or an exit code after saying why; then there is no such table, or the cluster's agent goes on with it.
  */
 int remake_table(struct archive *a, const struct past *p, uint64_t time, const char *name, bool whole);
-int remake_fill(struct archive *a, const char *name);    /* fill a table that has the attribute Restore; any other stays as it is */
+/* Fill a table that has the attribute Restore; any other stays as it is.  If the archive is damaged, that of the source is mended (mend.h). */
+int remake_fill(struct archive *a, const char *name);
 
 #endif

@@ -146,6 +146,9 @@ TEST(mistakes_are_refused)
 	        "Value 'a$' at 'backupName' failed to satisfy constraint: Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+");
 	refused(&f, "DescribeBackup", "{\"BackupArn\":\"first\"}", "ValidationException", "1 validation error detected: Value 'first' at "
 	        "'backupArn' failed to satisfy constraint: Member must have length greater than or equal to 37");
+	told(&f, "DescribeBackup", "{\"BackupArn\":\"" ARN "\"}", 400, "ValidationException", "Invalid Backup ARN", NULL);
+	refused(&f, "ListBackups", "{\"TimeRangeLowerBound\":2000,\"TimeRangeUpperBound\":1000}", "ValidationException",
+	        "TimeRangeLowerBound must not be later than TimeRangeUpperBound");
 	refused(&f, "DeleteBackup", "{}", "ValidationException", "1 validation error detected: Value null at 'backupArn' failed to satisfy "
 	        "constraint: Member must not be null");
 	refused(&f, "ListBackups", "{\"Limit\":0}", "ValidationException", "1 validation error detected: Value '0' at 'limit' failed to satisfy "

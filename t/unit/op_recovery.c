@@ -35,6 +35,14 @@ static void shows(struct fixture *f, uint64_t earliest, uint64_t latest, const c
 	told(f, "DescribeContinuousBackups", TAB, 200, want, NULL);
 }
 
+static void archived_until_now(void)
+{
+	static char text[128];
+
+	snprintf(text, sizeof text, "{\"Earliest\":1,\"Latest\":%llu000000}", (unsigned long long)NOW + 3600);
+	agent_says("window", RESULT_OK, text);
+}
+
 TEST(off_at_first_and_off_again)
 {
 	struct fixture f;
@@ -42,31 +50,30 @@ TEST(off_at_first_and_off_again)
 	begin(&f);
 	told(&f, "DescribeContinuousBackups", TAB, 200, IS("\"DISABLED\""), NULL);
 	told(&f, "UpdateContinuousBackups", OFF, 200, IS("\"DISABLED\""), NULL);
-	agent_says("window", RESULT_OK, "");
+	archived_until_now();
 	told(&f, "UpdateContinuousBackups", ON, 200, "\"PointInTimeRecoveryStatus\":\"ENABLED\"", NULL);
 	told(&f, "UpdateContinuousBackups", OFF, 200, IS("\"DISABLED\""), NULL);
 	told(&f, "DescribeContinuousBackups", TAB, 200, IS("\"DISABLED\""), NULL);
 	end(&f);
 }
 
-TEST(as_long_as_nothing_is_archived_both_times_are_the_beginning)
+TEST(no_time_is_announced_while_nothing_is_archived)
 {
 	struct fixture f;
 	struct value v;
 	struct num n;
 	uint64_t since = 0;
-	char want[512];
 
 	begin(&f);
-	agent_says("window", RESULT_OK, "");
+	archived_until_now();
 	told(&f, "UpdateContinuousBackups", ON, 200, "\"RecoveryPeriodInDays\":35", NULL);
 	CHECK(item_get(buf_view(&admin.definition), BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M);
 	CHECK(item_get(v.body, BYTES_LIT("Since"), &v) && item_value_num(v, &n) && num_to_u64(&n, &since));
 	CHECK(since / 1000 <= NOW && since / 1000 + 60 > NOW);
 	enabled(35, 1700000000);
-	snprintf(want, sizeof want, IS("\"ENABLED\",\"RecoveryPeriodInDays\":35,\"EarliestRestorableDateTime\":1700000000,"
-	                               "\"LatestRestorableDateTime\":1700000000"));
-	told(&f, "DescribeContinuousBackups", TAB, 200, want, NULL);
+	CHECK(strstr(agent_verb(BYTES_LIT("window"))->body, "\"First\":\"push\"") != NULL);
+	agent_says("window", RESULT_OK, "");
+	told(&f, "DescribeContinuousBackups", TAB, 200, IS("\"ENABLED\",\"RecoveryPeriodInDays\":35"), NULL);
 	CHECK_STR(agent_verb(BYTES_LIT("window"))->name, "tab");
 	end(&f);
 }
@@ -79,11 +86,10 @@ TEST(the_times_are_those_that_are_archived)
 
 	begin(&f);
 	enabled(35, now - 5 * DAY);
-	/* The earliest is a whole second, and not too early; the latest is not too late. */
-	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu,\"LatestRestorableDateTime\":%llu.123}", (unsigned long long)now - DAY + 1,
+	/* The latest is not too late. */
+	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu,\"LatestRestorableDateTime\":%llu.123}", (unsigned long long)now - DAY,
 	         (unsigned long long)now - 60);
 	shows(&f, (now - DAY) * 1000000 + 1, (now - 60) * 1000000 + 123999, want);
-	/* There is no whole second between them. */
 	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu.250,\"LatestRestorableDateTime\":%llu.500}", (unsigned long long)now - 9,
 	         (unsigned long long)now - 9);
 	shows(&f, (now - 9) * 1000000 + 250000, (now - 9) * 1000000 + 500000, want);
@@ -101,9 +107,7 @@ TEST(nothing_counts_that_was_archived_before_recovery_was_enabled_or_is_too_old)
 	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu,\"LatestRestorableDateTime\":%llu}", (unsigned long long)now - 100,
 	         (unsigned long long)now - 50);
 	shows(&f, (now - DAY) * 1000000, (now - 50) * 1000000, want);
-	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu,\"LatestRestorableDateTime\":%llu}", (unsigned long long)now - 100,
-	         (unsigned long long)now - 100);
-	shows(&f, (now - DAY) * 1000000, (now - 101) * 1000000, want);
+	shows(&f, (now - DAY) * 1000000, (now - 101) * 1000000, IS("\"ENABLED\",\"RecoveryPeriodInDays\":35"));
 	enabled(2, now - 9 * DAY);
 	told(&f, "DescribeContinuousBackups", TAB, 200, "\"RecoveryPeriodInDays\":2,", NULL);
 	end(&f);
@@ -111,17 +115,20 @@ TEST(nothing_counts_that_was_archived_before_recovery_was_enabled_or_is_too_old)
 
 TEST(days_can_be_chosen_and_the_beginning_stays)
 {
+	uint64_t since = NOW - 100;
 	struct fixture f;
 	struct value v;
+	char want[64];
 
 	begin(&f);
-	enabled(35, 1700000000);
-	agent_says("window", RESULT_OK, "");
+	snprintf(want, sizeof want, "\"EarliestRestorableDateTime\":%llu,", (unsigned long long)since);
+	enabled(35, since);
+	archived_until_now();
 	told(&f, "UpdateContinuousBackups", SPEC("{\"PointInTimeRecoveryEnabled\":true,\"RecoveryPeriodInDays\":7}"), 200,
-	     "\"RecoveryPeriodInDays\":7,\"EarliestRestorableDateTime\":1700000000", NULL);
+	     "\"RecoveryPeriodInDays\":7,", want, NULL);
 	/* Nothing else changes. */
 	CHECK(item_get(buf_view(&admin.definition), BYTES_LIT("KeySchema"), &v) && admin.updates == 1);
-	told(&f, "UpdateContinuousBackups", ON, 200, "\"RecoveryPeriodInDays\":35,\"EarliestRestorableDateTime\":1700000000", NULL);
+	told(&f, "UpdateContinuousBackups", ON, 200, "\"RecoveryPeriodInDays\":35,", want, NULL);
 	end(&f);
 }
 
@@ -189,7 +196,7 @@ TEST(unconfirmed_a_table_that_is_being_created_has_no_backups_yet)
 	end(&f);
 }
 
-CHECK_MAIN(X(off_at_first_and_off_again) X(as_long_as_nothing_is_archived_both_times_are_the_beginning)
+CHECK_MAIN(X(off_at_first_and_off_again) X(no_time_is_announced_while_nothing_is_archived)
            X(the_times_are_those_that_are_archived) X(nothing_counts_that_was_archived_before_recovery_was_enabled_or_is_too_old)
            X(days_can_be_chosen_and_the_beginning_stays) X(without_ddb_archive_recovery_cannot_be_enabled) X(mistakes_are_refused)
            X(unconfirmed_a_table_that_is_being_created_has_no_backups_yet))

@@ -78,15 +78,21 @@ TEST(a_table_is_restored_to_the_latest_time_or_to_one_of_its_window)
 	struct fixture f;
 
 	begin(&f);
+	alter("{\"Id\":7}");
 	told(&f, "RestoreTableToPointInTime", TO(LATEST), 200, "\"RestoreSummary\":{", NULL);
-	CHECK_STR(asked()->body, "{\"Source\":\"tab\"}");
+	CHECK_STR(asked()->body, "{\"Source\":\"tab\",\"Table\":7}");
 	snprintf(window, sizeof window, "{\"Earliest\":%llu000000,\"Latest\":%llu000000}", (unsigned long long)now - 100, (unsigned long long)now - 10);
 	agent_says("window", RESULT_OK, window);
 	snprintf(body, sizeof body, "{\"TargetTableName\":\"new\",\"SourceTableArn\":\"" ARN "\",\"RestoreDateTime\":%llu.25}", (unsigned long long)now - 50);
 	told(&f, "RestoreTableToPointInTime", body, 200, "\"RestoreSummary\":{", NULL);
-	snprintf(want, sizeof want, "{\"Source\":\"tab\",\"Time\":%llu250000}", (unsigned long long)now - 50);
+	snprintf(want, sizeof want, "{\"Source\":\"tab\",\"Table\":7,\"Time\":%llu250000}", (unsigned long long)now - 50);
 	CHECK_STR(asked()->body, want);
 	CHECK_STR(agent_verb(BYTES_LIT("window"))->name, "tab");
+	/* The earliest time, without its fraction, is still the earliest. */
+	snprintf(window, sizeof window, "{\"Earliest\":%llu500001,\"Latest\":%llu000000}", (unsigned long long)now - 50, (unsigned long long)now - 10);
+	told(&f, "RestoreTableToPointInTime", body, 200, NULL);
+	snprintf(want, sizeof want, "{\"Source\":\"tab\",\"Table\":7,\"Time\":%llu500001}", (unsigned long long)now - 50);
+	CHECK_STR(asked()->body, want);
 	end(&f);
 }
 
@@ -146,6 +152,8 @@ TEST(indexes_can_be_left_out)
 	told(&f, "RestoreTableToPointInTime", TO(LATEST ",\"GlobalSecondaryIndexOverride\":[]"), 200, NULL);
 	defines(true, "LocalSecondaryIndexes");
 	defines(false, "GlobalSecondaryIndexes");
+	told(&f, "RestoreTableFromBackup", FROM(",\"GlobalSecondaryIndexOverride\":[{\"IndexName\":\"glo\"," SORTED ","
+	     "\"Projection\":{\"ProjectionType\":\"INCLUDE\",\"NonKeyAttributes\":[\"b\",\"a\"]}}]"), 400, "ProvisionedThroughput", NULL);
 	end(&f);
 }
 
@@ -205,6 +213,9 @@ TEST(the_source_and_the_target_must_fit)
 	        "Table not found: none");
 	agent_says("restore", RESULT_TABLE_EXISTS, "Table already exists: new");
 	refused(&f, "RestoreTableToPointInTime", TO(LATEST), "TableAlreadyExistsException", "Table already exists: new");
+	alter("{\"TableStatus\":\"CREATING\"}");
+	refused(&f, "RestoreTableToPointInTime", "{\"TargetTableName\":\"tab\",\"SourceTableName\":\"tab\"" LATEST "}", "TableInUseException",
+	        "Table is being created or restored: tab");
 	agent_says("backup-get", RESULT_NO_BACKUP, "Backup not found: " ID);
 	refused(&f, "RestoreTableFromBackup", FROM(""), "BackupNotFoundException", "Backup not found: " ID);
 	alter("{\"Recovery\":{\"Enabled\":false}}");
@@ -254,8 +265,8 @@ TEST(unconfirmed_a_source_and_a_time_must_be_given_once)
 	begin(&f);
 	refused(&f, "RestoreTableToPointInTime", "{\"TargetTableName\":\"new\"" LATEST "}", "ValidationException",
 	        OPV "One of SourceTableName and SourceTableArn must be specified");
-	refused(&f, "RestoreTableToPointInTime", "{\"TargetTableName\":\"new\",\"SourceTableName\":\"other\",\"SourceTableArn\":\"" ARN "\"" LATEST "}",
-	        "ValidationException", OPV "SourceTableName and SourceTableArn must name the same table");
+	refused(&f, "RestoreTableToPointInTime", "{\"TargetTableName\":\"new\",\"SourceTableName\":\"tab\",\"SourceTableArn\":\"" ARN "\"" LATEST "}",
+	        "ValidationException", OPV "Only one of SourceTableName and SourceTableArn can be specified");
 	refused(&f, "RestoreTableToPointInTime", TO(",\"UseLatestRestorableTime\":false"), "ValidationException",
 	        OPV "One of RestoreDateTime and UseLatestRestorableTime must be specified");
 	refused(&f, "RestoreTableToPointInTime", TO(LATEST ",\"RestoreDateTime\":1"), "ValidationException",

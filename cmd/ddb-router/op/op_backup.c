@@ -30,6 +30,16 @@ bool op_backup_given(struct api_req *q, enum result result, const struct msg_adm
 	return given;
 }
 
+bool op_backup_named(struct api_req *q)
+{
+	struct bytes arn = q->m[API_BACKUP_ARN].s, table = op_recovery_table_arn(arn);
+	bool named = bytes_starts(arn, BYTES_LIT("arn:")) && bytes_starts((struct bytes){ arn.p + table.n, arn.n - table.n }, BYTES_LIT("/backup/"));
+
+	if (!named)
+		api_refuse(q, RESULT_INVALID, "Invalid Backup ARN: it must be the ARN of a table, followed by /backup/ and an id");
+	return named;
+}
+
 struct bytes op_backup_definition(struct bytes backup)
 {
 	struct value v;
@@ -62,6 +72,7 @@ static void write_details(struct json_write *w, struct bytes backup)
 	write_u64(w, "BackupSizeBytes", op_recovery_u64(backup, "Bytes"));
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
+	pjson_write_member(w, backup, "Lost", "FailureMessage");
 	api_answer_time(w, "BackupCreationDateTime", created);
 	if (bytes_is(op_recovery_s(backup, "Type"), "SYSTEM"))
 		api_answer_time(w, "BackupExpiryDateTime", created + SYSTEM_DAYS * 86400 * (uint64_t)1000000);
@@ -207,12 +218,23 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 
 void op_backup_describe(struct api_req *q)
 {
-	api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
+	if (op_backup_named(q))
+		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
+}
+
+/* An autoadmin of an earlier version refuses the question. */
+static void to_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	if (result == RESULT_OK && m->body.n > 0)
+		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", (int)m->body.n, (const char *)m->body.p);
+	else
+		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
 }
 
 void op_backup_delete(struct api_req *q)
 {
-	api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
+	if (op_backup_named(q))
+		api_admin(q, "restored-from", BYTES_NONE, q->m[API_BACKUP_ARN].s, 0, to_delete);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */
@@ -264,6 +286,10 @@ void op_backup_list(struct api_req *q)
 	struct bytes table = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
 
+	if (q->m[API_TIME_LOWER].given && q->m[API_TIME_UPPER].given && q->m[API_TIME_LOWER].i > q->m[API_TIME_UPPER].i) {
+		api_refuse(q, RESULT_INVALID, "TimeRangeLowerBound must not be later than TimeRangeUpperBound");
+		return;
+	}
 	item_build_reset(b);
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT("Type")), item_build_s(b, q->m[API_BACKUP_TYPE].given ? q->m[API_BACKUP_TYPE].s : BYTES_LIT("USER"));

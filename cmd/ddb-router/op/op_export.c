@@ -204,9 +204,11 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	struct bytes definition = buf_view(&op_table_spec_of(q)->old);
 	struct op_recovery r = op_recovery_of(definition);
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
-	uint64_t time = (uint64_t)q->m[API_EXPORT_TIME].i;
+	uint64_t time = op_recovery_time(&w, (uint64_t)q->m[API_EXPORT_TIME].i);
 	struct buf wrong = { 0 };
 
+	q->m[API_EXPORT_TIME].i = (int64_t)time;
+	q->m[API_EXPORT_FROM].i = (int64_t)op_recovery_time(&w, (uint64_t)q->m[API_EXPORT_FROM].i);
 	if (result != RESULT_OK) {
 		api_fail(q, result, m->text);
 		return;

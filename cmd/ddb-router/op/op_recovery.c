@@ -9,9 +9,13 @@
 #include "clock.h"
 #include "define.h"
 #include "op_table_settings.h"
+#include "pause.h"
 
 #define SECOND ((uint64_t)1000000)
 #define DAY (86400 * SECOND)
+#define LOOK_MS 20                               /* whether the first snapshot is there */
+#define FIRST_MS 8000                            /* so long UpdateContinuousBackups waits for it */
+#define ANSWER_MS 2000                           /* kept of the request's time */
 
 const uint8_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
@@ -71,6 +75,25 @@ struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct
 	return w.earliest <= w.latest ? w : (struct op_recovery_window){ .latest = 0 };
 }
 
+uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked)
+{
+	return asked < w->earliest && asked >= w->earliest / SECOND * SECOND ? w->earliest : asked;
+}
+
+void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
+                     void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+{
+	struct item_build *b = &q->item;
+
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, op_recovery_u64(definition, "Id"));
+	if (first != NULL)
+		item_build_name(b, BYTES_LIT("First")), item_build_s(b, bytes_str(first));
+	item_build_close(b);
+	api_archive(q, "window", op_recovery_s(definition, "TableName"), item_build_view(b), 0, done);
+}
+
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
 {
 	if (result != RESULT_NO_TABLE)
@@ -89,14 +112,6 @@ bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definitio
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
-/* Many clients send times back without the fraction.  What is left must not be too early. */
-static uint64_t whole(const struct op_recovery_window *w)
-{
-	uint64_t up = (w->earliest + SECOND - 1) / SECOND * SECOND;
-
-	return up <= w->latest ? up : w->earliest;
-}
-
 static void answer(struct api_req *q, const struct op_recovery *r, const struct op_recovery_window *window)
 {
 	struct json_write *w = api_begin(q);
@@ -114,7 +129,7 @@ static void answer(struct api_req *q, const struct op_recovery *r, const struct 
 		json_write_u64(w, r->days);
 	}
 	if (window != NULL) {
-		api_answer_time(w, "EarliestRestorableDateTime", whole(window));
+		api_answer_time(w, "EarliestRestorableDateTime", window->earliest);
 		api_answer_time(w, "LatestRestorableDateTime", window->latest);
 	}
 	json_write_object_end(w);
@@ -122,18 +137,17 @@ static void answer(struct api_req *q, const struct op_recovery *r, const struct 
 	api_end(q);
 }
 
-/* As long as nothing is archived, both times are that at which recovery was enabled.  If ddb-archive does not say, they are left out. */
+/* While nothing is archived, or ddb-archive does not say, the times are left out: each that is announced can be restored. */
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_recovery r = op_recovery_of(buf_view(&op_table_spec_of(q)->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 
-	if (w.latest == 0)
-		w.earliest = w.latest = r.since;
-	answer(q, &r, result == RESULT_OK ? &w : NULL);
+	answer(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
 }
 
-static void show(struct api_req *q, struct bytes definition)
+static void show_after(struct api_req *q, struct bytes definition, const char *first,
+                       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct op_recovery r = op_recovery_of(definition);
 
@@ -143,7 +157,12 @@ static void show(struct api_req *q, struct bytes definition)
 	}
 	buf_clear(&op_table_spec_of(q)->old);
 	buf_bytes(&op_table_spec_of(q)->old, definition);
-	api_archive(q, "window", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, looked);
+	op_recovery_ask(q, definition, first, done);
+}
+
+static void show(struct api_req *q, struct bytes definition)
+{
+	show_after(q, definition, NULL, looked);
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -196,11 +215,38 @@ static enum result change(struct api_req *q, struct bytes definition)
 	return RESULT_OK;
 }
 
+static void look(void *arg);
+
+/* The archive begins with a snapshot, which is waited for.  That of a large table takes too long. */
+static void begun(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct op_table_spec *s = op_table_spec_of(q);
+	struct op_recovery r = op_recovery_of(buf_view(&s->old));
+
+	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 && clock_ms() < s->wait_until_ms)
+		pause_for(q->r->loop, LOOK_MS, look, q);
+	else
+		looked(q, result, m);
+}
+
+static void look(void *arg)
+{
+	op_recovery_ask(arg, buf_view(&op_table_spec_of(arg)->old), NULL, begun);
+}
+
+static void begin(struct api_req *q, struct bytes definition)
+{
+	uint64_t until_ms = clock_ms() + FIRST_MS;
+
+	op_table_spec_of(q)->wait_until_ms = until_ms + ANSWER_MS < q->deadline_ms ? until_ms : q->deadline_ms - ANSWER_MS;
+	show_after(q, definition, "push", begun);
+}
+
 /* Recovery that nobody takes care of must fail now, and not on the day when a restore is needed. */
 static void reached(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		op_table_edit(q, q->m[API_TABLE_NAME].s, change, show);
+		op_table_edit(q, q->m[API_TABLE_NAME].s, change, begin);
 	else
 		api_fail(q, result, m->text);
 }
@@ -215,7 +261,7 @@ static void to_update(struct api_req *q, enum result result, const struct msg_ad
 		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later", (int)name.n,
 		           (const char *)name.p);
 	else if (op_table_spec_of(q)->recovery)
-		api_archive(q, "window", name, BYTES_NONE, 0, reached);
+		op_recovery_ask(q, m->body, "probe", reached);
 	else
 		op_table_edit(q, name, change, show);
 }

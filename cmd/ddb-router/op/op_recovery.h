@@ -25,6 +25,11 @@ struct op_recovery op_recovery_of(struct bytes definition);
  *   archived  what ddb-archive answers to `window`
  */
 struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct bytes archived, uint64_t now);
+/* Clients send the earliest time back without a part of its fraction.  Such a time means the earliest; any other is returned as it is. */
+uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked);
+/* Ask ddb-archive for the window of the table with this definition.  first: NULL, or what it is to do before (cmd/ddb-archive/agent.h). */
+void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
+                     void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 
 /* Did autoadmin answer with the definition of this table?  If not, q has been answered, with TableNotFoundException if there is none. */
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m);

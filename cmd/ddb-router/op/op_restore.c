@@ -35,10 +35,25 @@ static bool is_supported(struct api_req *q)
 	return supported;
 }
 
+static void taken(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct bytes name = q->m[API_TARGET_TABLE].s;
+
+	if (result == RESULT_OK && item_check(m->body) && bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
+		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being created or restored: %.*s", (int)name.n, (const char *)name.p);
+	else
+		api_fail(q, RESULT_TABLE_EXISTS, buf_view(&q->failed));
+}
+
 static void restored(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
+	if (result == RESULT_TABLE_EXISTS) {
+		buf_bytes(&q->failed, m->text);
+		api_admin(q, "describe", q->m[API_TARGET_TABLE].s, BYTES_NONE, 0, taken);
+		return;
+	}
 	if (!op_backup_given(q, result, m))
 		return;
 	w = api_begin(q);
@@ -60,6 +75,8 @@ static void restore(struct api_req *q, struct bytes source, const char *from, st
 		item_build_item(b);
 		item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, item_build_view(&definition));
 		item_build_name(b, bytes_str(from)), item_build_s(b, name);
+		if (!q->m[API_BACKUP_ARN].given)
+			item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, op_recovery_u64(source, "Id"));
 		if (time > 0)
 			item_build_name(b, BYTES_LIT("Time")), item_build_u64(b, time);
 		item_build_close(b);
@@ -78,7 +95,7 @@ static void found(struct api_req *q, enum result result, const struct msg_admin_
 
 void op_restore_backup(struct api_req *q)
 {
-	if (is_supported(q))
+	if (is_supported(q) && op_backup_named(q))
 		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, found);
 }
 
@@ -89,11 +106,11 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct op_recovery r = op_recovery_of(buf_view(&s->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
-	uint64_t time = (uint64_t)q->m[API_RESTORE_TIME].i;
+	uint64_t time = op_recovery_time(&w, (uint64_t)q->m[API_RESTORE_TIME].i);
 
 	if (result != RESULT_OK)
 		api_fail(q, result, m->text);
-	else if (time < w.earliest || time > w.latest)
+	else if (w.latest == 0 || time < w.earliest || time > w.latest)
 		api_refuse(q, RESULT_RESTORE_TIME, "An invalid restore time was specified. RestoreDateTime must be between "
 		           "EarliestRestorableDateTime and LatestRestorableDateTime.");
 	else
@@ -112,7 +129,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 	}
 	buf_clear(&s->old);
 	buf_bytes(&s->old, m->body);
-	api_archive(q, "window", s->name, BYTES_NONE, 0, looked);
+	op_recovery_ask(q, m->body, NULL, looked);
 }
 
 /* What is wrong with the source or the time; NULL: nothing. */
@@ -123,8 +140,8 @@ static const char *mistake(const struct api_req *q)
 
 	if (!name->given && !arn->given)
 		return "One of SourceTableName and SourceTableArn must be specified";
-	if (name->given && arn->given && !bytes_eq(name->s, api_table_name(arn->s)))
-		return "SourceTableName and SourceTableArn must name the same table";
+	if (name->given && arn->given)
+		return "Only one of SourceTableName and SourceTableArn can be specified";
 	if (latest && time)
 		return "RestoreDateTime cannot be specified when UseLatestRestorableTime is true";
 	return latest || time ? NULL : "One of RestoreDateTime and UseLatestRestorableTime must be specified";

@@ -142,7 +142,8 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 	struct op_table_settings was = op_table_settings_of_index(d->source, index, d->now_ms);
 	struct op_index_spec x = asked != NULL ? *asked : (struct op_index_spec){ .name = op_recovery_s(index, "IndexName") };
 
-	x.t = merge(d, &x.t, &was);
+	if (asked == NULL || d->on_demand)
+		x.t = merge(d, &x.t, &was);      /* a provisioned index that is named needs its throughput, as in CreateTable */
 	if (d->err->n == 0)
 		op_index_test_throughput(&x, d->on_demand, d->err);
 	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));

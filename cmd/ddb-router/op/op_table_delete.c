@@ -74,11 +74,16 @@ static void look(void *arg);
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
+	struct bytes lost;
 
 	if (!op_backup_given(q, result, m))
 		return;
+	lost = op_recovery_s(m->body, "Lost");
 	if (bytes_is(op_recovery_s(m->body, "Status"), "AVAILABLE"))
 		delete(q);
+	else if (lost.n > 0)
+		api_refuse(q, RESULT_NO_BACKUPS, "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery off to delete "
+		           "it without one", (int)lost.n, (const char *)lost.p);
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
 		pause_for(q->r->loop, LOOK_MS, look, q);
 	else

@@ -27,6 +27,7 @@ struct op_table_spec {
 	struct bytes ttl_attribute;
 	bool recovery_given, recovery;           /* PointInTimeRecoveryEnabled */
 	struct op_table_number recovery_days;
+	uint64_t wait_until_ms;                  /* for the first snapshot */
 	size_t replica_updates;
 	struct buf old;                          /* op_table_update's: the definition that it changes; or one that is wanted later */
 	struct bytes name;                       /* from here on op_table_edit's */

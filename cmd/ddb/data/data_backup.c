@@ -71,6 +71,13 @@ static int wait_for(struct data *d, const char *arn)
 		data_member(buf_view(&d->answer.body), "BackupDescription", &description);
 		status = member(description, "BackupDetails", "BackupStatus");
 		made = strcmp(status, "CREATING") != 0;
+		if (code == 0 && strcmp(status, "DELETED") == 0) {
+			char *why = member(description, "BackupDetails", "FailureMessage");
+
+			log_err("table %s: the backup has failed: %s", d->table, why[0] != '\0' ? why : "it was deleted");
+			free(why);
+			code = DDB_EXIT_NEGATIVE;
+		}
 		free(status);
 		if (code == 0 && !made && clock_ms() >= end) {
 			log_err("%s: still CREATING", arn);
@@ -104,7 +111,7 @@ static int create(struct data *d, const char *name, bool wait)
 
 /* --- all of them -------------------------------------------------------------------------------------------------- */
 
-static void add_line(struct libscols_table *t, struct bytes summary)
+static void add_line(void *t, struct bytes summary)
 {
 	static const char *const members[] = { "TableName", "BackupName", NULL, "BackupSizeBytes", "BackupStatus", "BackupArn" };
 	struct libscols_line *line = scols_table_new_line(t, NULL);
@@ -122,13 +129,17 @@ static void add_line(struct libscols_table *t, struct bytes summary)
 }
 
 /* One page.  *last: the ARN behind which the next one begins, to be freed; NULL: there is none. */
-static int list_page(struct data *d, struct libscols_table *t, char **last)
+static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary), void *arg)
 {
 	struct bytes list, summary;
 	struct json_read r;
 	int code;
 
 	data_begin(d);
+	if (type != NULL) {
+		json_write_name(&d->w, "BackupType");
+		json_write_str(&d->w, type);
+	}
 	if (*last != NULL) {
 		json_write_name(&d->w, "ExclusiveStartBackupArn");
 		json_write_str(&d->w, *last);
@@ -141,26 +152,68 @@ static int list_page(struct data *d, struct libscols_table *t, char **last)
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
-		add_line(t, summary);
+		each(arg, summary);
 	json_read_fini(&r);
 	if (data_member(buf_view(&d->answer.body), "LastEvaluatedBackupArn", &list))
 		*last = data_text(list);
 	return 0;
 }
 
+/* type: NULL for those that users have made. */
+static int list_all(struct data *d, const char *type, void (*each)(void *arg, struct bytes summary), void *arg)
+{
+	char *last = NULL;
+	int code;
+
+	do {
+		code = list_page(d, type, &last, each, arg);
+	} while (code == 0 && last != NULL);
+	free(last);
+	return code;
+}
+
+struct newest {
+	char *arn;                               /* of those that are AVAILABLE */
+	double created, created_other;           /* of that one, and of the newest that is not */
+};
+
+static void keep_newest(void *arg, struct bytes summary)
+{
+	char *status = member(summary, "BackupStatus", NULL), *text = member(summary, "BackupCreationDateTime", NULL);
+	double created = strtod(text, NULL);
+	struct newest *n = arg;
+
+	if (strcmp(status, "AVAILABLE") != 0) {
+		n->created_other = created > n->created_other ? created : n->created_other;
+	} else if (created >= n->created) {
+		free(n->arn);
+		n->arn = member(summary, "BackupArn", NULL);
+		n->created = created;
+	}
+	free(status);
+	free(text);
+}
+
+int data_backup_newest(struct data *d, char **arn)
+{
+	struct newest n = { .arn = NULL };
+	int code = list_all(d, "ALL", keep_newest, &n);
+
+	if (code == 0 && n.created_other > n.created)
+		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
+	*arn = n.arn;
+	return code;
+}
+
 static int list(struct data *d)
 {
 	static const char *const titles[] = { "TABLE", "NAME", "CREATED", "BYTES", "STATUS", "ARN" };
 	struct libscols_table *t = grid_new();
-	char *last = NULL;
 	int code;
 
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
-	do {
-		code = list_page(d, t, &last);
-	} while (code == 0 && last != NULL);
-	free(last);
+	code = list_all(d, NULL, add_line, t);
 	grid_put(t, &d->out);
 	return code;
 }

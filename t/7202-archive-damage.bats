@@ -1,0 +1,200 @@
+#!/usr/bin/env bats
+# Objects of the archive are damaged or missing, or the archive cannot be used: what is mended, and what whoever asks is told.
+load helpers
+shared_cluster
+
+# Sets TABLE, and DIR to its directory in the archive.  Its item 1 has v = 0 in a snapshot, and ARN is a backup of that.
+backed_up() { # TABLE
+	TABLE=$1
+	ddb create "$TABLE" --key id
+	ddb put "$TABLE" '{"id":"1","v":0}'
+	ARN=$(ddb backup "$TABLE")
+	DIR=$(printf '%s\n' "$DDB_HOME"/archive/*/t/* | tail -n 1)
+}
+
+# One more segment.
+write() { # V
+	ddb put "$TABLE" "{\"id\":\"1\",\"v\":$1}"
+	ddb-archive push "$TABLE"
+}
+
+damage() { # FILE...
+	local file
+	for file; do
+		printf XXXX | dd of="$file" bs=1 seek=40 conv=notrunc status=none
+	done
+}
+
+# The segment that write made so many times before the last.
+segment() { # BACK
+	find "$DIR" -path '*/log/*' -type f | sort | tail -n $(($1 + 1)) | head -n 1
+}
+
+state() { # ARN
+	ddb call DescribeBackup "{\"BackupArn\":\"$1\"}" | jq -r .BackupDescription.BackupDetails.BackupStatus
+}
+
+restores() { # ARN V
+	local copy=$TABLE-$((++COPIES))
+	ddb restore "$1" --as "$copy"
+	assert_equal "$(ddb get "$copy" 1 --consistent | jq .v)" "$2"
+}
+
+gaps() {
+	ddb-archive list --gaps --json "$TABLE"
+}
+
+has_gap() {
+	gaps | grep .
+}
+
+has_event() { # TEXT
+	ddb events | grep -F "$1"
+}
+
+@test "damage: a definition, and a snapshot after which nothing was written, are written again" {
+	backed_up idle
+	damage "$DIR"/def/* "$DIR"/g/*/snap/*/00000000
+	restores "$(ddb backup idle)" 0
+	restores "$ARN" 0
+	run -0 gaps
+	assert_output ''
+	ddb-archive verify idle
+}
+
+@test "damage: a restore that fails tells why, and its backup is not AVAILABLE until the object is back" {
+	local part
+	backed_up rotten
+	ddb drop rotten --yes
+	part=$(find "$DIR" -name 00000000)
+	cp "$part" "$BATS_TEST_TMPDIR/sound"
+	damage "$part"
+	run -1 ddb restore "$ARN" --as never
+	assert_output --regexp 'restore of table never has failed.*/00000000 is damaged'
+	run -1 ddb call DescribeTable '{"TableName":"never"}'
+	assert_output --partial '/00000000 is damaged'
+	wait_for has_event 'table never: the restore has failed'
+	assert_equal "$(state "$ARN")" DELETED
+	run -1 ddb restore "$ARN" --as never
+	assert_output --regexp 'The backup cannot be restored: .*/00000000 is damaged'
+	run -1 ddb-archive mend --backups rotten
+	cp "$BATS_TEST_TMPDIR/sound" "$part"
+	ddb-archive mend --backups rotten
+	assert_equal "$(state "$ARN")" AVAILABLE
+	restores "$ARN" 0
+}
+
+# bats test_tags=long
+@test "damage: a backup behind a damaged or missing segment can be restored, and the lost times are told" {
+	local how lost sound from
+	for how in damage rm; do
+		backed_up "after-$how"
+		write 1
+		sound=$(ddb backup "$TABLE")
+		write 2
+		write 3
+		write 4
+		"$how" "$(segment 1)"
+		lost=$(ddb-archive list --json "$TABLE" | jq -r .to)
+		restores "$(ddb backup "$TABLE")" 4
+		restores "$sound" 1
+		wait_for has_event "table $TABLE, partition"
+		from=$(gaps | jq -r .from)
+		run -0 ddb-archive restore "$TABLE" --print --to-time "$from"
+		assert_output --partial '"v":{"N":"1"}'
+		refute ddb-archive restore "$TABLE" --print --to-time "$lost"
+		assert_equal "$(ddb-archive list --json "$TABLE" | jq .from)" "$(gaps | jq .to)"
+	done
+}
+
+# bats test_tags=long
+@test "damage: a snapshot with a missing part or a damaged end is replaced, and backups that need it are DELETED" {
+	backed_up part
+	write 1
+	rm "$DIR"/g/*/snap/*/00000000
+	restores "$(ddb backup part)" 1
+	assert_equal "$(state "$ARN")" DELETED
+	backed_up end
+	damage "$DIR"/g/*/snap/*/end
+	restores "$(ddb backup end)" 0
+	assert_equal "$(state "$ARN")" DELETED
+	has_gap
+}
+
+# bats test_tags=long
+@test "damage: the agent mends a table with recovery by itself" {
+	unset TEMP
+	daemon_options ddb-archive
+	# shellcheck disable=SC2016
+	sed -i 's/^exec/[ "$1" != agent ] || set -- "$@" --mend-every 1s\nexec/' "$TEMP/with-options/ddb-archive"
+	OWN_CLUSTER=yes cluster_start
+	export OWN_CLUSTER=yes
+	backed_up followed
+	ddb recovery followed on
+	write 1
+	damage "$DIR"/g/*/snap/*/00000000
+	wait_for has_gap
+	restores followed 1
+}
+
+@test "archive: one that cannot be written is named at once, with the remedy" {
+	local command
+	own_cluster
+	ddb create tab --key id
+	rm -rf "$DDB_HOME/archive"
+	touch "$DDB_HOME/archive"                        # root may write to a read-only directory
+	for command in 'backup tab' 'recovery tab on'; do
+		# shellcheck disable=SC2086
+		run -4 ddb $command
+		assert_output --regexp 'ContinuousBackupsUnavailableException: The archive cannot be used: .*Not a directory.*name another archive'
+		refute_output --partial 'may have happened'
+	done
+}
+
+# Called where $TEMP/small is a small disk, in a mount namespace of its own.
+restore_on_full_disk() {
+	mount -t tmpfs -o size=300m none "$TEMP/small"
+	mkdir "$DDB_HOME" "$TEMP/log" "$TEMP/archive"
+	ln -s "$TEMP/log" "$TEMP/archive" "$DDB_HOME"
+	DDB_FAULT=restore.fill:delay=5s ddb up -d --port 0 3>&-
+	trap 'ddb down' EXIT
+	eval "$(ddb env)"
+	ddb create tab --key id
+	ddb put tab '{"id":"1"}'
+	ddb backup tab
+	ddb restore tab --as copy --no-wait
+	refute cat /dev/zero >"$DDB_HOME/filler"
+	wait_for is_refused 'the disks are full' ddb desc copy
+	refute ddb restore tab --as other 2>"$TEMP/why"
+	grep -i 'disks are full' "$TEMP/why"
+	[ "$(ddb tables)" = tab ]
+}
+
+is_refused() { # TEXT COMMAND...
+	"${@:2}" 2>&1 | grep -F "$1"
+}
+
+# bats test_tags=long
+@test "restore: on a full disk it fails, says so, and leaves no table" {
+	need_root
+	unshare -m true 2>/dev/null || skip "needs to mount"
+	mkdir "$BATS_TEST_TMPDIR/small"
+	export -f restore_on_full_disk is_refused wait_for refute
+	TEMP=$BATS_TEST_TMPDIR DDB_HOME=$BATS_TEST_TMPDIR/small/home WAIT_SECONDS=$WAIT_SECONDS unshare -m bash -ec restore_on_full_disk
+}
+
+@test "restore: while it is under way, its backup and its name are in use, and dropping its table ends it" {
+	local lock
+	backed_up slow
+	exec {lock}>"$DDB_HOME/run/restore-held.lock"    # as if another process filled the table
+	flock "$lock"
+	ddb restore "$ARN" --as held --no-wait
+	run -1 ddb restore "$ARN" --as held
+	assert_output --partial TableInUseException
+	run -1 ddb backup --delete "$ARN"
+	assert_output --partial 'BackupInUseException: Backup is being used to restore table: held'
+	ddb drop held --yes
+	exec {lock}>&-
+	run -1 ddb desc held
+	ddb backup --delete "$ARN"
+}
