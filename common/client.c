@@ -282,7 +282,7 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 
 	snprintf(target, sizeof target, "%s%s", strchr(op, '.') != NULL ? "" : "DynamoDB_20120810.", op);
 	for (a->attempts = 1;; a->attempts++) {
-		uint64_t now = clock_ms(), wait;
+		uint64_t now = clock_ms(), began = now, wait;
 		bool tls;
 		enum client_http_end how =
 			attempt(c, target, body, end < now + ATTEMPT_MS_MAX ? end : now + ATTEMPT_MS_MAX, &tls);
@@ -295,7 +295,8 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 		if (c->raw.refused && a->status == 0 && is_hopeless(c, now - start))
 			break;
 		wait = pause_ms(a->attempts);
-		if (now + wait >= end)
+		/* An attempt that the timeout cuts short would hide the reason that the server has given. */
+		if (now + wait + (a->status != 0 ? now - began : 0) >= end)
 			break;
 		log_debug("%s: attempt %u: %s %s; again in %u ms", op, a->attempts, a->type, a->message, (unsigned)wait);
 		nanosleep(&(struct timespec){ (time_t)(wait / 1000), (long)(wait % 1000) * 1000000 }, NULL);

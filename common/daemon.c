@@ -259,3 +259,17 @@ struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs 
 	net_expect(p, role);
 	return p;
 }
+
+bool daemon_spans_hosts(const char *home, const struct cluster *c)
+{
+	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->router, &c->gac };
+
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (!daemon_is_here(home, c->nodes[i].addr))
+			return true;
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		for (size_t k = 0; k < kinds[i]->n; k++)
+			if (!daemon_is_here(home, kinds[i]->v[k]))
+				return true;
+	return false;
+}

@@ -85,6 +85,7 @@ void daemon_close(struct daemon *d);
 char *daemon_addr(const struct daemon *d, const char *addr);
 /* Can a process of this host listen at this address of the home's cluster file?  False after saying why, if its name is not known. */
 bool daemon_is_here(const char *home, const char *addr);
+bool daemon_spans_hosts(const char *home, const struct cluster *c);      /* is one of its addresses not here? */
 /* Of the addresses of a kind of process the first at which this host can listen, else the first; NULL if there is none. */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*

@@ -368,7 +368,10 @@ void api_again(struct api_req *q);
  */
 void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
-/* The same for ddb-archive (cmd/ddb-archive/agent.h).  If nobody answers for 2 s, the result is UNAVAILABLE, and m has a text. */
+/*
+ * The same for ddb-archive (cmd/ddb-archive/agent.h).  If nobody answers for 2 s, the result is UNAVAILABLE, and m has a text;
+ * in a cluster without an archive it is NO_BACKUPS, at once.
+ */
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 

@@ -17,6 +17,7 @@ struct admin {
 	struct net_peer *peer;
 	uint64_t by_ms;                          /* until then it is asked again */
 	const char *missing;                     /* what to say if it never answers; NULL: the usual text */
+	enum result unanswered;                  /* the result then */
 	const char *verb;
 	struct bytes name, body;                 /* owned */
 	uint32_t limit;
@@ -29,7 +30,7 @@ static void finish(struct admin *x, enum result result, const struct msg_admin_d
 {
 	struct msg_admin_done none = { .result = (uint16_t)result };
 
-	if (result == RESULT_UNAVAILABLE && x->missing != NULL)
+	if (result == x->unanswered && x->missing != NULL)
 		none.text = bytes_str(x->missing);
 	x->done(x->q, result, m != NULL ? m : &none);
 	free((void *)x->name.p);
@@ -40,7 +41,7 @@ static void finish(struct admin *x, enum result result, const struct msg_admin_d
 static void later(struct admin *x)
 {
 	if (clock_ms() + RETRY_MS >= x->by_ms)
-		finish(x, RESULT_UNAVAILABLE, NULL);
+		finish(x, x->unanswered, NULL);
 	else
 		pause_for(x->q->r->loop, RETRY_MS, ask, x);
 }
@@ -85,6 +86,7 @@ static struct admin *begin(struct api_req *q, const char *verb, struct bytes nam
 	x->q = q;
 	x->peer = q->r->autoadmin;
 	x->by_ms = q->deadline_ms;
+	x->unanswered = RESULT_UNAVAILABLE;
 	x->verb = verb;
 	x->name = bytes_copy(name);
 	x->body = bytes_copy(body);
@@ -107,6 +109,13 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 
 	x->peer = q->r->archive;
 	x->by_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms;
-	x->missing = "Backups, restores, exports and imports are unavailable, because ddb-archive does not answer";
+	x->missing = "Backups, restores, exports and imports are unavailable, because ddb-archive does not answer. "
+		"Its log, log/archive.log in the home, says why";
+	if (q->r->no_archive) {
+		x->by_ms = 0;
+		x->unanswered = RESULT_NO_BACKUPS;
+		x->missing = "This cluster has no archive for backups, restores, exports and imports. On several hosts it needs a bucket: add the line "
+			"\"archive s3://BUCKET\" to the cluster file of each host, and start ddb again; see ddb-cluster(7)";
+	}
 	ask(x);
 }

@@ -200,6 +200,7 @@ static int serve(void)
 	route_init(&router);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
+	router.no_archive = d.cluster.archive.url == NULL && daemon_spans_hosts(d.home, &d.cluster);
 	router.archive = listen_dial(&d, &archive, NET_TOOL, "archive");
 	if (router.memds == NULL || router.autoadmin == NULL || router.archive == NULL || !open_api())
 		return DDB_EXIT_USAGE;

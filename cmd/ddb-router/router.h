@@ -44,6 +44,7 @@ struct router {
 	uv_loop_t *loop;
 	struct net *net;
 	struct net_peer *memds, *autoadmin, *archive;
+	bool no_archive;                         /* the cluster has none, so `ddb up` starts no agent */
 	struct route_table *tables;              /* the cache, by name */
 	struct route_node node[ROUTER_NODES_MAX];
 	size_t nnodes;

@@ -26,15 +26,13 @@ bool up_hosts_here(const struct up *u, const struct cluster_addrs *a)
 int up_hosts_find(struct up *u)
 {
 	const struct cluster_addrs *kinds[] = { &u->cluster.memds, &u->cluster.autoadmin, &u->cluster.router, &u->cluster.gac };
-	size_t here = 0, all = u->cluster.nodes_n;
+	size_t here = 0;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
 		here += count_here(u, kinds[i]);
-		all += kinds[i]->n;
-	}
-	u->hosts = here < all;
+	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
 	u->router = up_hosts_here(u, &u->cluster.router);
 	if (here > 0)
 		return 0;
