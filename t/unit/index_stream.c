@@ -579,6 +579,28 @@ TEST(an_index_that_is_gone_holds_nothing_up)
 	stop();
 }
 
+/* The second change waits for 3 s behind the first, while all clocks are set.  Then its own batch is held up. */
+TEST(the_age_of_a_change_does_not_depend_on_wall_clocks)
+{
+	for (int sign = -1; sign <= 1; sign += 2) {
+		start(3);
+		create_index(&by_a, 2, 3);
+		set_indexes(1, &by_a, 1);
+		run(20000000);
+		w.fate = keep_feeds;
+		put("k", "x", NULL);
+		run(1000000);
+		put("l", "y", NULL);
+		w.wall_off = sign * 3600000000;
+		run(3000000);
+		STAILQ_CONCAT(&w.way, &w.kept);
+		run(100000);
+		CHECK(lag() > 3000000 && lag() < 3300000);
+		w.fate = NULL;
+		stop();
+	}
+}
+
 TEST(writes_wait_for_an_index_that_is_far_behind)
 {
 	start(3);
@@ -747,5 +769,6 @@ X(a_router_that_waits_is_sent_to_the_next_leader)
 X(a_leader_that_leaves_leaves_the_rest_to_the_next)
 X(an_index_that_is_gone_holds_nothing_up)
 X(groups_may_go_while_others_talk_to_them)
+X(the_age_of_a_change_does_not_depend_on_wall_clocks)
 X(writes_wait_for_an_index_that_is_far_behind)
 X(what_is_kept_for_a_node_that_is_down_is_bounded) X(gaps_and_nonsense_are_not_taken))

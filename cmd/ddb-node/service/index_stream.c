@@ -1,5 +1,6 @@
 /* The source: sends outbox rows to the index groups. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "change.h"
 #include "index_stream_impl.h"
@@ -9,6 +10,9 @@
 #include "tx_impl.h"
 
 #define TRIES_MAX 3                              /* the time between two tries doubles so often */
+#define MARK_US 1000u                            /* an outbox row's age is known to within that, */
+#define MARK_PARTS 32u                           /* or to within this part of the oldest row's */
+#define MARKS_MAX 1024u
 
 struct index_stream *index_stream_new(void)
 {
@@ -46,6 +50,9 @@ static void drop_batch(struct index_stream *f)
 static void forget(struct index_stream *f)
 {
 	f->ballot = f->done = f->due = f->looked = f->end_due = f->spent_until = 0;
+	free(f->mark);
+	f->mark = NULL;
+	f->nmarks = 0;
 	drop_batch(f);
 	drop_targets(f);
 	index_stream_take_forget(f);
@@ -84,6 +91,14 @@ struct index_stream *index_stream_leading(struct node *n, struct group *g)
 	return f;
 }
 
+static void mark(struct index_stream *f, uint64_t time, uint64_t now)
+{
+	if (f->nmarks == MARKS_MAX || (f->nmarks > 0 && now < f->mark[f->nmarks - 1].at + MARK_US + (now - f->mark[0].at) / MARK_PARTS))
+		return;
+	f->mark = mem_resize(f->mark, (f->nmarks + 1) * sizeof *f->mark);
+	f->mark[f->nmarks++] = (struct mark){ time, now };
+}
+
 /* A new leader reads the outbox once.  Of later outbox rows it hears here. */
 void index_stream_row(struct node *n, struct group *g, uint64_t slot, uint64_t time)
 {
@@ -91,9 +106,13 @@ void index_stream_row(struct node *n, struct group *g, uint64_t slot, uint64_t t
 
 	f->written = slot;
 	f->newest = time;
-	if (!f->some)
+	if (!f->some) {
 		f->since = turn_now(n);
+		f->nmarks = 0;
+	}
 	f->some = true;
+	if (f->ballot != 0)
+		mark(f, time, turn_now(n));
 }
 
 bool index_stream_knows(struct node *n, struct group *g, uint64_t time)
@@ -306,12 +325,18 @@ static void tell_all(struct node *n, struct group *g, struct index_stream *f)
 	}
 }
 
-/* When the wait of an outbox row began.  Time without a leader does not count, because nobody could send. */
-static uint64_t waiting_since(struct node *n, const struct index_stream *f, uint64_t time)
+/* When the wait of the oldest outbox row began; older marks go.  Time without a leader does not count, because nobody could send. */
+static uint64_t waiting_since(struct index_stream *f, uint64_t time)
 {
-	uint64_t wall = turn_wall_us(n), age = wall > time ? wall - time : 0;
+	size_t i = 0;
 
-	return age < turn_now(n) - f->led ? turn_now(n) - age : f->led;
+	if (f->nmarks == 0 || time < f->mark[0].time)
+		return f->led;
+	while (i + 1 < f->nmarks && f->mark[i + 1].time <= time)
+		i++;
+	f->nmarks -= i;
+	memmove(f->mark, f->mark + i, f->nmarks * sizeof *f->mark);
+	return f->mark[0].at;
 }
 
 /* How long to gather changes.  Many cost less together; with few the batch leaves at once, because users expect fresh indexes. */
@@ -334,7 +359,7 @@ static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 		f->since = turn_now(n);
 		return;
 	}
-	f->since = waiting_since(n, f, f->batch->time[0]);
+	f->since = waiting_since(f, f->batch->time[0]);
 	tell_all(n, g, f);
 }
 

@@ -45,12 +45,19 @@ struct elder {                                   /* a group that had some of our
 	bool done;                               /* all global indexes have that */
 };
 
+struct mark {                                    /* entries' times say nothing of an age, because wall clocks step */
+	uint64_t time;                           /* outbox rows from this time on */
+	uint64_t at;                             /* were written then or later, by the monotonic clock */
+};
+
 struct index_stream {
 	uint64_t written;                        /* the newest entry that writes an outbox row */
 	uint64_t newest;                         /* the time of that row */
 	uint64_t ballot;                         /* the fields below hold for this leadership alone; 0 = none */
 	bool some;                               /* the outbox may have rows */
 	uint64_t led, since;                     /* when the leadership began; since when the oldest outbox row has been waiting */
+	struct mark *mark;                       /* ascending */
+	size_t nmarks;
 	uint64_t due;                            /* when the next batch may begin */
 	uint64_t looked;                         /* the outbox was empty as of this slot */
 	uint64_t end_due;                        /* when to try again to delete the outbox rows of this batch */
