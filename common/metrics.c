@@ -139,7 +139,10 @@ void metrics_print(const struct metrics_row *rows, size_t n, struct buf *out)
 			break;
 		case METRICS_TYPE_CALL:
 			put_name(out, r, "", NULL);
-			buf_fmt(out, "%" PRId64 "\n", r->of.call(r->arg));
+			if (r->unit == METRICS_US)
+				buf_fmt(out, "%.6f\n", (double)r->of.call(r->arg) / 1e6);
+			else
+				buf_fmt(out, "%" PRId64 "\n", r->of.call(r->arg));
 			break;
 		case METRICS_TYPE_HIST:
 			print_hist(r, out);

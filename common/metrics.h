@@ -90,6 +90,8 @@ struct metrics_row {
 	{ METRICS_TYPE_HIST, name, labels, help, { .hist = value }, NULL, unit }
 #define METRICS_CALL(name, labels, help, fn, arg) \
 	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_ONE }
+#define METRICS_CALL_TIME(name, labels, help, fn, arg)  /* fn returns microseconds */ \
+	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_US }
 
 void metrics_print(const struct metrics_row *rows, size_t n, struct buf *out);
 

@@ -40,6 +40,7 @@ enum msg_clock_verdict {
 	MSG_CLOCK_GOOD,          /* the node's wall clock agrees with the majority's, or it knows no other one */
 	MSG_CLOCK_FAR,           /* a majority agrees on another time */
 	MSG_CLOCK_NO_MAJORITY,
+	MSG_CLOCK_UNSETTLED,     /* only in clock_state: the verdict may be about to change */
 };
 enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
 

@@ -56,6 +56,33 @@ active() { # autoadmin|second
 	assert_output --partial body=046b657074
 }
 
+renewed() { # TIMES, since RENEWALS was set
+	[ "$(ddb status --json | jq '[.cluster.catalogue.replicas[].committed] | max')" -ge $((RENEWALS + $1)) ]
+}
+
+# bats test_tags=long
+@test "autoadmin: one whose clock is an hour ahead neither takes the lease early nor keeps it after its death" {
+	expect_faults
+	own_clocks
+	daemon_options ddb-autoadmin --lease 3s
+	cluster_start
+	FIRST=$(pid_of ddb-autoadmin)
+	clock_set second +1h
+	TEST_CLOCK=second "${DDB_BIN:-$DDB_ROOT/bin}/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s 2>"$TEMP/second.log" 3>&- &
+	SECOND=$!
+	wait_for say second 'admin{verb="status"}'
+	RENEWALS=$(ddb status --json | jq '[.cluster.catalogue.replicas[].committed] | max')
+	wait_for renewed 2
+	refute grep 'active, in epoch' "$TEMP/second.log"
+	kill -STOP "$FIRST"
+	wait_for active second
+	kill -KILL "$SECOND"
+	SECOND=
+	kill -CONT "$FIRST"
+	wait_for grep -q 'no longer active' "$DDB_HOME/log/autoadmin.log"
+	wait_for active autoadmin
+}
+
 ticks() { # PID
 	awk '{ print $14 + $15 }' "/proc/$1/stat"
 }

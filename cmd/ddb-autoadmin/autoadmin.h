@@ -4,7 +4,7 @@
  * DESIGN, Map, says what each file is for.
  *
  * Rows of the catalogue (pk, sk):
- *   "lease"  "autoadmin"   holder N, epoch N, until_ms N (since 1970)
+ *   "lease"  "autoadmin"   holder N, epoch N, until_ms N (since 1970), length_ms N (earlier versions do not write it)
  *   "meta"   "counters"    table N, group N, incarnation N, version N: the last numbers given out
  *   "node"   INCARNATION   number N, name S, zone S, addr S, retired BOOL, attempt N, wanted S ("draining", "lost"; missing: active)
  *                          attempt 1: it was added, and has never joined.  If the newest incarnation of a number is retired, the node was removed
@@ -149,6 +149,12 @@ struct aa_node {                                 /* the present incarnation of a
 	unsigned told_level, noted_level;        /* the cluster's level that it was told last, and that it has noted; 0: none */
 	bool changing;                           /* a change of `wanted` is on its way to the catalogue */
 	bool sick, slow, full;                   /* it says that its disk hangs, is so slow that others should lead, is full */
+	struct {                                 /* its wall clock (clocks.c) */
+		bool asking, known;
+		uint64_t ask_at;
+		enum msg_clock_verdict verdict;
+		int64_t ahead_us;                /* of the time that the node goes by */
+	} clock;
 	/* events_look.c: what was noted last */
 	bool was_away, was_there;                /* there: in this process's time */
 	uint64_t away_at;
@@ -170,6 +176,10 @@ bool nodes_arriving(const struct aa *a);
 /* number: of the node, as its certificate says; 0: it has shown none */
 void nodes_join(struct aa *a, uint64_t conn, uint32_t number, uint64_t rid, struct bytes body);
 void nodes_fini(struct aa *a);
+
+/* --- clocks.c ----------------------------------------------------------------------------------------------------- */
+
+void clocks_ask(struct aa_node *n);              /* of a node that is connected, if it is time */
 
 /* --- replicas.c: what nodes have reported of their groups ------------------------------------------------------------------ */
 
@@ -202,7 +212,7 @@ struct aa_partition {
 	uint64_t unled_at;                       /* since when nobody leads it; 0: somebody does */
 	uint64_t told_slot;                      /* in place of one of this configuration */
 	uint64_t created_at[AA_MEMBERS_MAX];     /* when each member was last asked to create the group */
-	uint64_t parent, cut;                    /* the group that it was a part of, until that time (lineage.h); 0: it was made with the table */
+	uint64_t parent, cut_at;                 /* the group that it was a part of, 0: none; when this autoadmin learned of that split */
 	uint64_t stuck_bytes;                    /* it had so many when its leader said that it cannot be split */
 };
 
@@ -273,6 +283,10 @@ struct aa {
 	bool asking, active, loaded;
 	uint64_t loaded_at;
 	uint64_t lease_at, lease_asked;          /* when to take or renew the lease next; when this was last tried */
+	struct aa_other_lease {                  /* another autoadmin's, as last seen */
+		uint64_t epoch, until_ms;
+		uint64_t over_at;                /* by our monotonic clock, unless the row changes */
+	} other;
 
 	struct aa_node *node[AA_NODES_MAX];
 	size_t nnodes;

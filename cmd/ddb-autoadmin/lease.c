@@ -1,20 +1,18 @@
 /*
  * Decides which autoadmin is active.  The lease is a row in the catalogue with owner, epoch and end.  Whoever takes the lease raises
- * the epoch, and every write of the active autoadmin checks the epoch.  So clocks that differ can delay a change of autoadmin, but
- * not harm the catalogue.  The owner is the address at which autoadmin listens.  A process that listens at the same address replaces
- * the old one, and need not wait for the end of the lease.
+ * the epoch, and every write of the active autoadmin checks the epoch.  The owner is the address at which autoadmin listens.  A process
+ * that listens at the same address replaces the old one, and need not wait for the end of the lease.
+ *
+ * Wall clocks decide nothing.  Every renewal changes the row, and the others take the lease when they have seen the same row for the
+ * length of a lease, by their monotonic clocks.  The end in the row is a time of the wall clock because earlier versions go by it.
  */
 #include "autoadmin.h"
 #include "clock.h"
 #include "log.h"
 
 #define RETRY_MS 100
-#define RETRY_MS_MAX 1000                        /* while somebody else is active */
-
-static uint64_t wall_ms(void)
-{
-	return clock_wall_us() / 1000;
-}
+#define LOOKS 12                                 /* at the row in the length of a lease, while somebody else is active */
+#define LOOK_MS_MAX 1000
 
 void lease_lost(struct aa *a)
 {
@@ -43,15 +41,30 @@ static void held(struct aa *a)
 	a->until_ms = a->lease_asked + a->lease_ms;
 }
 
+/* Somebody else has the lease. */
+static void watch(struct aa *a, struct bytes row)
+{
+	uint64_t now = clock_ms(), epoch, until, length, pause;
+
+	if (!cat_u64(row, "epoch", &epoch) || !cat_u64(row, "until_ms", &until))
+		return;
+	if (!cat_u64(row, "length_ms", &length))
+		length = a->lease_ms;
+	if (epoch != a->other.epoch || until != a->other.until_ms)
+		a->other = (struct aa_other_lease){ epoch, until, now + length };
+	pause = length / LOOKS < LOOK_MS_MAX ? length / LOOKS : LOOK_MS_MAX;
+	a->lease_at = now + pause < a->other.over_at ? now + pause : a->other.over_at;
+}
+
 static void on_taken(void *arg, enum result r, struct bytes row)
 {
 	struct aa *a = arg;
-	uint64_t epoch, until;
+	uint64_t epoch;
 
 	a->asking = false;
 	a->lease_at = clock_ms() + RETRY_MS;
-	if (r == RESULT_CONDITION_FAILED && cat_u64(row, "until_ms", &until) && until > wall_ms() + RETRY_MS)
-		a->lease_at = clock_ms() + (until - wall_ms() < RETRY_MS_MAX ? until - wall_ms() : RETRY_MS_MAX);
+	if (r == RESULT_CONDITION_FAILED)
+		watch(a, row);
 	if (r != RESULT_OK || !cat_u64(row, "epoch", &epoch))
 		return;
 	held(a);
@@ -75,20 +88,31 @@ static void on_renewed(void *arg, enum result r, struct bytes row)
 	}
 }
 
+static void renew(struct aa *a, uint64_t until)
+{
+	const struct cat_value values[] = { { ":u", until }, { ":e", a->epoch } };
+
+	cat_update(a, "lease", "autoadmin", "SET until_ms = :u", "epoch = :e", values, 2, on_renewed, a);
+}
+
+/* No row has epoch 0. */
+static void take(struct aa *a, uint64_t until)
+{
+	const struct cat_value values[] = { { ":o", a->owner }, { ":u", until }, { ":l", a->lease_ms }, { ":one", 1 }, { ":zero", 0 },
+					    { ":e", clock_ms() >= a->other.over_at ? a->other.epoch : 0 }, { ":seen", a->other.until_ms } };
+
+	cat_update(a, "lease", "autoadmin", "SET holder = :o, epoch = if_not_exists(epoch, :zero) + :one, until_ms = :u, length_ms = :l",
+		   "attribute_not_exists(pk) OR holder = :o OR (epoch = :e AND until_ms = :seen)", values, 7, on_taken, a);
+}
+
 void lease_tick(struct aa *a)
 {
-	const uint64_t until = wall_ms() + a->lease_ms;
-	const struct cat_value values[] = { { ":o", a->owner }, { ":u", until }, { ":one", 1 }, { ":zero", 0 },
-					    { ":now", wall_ms() } };
-	const struct cat_value again[] = { { ":u", until }, { ":e", a->epoch } };
-
 	if (a->asking || clock_ms() < a->lease_at)
 		return;
 	a->asking = true;
 	a->lease_asked = clock_ms();
 	if (a->active)
-		cat_update(a, "lease", "autoadmin", "SET until_ms = :u", "epoch = :e", again, 2, on_renewed, a);
+		renew(a, clock_wall_us() / 1000 + a->lease_ms);
 	else
-		cat_update(a, "lease", "autoadmin", "SET holder = :o, epoch = if_not_exists(epoch, :zero) + :one, until_ms = :u",
-			   "attribute_not_exists(pk) OR holder = :o OR until_ms < :now", values, 5, on_taken, a);
+		take(a, clock_wall_us() / 1000 + a->lease_ms);
 }

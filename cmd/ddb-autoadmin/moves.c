@@ -149,10 +149,16 @@ static bool may_ask(struct group_now *g)
 	return true;
 }
 
+/* It would hand over what it is given. */
+static bool shuns_leading(const struct aa_node *n)
+{
+	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
+}
+
 /* 0: it cannot lead for long; 1: if nobody else can; 2: it can. */
 static int fitness(const struct aa_node *n)
 {
-	return is_ready(n) ? 1 + !n->slow : 0;
+	return is_ready(n) ? 1 + !shuns_leading(n) : 0;
 }
 
 /*
@@ -349,7 +355,7 @@ static void balance_leads(struct aa *a, struct turn *turn, struct group_now *g)
 {
 	struct aa_node *to = next_leader(g, g->n, false);
 
-	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !to->slow && g->leader->leads >= to->leads + 2)
+	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) && g->leader->leads >= to->leads + 2)
 		hand_over(a, turn, g, to);
 }
 

@@ -180,6 +180,8 @@ void nodes_tick(struct aa *a)
 			tell_list(a, n);
 		if (lease_active(a) && n->known && is_connected(n))
 			level_tell(a, n);
+		if (n->known && is_connected(n))
+			clocks_ask(n);
 		if (clock_ms() < n->answered_at + aa_rest_ms(n->took_ms, fast || n->polled_at == 0 ? POLL_REST_FAST : POLL_REST))
 			continue;
 		if (is_connected(n) && !n->polling && (!n->known || clock_ms() >= n->polled_at + (n->sick ? POLL_FAST_MS : every)))

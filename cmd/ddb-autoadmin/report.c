@@ -35,6 +35,11 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	put_u64(w, "to_move", n->wanted == NODE_ACTIVE ? n->surplus : n->known ? n->nstates : n->surplus + 1);
 	put_u64(w, "log_bytes", n->log_bytes);
 	put_u64(w, "level", nodes_up(n) ? net_peer_version(n->peer) : 0);
+	if (nodes_up(n) && n->clock.known) {
+		put_str(w, "clock", n->clock.verdict == MSG_CLOCK_FAR ? "far" : n->clock.verdict == MSG_CLOCK_GOOD ? "good" : "disputed");
+		json_write_name(w, "seconds_ahead");
+		json_write_double(w, (double)(n->clock.ahead_us / 1000) / 1000, 3);
+	}
 	json_write_object_end(w);
 }
 

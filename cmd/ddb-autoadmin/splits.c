@@ -22,7 +22,7 @@
 #define COMMAND_MS 5000
 #define ASK_MS 50                                /* between two requests to a leader */
 #define SIZES_MS 1000
-#define REST_US 5000000u                         /* a partition that came from a split is not split by itself before */
+#define REST_MS 5000u                            /* a partition that came from a split is not split by itself before */
 #define HEAL_MS 2000                             /* a member that lacks the child has so long to find the split in its log */
 #define REFUSED_MAX 16                           /* that are remembered */
 
@@ -526,7 +526,7 @@ static bool build_save(struct aa *a, void *arg, struct cat_write *w)
 	msg_get_partition(s->partition, &m, MSG_VERSION);
 	state_get_partition(&m, &child);
 	child.parent = s->group;
-	child.cut = s->time;
+	child.cut_at = clock_ms();
 	for (size_t i = 0; i < AA_MEMBERS_MAX; i++)
 		child.created_at[i] = clock_ms() + HEAL_MS;
 	v->at = part_of(t, s->group);
@@ -641,10 +641,10 @@ static bool is_refused(const struct aa_split *s)
 
 static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa_partition *p)
 {
-	uint64_t bytes = bytes_of(a, p), now = clock_wall_us();
+	uint64_t bytes = bytes_of(a, p), now = clock_ms();
 
 	for (size_t i = 0; i < t->nparts; i++)           /* what both have is known a while after the cut */
-		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].cut > 0 && now < t->part[i].cut + REST_US)
+		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 && now < t->part[i].cut_at + REST_MS)
 			return false;
 	return bytes > a->split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 && split_of(a, p->group) == NULL;
 }

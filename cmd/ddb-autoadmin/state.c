@@ -67,7 +67,7 @@ static bool add_partition(struct aa_table *t, const struct msg_partition *m)
 		return false;
 	lineage_of(t->t.definition, p.group, &l);
 	p.parent = l.parent;
-	p.cut = l.time;
+	p.cut_at = clock_ms();
 	p.low = bytes_copy(p.low);
 	p.high = bytes_copy(p.high);
 	t->part = mem_resize(t->part, (t->nparts + 1) * sizeof *t->part);

@@ -103,7 +103,8 @@ static void add_load(struct place_node *p, struct bytes partitions)
 /* How many replicas a node has or will have.  Its report does not have those that were placed there just now. */
 static struct place_node load_of(struct aa *a, const struct aa_node *n)
 {
-	struct place_node p = { n->incarnation, n->zone, 0, 0 };
+	/* A node with a far clock comes last as a first leader, because it would hand over. */
+	struct place_node p = { n->incarnation, n->zone, 0, n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0 };
 
 	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)

@@ -38,6 +38,21 @@ static int64_t history_bytes(void *arg)
 	return (int64_t)replica_history_bytes(((struct node_metrics *)arg)->node);
 }
 
+static int64_t clock_ahead(void *arg)
+{
+	return clocks_ahead_us(replica_clocks(((struct node_metrics *)arg)->node));
+}
+
+static int64_t clock_spread(void *arg)
+{
+	return (int64_t)clocks_spread_us(replica_clocks(((struct node_metrics *)arg)->node));
+}
+
+static int64_t clock_far(void *arg)
+{
+	return replica_clocks(((struct node_metrics *)arg)->node)->state != MSG_CLOCK_GOOD;
+}
+
 void node_metrics_print(void *arg, struct buf *out)
 {
 	struct node_metrics *m = arg;
@@ -86,6 +101,9 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_CALL("ddb_node_groups", NULL, "replication groups", group_count, m),
 		METRICS_CALL("ddb_node_groups_led", NULL, "of these, led by this node", groups_led, m),
 		METRICS_CALL("ddb_node_thin_groups", NULL, "led here, and some member does not acknowledge writes", thin_groups, m),
+		METRICS_CALL_TIME("ddb_node_clock_ahead_seconds", NULL, "of the majority's clock; negative: behind it", clock_ahead, m),
+		METRICS_CALL_TIME("ddb_node_clock_spread_seconds", NULL, "from the earliest clock of a node to the latest", clock_spread, m),
+		METRICS_CALL("ddb_node_clock_far", NULL, "1: no majority of the nodes has a clock within 5 s of this one's", clock_far, m),
 		METRICS_COUNT("ddb_log_syncs_total", NULL, "syncs of the log", &w->syncs),
 		METRICS_COUNT("ddb_log_bytes_total", NULL, "bytes written to the log", &w->bytes),
 		METRICS_HIST("ddb_log_sync_seconds", NULL, "one write and its sync", &w->sync_us, METRICS_US),

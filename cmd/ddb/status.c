@@ -43,6 +43,9 @@ void status_read_process(struct status_process *p, struct bytes metrics)
 	p->any_key = samples_value(metrics, "ddb_router_any_key") != 0;
 	p->disk_full = samples_value(metrics, "ddb_node_disk_full") != 0;
 	p->disk_free_bytes = samples_value(metrics, "ddb_node_disk_free_bytes");
+	p->clock_far = samples_value(metrics, "ddb_node_clock_far") != 0;
+	p->clock_ahead_s = samples_value(metrics, "ddb_node_clock_ahead_seconds");
+	p->clock_spread_s = samples_value(metrics, "ddb_node_clock_spread_seconds");
 	p->version = version_of(metrics);
 }
 

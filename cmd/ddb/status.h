@@ -20,6 +20,8 @@ struct status_process {
 	pid_t hangs;                                     /* this process listens, but does not answer; 0: there is none */
 	double cpu_s, rss_bytes, start_s;                /* 0: not known */
 	char *version;                                   /* of ddb; NULL: not known */
+	bool clock_far;                                  /* a node whose clock agrees with no majority */
+	double clock_ahead_s, clock_spread_s;
 	bool any_key;                                    /* a router that checks no signatures */
 	bool disk_full;                                  /* a node that refuses writes for lack of room */
 	double disk_free_bytes;

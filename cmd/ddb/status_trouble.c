@@ -62,6 +62,15 @@ static void read_report(struct status *s)
 	free(here);
 }
 
+static void find_clocks(struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->clock_far)
+			status_trouble(s, "clock", "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the time that counts, "
+			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts", p->name, p->clock_ahead_s,
+			               p->clock_spread_s);
+}
+
 void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
@@ -72,6 +81,7 @@ void status_find_troubles(struct status *s)
 		if (s->processes[i].disk_full)
 			status_trouble(s, "disk", "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
+	find_clocks(s);
 	if (s->report.n > 0)
 		read_report(s);
 	if (findings != NULL)

@@ -143,6 +143,22 @@ groups:
           summary: "{{ $labels.instance }} has not answered for five minutes"
           action: "`ddb status` says whether it is down or hangs."
 
+      - alert: DdbClockFar
+        expr: ddb_node_clock_far > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "the clock of {{ $labels.instance }} agrees with no majority of the nodes"
+          action: "`ddb status` says by how much.  Have NTP set the clocks of all hosts."
+
+      - alert: DdbClocksApart
+        expr: max(ddb_node_clock_spread_seconds) > 0.5
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "the clocks of the nodes are more than half a second apart"
+          action: "The time of a restore is off by as much.  Does NTP run on all hosts?"
+
       - alert: DdbThinGroups
         expr: ddb_node_thin_groups > 0
         for: 15m

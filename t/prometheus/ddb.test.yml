@@ -21,6 +21,8 @@ tests:
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
       - { series: 'ddb_up{instance="archive"}', values: '1x107 0x2 1x9' }
       - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_clock_far{instance="node-a"}', values: '0x120' }
+      - { series: 'ddb_node_clock_spread_seconds{instance="node-a"}', values: '0.05x120' }
       - { series: 'ddb_node_elections_total{instance="node-a"}', values: '5x120' }
       - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.001023"}', values: '0+100x120' }
@@ -45,6 +47,8 @@ tests:
       - { eval_time: 110m, alertname: DdbArchiveFails }
       - { eval_time: 110m, alertname: DdbScrubFinding }
       - { eval_time: 110m, alertname: DdbProcessDown }
+      - { eval_time: 110m, alertname: DdbClockFar }
+      - { eval_time: 110m, alertname: DdbClocksApart }
       - { eval_time: 110m, alertname: DdbThinGroups }
       - { eval_time: 110m, alertname: DdbSlowDisk }
       - { eval_time: 110m, alertname: DdbElections }
@@ -68,6 +72,8 @@ tests:
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
       - { series: 'ddb_up{instance="archive"}', values: '0x120' }
       - { series: 'ddb_node_thin_groups{instance="node-a"}', values: '2x120' }
+      - { series: 'ddb_node_clock_far{instance="node-a"}', values: '1x120' }
+      - { series: 'ddb_node_clock_spread_seconds{instance="node-a"}', values: '3600x120' }
       - { series: 'ddb_node_elections_total{instance="node-a"}', values: '0+5x120' }
       - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.065535"}', values: '0x120' }
@@ -103,6 +109,8 @@ tests:
           - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
           - { labels: '{alertname="DdbScrubFinding"}', value: 1 }
           - { labels: '{alertname="DdbProcessDown"}', value: 1 }
+          - { labels: '{alertname="DdbClockFar"}', value: 1 }
+          - { labels: '{alertname="DdbClocksApart"}', value: 1 }
           - { labels: '{alertname="DdbThinGroups"}', value: 1 }
           - { labels: '{alertname="DdbSlowDisk"}', value: 1 }
           - { labels: '{alertname="DdbApplyLag"}', value: 1 }

@@ -248,9 +248,10 @@ static void status(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
 {
 	const struct clocks *c = replica_clocks(n);
+	uint8_t state = c->latest == c->state ? (uint8_t)c->state : MSG_CLOCK_UNSETTLED;
 	struct buf b = { 0 };
 
-	msg_put_clock_state(&b, &(struct msg_clock_state){ (uint8_t)c->state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) }, MSG_VERSION);
+	msg_put_clock_state(&b, &(struct msg_clock_state){ state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) }, MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_clock_state, buf_view(&b), 0);
 	buf_fini(&b);
 }
