@@ -432,8 +432,7 @@ static void carry_out(struct sim *s, enum fault f, struct machine *m)
 			admin_move(s, up_to(s, s->ngroups - 1));
 		break;
 	case CLOCK:
-		s->count.clock_jumps++;
-		m->wall_skew += (int64_t)world_below(s, 7200ull * SEC) - 3600 * (int64_t)SEC;
+		times_jump(m);
 		break;
 	case FAULTS:
 		break;

@@ -108,6 +108,8 @@ static uint64_t choose_end(const struct sim *s, uint32_t id)
 		return now_s + 1000000000;
 	case 5:
 		return now_s - 200000000;
+	case 6:
+		return now_s + 300;                      /* only by a clock that has jumped */
 	}
 	return 0;
 }

@@ -27,7 +27,7 @@ void machine_boot(struct machine *m)
 	m->boot_at = s->now;
 	m->clock_at_boot = 1 + world_below(s, world_chance(s, 500) ? 3 * SEC : 10000 * (uint64_t)SEC);
 	m->rate = 950 + world_below(s, 101);
-	m->wall_skew = (int64_t)world_below(s, SEC);
+	times_boot(m);
 	snprintf(m->boot_id, sizeof m->boot_id, "%u.%u", m->index, m->boots);
 }
 
@@ -146,6 +146,7 @@ static uint64_t env_wall(void *ctx)
 	const struct machine *m = ctx;
 	uint64_t us = machine_wall_us(m);
 
+	times_read(m);
 	if (us / SEC > m->s->wall_max_s)
 		m->s->wall_max_s = us / SEC;
 	return us;

@@ -296,7 +296,7 @@ static void expire_entry(struct sim *s, struct model_group *g, uint64_t slot, st
 
 		if (!g->ttl || !(row.flags & ENTRY_ROW_EXPIRED))
 			wrong(s, g, slot, 0, "expires where nothing does");
-		if (!newest(k)->there || !model_ends(newest(k)->ends, s->wall_max_s))
+		if (!newest(k)->there || !model_ends(newest(k)->ends, times_expired_s(s)))
 			wrong(s, g, slot, 0, "expires what is not there, or not yet");
 		add_version(k, (struct version){ .slot = slot });
 		s->count.expired++;
@@ -378,6 +378,7 @@ static struct model_slot *add_slot(struct sim *s, struct model_group *g, uint64_
 	if (e->timestamp <= g->slot[slot - 1].timestamp)
 		world_fail(s, "group %llu, slot %llu: its timestamp is not above that of the slot before", U(g->id),
 			   U(slot));
+	times_chosen(s, g->id, slot, e->timestamp);
 	at = &g->slot[slot];
 	*at = (struct model_slot){ .entry = model_entry_hash(raw), .state = g->slot[slot - 1].state,
 				   .timestamp = e->timestamp, .chosen_at = s->now, .deleted = -1 };

@@ -66,7 +66,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(lulls) X(kills) X(power_cuts) X(blackouts) X(mid_step_crashes) X(clean_stops) X(pauses) X(partitions) X(clogs)        \
 	X(disk_errors) X(store_errors) X(slow_disks) X(torn_writes) X(lost_writes) X(undone_names) X(bit_flips)        \
 	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(moves) X(returns) \
-	X(clock_jumps) X(restarts)                                                                                     \
+	X(clock_jumps) X(beside_far_clock) X(restarts)                                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_recovered) X(log_replicas) X(log_forgets) X(cut_links) X(touches) X(moved_keys) X(splits) X(feeds) X(fed_changes) \
 	X(passed_on) X(follower_reads) X(index_reads) X(last_resorts) X(remembered)                                    \
@@ -483,6 +483,7 @@ struct sim {
 	uint64_t led[SIM_GROUPS_MAX];            /* the same when one link was cut */
 	uint64_t yielded_at[SIM_GROUPS_MAX];     /* when a leader whose clock is wrong last handed over */
 	uint64_t wall_max_s;                     /* the latest wall time that any node has read */
+	bool times_excused;                      /* a leader with a wrong clock knew no other one */
 	struct sim_counts count;
 };
 
@@ -531,6 +532,13 @@ struct machine *machine_of(struct sim *s, uint32_t incarnation); /* NULL: that i
 bool machine_paused(const struct machine *m);
 void machine_pause(struct machine *m, uint64_t us);
 void machine_resume(struct machine *m);
+
+/* --- times.c */
+void times_boot(struct machine *m);              /* sets its wall clock */
+void times_jump(struct machine *m);              /* its wall clock does, or that of another machine */
+void times_read(const struct machine *m);        /* its node reads the wall clock */
+void times_chosen(struct sim *s, uint64_t group, uint64_t slot, uint64_t timestamp);
+uint64_t times_expired_s(const struct sim *s);   /* items that end later must not have expired */
 
 /* --- post.c */
 void post_send(struct machine *from, uint32_t replica, unsigned type, struct bytes body);
