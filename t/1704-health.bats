@@ -157,3 +157,20 @@ ready_is() { # STATUS TEXT
 	wait_for ddb status -q
 	ddb metrics | grep -Fx 'ddb_autoadmin_active{instance="autoadmin"} 1'
 }
+
+# bats test_tags=long
+@test "health: a disk that hangs is a trouble" {
+	expect_faults
+	cluster_start
+	ddb create music --key k:S
+	ddb down
+	daemon_options ddb-node
+	sed -i '2i case "$*" in *"--node c"*) export DDB_FAULT=wal.sync:delay=4s ;; esac' "$TEMP/with-options/ddb-node"
+	cluster_start
+	hangs() {
+		ddb put music '{"k":"a"}' && says '^ddb: the disk of node c hangs'
+	}
+	wait_for hangs
+	wait_for troubles_are disk 1
+	kill -KILL "$(pid_of ddb-node c)"                # it would take its time to stop
+}

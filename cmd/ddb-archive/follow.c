@@ -12,6 +12,7 @@
 
 #include "clock.h"
 #include "exit.h"
+#include "health.h"
 #include "job.h"
 #include "log.h"
 #include "mem.h"
@@ -21,6 +22,7 @@
 
 #define EVERY_MS 10000
 #define LOOK_MS 100                              /* whether a snapshot has ended */
+#define FAILURES_MAX 3                           /* rounds in a row; a split or an election costs one */
 #define ARGS_MAX 24
 #define KEPT_US (36 * 86400000000ull)            /* nobody can go back further */
 
@@ -30,6 +32,7 @@ struct followed {
 	struct push p;
 	bool begun;                              /* p is */
 	bool wanted;                             /* as of the last list */
+	unsigned failures;                       /* of the last rounds */
 	pid_t snapshot;                          /* the process that takes one; 0: none */
 	uint64_t table, reach, slots;            /* its id, and how far it is complete (reach.h), once that is known */
 };
@@ -209,6 +212,18 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	}
 	if (code != 0)
 		end_push(f);                     /* the table may be gone, or have other partitions */
+	f->failures = code != 0 ? f->failures + 1 : 0;
+}
+
+static void tell_agent(const struct followed *f)
+{
+	char *why;
+
+	while (f != NULL && f->failures < FAILURES_MAX)
+		f = f->hh.next;
+	why = f != NULL ? mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why", f->name, f->failures) : NULL;
+	health_note(why != NULL ? HEALTH_STALLED : HEALTH_FOLLOWS, why != NULL ? why : "");
+	free(why);
 }
 
 /* Until the next round is due, or a snapshot has ended. */
@@ -251,8 +266,10 @@ int follow_run(struct archive *a, char *const *options)
 			for (f = all; f != NULL && !stop_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options, &stop);
 		tell(a, all, &reached);
+		tell_agent(all);
 		rest(all, until, &stop);
 	}
+	tell_agent(NULL);
 	HASH_ITER(hh, all, f, next) {
 		if (f->snapshot > 0)
 			kill(f->snapshot, SIGTERM);

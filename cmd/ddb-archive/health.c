@@ -30,6 +30,7 @@ struct health {
 	int pipe[2];
 	struct trouble trouble;
 	struct note last;                        /* the newest failure: the probe's, if that has failed */
+	struct note round;                       /* the last one of push --follow */
 	bool doubted, unwritable;                /* doubted: no probe has ended since a failure */
 	uint64_t probe_at, failing_until;
 };
@@ -46,6 +47,10 @@ void health_note(enum health_news news, const char *why)
 
 static void take(struct health *h, const struct note *n, uint64_t now)
 {
+	if (n->news == HEALTH_STALLED || n->news == HEALTH_FOLLOWS) {
+		h->round = *n;
+		return;
+	}
 	if (n->news == HEALTH_FAILED) {
 		h->doubted = true;
 		if (!h->unwritable)
@@ -75,12 +80,13 @@ static bool looks_unwritable(const char *dir)
 
 static void tell(struct health *h, uint64_t now)
 {
+	const struct note *n = h->unwritable || now < h->failing_until ? &h->last : h->round.news == HEALTH_STALLED ? &h->round : NULL;
 	char *source, *text = NULL;
 
-	if (h->unwritable || now < h->failing_until) {
+	if (n != NULL) {
 		source = trouble_source(h->a->home);
 		text = mem_fmt("the archive %s %s, so backups and point-in-time recovery fall behind: %.*s; `ddb-archive probe` tries it",
-		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof h->last.why, h->last.why);
+		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof n->why, n->why);
 		free(source);
 	}
 	trouble_tell(&h->trouble, h->autoadmin, text);

@@ -16,7 +16,11 @@
 
 #define HEALTH_QUIET_MS 25000                    /* more than two rounds of push --follow */
 
-enum health_news { HEALTH_FAILED = 'f', HEALTH_UNWRITABLE = 'u', HEALTH_WRITABLE = 'w' };        /* the last two: of the probe */
+enum health_news {
+	HEALTH_FAILED,
+	HEALTH_UNWRITABLE, HEALTH_WRITABLE,      /* of the probe */
+	HEALTH_STALLED, HEALTH_FOLLOWS,          /* of each round of push --follow: some table fails again and again, for whatever reason, or none */
+};
 
 /* From any process; does nothing unless it is the agent, or was started by it.  Never blocks. */
 void health_note(enum health_news news, const char *why);
