@@ -124,3 +124,22 @@ is_gone() { # ID
 	done
 	[[ $(ddb-archive list music --json | jq -r .to) < $(date -u -d '+1 minute' +%FT%T) ]]
 }
+
+is_followed() {
+	compgen -G "$DDB_HOME/archive/*/reach/*" >/dev/null
+}
+
+# bats test_tags=long
+@test "clocks: prune deletes nothing by a clock that is a year ahead" {
+	begin
+	ddb recovery music on >/dev/null
+	put_all old
+	ddb-archive push music
+	put_all new
+	ddb-archive snapshot music
+	wait_for is_followed
+	clock_set cron +8760h
+	TEST_CLOCK=cron run -0 ddb-archive prune --dry-run
+	assert_output --partial "the archive ends 365 days before this host's clock"
+	refute_output --partial 'would be deleted'
+}

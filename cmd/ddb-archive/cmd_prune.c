@@ -22,6 +22,7 @@
 #include "mem.h"
 #include "object.h"
 #include "out.h"
+#include "reach.h"
 #include "purge.h"
 #include "report.h"
 #include "table.h"
@@ -34,6 +35,7 @@ struct prune {
 	struct archive a;
 	struct cron cron;
 	uint64_t now, within_ms;                 /* within_ms 0: as long as the table's recovery says */
+	uint64_t present;                        /* retention counts back from there: now, unless that is in doubt */
 	bool dry, quiet, refused;                /* refused: a table was left as it is, because something is damaged */
 	uint64_t left;                           /* how many objects may still be deleted */
 	/* of one table: */
@@ -164,7 +166,7 @@ static bool is_left_over(const struct prune *p, const struct inventory_group *g,
 	if (g->snapshot[s].whole)
 		return false;
 	while (++s < g->snapshots)
-		if (g->snapshot[s].read && g->snapshot[s].time + DAY_US < p->now)
+		if (g->snapshot[s].read && g->snapshot[s].time + DAY_US < p->present)
 			return true;
 	return false;
 }
@@ -390,7 +392,7 @@ static int one(void *arg, struct inventory *i)
 
 	p->i = i;
 	within = period(p, &created);
-	p->limit = p->now > within ? p->now - within : 0;
+	p->limit = p->present > within ? p->present - within : 0;
 	p->floor = p->bytes = 0;
 	end = i->reach > 0 ? i->reach : created;
 	ends = end < p->limit && live_table(&p->a, i->name, i->table) == LIVE_GONE;
@@ -441,7 +443,7 @@ static bool drop_system_backup(void *arg, const char *id)
 	item_build_init(&b);
 	if (backup_get(&p->a, id, false, &b) == 0) {
 		is = item_build_view(&b);
-		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") && object_u64(is, "Created") * 1000 + SYSTEM_DAYS * DAY_US < p->now)
+		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") && object_u64(is, "Created") * 1000 + SYSTEM_DAYS * DAY_US < p->present)
 			backup_delete(&p->a, id);
 	}
 	item_build_fini(&b);
@@ -476,6 +478,24 @@ static int shrink(struct prune *p, char **table, size_t tables, uint64_t most)
 	return code;
 }
 
+/* A clock that is weeks ahead would delete all the past.  While the cluster runs, the tables that it archives tell the nodes' time. */
+static int find_present(struct prune *p)
+{
+	struct reach *all;
+	uint64_t end = 0;
+	size_t n;
+	int code = reach_get(&p->a, &all, &n);
+
+	for (size_t i = 0; i < n; i++)
+		end = all[i].followed && all[i].time > end ? all[i].time : end;
+	free(all);
+	p->present = end > 0 && end + DAY_US < p->now && live_is_up(&p->a) ? end : p->now;
+	if (p->present < p->now)
+		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from its end; check the clock, "
+			 "and `ddb-archive status`", (p->now - end) / DAY_US);
+	return code;
+}
+
 int cmd_prune(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
@@ -499,6 +519,8 @@ int cmd_prune(int argc, char **argv)
 	code = archive_open(&p.a, &o);
 	if (code == 0)
 		code = cron_begin(&p.cron, &p.a, "prune", CRON_DELETE, &when);
+	if (code == 0)
+		code = find_present(&p);
 	if (code == 0 && !p.dry)
 		code = record_list(&p.a, BACKUP_KIND, drop_system_backup, &p);
 	if (code == 0)

@@ -181,7 +181,7 @@ static void put_time(struct buf *out, uint64_t us)
 /* What is wrong with the times of an incremental export; nothing: they are fine. */
 static void test_period(const struct api_req *q, const struct op_recovery_window *w, struct buf *wrong)
 {
-	uint64_t now = clock_wall_us(), from = (uint64_t)q->m[API_EXPORT_FROM].i;
+	uint64_t own = clock_wall_us(), now = own > w->latest ? own : w->latest, from = (uint64_t)q->m[API_EXPORT_FROM].i;
 	uint64_t to = q->m[API_EXPORT_TO].given ? (uint64_t)q->m[API_EXPORT_TO].i : now;
 
 	if (from < w->earliest) {
@@ -215,7 +215,7 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	}
 	if (is_incremental(q))
 		test_period(q, &w, &wrong);
-	else if (time < w.earliest || time > clock_wall_us())
+	else if (time < w.earliest || (time > clock_wall_us() && time > w.latest))
 		buf_str(&wrong, "Export Time is invalid");
 	if (wrong.n == 0 && (w.latest == 0 || (!is_incremental(q) && time > w.latest)))
 		buf_str(&wrong, "Point in Time Recovery is not available for specified export time");
