@@ -324,6 +324,13 @@ import() { # TABLE [OPTION...]
 	assert_equal "$(ddb scan temporary | jq -r .id | sort | xargs)" 'deep top'
 }
 
+@test "import: an archive in a directory is closed, too, if it lies in a bucket" {
+	on dir
+	mkdir -p "$FILES"
+	run -5 archive import --repo "dir:$FILES/../$BUCKET/kept" --bucket "$BUCKET" --prefix kept/ --table "$(describe closed)"
+	assert_output --partial 'the cluster keeps its archive at this place'
+}
+
 # repo.link is hit once for each object that is written to the archive or the bucket.
 @test "export: killed at any step and started again, it writes the same" {
 	local n

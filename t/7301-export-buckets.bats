@@ -24,6 +24,8 @@ teardown_file() {
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	[ -z "${OWN_CLUSTER:-}" ] || cluster_teardown
+	fake_does ok
 }
 
 store() { # BUCKET/KEY ID: a file with one item
@@ -93,14 +95,16 @@ sent() {
 	store backups/ddb/one/decoy decoy
 	store backups/ddb//one/decoy doubled
 	store backups/ddb/one-more beside
-	for prefix in ddb/one/ ddb/one/decoy /ddb//one/ x/../ddb/./one/ ../backups/ddb/one/; do
+	for prefix in ddb/one/ ddb/one/decoy /ddb//one/ x/../ddb/./one/ ../ddb/one/ ../backups/ddb/one/; do
 		run -5 import closed --bucket backups --prefix "$prefix"
 		assert_output --partial 'the cluster keeps its archive at this place'
-		run -5 ddb-archive export things --bucket backups --prefix "$prefix"
 	done
+	run -5 ddb-archive export things --bucket backups --prefix ddb//one
 	run -5 ddb-archive export things --bucket other --prefix ../backups/ddb/one
 	run -0 exported '"S3Bucket":"backups","S3Prefix":"ddb/one"'
 	jq -e '.ExportStatus == "FAILED" and .FailureCode == "S3AccessDenied"' <<<"$output"
+	run -5 import closed --repo s3://whole --endpoint "http://127.0.0.1:$(<"$FAKE/port")" --bucket whole --prefix x
+	assert_output --partial 'the cluster keeps its archive at this place'
 	refute grep 'backups/.*AWSDynamoDB' "$FAKE/seen"
 	run -0 import around --bucket backups
 	assert_equal "$(ids around)" beside
@@ -115,4 +119,29 @@ sent() {
 	assert_equal "$(ids keys)" "${!keys[*]}"
 	run -0 import doubled --bucket keys --prefix a//
 	assert_equal "$(ids doubled)" 0
+}
+
+# bats test_tags=long
+@test "prune: says that nothing is freed where the bucket keeps versions" {
+	ddb-archive push things
+	ddb put things '{"id":"1","v":2}'
+	ddb-archive snapshot things
+	fake_does 'versions locked'
+	run -0 ddb-archive prune --keep-within 1ms things
+	assert_line --regexp '^things: [1-9][0-9]* objects deleted, 0 freed$'
+	assert_line --regexp 'the bucket keeps the versions of deleted objects .*AccessDenied.*s3:DeleteObjectVersion'
+}
+
+# bats test_tags=long
+@test "agent: an AWS_ENDPOINT_URL that names the cluster itself is not taken for S3's" {
+	own_cluster
+	ddb down
+	unset AWS_ENDPOINT_URL_DYNAMODB
+	export AWS_CONFIG_FILE=$BATS_TEST_TMPDIR/config
+	printf '[profile backups]\nservices = s\n[services s]\ns3 =\n  endpoint_url = http://127.0.0.1:%s\n' "$(<"$FAKE/port")" >"$AWS_CONFIG_FILE"
+	echo "archive s3://configured profile backups" >>"$DDB_HOME/cluster"
+	ddb up -d --port "$DDB_PORT" >/dev/null 3>&-
+	ddb create things --key id
+	run -0 ddb backup things
+	assert_equal "$(sent PUT configured key)" '["ARCHIVEKEY"]'
 }

@@ -30,22 +30,26 @@ setup_file() {
 	mkdir "$HOME/.aws"
 	{ declare -f s3_env admin session && echo session; } >"$HOME/session"
 	printf '[profile backups]\ncredential_process = bash %s\n' "$HOME/session" >"$HOME/.aws/config"
-	cluster_start
+}
+
+teardown_file() {
+	s3_stop
+	temp_remove
+}
+
+setup() {
+	own_cluster
 	ddb down
-	echo "archive s3://test/mine endpoint https://localhost:$(<"$S3/port-tls") cacert $S3/ca.pem profile backups" >>"$DDB_HOME/cluster"
+	PREFIX=test$BATS_TEST_NUMBER
+	echo "archive s3://test/$PREFIX endpoint https://localhost:$(<"$S3/port-tls") cacert $S3/ca.pem profile backups" >>"$DDB_HOME/cluster"
 	ddb up -d --port "$DDB_PORT" >/dev/null 3>&-
 	ddb create things --key id:N
 	seq 100 | sed 's/.*/{"id":&}/' | ddb load things
 }
 
-teardown_file() {
-	ddb down
-	s3_stop
-	cluster_teardown
-}
-
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
 }
 
 is_completed() { # Export|Import ARN
@@ -98,27 +102,27 @@ follower() {
 
 # The keys that have a delete marker.
 marked() {
-	admin s3 GET 'test?versions=' | grep -oP '(?<=<DeleteMarker><Key>)[^<]*' | sort -u
+	admin s3 GET "test?prefix=$PREFIX&versions=" | grep -oP '(?<=<DeleteMarker><Key>)[^<]*' | sort -u
 }
 
 stored() { # PATTERN: how many versions have such a key
-	admin s3 GET 'test?versions=' | grep -oP '(?<=<Version><Key>)[^<]*' | grep -c "$1"
+	admin s3 GET "test?prefix=$PREFIX&versions=" | grep -oP '(?<=<Version><Key>)[^<]*' | grep -c "$1"
 }
 
 @test "real S3: in a versioned bucket prune frees space and markers, and keeps the versions that others have deleted" {
 	local table cluster first
-	cluster=mine/$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")
+	cluster=$PREFIX/$(sed -n 's/^cluster //p' "$DDB_HOME/cluster")
 	ddb create pruned --key id
 	ddb put pruned '{"id":"1"}'
 	ddb-archive push pruned
 	ddb put pruned '{"id":"2"}'
 	ddb-archive snapshot pruned
 	ddb down
-	first=mine/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 '/snap/.*/end$')
+	first=$PREFIX/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 '/snap/.*/end$')
 	table=${first%/g/*}
 	run -0 stored "^$first"
 	run -0 ddb-archive prune --keep-within 1ms pruned
-	refute_output --partial ' 0 B freed'
+	refute_output --partial ' 0 freed'
 	run -1 stored "^$first"
 	assert_equal "$(marked | grep -v '/reach/\|/_tmp/')" ''
 	# What an earlier version leaves behind, and somebody's mistake.

@@ -55,13 +55,21 @@ static char *resolve(const char *path)
 	return out;
 }
 
+/* A ".." leads out of the bucket if that is a part of the URL's path, and not if it is in the host name. */
 bool bucket_is_archives(const struct bucket *b, const char *name)
 {
-	char *whole = mem_fmt("%s%s", b->path, name), *resolved = resolve(whole), *archive = resolve(b->archive);
-	bool is = bytes_starts(bytes_str(whole), bytes_str(archive)) || bytes_starts(bytes_str(resolved), bytes_str(archive));
+	char *inner = resolve(name), *archive = resolve(b->archive);
+	char *paths[] = { mem_fmt("%s%s", b->path, name), mem_fmt("%s%s", b->path, inner) };
+	bool is = bytes_starts(bytes_str(paths[0]), bytes_str(archive));
 
-	free(whole);
-	free(resolved);
+	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+		char *resolved = resolve(paths[i]);
+
+		is |= bytes_starts(bytes_str(resolved), bytes_str(archive));
+		free(resolved);
+		free(paths[i]);
+	}
+	free(inner);
 	free(archive);
 	return is;
 }

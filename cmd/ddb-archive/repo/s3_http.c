@@ -331,6 +331,7 @@ static enum next judge_status(struct s3_http *h, const struct s3_http_request *r
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
 		return fail(h, r, result, REPO_ABSENT, "there is none");
 	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 || strcmp(e.code, "TokenRefreshRequired") == 0) {
+		snprintf(why, sizeof why, "%ld %s: the session is over; ddb-archive(8) says which keys can be renewed", status, e.code);
 		fail(h, r, result, REPO_REFUSED, why);
 		return AGAIN_WITH_A_NEW_KEY;
 	}
