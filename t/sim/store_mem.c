@@ -273,7 +273,7 @@ static void report_checkpoint(struct store_mem *m, struct group *g, uint64_t slo
 
 	job->kind = CHECKPOINT;
 	job->g = g;
-	job->life = g->life;
+	job->life = g->working_life;
 	job->slot = slot;
 	job->report = true;
 	push(&m->done, job);
@@ -351,6 +351,7 @@ static void carry_out(struct store_mem *m, struct job *job)
 {
 	struct group *g = job->g;
 
+	g->working_life = job->life;
 	switch (job->kind) {
 	case APPLY:
 		do_apply(m, job);

@@ -42,6 +42,7 @@ struct group {
 	struct state before;
 	struct store_meta reported;
 	uint32_t life;
+	uint32_t working_life;                   /* of the job that was carried out last: a drop may be waiting behind it */
 	/* It came of a split, and a power cut that takes the split from the parent's store takes this one, too. */
 	struct group *parent;
 	uint64_t birth;

@@ -10,7 +10,7 @@
 #define STEPS_REPAIRABLE 13500u
 #define STEPS_UNLIMITED 6000u
 #define STEPS_MIN 20000u
-#define STEPS_MAX 100000u                /* of either: a run that gets no further is not worth more */
+#define STEPS_MAX 150000u                /* of either: a run that gets no further is not worth more */
 #define PROPOSALS_MIN 520u
 #define UNLIMITED_US (6 * SEC)
 #define HEAL_US (45 * SEC)
