@@ -13,7 +13,8 @@ setup() {
 }
 
 none_lacks_an_item() { # AGE KILLS EVERY
-	run -0 timeout 300 node "$DDB_ROOT/t/tools/fresh.mjs" tab by-g "$@"
+	export -f pid_of
+	run -0 timeout 300 node "$DDB_ROOT/t/tools/fresh.mjs" tab by-g "$@" 'kill -KILL "$(pid_of ddb-node "$1")"'
 	printf '# reads, stale ones, ms of the oldest item lacked: %s\n' "${lines[@]}" >&3
 	assert_equal "$(grep -cE '^[A-Za-z]+ [1-9][0-9]* 0 ' <<<"$output")" 3
 }

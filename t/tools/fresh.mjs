@@ -1,9 +1,9 @@
 // Puts two items a second, reads them in a loop without ConsistentRead, and kills one node after the other.
 //
-//	fresh.mjs TABLE INDEX AGE KILLS EVERY
+//	fresh.mjs TABLE INDEX AGE KILLS EVERY COMMAND
 //
-// TABLE is empty, and has the key pk:S and the global index INDEX with the key g:S.  A node of the cluster in DDB_HOME is killed every
-// EVERY seconds, KILLS times.  The endpoint and the key come from the environment, as `ddb env` sets it.
+// TABLE is empty, and has the key pk:S and the global index INDEX with the key g:S.  Every EVERY seconds, KILLS times, bash runs COMMAND
+// to kill the node $1.  The endpoint and the key come from the environment, as `ddb env` sets it.
 // A line for each kind of read: how many there were, how many of them lacked an item that was AGE seconds old, and the age in
 // milliseconds of the oldest item that one lacked.  An item's age counts from the answer to its put; in the index, from when it was first seen.
 import { execFileSync } from "node:child_process";
@@ -11,7 +11,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "../diff/client.mjs";
 
 const [TableName, IndexName] = process.argv.slice(2);
-const [age, kills, every] = process.argv.slice(4).map(Number);
+const [age, kills, every] = process.argv.slice(4, 7).map(Number);
+const command = process.argv[7];
 const { env } = process;
 const client = new Client({
   endpoint: env.AWS_ENDPOINT_URL_DYNAMODB ?? env.AWS_ENDPOINT_URL, region: env.AWS_REGION ?? "us-east-1", connections: 8,
@@ -63,21 +64,10 @@ async function putAll() {
   for (let n = 1; !over; n++) await Promise.all([put(`k${n}`), pause(PUT_MS)]);
 }
 
-async function pidOf(node) {
-  for (;;) {
-    try {
-      return Number(execFileSync("pgrep", ["-o", "-f", "--", `^([^ ]*/)?ddb-node --home ${env.DDB_HOME} .*--node ${node}( |$)`]));
-    } catch (e) {
-      if (e.status !== 1) throw e;
-      await pause(50); // it is being started again
-    }
-  }
-}
-
 async function killAll() {
   for (let n = 0; n < kills; n++) {
     await pause(every * 1000);
-    process.kill(await pidOf(NODES[n % NODES.length]), "SIGKILL");
+    execFileSync("bash", ["-c", command, "bash", NODES[n % NODES.length]]);
   }
   await pause(LAST_MS);
   over = true;

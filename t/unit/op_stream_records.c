@@ -282,7 +282,8 @@ TEST(the_page_is_empty_at_once_if_every_replica_passes_the_read_on)
 		struct buf out = { 0 };
 
 		CHECK_INT(req.status, 0);
-		msg_put_changes_page(&out, &(struct msg_changes_page){ .result = RESULT_NOT_READY, .text = BYTES_LIT(MSG_PASSED_ON "5") }, MSG_VERSION);
+		msg_put_changes_page(&out, &(struct msg_changes_page){ .result = RESULT_NOT_READY, .text = BYTES_LIT(MSG_PASSED_ON "5") },
+				     MSG_VERSION);
 		sent_end(sent_find(MSG_changes), NET_ANSWERED, MSG_changes_page, &out);
 	}
 	CHECK_INT(req.status, 200);
@@ -377,5 +378,6 @@ CHECK_MAIN(X(records_have_what_the_view_wants) X(the_replica_that_goes_back_furt
            X(a_page_is_made_of_parts) X(readers_at_the_end_share_what_one_has_read)
            X(a_later_part_that_fails_takes_nothing_from_the_client)
            X(a_position_never_goes_back)
-	X(the_page_is_empty_at_once_if_every_replica_passes_the_read_on) X(a_page_waits_until_the_map_has_the_split) X(an_ended_stream_is_read_to_its_end)
+	X(the_page_is_empty_at_once_if_every_replica_passes_the_read_on)
+	X(a_page_waits_until_the_map_has_the_split) X(an_ended_stream_is_read_to_its_end)
            X(the_latest_position_is_the_leader_s) X(old_iterators_expire))
