@@ -2,10 +2,11 @@
 import { mkdirSync, renameSync, symlinkSync } from "node:fs";
 
 export const HOUR = 3600000;
+const HEARD_MS = 10000;                          // a node goes by the majority's former time until it has heard of their step
 
 export class Clocks {
   offsets = { all: 0 };
-  eras = [{ from: 0, least: 0, most: 0 }];       // between two steps: the machine's time at its beginning, the extreme offsets
+  eras = [{ from: 0, least: 0, most: 0 }];       // a setting of the clocks: from and until when it counts, its extreme offsets
 
   constructor(dir) {
     this.dir = dir;
@@ -20,7 +21,7 @@ export class Clocks {
       renameSync(`${this.dir}/new`, `${this.dir}/${name}`);
       this.offsets[name] = ms;
       const { all, ...own } = this.offsets;
-      this.eras.at(-1).until = Date.now();
+      this.eras.at(-1).until = Date.now() + HEARD_MS;
       this.eras.push({ from, least: all + Math.min(0, ...Object.values(own)), most: all + Math.max(0, ...Object.values(own)) });
     }
   }
