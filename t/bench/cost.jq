@@ -8,7 +8,7 @@ def fixed($n): if . == null then "-" else
 	| if $n == 0 then $s
 	  else ($s | split(".")) as $p | $p[0] + "." + (($p[1] // "") + "000")[0:$n] end end;
 def row: "| " + join(" | ") + " |";
-def kind_name: {"put": "plain put", "get": "strong get", "update-if": "conditional update",
+def kind_name: {"put": "plain put", "get": "strong get", "update-if": "conditional update", "transaction": "transaction of two puts",
 	"index-put": "put, one global index", "stream-put": "put, with a stream"}[.];
 
 # Of a histogram, {le, n} cumulative and sorted: where share q of it ends, as between the ends of a bucket.
@@ -61,13 +61,14 @@ def added: def at($le): (map(select(.le <= $le) | .n) | max) // 0;
   target("p99 of puts at \($readers[0].put.rate // 0) a second with ten readers of their stream / without"; 1.2; $read),
   (if $against then
 	target("plain put / that of \($against)"; 1.1; other("put")),
-	target("strong get / that of \($against)"; 1.1; other("get")) else empty end),
+	target("strong get / that of \($against)"; 1.1; other("get")),
+	target("transaction / that of \($against)"; 1.1; other("transaction")) else empty end),
   ([ "lag of the index, p99" + if $lag then " at \($lag.put.rate) puts a second" else "" end, "<= 100 ms",
 	if $p99 == null then "not measured" else "\($p99 | fixed(1)) ms" end, "-",
 	if $p99 == null then "-" elif $p99 <= 100 then "PASS" else "FAIL" end] | row),
   "", "## Microseconds of CPU a request", "",
   (["", "all", "by process", "requests a second", "p50 / p99 ms"] | row), "|---|--:|---|--:|--:|",
-  (("ours", "theirs") as $b | ("put", "get", "update-if", "index-put", "stream-put") as $k | cells($k; $b) | select(length > 0)
+  (("ours", "theirs") as $b | ("put", "get", "transaction", "update-if", "index-put", "stream-put") as $k | cells($k; $b) | select(length > 0)
 	| . as $c
 	| [($k | kind_name) + if $b == "theirs" then ", \($against)" else "" end,
 	   (map(cpu) | median | fixed(1)),

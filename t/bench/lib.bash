@@ -1,4 +1,4 @@
-# lib.bash: what t/bench/run and t/bench/cost share.  They set dir, rounds, connections and seconds, and define
+# lib.bash: what the scripts in t/bench share.  They set dir, rounds, connections and seconds, and define
 # processes SYSTEM, which prints "NAME PID" of each.
 # shellcheck shell=bash disable=SC2016,SC2154  # what stands in single quotes is jq
 
@@ -14,6 +14,20 @@ wait_for() {
 		[ "$SECONDS" -lt "$end" ] || return 1
 		sleep 0.1
 	done
+}
+
+# The directory with the programs that --against names.
+programs_of() { # DIR|COMMIT
+	if [ -x "$1/ddb" ]; then
+		realpath "$1"
+	elif ! t/tools/earlier --to-measure "$1"; then
+		say "--against $1: it is neither a directory with ddb's programs nor a commit that can be built"
+		return 2
+	fi
+}
+
+name_of() { # DIR|COMMIT
+	if [ -d "$1" ]; then git -C "$1" rev-parse --short HEAD; else git rev-parse --short "$1"; fi 2>/dev/null || echo unknown
 }
 
 now_us() {

@@ -1,0 +1,20 @@
+# instructions.jq: a table from the lines that t/bench/instructions keeps (jq -rs).
+
+def median: sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2;
+def row: "| " + join(" | ") + " |";
+def thousands: . / 100 | round / 10 | tostring;
+def totals: map(.by | add);
+
+. as $lines
+| def cells($kind; $build): $lines | map(select(.kind == $kind and .build == $build));
+  "## Thousands of instructions a request", "",
+  "At \($commit), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
+  "Items have 1 KB.  A transaction has a token and puts two items.", "",
+  (["", "all", "over the rounds", "by process", "ratio, wanted <= \($most)"] | row), "|---|--:|---|---|---|",
+  (("put", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells
+	| [$kind + if $build == "theirs" then ", \($against)" else "" end, (totals | median | thousands),
+	   "\(totals | min | thousands) to \(totals | max | thousands)",
+	   (.[0].by | keys | map(. as $name | {$name, n: ($cells | map(.by[$name]) | median)} | select(.n >= 500)) | sort_by(-.n)
+		| map("\(.name) \(.n | thousands)") | join(", ")),
+	   (if $build == "theirs" or $against == "" then "" else (totals | median) / (cells($kind; "theirs") | totals | median)
+		| "\(. * 1000 | round / 1000) \(if . <= $most then "PASS" else "FAIL" end)" end)] | row)
