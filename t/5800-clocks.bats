@@ -111,3 +111,47 @@ items_are() { # KEYS
 	wait_for has_event 'finds clocks 7[12][09][09]\.. s apart, and no majority'
 	run -1 ddb status -q
 }
+
+streams() { # TARGET BODY
+	ddb call "DynamoDBStreams_20120810.$1" "$2"
+}
+
+# The keys of a shard's records.  Fails while the shard has not ended.
+read_shard() { # SHARD
+	local page iterator
+	iterator=$(streams GetShardIterator '{"StreamArn":"'"$ARN"'","ShardId":"'"$1"'","ShardIteratorType":"TRIM_HORIZON"}' | jq -r .ShardIterator)
+	page=$(streams GetRecords '{"ShardIterator":"'"$iterator"'"}')
+	jq -r '.Records[].dynamodb.Keys.pk.S' <<<"$page"
+	jq -e '.NextShardIterator == null' <<<"$page" >/dev/null
+}
+
+stream_has() { # RECORDS, and two shards with a parent
+	local shard shards keys=
+	shards=$(streams DescribeStream '{"StreamArn":"'"$ARN"'"}' | jq .StreamDescription.Shards)
+	jq -e 'map(select(.ParentShardId)) | length == 2' <<<"$shards" >/dev/null || return 1
+	for shard in $(jq -r '.[].ShardId' <<<"$shards"); do
+		keys+=" $(read_shard "$shard")" || return 1
+	done
+	[ "$(wc -w <<<"$keys")" -eq "$1" ]
+}
+
+# bats test_tags=long
+@test "clocks: a stream keeps its shards and records although the router is ahead of the nodes and autoadmin behind them" {
+	own_clocks
+	clock_set router +5m
+	clock_set autoadmin -1h
+	cluster_start
+	things
+	ARN=$(post UpdateTable '{"TableName":"things","StreamSpecification":{"StreamEnabled":true,"StreamViewType":"KEYS_ONLY"}}' |
+		jq -r .TableDescription.LatestStreamArn)
+	wait_for active things
+	for i in {1..10}; do
+		put "early$i" 600
+	done
+	ddb split things
+	for i in {1..10}; do
+		put "late$i" 600
+	done
+	post UpdateTable '{"TableName":"things","StreamSpecification":{"StreamEnabled":false}}' >/dev/null
+	wait_for stream_has 20
+}

@@ -3,6 +3,8 @@
  *   Label  number: when it was enabled, in milliseconds since 1970, as in its ARN
  *   View   string: its StreamViewType
  *   Ended  number: when it was disabled, in milliseconds since 1970; missing until then
+ *   FirstSplit  number: the place in the table's list of splits (lineage.h), from 1 on, of the first one that was noted after the stream;
+ *          earlier versions leave it out
  * Groups learn of the newest one with the indexes (tables_index.c).
  */
 #include <stdio.h>
@@ -10,11 +12,13 @@
 
 #include "autoadmin.h"
 #include "clock.h"
+#include "lineage.h"
 #include "mem.h"
 #include "when.h"
 
 struct stream {
 	uint64_t label, ended;                   /* 0: there is none; it goes on */
+	uint64_t first_split;                    /* 0: not known */
 	struct bytes view;
 };
 
@@ -54,6 +58,8 @@ static bool next(struct item_iter *it, struct stream *s)
 		return false;
 	if (!cat_u64(v.body, "Ended", &s->ended))
 		s->ended = 0;
+	if (!cat_u64(v.body, "FirstSplit", &s->first_split))
+		s->first_split = 0;
 	if (item_get(v.body, BYTES_LIT("View"), &view) && view.tag == ITEM_S)
 		s->view = view.body;
 	return true;
@@ -76,6 +82,8 @@ static void put(struct item_build *b, const struct stream *s)
 	item_build_name(b, BYTES_LIT("View")), item_build_s(b, s->view);
 	if (s->ended > 0)
 		item_build_name(b, BYTES_LIT("Ended")), item_build_u64(b, s->ended);
+	if (s->first_split > 0)
+		item_build_name(b, BYTES_LIT("FirstSplit")), item_build_u64(b, s->first_split);
 	item_build_close(b);
 }
 
@@ -91,6 +99,30 @@ bool tables_stream_is_due(struct bytes definition)
 	return label > 0 && label != newest(definition).label;
 }
 
+/* Labels are by a router's clock, and splits by the groups'.  Whatever ours shows, a stream ends after both. */
+static uint64_t end_ms(const struct stream *s, struct bytes definition, uint64_t now_ms)
+{
+	struct item_iter it = lineage_begin(definition);
+	uint64_t ms = now_ms > s->label ? now_ms : s->label + 1;
+	struct lineage l;
+
+	while (lineage_next(&it, &l))
+		if (l.time / 1000 >= ms)
+			ms = l.time / 1000 + 1;
+	return ms;
+}
+
+static uint64_t count_splits(struct bytes definition)
+{
+	struct item_iter it = lineage_begin(definition);
+	struct lineage l;
+	uint64_t n = 0;
+
+	while (lineage_next(&it, &l))
+		n++;
+	return n;
+}
+
 bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old)
 {
 	struct stream now = enabled(definition), s;
@@ -102,13 +134,14 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
 	while (next(&it, &s)) {
 		found |= s.label == now.label;
 		if (s.ended == 0 && s.label != now.label) {
-			s.ended = ms;
+			s.ended = end_ms(&s, old, ms);
 			changed = true;
 		}
 		if (s.ended == 0 || s.ended + AA_STREAM_MS > ms)
 			put(b, &s);
 	}
 	if (now.label > 0 && !found) {
+		now.first_split = count_splits(old) + 1;
 		put(b, &now);
 		changed = true;
 	}

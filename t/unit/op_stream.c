@@ -25,7 +25,7 @@ struct fixture {
 
 static void begin(struct fixture *f, uint64_t label_ms, uint64_t ended_ms)
 {
-	*f = (struct fixture){ .stream = { label_ms, ended_ms, BYTES_LIT("KEYS_ONLY") } };
+	*f = (struct fixture){ .stream = { .label_ms = label_ms, .ended_ms = ended_ms, .view = BYTES_LIT("KEYS_ONLY") } };
 	item_build_init(&f->b);
 	f->t.part = mem_new(GROUPS_MAX * sizeof *f->t.part);
 }
@@ -115,6 +115,22 @@ TEST(a_split_closes_the_parent_and_begins_two)
 	split(&f, 5, 9, 400 * MS);
 	look(&f, 450);
 	CHECK_STR(text(&f), "100-200 5, 200-400 5<100 5, 200-300 6<100 5, 300-0 6<200 6, 300-0 8<200 6, 400-0 5<200 5, 400-0 9<200 5");
+	end(&f);
+}
+
+TEST(a_stream_sees_later_splits_although_its_label_is_ahead_of_them)
+{
+	struct fixture f;
+
+	begin(&f, 500, 0);
+	group(&f, 5);
+	split(&f, 5, 6, 50 * MS);
+	f.stream.first_split = 2;
+	split(&f, 5, 8, 200 * MS);
+	split(&f, 5, 9, 300 * MS);
+	look(&f, 600);
+	CHECK_STR(text(&f), "200-300 5<500 5, 200-0 8<500 5, 300-0 5<200 5, 300-0 9<200 5, 500-200 5, 500-0 6");
+	CHECK_INT(op_stream_closed(f.t.definition, &f.stream, 5, 500 * MS), 200 * MS);
 	end(&f);
 }
 
@@ -316,7 +332,8 @@ TEST(iterators_come_back_as_they_were)
 }
 
 CHECK_MAIN(X(a_new_stream_has_a_shard_for_each_partition) X(a_split_closes_the_parent_and_begins_two)
-           X(splits_before_and_after_a_stream_do_not_concern_it) X(a_closed_shard_goes_after_a_day_and_before_its_children)
+           X(a_stream_sees_later_splits_although_its_label_is_ahead_of_them)
+	X(splits_before_and_after_a_stream_do_not_concern_it) X(a_closed_shard_goes_after_a_day_and_before_its_children)
            X(random_splits_leave_no_gap) X(sequence_numbers_sort_as_text_and_as_numbers) X(other_numbers_are_refused)
            X(the_position_before_a_change) X(ids_of_shards_are_as_long_as_the_service_s) X(arns_name_table_and_stream)
            X(iterators_come_back_as_they_were))

@@ -321,6 +321,11 @@ TEST(streams_are_switched)
 	give(&f, API_STREAM, "");
 	done(&f);
 	CHECK(!has(&f, "StreamSpecification", &v) && has(&f, "LatestStreamLabel", &label));
+	give(&f, API_STREAM, "");
+	f.s->stream = true;
+	f.s->view = BYTES_LIT("KEYS_ONLY");
+	done(&f);                                /* the clock has not moved */
+	CHECK(has(&f, "LatestStreamLabel", &label) && bytes_is(label.body, "2025-11-24T16:00:00.001"));
 	end(&f);
 }
 

@@ -20,6 +20,7 @@
 struct op_stream {
 	uint64_t label_ms, ended_ms;             /* ended_ms 0: it is enabled */
 	struct bytes view;                       /* StreamViewType */
+	uint64_t first_split;                    /* it has seen the table's splits from this one on, the oldest being 1; 0: not known */
 };
 
 struct op_stream_shard {

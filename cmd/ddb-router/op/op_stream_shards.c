@@ -20,7 +20,8 @@ bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out
 
 	while (item_next_value(it, &v)) {
 		if (v.tag != ITEM_M || !define_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) || out->label_ms == 0 ||
-		    !define_s(v.body, "View", &out->view) || !define_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms))
+		    !define_s(v.body, "View", &out->view) || !define_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
+		    !define_u64(v.body, "FirstSplit", UINT64_MAX, &out->first_split))
 			return false;
 		if (out->ended_ms == 0 || out->ended_ms + OP_STREAM_KEPT_MS >= now_ms)
 			return true;
@@ -52,8 +53,11 @@ static struct splits splits_of(struct bytes definition, const struct op_stream *
 	struct item_iter it = lineage_begin(definition);
 	struct lineage one;
 
-	while (lineage_next(&it, &one)) {
-		if (one.time <= x.begun || (x.ended > 0 && one.time >= x.ended))
+	for (uint64_t place = 1; lineage_next(&it, &one); place++) {
+		/* The label is by a router's clock, which may have been ahead of the groups'. */
+		bool later = one.time > x.begun || (one.time < x.begun && s->first_split > 0 && place >= s->first_split);
+
+		if (!later || (x.ended > 0 && one.time >= x.ended))
 			continue;                        /* the stream did not see it */
 		x.v = mem_resize(x.v, (x.n + 1) * sizeof *x.v);
 		x.v[x.n++] = one;
@@ -67,7 +71,7 @@ static uint64_t end_of(const struct splits *x, uint64_t group, uint64_t after)
 	uint64_t first = x->ended;
 
 	for (size_t i = 0; i < x->n; i++)
-		if (x->v[i].parent == group && x->v[i].time > after && (first == 0 || x->v[i].time < first))
+		if (x->v[i].parent == group && (x->v[i].time > after || after == x->begun) && (first == 0 || x->v[i].time < first))
 			first = x->v[i].time;
 	return first;
 }
@@ -88,7 +92,7 @@ static uint64_t start_of(const struct splits *x, uint64_t group, uint64_t upto)
 	uint64_t last = birth != NULL ? birth->time : x->begun;
 
 	for (size_t i = 0; i < x->n; i++)
-		if (x->v[i].parent == group && x->v[i].time < upto && x->v[i].time > last)
+		if (x->v[i].parent == group && x->v[i].time < upto && (x->v[i].time > last || last == x->begun))
 			last = x->v[i].time;
 	return last;
 }

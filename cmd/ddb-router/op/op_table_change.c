@@ -1,7 +1,11 @@
 #include "op_table_change.h"
 
+#include <stdio.h>
+
+#include "define.h"
 #include "op_index_change.h"
 #include "op_table_units.h"
+#include "when.h"
 
 struct change {
 	struct api_req *q;
@@ -181,6 +185,19 @@ static enum result warm(struct change *c)
 	return r;
 }
 
+/* Nodes tell a table's streams apart by their labels, which must rise even if the clock was set back. */
+static uint64_t next_label_ms(const struct change *c)
+{
+	struct bytes label;
+	char text[64];
+	uint64_t us;
+
+	if (!define_s(c->old, "LatestStreamLabel", &label) || label.n == 0)
+		return c->now_ms;
+	snprintf(text, sizeof text, "%.*sZ", (int)label.n, (const char *)label.p);
+	return when_parse(text, 0, &us) && us / 1000 >= c->now_ms ? us / 1000 + 1 : c->now_ms;
+}
+
 static enum result stream(struct change *c)
 {
 	struct bytes name = c->q->m[API_TABLE_NAME].s;
@@ -195,7 +212,7 @@ static enum result stream(struct change *c)
 	if (enabled)
 		put_null(c->b, "StreamSpecification");
 	else
-		op_table_settings_put_stream(c->b, c->s, c->now_ms);
+		op_table_settings_put_stream(c->b, c->s, next_label_ms(c));
 	return RESULT_OK;
 }
 
