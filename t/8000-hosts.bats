@@ -58,6 +58,8 @@ all_are_up() {
 	for host in a b c; do
 		assert_equal "$(on "$host" ddb get notes 1 --consistent | jq -r .text)" 'from a'
 	done
+	run -4 on a ddb backup notes
+	assert_output --partial 'This cluster has no archive'
 	wait_for all_are_up
 	run -0 on c ddb status
 	assert_output --partial 'router-3'
