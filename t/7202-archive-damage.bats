@@ -27,7 +27,9 @@ damage() { # FILE...
 
 # The segment that write made so many times before the last.
 segment() { # BACK
-	find "$DIR" -path '*/log/*' -type f | sort | tail -n $(($1 + 1)) | head -n 1
+	local part
+	part=$(find "$DIR" -name 00000000 | head -n 1)
+	find "${part%/snap/*}/log" -type f | sort | tail -n $(($1 + 1)) | head -n 1
 }
 
 state() { # ARN
@@ -84,6 +86,20 @@ has_event() { # TEXT
 	restores "$ARN" 0
 }
 
+@test "damage: a backup whose segment is missing is not restored without it, though none follows" {
+	local arn missing
+	backed_up holes
+	write 1
+	missing=$(segment 0)
+	arn=$(ddb backup holes)
+	ddb drop holes --yes
+	rm "$missing"
+	run -1 ddb restore "$arn" --as never
+	assert_output --partial 'lacks a segment'
+	find "${missing%/*}" -type f -delete
+	run -8 ddb-archive restore holes --print
+}
+
 # bats test_tags=long
 @test "damage: a backup behind a damaged or missing segment can be restored, and the lost times are told" {
 	local how lost sound from
@@ -101,7 +117,7 @@ has_event() { # TEXT
 		wait_for has_event "table $TABLE, partition"
 		from=$(gaps | jq -r .from)
 		run -0 ddb-archive restore "$TABLE" --print --to-time "$from"
-		assert_output --partial '"v":{"N":"1"}'
+		assert_output --partial '"v":{"N":"2"}'
 		refute ddb-archive restore "$TABLE" --print --to-time "$lost"
 		assert_equal "$(ddb-archive list --json "$TABLE" | jq .from)" "$(gaps | jq .to)"
 	done

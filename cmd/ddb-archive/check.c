@@ -494,7 +494,7 @@ static int read_keep(struct check *c, const struct inventory *i, struct keep *ke
 }
 
 /* The first slot that is not archived; 0: the last segment is damaged, which is said elsewhere. */
-static uint64_t end_of(struct check *c, const struct inventory *i, const struct inventory_group *g)
+static uint64_t end_of(struct archive *a, const struct inventory *i, const struct inventory_group *g)
 {
 	uint64_t end = g->snapshots > 0 ? g->snapshot[g->snapshots - 1].slot : 1, last = 0;
 	const struct inventory_segment *s;
@@ -505,28 +505,38 @@ static uint64_t end_of(struct check *c, const struct inventory *i, const struct 
 	if (g->segments == 0)
 		return end;
 	s = &g->segment[g->segments - 1];
-	name = inventory_segment_name(c->a, i->table, g->group, s->first);
-	if (archive_peek(c->a, name, s->bytes, &raw, &head) == REPO_OK && head.n > 0)
+	name = inventory_segment_name(a, i->table, g->group, s->first);
+	if (archive_peek(a, name, s->bytes, &raw, &head) == REPO_OK && head.n > 0)
 		last = object_u64(head, "Last") + 1;
 	buf_fini(&raw);
 	free(name);
 	return last > 0 && last < end ? end : last;
 }
 
-/* Of a table that is archived all the time, only a sum tells whether the newest segments are there. */
-static void check_ends(struct check *c, const struct inventory *i, const struct keep *keep)
+uint64_t check_tail(struct archive *a, const struct inventory *i)
 {
 	uint64_t sum = 0;
 
 	for (size_t g = 0; g < i->groups; g++) {
-		uint64_t end = end_of(c, i, &i->group[g]);
+		uint64_t end = end_of(a, i, &i->group[g]);
 
-		if (end == 0 || keep_of(keep, i->group[g].group, UINT64_MAX - 1) == NULL)
-			return;
+		if (end == 0)
+			return 0;
 		sum += end;
 	}
-	if (sum < i->slots)
-		found(c, "table %s: the newest %" PRIu64 " slots are missing", i->name, i->slots - sum);
+	return sum < i->slots ? i->slots - sum : 0;
+}
+
+static void check_ends(struct check *c, const struct inventory *i, const struct keep *keep)
+{
+	uint64_t missing;
+
+	for (size_t g = 0; g < i->groups; g++)
+		if (keep_of(keep, i->group[g].group, UINT64_MAX - 1) == NULL)
+			return;
+	missing = check_tail(c->a, i);
+	if (missing > 0)
+		found(c, "table %s: the newest %" PRIu64 " slots are missing", i->name, missing);
 }
 
 int check_table(struct check *c, struct inventory *i)

@@ -30,5 +30,7 @@ struct check {
 /* 0 whatever is found; DDB_EXIT_INCOMPLETE if cron_over; another exit code after saying why. */
 int check_table(struct check *c, struct inventory *i);
 int check_sums(struct check *c);                 /* of the whole cluster; the same */
+/* How many of the newest slots are missing.  Of a table that is archived all the time, only a sum tells that. */
+uint64_t check_tail(struct archive *a, const struct inventory *i);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup.h"
+#include "check.h"
 #include "clock.h"
 #include "cmd.h"
 #include "exit.h"
@@ -108,6 +109,10 @@ static int add_table(void *arg, struct inventory *i)
 	if (i->definition.n > 0 && table_init(&t, i->definition)) {
 		recovery = t.recovery;
 		table_fini(&t);
+	}
+	if (!ended && check_tail(&r->old, i) > 0) {
+		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is listed", i->name);
+		r->incomplete = true;
 	}
 	r->table = mem_resize(r->table, (r->tables + 1) * sizeof *r->table);
 	r->table[r->tables++] = (struct salvage){ .id = i->table, .name = i->definition.n > 0 ? mem_str(i->name) : NULL,

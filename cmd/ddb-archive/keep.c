@@ -9,6 +9,7 @@
 #include "log.h"
 #include "mem.h"
 #include "object.h"
+#include "reach.h"
 
 void keep_fini(struct keep *k)
 {
@@ -133,6 +134,19 @@ int keep_load(struct archive *a, uint64_t table, uint64_t time, struct keep *out
 	buf_fini(&raw);
 	free(name);
 	return code;
+}
+
+bool keep_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot)
+{
+	struct keep k = { .n = 0 };
+	const struct keep_range *range;
+	uint64_t time;
+	bool pruned = reach_pruned(a, table, &time) == 0 && time > 0 && keep_load(a, table, time, &k) == 0 && keep_any(&k, group);
+
+	range = keep_of(&k, group, slot);
+	pruned &= range == NULL || range->next == slot;          /* a range may be a snapshot alone */
+	keep_fini(&k);
+	return pruned;
 }
 
 int keep_save(struct archive *a, uint64_t table, uint64_t time, const struct keep *k)

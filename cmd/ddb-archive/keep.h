@@ -20,6 +20,7 @@ struct keep {
 int keep_load(struct archive *a, uint64_t table, uint64_t time, struct keep *out);
 int keep_save(struct archive *a, uint64_t table, uint64_t time, const struct keep *k);
 void keep_fini(struct keep *k);
+bool keep_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot);   /* false also if nobody can tell */
 
 struct keep_backup {
 	uint64_t time;                           /* what is archived was complete up to then */

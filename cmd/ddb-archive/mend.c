@@ -133,7 +133,7 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 		if (object_u64(head, "Last") >= next)
 			next = object_u64(head, "Last") + 1;
 		if (object_u64(head, "LastTime") > sound)
-			sound = object_u64(head, "LastTime") - 1;        /* a restore reads on until it meets a later entry */
+			sound = object_u64(head, "LastTime");
 	}
 	if (next < c->next)
 		*time = sound;
@@ -220,6 +220,7 @@ static int write_again(struct mend *m, size_t i, const struct parts *bad, bool *
 	struct chain was = m->p->chain[i], scratch = was;
 	int code = delete_parts(m->a, &was, bad), deleted = 0;
 
+	scratch.next = was.snapshot;
 	if (code == 0)
 		code = snapshot_take(m->a, &m->p->place, &m->p->place.part[i], &scratch, nothing_between, NULL);
 	if (code == 0)

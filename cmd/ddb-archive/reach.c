@@ -137,6 +137,32 @@ int reach_floor(struct archive *a, uint64_t table, uint64_t *time)
 	return newest(a, table, "floor", time);
 }
 
+int reach_pruned(struct archive *a, uint64_t table, uint64_t *time)
+{
+	return newest(a, table, "pruned", time);
+}
+
+int reach_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot)
+{
+	uint64_t time;
+	int code = newest(a, table, "reach", &time);
+	char *dir = archive_table(a, table), *name = mem_fmt("%s/reach/%016" PRIx64, dir, time);
+	struct buf raw = { 0 };
+	struct value parts, one;
+	struct bytes head;
+
+	*slot = 0;
+	if (code == 0 && time > 0 && repo_get(a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
+	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)
+		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
+			if (one.tag == ITEM_M && object_u64(one.body, "Group") == group)
+				*slot = object_u64(one.body, "Next");
+	buf_fini(&raw);
+	free(name);
+	free(dir);
+	return code;
+}
+
 int reach_of(struct archive *a, uint64_t table, uint64_t *time)
 {
 	struct reach *all;

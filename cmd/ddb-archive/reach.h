@@ -22,5 +22,8 @@ int reach_put(struct archive *a, const struct reach *r, size_t n, uint64_t *last
 int reach_get(struct archive *a, struct reach **out, size_t *n);
 int reach_floor(struct archive *a, uint64_t table, uint64_t *time);      /* since when it is complete; 0: nobody has said so yet */
 int reach_of(struct archive *a, uint64_t table, uint64_t *time);         /* from all objects; 0: it is not archived */
+/* The first slot of a partition that was not archived, as the table's own object says; 0: nothing says. */
+int reach_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot);
+int reach_pruned(struct archive *a, uint64_t table, uint64_t *time);     /* when it last was; 0: never */
 
 #endif

@@ -10,6 +10,7 @@
 #include "key.h"
 #include "log.h"
 #include "mem.h"
+#include "reach.h"
 
 bool replay_has(const struct replay *r, struct bytes key)
 {
@@ -108,10 +109,16 @@ static bool is_backup(const struct replay *r)
 	return found;
 }
 
-/* The next entry is missing.  known: it is later than that. */
-static void gap(struct replay *r, uint64_t known)
+static bool has_all(const struct replay *r)
 {
-	r->over = r->until <= known || r->seen == r->parted || (r->seen >= r->time && !is_wanted(r, UINT64_MAX)) || (r->newest && is_backup(r));
+	return r->seen >= r->time && !is_wanted(r, UINT64_MAX);
+}
+
+/* The next entry of that log is missing.  known: it is later than that.  What a backup needs is never pruned, but may have been lost. */
+static void gap(struct replay *r, uint64_t of, uint64_t known)
+{
+	r->over = r->until <= known || r->seen == r->parted || has_all(r) ||
+		(r->newest && (known > 0 || keep_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
@@ -138,6 +145,7 @@ static bool take_segment(void *arg, const char *name, uint64_t bytes)
 		} else if (last >= r->next) {
 			r->code = take_entries(r, buf_view(&entries), first);
 			r->next = last + 1;
+			r->over |= has_all(r);   /* the next segment may be damaged */
 		}
 	}
 	buf_fini(&raw);
@@ -227,7 +235,7 @@ static bool take_any(void *arg, const char *name, uint64_t bytes)
 }
 
 /* The log ends.  If a snapshot begins later than that, the entries between them were pruned. */
-static void look_behind(struct replay *r, const char *group)
+static void look_behind(struct replay *r, uint64_t of, const char *group)
 {
 	char *prefix = mem_fmt("%s/snap/", group), *after = mem_fmt("%s/snap/%016" PRIx64 "/z", group, r->next);
 	bool later = false;
@@ -236,9 +244,26 @@ static void look_behind(struct replay *r, const char *group)
 	if (got != REPO_OK)
 		r->code = archive_failed(r->a, prefix, got);
 	else if (later)
-		gap(r, 0);
+		gap(r, of, 0);
 	free(prefix);
 	free(after);
+}
+
+/* The log ends.  If the archive has said that it goes further, its last segments are missing, or were written a moment ago. */
+static void look_at_end(struct replay *r, uint64_t of, const char *group, uint64_t since)
+{
+	uint64_t told;
+
+	r->code = reach_next(r->a, r->table, of, &told);
+	if (r->code != 0 || told <= r->next)
+		return;
+	take_segments(r, group, r->next);
+	if (r->code == 0 && !r->over && r->next < told)
+		take_earlier(r, group, r->next, since);
+	if (!r->over && !r->missing && r->next < told) {
+		r->missing = true;
+		r->known = 0;
+	}
 }
 
 /* One log, from that slot on.  since: no segment that begins before that slot has it.  left: so many splits follow. */
@@ -254,10 +279,12 @@ static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, si
 	take_segments(r, group, slot);
 	if (r->code == 0 && !r->over)
 		take_earlier(r, group, slot, since);
+	if (r->code == 0 && !r->over && !r->missing)
+		look_at_end(r, of, group, since);
 	if (r->code == 0 && r->missing)
-		gap(r, r->known);
+		gap(r, of, r->known);
 	else if (r->code == 0 && !r->over)
-		look_behind(r, group);
+		look_behind(r, of, group);
 	free(group);
 }
 
