@@ -3,7 +3,7 @@
 load helpers
 
 # In a mount namespace of its own.  Two tables are written in turns, so that they share all runs.
-fill_and_drop() {
+fill_and_drop() { # [stream]
 	local round=0 full
 	mount -t tmpfs -o size=400m none "$TEMP/small"
 	mkdir "$DDB_HOME" "$TEMP/log"
@@ -12,6 +12,7 @@ fill_and_drop() {
 	trap 'ddb down' EXIT                             # teardown does not see this home
 	ddb create kept --key id
 	ddb create doomed --key id
+	[ -z "${1:-}" ] || ddb tail doomed --enable --once
 	while items "$round" 5 | ddb load kept --timeout 5s && items "$round" 100 | ddb load doomed --timeout 5s; do
 		round=$((round + 1))
 		[ $round -lt 100 ]
@@ -22,6 +23,14 @@ fill_and_drop() {
 	full=$(used_mb)
 	SECONDS=0
 	ddb drop doomed --yes
+	if [ -n "${1:-}" ]; then                         # others take the space that the items leave
+		until ddb events | grep -q 'the streams of deleted tables go early: table doomed'; do
+			[ $SECONDS -lt 60 ]
+			fallocate -l $(($(df -B1 --output=avail "$DDB_HOME" | tail -1) - (30 << 20))) "$DDB_HOME/filler.$((++round))" 2>/dev/null || :
+			sleep 0.2
+		done
+		rm -f "$DDB_HOME"/filler.*
+	fi
 	wait_for -t 60 has_shrunk || du -m "$DDB_HOME"/node-?/*
 	echo "$full MB were used, and $(used_mb) MB after $SECONDS s; kept has $(($(wc -c <"$TEMP/before") >> 20)) MB on each of 3 nodes"
 	has_shrunk
@@ -48,16 +57,25 @@ has_shrunk() {
 	[ "$(used_mb)" -le $((3 * (32 + 13 + 1) + 3 * 5 * $(wc -c <"$TEMP/before") / 4 / 1048576 + 2)) ]
 }
 
-# bats test_tags=long
-@test "space: a disk that a table has filled gets its space back when the table is dropped" {
+on_a_small_disk() { # [stream]
 	need_root
 	unshare -m true 2>/dev/null || skip "needs to mount"
 	temp_dir
 	mkdir "$TEMP/small"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
 	export -f fill_and_drop items settled used_mb has_shrunk wait_for
-	run unshare -m bash -ec fill_and_drop
+	run unshare -m bash -ec "fill_and_drop ${1:-}"
 	assert_success
 	echo "# $(grep 'MB were used' <<<"$output")" >&3
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
+}
+
+# bats test_tags=long
+@test "space: a disk that a table has filled gets its space back when the table is dropped" {
+	on_a_small_disk
+}
+
+# bats test_tags=long
+@test "space: if the disk stays full, the stream of the dropped table goes, too" {
+	on_a_small_disk stream
 }

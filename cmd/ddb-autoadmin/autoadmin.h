@@ -228,6 +228,7 @@ struct aa_table {
 	struct index_set indexes;                /* of t */
 	bool told;                               /* every group maintains these indexes */
 	uint64_t pushed;                         /* number of the last push to memds about this table */
+	uint64_t full_at;                        /* if deleted: since when the disks of one of its partitions are full; 0: they are not */
 	uint64_t moved_at;                       /* when the last step of the table or of an index was tried: ACTIVE, or deleted */
 };
 

@@ -12,6 +12,7 @@
 #include "level.h"
 
 #define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)    /* of all deleted tables; the oldest go early, so that new tables always have room */
+#define FULL_MS 20000                            /* the space of the items is back by then; if writes are still refused, the streams go */
 #define AGAIN_MS 1000                            /* a deletion that has failed is tried again then */
 
 struct bytes deleted_name(struct bytes definition)
@@ -84,6 +85,35 @@ static void end(struct aa *a, struct aa_table *t)
 	tables_delete(a, t->t.name);
 }
 
+static void end_early(struct aa *a, struct aa_table *t, const char *why)
+{
+	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = deleted_name(t->t.definition), .before = why });
+	end(a, t);
+}
+
+/* Most replicas of a partition have full disks, so other tables there refuse writes. */
+static bool is_on_full_disks(const struct aa *a, const struct aa_table *t)
+{
+	for (size_t i = 0; i < t->nparts; i++) {
+		uint32_t full = 0;
+
+		for (const struct aa_group_state *s = replicas_of(a, t->part[i].group); s != NULL; s = s->next)
+			full += s->node->full;
+		if (full > t->part[i].nmembers / 2)
+			return true;
+	}
+	return false;
+}
+
+static bool is_in_the_way(const struct aa *a, struct aa_table *t)
+{
+	if (!is_on_full_disks(a, t))
+		t->full_at = 0;
+	else if (t->full_at == 0)
+		t->full_at = clock_ms();
+	return t->full_at != 0 && clock_ms() >= t->full_at + FULL_MS;
+}
+
 static struct aa_table *oldest(struct aa *a)
 {
 	struct aa_table *old = NULL;
@@ -103,15 +133,13 @@ void deleted_settle(struct aa *a)
 	for (t = a->deleted > 0 ? a->tables : NULL; t != NULL; t = t->hh.next)
 		if (stays(t) && tables_stream_until(a, t) <= ms)
 			end(a, t);
+		else if (stays(t) && is_in_the_way(a, t))
+			end_early(a, t, "disks are full, so the streams of deleted tables go early: ");
 		else if (stays(t))
 			partitions += t->nparts;
 	while (partitions > PARTITIONS_MAX && (t = oldest(a)) != NULL) {
-		struct bytes name = deleted_name(t->t.definition);
-
-		events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = name,
-					       .before = "too many streams of deleted tables are kept, so the oldest go early: " });
 		partitions -= t->nparts < partitions ? t->nparts : partitions;
-		end(a, t);
+		end_early(a, t, "too many streams of deleted tables are kept, so the oldest go early: ");
 	}
 }
 
