@@ -19,7 +19,7 @@ session() {
 }
 
 setup_file() {
-	S3_SERVER=ceph s3_start
+	S3_SERVER=ceph S3_STS=true s3_start
 	radosgw-admin -c "$S3/ceph.conf" role create --role-name backups --assume-role-policy-doc '{"Version":"2012-10-17","Statement":
 		[{"Effect":"Allow","Principal":{"AWS":["arn:aws:iam:::user/test"]},"Action":["sts:AssumeRole"]}]}' >/dev/null
 	radosgw-admin -c "$S3/ceph.conf" role-policy put --role-name backups --policy-name all --policy-doc '{"Version":"2012-10-17","Statement":
