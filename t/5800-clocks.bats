@@ -36,7 +36,6 @@ items_are() { # KEYS
 }
 
 @test "clocks: a node that is an hour ahead hands over, expires nothing early, and is shown until its clock is set" {
-	expect_faults
 	own_clocks
 	cluster_start --sweep 100ms
 	things
@@ -57,7 +56,6 @@ items_are() { # KEYS
 
 # bats test_tags=long
 @test "clocks: a node that starts an hour behind is given nothing to lead, until its clock is set" {
-	expect_faults
 	own_clocks
 	clock_set node-a -1h
 	cluster_start

@@ -1,4 +1,5 @@
 /* compare: nodes with wall clocks of their own: who leads, and what times entries get. */
+#include "cmd/ddb-node/service/ttl.h"
 #include "node_world.h"
 
 #define SEC 1000000
@@ -43,6 +44,31 @@ TEST(a_far_leader_without_an_heir_goes_on)
 	CHECK_INT(replica_clocks(up(1)->n)->state, MSG_CLOCK_FAR);
 	CHECK_INT(group_ballot(turn_find(up(1)->n, BASE)), PX_BALLOT(1, 1));
 	CHECK_INT(put_ahead_s(), 0);
+	stop();
+}
+
+TEST(a_far_leader_expires_no_items_until_its_clock_is_set)
+{
+	struct buf key = { 0 }, ops = { 0 };
+	struct item_build *t = &w.build;
+
+	start_with(3, 1);
+	run(SEC);
+	w.peer[0].wall_off = -HOUR;
+	key_begin(&key, w.hasher, (struct value){ .tag = ITEM_S, .body = BYTES_LIT("k") });
+	item_build_item(t), put_s(t, "pk", "k"), item_build_name(t, BYTES_LIT("ends")), item_build_u64(t, WALL_US / SEC - 7200), item_build_close(t);
+	MSG_LIST_PUT(&ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&key), .item = item_build_view(t) }), MSG_VERSION);
+	send_ops(&ops);
+	CHECK_INT(answered(), RESULT_OK);
+	run(SEC / 2);
+	ttl_set(turn_find(up(1)->n, BASE), BYTES_LIT("ends"));
+	turn_changed(up(1)->n, turn_find(up(1)->n, BASE));
+	run(15 * SEC);
+	CHECK_INT(service_metrics(up(1)->n)->expired.v, 0);
+	w.peer[0].wall_off = 0;
+	run(SEC);
+	CHECK_INT(service_metrics(up(1)->n)->expired.v, 1);
+	buf_fini(&key);
 	stop();
 }
 
@@ -133,6 +159,7 @@ TEST(nobody_waits_for_peers_that_do_not_tell_the_time)
 
 CHECK_MAIN(X(a_leader_whose_clock_steps_keeps_the_time_and_hands_over)
 	X(a_far_leader_without_an_heir_goes_on)
+	X(a_far_leader_expires_no_items_until_its_clock_is_set)
 	X(two_nodes_that_disagree_keep_their_leader_and_the_earlier_time)
 	X(when_all_clocks_step_the_leader_stays)
 	X(a_node_that_starts_ahead_compares_before_its_first_entry)

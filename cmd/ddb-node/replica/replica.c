@@ -301,6 +301,8 @@ uint64_t replica_tick_at(const struct node *n, bool waits)
 		return n->tick_at;
 	if (due < at)
 		at = due;
+	if (n->clocks.n > 0 && n->clocks.ask_at < at)
+		at = n->clocks.ask_at;
 	if (fresh_due(n) < at)
 		at = fresh_due(n);
 	return at > n->tick_at ? at : n->tick_at;
