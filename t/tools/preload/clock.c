@@ -6,7 +6,8 @@
  * rename steps a clock at once.
  *
  * The own clock is the one that TEST_CLOCK names.  Without that variable a daemon of ddb takes the name of its log file: node-a,
- * router, archive, autoadmin.  It passes that name on to the processes that it starts.
+ * router, archive, autoadmin.  It passes that name on to the processes that it starts.  `ddb up` signs a request to its router, so it
+ * goes by the router's clock.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -50,6 +51,8 @@ __attribute__((constructor)) static void find_clocks(int argc, char **argv)
 	snprintf(all, sizeof all, "%s/all", dir);
 	if (getenv("TEST_CLOCK") != NULL)
 		snprintf(own, sizeof own, "%s/%s", dir, getenv("TEST_CLOCK"));
+	else if (argc > 1 && strcmp(basename(argv[0]), "ddb") == 0 && strcmp(argv[1], "up") == 0)
+		snprintf(own, sizeof own, "%s/router", dir);
 }
 
 static int64_t offset_us(const char *link)
