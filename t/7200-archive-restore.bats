@@ -207,3 +207,37 @@ wipe() { # NODE
 	assert_output --partial 'older copy of itself'
 	run -0 ddb-archive push --repo "${archive}2" tab
 }
+
+# Called where $TEMP/small is a small disk, in a mount namespace of its own.
+restore_on_full_disk() {
+	mount -t tmpfs -o size=300m none "$TEMP/small"
+	mkdir "$DDB_HOME" "$TEMP/log" "$TEMP/archive"
+	ln -s "$TEMP/log" "$TEMP/archive" "$DDB_HOME"
+	DDB_FAULT=restore.fill:delay=5s ddb up -d --port 0 3>&-
+	trap 'ddb down' EXIT
+	eval "$(ddb env)"
+	ddb create tab --key id
+	ddb put tab '{"id":"1"}'
+	ddb backup tab
+	ddb restore tab --as copy --no-wait
+	refute cat /dev/zero >"$DDB_HOME/filler"
+	wait_for is_refused 'the disks are full' ddb desc copy
+	refute ddb restore tab --as other 2>"$TEMP/why"
+	grep -i 'disks are full' "$TEMP/why"
+	[ "$(ddb tables)" = tab ]
+}
+
+is_refused() { # TEXT COMMAND...
+	"${@:2}" 2>&1 | grep -F "$1"
+}
+
+# bats test_tags=long
+@test "restore: on a full disk it fails, says so, and leaves no table" {
+	need_root
+	unshare -m true 2>/dev/null || skip "needs to mount"
+	temp_dir
+	mkdir "$TEMP/small"
+	export -f restore_on_full_disk is_refused wait_for refute
+	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
+	unshare -m bash -ec restore_on_full_disk
+}

@@ -85,6 +85,7 @@ can_restore_after() { # TABLE TIME
 	run -2 ddb restore tour --backup --to-time now --as none
 }
 
+# bats test_tags=long
 @test "restore: the new table needs a valid name, which may be the longest" {
 	local name
 	table_with_item named
@@ -92,6 +93,11 @@ can_restore_after() { # TABLE TIME
 	for name in r5 '#ledger' 'a/b' "$(printf 'x%.0s' {1..256})"; do
 		run -2 ddb restore named --as "$name"
 		run -2 ddb-archive restore named --as "$name"
+		run -2 ddb create "$name" --key id
+		jq -n --arg name "$name" '{TableName: $name, BillingMode: "PAY_PER_REQUEST", KeySchema: [{AttributeName: "id", KeyType: "HASH"}],
+			AttributeDefinitions: [{AttributeName: "id", AttributeType: "S"}]}' >"$BATS_TEST_TMPDIR/table"
+		run -2 ddb-archive import --bucket none --format CSV --table "$BATS_TEST_TMPDIR/table"
+		assert_output --partial TableName
 	done
 	name=$(printf 'x%.0s' {1..255})
 	ddb restore named --as "$name"

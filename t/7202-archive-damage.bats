@@ -143,8 +143,8 @@ has_event() { # TEXT
 	daemon_options ddb-archive
 	# shellcheck disable=SC2016
 	sed -i 's/^exec/[ "$1" != agent ] || set -- "$@" --mend-every 1s\nexec/' "$TEMP/with-options/ddb-archive"
-	OWN_CLUSTER=yes cluster_start
 	export OWN_CLUSTER=yes
+	cluster_start
 	backed_up followed
 	ddb recovery followed on
 	write 1
@@ -165,38 +165,6 @@ has_event() { # TEXT
 		assert_output --regexp 'ContinuousBackupsUnavailableException: The archive cannot be used: .*Not a directory.*name another archive'
 		refute_output --partial 'may have happened'
 	done
-}
-
-# Called where $TEMP/small is a small disk, in a mount namespace of its own.
-restore_on_full_disk() {
-	mount -t tmpfs -o size=300m none "$TEMP/small"
-	mkdir "$DDB_HOME" "$TEMP/log" "$TEMP/archive"
-	ln -s "$TEMP/log" "$TEMP/archive" "$DDB_HOME"
-	DDB_FAULT=restore.fill:delay=5s ddb up -d --port 0 3>&-
-	trap 'ddb down' EXIT
-	eval "$(ddb env)"
-	ddb create tab --key id
-	ddb put tab '{"id":"1"}'
-	ddb backup tab
-	ddb restore tab --as copy --no-wait
-	refute cat /dev/zero >"$DDB_HOME/filler"
-	wait_for is_refused 'the disks are full' ddb desc copy
-	refute ddb restore tab --as other 2>"$TEMP/why"
-	grep -i 'disks are full' "$TEMP/why"
-	[ "$(ddb tables)" = tab ]
-}
-
-is_refused() { # TEXT COMMAND...
-	"${@:2}" 2>&1 | grep -F "$1"
-}
-
-# bats test_tags=long
-@test "restore: on a full disk it fails, says so, and leaves no table" {
-	need_root
-	unshare -m true 2>/dev/null || skip "needs to mount"
-	mkdir "$BATS_TEST_TMPDIR/small"
-	export -f restore_on_full_disk is_refused wait_for refute
-	TEMP=$BATS_TEST_TMPDIR DDB_HOME=$BATS_TEST_TMPDIR/small/home WAIT_SECONDS=$WAIT_SECONDS unshare -m bash -ec restore_on_full_disk
 }
 
 @test "restore: while it is under way, its backup and its name are in use, and dropping its table ends it" {

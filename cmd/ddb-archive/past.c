@@ -472,8 +472,8 @@ int past_items(struct archive *a, const struct past *p, size_t group, uint64_t t
 	code = with_snapshot(&i, p, &i.log, read_items);
 	if (code == DDB_EXIT_WINDOW) {
 		when_print(&text, time);
-		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a segment; see ddb-archive verify", (int)p->table.name.n,
-			(const char *)p->table.name.p, (int)text.n, (const char *)text.p);
+		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a segment; see ddb-archive verify",
+			(int)p->table.name.n, (const char *)p->table.name.p, (int)text.n, (const char *)text.p);
 	}
 	buf_fini(&text);
 	committed_free(i.own);
