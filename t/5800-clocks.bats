@@ -24,7 +24,8 @@ things() {
 		"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}]}' >/dev/null
 	wait_for active things
 	post UpdateTimeToLive '{"TableName":"things","TimeToLiveSpecification":{"Enabled":true,"AttributeName":"ends"}}' >/dev/null
-	LEADER=$(ddb status --json | jq -r '[.cluster.tables[] | select(.name == "things") | .partitions[].replicas[] | select(.role == "leader")][0].node')
+	LEADER=$(ddb status --json |
+		jq -r '[.cluster.tables[] | select(.name == "things") | .partitions[].replicas[] | select(.role == "leader")][0].node')
 }
 
 put() { # KEY SECONDS-TO-LIVE

@@ -68,7 +68,8 @@ renewed() { # TIMES, since RENEWALS was set
 	cluster_start
 	FIRST=$(pid_of ddb-autoadmin)
 	clock_set second +1h
-	TEST_CLOCK=second "${DDB_BIN:-$DDB_ROOT/bin}/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s 2>"$TEMP/second.log" 3>&- &
+	TEST_CLOCK=second "${DDB_BIN:-$DDB_ROOT/bin}/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s \
+		2>"$TEMP/second.log" 3>&- &
 	SECOND=$!
 	wait_for say second 'admin{verb="status"}'
 	RENEWALS=$(ddb status --json | jq '[.cluster.catalogue.replicas[].committed] | max')
