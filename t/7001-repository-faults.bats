@@ -112,7 +112,7 @@ versions() { # PREFIX: the keys in the first page of versions
 	curl -s "http://127.0.0.1:$(<"$FAKE/port")/test/?versions&prefix=$1" | grep -oP '(?<=<Key>)[^<]*' | xargs
 }
 
-@test "repository: in a versioned bucket a deleted object leaves no version and no marker" {
+@test "repository: in a versioned bucket a deleted object leaves no version and no marker, unless it was damaged" {
 	fake_does versions
 	run -0 repo put x x2 <<<one
 	for _ in 1 2 3; do
@@ -122,6 +122,9 @@ versions() { # PREFIX: the keys in the first page of versions
 	run -0 repo delete x
 	assert_output ''
 	assert_equal "$(versions x)" x2
+	run -0 repo discard x2
+	run -$ABSENT repo get x2
+	assert_equal "$(versions x)" 'x2 x2'
 }
 
 @test "repository: where versions must stay, an object is deleted all the same" {

@@ -273,7 +273,7 @@ static int put(struct archive *a, struct chain *c, const struct segment *s)
 		code = r == REPO_EXISTS ? adopt(a, c, name, s->entries, &again) : archive_failed(a, name, r);
 		if (code == 0 && again) {
 			log_warn("%s is damaged, and written again", name);
-			r = repo_delete(a->repo, name);
+			r = repo_discard(a->repo, name);
 			code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 		}
 	} while (code == 0 && again);

@@ -147,7 +147,7 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 /* Takes ownership of name. */
 static int delete(struct archive *a, char *name)
 {
-	enum repo_result r = repo_delete(a->repo, name);
+	enum repo_result r = repo_discard(a->repo, name);
 	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 
 	free(name);

@@ -43,7 +43,7 @@ static bool make_room(struct archive *a, const char *name)
 	buf_fini(&raw);
 	if (damaged)
 		log_warn("%s is damaged, and written again", name);
-	return damaged && repo_delete(a->repo, name) == REPO_OK;
+	return damaged && repo_discard(a->repo, name) == REPO_OK;
 }
 
 static int put_definition(struct archive *a, struct push *p)

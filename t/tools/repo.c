@@ -3,7 +3,7 @@
  * usage: repo [--endpoint URL] [--profile P] [--role KIND] [--region R] [--cacert FILE] [--path-style] [--turns FILE] [--bytes-per-s N]
  *             [--retry TIME] URL COMMAND
  *   put NAME...                     each with what stdin holds; says "put NAME" after each
- *   get NAME | delete NAME | probe
+ *   get NAME | delete NAME | discard NAME | probe
  *   deleted PREFIX                  a line for each deleted object that has versions
  *   part NAME FROM N                N bytes of it
  *   list [PREFIX [AFTER]]           a line each: bytes and name
@@ -115,6 +115,8 @@ int main(int argc, char **argv)
 		result = get(r, names[0], names[1], names[2]);
 	else if (strcmp(command, "delete") == 0 && n == 1)
 		result = repo_delete(r, names[0]);
+	else if (strcmp(command, "discard") == 0 && n == 1)
+		result = repo_discard(r, names[0]);
 	else if (strcmp(command, "deleted") == 0 && n == 1)
 		result = repo_list_deleted(r, names[0], print_name, NULL);
 	else if (strcmp(command, "probe") == 0 && n == 0)

@@ -305,7 +305,19 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 	return result == REPO_ABSENT ? repo_fail(r, REPO_FAILED, "%s: neither there nor free", name) : result;
 }
 
+enum repo_result repo_erase(struct repo *r, const char *name)
+{
+	enum repo_result result = r->kind->delete(r, name);
+
+	return result == REPO_OK && r->marked ? r->kind->purge(r, name) : result;
+}
+
 enum repo_result repo_delete(struct repo *r, const char *name)
+{
+	return repo_takes(r, name) ? repo_erase(r, name) : bad_name(r, name);
+}
+
+enum repo_result repo_discard(struct repo *r, const char *name)
 {
 	return repo_takes(r, name) ? r->kind->delete(r, name) : bad_name(r, name);
 }

@@ -87,6 +87,8 @@ enum repo_result repo_delete(struct repo *r, const char *name);                 
  * repo_kept counts these objects; *why, unless why is NULL, is the reason for the last one.
  */
 uint64_t repo_kept(const struct repo *r, const char **why);
+/* repo_delete for an object that is damaged: its versions stay, since an earlier one may be sound. */
+enum repo_result repo_discard(struct repo *r, const char *name);
 /* The deleted objects of which versions or delete markers are left, as repo_list does it.  None where versions cannot be listed. */
 enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg);
 enum repo_result repo_purge(struct repo *r, const char *name);                           /* deletes the versions of one of them */

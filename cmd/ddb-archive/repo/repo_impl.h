@@ -12,6 +12,7 @@
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
+	bool marked;                             /* the last delete has left versions behind a delete marker */
 	uint64_t kept;                           /* repo_kept */
 	char kept_why[REPO_WHY_BYTES_MAX];
 	bool any_name;                           /* repo_options */
@@ -46,6 +47,7 @@ extern const struct repo_kind repo_dir, repo_s3;
 
 bool repo_is_name(const char *name);             /* of an archive's object */
 bool repo_takes(const struct repo *r, const char *name);         /* can r have an object of this name? */
+enum repo_result repo_erase(struct repo *r, const char *name);   /* repo_delete, whatever the name */
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
 #endif

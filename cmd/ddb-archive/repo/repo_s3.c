@@ -104,8 +104,7 @@ static enum repo_result s3_delete(struct repo *r, const char *name)
 	enum repo_result result = ask_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
 
 	buf_fini(&none);
-	if (result == REPO_OK && s3_http_marked(((struct s3 *)r)->http))
-		return s3_purge(r, name);
+	r->marked = result == REPO_OK && s3_http_marked(((struct s3 *)r)->http);
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 

@@ -47,7 +47,7 @@ static enum repo_result find_server(struct turns *t, struct repo *r)
 		return result;
 	t->server = result == REPO_EXISTS ? SERVER_REFUSES : SERVER_OVERWRITES;
 	if (t->server == SERVER_OVERWRITES)
-		r->kind->delete(r, TURNS_OBJECT);        /* a versioned bucket would gain two versions with each process */
+		repo_erase(r, TURNS_OBJECT);             /* a versioned bucket would gain two versions with each process */
 	return REPO_OK;
 }
 
