@@ -312,6 +312,37 @@ TEST(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	stop();
 }
 
+static enum fate keep_snapshots(const struct packet *p)
+{
+	return p->type == MSG_snap_rows ? KEEP : DELIVER;
+}
+
+TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
+{
+	struct buf b = { 0 };
+
+	start(3);
+	fill();
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	check_equal(CHILD);
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, CHILD, 0, 256));
+	w.fate = keep_snapshots;
+	boot(&w.peer[2]);
+	run(100 * STEP_US);
+	CHECK(!STAILQ_EMPTY(&w.kept));
+	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
+	ask(leader(CHILD), MSG_group_split, &b);
+	run(20 * STEP_US);
+	CHECK(turn_find(up(3)->n, CHILD)->rowless && turn_find(up(3)->n, CHILD + 1) != NULL);
+	w.fate = NULL;
+	STAILQ_CONCAT(&w.way, &w.kept);
+	check_equal(CHILD);
+	check_equal(CHILD + 1);
+	buf_fini(&b);
+	stop();
+}
+
 /* What autoadmin sends when a member has no replica of the new group. */
 static enum result create_child(struct peer *p, const struct group *like)
 {
@@ -518,4 +549,5 @@ CHECK_MAIN(X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what
 	X(a_new_group_gets_half_of_the_items) X(whoever_asks_again_gets_the_same_answer) X(a_request_learns_who_has_the_key)
 	X(what_cannot_be_split_is_refused) X(a_power_cut_loses_nothing) X(a_replica_that_was_away_gets_both)
 	X(a_replica_that_was_away_makes_the_new_group_itself) X(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
+	X(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	X(a_replica_that_has_left_does_not_come_back) X(a_scan_that_goes_too_far_is_refused))

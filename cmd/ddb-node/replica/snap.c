@@ -322,6 +322,7 @@ static void regain_rows(struct node *n, struct group *g)
 	px_collected(&g->px, g->log.base);
 	g->px.role = recover_role(g, n->self);
 	rows_load(n, g, g->meta.applied + 1, g->chosen);
+	split_chosen(n, g);
 	g->apply_since = g->chosen > g->meta.applied ? n->now : 0;
 }
 

@@ -457,7 +457,8 @@ void split_installed(struct node *n, struct group *g)
 		if (c != NULL)
 			orphan(c);
 	}
-	if (g->split.next != 0 && g->split.next <= g->meta.applied)
+	/* A replica that had lost its rows may have seen a split behind the snapshot.  That is carried out again, as after a start. */
+	if ((g->split.next != 0 && g->split.next <= g->meta.applied) || g->split.last > g->meta.applied)
 		split_look(n, g, g->meta.applied + 1);
 }
 
