@@ -252,7 +252,28 @@ TEST(it_becomes_a_storage_replica_when_nobody_comes_back)
 	stop();
 }
 
+static enum fate no_acknowledgements(const struct packet *p)
+{
+	struct msg_px m;
+
+	return p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.type == PX_ACCEPTED ? LOSE : DELIVER;
+}
+
+TEST(a_member_that_restarts_remembers_that_it_was_proposed)
+{
+	start_with(4, 3);
+	put_number(0);
+	make_log_replica();
+	w.fate = no_acknowledgements;
+	set_third(HELPER, PX_LOG);
+	CHECK_INT(group_at(2)->px.nconfig, 2);
+	node_down(2);
+	boot(&w.peer[1]);
+	CHECK(group_at(2)->px.nconfig == 2 && px_is_member(&group_at(2)->px.config[1], HELPER));
+	stop();
+}
+
 CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
-	X(it_keeps_its_log_when_it_restarts) X(it_never_leads)
+	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
 	X(a_partition_is_split_when_all_members_have_rows_again) X(one_that_sees_a_split_makes_no_replica_of_the_new_partition))
