@@ -112,6 +112,51 @@ level() { # JQ-FILTER
 	assert_equal "$(ddb get music Bach | jq -r .artist)" Bach
 }
 
+# One transaction adds 1 to eight items, which the archive then has.
+transact_and_restore() { # N
+	post TransactWriteItems "$(jq -nc '{ TransactItems: [range(8) | { Update: { TableName: "music", Key: { id: { S: tostring } },
+		UpdateExpression: "ADD n :n", ExpressionAttributeValues: { ":n": { N: "1" } } } }] }')"
+	assert_equal "$("$DDB_ROOT/bin/ddb-archive" restore music --print | jq -r .n.N | uniq -c | xargs)" "8 $1"
+}
+
+commit_timestamps() {
+	"$DDB_ROOT/bin/ddb-archive" cat music --json | jq -s 'map(.entry.commit // empty) | unique | length'
+}
+
+# bats test_tags=long
+@test "upgrade: mixed versions commit and archive transactions, which have commit timestamps once it is finished" {
+	local new=$DDB_ROOT/bin
+	expect_faults
+	two_versions
+	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive}
+	PATH=$TEMP/bin:$PATH THROTTLE=1 cluster_start
+	ddb create music --key id:S
+	transact_and_restore 1
+	replace "$new" ddb-node a
+	replace "$new" ddb-node b
+	transact_and_restore 2
+	replace "$new" ddb-router
+	transact_and_restore 3
+	replace "$new" ddb-node c
+	replace "$new" ddb-memds
+	replace "$new" ddb-autoadmin
+	transact_and_restore 4
+	assert_equal "$(commit_timestamps)" 0
+	wait_for "$new/ddb" upgrade finish
+	transact_and_restore 5
+	assert_equal "$(commit_timestamps)" 1
+}
+
+@test "upgrade: a new cluster goes to level 3 with its first transaction" {
+	cluster_start
+	ddb create music --key id:S
+	ddb-archive push music
+	level '.level == 1'
+	transact_and_restore 1
+	assert_equal "$(commit_timestamps)" 1
+	level '.level == 3'
+}
+
 @test "upgrade: it is not finished while a process does not answer" {
 	expect_faults
 	cluster_start
