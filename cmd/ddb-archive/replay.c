@@ -294,7 +294,9 @@ int replay_run(struct replay *r, uint64_t slot)
 
 	r->seen = 0;
 	run(r, r->group, slot, r->since, left);
-	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1))
+	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1)) {
+		r->seen = r->split[left].time;           /* later entries of the parent say nothing about this log */
 		run(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
+	}
 	return r->code;
 }

@@ -1,6 +1,7 @@
 /* past, chain: a partition that came from a split has its past in the archive of another one. */
 #include "archive_bench.h"
 #include "exit.h"
+#include "exit.h"
 #include "lineage.h"
 
 #define PARENT 7u
@@ -133,6 +134,31 @@ TEST(a_snapshot_of_the_new_partition_changes_nothing)
 	close_archive();
 }
 
+/* The parent's next entry is later than the time, but that does not prove that the new partition had none before. */
+TEST(a_missing_segment_of_the_new_partition_is_noticed)
+{
+	uint64_t group[] = { PARENT, CHILD }, values[NAMES + 1] = { 0 };
+	struct buf later = { 0 };
+	char *first;
+
+	open_archive();
+	add_entry(&later, 99, NULL, 0);
+	append(CHILD, true, &later);
+	first = mem_fmt("%s/t/%016x/g/%016x/log/%016x", bench.id, TABLE, (unsigned)CHILD, (unsigned)SLOT + 1);
+	CHECK_INT(repo_delete(bench.repo, first), REPO_OK);
+	{
+		struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
+		struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .definition = item_build_view(&definition),
+					     .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
+			.group = group, .low = low, .high = high, .groups = 2, .alone = true };
+
+		CHECK_INT(past_items(&bench, &p, 1, CUT + 1, take, values), DDB_EXIT_WINDOW);
+	}
+	free(first);
+	buf_fini(&later);
+	close_archive();
+}
+
 TEST(the_lineage_is_read_as_it_was_written)
 {
 	struct item_build first, second;
@@ -158,5 +184,5 @@ TEST(the_lineage_is_read_as_it_was_written)
 	item_build_fini(&second);
 }
 
-CHECK_MAIN(X(every_item_is_there_once_before_at_and_after_the_split) X(a_snapshot_of_the_new_partition_changes_nothing)
+CHECK_MAIN(X(a_missing_segment_of_the_new_partition_is_noticed) X(every_item_is_there_once_before_at_and_after_the_split) X(a_snapshot_of_the_new_partition_changes_nothing)
 	X(the_lineage_is_read_as_it_was_written))
