@@ -119,6 +119,21 @@ TEST(after_a_start_the_log_waits_for_an_archive)
 	stop();
 }
 
+TEST(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
+{
+	uint64_t chosen;
+
+	start(1);
+	chosen = ask(leader(), 1, 0, true).chosen;
+	fill(700);
+	restart(100000);
+	run(1000000);
+	collect_dropped(w.peer[0].n, lead());            /* as if one of that size were gone */
+	run(45000000);
+	CHECK_INT(ask(leader(), chosen + 1, 1, true).first, chosen + 1);
+	stop();
+}
+
 TEST(later_writes_have_a_later_time_than_was_told)
 {
 	struct msg_log_part m;
@@ -131,4 +146,5 @@ TEST(later_writes_have_a_later_time_than_was_told)
 	stop();
 }
 
-CHECK_MAIN(X(after_a_start_the_log_waits_for_an_archive) X(later_writes_have_a_later_time_than_was_told) X(the_leader_gives_what_is_chosen) X(another_replica_gives_its_log_but_tells_no_time) X(the_log_is_kept_for_an_archive_that_comes_back))
+CHECK_MAIN(X(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
+	   X(after_a_start_the_log_waits_for_an_archive) X(later_writes_have_a_later_time_than_was_told) X(the_leader_gives_what_is_chosen) X(another_replica_gives_its_log_but_tells_no_time) X(the_log_is_kept_for_an_archive_that_comes_back))

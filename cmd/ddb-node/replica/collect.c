@@ -8,7 +8,8 @@
 
 #define COLLECT_EVERY_US 500000u
 #define START_US 600000000u                      /* in which an archive says what it has yet to read */
-#define START_SHRINK_US 30000000u                /* the same after a drop: three turns of an archive that runs */
+#define START_SHRINK_US 30000000u                /* the same after a drop from a full disk: three turns of an archive that runs */
+#define SHRINK_US 120000000u                     /* for so long the log tries to shrink; what others need for longer goes later */
 #define SHRINK_BYTES (1u << 20)                  /* when groups with so much were dropped, the log keeps only what is needed, once */
 
 /*
@@ -73,15 +74,20 @@ static uint64_t keep_position(struct node *n)
 	return keep;
 }
 
+static uint64_t start_wait(const struct node *n)
+{
+	return n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
+}
+
 /*
  * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is deleted that was there
  * then, unless the log grows too long meanwhile.
  */
 static bool is_short(const struct node *n)
 {
-	uint64_t most = n->opt.collect_bytes, wait = n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
+	uint64_t most = n->opt.collect_bytes;
 
-	if (n->now < n->started + wait && wal_bytes(n->wal) < n->opt.archive_bytes)
+	if (n->now < n->started + start_wait(n) && wal_bytes(n->wal) < n->opt.archive_bytes)
 		most += n->started_bytes;
 	return wal_bytes(n->wal) < most;
 }
@@ -93,12 +99,17 @@ void collect_dropped(struct node *n, const struct group *g)
 		return;
 	n->dropped_bytes = 0;
 	n->shrink_upto = wal_segment_begins(n->wal);
+	n->shrink_at = n->now;
 	n->shrinks++;
 }
 
+/* After a start the log may have what an archive needs and has not asked for yet.  Only a full disk is worth a gap in the archive. */
 static bool is_shrinking(const struct node *n)
 {
-	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && (n->started_bytes == 0 || n->now >= n->started + START_SHRINK_US);
+	uint64_t from = n->started_bytes == 0 ? 0 : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_wait(n));
+
+	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && n->now >= from &&
+	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
 }
 
 uint64_t replica_shrinks(const struct node *n)
@@ -142,11 +153,13 @@ void collect_tick(struct node *n)
 void collect_durable(struct node *n)
 {
 	uint64_t kept, before = wal_bytes(n->wal);
+	bool shrinking;
 
 	if (n->collect_keep == 0 || wal_durable(n->wal) < n->collect_after)
 		return;
-	n->shrinks += is_shrinking(n);
+	shrinking = is_shrinking(n);
 	kept = wal_collect(n->wal, n->collect_keep);
+	n->shrinks += shrinking && wal_bytes(n->wal) < before;
 	n->collect_keep = 0;
 	metrics_add(&n->metrics.collected_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
