@@ -36,7 +36,7 @@ ready_is() { # STATUS TEXT
 
 	# A stopped process keeps its connections open, as a cut link does.
 	kill -STOP "$a" "$b"
-	wait_for ready_is 503 'not ready: nodes answer in 1 of 3 zones, which is no majority'
+	wait_for ready_is 503 'not ready: nodes answer in 1 of 3 zones, which is too few for a quorum'
 	run -0 curl -fsS "http://127.0.0.1:$DDB_PORT/"
 	assert_output --partial healthy
 	kill -CONT "$b"

@@ -7,6 +7,7 @@
 #include "log.h"
 #include "mem.h"
 
+#define REPLICAS 3                               /* of a partition, each in another zone */
 #define NO_GROUP UINT64_MAX                      /* no node has it, so each refuses at once, without its disk */
 
 struct zone {
@@ -58,9 +59,9 @@ static void answer(const struct ready *y, struct http_req *http)
 	free(text);
 }
 
-static bool has_most_zones(const struct check *c)
+static bool may_reach_quorum(const struct check *c)
 {
-	return 2 * c->answered > c->zones;
+	return 2 * c->answered > (c->zones < REPLICAS ? c->zones : REPLICAS);
 }
 
 static void give_verdict(struct check *c)
@@ -72,8 +73,8 @@ static void give_verdict(struct check *c)
 
 	if (!c->memds_answered)
 		why = mem_str("memds does not answer, or does not know all tables yet");
-	else if (!has_most_zones(c))
-		why = mem_fmt("nodes answer in %zu of %zu zones, which is no majority", c->answered, c->zones);
+	else if (!may_reach_quorum(c))
+		why = mem_fmt("nodes answer in %zu of %zu zones, which is too few for a quorum", c->answered, c->zones);
 	if (why != NULL && (y->why == NULL || strcmp(why, y->why) != 0))
 		log_warn("is not ready: %s", why);
 	else if (why == NULL && y->why != NULL)
@@ -94,7 +95,7 @@ static void go_on(struct check *c)
 {
 	if (c->memds_due)
 		return;
-	if (c->ready != NULL && (c->nodes_due == 0 || !c->memds_answered || has_most_zones(c)))
+	if (c->ready != NULL && (c->nodes_due == 0 || !c->memds_answered || may_reach_quorum(c)))
 		give_verdict(c);
 	if (c->nodes_due == 0)
 		free(c);

@@ -1,5 +1,5 @@
 /*
- * ready: GET /ready, for load balancers.  The router is ready if memds answers from a complete map, and nodes of most zones answer.
+ * ready: GET /ready, for load balancers.  The router is ready if memds answers from a complete map, and nodes of two zones answer (of one, if there is only one).
  * Each partition has one replica in a zone, so with fewer zones no partition has a quorum that this router can reach.
  * The router asks them, because a connection that is cut looks open for minutes.  Requests need no signature, so they share one check, and
  * its verdict holds for READY_KEPT_MS: many requests cost the cluster no more than a few.
