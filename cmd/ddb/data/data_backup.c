@@ -205,7 +205,7 @@ int data_backup_newest(struct data *d, char **arn)
 	return code;
 }
 
-static int list(struct data *d)
+static int list(struct data *d, bool system)
 {
 	static const char *const titles[] = { "TABLE", "NAME", "CREATED", "BYTES", "STATUS", "ARN" };
 	struct libscols_table *t = grid_new();
@@ -213,7 +213,7 @@ static int list(struct data *d)
 
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
-	code = list_all(d, NULL, add_line, t);
+	code = list_all(d, system ? "ALL" : NULL, add_line, t);
 	grid_put(t, &d->out);
 	return code;
 }
@@ -222,10 +222,11 @@ int data_backup_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	const char *name = NULL;
-	bool show = false, delete = false, no_wait = false;
+	bool show = false, system = false, delete = false, no_wait = false;
 	const struct opt opts[] = {
 		OPT_STR('n', "name", "NAME", "of the backup (the table's)", &name),
 		OPT_FLAG('l', "list", "show the backups, of one table or of all", &show),
+		OPT_FLAG('s', "system", "with --list: also the backups that dropped tables have left", &system),
 		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
 		OPT_FLAG(0, "no-wait", "do not wait until it is there", &no_wait),
 		DATA_OPTS(d),
@@ -235,13 +236,15 @@ int data_backup_run(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 	const char *what = i < argc ? argv[i] : NULL;
 
+	if (system && !show)
+		opt_fail(&usage, "--system goes with --list");
 	if (what == NULL && !show)
 		opt_fail(&usage, "a table is missing; --list shows all backups");
 	if (delete && (show || !data_backup_is_arn(what)))
 		opt_fail(&usage, "--delete wants the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)
-		code = delete ? call_for(&d, "DeleteBackup", what) : show ? list(&d) : create(&d, name != NULL ? name : what, !no_wait);
+		code = delete ? call_for(&d, "DeleteBackup", what) : show ? list(&d, system) : create(&d, name != NULL ? name : what, !no_wait);
 	return data_close(&d, code);
 }
 

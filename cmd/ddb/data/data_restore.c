@@ -61,13 +61,18 @@ static int from_newest(struct data *d, const char *source, const char *as, const
 /* To a time; without one, and without recovery, from the newest backup. */
 static int from_table(struct data *d, const char *source, const char *as, uint64_t us)
 {
+	int code;
+
 	if (to_time(d, source, as, us) == 200)
 		return 0;
 	if (us == 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
 		return from_newest(d, source, as, "its recovery is off, and ", client_exit(&d->answer));
 	if (us == 0 && strcmp(d->answer.type, "TableNotFoundException") == 0)
 		return from_newest(d, source, as, "there is no such table, and ", client_exit(&d->answer));
-	return data_fail(d);
+	code = data_fail(d);
+	if (strcmp(d->answer.type, "InvalidRestoreTimeException") == 0 || strcmp(d->answer.type, "TableNotFoundException") == 0)
+		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` also has dropped tables", source);
+	return code;
 }
 
 /* What the answer to a restore says of its source: "from the backup ARN, as of TIME". */
