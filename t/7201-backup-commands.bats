@@ -133,3 +133,23 @@ can_restore_after() { # TABLE TIME
 	assert_equal "$(ddb-archive restore twice --print | jq -r .v.S)" second
 	assert_equal "$(ddb-archive restore twice --print --to-time "$time" | jq -r .v.S)" old
 }
+
+@test "backup: the one that a dropped table leaves is listed only with --system" {
+	table_with_item dropped
+	ddb recovery dropped on
+	ddb drop dropped --yes
+	run -0 ddb backup --list dropped
+	assert_output ''
+	run -0 ddb backup --list --system dropped
+	assert_line --regexp '^dropped .* AVAILABLE '
+	run -2 ddb backup --system dropped
+	run -1 ddb restore dropped --to-time '1 second ago' --as never
+	assert_output --partial 'ddb-archive restore'
+}
+
+@test "restore: its late end deletes no table that has the name by then" {
+	table_with_item heir
+	run -0 "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool unix:run/autoadmin.sock 'admin{verb="delete" name="heir" body=00}'
+	assert_output --partial 'not found'
+	ddb get heir 1
+}

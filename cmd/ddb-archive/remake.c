@@ -44,10 +44,13 @@ static bool is_final(int code)
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO || code == DDB_EXIT_REFUSED;
 }
 
-/* The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it. */
-static int finish(struct archive *a, const char *name, uint64_t id, int code, const char *why)
+/*
+ * The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it.
+ * The request names the table's version, because somebody may drop the table at any moment, and give the name to another one.
+ */
+static int finish(struct archive *a, const char *name, const struct table *t, int code, const char *why)
 {
-	enum live_there there = live_table(a, name, id);
+	enum live_there there = live_table(a, name, t->id);
 	struct buf answer = { 0 };
 	struct item_build change;
 	struct msg_admin_done m;
@@ -62,10 +65,13 @@ static int finish(struct archive *a, const char *name, uint64_t id, int code, co
 	item_build_init(&change);
 	item_build_item(&change);
 	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
+	object_put_u64(&change, "Version", t->version);
 	if (code != 0)
 		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);
 	result = place_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name), item_build_view(&change), &answer, &m);
+	if (result == RESULT_STALE_SCHEMA && live_table(a, name, t->id) == LIVE_THERE)
+		result = RESULT_OK;                      /* an attempt whose answer was lost has opened it */
 	if (result != RESULT_OK)
 		log_err("table %s: %s", name, result_info(result)->name);
 	item_build_fini(&change);
@@ -154,7 +160,7 @@ static int fill_table(struct archive *a, const char *name, const struct place *t
 
 	if (damaged && id != NULL && record_is_id(id + 1))
 		backup_lose(a, id + 1, why);
-	code = finish(a, name, to->table.id, code, why);
+	code = finish(a, name, &to->table, code, why);
 	if (damaged && mend && live_table(a, source_name, object_u64(restore, "Table")) == LIVE_THERE)
 		mend_named(a, source_name);
 	free(why);

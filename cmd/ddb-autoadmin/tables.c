@@ -168,7 +168,7 @@ struct deleting {
 	struct bytes name;                       /* owned */
 	struct aa_drop *drop;                    /* owned until done */
 	struct table rest;                       /* what stays for its streams; id 0: nothing */
-	bool failed;                             /* ddb-archive could not fill it */
+	uint64_t failed;                         /* the id of the table, if ddb-archive could not fill it; else 0 */
 };
 
 static void free_deleting(struct deleting *d)
@@ -211,12 +211,12 @@ static bool build_delete(struct aa *a, void *arg, struct cat_write *w)
 	struct aa_table *rows;
 	struct value v;
 
-	if (t == NULL) {
+	if (t == NULL || (d->failed != 0 && d->failed != t->t.id)) {
 		tables_not_found(a, d->conn, d->rid, d->name);
 		free_deleting(d);
 		return false;
 	}
-	if (!d->failed && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE) {
+	if (d->failed == 0 && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE) {
 		tables_answer(a, d->conn, d->rid, RESULT_INVALID, "Resource cannot be deleted as it is currently protected against deletion. "
 			      "Disable deletion protection first.", BYTES_NONE, false);
 		free_deleting(d);
@@ -312,14 +312,26 @@ static bool is_restored(const struct aa_table *t)
 	return item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Table"), &v);
 }
 
+/* Is this the table that ddb-archive could not fill?  Earlier versions do not name its version. */
+static bool is_unfilled(const struct aa_table *t, struct bytes body)
+{
+	uint64_t version;
+
+	return t != NULL && t->t.restoring && item_check(body) && (!cat_u64(body, "Version", &version) || version == t->t.version);
+}
+
 /* Dropping a table ends its restore.  body: empty, or ddb-archive cannot fill the table, and may say why. */
 static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
 {
 	struct aa_table *t = state_table(a, name);
-	bool failed = t != NULL && t->t.restoring && body.n > 0;
+	bool failed = body.n > 0;
 	struct deleting *d;
 	char *text;
 
+	if (failed && !is_unfilled(t, body)) {
+		tables_not_found(a, conn, rid, name);
+		return;
+	}
 	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
 			       tables_status(t) == TABLE_CREATING ? "created" : "updated", (int)name.n, (const char *)name.p);
@@ -332,7 +344,7 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 	if (failed)
 		failures_add(a, name, body);
 	d = mem_new(sizeof *d);
-	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed };
+	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed ? t->t.id : 0 };
 	if (!state_job(a, &(struct aa_job){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
 		tables_answer(a, conn, rid, RESULT_OVERLOADED, NULL, BYTES_NONE, false);
 		free_deleting(d);
