@@ -54,9 +54,19 @@ has_event() { # TEXT
 	ddb events | grep -F "$1"
 }
 
-@test "damage: a definition, and a snapshot after which nothing was written, are written again" {
+window_begins() {
+	ddb-archive list --json "$TABLE" | jq -r .from
+}
+
+# An object that is too large to be read gives the same result as EIO, every time.
+unreadable() { # FILE
+	cp "$1" "$BATS_TEST_TMPDIR/sound"
+	truncate -s 65M "$1"
+}
+
+@test "damage: a definition is written again" {
 	backed_up idle
-	damage "$DIR"/def/* "$DIR"/g/*/snap/*/00000000
+	damage "$DIR"/def/*
 	restores "$(ddb backup idle)" 0
 	restores "$ARN" 0
 	run -0 gaps
@@ -133,6 +143,88 @@ has_event() { # TEXT
 	backed_up end
 	damage "$DIR"/g/*/snap/*/end
 	restores "$(ddb backup end)" 0
+	assert_equal "$(state "$ARN")" DELETED
+	has_gap
+}
+
+# bats test_tags=long
+@test "damage: mending takes its snapshot though another process archives meanwhile, and leaves the damaged part alone" {
+	local part pid
+	backed_up busy
+	part=$(find "$DIR" -name 00000000)
+	cp "$part" "$BATS_TEST_TMPDIR/sound"
+	damage "$part"
+	cp "$part" "$BATS_TEST_TMPDIR/damaged"
+	DDB_FAULT=mend.snapshot:delay=3s ddb-archive backup busy >/dev/null 2>"$BATS_TEST_TMPDIR/log" 3>&- &
+	pid=$!
+	wait_for grep 'fault mend.snapshot' "$BATS_TEST_TMPDIR/log"
+	ddb put busy '{"id":"1","v":1}'
+	run -1 ddb-archive restore busy --print          # it appends a segment, and takes no lock, as the agent does
+	wait "$pid"
+	has_gap
+	restores "$(ddb backup busy)" 1
+	assert_equal "$(state "$ARN")" DELETED
+	cmp "$part" "$BATS_TEST_TMPDIR/damaged"
+	cp "$BATS_TEST_TMPDIR/sound" "$part"
+	ddb-archive mend --backups busy
+	restores "$ARN" 0
+}
+
+# bats test_tags=long
+@test "damage: no single read that fails costs a time, an object or a backup" {
+	local begins objects n
+	backed_up passing
+	write 1
+	begins=$(window_begins)
+	objects=$(find "$DIR"/def "$DIR"/g/*/snap -type f -printf '%p %T@\n')
+	for n in {1..15}; do                             # those of the push, and the first of the search for damage
+		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend passing
+		assert_output --partial 'fault repo.read'
+	done
+	assert_success
+	ddb drop passing --yes
+	for n in {1..8}; do                              # without the table, only its backups are read
+		DDB_FAULT=repo.read:EIO:$n run ddb-archive mend --backups passing
+		assert_output --partial 'fault repo.read'
+		assert_equal "$(state "$ARN")" AVAILABLE
+	done
+	assert_equal "$(window_begins)" "$begins"
+	assert_equal "$(find "$DIR"/def "$DIR"/g/*/snap -type f -printf '%p %T@\n')" "$objects"
+	refute has_gap
+	restores "$ARN" 0
+}
+
+# bats test_tags=long
+@test "damage: an object that stays unreadable costs a new snapshot or fails the backup, and nothing is written off" {
+	local begins part
+	backed_up stuck
+	begins=$(window_begins)
+	part=$(find "$DIR" -name 00000000)
+	unreadable "$part"
+	run -1 ddb restore "$ARN" --as never
+	restores "$(ddb backup stuck)" 0
+	assert_equal "$(state "$ARN")" AVAILABLE
+	run -1 ddb-archive mend --backups stuck
+	assert_equal "$(state "$ARN")" DELETED
+	cp "$BATS_TEST_TMPDIR/sound" "$part"
+	ddb-archive mend --backups stuck
+	restores "$ARN" 0
+	assert_equal "$(window_begins)" "$begins"
+	refute has_gap
+	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
+	run -1 ddb backup stuck
+	assert_output --partial 'more than expected'
+	assert_equal "$(state "$ARN")" AVAILABLE
+}
+
+# bats test_tags=long
+@test "damage: an encrypted archive is mended, too" {
+	own_cluster
+	ddb-archive key --quiet
+	backed_up sealed
+	write 1
+	damage "$DIR"/def/* "$DIR"/g/*/snap/*/00000000
+	restores "$(ddb backup sealed)" 1
 	assert_equal "$(state "$ARN")" DELETED
 	has_gap
 }

@@ -173,11 +173,12 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)
 {
 	log_err("%s: %s", name, repo_why(a->repo));
-	if (r != REPO_ABSENT && r != REPO_EXISTS)
+	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED)
 		health_note(HEALTH_FAILED, repo_why(a->repo));
 	switch (r) {
 	case REPO_ABSENT:
 	case REPO_EXISTS:
+	case REPO_DAMAGED:
 		return DDB_EXIT_NEGATIVE;
 	case REPO_REFUSED:
 	case REPO_SEALED:

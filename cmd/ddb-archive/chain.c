@@ -57,7 +57,7 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 
 		buf_clear(end);
 		r = repo_get(a->repo, name, end);
-		if (r != REPO_OK)
+		if (r != REPO_OK && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		else if (!object_open(buf_view(end), &head, NULL))
 			log_warn("%s is damaged: an earlier snapshot takes its place", name);
@@ -117,7 +117,7 @@ static int load_last(struct archive *a, const char *group, uint64_t from, struct
 		struct buf raw = { 0 };
 
 		r = repo_get(a->repo, name, &raw);
-		if (r != REPO_OK)
+		if (r != REPO_OK && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		else if (!(found = follow(c, buf_view(&raw))))
 			log_warn("%s is damaged", name);
@@ -234,7 +234,7 @@ static int adopt(struct archive *a, struct chain *c, const char *name, struct by
 {
 	struct buf raw = { 0 }, theirs = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	int code = r == REPO_OK || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
 	struct bytes head;
 	size_t n;
 

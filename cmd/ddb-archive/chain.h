@@ -28,6 +28,9 @@ struct chain {
 	bool begins;                             /* there is a gap before that snapshot, or nothing */
 	uint64_t bytes;                          /* of the segments since */
 	uint64_t first;                          /* it came from a split: its log begins there, and the archive has what was before.  0: else */
+	/* No segment says these, so they stay when another process appends one.  The next snapshot clears them. */
+	bool due;                                /* a new snapshot is needed */
+	bool broken;                             /* and what is before it counts as a gap */
 };
 
 /* Reads what is there.  0, or an exit code after saying why. */

@@ -78,7 +78,7 @@ static bool read_object(struct check *c, const struct inventory *i, const char *
 	c->objects++;
 	c->bytes += raw->n;
 	cron_show(c->cron, "%s: %" PRIu64 " objects, %" PRIu64 " MB", i->name, c->objects, c->bytes >> 20);
-	if (r == REPO_FAILED) {
+	if (r == REPO_FAILED || r == REPO_DAMAGED) {
 		found(c, "table %s: %s cannot be read: %s", i->name, name, repo_why(c->a->repo));
 	} else if (r != REPO_OK && r != REPO_ABSENT) {
 		*code = archive_failed(c->a, name, r);

@@ -38,10 +38,16 @@ static int fulfil(struct archive *a, struct record *r)
 	return code;
 }
 
-/* A backup that nobody will try again is not CREATING for ever. */
-static int conclude(struct archive *a, const char *id, int code)
+/* A backup that cannot be made is not CREATING for ever. */
+static int conclude(struct archive *a, const char *id, struct record *r)
 {
-	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW)
+	int code = fulfil(a, r);
+
+	for (unsigned i = 1; i < MEND_TRIES && code == DDB_EXIT_IO; i++) {
+		link_rest(a->link, i * MEND_AGAIN_MS);
+		code = fulfil(a, r);
+	}
+	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
 		backup_lose(a, id, log_last_error());
 	return code == 0 ? backup_regain(a, id) : code;
 }
@@ -88,7 +94,7 @@ int cmd_backup(int argc, char **argv)
 	if (code == 0)
 		code = record_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)
-		code = conclude(&a, id, fulfil(&a, &r));
+		code = conclude(&a, id, &r);
 	if (code == 0 && wanted == NULL)
 		code = out_write(bytes_str(strcat(id, "\n")));
 	record_close(&r);

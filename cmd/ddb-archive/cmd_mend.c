@@ -24,7 +24,7 @@ static int mend_one(void *arg, struct inventory *i)
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	if (code == 0 && m->backups)
-		code = mend_backups(&m->a, i->table, &lost);
+		code = mend_backups(&m->a, i->table, true, &lost);
 	if (m->code == 0)
 		m->code = code == 0 && lost > 0 ? DDB_EXIT_NEGATIVE : code;
 	return 0;

@@ -195,7 +195,7 @@ static int read_definition(struct archive *a, struct inventory *i)
 		enum repo_result r = repo_get(a->repo, name, &raw);
 		struct bytes head, is;
 
-		if (r != REPO_OK && r != REPO_ABSENT && r != REPO_FAILED)
+		if (r != REPO_OK && r != REPO_ABSENT && r != REPO_FAILED && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 			is = object_bytes(head, "TableName");
@@ -251,7 +251,7 @@ static int read_end(struct archive *a, const struct inventory *i, uint64_t group
 	char *name = inventory_snapshot_name(a, i->table, group, s->slot, "end");
 	struct buf raw = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_ABSENT ? 0 : archive_failed(a, name, r);
+	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
 	struct bytes head;
 
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {

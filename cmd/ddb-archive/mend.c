@@ -7,16 +7,15 @@
 #include "backup.h"
 #include "clock.h"
 #include "exit.h"
+#include "fault.h"
 #include "inventory.h"
-#include "lineage.h"
 #include "log.h"
 #include "loss.h"
 #include "mem.h"
 #include "past.h"
-#include "replay.h"
-#include "snapshot.h"
 
 #define SETTLE_US 5000000u                       /* for so long after a snapshot, a restore prefers the one before (past.c) */
+#define DAMAGE_READS 2                           /* an object that prune has just deleted is not needed the next time */
 
 /* --- reading as a restore does ------------------------------------------------------------------------------------ */
 
@@ -28,22 +27,40 @@ static int pass_over(void *arg, struct bytes item)
 	return until_ms > 0 && clock_ms() > until_ms ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-/* A repository that does not answer, or refuses, may have everything. */
+/* A repository that fails, does not answer, or refuses, may have everything. */
 static bool is_damage(int code)
 {
-	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO;
+	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
+}
+
+/* One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0 is never. */
+static int read_part(struct archive *a, const struct past *past, size_t i, uint64_t time, uint64_t until_ms)
+{
+	for (unsigned damaged = 0, failed = 0;;) {
+		int code = past_items(a, past, i, time, pass_over, &until_ms);
+
+		if (code == DDB_EXIT_INCOMPLETE && damaged + failed > 0)
+			return DDB_EXIT_IO;
+		if (is_damage(code) ? ++damaged == DAMAGE_READS : code != DDB_EXIT_IO || ++failed == MEND_TRIES)
+			return code;
+		link_rest(a->link, failed * MEND_AGAIN_MS);
+	}
 }
 
 static int read_table(struct archive *a, uint64_t table, uint64_t time)
 {
-	uint64_t never = 0;
 	struct past past;
 	int code = past_table(a, table, &past);
 
+	for (unsigned i = 1; i < MEND_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
+		past_fini(&past);
+		link_rest(a->link, i * MEND_AGAIN_MS);
+		code = past_table(a, table, &past);
+	}
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %" PRIu64 ": its definition in the archive is damaged or missing", table);
 	for (size_t i = 0; i < past.groups && code == 0; i++)
-		code = past_items(a, &past, i, time, pass_over, &never);
+		code = read_part(a, &past, i, time, 0);
 	past_fini(&past);
 	return code;
 }
@@ -54,7 +71,8 @@ struct damage {
 	uint64_t group;
 	char *why;                               /* owned */
 	uint64_t from;                           /* the partition cannot be restored to later times; 0: unknown */
-	bool lost;                               /* it has a new snapshot, in the place of what could not be written again */
+	bool lost;                               /* an object is damaged or missing; else it only cannot be read at present */
+	bool renewed;                            /* it gets a new snapshot without being asked */
 };
 
 struct mend {
@@ -73,7 +91,7 @@ static int read_head(struct archive *a, char *name, struct buf *raw, struct byte
 
 	buf_clear(raw);
 	r = repo_get(a->repo, name, raw);
-	code = r == REPO_OK || r == REPO_ABSENT || r == REPO_FAILED ? 0 : archive_failed(a, name, r);
+	code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
 	if (r != REPO_OK || !object_open(buf_view(raw), head, NULL))
 		*head = BYTES_NONE;
 	free(name);
@@ -88,27 +106,17 @@ static char *part_name(const struct archive *a, const struct chain *c, uint64_t 
 	return inventory_snapshot_name(a, c->table, c->group, c->snapshot, last);
 }
 
-struct parts {                                   /* of the newest snapshot: those that are damaged or missing */
-	uint64_t *number;
-	size_t n;
-	bool has_end;                            /* it is sound; without it nothing is known of the parts */
-};
-
-static int find_parts(struct archive *a, const struct chain *c, struct parts *bad)
+/* Are the newest snapshot's end and all its parts sound? */
+static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 {
 	struct buf raw = { 0 };
 	struct bytes head;
 	int code = read_head(a, inventory_snapshot_name(a, c->table, c->group, c->snapshot, "end"), &raw, &head);
 	uint64_t parts = head.n > 0 ? object_u64(head, "Parts") : 0;
 
-	*bad = (struct parts){ .has_end = head.n > 0 };
-	for (uint64_t k = 0; k < parts && code == 0; k++) {
+	for (uint64_t k = 0; k < parts && head.n > 0; k++)
 		code = read_head(a, part_name(a, c, k), &raw, &head);
-		if (code == 0 && head.n == 0) {
-			bad->number = mem_resize(bad->number, (bad->n + 1) * sizeof *bad->number);
-			bad->number[bad->n++] = k;
-		}
-	}
+	*sound = head.n > 0;
 	buf_fini(&raw);
 	return code;
 }
@@ -142,154 +150,36 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 	return code;
 }
 
-/* --- one partition ------------------------------------------------------------------------------------------------ */
-
-/* Takes ownership of name. */
-static int delete(struct archive *a, char *name)
-{
-	enum repo_result r = repo_discard(a->repo, name);
-	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-
-	free(name);
-	return code;
-}
-
-static int delete_parts(struct archive *a, const struct chain *c, const struct parts *bad)
-{
-	int code = 0;
-
-	for (size_t k = 0; k < bad->n && code == 0; k++)
-		code = delete(a, part_name(a, c, bad->number[k]));
-	return code;
-}
-
-/* The index of a partition in p, which changes when p is pushed; p->place.parts: there is none. */
-static size_t index_of(const struct push *p, uint64_t group)
-{
-	size_t i = 0;
-
-	while (i < p->place.parts && p->place.part[i].group != group)
-		i++;
-	return i;
-}
-
-static int nothing_between(void *arg)
-{
-	(void)arg;
-	return 0;
-}
-
-/* Does the newest snapshot have as many parts and bytes as its end says? */
-static bool fits(struct archive *a, const struct chain *c)
-{
-	const struct inventory_snapshot *s = NULL;
-	struct inventory i;
-	bool fit;
-
-	if (inventory_read(a, c->table, &i) == 0 && inventory_times(a, &i) == 0 && inventory_group(&i, c->group) != NULL)
-		s = inventory_at(inventory_group(&i, c->group), c->snapshot_time);
-	fit = s != NULL && s->slot == c->snapshot;
-	inventory_fini(&i);
-	return fit;
-}
-
-static int refuse_later(void *arg, const struct entry *e, const struct entry_row *row)
-{
-	(void)row;
-	return e->timestamp > *(uint64_t *)arg ? DDB_EXIT_INCOMPLETE : 0;
-}
-
-/* Has the partition the same items as at the time of its newest snapshot, as far as a sound log shows? */
-static bool is_unchanged(const struct mend *m, size_t i)
-{
-	const struct chain *c = &m->p->chain[i];
-	uint64_t time = c->snapshot_time;
-	struct item_iter it = lineage_begin(m->p->place.table.definition);
-	struct lineage l;
-
-	while (lineage_next(&it, &l))
-		if (l.parent == c->group && l.slot >= c->snapshot)
-			return false;
-	return replay_run(&(struct replay){ .a = m->a, .table = c->table, .group = c->group, .time = push_newest(m->p), .row = refuse_later,
-		.arg = &time }, c->snapshot) == 0;
-}
-
-/* The same items make the same objects.  If an item has changed meanwhile, the new parts are later than the snapshot says, and go again. */
-static int write_again(struct mend *m, size_t i, const struct parts *bad, bool *written)
-{
-	struct chain was = m->p->chain[i], scratch = was;
-	int code = delete_parts(m->a, &was, bad), deleted = 0;
-
-	scratch.next = was.snapshot;
-	if (code == 0)
-		code = snapshot_take(m->a, &m->p->place, &m->p->place.part[i], &scratch, nothing_between, NULL);
-	if (code == 0)
-		code = push_run(m->a, m->p);
-	i = index_of(m->p, was.group);
-	*written = code == 0 && i < m->p->place.parts && m->p->chain[i].snapshot == was.snapshot && is_unchanged(m, i) &&
-		fits(m->a, &was);
-	if (!*written)
-		deleted = delete_parts(m->a, &was, bad);
-	return code == 0 || code == SNAPSHOT_TAKEN ? deleted : code;
-}
-
-/* A new snapshot needs the name of this one.  The end goes first: without it the parts mean nothing. */
-static int delete_snapshot(struct archive *a, struct chain *c)
-{
-	struct inventory i;
-	int code = inventory_read(a, c->table, &i);
-	const struct inventory_group *g = inventory_group(&i, c->group);
-
-	if (code == 0)
-		code = delete(a, inventory_snapshot_name(a, c->table, c->group, c->snapshot, "end"));
-	for (size_t s = 0; g != NULL && s < g->snapshots; s++)
-		for (size_t k = 0; g->snapshot[s].slot == c->snapshot && k < g->snapshot[s].parts && code == 0; k++)
-			code = delete(a, part_name(a, c, g->snapshot[s].part[k].number));
-	inventory_fini(&i);
-	c->snapshot = 0;
-	return code;
-}
-
-/* Leaves the chain so that the next push takes a snapshot, if one is needed. */
+/* Leaves the chain so that the next push takes a snapshot. */
 static int mend_part(struct mend *m, struct damage *d)
 {
-	size_t i = index_of(m->p, d->group);
-	struct parts bad = { .n = 0 };
-	bool written = false, sound;
-	struct chain *c;
+	struct chain *c = m->p->chain;
+	bool sound;
 	int code;
 
-	if (i == m->p->place.parts)
+	while (c->group != d->group)
+		if (++c == m->p->chain + m->p->place.parts)
+			return 0;
+	c->due = true;
+	c->broken = d->lost;
+	if (!d->lost) {
+		log_warn("partition %" PRIu64 ": its archive cannot be read; a new snapshot follows, and the earlier times are kept", d->group);
 		return 0;
-	c = &m->p->chain[i];
-	code = find_parts(m->a, c, &bad);
-	sound = bad.has_end && bad.n == 0;
+	}
+	code = read_snapshot(m->a, c, &sound);
 	if (code == 0 && sound)
 		code = find_break(m->a, c, &d->from);
-	else if (bad.has_end)
+	else if (code == 0)
 		d->from = c->snapshot_time;
-	if (code == 0 && bad.n > 0 && is_unchanged(m, i))
-		code = write_again(m, i, &bad, &written);
-	free(bad.number);
-	if (written)
-		log_warn("partition %" PRIu64 ": its snapshot is written again, and no time is lost", d->group);
-	i = index_of(m->p, d->group);
-	d->lost = !written;
-	if (code != 0 || written || i == m->p->place.parts)
-		return code;
-	c = &m->p->chain[i];
-	if (c->next == c->snapshot && !sound)
-		code = delete_snapshot(m->a, c);
-	c->whole = c->next;
-	return code;
+	return code == DDB_EXIT_IO ? 0 : code;           /* the snapshot is needed, wherever the damage begins */
 }
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
 
-static void add_damage(struct mend *m, uint64_t group, const char *why, bool lost)
+static void add_damage(struct mend *m, struct damage d)
 {
 	m->damage = mem_resize(m->damage, (m->damages + 1) * sizeof *m->damage);
-	m->damage[m->damages++] = (struct damage){ .group = group, .why = mem_str(why), .lost = lost };
+	m->damage[m->damages++] = d;
 }
 
 static int find_damage(struct mend *m, uint64_t read_ms)
@@ -299,10 +189,10 @@ static int find_damage(struct mend *m, uint64_t read_ms)
 	int code = past_table(m->a, m->p->place.table.id, &past);
 
 	for (size_t i = 0; i < past.groups && code == 0; i++) {
-		code = past_items(m->a, &past, i, m->time, pass_over, &until_ms);
-		if (!is_damage(code))
+		code = read_part(m->a, &past, i, m->time, until_ms);
+		if (!is_damage(code) && code != DDB_EXIT_IO)
 			continue;
-		add_damage(m, past.group[i], log_last_error(), false);
+		add_damage(m, (struct damage){ .group = past.group[i], .why = mem_str(log_last_error()), .lost = is_damage(code) });
 		code = 0;
 	}
 	past_fini(&past);
@@ -312,11 +202,16 @@ static int find_damage(struct mend *m, uint64_t read_ms)
 /* Take the snapshots, and choose a time for which a restore begins with them.  Waiting for it keeps the logs' time from running ahead. */
 static int settle(struct mend *m)
 {
-	int code = push_run(m->a, m->p);
-	uint64_t least = push_newest(m->p) + SETTLE_US + 1;
+	uint64_t least;
+	int code;
 
+	fault_hit("mend.snapshot");
+	m->p->wanted = push_newest(m->p) + 1;            /* one more entry, so that no new snapshot has the name of an old one */
+	m->p->final = true;
+	code = push_run(m->a, m->p);
 	if (code != 0)
 		return code;
+	least = push_newest(m->p) + SETTLE_US + 1;
 	link_rest(m->a->link, SETTLE_US / 1000);
 	m->time = 0;
 	code = push_settle(m->a, m->p, &m->time);
@@ -349,23 +244,24 @@ int mend_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_
 	/* The push takes these snapshots by itself. */
 	for (size_t i = 0; i < p->place.parts && floor > 0; i++)
 		if (p->chain[i].next == 0)
-			add_damage(&m, p->chain[i].group, "the end of its snapshot is damaged or missing", true);
+			add_damage(&m, (struct damage){ .group = p->chain[i].group, .why = mem_str("the end of its snapshot is damaged or missing"),
+				.lost = true, .renewed = true });
 	code = push_settle(a, p, &m.time);
 	if (code == 0)
 		code = find_damage(&m, read_ms);
 	for (size_t k = 0; k < m.damages && code == 0; k++) {
-		if (!m.damage[k].lost)
+		if (!m.damage[k].renewed)
 			code = mend_part(&m, &m.damage[k]);
 		lost |= m.damage[k].lost;
 	}
-	if (code == 0 && lost)
+	if (code == 0 && m.damages > 0)
 		code = settle(&m);
 	if (code == 0 && m.damages > 0)
 		code = read_table(a, p->place.table.id, m.time);
 	if (code == 0 && lost)
 		code = write_off(&m, floor);
-	if (code == 0 && m.damages > 0)
-		code = mend_backups(a, p->place.table.id, &backups_lost);
+	if (code == 0 && lost)
+		mend_backups(a, p->place.table.id, false, &backups_lost);        /* the table can be restored, whatever becomes of this */
 	for (size_t k = 0; k < m.damages; k++)
 		free(m.damage[k].why);
 	free(m.damage);
@@ -391,6 +287,7 @@ int mend_named(struct archive *a, const char *name)
 struct backups {
 	struct archive *a;
 	uint64_t table;
+	bool unreadable;
 	struct item_build one;
 	size_t lost;
 	int code;
@@ -400,26 +297,29 @@ static bool try_backup(void *arg, const char *id)
 {
 	struct backups *b = arg;
 	struct bytes is;
-	int code;
+	int code = backup_get(b->a, id, false, &b->one);
 
-	if (backup_get(b->a, id, false, &b->one) != 0)
+	if (code != 0) {
+		b->code = code == DDB_EXIT_NEGATIVE ? b->code : code;
 		return true;
+	}
 	is = item_build_view(&b->one);
 	if (object_u64(is, "Table") != b->table || object_u64(is, "Time") == 0)
 		return true;
 	code = read_table(b->a, b->table, object_u64(is, "Time"));
-	if (is_damage(code)) {
+	if (is_damage(code) || (code == DDB_EXIT_IO && b->unreadable)) {
 		b->lost++;
-		b->code = backup_lose(b->a, id, log_last_error());
-	} else {
-		b->code = code == 0 && backup_why_lost(is).n > 0 ? backup_regain(b->a, id) : code;
+		code = backup_lose(b->a, id, log_last_error());
+	} else if (code == 0 && backup_why_lost(is).n > 0) {
+		code = backup_regain(b->a, id);
 	}
-	return b->code == 0;
+	b->code = code != 0 ? code : b->code;
+	return code == 0 || code == DDB_EXIT_IO;
 }
 
-int mend_backups(struct archive *a, uint64_t table, size_t *lost)
+int mend_backups(struct archive *a, uint64_t table, bool unreadable, size_t *lost)
 {
-	struct backups b = { .a = a, .table = table };
+	struct backups b = { .a = a, .table = table, .unreadable = unreadable };
 	int code;
 
 	item_build_init(&b.one);
@@ -427,4 +327,14 @@ int mend_backups(struct archive *a, uint64_t table, size_t *lost)
 	item_build_fini(&b.one);
 	*lost = b.lost;
 	return code != 0 ? code : b.code;
+}
+
+int mend_backup(struct archive *a, uint64_t table, const char *id)
+{
+	struct backups b = { .a = a, .table = table };
+
+	item_build_init(&b.one);
+	try_backup(&b, id);
+	item_build_fini(&b.one);
+	return b.code;
 }

@@ -38,7 +38,7 @@ static bool make_room(struct archive *a, const char *name)
 	struct buf raw = { 0 };
 	struct bytes head;
 	enum repo_result r = repo_get(a->repo, name, &raw);
-	bool damaged = r == REPO_FAILED || (r == REPO_OK && !object_open(buf_view(&raw), &head, NULL));
+	bool damaged = r == REPO_DAMAGED || (r == REPO_OK && !object_open(buf_view(&raw), &head, NULL));
 
 	buf_fini(&raw);
 	if (damaged)
@@ -281,6 +281,8 @@ static uint64_t begins(const struct push *p)
 	for (size_t i = 0; i < p->place.parts; i++) {
 		const struct chain *c = &p->chain[i];
 
+		if (c->broken)
+			return UINT64_MAX;
 		if (chain_goes_on(c))
 			continue;
 		if (c->whole > c->snapshot)

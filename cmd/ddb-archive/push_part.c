@@ -239,7 +239,7 @@ static bool is_due(const struct push_part *o, uint64_t now)
 	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
 	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
 
-	return c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most || (c->next > c->snapshot + c->quiet && wanted);
+	return c->due || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most || (c->next > c->snapshot + c->quiet && wanted);
 }
 
 static int push_meanwhile(void *arg)

@@ -5,7 +5,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "backup.h"
 #include "define.h"
 #include "exit.h"
 #include "fault.h"
@@ -16,6 +15,7 @@
 #include "mend.h"
 #include "object.h"
 #include "push.h"
+#include "record.h"
 
 /* The table keeps clients out as long as its definition has `Restore`; so it is never seen half full. */
 static int create(struct archive *a, const struct past *p, uint64_t time, const char *name, bool whole)
@@ -118,7 +118,7 @@ static void settle(struct archive *a, struct bytes restore)
 	past_fini(&p);
 }
 
-/* restore: the attribute of the table's definition.  *damaged: the archive is at fault. */
+/* restore: the attribute of the table's definition.  *damaged: the archive is damaged, or cannot be read. */
 static int fill_from(struct archive *a, const struct place *to, struct bytes restore, bool *damaged)
 {
 	struct bytes cluster = object_bytes(restore, "Cluster");
@@ -159,7 +159,7 @@ static int fill_table(struct archive *a, const char *name, const struct place *t
 	char *why = mem_str(log_last_error());
 
 	if (damaged && id != NULL && record_is_id(id + 1))
-		backup_lose(a, id + 1, why);
+		mend_backup(a, object_u64(restore, "Table"), id + 1);
 	code = finish(a, name, &to->table, code, why);
 	if (damaged && mend && live_table(a, source_name, object_u64(restore, "Table")) == LIVE_THERE)
 		mend_named(a, source_name);

@@ -174,7 +174,7 @@ int snapshot_take(struct archive *a, const struct place *p, struct place_part *p
 	int code;
 
 	t.previous = c->snapshot;
-	t.begins = !chain_goes_on(c) && (c->snapshot == 0 || c->whole > c->snapshot);
+	t.begins = c->broken || (!chain_goes_on(c) && (c->snapshot == 0 || c->whole > c->snapshot));
 	t.dir = mem_fmt("%s/snap/%016" PRIx64, group, t.slot);
 	memcpy(t.before, c->before, sizeof t.before);
 	t.number = c->number;
@@ -184,6 +184,7 @@ int snapshot_take(struct archive *a, const struct place *p, struct place_part *p
 	if (code == 0) {
 		c->snapshot = t.slot;
 		c->begins = t.begins;
+		c->due = c->broken = false;
 		c->snapshot_bytes = t.bytes;
 		c->snapshot_time = time;
 		c->bytes -= bytes;

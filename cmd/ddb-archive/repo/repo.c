@@ -155,7 +155,7 @@ static enum repo_result opened(struct repo *r, const char *name, enum seal_resul
 		return repo_fail(r, REPO_SEALED, r->keys.seal != NULL ? "%s is encrypted with the key %s, which the key file does not have" :
 			"%s is encrypted with the key %s, and there is no key file", name, id);
 	case SEAL_DAMAGED:
-		return repo_fail(r, REPO_FAILED, "%s is damaged, or belongs under another name", name);
+		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 	default:
 		return REPO_OK;
 	}
@@ -269,7 +269,7 @@ static enum repo_result compare(struct repo *r, const char *name, struct bytes d
 
 	buf_init(&there, REPO_OBJECT_BYTES_MAX);
 	result = repo_get(r, name, &there);
-	if (result == REPO_OK && !bytes_eq(buf_view(&there), data))
+	if (result == REPO_DAMAGED || (result == REPO_OK && !bytes_eq(buf_view(&there), data)))
 		result = repo_fail(r, REPO_EXISTS, "%s: there already, with other contents", name);
 	buf_fini(&there);
 	return result;

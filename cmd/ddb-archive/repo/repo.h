@@ -34,6 +34,7 @@ enum repo_result {
 	REPO_FAILED,                             /* a name or an object that may not be, a local I/O error, or an answer that makes no sense */
 	REPO_NO_BUCKET,                          /* s3: the bucket does not exist */
 	REPO_SEALED,                             /* get: the object is encrypted with a key that is not known; put: there is no key, but should be */
+	REPO_DAMAGED,                            /* get: the object is encrypted, and not as it was written under this name */
 };
 
 struct repo_options {
