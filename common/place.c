@@ -154,7 +154,8 @@ static bool has_left(enum result r, const struct place_part *p, struct bytes ans
 	cur_u16(&c);
 	cur_lenbytes(&c);
 	partition = cur_lenbytes(&c);
-	return r == RESULT_NO_GROUP && !c.bad && partition.n > 0 && msg_get_partition(partition, &m, MSG_VERSION) && m.group != p->group;
+	return (r == RESULT_NO_GROUP || r == RESULT_NOT_LEADER) && !c.bad && partition.n > 0 && msg_get_partition(partition, &m, MSG_VERSION) &&
+	       m.group != p->group;
 }
 
 /* The next replica is asked first from now on. */
@@ -176,7 +177,9 @@ enum result place_ask(struct link *l, struct place_part *p, unsigned type, struc
 		r = RESULT_UNAVAILABLE;
 		if (link_ask(l, p->replica[0], type, body, answer) && answer->n >= 2 && load_u16(answer->p) < RESULT_COUNT)
 			r = (enum result)load_u16(answer->p);
-		if (!is_for_later(r) || has_left(r, p, buf_view(answer)) || clock_ms() >= end)
+		if (has_left(r, p, buf_view(answer)))
+			return RESULT_NO_GROUP;
+		if (!is_for_later(r) || clock_ms() >= end)
 			return r;
 		if (r != RESULT_OVERLOADED)
 			turn(p);

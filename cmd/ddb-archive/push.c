@@ -15,8 +15,10 @@
 #include "mem.h"
 #include "push_part.h"
 #include "reach.h"
+#include "snapshot.h"
 
 #define AGAIN_MS_MAX 200
+#define SPLIT_MS 30000                           /* in which memds learns of a split */
 #define LAG_US 10000000u                         /* so much a partition may be behind until the next push_run */
 
 static void put_partitions(const struct place *p, struct item_build *b)
@@ -292,7 +294,7 @@ static uint64_t begins(const struct push *p)
 	return time;
 }
 
-int push_run(struct archive *a, struct push *p)
+static int run_once(struct archive *a, struct push *p)
 {
 	int code = p->version > 0 ? look_again(a, p) : 0;
 	uint64_t reach = 0;
@@ -316,6 +318,25 @@ int push_run(struct archive *a, struct push *p)
 	if (!p->log_only || p->told == 0)
 		code = push_tell(a, p);
 	return code == 0 ? tell_floor(a, p) : code;
+}
+
+int push_run(struct archive *a, struct push *p)
+{
+	uint64_t version = 0, end = 0;
+	int code;
+
+	while ((code = run_once(a, p)) == SNAPSHOT_SPLIT) {
+		if (version != p->version)
+			end = clock_ms() + SPLIT_MS;
+		version = p->version;
+		if (clock_ms() >= end) {
+			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows whether autoadmin is active",
+				(int)p->place.table.name.n, (const char *)p->place.table.name.p);
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		link_rest(a->link, AGAIN_MS_MAX);
+	}
+	return code;
 }
 
 int push_tell(struct archive *a, struct push *p)

@@ -30,6 +30,8 @@ struct taking {
 
 static int fail(const struct taking *t, enum result r)
 {
+	if (r == RESULT_NO_GROUP)
+		return SNAPSHOT_SPLIT;
 	log_err("table %.*s, partition %" PRIu64 ": a snapshot ends early: %s", (int)t->p->table.name.n, (const char *)t->p->table.name.p,
 		t->part->group, leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;

@@ -10,11 +10,12 @@
 #include "place.h"
 
 #define SNAPSHOT_TAKEN (-1)                      /* another process takes one from the same slot */
+#define SNAPSHOT_SPLIT (-2)                      /* the partition was split meanwhile */
 
 /*
  * A snapshot from slot c->next on.
  *   between  called again and again meanwhile, so that the log is archived, too, however long this takes; it may change c
- * 0, SNAPSHOT_TAKEN, or an exit code after saying why.
+ * 0, SNAPSHOT_TAKEN, SNAPSHOT_SPLIT, or an exit code after saying why.
  */
 int snapshot_take(struct archive *a, const struct place *p, struct place_part *part, struct chain *c, int (*between)(void *arg), void *arg);
 

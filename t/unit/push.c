@@ -17,6 +17,7 @@ struct leader_fake {
 
 static struct leader_fake fake[2];               /* partitions 7 and 8 */
 static bool earlier_version;
+static unsigned splits;                          /* so many scans meet a split */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
 {
@@ -67,6 +68,9 @@ enum result place_ask(struct link *link, struct place_part *p, unsigned type, st
 	buf_clear(answer);
 	if (type == MSG_log_read) {
 		read_log(l, body, answer);
+	} else if (type == MSG_scan && splits > 0) {
+		splits--;
+		return RESULT_NO_GROUP;
 	} else if (type == MSG_scan) {
 		msg_put_page(answer, &(struct msg_page){ .result = RESULT_OK }, MSG_VERSION);
 	} else if (earlier_version) {
@@ -231,6 +235,20 @@ TEST(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
 	stop(&p);
 }
 
+TEST(a_snapshot_that_meets_a_split_is_taken_again)
+{
+	struct push p;
+
+	start(&p);
+	append(&fake[0], 0);
+	splits = 1;
+	p.snapshot = true;
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(splits, 0);
+	CHECK_INT(p.chain[0].snapshot, 3);
+	stop(&p);
+}
+
 TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 {
 	uint64_t time = 0;
@@ -247,4 +265,5 @@ TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 CHECK_MAIN(X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
-	   X(the_no_op_of_a_backup_causes_no_snapshot) X(nodes_of_an_earlier_version_are_taken_at_their_word))
+	   X(the_no_op_of_a_backup_causes_no_snapshot) X(a_snapshot_that_meets_a_split_is_taken_again)
+	   X(nodes_of_an_earlier_version_are_taken_at_their_word))
