@@ -173,6 +173,7 @@ unreadable() { # FILE
 # bats test_tags=long
 @test "damage: no single read that fails costs a time, an object or a backup" {
 	local begins objects n
+	own_cluster                                      # the definitions of other tables would be read first
 	backed_up passing
 	write 1
 	begins=$(window_begins)
