@@ -50,6 +50,13 @@ has_gap() {
 	gaps | grep .
 }
 
+drills() {
+	local seed
+	for seed in 1 2 3; do
+		ddb-archive drill --seed "$seed" "$TABLE"
+	done
+}
+
 has_event() { # TEXT
 	ddb events | grep -F "$1"
 }
@@ -130,6 +137,7 @@ unreadable() { # FILE
 		assert_output --partial '"v":{"N":"2"}'
 		refute ddb-archive restore "$TABLE" --print --to-time "$lost"
 		assert_equal "$(ddb-archive list --json "$TABLE" | jq .from)" "$(gaps | jq .to)"
+		drills
 	done
 }
 
@@ -139,10 +147,12 @@ unreadable() { # FILE
 	write 1
 	rm "$DIR"/g/*/snap/*/00000000
 	restores "$(ddb backup part)" 1
+	drills
 	assert_equal "$(state "$ARN")" DELETED
 	backed_up end
 	damage "$DIR"/g/*/snap/*/end
 	restores "$(ddb backup end)" 0
+	drills
 	assert_equal "$(state "$ARN")" DELETED
 	has_gap
 }
@@ -244,6 +254,71 @@ unreadable() { # FILE
 	damage "$DIR"/g/*/snap/*/00000000
 	wait_for has_gap
 	restores followed 1
+}
+
+earliest() {
+	ddb call DescribeContinuousBackups "{\"TableName\":\"$TABLE\"}" |
+		jq -e .ContinuousBackupsDescription.PointInTimeRecoveryDescription.EarliestRestorableDateTime
+}
+
+begins_after() { # TIME
+	earliest | jq -e ". > $1"
+}
+
+# bats test_tags=long
+@test "archive: one that vanishes is a trouble, and begins anew with times that can be restored" {
+	local time
+	own_cluster
+	backed_up moved
+	ddb recovery moved on
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	ddb put moved '{"id":"1","v":1}'
+	time=$(date +%s.%N)
+	mv "$DDB_HOME/archive" "$DDB_HOME/away"
+	wait_for has_event 'the archive has vanished'
+	run -1 ddb status -q
+	assert_output --regexp 'backups that it had are lost.*delete .*/vanished-'
+	run -1 ddb-archive verify
+	run -1 ddb restore "$ARN" --as never
+	assert_output --partial 'Backup not found'
+	wait_for begins_after "$time"
+	ddb restore moved --to-time "$(earliest)" --as moved-then
+	assert_equal "$(ddb get moved-then 1 --consistent | jq .v)" 1
+	ddb put moved '{"id":"1","v":2}'
+	time=$(date +%s.%N)
+	wait_for ddb-archive restore moved --offline --print --to-time "$time"           # the follower goes on
+	restores "$(ddb backup moved)" 2
+	rm "$DDB_HOME"/archive-state/vanished-*
+	wait_for ddb status -q
+	ddb-archive verify
+	drills
+}
+
+# bats test_tags=long
+@test "archive: one that is emptied is missed, though it has only backups" {
+	own_cluster
+	backed_up emptied
+	rm -r "$DDB_HOME"/archive/*
+	wait_for has_event 'the archive has vanished'
+	restores "$(ddb backup emptied)" 0
+}
+
+@test "archive: a repository that is named must be there, and have this cluster" {
+	local command repo=$BATS_TEST_TMPDIR/repo other=0123456789abcdef0123456789abcdef
+	for command in list verify drill recover; do
+		run -1 ddb-archive "$command" --repo "dir:$repo"
+		assert_output --partial 'there is no such directory'
+	done
+	mkdir "$repo"
+	ddb-archive verify --repo "dir:$repo"
+	run -1 ddb-archive recover --repo "dir:$repo"
+	assert_output --partial 'has no archive of another cluster'
+	mkdir "$repo/$other"
+	touch "$repo/0" "$repo/$other/object"
+	for command in list verify drill; do
+		run -1 ddb-archive "$command" --repo "dir:$repo"
+		assert_output --partial "no archive of this cluster, only of $other"
+	done
 }
 
 @test "archive: one that cannot be written is named at once, with the remedy" {

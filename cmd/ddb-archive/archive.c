@@ -57,6 +57,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
 
+	a->repo_hash = r.url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(r.url)) : 0;
 	if (r.url == NULL)
 		r.url = here;
 	r.careful = true;

@@ -9,6 +9,7 @@
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER    items; with the entries from that slot on they are as of any later time
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end       the snapshot is whole
  *	CLUSTER/t/TABLE/pruned/TIME                 what prune has left by its last run (keep.h)
+ *	CLUSTER/mark/ID/asked                       a home has written here (mark.h)
  *	key/KEY                                     what is written is encrypted with that key
  * CLUSTER has 32 hexadecimal digits, the others 16, but for NUMBER.
  */
@@ -50,6 +51,7 @@ struct archive {
 	struct link *link;
 	struct repo *repo;
 	char *dir;                               /* the repository, if that is a directory; else NULL */
+	uint64_t repo_hash;                      /* of its URL; tells what the home keeps about several repositories apart */
 	bool everything;                         /* all tables are archived all the time, not only those with point-in-time recovery */
 	char id[33];                             /* of the cluster, as in names */
 	bool verbose;

@@ -6,6 +6,7 @@
 #include "cmd.h"
 #include "exit.h"
 #include "log.h"
+#include "mark.h"
 #include "mend.h"
 #include "object.h"
 #include "out.h"
@@ -82,13 +83,15 @@ int cmd_backup(int argc, char **argv)
 	const struct opt_usage usage = { "ddb-archive backup", "TABLE", "keep a table as it is now, and print the backup's id", opts, 0, 1, false };
 	int i = opt_parse(&usage, argc, argv), code;
 	struct record r = { .lock = -1 };
-	char id[RECORD_ID_MAX + 1];
+	char id[RECORD_ID_MAX + 1], mark[RECORD_ID_MAX] = "";
 	struct archive a;
 
 	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !record_is_id(wanted)))
 		opt_fail(&usage, "give a table, or the id of a backup with --record");
 	snprintf(id, sizeof id, "%s", wanted != NULL ? wanted : "");
 	code = archive_open(&a, &o);
+	if (code == 0)
+		mark_keep(&a, mark);
 	if (code == 0 && wanted == NULL)
 		code = ask(&a, argv[i], name != NULL ? name : argv[i], id);
 	if (code == 0)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "clusters.h"
 #include "cmd.h"
 #include "cron.h"
 #include "dice.h"
@@ -116,6 +117,8 @@ int cmd_drill(int argc, char **argv)
 	code = archive_open(&d.a, &o);
 	if (code == 0)
 		code = cron_begin(&d.cron, &d.a, "drill", CRON_READ, &when);
+	if (code == 0)
+		code = clusters_need_own(&d.a, &o);
 	if (code == 0)
 		code = run(&d, argv + i, (size_t)(argc - i));
 	code = cron_end(&d.cron, code);

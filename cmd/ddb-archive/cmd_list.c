@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "chain.h"
+#include "clusters.h"
 #include "cmd.h"
 #include "exit.h"
 #include "inventory.h"
@@ -168,6 +169,8 @@ int cmd_list(int argc, char **argv)
 		opt_fail(&usage, "give one of --segments, --snapshots and --gaps");
 	code = archive_open(&l.a, &o);
 	report_begin(&l.report, json);
+	if (code == 0)
+		code = clusters_need_own(&l.a, &o);
 	if (code == 0)
 		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), show, &l);
 	ended = report_end(&l.report);

@@ -6,6 +6,7 @@
 #include "backup.h"
 #include "check.h"
 #include "clock.h"
+#include "clusters.h"
 #include "cmd.h"
 #include "exit.h"
 #include "inventory.h"
@@ -19,8 +20,6 @@
 #include "report.h"
 #include "salvage.h"
 #include "when.h"
-
-#define ID_DIGITS 32
 
 struct recover {
 	struct archive old;                      /* this cluster, with the lost one's id */
@@ -39,45 +38,6 @@ static bool take_first(void *arg, const char *name, uint64_t bytes)
 	(void)bytes;
 	*(char **)arg = mem_str(name);
 	return false;
-}
-
-/* The only cluster of the repository, beside the one that runs. */
-static int find_cluster(struct archive *a, char id[ID_DIGITS + 1])
-{
-	char *after = NULL, *first;
-	struct buf all = { 0 };
-	unsigned n = 0;
-	int code = 0;
-
-	do {
-		enum repo_result r;
-
-		first = NULL;
-		r = repo_list(a->repo, "", after, take_first, &first);
-		free(after);
-		after = NULL;
-		if (r != REPO_OK)
-			code = archive_failed(a, "the repository", r);
-		if (first == NULL || strlen(first) < ID_DIGITS)
-			break;
-		if (strspn(first, "0123456789abcdef") == ID_DIGITS && strncmp(first, a->id, ID_DIGITS) != 0) {
-			memcpy(id, first, ID_DIGITS);
-			buf_fmt(&all, "%s%s", n++ > 0 ? ", " : "", id);
-		}
-		after = mem_fmt("%.*s/z", ID_DIGITS, first);
-		free(first);
-	} while (code == 0);
-	free(first);
-	free(after);
-	if (code == 0 && n == 0) {
-		log_err("the repository has no other cluster's archive: name the lost one's with --repo");
-		code = DDB_EXIT_NEGATIVE;
-	} else if (code == 0 && n > 1) {
-		log_err("the repository has several clusters: name one with --cluster: %.*s", (int)all.n, (const char *)all.p);
-		code = DDB_EXIT_USAGE;
-	}
-	buf_fini(&all);
-	return code;
 }
 
 static struct salvage *find(struct recover *r, uint64_t id)
@@ -315,10 +275,10 @@ int cmd_recover(int argc, char **argv)
 	};
 	const struct opt_usage usage = { "ddb-archive recover", "[TABLE...]", "make all tables of a lost cluster anew, in this one", opts, 0, -1, false };
 	int i = opt_parse(&usage, argc, argv), code;
-	char id[ID_DIGITS + 1] = "";
+	char id[CLUSTERS_ID_DIGITS + 1] = "";
 	struct archive a;
 
-	if (cluster != NULL && (strlen(cluster) != ID_DIGITS || strspn(cluster, "0123456789abcdef") != ID_DIGITS))
+	if (cluster != NULL && (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
 	if (when != NULL && !when_parse(when, clock_wall_us(), &wish.time))
 		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
@@ -328,10 +288,12 @@ int cmd_recover(int argc, char **argv)
 	r.names_n = (size_t)(argc - i);
 	item_build_init(&r.build);
 	code = archive_open(&a, &o);
+	if (code == 0)
+		code = clusters_need_repo(&a, &o);
 	if (code == 0 && cluster != NULL)
-		memcpy(id, cluster, ID_DIGITS);
+		memcpy(id, cluster, CLUSTERS_ID_DIGITS);
 	else if (code == 0)
-		code = find_cluster(&a, id);
+		code = clusters_find_other(&a, &o, id);
 	r.old = a;
 	memcpy(r.old.id, id, sizeof id);
 	if (code == 0)

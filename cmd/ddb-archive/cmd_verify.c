@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "check.h"
+#include "clusters.h"
 #include "cmd.h"
 #include "cron.h"
 #include "exit.h"
 #include "file.h"
 #include "log.h"
+#include "mark.h"
 #include "mem.h"
 
 #define STATE "verify-state"
@@ -74,6 +76,20 @@ static int run(struct check *c, struct state *s, bool sums, char *const *tables,
 	return code;
 }
 
+/* What is not there at all leaves no other trace. */
+static bool has_vanished(const struct archive *a)
+{
+	char id[RECORD_ID_MAX], *text;
+	uint64_t lost_at = mark_lost_at(a);
+
+	if (lost_at == 0)
+		return mark_check(a, id) && mark_lost_at(a) > 0;         /* which says so */
+	text = mark_notice(a, lost_at);
+	log_err("%s", text);
+	free(text);
+	return true;
+}
+
 /* "1/30" */
 static bool read_sample(const char *text, struct check *c)
 {
@@ -115,7 +131,10 @@ int cmd_verify(int argc, char **argv)
 	code = archive_open(&a, &o);
 	if (code == 0)
 		code = cron_begin(&cron, &a, "verify", CRON_VERIFY | CRON_READ, &when);
+	if (code == 0)
+		code = clusters_need_own(&a, &o);
 	if (code == 0) {
+		c.findings += has_vanished(&a);
 		state.path = path != NULL ? mem_str(path) : cron_file(&a, STATE);
 		load(&state);
 		code = run(&c, &state, sums, argv + i, (size_t)(argc - i));

@@ -21,7 +21,7 @@
 
 char *cron_file(const struct archive *a, const char *name)
 {
-	char *dir = mem_fmt("%s/archive-state", a->home), *path = mem_fmt("%s/%s", dir, name);
+	char *dir = mem_fmt("%s/" CRON_DIR, a->home), *path = mem_fmt("%s/%s", dir, name);
 
 	if (mkdir(dir, 0755) != 0 && errno != EEXIST)
 		log_err("%s: %m", dir);
@@ -122,7 +122,7 @@ static bool read_last(const char *path, struct cron_past *out)
 
 bool cron_last(const struct archive *a, const char *command, struct cron_past *out)
 {
-	char *path = mem_fmt("%s/archive-state/%s", a->home, command);
+	char *path = mem_fmt("%s/" CRON_DIR "/%s", a->home, command);
 	bool ok = read_last(path, out);
 
 	free(path);

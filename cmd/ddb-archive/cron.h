@@ -17,6 +17,8 @@
 #include "archive.h"
 #include "stop.h"
 
+#define CRON_DIR "archive-state"                 /* in the home */
+
 struct cron_options {
 	uint64_t jitter_ms, max_ms;              /* max_ms 0: no limit */
 };

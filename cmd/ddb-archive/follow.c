@@ -15,6 +15,7 @@
 #include "health.h"
 #include "job.h"
 #include "log.h"
+#include "mark.h"
 #include "mem.h"
 #include "push.h"
 #include "reach.h"
@@ -103,6 +104,7 @@ struct reached {
 	struct reach *v;                         /* also of tables that were followed once */
 	size_t n;
 	uint64_t last;                           /* of reach_put */
+	char mark[RECORD_ID_MAX];                /* of the archive that all this is about */
 };
 
 static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t slots)
@@ -138,6 +140,26 @@ static void tell(struct archive *a, const struct followed *tables, struct reache
 			note(all, f->table, f->reach, f->slots);
 	if (all->n > 0)
 		reach_put(a, all->v, all->n, &all->last);
+}
+
+/* What is known of one archive says nothing of another in its place.  False: that one cannot be read. */
+static bool check_mark(struct archive *a, struct followed *tables, struct reached *all)
+{
+	struct reached now = { .n = 0 };
+
+	strcpy(now.mark, all->mark);
+	mark_keep(a, now.mark);
+	if (strcmp(now.mark, all->mark) == 0)
+		return true;
+	if (reach_get(a, &now.v, &now.n) != 0)
+		return false;
+	for (struct followed *f = tables; f != NULL; f = f->hh.next) {
+		end_push(f);
+		f->reach = 0;
+	}
+	free(all->v);
+	*all = now;
+	return true;
 }
 
 /* --- pushing ------------------------------------------------------------------------------------------------------ */
@@ -261,11 +283,13 @@ int follow_run(struct archive *a, char *const *options)
 		return DDB_EXIT_UNAVAILABLE;
 	while (!stop_asked(&stop)) {
 		uint64_t until = clock_ms() + EVERY_MS, newest = newest_of_all(all);
+		bool known = check_mark(a, all, &reached);
 
-		if (read_list(a, &all))
+		if (known && read_list(a, &all))
 			for (f = all; f != NULL && !stop_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options, &stop);
-		tell(a, all, &reached);
+		if (known)
+			tell(a, all, &reached);
 		tell_agent(all);
 		rest(all, until, &stop);
 	}

@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "clock.h"
+#include "cron.h"
 #include "log.h"
+#include "mark.h"
 #include "mem.h"
 #include "room.h"
 #include "trouble.h"
@@ -33,6 +35,9 @@ struct health {
 	struct note round;                       /* the last one of push --follow */
 	bool doubted, unwritable;                /* doubted: no probe has ended since a failure */
 	uint64_t probe_at, failing_until;
+	struct trouble loss;                     /* has another source, so that both make events */
+	char *state;                             /* that source: the directory of the notice */
+	uint64_t lost_at;                        /* of mark.h */
 };
 
 void health_note(enum health_news news, const char *why)
@@ -93,6 +98,22 @@ static void tell(struct health *h, uint64_t now)
 	free(text);
 }
 
+/* A bucket is always followed, and the follower looks.  A snapshot that was under way may lack its first parts, so the tables are mended. */
+static void look_for_loss(struct health *h)
+{
+	char id[RECORD_ID_MAX], *text;
+	uint64_t before = h->lost_at;
+
+	if (h->a->dir != NULL)
+		mark_check(h->a, id);
+	h->lost_at = mark_lost_at(h->a);
+	if (h->lost_at > 0 && h->lost_at != before)
+		job_start(h->jobs, (const char *const[]){ "mend", NULL });
+	text = h->lost_at > 0 ? mark_notice(h->a, h->lost_at) : NULL;
+	trouble_tell(&h->loss, h->autoadmin, text);
+	free(text);
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	struct health *h = t->data;
@@ -105,6 +126,7 @@ static void on_tick(uv_timer_t *t)
 		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
 		h->probe_at = now + PROBE_MS;
 	}
+	look_for_loss(h);
 	tell(h, now);
 }
 
@@ -119,6 +141,8 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 		free(h);
 		return NULL;
 	}
+	h->state = mem_fmt("%s/" CRON_DIR, a->home);
+	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
 	fcntl(h->pipe[1], F_SETFD, 0);           /* jobs inherit it */
 	snprintf(fd, sizeof fd, "%d", h->pipe[1]);
 	setenv(PIPE, fd, 1);
@@ -141,5 +165,6 @@ void health_free(struct health *h)
 	unsetenv(PIPE);
 	close(h->pipe[0]);
 	close(h->pipe[1]);
+	free(h->state);
 	free(h);
 }

@@ -4,6 +4,7 @@
  * directory is not writable or full, the agent has `ddb-archive probe --for-agent` write an object, again and again until that works.
  * So an archive that works gets no additional requests.
  * If the probe works at once, the failure concerns only some objects.  It then counts until none has come for HEALTH_QUIET_MS.
+ * An archive that has vanished is a trouble for as long as its notice is there (mark.h).
  */
 #ifndef ARCHIVE_HEALTH_H
 #define ARCHIVE_HEALTH_H

@@ -82,16 +82,21 @@ int record_ask(struct archive *a, const char *kind, const char *id, const struct
 	return code;
 }
 
-bool record_is_there(struct archive *a, const char *kind, const char *id)
+enum repo_result record_look(const struct archive *a, const char *kind, const char *id)
 {
 	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/" ASKED, dir);
 	struct buf raw = { 0 };
-	bool there = repo_get(a->repo, name, &raw) == REPO_OK;
+	enum repo_result r = repo_get_stored(a->repo, name, &raw);
 
 	buf_fini(&raw);
 	free(name);
 	free(dir);
-	return there;
+	return r;
+}
+
+bool record_is_there(struct archive *a, const char *kind, const char *id)
+{
+	return record_look(a, kind, id) == REPO_OK;
 }
 
 /* Attributes of `end` stand for those of `asked` that have the same name. */

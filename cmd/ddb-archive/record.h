@@ -20,6 +20,8 @@
 void record_id(char id[RECORD_ID_MAX]);                  /* a new one */
 bool record_is_id(const char *id);
 int record_ask(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
+/* REPO_OK, REPO_ABSENT, or why nobody can tell.  Says nothing, and needs no key. */
+enum repo_result record_look(const struct archive *a, const char *kind, const char *id);
 /* False also if nobody can tell. */
 bool record_is_there(struct archive *a, const char *kind, const char *id);
 /* The whole item, with its Status and how far it is, whole and closed.  DDB_EXIT_NEGATIVE, without a message: there is none. */

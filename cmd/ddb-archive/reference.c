@@ -126,19 +126,20 @@ static int count(struct replay *r, struct tally *out)
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-static int read_object(struct replay *r, char *name, int (*take)(struct replay *r, struct bytes head, struct bytes data))
+/* needed: damage is a failure; otherwise a damaged object is passed over. */
+static int read_object(struct replay *r, char *name, bool needed, int (*take)(struct replay *r, struct bytes head, struct bytes data))
 {
 	struct buf raw = { 0 }, data = { 0 };
 	enum repo_result got = repo_get(r->a->repo, name, &raw);
-	int code = got == REPO_OK ? 0 : archive_failed(r->a, name, got);
+	int code = got == REPO_OK || (got == REPO_FAILED && !needed) ? 0 : archive_failed(r->a, name, got);
 	struct bytes head;
 
-	if (code == 0 && !object_open(buf_view(&raw), &head, &data)) {
+	if (got == REPO_OK && object_open(buf_view(&raw), &head, &data)) {
+		code = take(r, head, buf_view(&data));
+	} else if (got == REPO_OK && needed) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	if (code == 0)
-		code = take(r, head, buf_view(&data));
 	buf_fini(&raw);
 	buf_fini(&data);
 	free(name);
@@ -266,7 +267,10 @@ static int replay_parent(struct replay *r)
 	return code;
 }
 
-/* The first segment to read.  Entries from the slot on may be in one that another process began before. */
+/*
+ * The first segment to read.  Entries from the slot on may be in one that another process began before.
+ * These earlier segments may also be the damage that the snapshot has mended.
+ */
 static size_t begin_of(const struct inventory_group *g, uint64_t slot)
 {
 	size_t k = 0;
@@ -288,12 +292,13 @@ static int replay(struct replay *r)
 		char last[20];
 
 		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), take_items);
+		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), true, take_items);
 	}
 	r->next = slot;
 	r->over = false;
 	for (size_t k = begin_of(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
-		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first), take_log);
+		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first), r->g->segment[k].first >= slot,
+			take_log);
 	return code;
 }
 

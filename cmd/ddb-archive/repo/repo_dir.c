@@ -43,9 +43,22 @@ static enum repo_result fail(struct dir *d, const char *name, const char *what)
 
 /* --- opening */
 
-/* Opens the directory if it is there.  -1 with errno set otherwise. */
+static bool is_replaced(const struct dir *d)
+{
+	struct stat opened, named;
+
+	return fstat(d->fd, &opened) != 0 || stat(d->path, &named) != 0 || opened.st_dev != named.st_dev || opened.st_ino != named.st_ino;
+}
+
+/* Opens the directory that has the path now, as a new process would.  -1 with errno set if there is none. */
 static int open_root(struct dir *d)
 {
+	if (d->fd >= 0 && is_replaced(d)) {
+		close(d->fd);
+		d->fd = -1;
+		d->wrote = false;
+		d->synced[0] = '\0';
+	}
 	if (d->fd < 0)
 		d->fd = open(d->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return d->fd < 0 ? -1 : 0;
@@ -264,7 +277,7 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	char temporary[TEMPORARY_NAME_MAX];
 	int fd;
 
-	if (!d->wrote && make_root(d) != 0)
+	if ((open_root(d) != 0 || !d->wrote || faccessat(d->fd, TEMPORARY, F_OK, 0) != 0) && make_root(d) != 0)
 		return fail(d, "", "cannot be made ready");
 	fd = make_temporary(d, temporary);
 	if (fd < 0)
