@@ -47,3 +47,31 @@ is_archived() { # TABLE TIME
 	assert_equal "$(ddb get copy 1)" '{"id":"1","v":2}'
 	assert_file_not_exists "$DDB_HOME/archive"
 }
+
+repo() {
+	"$DDB_ROOT/build/rel/t/tools/repo" --endpoint "http://127.0.0.1:$(<"$S3/port")" --path-style s3://test/emptied "$@"
+}
+
+is_followed() {
+	repo list | grep -E '(^|\s)[0-9a-f]{32}/reach/'
+}
+
+@test "archive: a bucket that is emptied is a trouble, and is filled anew" {
+	local name
+	ddb up -d --port 0 >/dev/null
+	ddb create things --key id >/dev/null
+	ddb put things '{"id":"1","v":1}'
+	ddb down
+	echo "archive s3://test/emptied endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
+	ddb up -d --port 0 >/dev/null
+	wait_for is_followed
+	for name in $(repo list | grep -oE '[0-9a-f]{32}/[^[:space:]]+'); do
+		repo delete "$name"
+	done
+	wait_for has_begun things
+	wait_for eval '! ddb status -q'
+	run -1 ddb status -q
+	assert_output --partial 'the archive has vanished'
+	ddb restore "$(ddb backup things)" --as copy
+	assert_equal "$(ddb get copy 1 --consistent)" '{"id":"1","v":1}'
+}

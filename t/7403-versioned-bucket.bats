@@ -117,6 +117,7 @@ stored() { # PATTERN: how many versions have such a key
 	ddb-archive push pruned
 	ddb put pruned '{"id":"2"}'
 	ddb-archive snapshot pruned
+	wait_for stored "^$cluster/reach/"               # prune frees only what is older than that
 	ddb down
 	first=$PREFIX/$(ddb-archive prune --dry-run --keep-within 1ms pruned | grep -m 1 '/snap/.*/end$')
 	table=${first%/g/*}
