@@ -195,7 +195,9 @@ static int read_definition(struct archive *a, struct inventory *i)
 		enum repo_result r = repo_get(a->repo, name, &raw);
 		struct bytes head, is;
 
-		if (r != REPO_OK && r != REPO_ABSENT && r != REPO_FAILED && r != REPO_DAMAGED)
+		if (r == REPO_FAILED)
+			archive_failed(a, name, r);      /* it says why; an earlier definition still has the name */
+		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 			is = object_bytes(head, "TableName");
