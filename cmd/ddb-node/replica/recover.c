@@ -40,6 +40,7 @@ struct recovery {
 	struct applied *applied;
 	struct found *found;
 	bool clean, failed;
+	bool left_lost;                          /* the last record of the node is damaged, and had promises in groups that it has left */
 	bool foreign;                            /* the log has a sound record that this program cannot read */
 	uint64_t granted_until;
 	bool same_boot;
@@ -189,11 +190,24 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 	}
 }
 
+/* Only the length of a damaged record is known. */
+static bool has_left_groups(const struct node *n, const struct wal_record *rec)
+{
+	struct buf plain = { 0 };
+	bool longer;
+
+	msg_put_node_desc(&plain, &(struct msg_node_desc){ .boot_id = bytes_str(n->opt.boot_id) }, 1);
+	longer = rec->body.n > plain.n;
+	buf_fini(&plain);
+	return longer;
+}
+
 static void node_record(struct recovery *r, const struct wal_record *rec)
 {
 	struct msg_node_desc d;
 
 	r->clean = false;
+	r->left_lost = rec->damaged && has_left_groups(r->n, rec);
 	if (rec->damaged || (!msg_get_node_desc(rec->body, &d, 1) && !msg_get_node_desc(rec->body, &d, 2))) {
 		r->foreign |= !rec->damaged;
 		return;
@@ -579,7 +593,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		n->wal = NULL;
 	}
 	/* If the log could not be read to its end, nothing is known to be lost. */
-	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed);
+	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
 		if (gap(&r, f)) {
 			log_err("group %llu: its store does not reach what is left of its log", (unsigned long long)f->id);
