@@ -281,7 +281,7 @@ $(build)/t/kill/kill: $(call objects,t/kill/*.c) $(build)/libddb.a $(build)/libc
 $(build)/t/unit/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
 # Nodes without a disk.
-$(addprefix $(build)/t/unit/,store_mem archive_log scrub ttl restart wait tx index_stream backfill change scan fresh history split log_replica slow compare caps index_caps): \
+$(addprefix $(build)/t/unit/,store_mem archive_log scrub ttl restart wait tx tx_times index_stream backfill change scan fresh history split log_replica slow compare caps index_caps): \
 	$(call objects,t/sim/store_mem.c t/sim/store_mem_read.c t/sim/rowtree.c)
 
 # The node's system calls are watched.

@@ -2,6 +2,11 @@
 # The space of a dropped table comes back within a minute, on nodes that have nothing else to do.
 load helpers
 
+stream_goes_while_filling() {
+	fallocate -l $(($(df -B1 --output=avail "$DDB_HOME" | tail -1) - (30 << 20))) "$(mktemp "$DDB_HOME/filler.XXXXXX")" || :
+	ddb events | grep -q 'the streams of deleted tables go early: table doomed'
+}
+
 # In a mount namespace of its own.  Two tables are written in turns, so that they share all runs.
 fill_and_drop() { # [stream]
 	local round=0 full
@@ -24,11 +29,7 @@ fill_and_drop() { # [stream]
 	SECONDS=0
 	ddb drop doomed --yes
 	if [ -n "${1:-}" ]; then                         # others take the space that the items leave
-		until ddb events | grep -q 'the streams of deleted tables go early: table doomed'; do
-			[ $SECONDS -lt 60 ]
-			fallocate -l $(($(df -B1 --output=avail "$DDB_HOME" | tail -1) - (30 << 20))) "$DDB_HOME/filler.$((++round))" 2>/dev/null || :
-			sleep 0.2
-		done
+		wait_for -t 60 stream_goes_while_filling
 		rm -f "$DDB_HOME"/filler.*
 	fi
 	wait_for -t 60 has_shrunk || du -m "$DDB_HOME"/node-?/*
@@ -63,7 +64,7 @@ on_a_small_disk() { # [stream]
 	temp_dir
 	mkdir "$TEMP/small"
 	export DDB_HOME=$TEMP/small/home TEMP WAIT_SECONDS
-	export -f fill_and_drop items settled used_mb has_shrunk wait_for
+	export -f fill_and_drop stream_goes_while_filling items settled used_mb has_shrunk wait_for
 	run unshare -m bash -ec "fill_and_drop ${1:-}"
 	assert_success
 	echo "# $(grep 'MB were used' <<<"$output")" >&3

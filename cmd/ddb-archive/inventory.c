@@ -216,12 +216,11 @@ static int read_definition(struct archive *a, struct inventory *i)
 int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
 {
 	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/", dir);
-	struct reading reading = { out, strlen(prefix) };
 	enum repo_result r;
 	int code;
 
 	*out = (struct inventory){ .table = table };
-	r = repo_list(a->repo, prefix, NULL, take, &reading);
+	r = repo_list(a->repo, prefix, NULL, take, &(struct reading){ out, strlen(prefix) });
 	code = r == REPO_OK ? read_definition(a, out) : archive_failed(a, prefix, r);
 	free(prefix);
 	free(dir);

@@ -47,7 +47,7 @@ struct host {
 	struct reserve reserve;
 	uint64_t room_at;                        /* when to look at it again */
 	bool disk_full;
-	uint64_t tidy_at, shrinks;               /* when to give back space next; replica_shrinks, as of the last time */
+	uint64_t tidy_at, shrinks;               /* when to give back space next; collect_shrinks, as of the last time */
 	struct {
 		uint64_t from, idle_us;          /* when it was looked at last, and for how long the loop had waited until then */
 	} rest;
@@ -277,9 +277,9 @@ static void tidy(struct host *h, uint64_t now)
 	h->tidy_at = now + TIDY_EVERY_US;
 	store_runs_tidy(h->stores, h->disk_full);
 	metrics_set(&h->metrics.merging, store_runs_is_merging(h->stores));
-	if (h->shrinks != replica_shrinks(h->node))
+	if (h->shrinks != collect_shrinks(h->node))
 		wal_disk_shed(h->disk);
-	h->shrinks = replica_shrinks(h->node);
+	h->shrinks = collect_shrinks(h->node);
 }
 
 static void look_at_rest(struct host *h, uint64_t now)

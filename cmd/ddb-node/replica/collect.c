@@ -112,7 +112,7 @@ static bool is_shrinking(const struct node *n)
 	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
 }
 
-uint64_t replica_shrinks(const struct node *n)
+uint64_t collect_shrinks(const struct node *n)
 {
 	return n->shrinks;
 }

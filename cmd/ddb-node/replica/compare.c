@@ -108,8 +108,3 @@ void compare_tick(struct node *n)
 	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->compare.hand_over_at)
 		hand_over(n);
 }
-
-const struct clocks *replica_clocks(const struct node *n)
-{
-	return &n->clocks;
-}

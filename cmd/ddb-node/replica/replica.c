@@ -528,3 +528,8 @@ void replica_check(const struct node *n)
 		assert(g->log.base <= g->submitted.slot + 1 && glog_top(&g->log) >= g->chosen);
 	}
 }
+
+const struct clocks *replica_clocks(const struct node *n)
+{
+	return &n->clocks;
+}

@@ -127,7 +127,7 @@ const struct clocks *replica_clocks(const struct node *n);       /* how its wall
 size_t replica_leads(const struct node *n);              /* groups */
 size_t replica_thin(const struct node *n);               /* groups for which group_is_thin */
 uint64_t replica_log_bytes(const struct node *n);
-uint64_t replica_shrinks(const struct node *n);          /* grows when groups were dropped, and their log: the disk should get its space back */
+uint64_t collect_shrinks(const struct node *n);          /* grows when groups were dropped, and their log: the disk should get its space back */
 bool replica_log_full(const struct node *n);             /* nothing may be appended for now */
 struct group *replica_next(const struct node *n, const struct group *g);         /* all groups in turn: g = NULL for the first */
 size_t replica_count(const struct node *n);

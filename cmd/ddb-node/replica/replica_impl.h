@@ -281,7 +281,7 @@ struct node {
 	uint64_t collect_keep, collect_after;    /* collection waits for state records; 0 = none */
 	uint64_t dropped_bytes;                  /* of groups, since the log was last made to shrink */
 	uint64_t shrink_at;                      /* when that was */
-	uint64_t shrink_upto, shrinks;           /* the log before this position goes, however short it is; replica_shrinks */
+	uint64_t shrink_upto, shrinks;           /* the log before this position goes, however short it is; collect_shrinks */
 	struct snap_outs snaps;
 	TAILQ_HEAD(, group) held;                /* groups that keep the state at a barrier, the newest last */
 	size_t nheld;
