@@ -436,21 +436,34 @@ int cluster_save(const char *home, const struct cluster *c)
 	return rc;
 }
 
-int cluster_lock(const char *home, struct cluster *c)
+static int lock(const char *home, struct cluster *c, int how)
 {
 	int fd = open(home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (fd < 0 || flock(fd, LOCK_EX) != 0) {
-		log_err("%s: %m", home);
+	if (fd < 0 || flock(fd, how) != 0) {
+		bool busy = errno == EWOULDBLOCK;
+
+		if (!busy)
+			log_err("%s: %m", home);
 		if (fd >= 0)
 			close(fd);
-		return -1;
+		return busy ? CLUSTER_BUSY : -1;
 	}
 	cluster_fini(c);
 	if (cluster_load(home, c) == 0)
 		return fd;
 	close(fd);
 	return -1;
+}
+
+int cluster_lock(const char *home, struct cluster *c)
+{
+	return lock(home, c, LOCK_EX);
+}
+
+int cluster_try_lock(const char *home, struct cluster *c)
+{
+	return lock(home, c, LOCK_EX | LOCK_NB);
 }
 
 char *cluster_addr(const char *home, const char *addr)

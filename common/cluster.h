@@ -85,6 +85,8 @@ int cluster_save(const char *home, const struct cluster *c);
  * lock until it is closed, or -1 after saying why.
  */
 int cluster_lock(const char *home, struct cluster *c);
+#define CLUSTER_BUSY (-2)
+int cluster_try_lock(const char *home, struct cluster *c);       /* the same, or at once CLUSTER_BUSY if somebody has the lock */
 
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);

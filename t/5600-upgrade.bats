@@ -147,14 +147,19 @@ commit_timestamps() {
 	assert_equal "$(commit_timestamps)" 1
 }
 
-@test "upgrade: a new cluster goes to level 3 with its first transaction" {
+@test "upgrade: a new cluster goes to level 3 with its first transaction, although the cluster file is locked" {
+	local lock
 	cluster_start
 	ddb create music --key id:S
 	ddb-archive push music
 	level '.level == 1'
+	exec {lock}<"$DDB_HOME"
+	flock "$lock"
 	transact_and_restore 1
 	assert_equal "$(commit_timestamps)" 1
 	level '.level == 3'
+	exec {lock}<&-
+	wait_for grep -qx 'format 3' "$DDB_HOME/cluster"
 }
 
 @test "upgrade: it is not finished while a process does not answer" {

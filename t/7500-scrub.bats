@@ -17,6 +17,11 @@ into_runs() {
 	wait_for applied
 	ddb down
 	again
+	wait_for runs_rest
+}
+
+runs_rest() {
+	[ "$(ddb metrics | grep -c '^ddb_store_merging.* 0$')" -eq 3 ]
 }
 
 fill() { # ITEMS

@@ -269,6 +269,12 @@ static void look_at_room(struct host *h, uint64_t now)
 		log_info("the disk has room again");
 }
 
+/* After a start the runs are yet to be searched for the rows of dropped groups. */
+static void note_merging(struct host *h)
+{
+	metrics_set(&h->metrics.merging, h->tidy_at == 0 || store_runs_is_merging(h->stores));
+}
+
 /* Gives back the space of dropped groups. */
 static void tidy(struct host *h, uint64_t now)
 {
@@ -276,7 +282,7 @@ static void tidy(struct host *h, uint64_t now)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
 	store_runs_tidy(h->stores, h->disk_full);
-	metrics_set(&h->metrics.merging, store_runs_is_merging(h->stores));
+	note_merging(h);
 	if (h->shrinks != collect_shrinks(h->node))
 		wal_disk_shed(h->disk);
 	h->shrinks = collect_shrinks(h->node);
@@ -404,12 +410,21 @@ static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 	net_answered(h->d->net, conn);
 }
 
-/* The file keeps earlier versions of ddb from starting here, also while there is nobody to ask. */
+/*
+ * The file keeps earlier versions of ddb from starting here, also while there is nobody to ask.  Another node that has its lock may hang,
+ * so this one does not wait; autoadmin tells it again.
+ */
 static enum result note_level(struct host *h, uint32_t level)
 {
 	struct cluster c = { 0 };
-	int lock = level <= LEVEL_LAST ? cluster_lock(h->d->home, &c) : -1, rc = 0;
+	int lock = cluster_try_lock(h->d->home, &c), rc = 0;
 
+	if (lock == CLUSTER_BUSY) {
+		bool noted = cluster_load(h->d->home, &c) == 0 && c.level >= level;
+
+		cluster_fini(&c);
+		return noted ? RESULT_OK : RESULT_NOT_READY;
+	}
 	if (lock < 0)
 		return RESULT_INTERNAL;
 	if (c.level < level) {
@@ -427,9 +442,9 @@ static void take_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 	enum result r = RESULT_INVALID;
 	struct buf *b;
 
-	if (msg_get_level(body, &m, MSG_VERSION))
+	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= LEVEL_LAST)
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : note_level(h, m.level);
-	if (r == RESULT_OK)
+	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
 	b = net_answer(h->d->net, conn, rid, MSG_done);
 	if (b == NULL)
@@ -485,7 +500,7 @@ static void on_progress(void *arg, uint64_t queued_bytes)
 	struct host *h = arg;
 
 	metrics_set(&h->metrics.store_queued, (int64_t)queued_bytes);
-	metrics_set(&h->metrics.merging, store_runs_is_merging(h->stores));
+	note_merging(h);
 }
 
 /* --- lifecycle -------------------------------------------------------------------------------------------------------- */
@@ -603,6 +618,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (!open_storage(h, id->dir, o->node.replica.stream_bytes))
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
+	note_merging(h);
 	options.replica.boot_id = h->boot_id;
 	options.service.level = h->d->cluster.level;
 	h->overdue_us = options.replica.lease_us / 2;

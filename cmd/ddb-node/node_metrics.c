@@ -93,7 +93,7 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_HIST("ddb_node_apply_lag_seconds", NULL, "from chosen to readable in the store", &r->apply_lag_us, METRICS_US),
 		METRICS_CALL("ddb_node_unapplied_entries", NULL, "chosen, and not yet in the stores", unapplied, m),
 		METRICS_GAUGE("ddb_store_queued_bytes", NULL, "given to the stores and not yet applied", &m->store_queued),
-		METRICS_GAUGE("ddb_store_merging", NULL, "1 while runs of the store are being merged", &m->merging),
+		METRICS_GAUGE("ddb_store_merging", NULL, "1 while runs of the store are being merged, or searched for the rows of dropped groups", &m->merging),
 		METRICS_CALL("ddb_node_log_bytes", NULL, "log kept", log_bytes, m),
 		METRICS_CALL("ddb_node_disk_free_bytes", NULL, "left on the disk", disk_free, m),
 		METRICS_GAUGE("ddb_node_disk_full", NULL, "1: writes are refused for lack of room", &m->disk_full),
