@@ -45,6 +45,12 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 	sed -i "s/N$2-/X$2-/g" "$DDB_HOME/node-$1"/store/*.run
 }
 
+# Only reads that follow each other quickly go to other replicas than the leader.
+a_meets_damage() {
+	seq 8 | xargs -P 8 -I{} ddb scan items --eventual >>"$TEMP/scanned"
+	grep -q 'a block is damaged; the file is put aside' "$DDB_HOME"/log/node-a.log
+}
+
 @test "changed bytes in a store are never answered, and are mended" {
 	expect_faults
 	fill_and_stop
@@ -56,8 +62,9 @@ hurt() { # NODE ITEM: change the bytes of an item on the disk
 		refute_output --partial BAD_VALUE
 		good
 	done
+	wait_for a_meets_damage
+	refute grep -q BAD_VALUE "$TEMP/scanned"
 	wait_for mended
-	grep -q 'a block is damaged; the file is put aside' "$DDB_HOME"/log/node-a.log
 	good
 }
 

@@ -188,7 +188,7 @@ static int push_log(const struct push_part *o, uint64_t *reach)
 
 /*
  * Is the log the one that was archived?  It is not if the cluster's directory was replaced by an older copy, and others have written since:
- * then the last entry of the archive has another time there.
+ * then the last entry of the archive has another time there.  If the archive ends with a snapshot, the entry before it is too late.
  */
 int push_part_check(const struct push_part *o)
 {
@@ -196,9 +196,10 @@ int push_part_check(const struct push_part *o)
 	struct msg_log_part m;
 	enum result r;
 	struct entry e;
+	bool at_snapshot = o->c->next == o->c->snapshot;
 	int code = 0;
 
-	if (o->c->next == 0 || o->c->time == 0 || o->c->whole == o->c->next)
+	if (o->c->next <= 1 || (!at_snapshot && (o->c->time == 0 || o->c->whole == o->c->next)))
 		return 0;
 	r = read_log(o, o->c->next - 1, 1, &answer, &m);
 	if (r != RESULT_OK) {
@@ -206,7 +207,7 @@ int push_part_check(const struct push_part *o)
 	} else if (m.first == o->c->next - 1 && m.entries.n > 0) {
 		struct cur list = cur_of(m.entries);
 
-		if (!entry_get(cur_lenbytes(&list), &e) || e.timestamp != o->c->time) {
+		if (!entry_get(cur_lenbytes(&list), &e) || (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
 			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, which must have been an older copy of itself; "
 				"give it another --repo", o->at->group);
 			code = DDB_EXIT_NEGATIVE;
