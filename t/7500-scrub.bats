@@ -116,6 +116,8 @@ flip_bits() { # N
 	cluster_start
 	fill 6000
 	into_runs
+	ddb put items '{"id":0}'                         # a new key makes each node read the summaries of its runs, once
+	wait_for applied
 	lives=$(cat "$DDB_HOME"/log/node-?.log | grep -c 'serves as incarnation')
 	SEED=${SEED:-${SOAK:+$RANDOM}}
 	SEED=${SEED:-1}
