@@ -170,6 +170,24 @@ static bool continues(struct bytes head, const struct link *before)
 	return bytes_eq(sum, (struct bytes){ before->sum, sizeof before->sum }) || bytes_eq(sum, (struct bytes){ none, sizeof none });
 }
 
+/* Segments of two such processes may end at the same slot.  The next one continues only one of them. */
+static bool continues_earlier(const struct group *g, size_t s, struct bytes head)
+{
+	bool is = false;
+
+	for (size_t k = s; k-- > 0 && s - k <= CHAIN_WRITERS_MAX && !is;) {
+		char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[k].first);
+		struct buf raw = { 0 };
+		struct bytes its;
+
+		is = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &its, NULL) &&
+		     object_u64(its, "Last") + 1 == g->g->segment[s].first && bytes_eq(object_sum(buf_view(&raw)), object_bytes(head, "Before"));
+		buf_fini(&raw);
+		free(name);
+	}
+	return is;
+}
+
 static int check_segment(struct group *g, size_t s, const char *name, struct link *before)
 {
 	uint64_t first = g->g->segment[s].first;
@@ -188,7 +206,7 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 		else {
 			link = (struct link){ .last = object_u64(head, "Last"), .known = !before->known || before->last < first };
 			memcpy(link.sum, object_sum(buf_view(&raw)).p, sizeof link.sum);
-			if (before->known && before->last + 1 == first && !continues(head, before))
+			if (before->known && before->last + 1 == first && !continues(head, before) && !continues_earlier(g, s, head))
 				found(g->c, "table %s: %s does not continue the segment before it", g->i->name, name);
 			check_follows(g, keep_of(g->keep, g->g->group, first), s + 1, object_u64(head, "Last") + 1);
 		}

@@ -169,6 +169,25 @@ TEST(segments_of_two_that_began_at_once_continue_each_other)
 }
 
 /* 30 segments of 3 slots each. */
+TEST(of_two_segments_that_end_at_one_slot_either_may_be_continued)
+{
+	struct chain a, b;
+	uint64_t others;
+
+	bench_open();
+	put_snapshot(1, 500, NULL, 0);
+	CHECK_INT(chain_load(&bench, TABLE, bench_group, &a), 0);
+	b = a;
+	b.next = 3;
+	append(&a, 1, 8);
+	others = findings(9);
+	append(&b, 3, 5);
+	append(&b, 6, 8);
+	append(&a, 9, 9);
+	CHECK_INT(findings(10), others);
+	bench_close();
+}
+
 TEST(missing_segments_are_noticed_without_reading_all)
 {
 	uint64_t others, slots = 91;
@@ -244,7 +263,8 @@ TEST(prune_keeps_what_the_newest_snapshot_needs)
 	bench_close();
 }
 
-CHECK_MAIN(X(ranges_that_touch_become_one) X(a_range_without_slots_still_has_its_snapshot) X(ranges_are_read_as_they_were_written)
+CHECK_MAIN(X(of_two_segments_that_end_at_one_slot_either_may_be_continued)
+	   X(ranges_that_touch_become_one) X(a_range_without_slots_still_has_its_snapshot) X(ranges_are_read_as_they_were_written)
 	X(the_newest_log_of_a_table_that_is_followed_is_missed)
 	X(slots_in_an_overlapping_segment_are_not_missed)
 	X(segments_of_two_that_began_at_once_continue_each_other) X(a_gap_is_listed_with_the_time_that_cannot_be_had)
