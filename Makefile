@@ -7,14 +7,14 @@
 #   make LTO= ...          links the programs at once; see `whole` below
 #   make V=1 ...           prints whole commands
 #
-# Sources are found by themselves, in a folder and in the folders in it:
+# Sources are found by themselves, in a folder and two levels below it:
 #   common/                in every program
 #   cmd/PROGRAM/           bin/PROGRAM, if there is a main.c; it sees its own headers and those of common/
 #   t/unit/*.c             a test each, with common/ linked in
 #   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
 #   t/tools/*.c t/bench/*.c   a program each, the same way
 #   t/sim/*.c t/crash/*.c t/kill/*.c  one program each: build/.../t/sim/sim, build/.../t/crash/crash, build/.../t/kill/kill
-# A test that includes a header of a program, as "cmd/ddb-router/http.h", itself or by way of a header of the tests, has that
+# A test that includes a header of a program, as "cmd/ddb-router/api/api.h", itself or by way of a header of the tests, has that
 # program, less main.c, linked in.
 
 ifdef MUTANT
@@ -94,7 +94,7 @@ stamp = $(if $(and $(wildcard $(1)),$(call same,$(file <$(1)),$(2))),,$(shell mk
 quiet = $(if $(V),,@echo '  $(1)$(if $(filter build/rel,$(build)),, [$(build:build/%=%)]) $(@:$(build)/%=%)'; )
 
 objects = $(patsubst %.c,$(build)/%.o,$(wildcard $(1)))
-sources = $(addprefix $(1)/,*.c */*.c)
+sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 
 # A program's sources see its own headers, tests those of every program.
 see = $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
@@ -217,8 +217,8 @@ endif
 
 link = $(call quiet,ld)$(CC) $(cflags) $(if $(LTO),$(if $(filter $(whole:%=$(bin)/%),$@),-flto=$(LTO),-fno-lto)) $(ld) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs) && mv $@.$$$$ $@
 
-# Programs say which version they are of.  The tests, which are linked with the common/version.o of the library, need not be linked anew for that.
-$(build)/version.o: common/version.c $(build)/flags $(build)/version.txt
+# Programs say which version they are of.  The tests, which are linked with the common/base/version.o of the library, need not be linked anew for that.
+$(build)/version.o: common/base/version.c $(build)/flags $(build)/version.txt
 	$(call quiet,cc)$(CC) $(cflags) -UDDB_VERSION -DDDB_VERSION='"$(version)"' -c -o $@ $<
 
 define program

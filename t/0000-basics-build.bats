@@ -57,7 +57,7 @@ small_tree() {
 }
 
 @test "ddb-exit(7) and the table of exit codes agree" {
-	sed -n 's/^.*CODE(\([0-9]*\), \([A-Z]*\), "\(.*\)").*$/\1 \2 \3./p' "$DDB_ROOT/common/exit.h" >"$BATS_TEST_TMPDIR/table"
+	sed -n 's/^.*CODE(\([0-9]*\), \([A-Z]*\), "\(.*\)").*$/\1 \2 \3./p' "$DDB_ROOT/common/base/exit.h" >"$BATS_TEST_TMPDIR/table"
 	awk '/^\.It [0-9]/ { n = $2; next }
 		n != "" && /^\.Em/ { name = $2; next }
 		name != "" { print n, name, $0; n = name = "" }' "$DDB_ROOT/man/ddb-exit.7" >"$BATS_TEST_TMPDIR/page"
@@ -90,11 +90,11 @@ small_tree() {
 	small_tree
 	make -s
 	run -0 make -q
-	touch common/log.h
+	touch common/base/log.h
 	run make -n
-	assert_output --partial common/log.c
+	assert_output --partial common/base/log.c
 	assert_output --partial cmd/prog/main.c
-	refute_output --partial common/mem.c
+	refute_output --partial common/base/mem.c
 }
 
 # bats test_tags=long
@@ -103,7 +103,7 @@ small_tree() {
 	make -s
 	run -0 make -q
 	run make -n CFLAGS=-O1
-	assert_output --partial common/mem.c
+	assert_output --partial common/base/mem.c
 	make -s CFLAGS=-O1
 	run -0 make -q CFLAGS=-O1
 }

@@ -221,7 +221,7 @@ house() {
 	temp_dir
 	mkdir -p "$TEMP"/common "$TEMP"/cmd/{ddb-node/{paxos,log,store,replica,service,disk},ddb}
 	cd "$TEMP" || return 1
-	touch common/mem.h cmd/ddb/ask.h cmd/ddb-node/{node.h,paxos/px.h,paxos/px_impl.h,replica/replica.h,replica/replica_impl.h,service/service.h}
+	touch common/base/mem.h cmd/ddb/ask.h cmd/ddb-node/{node.h,paxos/px.h,paxos/px_impl.h,replica/replica.h,replica/replica_impl.h,service/service.h}
 	echo '#include "px_impl.h"' >cmd/ddb-node/paxos/px.c
 	printf '#include "%s"\n' mem.h paxos/px.h replica_impl.h >cmd/ddb-node/replica/group.c
 	printf '#include "%s"\n' replica/replica.h service.h >cmd/ddb-node/service/exec.c
@@ -246,7 +246,7 @@ house() {
 		cmd/ddb-node/node.c paxos/px_impl.h private to paxos/
 		cmd/ddb-node/node.c cmd/ddb/ask.h another program
 		cmd/ddb/ask.h cmd/ddb-node/node.h another program
-		common/mem.h cmd/ddb/ask.h knows no program
+		common/base/mem.h cmd/ddb/ask.h knows no program
 	E
 	run -0 "$DDB_ROOT/t/includes" .
 }

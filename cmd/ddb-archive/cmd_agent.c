@@ -2,13 +2,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "agent_impl.h"
-#include "clock.h"
+#include "agent/agent_impl.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "cmd.h"
-#include "exit.h"
-#include "health.h"
-#include "log.h"
-#include "mem.h"
+#include "run/health.h"
 
 #define LOOK_MS 2000                             /* how often it looks which tables are archived or restored */
 #define PRUNE_MS 3600000                         /* how often it deletes what no restore needs any more */

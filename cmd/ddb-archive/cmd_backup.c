@@ -2,15 +2,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
-#include "log.h"
-#include "mark.h"
-#include "mend.h"
-#include "object.h"
-#include "out.h"
-#include "push.h"
+#include "format/backup.h"
+#include "format/object.h"
+#include "push/mend.h"
+#include "push/push.h"
+#include "run/mark.h"
 
 #define SYSTEM_READ_MS 10000                     /* DeleteTable waits for such a backup, and has half a minute */
 

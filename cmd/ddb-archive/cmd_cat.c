@@ -3,19 +3,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "entry.h"
-#include "exit.h"
-#include "inventory.h"
+#include "data/key.h"
+#include "data/table.h"
+#include "format/inventory.h"
+#include "format/object.h"
 #include "json/item_json.h"
-#include "key.h"
-#include "log.h"
-#include "mem.h"
-#include "object.h"
-#include "out.h"
-#include "table.h"
-#include "when.h"
+#include "proto/entry.h"
 
 #define OUT_BYTES (256u << 10)
 

@@ -4,17 +4,17 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "clusters.h"
+#include "base/dice.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "cron.h"
-#include "dice.h"
-#include "exit.h"
-#include "inventory.h"
-#include "log.h"
-#include "mem.h"
-#include "past.h"
-#include "reference.h"
-#include "when.h"
+#include "format/clusters.h"
+#include "format/inventory.h"
+#include "pitr/past.h"
+#include "run/cron.h"
+#include "verify/reference.h"
 
 struct drill {
 	struct archive a;

@@ -2,16 +2,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "exit.h"
-#include "export.h"
-#include "log.h"
-#include "mem.h"
-#include "object.h"
-#include "out.h"
-#include "table.h"
-#include "when.h"
+#include "data/table.h"
+#include "export/export.h"
+#include "format/object.h"
 
 static const char *const formats[] = { "DYNAMODB_JSON", "ION", NULL };
 static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };

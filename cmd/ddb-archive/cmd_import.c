@@ -5,15 +5,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/text.h"
 #include "cmd.h"
-#include "exit.h"
-#include "import.h"
-#include "log.h"
-#include "object.h"
-#include "remake.h"
-#include "table.h"
-#include "text.h"
+#include "data/table.h"
+#include "format/object.h"
+#include "import/import.h"
+#include "restore/remake.h"
 
 #define DEFINITION_BYTES_MAX (1u << 20)
 #define DELIMITERS ",;:|\t "                     /* those of the API */

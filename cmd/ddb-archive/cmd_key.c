@@ -1,12 +1,12 @@
 /* key: makes a new key.  What is archived from now on is encrypted with it. */
 #include <stdlib.h>
 
-#include "archive.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
-#include "out.h"
+#include "format/archive.h"
 #include "repo/seal.h"
 
 /* The repository must be one that can be used before there is a key. */

@@ -1,15 +1,15 @@
 /* list: what the archive has. */
 #include <stdlib.h>
 
-#include "chain.h"
-#include "clusters.h"
+#include "base/exit.h"
+#include "base/log.h"
 #include "cmd.h"
-#include "exit.h"
-#include "inventory.h"
-#include "log.h"
-#include "loss.h"
-#include "object.h"
-#include "report.h"
+#include "format/chain.h"
+#include "format/clusters.h"
+#include "format/inventory.h"
+#include "format/loss.h"
+#include "format/object.h"
+#include "run/report.h"
 
 #define GAP_BYTES_MAX 1024
 

@@ -1,10 +1,10 @@
 /* mend: sees to it that tables can be restored as they are now, and finds the backups that cannot be restored. */
+#include "base/exit.h"
+#include "base/log.h"
 #include "cmd.h"
-#include "exit.h"
-#include "inventory.h"
-#include "live.h"
-#include "log.h"
-#include "mend.h"
+#include "format/inventory.h"
+#include "push/mend.h"
+#include "run/live.h"
 
 struct mending {
 	struct archive a;

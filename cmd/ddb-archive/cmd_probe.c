@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "archive.h"
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/mem.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
-#include "health.h"
-#include "mem.h"
-#include "out.h"
+#include "format/archive.h"
+#include "run/health.h"
 
 #define RETRY_MS 2000                            /* whoever asks wants to know soon */
 

@@ -1,13 +1,13 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
+#include "base/exit.h"
 #include "cmd.h"
-#include "cron.h"
-#include "exit.h"
-#include "follow.h"
-#include "job.h"
-#include "live.h"
-#include "push.h"
+#include "push/follow.h"
+#include "push/push.h"
+#include "run/cron.h"
+#include "run/job.h"
+#include "run/live.h"
 
 #define NICE 15                                  /* clients wait for the nodes, nobody for this */
 

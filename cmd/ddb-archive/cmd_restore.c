@@ -1,16 +1,16 @@
 /* restore: makes a table as another one was at some time, or prints the items that it had. */
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/out.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "exit.h"
-#include "import.h"
-#include "inventory.h"
+#include "format/inventory.h"
+#include "import/import.h"
 #include "json/item_json.h"
-#include "log.h"
-#include "out.h"
-#include "past.h"
-#include "push.h"
-#include "remake.h"
-#include "when.h"
+#include "pitr/past.h"
+#include "push/push.h"
+#include "restore/remake.h"
 
 #define OUT_BYTES (256u << 10)
 

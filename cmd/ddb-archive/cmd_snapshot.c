@@ -1,6 +1,6 @@
 /* snapshot: copies all items of a table into the archive now. */
 #include "cmd.h"
-#include "push.h"
+#include "push/push.h"
 
 int cmd_snapshot(int argc, char **argv)
 {

@@ -3,17 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "cmd.h"
-#include "cron.h"
-#include "exit.h"
-#include "file.h"
-#include "inventory.h"
-#include "live.h"
-#include "log.h"
-#include "mem.h"
-#include "report.h"
-#include "table.h"
+#include "data/table.h"
+#include "format/inventory.h"
+#include "run/cron.h"
+#include "run/live.h"
+#include "run/report.h"
 
 struct row {
 	char *name;

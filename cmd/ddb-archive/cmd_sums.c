@@ -3,15 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
-#include "key.h"
-#include "log.h"
-#include "mem.h"
-#include "out.h"
-#include "past.h"
-#include "push.h"
-#include "sums.h"
+#include "data/key.h"
+#include "data/sums.h"
+#include "pitr/past.h"
+#include "push/push.h"
 
 #define OUT_BYTES (256u << 10)
 #define PUSHES_MAX 100

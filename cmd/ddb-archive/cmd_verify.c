@@ -4,15 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "check.h"
-#include "clusters.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "cmd.h"
-#include "cron.h"
-#include "exit.h"
-#include "file.h"
-#include "log.h"
-#include "mark.h"
-#include "mem.h"
+#include "format/clusters.h"
+#include "run/cron.h"
+#include "run/mark.h"
+#include "verify/check.h"
 
 #define STATE "verify-state"
 

@@ -4,12 +4,12 @@
  */
 #include <stdlib.h>
 
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/opt.h"
 #include "cmd.h"
-#include "exit.h"
-#include "fault.h"
-#include "job.h"
-#include "log.h"
-#include "opt.h"
+#include "run/job.h"
 
 static const struct opt_command commands[] = {
 	{ "agent", "answer for backups and restores, and archive all the time", cmd_agent },

@@ -22,15 +22,15 @@
 #include <sys/queue.h>
 #include <uthash.h>
 
-#include "daemon.h"
-#include "figures.h"
-#include "index.h"
+#include "base/metrics.h"
+#include "cluster/daemon.h"
+#include "cluster/trouble.h"
+#include "data/index.h"
+#include "data/table.h"
 #include "item/item_build.h"
-#include "metrics.h"
-#include "paxos.h"
-#include "result.h"
-#include "table.h"
-#include "trouble.h"
+#include "proto/figures.h"
+#include "proto/paxos.h"
+#include "proto/result.h"
 
 #define AA_NODES_MAX CLUSTER_NODES_MAX
 #define AA_INCARNATION_MAX 0xffffffu             /* of a ballot, 24 bits name its replica */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/mem.h"
 
 struct await {
 	TAILQ_ENTRY(await) all;

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "catalogue.h"
-#include "clock.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
 #include "expr/expr.h"
-#include "log.h"
-#include "mem.h"
 
 #define CALL_MS 5000
 #define ATTEMPT_MS 2000

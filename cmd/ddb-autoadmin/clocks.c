@@ -1,6 +1,6 @@
 /* Asks each node how its wall clock compares with the others', and notes when that changes.  Source: DESIGN, Clocks. */
 #include "autoadmin.h"
-#include "clock.h"
+#include "base/clock.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000

@@ -7,9 +7,9 @@
 #include <stdio.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "define.h"
-#include "level.h"
+#include "base/clock.h"
+#include "data/define.h"
+#include "proto/level.h"
 
 #define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)    /* of all deleted tables; the oldest go early, so that new tables always have room */
 #define FULL_MS 20000                            /* the space of the items is back by then; if writes are still refused, the streams go */

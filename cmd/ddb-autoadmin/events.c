@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/version.h"
+#include "base/when.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
-#include "version.h"
-#include "when.h"
 
 #define WRITE_MS 500
 #define WRITE_EVENTS 50                          /* of one write */

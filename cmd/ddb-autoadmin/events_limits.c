@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/mem.h"
 
 #define EVERY_MS 5000
 #define ASK_MS 2000

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/mem.h"
 
 #define START_MS 3000                            /* for nodes to be there when this autoadmin becomes active */
 #define LEADERS_MS 1000

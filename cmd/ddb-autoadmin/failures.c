@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define FAILURES_MAX 256                         /* the oldest is forgotten */
 #define TEXT_MAX 2048

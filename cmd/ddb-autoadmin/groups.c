@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "catalogue.h"
-#include "clock.h"
-#include "entry.h"
-#include "log.h"
-#include "mem.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "proto/entry.h"
+#include "proto/paxos.h"
 
 #define COMMAND_MS 5000
 #define RECONFIGURE_EVERY_MS 1000

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "hot.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "proto/hot.h"
 
 #define ASK_MS 1000                              /* how often nodes are asked */
 #define ANSWER_MS 2000

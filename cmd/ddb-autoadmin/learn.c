@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000

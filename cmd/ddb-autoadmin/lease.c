@@ -7,8 +7,8 @@
  * length of a lease, by their monotonic clocks.  The end in the row is a time of the wall clock because earlier versions go by it.
  */
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
+#include "base/clock.h"
+#include "base/log.h"
 
 #define RETRY_MS 100
 #define LOOKS 12                                 /* at the row in the length of a lease, while somebody else is active */

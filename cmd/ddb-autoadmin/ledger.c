@@ -1,5 +1,5 @@
 /* Creates the ledger when the first transaction needs it, so that a cluster without transactions has no groups for it. */
-#include "ledger.h"
+#include "data/ledger.h"
 
 #include "autoadmin.h"
 

@@ -1,5 +1,5 @@
 /*
- * The cluster's level (common/level.h): which formats may be written.  `ddb upgrade finish` raises it, once every node can read them.  The
+ * The cluster's level (common/proto/level.h): which formats may be written.  `ddb upgrade finish` raises it, once every node can read them.  The
  * nodes are told, and note it in their hosts' cluster files: from then on earlier versions of ddb refuse to start there.
  * A new cluster is at level 1, too.  But there is no upgrade that somebody could finish: the level rises by itself when a format of the version
  * that made the cluster is needed.
@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define TELL_MS 2000
 

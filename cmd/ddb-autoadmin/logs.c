@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "catalogue.h"
-#include "clock.h"
+#include "base/clock.h"
+#include "data/catalogue.h"
 
 #define AWAY_MS 1000                             /* a process that died is up again by then, as a rule */
 #define START_MS 3000                            /* more patience with nodes that this process has never seen: all may be starting */

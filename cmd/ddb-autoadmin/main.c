@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "catalogue.h"
-#include "exit.h"
-#include "log.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "data/catalogue.h"
 
 #define TICK_MS 50
 

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "proto/paxos.h"
 
 #define MOVES_MAX 2                              /* at the same time: each costs the disks of two nodes */
 #define LEADS_MAX 4                              /* leaderships handed over in a turn */

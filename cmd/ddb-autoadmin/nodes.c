@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define ARRIVE_MS_MAX 5000                       /* nodes that are up have connected by then */
 #define POLL_MS 1000

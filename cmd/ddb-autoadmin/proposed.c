@@ -4,9 +4,9 @@
  * If an old member is then lost, the group waits for the new one.  So autoadmin asks the replicas what is proposed, and creates what is missing.
  */
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "proto/paxos.h"
 
 #define ANSWER_MS 5000
 

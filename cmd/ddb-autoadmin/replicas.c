@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "mem.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "proto/paxos.h"
 
 struct aa_replicas {                             /* of one group */
 	UT_hash_handle hh;

@@ -1,8 +1,8 @@
 /* What `ddb status` shows, as one JSON object. */
 #include "autoadmin.h"
-#include "catalogue.h"
+#include "data/catalogue.h"
+#include "data/ledger.h"
 #include "json/json.h"
-#include "ledger.h"
 
 static void put_u64(struct json_write *w, const char *name, uint64_t v)
 {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define TELL_EVERY_MS 200
 #define MOVE_EVERY_MS 1000

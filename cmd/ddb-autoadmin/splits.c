@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "fault.h"
-#include "ledger.h"
-#include "lineage.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/ledger.h"
+#include "data/lineage.h"
 
 #define COMMAND_MS 5000
 #define ASK_MS 50                                /* between two requests to a leader */

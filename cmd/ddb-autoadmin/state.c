@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "catalogue.h"
-#include "clock.h"
-#include "lineage.h"
-#include "log.h"
-#include "mem.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "data/lineage.h"
+#include "proto/paxos.h"
 
 static bool get_bytes(struct bytes row, const char *name, uint8_t tag, struct bytes *out)
 {

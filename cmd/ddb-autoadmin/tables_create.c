@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "mem.h"
-#include "paxos.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "proto/paxos.h"
 
 #define REPLICAS 3
 

@@ -1,6 +1,6 @@
 /*
  * Indexes in the definitions of tables: their ids, the hidden tables of global indexes, their sizes.
- * Source: DESIGN, Indexes.  The lists are as in common/index.h.  Beside them a definition has two attributes that only ddb has: NextIndex,
+ * Source: DESIGN, Indexes.  The lists are as in common/data/index.h.  Beside them a definition has two attributes that only ddb has: NextIndex,
  * the last id given out, and IndexVersion, the Version in which the indexes or the stream changed last.  Groups are told of a new definition
  * only if its IndexVersion is new.
  */
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes" };
 static const char *const counted[] = { "ItemCount", "IndexSizeBytes", "Backfilling" };    /* of an index, whenever it is described */

@@ -12,10 +12,10 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "lineage.h"
-#include "mem.h"
-#include "when.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/when.h"
+#include "data/lineage.h"
 
 struct stream {
 	uint64_t label, ended;                   /* 0: there is none; it goes on */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "mem.h"
+#include "base/mem.h"
 
 struct updating {
 	uint64_t conn, rid;

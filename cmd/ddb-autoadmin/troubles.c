@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
+#include "base/clock.h"
+#include "base/mem.h"
 #include "json/json.h"
-#include "mem.h"
 
 #define TROUBLES_MAX (2 * AA_NODES_MAX)          /* of each kind that is told one for each host */
 #define SILENT "no longer reported: "

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 static const struct {
 	const char *verb;

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "file.h"
-#include "log.h"
-#include "mem.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define HEAD "ddb-canary acknowledged 1 table %s zone %s"
 #define HEAD_READ "ddb-canary acknowledged 1 table %63s zone %63s"

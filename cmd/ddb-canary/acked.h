@@ -11,7 +11,7 @@
 #ifndef CANARY_ACKED_H
 #define CANARY_ACKED_H
 
-#include "availability.h"
+#include "cluster/availability.h"
 #include "probe.h"
 
 #define ACKED_KEYS (PROBE_KEYS + 1)

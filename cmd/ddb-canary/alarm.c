@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
+#include "base/mem.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
 
 const char *const alarm_states[] = { "ok", "unavailable", "wrong" };
 

@@ -9,12 +9,12 @@
 #include <unistd.h>
 
 #include "acked.h"
-#include "canaries.h"
-#include "clock.h"
-#include "cond.h"
-#include "exit.h"
-#include "home.h"
-#include "log.h"
+#include "base/clock.h"
+#include "base/cond.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "cluster/canaries.h"
+#include "cluster/home.h"
 
 #define BEAT_US 1000000u
 #define DEADLINE_MS 900                                  /* an answer that comes later is none, and the next beat comes in time */

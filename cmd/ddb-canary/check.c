@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "acked.h"
-#include "client.h"
-#include "exit.h"
-#include "home.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "client/client.h"
+#include "cluster/home.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
-#include "opt.h"
-#include "out.h"
 
 struct check {
 	struct client *client;

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "clock.h"
-#include "collect.h"
-#include "metrics.h"
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "cluster/collect.h"
 
 #define EVERY_US 5000000u
 #define WAIT_MS 1000

@@ -6,7 +6,7 @@
 #define CANARY_GATHER_H
 
 #include "canary.h"
-#include "cluster.h"
+#include "cluster/cluster.h"
 
 struct gather {
 	struct canary *canary;

@@ -2,13 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/endpoint.h"
+#include "base/exit.h"
+#include "base/log.h"
 #include "canary.h"
 #include "check.h"
-#include "clock.h"
-#include "daemon.h"
-#include "endpoint.h"
-#include "exit.h"
-#include "log.h"
+#include "cluster/daemon.h"
 #include "page.h"
 
 static struct daemon d = DAEMON_INIT;

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/mem.h"
 #include "json/json.h"
-#include "mem.h"
 
 #define READ_SECONDS 30
 

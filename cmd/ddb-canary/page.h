@@ -7,7 +7,7 @@
 
 #include "canary.h"
 #include "gather.h"
-#include "http.h"
+#include "http/http.h"
 #include "past.h"
 
 #define PAGE_NOW_SECONDS 10

@@ -4,7 +4,7 @@
 #ifndef CANARY_PAST_H
 #define CANARY_PAST_H
 
-#include "availability.h"
+#include "cluster/availability.h"
 
 #define PAST_DAYS 90
 #define PAST_SLOTS (AVAILABILITY_DAY_SECONDS / AVAILABILITY_SECONDS)

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "log.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
 
 #define EVENTUAL_US 1000000u                             /* an eventual read shows a write by then */
 

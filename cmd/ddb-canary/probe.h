@@ -11,7 +11,7 @@
 #include <pthread.h>
 #include <stdint.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "tally.h"
 
 #define PROBE_KEYS 64                                    /* so that every partition of the table has some */

@@ -1,6 +1,6 @@
 #include "gac.h"
 
-#include "clock.h"
+#include "base/clock.h"
 
 #define SWEEP_MS 5000
 

@@ -6,7 +6,7 @@
 #ifndef GAC_GAC_H
 #define GAC_GAC_H
 
-#include "metrics.h"
+#include "base/metrics.h"
 #include "net/net.h"
 #include "shares.h"
 

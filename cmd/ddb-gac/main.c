@@ -1,10 +1,10 @@
 /* ddb-gac: global admission control.  See ddb-gac(8). */
 #include <stdlib.h>
 
-#include "daemon.h"
-#include "exit.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "cluster/daemon.h"
 #include "gac.h"
-#include "log.h"
 
 static struct daemon d = DAEMON_INIT;
 static struct gac gac;

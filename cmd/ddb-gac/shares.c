@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <uthash.h>
 
-#include "bucket.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "data/bucket.h"
 
 #define SMOOTH_MS 1000                                   /* demand is that of about so long */
 #define NAME_MAX_N 255

@@ -16,7 +16,7 @@
 
 #include <stddef.h>
 
-#include "msg.h"
+#include "proto/msg.h"
 
 #define SHARES_HOLDER_MS 5000                            /* a router that asks no more has no demand after that; its tokens are taken for used */
 #define SHARES_LIMITS_MAX 262144                         /* as many as routers may ask about; others get nothing but their own rate */

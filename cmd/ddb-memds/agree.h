@@ -6,7 +6,7 @@
 #ifndef MEMDS_AGREE_H
 #define MEMDS_AGREE_H
 
-#include "daemon.h"
+#include "cluster/daemon.h"
 #include "memds.h"
 
 struct agree;

@@ -5,7 +5,7 @@
 #ifndef MEMDS_FILL_H
 #define MEMDS_FILL_H
 
-#include "daemon.h"
+#include "cluster/daemon.h"
 #include "memds.h"
 
 struct fill;

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "agree.h"
-#include "daemon.h"
-#include "exit.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "cluster/daemon.h"
 #include "fill.h"
-#include "log.h"
 #include "memds.h"
 
 static struct daemon d = DAEMON_INIT;

@@ -1,7 +1,7 @@
 #include "memds.h"
 
-#include "log.h"
-#include "result.h"
+#include "base/log.h"
+#include "proto/result.h"
 
 static void print_metrics(void *arg, struct buf *out)
 {

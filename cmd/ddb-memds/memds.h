@@ -8,8 +8,8 @@
 #ifndef MEMDS_H
 #define MEMDS_H
 
+#include "base/metrics.h"
 #include "map.h"
-#include "metrics.h"
 #include "net/net.h"
 
 struct memds {

@@ -8,12 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "disk/run.h"
-#include "disk/run_sums.h"
-#include "exit.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "disk/run/run.h"
+#include "disk/run/run_sums.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
 
 struct checking {
 	const char *path;

@@ -5,16 +5,16 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "batching.h"
-#include "catalogue.h"
-#include "clock.h"
+#include "data/catalogue.h"
+#include "disk/lsm/store_runs.h"
 #include "disk/reserve.h"
-#include "disk/store_runs.h"
-#include "disk/wal_disk.h"
-#include "exit.h"
+#include "disk/wal/wal_disk.h"
 #include "item/item.h"
-#include "log.h"
-#include "mem.h"
 #include "node_metrics.h"
 #include "paxos/px.h"
 #include "permit.h"

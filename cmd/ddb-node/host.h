@@ -5,7 +5,7 @@
 #ifndef NODE_HOST_H
 #define NODE_HOST_H
 
-#include "daemon.h"
+#include "cluster/daemon.h"
 #include "identity.h"
 #include "node.h"
 

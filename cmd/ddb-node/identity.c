@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define FORMAT 1
 #define FILE_BYTES_MAX 512

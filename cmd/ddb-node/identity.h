@@ -6,7 +6,7 @@
 #ifndef NODE_IDENTITY_H
 #define NODE_IDENTITY_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct identity {
 	char *dir;                   /* HOME/node-NAME */

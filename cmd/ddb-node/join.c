@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define ASK_EVERY_MS 200
 #define ASK_MS 5000

@@ -1,10 +1,10 @@
 /* ddb-node: storage and log replicas of many partitions.  See ddb-node(8). */
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "check.h"
-#include "exit.h"
 #include "host.h"
 #include "join.h"
-#include "log.h"
-#include "mem.h"
 #include "show.h"
 
 static struct daemon d = DAEMON_INIT;

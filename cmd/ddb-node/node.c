@@ -1,7 +1,7 @@
 #include "node.h"
 
-#include "log.h"
-#include "msg.h"
+#include "base/log.h"
+#include "proto/msg.h"
 
 void node_options_default(struct node_options *o)
 {

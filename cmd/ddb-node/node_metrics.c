@@ -1,6 +1,6 @@
 #include "node_metrics.h"
 
-#include "disk/wal_disk.h"
+#include "disk/wal/wal_disk.h"
 #include "node.h"
 
 static int64_t log_bytes(void *arg)

@@ -5,8 +5,8 @@
 #ifndef NODE_METRICS_H
 #define NODE_METRICS_H
 
+#include "base/metrics.h"
 #include "disk/reserve.h"
-#include "metrics.h"
 
 struct node_metrics {
 	struct node *node;

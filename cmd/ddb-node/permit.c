@@ -1,6 +1,6 @@
 #include "permit.h"
 
-#include "catalogue.h"
+#include "data/catalogue.h"
 
 const char *permit_forbids(enum net_role role, unsigned type, struct bytes body)
 {

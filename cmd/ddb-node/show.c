@@ -5,13 +5,13 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "disk/run.h"
-#include "disk/store_runs.h"
-#include "exit.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "disk/lsm/store_runs.h"
+#include "disk/run/run.h"
 #include "item/item.h"
 #include "json/item_json.h"
-#include "log.h"
-#include "mem.h"
 #include "store/system_row.h"
 
 /* name: "group" in a store, "space" in a run.  Returns 0, or an exit code. */

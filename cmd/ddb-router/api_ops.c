@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api_impl.h"
+#include "api/api_impl.h"
 
 #define BUILT(name, kind, op) { name, API_OP_##kind, op_##op, op_##op##_members, NULL, NULL, NULL }
 #define READS(name, kind, op, read) { name, API_OP_##kind, op_##op, op_##op##_members, read, NULL, NULL }

@@ -5,11 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "heat.h"
-#include "log.h"
-#include "mem.h"
-#include "metrics.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "route/heat.h"
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
 static bool parse(const char *where, struct http_options *o, struct endpoint *e)

@@ -2,10 +2,10 @@
 #ifndef ROUTER_LISTEN_H
 #define ROUTER_LISTEN_H
 
-#include "daemon.h"
-#include "guard.h"
-#include "http.h"
-#include "router.h"
+#include "cluster/daemon.h"
+#include "http/guard.h"
+#include "http/http.h"
+#include "route/router.h"
 
 struct listen_options {
 	const char *where;                       /* HOST:PORT, [HOST]:PORT or unix:PATH; the host numeric or localhost */

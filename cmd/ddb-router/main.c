@@ -2,18 +2,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api.h"
-#include "clock.h"
-#include "daemon.h"
-#include "exit.h"
-#include "heat.h"
+#include "api/api.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/daemon.h"
 #include "listen.h"
-#include "log.h"
-#include "mem.h"
-#include "op/op_stream_queue.h"
-#include "op/op_stream_tail.h"
+#include "op/stream/op_stream_queue.h"
+#include "op/stream/op_stream_tail.h"
 #include "ready.h"
-#include "throttle.h"
+#include "route/heat.h"
+#include "throttle/throttle.h"
 
 #define RELOAD_MS 2000                           /* how often the credentials are looked at, and tails of streams */
 

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define REPLICAS 3                               /* of a partition, each in another zone */
 #define NO_GROUP UINT64_MAX                      /* no node has it, so each refuses at once, without its disk */

@@ -7,7 +7,7 @@
 #ifndef ROUTER_READY_H
 #define ROUTER_READY_H
 
-#include "router.h"
+#include "route/router.h"
 
 #define READY_WAIT_MS 1000                       /* for memds and the nodes */
 #define READY_KEPT_MS 500

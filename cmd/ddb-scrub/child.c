@@ -9,10 +9,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define LOOK_MS 100                              /* whether the run is over */
 #define IDLE_MS 5000

@@ -1,14 +1,14 @@
 /* findings, explain. */
 #include <inttypes.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/out.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "exit.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/pjson.h"
-#include "log.h"
-#include "out.h"
-#include "when.h"
 
 struct listing {
 	struct buf out;

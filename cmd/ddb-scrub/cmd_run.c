@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cli/jitter.h"
 #include "cmd.h"
 #include "disks.h"
-#include "exit.h"
 #include "finding.h"
-#include "jitter.h"
-#include "log.h"
-#include "mem.h"
 #include "partition.h"
 #include "report.h"
 #include "units.h"

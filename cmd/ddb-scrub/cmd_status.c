@@ -4,16 +4,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/when.h"
 #include "cmd.h"
-#include "exit.h"
-#include "file.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
-#include "out.h"
 #include "report.h"
-#include "when.h"
 
 static void put_time(struct buf *out, uint64_t ms)
 {

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogue.h"
-#include "clock.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
-#include "msg.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "proto/msg.h"
 
 #define PATIENCE_MS 20000                        /* so long a replica may take to get to the barrier */
 #define AGAIN_MS 20

@@ -9,8 +9,8 @@
 #ifndef SCRUB_COPIES_H
 #define SCRUB_COPIES_H
 
+#include "cluster/place.h"
 #include "judge.h"
-#include "place.h"
 #include "scrub.h"
 
 #define COPIES_CATALOGUE "#catalogue"            /* the name of the table of all tables here */

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "child.h"
-#include "clock.h"
-#include "exit.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/pjson.h"
-#include "log.h"
-#include "mem.h"
 
 #define BYTES_PER_S (32u << 20)                  /* if nothing else is said: the node needs its disk, too */
 

@@ -9,13 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "file.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "item/item.h"
 #include "json/pjson.h"
-#include "log.h"
-#include "mem.h"
 
 #define SUFFIX ".json"
 

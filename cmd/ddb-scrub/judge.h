@@ -1,13 +1,13 @@
 /*
- * judge: which copy of a partition is wrong, from the sums of all of them (common/sums.h).
+ * judge: which copy of a partition is wrong, from the sums of all of them (common/data/sums.h).
  * Source: ddb-scrub(8), VERDICTS.
  * Does not: ask anybody.
  */
 #ifndef SCRUB_JUDGE_H
 #define SCRUB_JUDGE_H
 
-#include "paxos.h"
-#include "sums.h"
+#include "data/sums.h"
+#include "proto/paxos.h"
 
 enum judge_verdict {
 	JUDGE_MEDIA,                             /* a replica cannot read what it has stored */

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <uthash.h>
 
-#include "exit.h"
+#include "base/exit.h"
+#include "base/mem.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/item_json.h"
 #include "json/pjson.h"
-#include "mem.h"
 #include "reference.h"
 
 struct row {

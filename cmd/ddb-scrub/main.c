@@ -2,9 +2,9 @@
  * ddb-scrub: verifies that all replicas have the same data, that disks still hold it, and that the archive has it, too.  See ddb-scrub(8).
  * main: finds the sub-command.
  */
+#include "base/log.h"
+#include "base/opt.h"
 #include "cmd.h"
-#include "log.h"
-#include "opt.h"
 
 static const struct opt_command commands[] = {
 	{ "explain", "say what a finding means, and what to do", cmd_explain },

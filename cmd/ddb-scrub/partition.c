@@ -3,15 +3,15 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "clock.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "copies.h"
 #include "disks.h"
-#include "exit.h"
 #include "finding.h"
 #include "judge.h"
 #include "keys.h"
-#include "log.h"
-#include "mem.h"
 #include "reference.h"
 
 #define LOOKS_MAX 4                              /* barriers, if replicas cannot be compared because they move or restart */

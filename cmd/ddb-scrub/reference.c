@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "child.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
 
 struct reading {
 	struct copies *c;

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "file.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/mem.h"
 #include "finding.h"
-#include "mem.h"
 
 #define PART_BYTES (64u << 10)
 

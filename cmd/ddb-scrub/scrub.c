@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "exit.h"
-#include "file.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 const char *const scrub_levels[] = { "sums", "disk", "reference", NULL };
 

@@ -2,11 +2,11 @@
 #ifndef SCRUB_SCRUB_H
 #define SCRUB_SCRUB_H
 
-#include "cluster.h"
-#include "link.h"
-#include "opt.h"
+#include "base/opt.h"
+#include "base/stop.h"
+#include "cluster/cluster.h"
+#include "cluster/link.h"
 #include "state.h"
-#include "stop.h"
 
 struct scrub_options {
 	const char *home;

@@ -9,7 +9,7 @@
 #ifndef SCRUB_STATE_H
 #define SCRUB_STATE_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct state_part {
 	char *node;                              /* NULL: a range */

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogue.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/place.h"
 #include "copies.h"
-#include "exit.h"
-#include "index.h"
-#include "ledger.h"
-#include "log.h"
-#include "mem.h"
-#include "place.h"
+#include "data/catalogue.h"
+#include "data/index.h"
+#include "data/ledger.h"
 
 static struct unit *add(struct units *u, struct state_part is, const char *table, uint64_t group)
 {

@@ -2,12 +2,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/opt.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "entry.h"
-#include "exit.h"
-#include "log.h"
-#include "opt.h"
-#include "out.h"
+#include "proto/entry.h"
 #include "scan.h"
 #include "stream.h"
 

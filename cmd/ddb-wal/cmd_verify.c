@@ -1,11 +1,11 @@
 #include <inttypes.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/opt.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
 #include "json/json.h"
-#include "log.h"
-#include "opt.h"
-#include "out.h"
 #include "scan.h"
 
 struct verify {

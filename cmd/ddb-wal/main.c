@@ -3,9 +3,9 @@
  * main: finds the sub-command.
  */
 
+#include "base/log.h"
+#include "base/opt.h"
 #include "cmd.h"
-#include "log.h"
-#include "opt.h"
 
 static const struct opt_command commands[] = {
 	{ "cat", "print the records of a log, or make a stream of them", cmd_cat },

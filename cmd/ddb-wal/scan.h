@@ -6,7 +6,7 @@
 #ifndef WAL_SCAN_H
 #define WAL_SCAN_H
 
-#include "seg.h"
+#include "proto/seg.h"
 
 #define SCAN_SEGMENT_BYTES_MAX (64u << 20)
 #define SCAN_SEGMENTS_MAX 65536

@@ -9,7 +9,7 @@
 #ifndef WAL_STREAM_H
 #define WAL_STREAM_H
 
-#include "seg.h"
+#include "proto/seg.h"
 
 #define STREAM_VERSION 1u
 #define STREAM_FRAME_BYTES_MAX (SEG_BODY_BYTES_MAX + 64)

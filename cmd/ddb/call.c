@@ -3,11 +3,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/out.h"
+#include "client/client.h"
 #include "cmd.h"
-#include "exit.h"
-#include "log.h"
-#include "out.h"
 
 #define BODY_BYTES_MAX ((size_t)16 << 20)                /* as the API's own bound */
 #define OPERATION_MAX 128

@@ -6,12 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
 #include "cmd.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
-#include "opt.h"
-#include "out.h"
 
 static const struct opt_command commands[] = {
 	{ "availability", "show what canaries saw of the cluster", availability_run },

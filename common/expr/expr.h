@@ -11,8 +11,8 @@
 #ifndef COMMON_EXPR_H
 #define COMMON_EXPR_H
 
-#include "bytes.h"
-#include "key.h"
+#include "base/bytes.h"
+#include "data/key.h"
 
 #define EXPR_TEXT_BYTES_MAX     4096            /* of one expression */
 #define EXPR_OPERATORS_MAX      300             /* AND OR NOT = <> < <= > >= BETWEEN IN + -; functions do not count */

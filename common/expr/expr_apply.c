@@ -1,13 +1,13 @@
-#include "expr_eval.h"
+#include "expr/expr_eval.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "expr_find.h"
-#include "expr_prog.h"
+#include "base/mem.h"
+#include "expr/expr_find.h"
+#include "expr/expr_prog.h"
 #include "item/item_edit.h"
-#include "mem.h"
 
 #define NO_ATTRIBUTE "The provided expression refers to an attribute that does not exist in the item"
 #define WRONG_PATH "The document path provided in the update expression is invalid for update"

@@ -1,10 +1,10 @@
-#include "expr_ast.h"
+#include "expr/expr_ast.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "expr_text.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "expr/expr_text.h"
 
 void expr_ast_init(struct expr_ast *a)
 {

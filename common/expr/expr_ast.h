@@ -6,7 +6,7 @@
 #ifndef COMMON_EXPR_AST_H
 #define COMMON_EXPR_AST_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define EXPR_AST_NODES_MAX UINT16_MAX                   /* and steps, and actions: whoever builds a tree bounds its input to fit */
 

@@ -1,4 +1,4 @@
-#include "expr_prog.h"
+#include "expr/expr_prog.h"
 #include "item/item.h"
 
 /* Nesting of the right sides of AND and OR, of sums, and of tries are each bounded by these. */

@@ -1,10 +1,10 @@
-#include "expr_code.h"
+#include "expr/expr_code.h"
 
 #include <stdlib.h>
 
-#include "expr_lex.h"
-#include "expr_paths.h"
-#include "expr_prog.h"
+#include "expr/expr_lex.h"
+#include "expr/expr_paths.h"
+#include "expr/expr_prog.h"
 
 #define HEAD_BYTES 8
 #define TOO_LARGE "Expression size has exceeded the maximum allowed size; "

@@ -4,8 +4,8 @@
 #ifndef COMMON_EXPR_CODE_H
 #define COMMON_EXPR_CODE_H
 
-#include "expr_ast.h"
-#include "expr_subst.h"
+#include "expr/expr_ast.h"
+#include "expr/expr_subst.h"
 
 /*
  * Each appends the program to out and returns NULL.  If the program would exceed a limit of expr_prog.h, each returns the message of a

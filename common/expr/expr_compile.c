@@ -1,12 +1,12 @@
-#include "expr_compile.h"
+#include "expr/expr_compile.h"
 
 #include <assert.h>
 
-#include "expr_code.h"
-#include "expr_parse.h"
-#include "expr_prog.h"
-#include "expr_sem.h"
-#include "expr_text.h"
+#include "expr/expr_code.h"
+#include "expr/expr_parse.h"
+#include "expr/expr_prog.h"
+#include "expr/expr_sem.h"
+#include "expr/expr_text.h"
 
 enum language { CONDITION, UPDATE, PROJECTION };
 

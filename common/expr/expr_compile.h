@@ -4,8 +4,8 @@
 #ifndef COMMON_EXPR_COMPILE_H
 #define COMMON_EXPR_COMPILE_H
 
-#include "expr_ast.h"
-#include "expr_subst.h"
+#include "expr/expr_ast.h"
+#include "expr/expr_subst.h"
 
 /*
  * Check size, grammar and rules of a condition.  Messages name the parameter, such as "FilterExpression".  The function

@@ -1,9 +1,9 @@
-#include "expr_eval.h"
+#include "expr/expr_eval.h"
 
 #include <string.h>
 
-#include "expr_find.h"
-#include "expr_prog.h"
+#include "expr/expr_find.h"
+#include "expr/expr_prog.h"
 
 struct machine {
 	struct expr_prog p;

@@ -10,7 +10,7 @@
 #ifndef COMMON_EXPR_EVAL_H
 #define COMMON_EXPR_EVAL_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 /* What expr_apply_update says of an attribute, or of a value, whose type does not suit the operation. */
 #define EXPR_WRONG_TYPE "An operand in the update expression has an incorrect data type"

@@ -1,8 +1,8 @@
-#include "expr_find.h"
+#include "expr/expr_find.h"
 
 #include <stdlib.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 void expr_find_init(struct expr_find *f, struct bytes item)
 {

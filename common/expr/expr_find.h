@@ -7,7 +7,7 @@
 #ifndef COMMON_EXPR_FIND_H
 #define COMMON_EXPR_FIND_H
 
-#include "expr_prog.h"
+#include "expr/expr_prog.h"
 
 #define EXPR_FIND_TABLES_MAX 16                 /* more containers than these share them in turn */
 #define EXPR_FIND_PLAIN_MAX 8                   /* the first look-ups, which make no table */

@@ -1,9 +1,9 @@
 /* KeyConditionExpression: the grammar is that of conditions, but only ranges within one partition are allowed. */
 #include <string.h>
 
-#include "expr_compile.h"
-#include "expr_lex.h"
-#include "expr_text.h"
+#include "expr/expr_compile.h"
+#include "expr/expr_lex.h"
+#include "expr/expr_text.h"
 
 /* One test of the expression, as attribute, operator and values. */
 struct test {

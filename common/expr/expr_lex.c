@@ -1,4 +1,4 @@
-#include "expr_lex.h"
+#include "expr/expr_lex.h"
 
 #include <string.h>
 #include <strings.h>

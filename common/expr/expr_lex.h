@@ -12,7 +12,7 @@
 #ifndef COMMON_EXPR_LEX_H
 #define COMMON_EXPR_LEX_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 enum expr_token {
 	EXPR_T_EOF, EXPR_T_WORD, EXPR_T_NAME, EXPR_T_VALUE, EXPR_T_NUMBER, EXPR_T_EQ, EXPR_T_NE, EXPR_T_LT, EXPR_T_LE,

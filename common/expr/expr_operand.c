@@ -1,6 +1,6 @@
-#include "expr_operand.h"
+#include "expr/expr_operand.h"
 
-#include "expr.h"
+#include "expr/expr.h"
 
 bool expr_operand_fail(struct expr_operand *p)
 {

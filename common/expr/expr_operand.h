@@ -5,8 +5,8 @@
 #ifndef COMMON_EXPR_OPERAND_H
 #define COMMON_EXPR_OPERAND_H
 
-#include "expr_ast.h"
-#include "expr_lex.h"
+#include "expr/expr_ast.h"
+#include "expr/expr_lex.h"
 
 struct expr_operand {
 	struct expr_lex l;

@@ -1,10 +1,10 @@
-#include "expr_parse.h"
+#include "expr/expr_parse.h"
 
 #include <stdlib.h>
 
-#include "expr.h"
-#include "expr_operand.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "expr/expr.h"
+#include "expr/expr_operand.h"
 
 /*
  * Conditions, by operator precedence with a stack of its own, as an outsider chooses the depth.  An open parenthesis

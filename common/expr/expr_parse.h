@@ -17,7 +17,7 @@
 #ifndef COMMON_EXPR_PARSE_H
 #define COMMON_EXPR_PARSE_H
 
-#include "expr_ast.h"
+#include "expr/expr_ast.h"
 
 bool expr_parse_condition(struct bytes text, struct expr_ast *a, struct buf *err);
 bool expr_parse_update(struct bytes text, struct expr_ast *a, struct buf *err);

@@ -1,9 +1,9 @@
-#include "expr_paths.h"
+#include "expr/expr_paths.h"
 
 #include <stdlib.h>
 
-#include "expr_subst.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "expr/expr_subst.h"
 
 int expr_paths_step_cmp(const struct expr_step *s, const struct expr_step *t)
 {

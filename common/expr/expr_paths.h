@@ -4,7 +4,7 @@
 #ifndef COMMON_EXPR_PATHS_H
 #define COMMON_EXPR_PATHS_H
 
-#include "expr_ast.h"
+#include "expr/expr_ast.h"
 
 /* < 0, 0, > 0 for steps: names before indexes, each ascending. */
 int expr_paths_step_cmp(const struct expr_step *s, const struct expr_step *t);

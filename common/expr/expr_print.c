@@ -1,9 +1,9 @@
-#include "expr.h"
+#include "expr/expr.h"
 
 #include <string.h>
 
-#include "expr_prog.h"
-#include "expr_text.h"
+#include "expr/expr_prog.h"
+#include "expr/expr_text.h"
 
 struct printer {
 	struct expr_prog p;

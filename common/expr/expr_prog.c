@@ -1,4 +1,4 @@
-#include "expr_prog.h"
+#include "expr/expr_prog.h"
 
 bool expr_prog_open(struct expr_prog *p, struct bytes prog, enum expr_kind kind)
 {

@@ -28,9 +28,9 @@
 #ifndef COMMON_EXPR_PROG_H
 #define COMMON_EXPR_PROG_H
 
-#include "bytes.h"
-#include "expr.h"
-#include "expr_eval.h"
+#include "base/bytes.h"
+#include "expr/expr.h"
+#include "expr/expr_eval.h"
 #include "item/item_edit.h"
 
 #define EXPR_PROG_VERSION 1

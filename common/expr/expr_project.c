@@ -1,8 +1,8 @@
-#include "expr_eval.h"
+#include "expr/expr_eval.h"
 
 #include <string.h>
 
-#include "expr_prog.h"
+#include "expr/expr_prog.h"
 #include "item/item.h"
 
 struct projector {

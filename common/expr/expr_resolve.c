@@ -1,7 +1,7 @@
-#include "expr_resolve.h"
+#include "expr/expr_resolve.h"
 
-#include "expr_text.h"
-#include "reserved.h"
+#include "expr/expr_text.h"
+#include "expr/reserved.h"
 
 bool expr_resolve_fail(struct expr_resolve *r, const char *message, const char *label, struct bytes what)
 {

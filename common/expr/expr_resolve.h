@@ -4,8 +4,8 @@
 #ifndef COMMON_EXPR_RESOLVE_H
 #define COMMON_EXPR_RESOLVE_H
 
-#include "expr_ast.h"
-#include "expr_subst.h"
+#include "expr/expr_ast.h"
+#include "expr/expr_subst.h"
 #include "item/item.h"
 
 struct expr_resolve {

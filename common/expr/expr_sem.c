@@ -1,11 +1,11 @@
-#include "expr_sem.h"
+#include "expr/expr_sem.h"
 
 #include <string.h>
 
-#include "expr_lex.h"
-#include "expr_paths.h"
-#include "expr_resolve.h"
-#include "expr_text.h"
+#include "expr/expr_lex.h"
+#include "expr/expr_paths.h"
+#include "expr/expr_resolve.h"
+#include "expr/expr_text.h"
 
 struct function {
 	const char *name;

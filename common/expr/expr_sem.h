@@ -7,8 +7,8 @@
 #ifndef COMMON_EXPR_SEM_H
 #define COMMON_EXPR_SEM_H
 
-#include "expr_ast.h"
-#include "expr_subst.h"
+#include "expr/expr_ast.h"
+#include "expr/expr_subst.h"
 
 bool expr_sem_condition(struct expr_ast *a, struct expr_subst *s, struct buf *err);
 bool expr_sem_update(struct expr_ast *a, struct expr_subst *s, struct buf *err);

@@ -1,10 +1,10 @@
-#include "expr_subst.h"
+#include "expr/expr_subst.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "expr_text.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "expr/expr_text.h"
 
 void expr_subst_fini(struct expr_subst *s)
 {

@@ -1,8 +1,8 @@
-#include "expr_text.h"
+#include "expr/expr_text.h"
 
 #include <assert.h>
 
-#include "num.h"
+#include "item/num.h"
 
 static struct bytes cut(struct bytes text, size_t max)
 {

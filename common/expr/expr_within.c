@@ -1,6 +1,6 @@
-#include "expr_eval.h"
+#include "expr/expr_eval.h"
 
-#include "expr_prog.h"
+#include "expr/expr_prog.h"
 #include "item/item.h"
 
 /* What is looked for: paths of more than one step that begin with name, or with anything if it is empty. */

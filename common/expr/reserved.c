@@ -1,4 +1,4 @@
-#include "reserved.h"
+#include "expr/reserved.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef COMMON_RESERVED_H
 #define COMMON_RESERVED_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define RESERVED_N 573
 #define RESERVED_BYTES_MAX 16                   /* longer words are not reserved */

@@ -1,9 +1,9 @@
-#include "input_csv.h"
+#include "input/input_csv.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 /* How far the end of a row has been looked for.  The search goes on from here when more text comes, so it takes linear time. */
 struct search {

@@ -12,7 +12,7 @@
 #ifndef COMMON_INPUT_CSV_H
 #define COMMON_INPUT_CSV_H
 
-#include "input_window.h"
+#include "input/input_window.h"
 
 #define INPUT_CSV_CELLS_MAX 65536
 #define INPUT_CSV_SLIP_BYTES_MAX ((size_t)64 << 10)      /* of those lines; more are taken for a long cell that is cut off */

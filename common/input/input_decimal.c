@@ -1,4 +1,4 @@
-#include "input_decimal.h"
+#include "input/input_decimal.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef COMMON_INPUT_DECIMAL_H
 #define COMMON_INPUT_DECIMAL_H
 
-#include "num.h"
+#include "item/num.h"
 
 /* What a cell shows of the way in which its file writes numbers.  The values are bits, so that those of many cells can be joined. */
 enum input_decimal {

@@ -1,4 +1,4 @@
-#include "input_decode.h"
+#include "input/input_decode.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include <zstd_errors.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define MARK_BYTES 4                                     /* what tells an encoding, at most */
 #define GZIP_WINDOW (15 + 16)                            /* zlib: the largest window, and a gzip header */

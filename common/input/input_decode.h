@@ -13,7 +13,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define INPUT_DECODE_BLOCK ((size_t)65536)
 #define INPUT_DECODE_MESSAGE_MAX 256

@@ -1,4 +1,4 @@
-#include "input_form.h"
+#include "input/input_form.h"
 
 #include <stdio.h>
 #include <string.h>

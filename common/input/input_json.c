@@ -1,13 +1,13 @@
-#include "input_json.h"
+#include "input/input_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "json/djson.h"
 #include "json/pjson.h"
-#include "mem.h"
 
 void input_json_init(struct input_json *j, struct input_window *w)
 {

@@ -10,8 +10,8 @@
 #ifndef COMMON_INPUT_JSON_H
 #define COMMON_INPUT_JSON_H
 
-#include "input_form.h"
-#include "input_window.h"
+#include "input/input_form.h"
+#include "input/input_window.h"
 #include "item/item_build.h"
 
 #define INPUT_JSON_MESSAGE_MAX 600

@@ -1,4 +1,4 @@
-#include "input_window.h"
+#include "input/input_window.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -8,7 +8,7 @@
 #ifndef COMMON_INPUT_WINDOW_H
 #define COMMON_INPUT_WINDOW_H
 
-#include "input_decode.h"
+#include "input/input_decode.h"
 
 #define INPUT_WINDOW_BYTES_MAX ((size_t)16 << 20)        /* the longest item of 400 KB, escaped, is a sixth of that */
 

@@ -19,8 +19,8 @@
 #ifndef COMMON_ITEM_H
 #define COMMON_ITEM_H
 
-#include "bytes.h"
-#include "num.h"
+#include "base/bytes.h"
+#include "item/num.h"
 
 #define ITEM_BYTES_MAX ((size_t)400 << 10)               /* of item_size: the API's accounting */
 #define ITEM_ENCODED_MAX ((size_t)4 << 20)               /* of the binary form; our own control rows too */

@@ -1,10 +1,10 @@
-#include "item_build.h"
+#include "item/item_build.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define VARINT_MAX 10
 

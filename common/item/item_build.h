@@ -16,7 +16,7 @@
 #ifndef COMMON_ITEM_BUILD_H
 #define COMMON_ITEM_BUILD_H
 
-#include "item.h"
+#include "item/item.h"
 
 #define ITEM_BUILD_REFS_MAX ((size_t)1 << 19)            /* map entries and elements in hand: 400 KB has fewer */
 

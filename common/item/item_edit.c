@@ -1,9 +1,9 @@
-#include "item_edit.h"
+#include "item/item_edit.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "item_build.h"
+#include "item/item_build.h"
 
 /* A run of edits, sorted by path, that agree in their first d steps. */
 struct run {

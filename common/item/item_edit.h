@@ -6,7 +6,7 @@
 #ifndef COMMON_ITEM_EDIT_H
 #define COMMON_ITEM_EDIT_H
 
-#include "item.h"
+#include "item/item.h"
 
 #define ITEM_EDITS_MAX 2048
 

@@ -1,11 +1,11 @@
-#include "djson.h"
+#include "json/djson.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#include "djson_repeat.h"
+#include "json/djson_repeat.h"
 
 struct reading {
 	struct json_read *r;

@@ -12,7 +12,7 @@
 
 #include "item/item.h"
 #include "item/item_build.h"
-#include "json.h"
+#include "json/json.h"
 
 #define DJSON_MESSAGE_MAX 512
 #define DJSON_PREFIX "One or more parameter values were invalid: "

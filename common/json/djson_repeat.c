@@ -1,8 +1,8 @@
-#include "djson_repeat.h"
+#include "json/djson_repeat.h"
 
 #include <stdlib.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 struct member {
 	struct bytes text, bytes;                        /* as sent, and what that stands for */

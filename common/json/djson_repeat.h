@@ -2,7 +2,7 @@
 #ifndef COMMON_DJSON_REPEAT_H
 #define COMMON_DJSON_REPEAT_H
 
-#include "djson.h"
+#include "json/djson.h"
 
 #define DJSON_REPEAT_BYTES_MAX (DJSON_MESSAGE_MAX - 128)         /* leaves room for the words around the list */
 

@@ -1,5 +1,5 @@
-#include "djson.h"
-#include "item_json.h"
+#include "json/djson.h"
+#include "json/item_json.h"
 
 void djson_write_item(struct json_write *w, struct bytes item)
 {

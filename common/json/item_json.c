@@ -1,4 +1,4 @@
-#include "item_json.h"
+#include "json/item_json.h"
 
 static void write_num(struct json_write *w, struct bytes encoded, bool typed)
 {

@@ -8,7 +8,7 @@
 #define COMMON_ITEM_JSON_H
 
 #include "item/item.h"
-#include "json.h"
+#include "json/json.h"
 
 void item_json_item(struct json_write *w, struct bytes item, bool typed);
 void item_json_value(struct json_write *w, struct value v, bool typed);

@@ -22,7 +22,7 @@
 #ifndef COMMON_JSON_H
 #define COMMON_JSON_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define JSON_BYTES_MAX ((size_t)64 << 20)                /* longer texts are refused */
 #define JSON_DEPTH_MAX 256                               /* a usual depth_max; the greatest is JSON_DEPTH_LIMIT */

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json.h"
-#include "json_scan.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "json/json.h"
+#include "json/json_scan.h"
 
 #define FEW_KEYS 16                                      /* compared with one another; more are sorted */
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "json.h"
-#include "json_scan.h"
+#include "json/json.h"
+#include "json/json_scan.h"
 
 static void separate(struct json_write *w)
 {

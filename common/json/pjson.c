@@ -1,8 +1,8 @@
-#include "pjson.h"
+#include "json/pjson.h"
 
 #include <stdio.h>
 
-#include "item_json.h"
+#include "json/item_json.h"
 
 struct reading {
 	struct json_read *r;

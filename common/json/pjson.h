@@ -11,7 +11,7 @@
 
 #include "item/item.h"
 #include "item/item_build.h"
-#include "json.h"
+#include "json/json.h"
 
 #define PJSON_MESSAGE_MAX 256
 #define PJSON_WHERE "byte "

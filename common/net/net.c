@@ -1,4 +1,4 @@
-#include "net.h"
+#include "net/net.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -8,14 +8,14 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "dice.h"
-#include "fault.h"
-#include "log.h"
-#include "mem.h"
-#include "metrics.h"
-#include "net_core.h"
-#include "tls.h"
+#include "base/clock.h"
+#include "base/dice.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "net/net_core.h"
+#include "tls/tls.h"
 
 #define ACCEPTS_A_TURN 64
 #define TLS_ACCEPTS_A_TURN 4                             /* a handshake may take milliseconds, and heartbeats must not wait for many */

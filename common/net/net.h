@@ -19,9 +19,9 @@
 
 #include <uv.h>
 
-#include "bytes.h"
-#include "msg.h"
-#include "net_frame.h"
+#include "base/bytes.h"
+#include "net/net_frame.h"
+#include "proto/msg.h"
 
 #define NET_BODY_BYTES_MAX (NET_FRAME_BYTES_MAX - NET_FRAME_HEAD_BYTES)
 #define NET_QUEUE_BYTES_MAX (64u << 20)

@@ -1,4 +1,4 @@
-#include "net_addr.h"
+#include "net/net_addr.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -12,8 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define BACKLOG 1024
 

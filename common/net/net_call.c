@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
-#include "net_core.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "net/net_core.h"
 
 #define INDEX_BITS 16                                    /* of a request id; the rest is a serial number */
 #define STEADY_MS 1000                                   /* a connection that lived so long is retried at once again */

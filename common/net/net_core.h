@@ -7,10 +7,10 @@
 #ifndef COMMON_NET_CORE_H
 #define COMMON_NET_CORE_H
 
-#include "net.h"
-#include "net_addr.h"
-#include "net_stream.h"
-#include "net_timer.h"
+#include "net/net.h"
+#include "net/net_addr.h"
+#include "net/net_stream.h"
+#include "net/net_timer.h"
 
 #define NET_GREETING_MS 5000                             /* for the first frame of a connection */
 #define NET_GREETING_BYTES_MAX 4096

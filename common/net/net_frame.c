@@ -1,4 +1,4 @@
-#include "net_frame.h"
+#include "net/net_frame.h"
 
 #include <assert.h>
 #include <libdeflate.h>

@@ -10,7 +10,7 @@
 #ifndef COMMON_NET_FRAME_H
 #define COMMON_NET_FRAME_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define NET_FRAME_HEAD_BYTES 18u
 #define NET_FRAME_BYTES_MAX (18u << 20)                  /* head included */

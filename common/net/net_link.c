@@ -7,14 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cert.h"
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
-#include "metrics.h"
-#include "net_core.h"
-#include "result.h"
-#include "tls.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/metrics.h"
+#include "net/net_core.h"
+#include "proto/result.h"
+#include "tls/cert.h"
+#include "tls/tls.h"
 
 #define INDEX_BITS 16                                    /* of a connection id; the rest is a serial number */
 

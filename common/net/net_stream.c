@@ -1,4 +1,4 @@
-#include "net_stream.h"
+#include "net/net_stream.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -7,9 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "fault.h"
-#include "mem.h"
-#include "tls.h"
+#include "base/fault.h"
+#include "base/mem.h"
+#include "tls/tls.h"
 
 #define IN_BYTES ((size_t)64 << 10)                      /* of the receive buffer, unless a frame needs more */
 #define IN_BYTES_KEPT ((size_t)256 << 10)                /* a receive buffer that a frame needed stays up to this size: more such may come */

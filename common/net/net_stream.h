@@ -12,7 +12,7 @@
 
 #include <uv.h>
 
-#include "net_frame.h"
+#include "net/net_frame.h"
 
 #define NET_STREAM_QUEUE_BYTES_MAX ((size_t)64 << 20)    /* collected and not yet sent */
 #define NET_STREAM_PAUSE_BYTES ((size_t)8 << 20)         /* one that may be paused hands out no more from here on */

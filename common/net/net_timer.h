@@ -5,7 +5,7 @@
 #ifndef COMMON_NET_TIMER_H
 #define COMMON_NET_TIMER_H
 
-#include "net_wheel.h"
+#include "net/net_wheel.h"
 
 struct net;
 

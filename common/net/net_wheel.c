@@ -1,4 +1,4 @@
-#include "net_wheel.h"
+#include "net/net_wheel.h"
 
 #include <assert.h>
 #include <string.h>

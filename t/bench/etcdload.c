@@ -10,8 +10,8 @@
 
 #include "cmd/ddb/bench/bench_go.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 struct etcd {
 	char *authority;

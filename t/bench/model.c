@@ -27,11 +27,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "bytes.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
-#include "opt.h"
+#include "base/bytes.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
 
 #define REPLICAS 3
 #define READ_BYTES ((size_t)64 << 10)

@@ -10,10 +10,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "cert.h"
-#include "clock.h"
+#include "tls/cert.h"
+#include "base/clock.h"
 #include "cmd/ddb-memds/memds.h"
-#include "file.h"
+#include "base/file.h"
 #include "net/net.h"
 
 static uv_loop_t loop;

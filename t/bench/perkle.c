@@ -9,9 +9,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "dice.h"
-#include "mem.h"
-#include "perkle.h"
+#include "base/dice.h"
+#include "base/mem.h"
+#include "cmd/ddb-memds/perkle.h"
 
 #define OF_A_TABLE 1000                                  /* partitions */
 #define LOOKUPS ((size_t)4 << 20)

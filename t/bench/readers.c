@@ -14,10 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../unit/import_fixture.h"
+#include "t/unit/import_fixture.h"
 #include "cmd/ddb-archive/repo/s3_xml.h"
-#include "cmd/ddb/data/data_input.h"
-#include "log.h"
+#include "cmd/ddb/data/core/data_input.h"
+#include "base/log.h"
 
 #define RATIO_MAX 12.0
 #define REFUSAL_MS_MAX 1000.0

@@ -7,7 +7,7 @@
  * Loads N keys (random order), then overwrites `rows` of them at random in batches, then gets `rows` at random.
  * --readers gets while it applies.  One line each: microseconds of CPU of the whole process, and of time, a row.
  */
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 
 #include <assert.h>
 #include <getopt.h>
@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "item/item.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #include <stdio.h>
 

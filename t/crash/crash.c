@@ -18,12 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "dice.h"
+#include "base/clock.h"
+#include "base/dice.h"
 #include "requests.h"
-#include "log.h"
-#include "mem.h"
-#include "opt.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
 #include "record.h"
 
 #define STATES_A_ROUND 80

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "disk_impl.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static void scan_dir(struct disk *d, uint32_t dir, const char *path);
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "disk_impl.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define PAGE 4096u
 #define SECTOR 512u

@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dice.h"
+#include "base/dice.h"
 #include "expr/expr.h"
 #include "item/item.h"
 #include "item/item_build.h"
-#include "key.h"
-#include "mem.h"
-#include "msg.h"
-#include "result.h"
+#include "data/key.h"
+#include "base/mem.h"
+#include "proto/msg.h"
+#include "proto/result.h"
 #include "stream.h"
 
 #define NEVER SIZE_MAX

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 
 #define SELF 1u
 

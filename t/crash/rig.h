@@ -5,8 +5,8 @@
 #ifndef CRASH_RIG_H
 #define CRASH_RIG_H
 
-#include "cmd/ddb-node/disk/store_runs.h"
-#include "cmd/ddb-node/disk/wal_disk.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/wal/wal_disk.h"
 #include "cmd/ddb-node/node.h"
 
 struct rig {

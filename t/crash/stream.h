@@ -4,8 +4,8 @@
 #ifndef CRASH_STREAM_H
 #define CRASH_STREAM_H
 
-#include "bytes.h"
-#include "msg.h"
+#include "base/bytes.h"
+#include "proto/msg.h"
 #include "requests.h"
 
 /* A reader that has come to a position.  It begins with the first change. */

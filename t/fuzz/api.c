@@ -1,5 +1,5 @@
 /* Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation. */
-#include "cmd/ddb-router/api.h"
+#include "cmd/ddb-router/api/api.h"
 #include "t/unit/api_fixture.h"
 
 static const char *const ops[] = {

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <openssl/evp.h>
 
-#include "cmd/ddb-archive/object.h"
+#include "cmd/ddb-archive/format/object.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {

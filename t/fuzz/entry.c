@@ -1,5 +1,5 @@
 /* fuzz: any bytes as an entry; what is accepted comes out the same when it is encoded again. */
-#include "entry.h"
+#include "proto/entry.h"
 
 #include <assert.h>
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "httpmsg.h"
-#include "mem.h"
+#include "http/httpmsg.h"
+#include "base/mem.h"
 
 /* One request in pieces of at most piece bytes, each in memory of its own, so that ASan sees every step too far. */
 static enum httpmsg_step one(struct httpmsg *m, struct bytes *in, size_t piece)

@@ -2,7 +2,7 @@
  * index: any bytes as a definition, and as a row's key; then definitions and items made as the bytes choose: what is accepted is
  * within its bounds, and rows, their keys, their items' keys and their cost agree with one another.
  */
-#include "index.h"
+#include "data/index.h"
 
 #include <assert.h>
 

@@ -2,8 +2,8 @@
  * ion: any text is items or refused, the same however little of it is there at first, and what was read is written and read again as
  * the same item.
  */
-#include "cmd/ddb-archive/export_ion.h"
-#include "cmd/ddb-archive/import_ion.h"
+#include "cmd/ddb-archive/export/export_ion.h"
+#include "cmd/ddb-archive/import/import_ion.h"
 #include "storable.h"
 
 static void check_again(struct bytes item)

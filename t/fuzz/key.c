@@ -1,5 +1,5 @@
 /* key: any bytes are refused, or are the one key of the values they decode to. */
-#include "key.h"
+#include "data/key.h"
 
 #include <assert.h>
 

@@ -1,5 +1,5 @@
 /* fuzz: any bytes as a lock; what is accepted comes out the same when it is encoded again. */
-#include "lock.h"
+#include "data/lock.h"
 
 #include <assert.h>
 

@@ -2,7 +2,7 @@
  * num: any text is read or refused, what is read survives printing and encoding; any bytes decode to one number or are
  * refused; sums are exact.
  */
-#include "num.h"
+#include "item/num.h"
 
 #include <assert.h>
 #include <string.h>

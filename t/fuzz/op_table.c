@@ -2,7 +2,7 @@
  * op_table: CreateTable and UpdateTable with indexes, as the bytes choose them from few names: every request has one answer, and what is
  * accepted is a definition that indexes can be read from (index.h), once autoadmin has numbered them; this file is autoadmin.
  */
-#include "cmd/ddb-router/op/op_index.h"
+#include "cmd/ddb-router/op/table/op_index.h"
 #include "t/unit/op_table_admin.h"
 
 #define PART(c, list) list[cur_u8(c) % (sizeof list / sizeof list[0])]

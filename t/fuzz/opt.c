@@ -1,11 +1,11 @@
-/* Covers: common/opt.c.  Each line of the input is an argument. */
-#include "opt.h"
+/* Covers: common/base/opt.c.  Each line of the input is an argument. */
+#include "base/opt.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define ARGS_MAX 64
 

@@ -1,5 +1,5 @@
 /* overlay against an array that is searched from end to end.  The input is a list of small operations. */
-#include "cmd/ddb-node/replica/overlay.h"
+#include "cmd/ddb-node/replica/rows/overlay.h"
 
 #include <assert.h>
 #include <stdlib.h>

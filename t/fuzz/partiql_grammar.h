@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "cmd/ddb-router/partiql/partiql.h"
-#include "dice.h"
+#include "base/dice.h"
 #include "expr/expr_prog.h"
 
 #define GRAMMAR_HASHES 6                         /* the usual keys: 'p0' .. and 0 .. */

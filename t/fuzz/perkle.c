@@ -2,13 +2,13 @@
  * perkle against a sorted array.  The input is a list of small operations.  Up to eight bytes are a seed for
  * 2,000 random ones; the first input, which is empty, stands for 200,000.
  */
-#include "perkle.h"
+#include "cmd/ddb-memds/perkle.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "dice.h"
+#include "base/dice.h"
 
 #define ENTRIES_MAX 1500
 #define KEY_MAX 40

@@ -1,5 +1,5 @@
 /* profile: a value that is found in any bytes lies within them, on one line, without blanks around it. */
-#include "profile.h"
+#include "aws/profile.h"
 
 #include <assert.h>
 #include <string.h>

@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "cmd/ddb/data/data_input.h"
-#include "log.h"
+#include "cmd/ddb/data/core/data_input.h"
+#include "base/log.h"
 #include "storable.h"
 
 static const char table[] = "{\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}],\"AttributeDefinitions\":["

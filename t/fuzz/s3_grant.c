@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "when.h"
+#include "base/when.h"
 
 static bool is_plain(struct bytes v)
 {

@@ -1,11 +1,11 @@
 /* fuzz: any bytes as a segment: headers, a walk to its end, what they prove. */
-#include "seg.h"
+#include "proto/seg.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sigv4.h"
+#include "aws/sigv4.h"
 
 #define NOW 1709251199                                   /* 20240229T235959Z */
 

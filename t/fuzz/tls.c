@@ -7,10 +7,10 @@
 
 #include <openssl/x509.h>
 
-#include "cert.h"
-#include "file.h"
-#include "log.h"
-#include "tls.h"
+#include "tls/cert.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "tls/tls.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "log.h"
+#include "base/log.h"
 #include "t/unit/wal_fake.h"
 
 #define SLOTS_MAX 4096

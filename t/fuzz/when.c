@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "when.h"
-#include "mem.h"
+#include "base/when.h"
+#include "base/mem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {

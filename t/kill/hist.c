@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 const char *const hist_kinds[HIST_KINDS] = { "put", "cas", "get", "eget", "append", "list", "elist",
 	"length" };

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 const char *const lin_faults[LIN_FAULTS] = { "phantom", "early", "lost", "stale", "twice", "fork" };
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "lin_impl.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define SAID 100
 

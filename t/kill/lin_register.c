@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lin_impl.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define SAID 100
 

@@ -13,11 +13,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
+#include "base/clock.h"
 #include "cmd/ddb/bench/bench_http.h"
-#include "log.h"
-#include "mem.h"
-#include "sigv4.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "aws/sigv4.h"
 
 #define EVENTS_MAX 64
 #define READ_BYTES ((size_t)64 << 10)

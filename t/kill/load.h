@@ -7,7 +7,7 @@
 #ifndef T_KILL_LOAD_H
 #define T_KILL_LOAD_H
 
-#include "cred.h"
+#include "aws/cred.h"
 #include "work.h"
 
 #define LOAD_CONNECTIONS_MAX 1024

@@ -10,12 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "clock.h"
+#include "base/clock.h"
 #include "lin.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "nemesis.h"
-#include "opt.h"
+#include "base/opt.h"
 #include "ser.h"
 
 #define TABLE "kill"

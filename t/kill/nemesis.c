@@ -7,9 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "dice.h"
-#include "log.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "procs.h"
 #include "stall.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "lin.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define NONE UINT32_MAX
 #define CYCLE_SAID_MAX 12                                /* nodes of a cycle that are spelled out */

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "load.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define PERIOD_NS ((int64_t)10 * 1000000)
 

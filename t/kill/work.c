@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dice.h"
-#include "key.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "data/key.h"
+#include "base/mem.h"
 #include "work_impl.h"
 
 #define DEPTH_MAX 16

@@ -20,7 +20,7 @@
 #ifndef T_KILL_WORK_H
 #define T_KILL_WORK_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "hist.h"
 #include "marks.h"
 

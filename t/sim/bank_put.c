@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "item/item_build.h"
-#include "ledger.h"
+#include "data/ledger.h"
 #include "sim.h"
 
 void bank_programs(struct programs *p)

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "item/item.h"
-#include "ledger.h"
-#include "mem.h"
+#include "data/ledger.h"
+#include "base/mem.h"
 #include "sim.h"
 
 static const struct bank_state nothing;

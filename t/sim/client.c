@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "item/item_build.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "sim.h"
 
 #define ATTEMPTS_MAX 8u

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "cmd/ddb-node/store/system_row.h"
-#include "index.h"
+#include "data/index.h"
 #include "item/item.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "sim.h"
 
 #define ITEMS (SIM_KEYS + BANK_KEYS)     /* of a group: all but its ledger, whose rows are in no index */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 #include "sim.h"
 
 #define RECENT_BYTES ((size_t)24 << 10)

@@ -1,9 +1,9 @@
 /* Checks the nodes after every step, and at the end. */
 #include <string.h>
 
-#include "capacity.h"
+#include "data/capacity.h"
 #include "sim.h"
-#include "sums.h"
+#include "data/sums.h"
 
 #define WRONG(m, g, fmt, ...)                                                                                          \
 	world_fail((m)->s, "machine %u, group %llu: " fmt, (m)->index, U((g)->id), __VA_ARGS__)

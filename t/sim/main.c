@@ -10,9 +10,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "log.h"
-#include "mem.h"
-#include "opt.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
 #include "sim.h"
 
 #define JOBS_MAX 16u

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "item/item.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "sim.h"
 
 void model_init(struct model_group *g, uint64_t id)

@@ -9,8 +9,8 @@
 #include <uthash.h>
 
 #include "cmd/ddb-node/store/system_row.h"
-#include "define.h"
-#include "mem.h"
+#include "data/define.h"
+#include "base/mem.h"
 #include "sim.h"
 
 struct item {

@@ -6,7 +6,7 @@
 #ifndef SIM_PROGRAM_H
 #define SIM_PROGRAM_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define PROGRAM_ID_BYTES 8               /* of an operation, in items */
 #define PROGRAM_TXID "transact"          /* and these before it make 16 bytes */

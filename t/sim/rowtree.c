@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cmd/ddb-node/store/system_row.h"
-#include "mem.h"
+#include "base/mem.h"
 
 struct pair {
 	uint32_t refs;

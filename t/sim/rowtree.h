@@ -6,7 +6,7 @@
 #ifndef SIM_ROWTREE_H
 #define SIM_ROWTREE_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "cmd/ddb-node/store/store.h"
 
 #define ROWTREE_DEPTH_MAX 128

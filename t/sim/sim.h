@@ -16,13 +16,13 @@
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "cmd/ddb-node/log/wal.h"
 #include "cmd/ddb-node/node.h"
 #include "cmd/ddb-node/replica/replica_impl.h"
-#include "entry.h"
-#include "key.h"
-#include "msg.h"
+#include "proto/entry.h"
+#include "data/key.h"
+#include "proto/msg.h"
 #include "program.h"
 #include "store_mem.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cmd/ddb-node/store/history_id.h"
-#include "mem.h"
+#include "base/mem.h"
 
 enum job_kind { APPLY, CHECKPOINT, INSTALL_BEGIN, INSTALL_ROWS, INSTALL_END, INSTALL_ABORT, DROP, FAILED };
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "item/item_build.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "sim.h"
 
 #define STEPS_REPAIRABLE 13500u

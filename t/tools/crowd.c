@@ -9,8 +9,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "cluster.h"
-#include "log.h"
+#include "cluster/cluster.h"
+#include "base/log.h"
 #include "net/net.h"
 
 #define A_PROCESS 50                                     /* one for all would take long to say which files it has open */

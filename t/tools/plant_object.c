@@ -8,9 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cmd/ddb-archive/object.h"
-#include "file.h"
-#include "log.h"
+#include "cmd/ddb-archive/format/object.h"
+#include "base/file.h"
+#include "base/log.h"
 
 static bool replace_all(struct buf *data, const char *old, const char *new)
 {

@@ -10,10 +10,10 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "cmd/ddb-node/disk/store_runs.h"
-#include "key.h"
-#include "log.h"
-#include "mem.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "data/key.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 static int wake;
 static const char *old, *new;

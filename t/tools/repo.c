@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "cmd/ddb-archive/repo/repo.h"
-#include "fault.h"
-#include "log.h"
-#include "opt.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/opt.h"
 
 static struct repo_options o;
 

@@ -14,10 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
-#include "cluster.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "cluster/cluster.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "net/net.h"
 
 #define WAIT_MS 10000
@@ -130,7 +130,7 @@ static struct bytes value(void)
 	at++;                                                                                                          \
 	msg_put_##name(out, &m, MSG_VERSION);                                                                          \
 	}
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END
@@ -142,7 +142,7 @@ static unsigned type_of(const char *name)
 		return number;
 #define F(since, type, name)
 #define END(name)
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END
@@ -159,7 +159,7 @@ static void part(const char *name, struct buf *out)
 		break;
 #define F(since, type, name)
 #define END(name)
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END

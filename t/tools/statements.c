@@ -12,12 +12,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../fuzz/partiql_grammar.h"
-#include "client.h"
-#include "clock.h"
-#include "cmd/ddb-router/op/op_partiql.h"
+#include "t/fuzz/partiql_grammar.h"
+#include "client/client.h"
+#include "base/clock.h"
+#include "cmd/ddb-router/op/partiql/op_partiql.h"
 #include "json/djson.h"
-#include "log.h"
+#include "base/log.h"
 
 #define JOBS_MAX 64
 #define PAGES_MAX 3                              /* that are read of one SELECT */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cmd/ddb-node/disk/wal_disk.h"
-#include "entry.h"
-#include "log.h"
+#include "cmd/ddb-node/disk/wal/wal_disk.h"
+#include "proto/entry.h"
+#include "base/log.h"
 
 static int wake[2];
 

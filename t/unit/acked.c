@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "file.h"
+#include "base/file.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static char home[] = "/tmp/acked.XXXXXX";
 

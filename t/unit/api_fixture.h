@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "cmd/ddb-router/api.h"
+#include "base/clock.h"
+#include "cmd/ddb-router/api/api.h"
 #include "index_fixture.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "net/net_timer.h"
-#include "sigv4.h"
+#include "aws/sigv4.h"
 
 /* --- a client ----------------------------------------------------------------------------------------------------- */
 

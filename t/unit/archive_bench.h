@@ -12,14 +12,14 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "cmd/ddb-archive/chain.h"
-#include "cmd/ddb-archive/committed.h"
-#include "cmd/ddb-archive/past.h"
-#include "entry.h"
-#include "file.h"
+#include "cmd/ddb-archive/format/chain.h"
+#include "cmd/ddb-archive/pitr/committed.h"
+#include "cmd/ddb-archive/pitr/past.h"
+#include "proto/entry.h"
+#include "base/file.h"
 #include "json/item_json.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define TABLE 5u
 

@@ -1,9 +1,9 @@
 /* keep, check: what prune leaves, and what of a log is missing.  t/7100-archive-commands.bats has the rest. */
 #include "archive_bench.h"
-#include "cmd/ddb-archive/check.h"
+#include "cmd/ddb-archive/verify/check.h"
 #include "cmd/ddb-archive/cmd.h"
-#include "cmd/ddb-archive/keep.h"
-#include "cmd/ddb-archive/reach.h"
+#include "cmd/ddb-archive/format/keep.h"
+#include "cmd/ddb-archive/format/reach.h"
 
 static void check_ranges(const struct keep *k, const char *wanted)
 {

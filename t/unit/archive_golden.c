@@ -1,7 +1,7 @@
 /* An archive that the first version wrote (t/golden/make-archive): it is read as it was then, and its tables can be restored. */
 #include "archive_bench.h"
 #include "archive_text.h"
-#include "cmd/ddb-archive/check.h"
+#include "cmd/ddb-archive/verify/check.h"
 #include "golden.h"
 
 #define GOLDEN "t/golden/archive-v1.txt"

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-archive/object.h"
-#include "mem.h"
+#include "cmd/ddb-archive/format/object.h"
+#include "base/mem.h"
 
 static void make(struct buf *out, struct bytes data)
 {

@@ -1,7 +1,7 @@
-/* archive_salvage: which tables of a lost cluster come back, and as of when.  Covers cmd/ddb-archive/salvage.c. */
-#include "cmd/ddb-archive/salvage.h"
+/* archive_salvage: which tables of a lost cluster come back, and as of when.  Covers cmd/ddb-archive/restore/salvage.c. */
+#include "cmd/ddb-archive/restore/salvage.h"
 #include "check.h"
-#include "mem.h"
+#include "base/mem.h"
 
 enum { AHEAD, BEHIND, OLD, KEPT, NEW, NAMELESS, TABLES };
 

@@ -1,8 +1,8 @@
 /* past, chain: a partition that came from a split has its past in the archive of another one. */
 #include "archive_bench.h"
-#include "exit.h"
-#include "exit.h"
-#include "lineage.h"
+#include "base/exit.h"
+#include "base/exit.h"
+#include "data/lineage.h"
 
 #define PARENT 7u
 #define CHILD 8u

@@ -8,8 +8,8 @@
 #ifndef T_ARCHIVE_TEXT_H
 #define T_ARCHIVE_TEXT_H
 
-#include "cmd/ddb-archive/archive.h"
-#include "cmd/ddb-archive/object.h"
+#include "cmd/ddb-archive/format/archive.h"
+#include "cmd/ddb-archive/format/object.h"
 #include "json/item_json.h"
 
 struct archive_text {

@@ -4,7 +4,7 @@
  */
 #include "archive_bench.h"
 #include "cmd/ddb-archive/cmd.h"
-#include "dice.h"
+#include "base/dice.h"
 
 #define WRITERS 3u
 #define SLOTS_MAX 40u

@@ -7,7 +7,7 @@
 #include "cmd/ddb/bench/bench_hist.h"
 #include "cmd/ddb/bench/bench_http.h"
 #include "cmd/ddb/bench/bench_plan.h"
-#include "mem.h"
+#include "base/mem.h"
 
 /* --- histograms --------------------------------------------------------------------------------------------------- */
 

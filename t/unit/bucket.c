@@ -1,5 +1,5 @@
-/* common/bucket.c: bursts and debts, on a virtual clock. */
-#include "bucket.h"
+/* common/data/bucket.c: bursts and debts, on a virtual clock. */
+#include "data/bucket.h"
 
 #include "check.h"
 

@@ -1,10 +1,10 @@
-/* Covers: common/bytes.c, common/mem.c */
-#include "bytes.h"
+/* Covers: common/base/bytes.c, common/base/mem.c */
+#include "base/bytes.h"
 
 #include <stdlib.h>
 
 #include "check.h"
-#include "mem.h"
+#include "base/mem.h"
 
 TEST(views_compare_as_memcmp)
 {

@@ -1,6 +1,6 @@
 /* chain, past: segments by several writers, gaps, damage; and what can be restored then. */
 #include "archive_bench.h"
-#include "exit.h"
+#include "base/exit.h"
 
 static int append(struct chain *c, uint64_t first, uint64_t last)
 {

@@ -1,5 +1,5 @@
 /* cluster: the file that says which cluster a home belongs to. */
-#include "cluster.h"
+#include "cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "file.h"
+#include "base/file.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static const char good[] = "# a comment\n"
 			   "format 1\n"

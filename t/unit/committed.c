@@ -1,7 +1,7 @@
 /* committed, past: items that a transaction holds are restored as it ended, if it had been committed by then. */
 #include "archive_bench.h"
-#include "exit.h"
-#include "lock.h"
+#include "base/exit.h"
+#include "data/lock.h"
 
 static const uint8_t tx1[LOCK_TXID_N] = { 1 }, tx2[LOCK_TXID_N] = { 2 };
 

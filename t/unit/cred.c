@@ -1,5 +1,5 @@
 /* cred: files in AWS's format, creation, reloading, and the client's search for its key. */
-#include "cred.h"
+#include "aws/cred.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "mem.h"
+#include "base/mem.h"
 
 struct fixture {
 	char dir[32], path[64], error[CRED_ERROR_MAX];

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "client_find.h"
-#include "collect.h"
-#include "quote.h"
-#include "cmd/ddb/status.h"
-#include "msg.h"
-#include "result.h"
+#include "client/client_find.h"
+#include "cluster/collect.h"
+#include "cli/quote.h"
+#include "cmd/ddb/status/status.h"
+#include "proto/msg.h"
+#include "proto/result.h"
 
 static const char *text_of(struct buf *b)
 {

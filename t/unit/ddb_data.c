@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/data_batch.h"
-#include "cmd/ddb/data/data_expr.h"
-#include "cmd/ddb/data/data_range.h"
+#include "cmd/ddb/data/bulk/data_batch.h"
+#include "cmd/ddb/data/core/data_expr.h"
+#include "cmd/ddb/data/core/data_range.h"
 
 #define ROWS(a) (sizeof(a) / sizeof *(a))
 

@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/data_input.h"
+#include "cmd/ddb/data/core/data_input.h"
 #include "json/djson.h"
 #include "json/pjson.h"
 

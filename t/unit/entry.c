@@ -1,4 +1,4 @@
-#include "entry.h"
+#include "proto/entry.h"
 
 #include "check.h"
 #include "golden.h"

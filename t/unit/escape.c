@@ -1,5 +1,5 @@
-/* Covers: common/escape.c */
-#include "escape.h"
+/* Covers: common/base/escape.c */
+#include "base/escape.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "clock.h"
+#include "base/clock.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static uint64_t now_ms = 1000;
 

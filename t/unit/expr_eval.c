@@ -7,7 +7,7 @@
 #include "expr/expr_eval.h"
 #include "expr/expr_find.h"
 #include "expr_notation.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define ITEM                                                                                                           \
 	"b={B:00ff10}, bs={BS:[00, ff]}, e={S:}, f={BOOL:false}, "                                                     \

@@ -3,7 +3,7 @@
 
 #include "expr/expr.h"
 #include "expr_notation.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define INVALID "Invalid KeyConditionExpression: "
 

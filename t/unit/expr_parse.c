@@ -10,7 +10,7 @@
 #include "expr/expr_eval.h"
 #include "expr/reserved.h"
 #include "expr_notation.h"
-#include "mem.h"
+#include "base/mem.h"
 
 enum kind { C, F, U, P };               /* condition, filter and update (pk and sk are the key), projection */
 

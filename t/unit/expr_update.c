@@ -5,7 +5,7 @@
 #include "expr/expr_eval.h"
 #include "expr/reserved.h"
 #include "expr_notation.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define NO_ATTRIBUTE "!The provided expression refers to an attribute that does not exist in the item"
 #define WRONG_TYPE "!An operand in the update expression has an incorrect data type"

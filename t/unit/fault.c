@@ -1,5 +1,5 @@
-/* Covers: common/fault.c */
-#include "fault.h"
+/* Covers: common/base/fault.c */
+#include "base/fault.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "clock.h"
+#include "base/clock.h"
 
 TEST(unarmed_never_strikes)
 {

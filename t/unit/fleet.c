@@ -4,12 +4,12 @@
  */
 #include <sys/stat.h>
 
-#include "bucket.h"
+#include "data/bucket.h"
 #include "chart.h"
 #include "check.h"
 #include "cmd/ddb-gac/shares.h"
-#include "cmd/ddb-router/quota.h"
-#include "dice.h"
+#include "cmd/ddb-router/throttle/quota.h"
+#include "base/dice.h"
 
 #define ROUTERS 200
 #define SECONDS (28 * 60)

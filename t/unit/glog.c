@@ -3,7 +3,7 @@
 
 #include "check.h"
 #include "cmd/ddb-node/replica/glog.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static struct counted *entry(const char *text)
 {

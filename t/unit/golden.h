@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 static inline void golden_line(struct buf *text, const char *name, struct bytes v)
 {

@@ -1,5 +1,5 @@
 /* guard, endpoint: whom --any-key lets in, and where a router listens. */
-#include "guard.h"
+#include "http/guard.h"
 
 #include <stdlib.h>
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 
 #define ENTRIES 20000u
 

@@ -1,8 +1,8 @@
-/* cmd/ddb-router/heat.c: hot keys among many others, on a virtual clock. */
-#include "cmd/ddb-router/heat.h"
+/* cmd/ddb-router/route/heat.c: hot keys among many others, on a virtual clock. */
+#include "cmd/ddb-router/route/heat.h"
 
 #include "check.h"
-#include "dice.h"
+#include "base/dice.h"
 
 static uint64_t now_ms;
 

@@ -1,13 +1,13 @@
 /* httpmsg: what it reads, its caps, packed bodies, and that it does not matter how the bytes arrive. */
-#include "httpmsg.h"
+#include "http/httpmsg.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <zlib.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 /* Feed all of in, at most piece bytes at a time; *rest is what was left after the end. */

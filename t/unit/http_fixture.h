@@ -5,10 +5,10 @@
 #ifndef T_HTTP_FIXTURE_H
 #define T_HTTP_FIXTURE_H
 
-#include "common/cors.c"
-#include "common/http.c"
-#include "common/http_answer.c"
-#include "common/http_conn.c"
+#include "http/cors.c"
+#include "http/http.c"
+#include "http/http_answer.c"
+#include "http/http_conn.c"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 
 #include "check.h"
-#include "sigv4.h"
+#include "aws/sigv4.h"
 
 /* --- the server --------------------------------------------------------------------------------------------------- */
 

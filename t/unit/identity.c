@@ -5,10 +5,10 @@
 
 #include "check.h"
 #include "cmd/ddb-node/identity.h"
-#include "exit.h"
+#include "base/exit.h"
 #include "golden.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 static const uint8_t cluster[16] = { 1, 2, 3 }, other[16] = { 9 };
 static char home[] = "/tmp/ddb-identity.XXXXXX";

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cmd/ddb-archive/import_file.h"
+#include "cmd/ddb-archive/import/import_file.h"
 
 struct import_fixture {
 	struct import_file file;

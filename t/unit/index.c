@@ -1,12 +1,12 @@
 /* index: what definitions say, and which rows items have.  Format: t/golden/index-v1.txt, ddb-item(5) */
-#include "index.h"
+#include "data/index.h"
 
 #include <stdlib.h>
 
 #include "check.h"
 #include "golden.h"
 #include "json/djson.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define NUMBERED(id) "'Id':{'N':'" #id "'}"
 #define NAMED(name) "'IndexName':{'S':'" name "'}"

@@ -15,12 +15,12 @@
 #include <string.h>
 
 #include "check.h"
-#include "cmd/ddb-node/replica/merge.h"
+#include "cmd/ddb-node/replica/rows/merge.h"
 #include "cmd/ddb-node/service/change.h"
 #include "cmd/ddb-node/store/system_row.h"
 #include "expr/expr.h"
 #include "json/pjson.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "node_stubs.h"
 
 #define NODES 3

@@ -3,7 +3,7 @@
 #define T_INDEX_FIXTURE_H
 
 #include "check.h"
-#include "index.h"
+#include "data/index.h"
 #include "json/djson.h"
 
 #define INDEX_MAP(text) "{\"M\":{" text "}}"

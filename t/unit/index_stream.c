@@ -1,6 +1,6 @@
 /* feed: what a table's group tells the groups of its indexes arrives once, in order, whatever is lost, repeated or led by another. */
 #define LOG_SEGMENT_BYTES (16u << 20)              /* for records of more than a megabyte */
-#include "cmd/ddb-node/service/index_stream_impl.h"
+#include "cmd/ddb-node/service/index/index_stream_impl.h"
 #include "index_world.h"
 
 static const struct index_def by_a = { 1, "a", "ALL", "ACTIVE", 21 }, by_b = { 2, "b", "KEYS_ONLY", "ACTIVE", 31 };

@@ -1,7 +1,7 @@
 /* cmd/ddb-archive, export_ion and import_ion: items as Amazon Ion text and back. */
 #include "check.h"
-#include "cmd/ddb-archive/export_ion.h"
-#include "cmd/ddb-archive/import_ion.h"
+#include "cmd/ddb-archive/export/export_ion.h"
+#include "cmd/ddb-archive/import/import_ion.h"
 #include "json/item_json.h"
 
 /* All items of text as typed JSON, a line each; "! BYTE WHY" for what is refused. */

@@ -19,7 +19,7 @@
 #undef JSON_FALSE
 #undef JSON_NULL
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 /* error as jansson puts it, when it refuses; it tells where its limits differ from ours. */
 static inline bool jansson_accepts(struct bytes text, json_error_t *error)

@@ -1,5 +1,5 @@
-/* common/jitter.c: cron jobs of several machines begin apart, and each of them at the same time every day. */
-#include "jitter.h"
+/* common/cli/jitter.c: cron jobs of several machines begin apart, and each of them at the same time every day. */
+#include "cli/jitter.h"
 
 #include "check.h"
 

@@ -1,12 +1,12 @@
-/* job: queues, and jobs that fail.  A shell script stands for ddb-archive, and notes how it was called.  Covers cmd/ddb-archive/job.c. */
+/* job: queues, and jobs that fail.  A shell script stands for ddb-archive, and notes how it was called.  Covers cmd/ddb-archive/run/job.c. */
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "check.h"
-#include "cmd/ddb-archive/job.h"
-#include "file.h"
-#include "log.h"
-#include "mem.h"
+#include "cmd/ddb-archive/run/job.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 static const char script[] =
 	"say() { printf '%s ' \"$*\" >>\"$0.log\"; }\n"

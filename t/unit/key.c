@@ -1,5 +1,5 @@
-/* Covers: common/key.c.  Format: t/golden/key-v1.txt, ddb-item(5) */
-#include "key.h"
+/* Covers: common/data/key.c.  Format: t/golden/key-v1.txt, ddb-item(5) */
+#include "data/key.h"
 
 #include <stdlib.h>
 

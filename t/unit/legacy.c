@@ -6,7 +6,7 @@
 #include "check.h"
 
 #include "api_fixture.h"
-#include "cmd/ddb-router/legacy.h"
+#include "cmd/ddb-router/api/legacy.h"
 #include "expr/expr_eval.h"
 #include "expr_notation.h"
 

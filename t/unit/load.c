@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "bucket.h"
+#include "data/bucket.h"
 #include "check.h"
-#include "dice.h"
+#include "base/dice.h"
 
 #define CAP 1000
 

@@ -1,11 +1,11 @@
 /* lock: what a transaction has prepared for one item. */
-#include "lock.h"
+#include "data/lock.h"
 
 #include <stdlib.h>
 
 #include "check.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static const struct lock locks[] = {
 	{ BYTES_LIT("0123456789abcdef"), 7, BYTES_LIT("ledger-key"), 0x0102030405060708, LOCK_PUT, true, BYTES_LIT("new") },

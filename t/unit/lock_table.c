@@ -1,5 +1,5 @@
 /* held: which keys may be locked, and who is to be asked about. */
-#include "cmd/ddb-node/replica/lock_table.h"
+#include "cmd/ddb-node/replica/rows/lock_table.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
-/* Covers: common/log.c, common/clock.c */
-#include "log.h"
+/* Covers: common/base/log.c, common/base/clock.c */
+#include "base/log.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "clock.h"
+#include "base/clock.h"
 
 static char told[65536];
 

@@ -1,11 +1,11 @@
 /* map: the routing map of ddb-memds. */
-#include "map.h"
+#include "cmd/ddb-memds/map.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "check.h"
-#include "result.h"
+#include "proto/result.h"
 
 #define V MSG_VERSION
 
@@ -96,7 +96,7 @@ static unsigned ask(struct map *m, const char *table, const char *key, uint16_t 
 
 static uint64_t holder(struct map *m, const char *table, const char *key)
 {
-	uint64_t groups[MAP_LIMIT_MAX];
+	uint64_t groups[MSG_PARTITIONS_MAX];
 	size_t n;
 
 	return ask(m, table, key, 1, groups, &n) == RESULT_OK && n == 1 ? groups[0] : 0;
@@ -104,7 +104,7 @@ static uint64_t holder(struct map *m, const char *table, const char *key)
 
 static unsigned result_of(struct map *m, const char *table)
 {
-	uint64_t groups[MAP_LIMIT_MAX];
+	uint64_t groups[MSG_PARTITIONS_MAX];
 	size_t n;
 
 	return ask(m, table, "", 1, groups, &n);
@@ -119,7 +119,7 @@ static const struct part three[] = {
 TEST(finds_the_partition_of_a_key)
 {
 	struct map *m = map_new();
-	uint64_t groups[MAP_LIMIT_MAX];
+	uint64_t groups[MSG_PARTITIONS_MAX];
 	size_t n;
 
 	CHECK_INT(tell(m, 1, 1, "orders", 1, three, 3), MAP_OK);

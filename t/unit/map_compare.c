@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "dice.h"
-#include "map.h"
-#include "result.h"
+#include "base/dice.h"
+#include "cmd/ddb-memds/map.h"
+#include "proto/result.h"
 #include "seed.h"
 
 #define V MSG_VERSION

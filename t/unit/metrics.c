@@ -1,11 +1,11 @@
-/* Covers: common/metrics.c */
-#include "metrics.h"
+/* Covers: common/base/metrics.c */
+#include "base/metrics.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "check.h"
-#include "dice.h"
+#include "base/dice.h"
 
 static struct metrics_count puts_n, gets_n;
 static struct metrics_gauge open_now;

@@ -1,5 +1,5 @@
 /* msg: every message of the table. */
-#include "msg.h"
+#include "proto/msg.h"
 
 #include <stdlib.h>
 

@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "mem.h"
-#include "msg.h"
+#include "base/mem.h"
+#include "proto/msg.h"
 
 static inline uint8_t fill_value_u8(unsigned *n)
 {
@@ -33,7 +33,7 @@ static inline uint64_t fill_value_u64(unsigned *n)
 #define MSG(number, name) static inline void fill_##name(struct buf *out, unsigned *n, unsigned version);
 #define F(since, type, name)
 #define END(name)
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END
@@ -75,7 +75,7 @@ static inline struct bytes fill_text(const char *name, unsigned *n, struct buf *
 	for (size_t i = 0; i < FILL_MAX; i++)                                                                          \
 		buf_fini(&b[i]);                                                                                       \
 	}
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef L
@@ -89,7 +89,7 @@ static const struct fill {
 #define MSG(number, name) { number, #name, fill_##name },
 #define F(since, type, name)
 #define END(name)
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END
@@ -111,7 +111,7 @@ static inline bool fill_again(unsigned type, struct bytes raw, unsigned version,
 	}
 #define F(since, type, name)
 #define END(name)
-#include "messages.def"
+#include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END

@@ -7,7 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "fault.h"
+#include "base/fault.h"
 #include "net_world.h"
 
 /* --- refusals */

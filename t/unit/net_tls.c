@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 
 #include "net_world.h"
-#include "tls.h"
+#include "tls/tls.h"
 
 static const uint8_t other_cluster[16] = { 9 };
 static const char *const both[] = { "node/3/there", "router" };

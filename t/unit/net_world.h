@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cert.h"
+#include "tls/cert.h"
 #include "check.h"
-#include "clock.h"
-#include "file.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "net/net.h"
 #include "net/net_core.h"
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-archive/newest.h"
-#include "dice.h"
-#include "mem.h"
+#include "cmd/ddb-archive/pitr/newest.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define KEYS 50000u

@@ -1,5 +1,5 @@
 /* node_safe: which nodes may stop. */
-#include "cmd/ddb/node_safe.h"
+#include "cmd/ddb/admin/node_safe.h"
 
 #include "check.h"
 

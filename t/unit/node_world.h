@@ -11,13 +11,13 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-node/replica/merge.h"
+#include "cmd/ddb-node/replica/rows/merge.h"
 #include "cmd/ddb-node/service/change.h"
-#include "cmd/ddb-node/service/index_stream.h"
-#include "cmd/ddb-node/service/backfill.h"
+#include "cmd/ddb-node/service/index/index_stream.h"
+#include "cmd/ddb-node/service/index/backfill.h"
 #include "cmd/ddb-node/store/system_row.h"
 #include "item/item_build.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "node_stubs.h"
 
 #define NODES 4

@@ -1,5 +1,5 @@
-/* Covers: common/num.c.  t/golden/num-v1.txt is made by num-v1.py from python3's decimal. */
-#include "num.h"
+/* Covers: common/item/num.c.  t/golden/num-v1.txt is made by num-v1.py from python3's decimal. */
+#include "item/num.h"
 
 #include <stdlib.h>
 

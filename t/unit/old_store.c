@@ -1,11 +1,11 @@
 /* old_store: stores of earlier versions are taken over, whole, and merged into runs in time. */
-#include "cmd/ddb-node/disk/old_store.h"
+#include "cmd/ddb-node/disk/run/old_store.h"
 
 #include <libdeflate.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 
-#include "key.h"
+#include "data/key.h"
 #include "store_bench.h"
 
 #define KEYS 200

@@ -1,4 +1,4 @@
-/* op_backup: backups, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/op_backup.c. */
+/* op_backup: backups, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/backup/op_backup.c. */
 #include "op_table_admin.h"
 
 #define ID "arn:aws:dynamodb:us-east-1:000000000000:table/tab/backup/01700000000123-0a0b0c0d"

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-router/api.h"
-#include "cmd/ddb-router/op/op_batch.h"
+#include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/op/item/op_batch.h"
 #include "index_fixture.h"
-#include "mem.h"
-#include "msg.h"
+#include "base/mem.h"
+#include "proto/msg.h"
 
 #define CALLS_MAX OP_BATCH_ROWS_MAX
 

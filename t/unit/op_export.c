@@ -1,5 +1,5 @@
 /*
- * op_export: exports, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/op_export.c and op_job.c.
+ * op_export: exports, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/backup/op_export.c and op_job.c.
  * Texts of refusals that nobody has quoted from the service are in tests called unconfirmed.
  */
 #include "op_table_admin.h"

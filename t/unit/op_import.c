@@ -1,5 +1,5 @@
 /*
- * op_import: imports, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/op_import.c.
+ * op_import: imports, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/backup/op_import.c.
  * What is refused, beyond the service's model, is refused in the words of CreateTable.
  */
 #include "op_table_admin.h"

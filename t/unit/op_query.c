@@ -2,7 +2,7 @@
  * Query and Scan over a fake of the nodes: a sorted list of rows, cut into partitions at places of every kind.  What a
  * client collects page by page must be what the range holds, in order, whatever the cuts, the Limit and the sizes.
  */
-#include "cmd/ddb-router/api.h"
+#include "cmd/ddb-router/api/api.h"
 #include "op_query_fake.h"
 
 static uint64_t seed;

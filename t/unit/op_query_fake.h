@@ -9,10 +9,10 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include "check.h"
-#include "cmd/ddb-router/api.h"
+#include "cmd/ddb-router/api/api.h"
 #include "index_fixture.h"
-#include "mem.h"
-#include "msg.h"
+#include "base/mem.h"
+#include "proto/msg.h"
 
 #define ROWS_MAX 60
 #define PARTS_MAX 9

@@ -1,5 +1,5 @@
 /* Query and Scan of indexes: which are found, what they may be asked, what it costs.  Pages are in op_query.c. */
-#include "cmd/ddb-router/api.h"
+#include "cmd/ddb-router/api/api.h"
 #include "op_query_fake.h"
 
 static bool answered(const char *text)

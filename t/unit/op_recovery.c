@@ -1,4 +1,4 @@
-/* op_recovery: continuous backups of a table, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/op_recovery.c. */
+/* op_recovery: continuous backups of a table, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/backup/op_recovery.c. */
 #include "op_table_admin.h"
 
 #define TAB "{\"TableName\":\"tab\"}"

@@ -1,5 +1,5 @@
 /*
- * op_restore: restores, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/op_restore.c, op_restore_define.c.
+ * op_restore: restores, between a client, autoadmin and ddb-archive.  Covers cmd/ddb-router/op/backup/op_restore.c, op_restore_define.c.
  * Texts of refusals that nobody has quoted from the service are in tests called unconfirmed.
  */
 #include "op_table_admin.h"

@@ -1,12 +1,12 @@
-/* Shards, positions and iterators: cmd/ddb-router/op/op_stream_shards.c and op_stream_at.c. */
-#include "cmd/ddb-router/op/op_stream.h"
+/* Shards, positions and iterators: cmd/ddb-router/op/stream/op_stream_shards.c and op_stream_at.c. */
+#include "cmd/ddb-router/op/stream/op_stream.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define MS 1000u                                 /* in microseconds */

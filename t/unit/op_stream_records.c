@@ -1,6 +1,6 @@
 /*
  * GetShardIterator and GetRecords between a client, memds and replicas that lag, lack old changes, or have split before the map shows it.
- * Covers cmd/ddb-router/op/op_stream_iterator.c, op_stream_records.c, op_stream_record.c, op_stream_ask.c, op_stream_queue.c and
+ * Covers cmd/ddb-router/op/stream/op_stream_iterator.c, op_stream_records.c, op_stream_record.c, op_stream_ask.c, op_stream_queue.c and
  * route_whole.c.
  */
 #include "api_fixture.h"
@@ -9,8 +9,8 @@
 #include <stdarg.h>
 
 #include "check.h"
-#include "cmd/ddb-router/op/op_stream_queue.h"
-#include "cmd/ddb-router/op/op_stream_tail.h"
+#include "cmd/ddb-router/op/stream/op_stream_queue.h"
+#include "cmd/ddb-router/op/stream/op_stream_tail.h"
 
 #define LABEL_MS 4798041600123u                  /* a shard that closed a day ago is gone, so this is in the next century */
 #define BEGUN (LABEL_MS * (uint64_t)1000)

@@ -1,5 +1,5 @@
-/* cmd/ddb-router/op/op_stream_tail.c: what several readers of a shard share. */
-#include "cmd/ddb-router/op/op_stream_tail.h"
+/* cmd/ddb-router/op/stream/op_stream_tail.c: what several readers of a shard share. */
+#include "cmd/ddb-router/op/stream/op_stream_tail.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
-/* cmd/ddb-router/op/op_table_change.c: UpdateTable, from a definition and a request to a change or a refusal. */
+/* cmd/ddb-router/op/table/op_table_change.c: UpdateTable, from a definition and a request to a change or a refusal. */
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-router/op/op_table_change.h"
-#include "cmd/ddb-router/op/op_table_units.h"
-#include "mem.h"
+#include "cmd/ddb-router/op/table/op_table_change.h"
+#include "cmd/ddb-router/op/table/op_table_units.h"
+#include "base/mem.h"
 
 #define HOUR_MS 3600000u
 #define NOW 1764000000000u                       /* 2025-11-24 16:00 UTC */

@@ -1,4 +1,4 @@
-/* op_table_delete: DeleteTable, and the backup that a table with recovery leaves.  Covers cmd/ddb-router/op/op_table_delete.c. */
+/* op_table_delete: DeleteTable, and the backup that a table with recovery leaves.  Covers cmd/ddb-router/op/table/op_table_delete.c. */
 #include <limits.h>
 
 #include "op_table_admin.h"

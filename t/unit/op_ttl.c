@@ -1,4 +1,4 @@
-/* op_ttl: DescribeTimeToLive and UpdateTimeToLive; this file is autoadmin.  Covers cmd/ddb-router/op/op_ttl.c. */
+/* op_ttl: DescribeTimeToLive and UpdateTimeToLive; this file is autoadmin.  Covers cmd/ddb-router/op/table/op_ttl.c. */
 #include "api_fixture.h"
 #include "check.h"
 

@@ -2,8 +2,8 @@
 #ifndef T_OP_TX_CLIENT_H
 #define T_OP_TX_CLIENT_H
 
-#include "cmd/ddb-router/op/op_tx.h"
-#include "define.h"
+#include "cmd/ddb-router/op/tx/op_tx.h"
+#include "data/define.h"
 #include "op_tx_fake.h"
 
 static void set_up(void)

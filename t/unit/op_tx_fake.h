@@ -7,13 +7,13 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "clock.h"
-#include "cmd/ddb-router/api.h"
-#include "cmd/ddb-router/op/op_tx.h"
+#include "base/clock.h"
+#include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/op/tx/op_tx.h"
 #include "expr/expr_eval.h"
 #include "index_fixture.h"
-#include "mem.h"
-#include "msg.h"
+#include "base/mem.h"
+#include "proto/msg.h"
 
 #define CALLS_MAX 4096
 #define ROWS_MAX 16

@@ -1,10 +1,10 @@
-/* Covers: common/opt.c, common/exit.c */
-#include "opt.h"
+/* Covers: common/base/opt.c, common/base/exit.c */
+#include "base/opt.h"
 
 #include <stdlib.h>
 
 #include "check.h"
-#include "exit.h"
+#include "base/exit.h"
 
 static const char *const levels[] = { "low", "middle", "high", NULL };
 

@@ -1,5 +1,5 @@
 /* overlay: versions, order, dropping from both ends, and its speed. */
-#include "cmd/ddb-node/replica/overlay.h"
+#include "cmd/ddb-node/replica/rows/overlay.h"
 
 #include <stdlib.h>
 #include <time.h>

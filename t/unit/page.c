@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "check.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define NOW 1798041720u                          /* 2026-12-23T16:02:00Z */
 #define NEWEST (NOW - NOW % AVAILABILITY_SECONDS)

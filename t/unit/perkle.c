@@ -1,12 +1,12 @@
 /* perkle: t/fuzz/perkle.c compares it with a sorted array; here is what that cannot show. */
-#include "perkle.h"
+#include "cmd/ddb-memds/perkle.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 static void put(struct perkle *p, const char *key, const char *value)

@@ -1,7 +1,7 @@
 /* cmd/ddb-node/permit.c: what a node takes from whom. */
 #include "cmd/ddb-node/permit.h"
 
-#include "catalogue.h"
+#include "data/catalogue.h"
 #include "check.h"
 
 static const enum net_role everybody[] = { NET_NODE, NET_ROUTER, NET_MEMDS, NET_AUTOADMIN, NET_TOOL, NET_GAC };

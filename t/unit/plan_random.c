@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define UNIT 64u

@@ -1,5 +1,5 @@
 /* profile: settings in AWS's files, as people write them. */
-#include "profile.h"
+#include "aws/profile.h"
 
 #include "check.h"
 

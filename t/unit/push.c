@@ -1,6 +1,6 @@
 /* push, snapshot: which time the archive calls complete, over fake leaders whose clocks differ and whose items are locked. */
 #include "archive_bench.h"
-#include "cmd/ddb-archive/push.h"
+#include "cmd/ddb-archive/push/push.h"
 
 #define NOW 1800000000000000u
 #define HOUR 3600000000u

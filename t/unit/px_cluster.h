@@ -15,8 +15,8 @@
 #include <string.h>
 
 #include "cmd/ddb-node/paxos/px.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 
 #define REPLICAS_MAX 24
 #define SLOTS_MAX 8192

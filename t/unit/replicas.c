@@ -1,8 +1,8 @@
 /* cmd/ddb-autoadmin/replicas.c: what nodes have reported, by node and by group. */
 #include "check.h"
-#include "clock.h"
+#include "base/clock.h"
 #include "cmd/ddb-autoadmin/autoadmin.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static struct aa *a;
 static struct aa_node node[3];

@@ -6,9 +6,9 @@
 
 #include "check.h"
 #include "cmd/ddb-archive/repo/repo_impl.h"
-#include "dice.h"
-#include "fault.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/fault.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define WRITERS 8

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "node_stubs.h"
 
 #define G 5u

@@ -1,8 +1,8 @@
 /* route: what a router learns from nodes when a partition is split. */
 #include "check.h"
-#include "cmd/ddb-router/router.h"
-#include "mem.h"
-#include "msg.h"
+#include "cmd/ddb-router/route/router.h"
+#include "base/mem.h"
+#include "proto/msg.h"
 
 static struct router router;
 static struct route_table table;

@@ -5,14 +5,14 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "clock.h"
-#include "cmd/ddb-node/disk/run.h"
-#include "cmd/ddb-node/disk/run_sums.h"
-#include "cmd/ddb-node/disk/store_vfs.h"
+#include "base/clock.h"
+#include "cmd/ddb-node/disk/run/run.h"
+#include "cmd/ddb-node/disk/run/run_sums.h"
+#include "cmd/ddb-node/disk/run/store_vfs.h"
 #include "cmd/ddb-node/store/block.h"
 #include "cmd/ddb-node/store/resting.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define KEYS 3000

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cmd/ddb-node/disk/run.h"
-#include "key.h"
+#include "cmd/ddb-node/disk/run/run.h"
+#include "data/key.h"
 #include "store_bench.h"
 
 #define COLLECTIONS 300u                         /* in the run: those with an odd number have one row, without a sort key */

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "cmd/ddb-node/disk/run.h"
+#include "cmd/ddb-node/disk/run/run.h"
 
 #define KEYS 2000u                               /* those with an even number are in the run */
 #define KEY_BYTES 24                             /* shorter keys are those of system rows */

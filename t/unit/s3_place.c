@@ -1,7 +1,7 @@
 /* s3_place: which server is meant.  Nothing is sent. */
 #include "cmd/ddb-archive/repo/s3_place.h"
 
-#include "mem.h"
+#include "base/mem.h"
 #include "s3_fixture.h"
 
 /* moved: the region that the server names, or NULL. */

@@ -3,7 +3,7 @@
 
 #include "check.h"
 #include "cmd/ddb-archive/repo/s3_xml.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static void add(void *arg, const char *parent, const char *name, const char *text)
 {

@@ -1,8 +1,8 @@
-/* cmd/ddb/samples.c: reads what common/metrics.c prints. */
-#include "cmd/ddb/samples.h"
+/* cmd/ddb/admin/samples.c: reads what common/base/metrics.c prints. */
+#include "cmd/ddb/admin/samples.h"
 
 #include "check.h"
-#include "metrics.h"
+#include "base/metrics.h"
 
 static const char text[] = "# HELP ddb_requests_total requests\n# TYPE ddb_requests_total counter\n"
 			   "ddb_requests_total{op=\"GetItem\",status=\"2xx\"} 5\nnonsense\nbroken{op=\"x\" 1\n\nprocess_open_fds 12\n";

@@ -1,6 +1,6 @@
 /* scrub: replicas keep their rows as of a barrier, and tell what they add up to, while writes go on. */
 #include "index_bench.h"
-#include "sums.h"
+#include "data/sums.h"
 
 static uint64_t barrier(void)
 {

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "file.h"
+#include "base/file.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define GOLDEN "t/golden/seal-v1.txt"
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"

@@ -1,10 +1,10 @@
-#include "seg.h"
+#include "proto/seg.h"
 
 #include <stdlib.h>
 
 #include "check.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static const struct seg_header header = { .version = 1, .reader_version = 1, .cluster = "cluster-identity", .node = 3,
 	.incarnation = 9, .sequence = 12, .first_position = 0x123450000, .salt = 0xfeedfacecafebeef, .chain = 0xabad1dea };

@@ -4,11 +4,11 @@
  */
 #include "cmd/ddb-gac/shares.h"
 
-#include "bucket.h"
+#include "data/bucket.h"
 #include "check.h"
-#include "cmd/ddb-router/quota.h"
-#include "dice.h"
-#include "mem.h"
+#include "cmd/ddb-router/throttle/quota.h"
+#include "base/dice.h"
+#include "base/mem.h"
 
 #define ROUTERS 8
 #define TABLES 20

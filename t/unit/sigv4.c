@@ -1,5 +1,5 @@
 /* sigv4: AWS's published examples, botocore's signatures, every refusal, and mutants none of which may pass. */
-#include "sigv4.h"
+#include "aws/sigv4.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
 #include "seed.h"
 
 #define EMPTY_HASH "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -2,7 +2,7 @@
  * smuggling: requests that two readers could read differently.  Each of them is refused, whole or byte by byte, with
  * the same status; and next to them stand requests that differ from them little and are accepted.
  */
-#include "httpmsg.h"
+#include "http/httpmsg.h"
 
 #include <stdlib.h>
 

@@ -1,14 +1,14 @@
-/* cmd/ddb/speeds.c and common/canaries.c: what tells whether a deployment does harm. */
-#include "cmd/ddb/speeds.h"
+/* cmd/ddb/admin/speeds.c and common/cluster/canaries.c: what tells whether a deployment does harm. */
+#include "cmd/ddb/admin/speeds.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "canaries.h"
+#include "cluster/canaries.h"
 #include "check.h"
-#include "home.h"
-#include "metrics.h"
+#include "cluster/home.h"
+#include "base/metrics.h"
 
 struct router {                                          /* what one counts */
 	struct metrics_hist get, put;

@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 #include "item/item.h"
-#include "lock.h"
-#include "mem.h"
+#include "data/lock.h"
+#include "base/mem.h"
 
 #define G 7
 #define H 0xdcba987654

@@ -8,9 +8,9 @@
 
 #include "check.h"
 #include "item/item.h"
-#include "lock.h"
-#include "mem.h"
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "data/lock.h"
+#include "base/mem.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 #include "t/sim/rowtree.h"
 
 #define G 7

@@ -1,9 +1,9 @@
 /* store_runs against a model: random batches, snapshots, installations, drops and restarts, while runs are merged all the time. */
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 
 #include <stdlib.h>
 
-#include "dice.h"
+#include "base/dice.h"
 #include "seed.h"
 #include "store_bench.h"
 

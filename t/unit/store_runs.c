@@ -1,13 +1,13 @@
 /* store_runs: rows, meta, cursors, snapshots, installation, merging, and stores of earlier versions. */
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 
 #include <sqlite3.h>
 #include <stdlib.h>
 
-#include "cmd/ddb-node/disk/manifest.h"
+#include "cmd/ddb-node/disk/run/manifest.h"
 #include "cmd/ddb-node/store/history_id.h"
 #include "golden.h"
-#include "key.h"
+#include "data/key.h"
 #include "store_bench.h"
 
 /* Nearly every batch becomes a run, and runs are merged all the time. */

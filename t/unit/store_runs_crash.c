@@ -1,5 +1,5 @@
 /* store_runs: what crashes and errors leave.  They happen in a child, which the parent waits for. */
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/ddb-node/disk/manifest.h"
-#include "dice.h"
-#include "fault.h"
+#include "cmd/ddb-node/disk/run/manifest.h"
+#include "base/dice.h"
+#include "base/fault.h"
 #include "seed.h"
 #include "store_bench.h"
 

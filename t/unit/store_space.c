@@ -2,10 +2,10 @@
 #include <sched.h>
 #include <sys/stat.h>
 
-#include "cmd/ddb-node/disk/store_runs_impl.h"
+#include "cmd/ddb-node/disk/lsm/store_runs_impl.h"
 #include "cmd/ddb-node/store/plan.h"
 #include "cmd/ddb-node/store/history_id.h"
-#include "dice.h"
+#include "base/dice.h"
 #include "store_bench.h"
 
 #define UNIT (64u << 10)

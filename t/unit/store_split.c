@@ -1,11 +1,11 @@
 /* store_runs: two groups in one space, since a split. */
-#include "cmd/ddb-node/disk/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/store_runs.h"
 
 #include <sqlite3.h>
 
-#include "cmd/ddb-node/disk/manifest.h"
+#include "cmd/ddb-node/disk/run/manifest.h"
 #include "golden.h"
-#include "cmd/ddb-node/disk/store_runs_impl.h"
+#include "cmd/ddb-node/disk/lsm/store_runs_impl.h"
 #include "store_bench.h"
 
 /* Nearly every batch becomes a run, and runs are merged all the time. */

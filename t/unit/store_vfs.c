@@ -1,5 +1,5 @@
 /* store_vfs over files that only count. */
-#include "cmd/ddb-node/disk/store_vfs.h"
+#include "cmd/ddb-node/disk/run/store_vfs.h"
 
 #include <errno.h>
 #include <sqlite3.h>
@@ -9,7 +9,7 @@
 
 #include "check.h"
 #include "cmd/ddb-node/disk/reserve.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define PAGE 8192
 #define PART_PAGES (STORE_VFS_PART_BYTES / PAGE)

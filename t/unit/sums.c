@@ -1,13 +1,13 @@
 /* sums: what is equal has equal sums, what is not has not, and the buckets cover the key range. */
-#include "sums.h"
+#include "data/sums.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "check.h"
 #include "item/item.h"
-#include "key.h"
-#include "lock.h"
+#include "data/key.h"
+#include "data/lock.h"
 
 #define ITEM(name, text) BYTES_LIT("\1\1" name "\1\1" text)      /* one attribute, S, of one letter */
 

@@ -3,7 +3,7 @@
 
 #include "check.h"
 #include "golden.h"
-#include "msg.h"
+#include "proto/msg.h"
 
 static const uint64_t numbers[] = { 0, 1, 255, 256, UINT32_MAX, (uint64_t)UINT32_MAX + 1, UINT64_MAX };
 

@@ -1,11 +1,11 @@
 /* table: definitions as items. */
-#include "table.h"
+#include "data/table.h"
 
 #include <stdlib.h>
 
 #include "check.h"
 #include "golden.h"
-#include "mem.h"
+#include "base/mem.h"
 
 static struct table sample(void)
 {

@@ -6,8 +6,8 @@
 
 #include "json/json.h"
 #include "json/pjson.h"
-#include "mem.h"
-#include "paxos.h"
+#include "base/mem.h"
+#include "proto/paxos.h"
 
 #define TEXT_MAX 4096
 #define ARN "arn:aws:dynamodb:us-east-1:000000000000:table/orders"

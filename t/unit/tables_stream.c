@@ -1,6 +1,6 @@
 /* tables_stream: which streams a table has and had, and when groups are told. */
 #include "check.h"
-#include "clock.h"
+#include "base/clock.h"
 #include "cmd/ddb-autoadmin/autoadmin.h"
 #include "golden.h"
 #include "item/item_build.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "check.h"
-#include "file.h"
+#include "base/file.h"
 
 #define DAY 1798070400u                                  /* 2026-12-24T00:00:00Z */
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "file.h"
-#include "mem.h"
+#include "base/file.h"
+#include "base/mem.h"
 
 #define SAMPLES "t/fuzz/corpus/template/"
 #define KEY "\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}]"

@@ -1,5 +1,5 @@
 /* text: byte order marks, and the ends of lines. */
-#include "text.h"
+#include "base/text.h"
 
 #include "check.h"
 

@@ -1,5 +1,5 @@
-/* cmd/ddb-router/traffic.c: counters for some tables, and what becomes of the others. */
-#include "cmd/ddb-router/traffic.h"
+/* cmd/ddb-router/api/traffic.c: counters for some tables, and what becomes of the others. */
+#include "cmd/ddb-router/api/traffic.h"
 
 #include "check.h"
 

@@ -6,7 +6,7 @@
 
 #include "check.h"
 #include "item/item_build.h"
-#include "mem.h"
+#include "base/mem.h"
 #include "node_stubs.h"
 
 #define G 5

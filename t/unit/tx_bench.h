@@ -12,8 +12,8 @@
 #include "expr/expr.h"
 #include "item/item.h"
 #include "item/item_build.h"
-#include "ledger.h"
-#include "mem.h"
+#include "data/ledger.h"
+#include "base/mem.h"
 #include "node_stubs.h"
 
 #define SELF 7u

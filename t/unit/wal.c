@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 #include "check.h"
-#include "log.h"
+#include "base/log.h"
 #include "wal_fake.h"
 
 struct seen {

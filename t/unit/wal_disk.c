@@ -1,4 +1,4 @@
-#include "cmd/ddb-node/disk/wal_disk.h"
+#include "cmd/ddb-node/disk/wal/wal_disk.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "clock.h"
-#include "dice.h"
-#include "fault.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/dice.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 static int wake[2];
 static char home[64], dir[80];

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "cmd/ddb-node/log/wal.h"
-#include "mem.h"
+#include "base/mem.h"
 
 #define FAKE_FILES 64
 

@@ -3,7 +3,7 @@
 #include <time.h>
 
 #include "check.h"
-#include "when.h"
+#include "base/when.h"
 
 #define NOW 1798041600000000u                    /* 2026-12-23T16:00:00Z */
 #define MINUTE 60000000u

@@ -1,4 +1,4 @@
-#include "repo.h"
+#include "repo/repo.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,8 +9,8 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-#include "mem.h"
-#include "repo_impl.h"
+#include "base/mem.h"
+#include "repo/repo_impl.h"
 
 #define PUT_TRIES_MAX 3
 #define KEYS "key/"

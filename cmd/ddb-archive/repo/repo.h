@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define REPO_OBJECT_BYTES_MAX ((size_t)64 << 20)
 #define REPO_NAME_BYTES_MAX 1024

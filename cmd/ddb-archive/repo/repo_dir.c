@@ -16,9 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fault.h"
-#include "mem.h"
-#include "repo_impl.h"
+#include "base/fault.h"
+#include "base/mem.h"
+#include "repo/repo_impl.h"
 
 #define TEMPORARY "_tmp"
 #define DIRS_MODE 0700

@@ -2,9 +2,9 @@
 #ifndef ARCHIVE_REPO_IMPL_H
 #define ARCHIVE_REPO_IMPL_H
 
-#include "repo.h"
-#include "seal.h"
-#include "turns.h"
+#include "repo/repo.h"
+#include "repo/seal.h"
+#include "repo/turns.h"
 
 #define REPO_WHY_BYTES_MAX 1024
 

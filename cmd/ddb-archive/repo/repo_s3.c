@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "opt.h"
-#include "repo_impl.h"
-#include "s3_http.h"
-#include "s3_versions.h"
-#include "s3_xml.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "repo/repo_impl.h"
+#include "repo/s3_http.h"
+#include "repo/s3_versions.h"
+#include "repo/s3_xml.h"
 
 #define IDLE_PAGES_MAX 100                               /* pages in a row that bring nothing new */
 

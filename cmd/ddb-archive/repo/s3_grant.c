@@ -1,12 +1,12 @@
-#include "s3_grant.h"
+#include "repo/s3_grant.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "base/when.h"
 #include "json/json.h"
-#include "s3_xml.h"
-#include "text.h"
-#include "when.h"
+#include "repo/s3_xml.h"
 
 enum field { ID, SECRET, TOKEN, EXPIRATION, VERSION, FIELDS };
 

@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_S3_GRANT_H
 #define ARCHIVE_S3_GRANT_H
 
-#include "cred.h"
+#include "aws/cred.h"
 
 #define S3_GRANT_BYTES_MAX ((size_t)64 << 10)
 

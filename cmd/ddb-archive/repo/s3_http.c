@@ -1,4 +1,4 @@
-#include "s3_http.h"
+#include "repo/s3_http.h"
 
 #include <assert.h>
 #include <curl/curl.h>
@@ -9,14 +9,14 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "clock.h"
-#include "dice.h"
-#include "mem.h"
-#include "profile.h"
-#include "s3_key.h"
-#include "s3_place.h"
-#include "s3_xml.h"
-#include "sigv4.h"
+#include "aws/profile.h"
+#include "aws/sigv4.h"
+#include "base/clock.h"
+#include "base/dice.h"
+#include "base/mem.h"
+#include "repo/s3_key.h"
+#include "repo/s3_place.h"
+#include "repo/s3_xml.h"
 
 #define RETRY_MS 30000
 #define PAUSE_MS 100                                     /* the longest pause after the first attempt; it doubles with each */

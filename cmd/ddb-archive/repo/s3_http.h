@@ -8,8 +8,8 @@
 #ifndef ARCHIVE_S3_HTTP_H
 #define ARCHIVE_S3_HTTP_H
 
-#include "bytes.h"
-#include "repo.h"
+#include "base/bytes.h"
+#include "repo/repo.h"
 
 #define S3_HTTP_PAGE_BYTES_MAX ((size_t)16 << 20)        /* of a list; S3 lists 1,000 objects at once */
 

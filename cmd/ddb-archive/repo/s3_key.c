@@ -1,13 +1,13 @@
-#include "s3_key.h"
+#include "repo/s3_key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "clock.h"
-#include "mem.h"
-#include "profile.h"
-#include "s3_process.h"
-#include "s3_role.h"
+#include "aws/profile.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "repo/s3_process.h"
+#include "repo/s3_role.h"
 
 #define EARLY_MS 600000
 #define FILES_MS 60000

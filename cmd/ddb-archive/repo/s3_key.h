@@ -9,8 +9,8 @@
 #ifndef ARCHIVE_S3_KEY_H
 #define ARCHIVE_S3_KEY_H
 
-#include "cred.h"
-#include "repo.h"
+#include "aws/cred.h"
+#include "repo/repo.h"
 
 struct s3_key;
 

@@ -1,14 +1,14 @@
-#include "s3_place.h"
+#include "repo/s3_place.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "cred.h"
-#include "mem.h"
-#include "profile.h"
-#include "sigv4.h"
+#include "aws/cred.h"
+#include "aws/profile.h"
+#include "aws/sigv4.h"
+#include "base/mem.h"
 
 bool s3_place_is_bucket(const char *s)
 {

@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_S3_PLACE_H
 #define ARCHIVE_S3_PLACE_H
 
-#include "repo.h"
+#include "repo/repo.h"
 
 struct s3_place {
 	char *server, *host, *root;                      /* "http://host:port", the Host header, "" or "/bucket" */

@@ -1,4 +1,4 @@
-#include "s3_process.h"
+#include "repo/s3_process.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "mem.h"
-#include "text.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/text.h"
 
 #define LOOK_MS 20                                       /* how often to look whether it has ended; a child of it may keep the pipe open */
 

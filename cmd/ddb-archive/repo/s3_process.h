@@ -5,8 +5,8 @@
 #ifndef ARCHIVE_S3_PROCESS_H
 #define ARCHIVE_S3_PROCESS_H
 
-#include "repo.h"
-#include "s3_grant.h"
+#include "repo/repo.h"
+#include "repo/s3_grant.h"
 
 /*
  * REPO_OK; REPO_UNAVAILABLE: the command did not end within most_ms; REPO_REFUSED.  Unless it is REPO_OK, error says why, in

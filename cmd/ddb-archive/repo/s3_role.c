@@ -1,4 +1,4 @@
-#include "s3_role.h"
+#include "repo/s3_role.h"
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -9,13 +9,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "file.h"
-#include "mem.h"
-#include "profile.h"
-#include "s3_place.h"
-#include "s3_xml.h"
-#include "sigv4.h"
-#include "text.h"
+#include "aws/profile.h"
+#include "aws/sigv4.h"
+#include "base/file.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "repo/s3_place.h"
+#include "repo/s3_xml.h"
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 10000

@@ -7,8 +7,8 @@
 #ifndef ARCHIVE_S3_ROLE_H
 #define ARCHIVE_S3_ROLE_H
 
-#include "repo.h"
-#include "s3_grant.h"
+#include "repo/repo.h"
+#include "repo/s3_grant.h"
 
 /*
  * o: with role and region.  REPO_OK; REPO_UNAVAILABLE: asking again may help; REPO_REFUSED.  Unless it is REPO_OK, error says why,

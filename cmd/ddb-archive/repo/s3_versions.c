@@ -1,10 +1,10 @@
-#include "s3_versions.h"
+#include "repo/s3_versions.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "s3_xml.h"
+#include "base/mem.h"
+#include "repo/s3_xml.h"
 
 #define PURGE_PAGES_MAX 100                              /* of one key's versions; the others go the next time */
 

@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_S3_VERSIONS_H
 #define ARCHIVE_S3_VERSIONS_H
 
-#include "s3_http.h"
+#include "repo/s3_http.h"
 
 /*
  * Delete all versions and delete markers of the key, except its current version if somebody has put the object again.  The newest marker

@@ -1,4 +1,4 @@
-#include "s3_xml.h"
+#include "repo/s3_xml.h"
 
 #include <expat.h>
 #include <limits.h>

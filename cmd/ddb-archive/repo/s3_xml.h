@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define S3_XML_TEXT_BYTES_MAX 4096
 

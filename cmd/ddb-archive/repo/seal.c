@@ -1,4 +1,4 @@
-#include "seal.h"
+#include "repo/seal.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "file.h"
-#include "mem.h"
-#include "text.h"
+#include "base/file.h"
+#include "base/mem.h"
+#include "base/text.h"
 
 #define MAGIC "ddb sealed 1\n"
 #define MAGIC_BYTES (sizeof MAGIC - 1)

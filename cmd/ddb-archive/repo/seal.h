@@ -8,7 +8,7 @@
 #ifndef ARCHIVE_SEAL_H
 #define ARCHIVE_SEAL_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define SEAL_HEAD_BYTES 33                       /* before the object's bytes, */
 #define SEAL_BYTES (SEAL_HEAD_BYTES + 48)        /* and with those behind them */

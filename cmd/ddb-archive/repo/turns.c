@@ -1,4 +1,4 @@
-#include "turns.h"
+#include "repo/turns.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,8 +7,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "mem.h"
-#include "repo_impl.h"
+#include "base/mem.h"
+#include "repo/repo_impl.h"
 
 struct turns {
 	char *path;

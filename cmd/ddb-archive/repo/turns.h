@@ -11,7 +11,7 @@
 #ifndef ARCHIVE_TURNS_H
 #define ARCHIVE_TURNS_H
 
-#include "repo.h"
+#include "repo/repo.h"
 
 #define TURNS_OBJECT "_tmp/once"                 /* no list has it, because it is no name of an object */
 

@@ -1,4 +1,4 @@
-#include "reserve.h"
+#include "disk/reserve.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "log.h"
+#include "base/log.h"
 
 static char path[PATH_MAX];                      /* "": none was opened; static, because a signal handler may spend it */
 

@@ -8,7 +8,7 @@
 #ifndef DISK_RESERVE_H
 #define DISK_RESERVE_H
 
-#include "room.h"
+#include "base/room.h"
 
 struct reserve {
 	const char *dir;                         /* the caller's */

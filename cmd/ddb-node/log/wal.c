@@ -1,12 +1,12 @@
-#include "wal.h"
+#include "log/wal.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
 
-#include "mem.h"
-#include "wal_recover.h"
+#include "base/mem.h"
+#include "log/wal_recover.h"
 
 #define KEEP_BYTES (1u << 20)            /* a batch's memory is kept for the next one up to this size */
 

@@ -1,6 +1,6 @@
 /*
  * wal: the write-ahead log of a node, shared by all its groups: batching, segments, recovery, collection.
- * Source: DESIGN, D1; ddb-wal(5).  The bytes are common/seg.h's, also used by ddb-wal.
+ * Source: DESIGN, D1; ddb-wal(5).  The bytes are common/proto/seg.h's, also used by ddb-wal.
  * Does not: know what a group is, start threads, wait.  It works over struct wal_io: a real directory with a writer thread
  * (wal_disk.c), or the simulator's disk.
  *
@@ -11,8 +11,8 @@
 #ifndef LOG_WAL_H
 #define LOG_WAL_H
 
-#include "bytes.h"
-#include "seg.h"
+#include "base/bytes.h"
+#include "proto/seg.h"
 
 #define WAL_BATCH_BYTES_MAX (8u << 20)   /* handed to the disk at once */
 #define WAL_WAITING_BYTES_MAX (32u << 20) /* appended and not yet handed to it */

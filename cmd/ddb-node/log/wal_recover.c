@@ -1,12 +1,12 @@
-#include "wal_recover.h"
+#include "log/wal_recover.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define CHUNK_BYTES (64u << 10)
 

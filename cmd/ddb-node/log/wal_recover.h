@@ -5,7 +5,7 @@
 #ifndef LOG_WAL_RECOVER_H
 #define LOG_WAL_RECOVER_H
 
-#include "wal.h"
+#include "log/wal.h"
 
 struct wal_segment {
 	uint64_t seq, first, salt;

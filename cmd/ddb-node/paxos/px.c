@@ -1,4 +1,4 @@
-#include "px_impl.h"
+#include "paxos/px_impl.h"
 
 #include <assert.h>
 #include <string.h>

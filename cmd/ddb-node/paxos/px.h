@@ -29,7 +29,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "paxos.h"
+#include "proto/paxos.h"
 
 #define PX_WINDOW 512                /* slots a leader may have proposed above committed */
 #define PX_ACTIONS_MAX 128           /* actions of one step */

@@ -1,5 +1,5 @@
 /* The acceptor: what was promised, accepted and granted to a leader. */
-#include "px_impl.h"
+#include "paxos/px_impl.h"
 
 #include <assert.h>
 

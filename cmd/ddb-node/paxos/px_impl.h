@@ -2,7 +2,7 @@
 #ifndef PAXOS_PX_IMPL_H
 #define PAXOS_PX_IMPL_H
 
-#include "px.h"
+#include "paxos/px.h"
 
 static inline uint64_t px_min(uint64_t a, uint64_t b)
 {

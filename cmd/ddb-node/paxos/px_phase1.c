@@ -4,7 +4,7 @@
  * Source: "Paxos Made Simple", section 3: a new leader runs phase 1 for all slots at once.  For each slot px checks whether a
  * quorum of the configuration that governs it has reported.  So there may be more slots than the ring holds.
  */
-#include "px_impl.h"
+#include "paxos/px_impl.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,6 +1,6 @@
-#include "awake.h"
+#include "replica/awake.h"
 
-#include "replica_impl.h"
+#include "replica/replica_impl.h"
 
 void awake_add(struct node *n, struct group *g)
 {

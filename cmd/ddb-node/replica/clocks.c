@@ -1,4 +1,4 @@
-#include "clocks.h"
+#include "replica/clocks.h"
 
 #include <stddef.h>
 

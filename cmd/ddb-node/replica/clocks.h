@@ -9,7 +9,7 @@
 #ifndef REPLICA_CLOCKS_H
 #define REPLICA_CLOCKS_H
 
-#include "msg.h"
+#include "proto/msg.h"
 
 #define CLOCKS_PEERS_MAX 14                      /* of a larger cluster those with the lowest incarnations count */
 #define CLOCKS_FAR_US 5000000                    /* clocks that are further apart disagree */

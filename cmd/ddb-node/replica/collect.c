@@ -3,8 +3,8 @@
  * watermark gets a snapshot, so it does not keep the log from being deleted.  An archive that is away for too long has a gap, and needs a
  * snapshot, too.  Source: DESIGN, invariant 5.
  */
-#include "replica_impl.h"
-#include "log.h"
+#include "base/log.h"
+#include "replica/replica_impl.h"
 
 #define COLLECT_EVERY_US 500000u
 #define START_US 600000000u                      /* in which an archive says what it has yet to read */

@@ -2,8 +2,8 @@
  * Nodes compare their wall clocks, and one whose clock is far from the majority's hands over what it leads.  Source: DESIGN, Clocks.
  * clocks.h decides; this file asks, answers and acts.
  */
-#include "log.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "replica/replica_impl.h"
 
 #define HAND_OVER_EVERY_US 1000000u
 

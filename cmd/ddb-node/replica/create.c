@@ -1,9 +1,9 @@
 /* Groups that autoadmin asks for.  Source: DESIGN, D12. */
 #include <stdlib.h>
 
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 static const char *check(const struct node *n, const struct msg_group_create *m, struct px_config *c)
 {

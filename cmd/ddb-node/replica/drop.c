@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
+#include "base/mem.h"
 #include "item/item.h"
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "replica/replica_impl.h"
 
 struct dropped {
 	STAILQ_ENTRY(dropped) next;

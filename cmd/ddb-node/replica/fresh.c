@@ -1,6 +1,6 @@
-#include "fresh.h"
+#include "replica/fresh.h"
 
-#include "replica_impl.h"
+#include "replica/replica_impl.h"
 
 #define RENEW_US 250000u                         /* between two questions */
 #define NOTE_SOON_US 200000u                     /* from then on a note joins other records on their way to the disk */

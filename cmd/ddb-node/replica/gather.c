@@ -10,9 +10,9 @@
  */
 #include <stdlib.h>
 
-#include "replica_impl.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 #define LEADERLESS_US 3000000u                   /* before that, somebody who has all rows may only be restarting */
 #define LOST_US 5000000u                         /* between questions for rows that nobody has: a member may still come back */

@@ -1,10 +1,10 @@
-#include "glog.h"
+#include "replica/glog.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define SLOT_BYTES 64                            /* about what a message or a store adds to an entry */
 

@@ -5,7 +5,7 @@
 #ifndef REPLICA_GLOG_H
 #define REPLICA_GLOG_H
 
-#include "counted.h"
+#include "replica/rows/counted.h"
 
 struct glog_slot {
 	uint64_t ballot;             /* 0: nothing accepted here */

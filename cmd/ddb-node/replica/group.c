@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low, struct bytes high)
 {

@@ -1,5 +1,5 @@
 /* What others may know of a group. */
-#include "replica_impl.h"
+#include "replica/replica_impl.h"
 
 uint64_t group_id(const struct group *g)
 {

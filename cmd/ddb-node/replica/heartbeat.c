@@ -8,9 +8,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 static struct heartbeat_peer *find(struct node *n, uint32_t replica)
 {

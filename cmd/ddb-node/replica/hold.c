@@ -1,6 +1,6 @@
-#include "hold.h"
+#include "replica/hold.h"
 
-#include "replica_impl.h"
+#include "replica/replica_impl.h"
 
 void hold_take(struct node *n, struct group *g, uint64_t slot)
 {

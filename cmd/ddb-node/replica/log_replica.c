@@ -9,9 +9,9 @@
  */
 #include <stdlib.h>
 
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 static const struct px_member *member(const struct px_config *c, uint32_t replica)
 {

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica_impl.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 #include "store/history_id.h"
 
 struct applied {                                 /* a store found at start */

@@ -1,10 +1,10 @@
-#include "replica.h"
+#include "replica/replica.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 #include "store/history_id.h"
 
 #define TICK_US 20000u

@@ -5,12 +5,12 @@
 #include <sys/queue.h>
 #include <uthash.h>
 
-#include "glog.h"
-#include "history_impl.h"
-#include "msg.h"
-#include "overlay.h"
 #include "paxos/px.h"
-#include "replica.h"
+#include "proto/msg.h"
+#include "replica/change_log/history_impl.h"
+#include "replica/glog.h"
+#include "replica/replica.h"
+#include "replica/rows/overlay.h"
 
 #define REPLICA_PEERS_MAX 64                     /* other nodes a node holds leases with */
 #define REPLICA_LEFT_MAX 4096                    /* left groups that are told apart */

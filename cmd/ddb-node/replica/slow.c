@@ -5,8 +5,8 @@
  * How fast a disk should be, nobody knows; it may be one that all nodes share.  So the disk counts as slow only while entries that the node
  * proposes are chosen without it, long before it has them, several times in a row.
  */
-#include "log.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "replica/replica_impl.h"
 
 #define SLOW_US 100000u                          /* from an entry's proposal until it is in our own log */
 #define QUICKER 4                                /* the others took at most this part of that */

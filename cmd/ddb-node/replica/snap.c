@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica_impl.h"
-#include "log.h"
-#include "mem.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 #define SNAP_WINDOW 4u                           /* chunks sent and not acknowledged */
 #define SNAP_OUT_MAX 4u                          /* transfers at once */

@@ -5,15 +5,15 @@
  * says that the first one was made: whatever is replayed later, the new group is not made again.  Its rows stay where they are, and are its
  * own once the store has applied the entry.  Until then it neither speaks nor listens.
  */
-#include "split.h"
+#include "replica/split.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "log.h"
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 #include "store/system_row.h"
 
 #define LOOKS_MAX 20u                            /* groups whose parents are looked up for one question */

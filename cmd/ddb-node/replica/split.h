@@ -5,8 +5,8 @@
 #ifndef REPLICA_SPLIT_H
 #define REPLICA_SPLIT_H
 
-#include "bytes.h"
-#include "result.h"
+#include "base/bytes.h"
+#include "proto/result.h"
 
 struct node;
 struct group;

@@ -1,10 +1,10 @@
-#include "turn.h"
+#include "replica/turn.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 /* A message, or an answer, that must not leave before the log is durable up to `end`. */
 struct pending {

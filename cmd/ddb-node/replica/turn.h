@@ -6,7 +6,7 @@
 #ifndef REPLICA_TURN_H
 #define REPLICA_TURN_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct node;
 struct group;

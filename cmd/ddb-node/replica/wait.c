@@ -1,9 +1,9 @@
-#include "wait.h"
+#include "replica/wait.h"
 
 #include <stdlib.h>
 
-#include "mem.h"
-#include "replica_impl.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
 
 enum waiter_kind { WAIT_WRITE, WAIT_CHECK };     /* for its slot to be chosen; for a slot and then the lease */
 

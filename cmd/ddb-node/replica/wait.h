@@ -5,8 +5,8 @@
 #ifndef REPLICA_WAIT_H
 #define REPLICA_WAIT_H
 
-#include "bytes.h"
-#include "result.h"
+#include "base/bytes.h"
+#include "proto/result.h"
 
 #define NODE_WAITERS_MAX 65536                   /* of all groups; more are refused */
 

@@ -1,7 +1,7 @@
 #include <string.h>
 
-#include "replica_impl.h"
-#include "log.h"
+#include "base/log.h"
+#include "replica/replica_impl.h"
 
 #define HEAD_BYTES 256                           /* of a message, about, without its entries */
 

@@ -1,5 +1,5 @@
 /* Gives a group's log to an archive (ddb-archive(8)). */
-#include "service_impl.h"
+#include "service/service_impl.h"
 
 #define BYTES_MAX (4u << 20)                     /* of one answer: other requests wait meanwhile */
 

@@ -1,7 +1,7 @@
-#include "caps.h"
+#include "service/caps.h"
 
-#include "paxos.h"
-#include "service_impl.h"
+#include "proto/paxos.h"
+#include "service/service_impl.h"
 
 #define BUSY_MS 1000                             /* of its cap, saved up: all that a partition has for bursts while the node is busy */
 #define TAKEN_OVER_MS 1000                       /* the same, when another replica has become the leader */

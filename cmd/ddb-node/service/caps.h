@@ -16,10 +16,10 @@
 
 #include <sys/queue.h>
 
-#include "bucket.h"
-#include "bytes.h"
-#include "index.h"
-#include "load.h"
+#include "base/bytes.h"
+#include "data/bucket.h"
+#include "data/index.h"
+#include "service/load.h"
 
 enum caps_kind { CAPS_READ = LOAD_READ, CAPS_WRITE = LOAD_WRITE };
 

@@ -1,10 +1,10 @@
-#include "change.h"
+#include "service/change.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 #include "store/system_row.h"
 
 #define PART_BYTES_MAX (2 * (size_t)ENTRY_BYTES_MAX)     /* the last item may exceed an entry's limit; it is then moved to the next entry */

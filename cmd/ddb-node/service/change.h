@@ -15,8 +15,8 @@
 #ifndef SERVICE_CHANGE_H
 #define SERVICE_CHANGE_H
 
-#include "index.h"
-#include "service_impl.h"
+#include "data/index.h"
+#include "service/service_impl.h"
 
 struct change_part {                             /* one entry */
 	struct buf rows;                         /* ENTRY_WRITE_ROOM, then rows */

@@ -1,5 +1,5 @@
 /* Gives the changes of a table's items to those who read its stream. */
-#include "service_impl.h"
+#include "service/service_impl.h"
 
 #define BYTES_MAX (1u << 20)                     /* of one answer: other requests wait meanwhile */
 #define CHANGES_MAX 10000u

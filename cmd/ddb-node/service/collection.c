@@ -3,11 +3,11 @@
  * Nobody counts the bytes of each partition key.  A partition that is larger than the limit splits until it has one partition key alone; then
  * the size of the partition is that of the item collection.  After a split nothing is refused until the store has counted what is left.
  */
-#include "service_impl.h"
+#include "service/service_impl.h"
 
 #include <string.h>
 
-#include "key.h"
+#include "data/key.h"
 #include "store/system_row.h"
 
 /* The first or the last item of the group has the same partition key as `key`. */

@@ -1,12 +1,12 @@
 /* GetItem and writes.  Conditions see the newest proposed image; reads see what is chosen (DESIGN, D5). */
 #include <stdlib.h>
 
-#include "capacity.h"
-#include "change.h"
+#include "base/mem.h"
+#include "data/capacity.h"
 #include "expr/expr_eval.h"
-#include "index_stream.h"
 #include "item/item.h"
-#include "mem.h"
+#include "service/change.h"
+#include "service/index/index_stream.h"
 
 static const char malformed[] = "malformed request";
 

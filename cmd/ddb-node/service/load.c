@@ -1,11 +1,11 @@
-#include "load.h"
+#include "service/load.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "bucket.h"
-#include "dice.h"
-#include "mem.h"
+#include "base/dice.h"
+#include "base/mem.h"
+#include "data/bucket.h"
 
 #define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN)  /* of a request, so that a few large ones are not all that is known */
 #define WARM (LOAD_HOT / 2)                      /* per cent of the cap, from which on keys are kept: most partitions never need the memory */

@@ -12,8 +12,8 @@
 #ifndef SERVICE_LOAD_H
 #define SERVICE_LOAD_H
 
-#include "key.h"
-#include "msg.h"
+#include "data/key.h"
+#include "proto/msg.h"
 
 #define LOAD_KEYS 512
 #define LOAD_KEYS_MIN 32                         /* with fewer nothing is said about keys */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "service_impl.h"
+#include "base/mem.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 #define PARKED_MAX 4096u                         /* others are refused */

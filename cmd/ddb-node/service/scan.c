@@ -1,8 +1,8 @@
 /* Pages of items, or of rows of a local index.  They show what is chosen (DESIGN, D5 and Indexes). */
-#include "capacity.h"
+#include "data/capacity.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
-#include "service_impl.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 #define SCAN_ITEMS_MAX 100000u                   /* most rows that a page reads */

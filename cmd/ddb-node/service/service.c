@@ -1,11 +1,11 @@
-#include "service.h"
+#include "service/service.h"
 
 #include <stdlib.h>
 
-#include "catalogue.h"
-#include "index_stream.h"
-#include "mem.h"
-#include "service_impl.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "service/index/index_stream.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 void service_options_default(struct service_options *o)

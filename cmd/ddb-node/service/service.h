@@ -6,8 +6,8 @@
 #ifndef SERVICE_SERVICE_H
 #define SERVICE_SERVICE_H
 
-#include "level.h"
-#include "metrics.h"
+#include "base/metrics.h"
+#include "proto/level.h"
 #include "replica/replica.h"
 
 struct service_options {

@@ -4,14 +4,14 @@
 
 #include <sys/queue.h>
 
-#include "backfill.h"
-#include "caps.h"
-#include "index.h"
-#include "key.h"
-#include "msg.h"
-#include "service.h"
-#include "sums.h"
-#include "ttl.h"
+#include "data/index.h"
+#include "data/key.h"
+#include "data/sums.h"
+#include "proto/msg.h"
+#include "service/caps.h"
+#include "service/index/backfill.h"
+#include "service/service.h"
+#include "service/ttl.h"
 
 struct parked;                                   /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);

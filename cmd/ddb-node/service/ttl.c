@@ -3,14 +3,14 @@
  * expired once its attribute, a Number of seconds since 1970, is not in the future; an attribute of more than five years ago is
  * taken for a mistake, and the item stays.
  */
-#include "ttl.h"
+#include "service/ttl.h"
 
 #include <stdlib.h>
 
-#include "change.h"
-#include "index_stream.h"
 #include "item/item.h"
-#include "service_impl.h"
+#include "service/change.h"
+#include "service/index/index_stream.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 #define ENTRY_KEYS_MAX 25                        /* in one entry: a slice stops there */

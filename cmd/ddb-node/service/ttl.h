@@ -2,7 +2,7 @@
 #ifndef SERVICE_TTL_H
 #define SERVICE_TTL_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct node;
 struct group;

@@ -4,12 +4,12 @@
  */
 #include <stdlib.h>
 
-#include "capacity.h"
+#include "base/mem.h"
+#include "data/capacity.h"
+#include "data/ledger.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
-#include "ledger.h"
-#include "mem.h"
-#include "tx_impl.h"
+#include "service/tx_impl.h"
 
 static const char malformed[] = "malformed request";
 

@@ -2,7 +2,7 @@
 #ifndef SERVICE_TX_IMPL_H
 #define SERVICE_TX_IMPL_H
 
-#include "change.h"
+#include "service/change.h"
 
 struct tx_finishing {                            /* the commit or cancellation of a transaction in one group */
 	struct node *n;

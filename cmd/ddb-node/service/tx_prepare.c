@@ -1,12 +1,12 @@
 /* Locks the items of a transaction in one group: all of them, or none.  Each operation gets a result of its own.  Source: as tx.c. */
 #include <stdlib.h>
 
-#include "capacity.h"
-#include "index_stream.h"
+#include "base/mem.h"
+#include "data/capacity.h"
+#include "data/ledger.h"
 #include "item/item.h"
-#include "ledger.h"
-#include "mem.h"
-#include "tx_impl.h"
+#include "service/index/index_stream.h"
+#include "service/tx_impl.h"
 
 #define LOCKS_MAX 65536u                         /* in the lock table of a group */
 

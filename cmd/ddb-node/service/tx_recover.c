@@ -2,11 +2,11 @@
  * decides.  Source: as tx.c. */
 #include <string.h>
 
-#include "define.h"
+#include "data/define.h"
+#include "data/ledger.h"
 #include "item/item.h"
 #include "item/item_edit.h"
-#include "ledger.h"
-#include "tx_impl.h"
+#include "service/tx_impl.h"
 
 #define ASKS_MAX 64u                             /* transactions that a group asks about in one tick */
 

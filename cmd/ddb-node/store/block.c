@@ -1,4 +1,4 @@
-#include "block.h"
+#include "store/block.h"
 
 #include <libdeflate.h>
 

@@ -11,7 +11,7 @@
 #ifndef STORE_BLOCK_H
 #define STORE_BLOCK_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 /* A block is sealed when it has so many bytes; a large row may exceed it. */
 #define BLOCK_BYTES 4096u

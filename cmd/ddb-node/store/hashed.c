@@ -1,9 +1,9 @@
-#include "hashed.h"
+#include "store/hashed.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define PART 1024u                               /* buckets that are allocated at once */
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 struct hashed_entry {
 	struct hashed_entry *next;               /* in the same bucket */

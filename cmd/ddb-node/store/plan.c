@@ -1,4 +1,4 @@
-#include "plan.h"
+#include "store/plan.h"
 
 #include <stdbool.h>
 

@@ -1,12 +1,12 @@
-#include "resting.h"
+#include "store/resting.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 #include <uthash.h>
 
-#include "hashed.h"
-#include "mem.h"
+#include "base/mem.h"
+#include "store/hashed.h"
 
 /*
  * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the keys.  Heights come from a

@@ -8,7 +8,7 @@
 #ifndef STORE_RESTING_H
 #define STORE_RESTING_H
 
-#include "store.h"
+#include "store/store.h"
 
 struct resting;
 

@@ -1,10 +1,10 @@
-#include "store.h"
+#include "store/store.h"
 
 #include <string.h>
 
+#include "data/lock.h"
 #include "item/item.h"
-#include "lock.h"
-#include "system_row.h"
+#include "store/system_row.h"
 
 struct store_worth store_row_worth(struct bytes key, struct bytes row)
 {

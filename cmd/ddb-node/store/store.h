@@ -14,8 +14,8 @@
 #ifndef STORE_STORE_H
 #define STORE_STORE_H
 
-#include "bytes.h"
-#include "entry.h"
+#include "base/bytes.h"
+#include "proto/entry.h"
 
 #define STORE_META_BYTES_MAX 4096
 #define STORE_LOCALS_MAX 5           /* local indexes of a table: INDEX_LOCAL_MAX */

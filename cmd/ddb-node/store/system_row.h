@@ -14,7 +14,7 @@
 #ifndef STORE_SYSTEM_ROW_H
 #define STORE_SYSTEM_ROW_H
 
-#include "key.h"
+#include "data/key.h"
 
 enum system_row_kind { SYSTEM_ROW_NONE = 0, SYSTEM_ROW_INDEXES = 'i', SYSTEM_ROW_OUTBOX = 'o', SYSTEM_ROW_BACKFILL = 'f', SYSTEM_ROW_SOURCE = 'c',
 	SYSTEM_ROW_PARENT = 'p', SYSTEM_ROW_SPLIT = 's' };

@@ -4,7 +4,7 @@
  */
 #include "expr/expr_lex.h"
 #include "expr/expr_paths.h"
-#include "partiql_impl.h"
+#include "partiql/partiql_impl.h"
 
 /* The text alone makes fewer than two nodes a character.  Only IN makes more, from a parameter, and see list_add. */
 _Static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX, "a statement fits in a tree");

@@ -2,7 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "partiql_impl.h"
+#include "partiql/partiql_impl.h"
 
 #define MESSAGE_MAX 256                          /* of what a format gives: no name of the statement is in it */
 

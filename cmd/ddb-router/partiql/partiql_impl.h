@@ -2,8 +2,8 @@
 #ifndef ROUTER_PARTIQL_IMPL_H
 #define ROUTER_PARTIQL_IMPL_H
 
-#include "partiql.h"
-#include "partiql_lex.h"
+#include "partiql/partiql.h"
+#include "partiql/partiql_lex.h"
 
 #define PARTIQL_IS_TYPE "Unsupported operation: IsType"
 

@@ -1,4 +1,4 @@
-#include "partiql_lex.h"
+#include "partiql/partiql_lex.h"
 
 #include <string.h>
 

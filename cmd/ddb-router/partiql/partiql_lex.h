@@ -5,7 +5,7 @@
 #ifndef ROUTER_PARTIQL_LEX_H
 #define ROUTER_PARTIQL_LEX_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 enum partiql_token {
 	PARTIQL_T_END,

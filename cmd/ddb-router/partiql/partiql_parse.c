@@ -1,12 +1,12 @@
 /* A statement is read to its end first.  Then come its parameters, its values, the rules of expressions and the limits of programs. */
-#include "partiql_impl.h"
+#include "partiql/partiql_impl.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "expr/expr_code.h"
 #include "expr/expr_sem.h"
-#include "mem.h"
 
 /* --- what the files of the parser share --------------------------------------------------------------------------- */
 

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_prog.h"
-#include "mem.h"
-#include "partiql.h"
+#include "partiql/partiql.h"
 
 #define TOO_MANY "Too many decomposed read operations for a given query."
 #define OVERLAP "Overlapping conditions with range keys are not supported in where clause"

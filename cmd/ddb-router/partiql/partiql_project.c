@@ -1,8 +1,8 @@
 /* The columns of a SELECT: the attributes that are read for them, and the item that they make. */
 #include <stdlib.h>
 
-#include "mem.h"
-#include "partiql.h"
+#include "base/mem.h"
+#include "partiql/partiql.h"
 
 bool partiql_is_flat(const struct partiql *s)
 {

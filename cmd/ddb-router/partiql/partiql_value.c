@@ -1,8 +1,8 @@
 /* Literals.  The rules for values are those of AttributeValue; a statement is checked to its end before one of them is reported. */
 #include "expr/expr_text.h"
+#include "item/num.h"
 #include "json/djson.h"
-#include "num.h"
-#include "partiql_impl.h"
+#include "partiql/partiql_impl.h"
 
 #define NOTHING BYTES_LIT("\x04")                /* NULL, in place of a value that is wrong or missing */
 _Static_assert(ITEM_NULL == 4, "NOTHING");

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "partiql_lex.h"
+#include "partiql/partiql_lex.h"
 
 #define WORD_MAX 32
 

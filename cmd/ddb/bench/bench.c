@@ -2,14 +2,14 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "bench_dynamo.h"
-#include "bench_go.h"
-#include "bench_table.h"
-#include "client.h"
-#include "client_find.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "bench/bench_dynamo.h"
+#include "bench/bench_go.h"
+#include "bench/bench_table.h"
+#include "client/client.h"
+#include "client/client_find.h"
 #include "cmd.h"
-#include "exit.h"
-#include "log.h"
 
 #define INDEXES_MAX 20                                   /* the API's bound */
 

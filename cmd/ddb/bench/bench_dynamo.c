@@ -1,13 +1,13 @@
-#include "bench_dynamo.h"
+#include "bench/bench_dynamo.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
+#include "aws/sigv4.h"
+#include "base/clock.h"
+#include "base/mem.h"
 #include "json/json.h"
-#include "mem.h"
-#include "sigv4.h"
 
 #define DEPTH_MAX 16
 #define HEADERS_MAX 4

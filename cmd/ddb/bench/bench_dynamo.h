@@ -6,8 +6,8 @@
 #ifndef DDB_BENCH_DYNAMO_H
 #define DDB_BENCH_DYNAMO_H
 
-#include "bench_engine.h"
-#include "cred.h"
+#include "aws/cred.h"
+#include "bench/bench_engine.h"
 
 struct bench_dynamo;
 

@@ -1,4 +1,4 @@
-#include "bench_engine.h"
+#include "bench/bench_engine.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -13,9 +13,9 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "log.h"
-#include "mem.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
 
 #define READ_BYTES ((size_t)16 << 10)
 #define EVENTS_MAX 128

@@ -14,9 +14,9 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "bench_hist.h"
-#include "bench_http.h"
-#include "bench_plan.h"
+#include "bench/bench_hist.h"
+#include "bench/bench_http.h"
+#include "bench/bench_plan.h"
 
 #define BENCH_ENGINE_CONNECTIONS_MAX 4096
 #define BENCH_ENGINE_RATE_MAX 10000000

@@ -1,4 +1,4 @@
-#include "bench_go.h"
+#include "bench/bench_go.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -7,12 +7,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "bench_report.h"
-#include "clock.h"
-#include "exit.h"
-#include "log.h"
-#include "mem.h"
-#include "out.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "bench/bench_report.h"
 
 const char *const bench_go_workloads[] = { "a", "b", "c", "w", NULL };
 const char *const bench_go_keys[] = { "uniform", "zipf", NULL };

@@ -5,8 +5,8 @@
 #ifndef DDB_BENCH_GO_H
 #define DDB_BENCH_GO_H
 
-#include "bench_engine.h"
-#include "opt.h"
+#include "base/opt.h"
+#include "bench/bench_engine.h"
 
 struct bench_opts {
 	int workload, keys;                              /* enum bench_workload, enum bench_keys */

@@ -1,9 +1,9 @@
-#include "bench_http.h"
+#include "bench/bench_http.h"
 
 #include <string.h>
 #include <strings.h>
 
-#include "httpmsg.h"
+#include "http/httpmsg.h"
 
 #define CHUNK_LINE_BYTES_MAX 1024
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define BENCH_HTTP_HEAD_BYTES_MAX ((size_t)16 << 10)
 #define BENCH_HTTP_BODY_BYTES_MAX ((size_t)4 << 20)

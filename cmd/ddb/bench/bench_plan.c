@@ -1,4 +1,4 @@
-#include "bench_plan.h"
+#include "bench/bench_plan.h"
 
 #include <assert.h>
 #include <math.h>

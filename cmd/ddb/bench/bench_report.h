@@ -2,7 +2,7 @@
 #ifndef DDB_BENCH_REPORT_H
 #define DDB_BENCH_REPORT_H
 
-#include "bench_go.h"
+#include "bench/bench_go.h"
 
 void bench_report_text(const struct bench_opts *o, const struct bench_target *t, const struct bench_stats *s,
                        struct buf *out);

@@ -1,14 +1,14 @@
-#include "bench_table.h"
+#include "bench/bench_table.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "clock.h"
-#include "exit.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
 #include "json/json.h"
-#include "log.h"
-#include "mem.h"
 
 #define DEPTH_MAX 32
 #define POLL_MS 50

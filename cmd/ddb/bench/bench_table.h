@@ -2,7 +2,7 @@
 #ifndef DDB_BENCH_TABLE_H
 #define DDB_BENCH_TABLE_H
 
-#include "client.h"
+#include "client/client.h"
 
 #define BENCH_TABLE_KEY_NAME "pk"                        /* of the tables made here */
 

@@ -1,16 +1,16 @@
-#include "template.h"
+#include "template/template.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "template_fn.h"
-#include "template_parse.h"
-#include "template_resource.h"
-#include "template_sls.h"
-#include "template_table.h"
-#include "template_workbench.h"
+#include "base/mem.h"
+#include "template/template_fn.h"
+#include "template/template_parse.h"
+#include "template/template_resource.h"
+#include "template/template_sls.h"
+#include "template/template_table.h"
+#include "template/template_workbench.h"
 
 #define CDK_HASH_DIGITS 8
 

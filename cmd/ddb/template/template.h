@@ -14,7 +14,7 @@
 #ifndef DDB_TEMPLATE_H
 #define DDB_TEMPLATE_H
 
-#include "template_given.h"
+#include "template/template_given.h"
 
 #define TEMPLATE_TABLES_MAX 2500                         /* in one file; as many as an account of AWS has by default */
 

@@ -1,4 +1,4 @@
-#include "template_dotenv.h"
+#include "template/template_dotenv.h"
 
 #include <string.h>
 

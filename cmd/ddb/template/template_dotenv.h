@@ -6,7 +6,7 @@
 #ifndef DDB_TEMPLATE_DOTENV_H
 #define DDB_TEMPLATE_DOTENV_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 /* *value is a part of text, without its quotes; of several the last.  False: the name is not there. */
 bool template_dotenv_find(const char *text, const char *name, struct bytes *value);

@@ -1,4 +1,4 @@
-#include "template_fn.h"
+#include "template/template_fn.h"
 
 #include <string.h>
 #include <strings.h>

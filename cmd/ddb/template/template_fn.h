@@ -6,7 +6,7 @@
 #ifndef DDB_TEMPLATE_FN_H
 #define DDB_TEMPLATE_FN_H
 
-#include "template_given.h"
+#include "template/template_given.h"
 
 struct template_fn {
 	struct template_tree *tree;

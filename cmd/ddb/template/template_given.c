@@ -1,9 +1,9 @@
-#include "template_given.h"
+#include "template/template_given.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define SHOWN_MAX 160                                    /* bytes of a name in a message */
 

@@ -2,8 +2,8 @@
 #ifndef DDB_TEMPLATE_GIVEN_H
 #define DDB_TEMPLATE_GIVEN_H
 
-#include "opt.h"
-#include "template_node.h"
+#include "base/opt.h"
+#include "template/template_node.h"
 
 struct template_given {
 	struct opt_list parameters;                      /* NAME=VALUE, UTF-8 */

@@ -1,4 +1,4 @@
-#include "template_node.h"
+#include "template/template_node.h"
 
 #include <stdalign.h>
 #include <stdarg.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 #define BLOCK_BYTES 65536
 #define VISIT_BYTES 32                                   /* what it costs to look at a node, beside its text */

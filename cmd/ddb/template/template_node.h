@@ -10,7 +10,7 @@
 #ifndef DDB_TEMPLATE_NODE_H
 #define DDB_TEMPLATE_NODE_H
 
-#include "bytes.h"
+#include "base/bytes.h"
 
 #define TEMPLATE_BUDGET_BYTES_MAX ((size_t)128 << 20)
 #define TEMPLATE_DEPTH_MAX 128                           /* of values in values, and of references to references */

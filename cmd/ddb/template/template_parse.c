@@ -1,4 +1,4 @@
-#include "template_parse.h"
+#include "template/template_parse.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -6,9 +6,9 @@
 #include <uthash.h>
 #include <yaml.h>
 
+#include "base/mem.h"
 #include "input/input_decode.h"
 #include "json/json.h"
-#include "mem.h"
 
 #define DIRECTIVES_MAX 64                                /* libyaml compares each %TAG with all before it */
 

@@ -8,7 +8,7 @@
 #ifndef DDB_TEMPLATE_PARSE_H
 #define DDB_TEMPLATE_PARSE_H
 
-#include "template_node.h"
+#include "template/template_node.h"
 
 /* text is UTF-8; file names it in messages, and is borrowed by the nodes.  NULL after an error in t. */
 const struct template_node *template_parse(struct template_tree *t, const char *file, struct bytes text);

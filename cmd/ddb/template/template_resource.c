@@ -1,4 +1,4 @@
-#include "template_resource.h"
+#include "template/template_resource.h"
 
 #include <string.h>
 

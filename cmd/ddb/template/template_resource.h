@@ -6,7 +6,7 @@
 #ifndef DDB_TEMPLATE_RESOURCE_H
 #define DDB_TEMPLATE_RESOURCE_H
 
-#include "template.h"
+#include "template/template.h"
 
 bool template_resource_is_table(const struct template_node *type);
 

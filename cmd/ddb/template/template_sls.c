@@ -1,12 +1,12 @@
-#include "template_sls.h"
+#include "template/template_sls.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "mem.h"
-#include "template_dotenv.h"
-#include "template_parse.h"
+#include "base/mem.h"
+#include "template/template_dotenv.h"
+#include "template/template_parse.h"
 
 #define STAGE "dev"                                      /* the framework's default */
 

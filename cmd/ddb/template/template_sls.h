@@ -7,7 +7,7 @@
 #ifndef DDB_TEMPLATE_SLS_H
 #define DDB_TEMPLATE_SLS_H
 
-#include "template_given.h"
+#include "template/template_given.h"
 
 #define TEMPLATE_SLS_FILES_MAX 256
 

@@ -1,10 +1,10 @@
-#include "template_table.h"
+#include "template/template_table.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "mem.h"
+#include "base/mem.h"
 
 enum type { TEXT, NUMBER, FLAG, MAP, LIST };
 

@@ -7,7 +7,7 @@
 #define DDB_TEMPLATE_TABLE_H
 
 #include "json/json.h"
-#include "template.h"
+#include "template/template.h"
 
 /*
  * Fill out->schema, and add to its problems and notes.

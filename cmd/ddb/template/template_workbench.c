@@ -1,6 +1,6 @@
-#include "template_workbench.h"
+#include "template/template_workbench.h"
 
-#include "template_table.h"
+#include "template/template_table.h"
 
 #define ATTRIBUTES_MAX 256                               /* in the keys of a table and of its indexes */
 

@@ -1,0 +1,253 @@
+/* What the agent answers about backups, restores, and the times to which tables can be restored. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/agent_impl.h"
+#include "base/exit.h"
+#include "base/mem.h"
+#include "format/backup.h"
+#include "format/define.h"
+#include "format/object.h"
+
+/* --- tables that are archived all the time ------------------------------------------------------------------------ */
+
+void agent_forget_tables(struct agent *g)
+{
+	struct agent_table *k, *next;
+
+	HASH_ITER(hh, g->tables, k, next) {
+		HASH_DEL(g->tables, k);
+		free(k);
+	}
+}
+
+void agent_know_table(struct agent *g, uint64_t table, struct bytes name)
+{
+	struct agent_table *k = mem_new(sizeof *k + name.n + 1);
+
+	k->table = table;
+	memcpy(k->name, name.p, name.n);
+	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
+}
+
+/* By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier table may have had. */
+static int find_table(struct agent *g, struct bytes name, uint64_t id, struct past *out)
+{
+	struct agent_table *k;
+	char *text;
+	int code;
+
+	if (id > 0)
+		return past_table(&g->a, id, out);
+	HASH_FIND(hh, g->tables, name.p, name.n, k);
+	if (k != NULL)
+		return past_table(&g->a, k->table, out);
+	text = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
+	code = past_find(&g->a, text, out);
+	free(text);
+	return code;
+}
+
+static int try_writing(struct archive *a)
+{
+	char id[RECORD_ID_MAX], *name;
+	enum repo_result r;
+	int code;
+
+	record_id(id);
+	name = mem_fmt("probe/%s", id);
+	r = repo_put(a->repo, name, BYTES_LIT("probe"));
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	if (code == 0)
+		repo_delete(a->repo, name);
+	free(name);
+	return code;
+}
+
+void agent_window(const struct asker *q, const struct msg_admin *m)
+{
+	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, first = object_bytes(body, "First");
+	struct agent *g = q->g;
+	struct past p;
+	uint64_t begins;
+	int code = bytes_is(first, "probe") ? try_writing(&g->a) : 0;
+
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	if (bytes_is(first, "push") && table_name_ok(m->name)) {
+		char *name = mem_copy(m->name.p, m->name.n);
+
+		job_enqueue(g->jobs, JOB_PUSH, m->name, (const char *const[]){ "push", "--", name, NULL });
+		free(name);
+	}
+	item_build_reset(&g->build);
+	item_build_item(&g->build);
+	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && past_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
+		object_put_u64(&g->build, "Earliest", begins);
+		object_put_u64(&g->build, "Latest", p.reach);
+	}
+	item_build_close(&g->build);
+	agent_answer_built(q);
+	past_fini(&p);
+}
+
+/* --- backups ------------------------------------------------------------------------------------------------------ */
+
+static void create(const struct asker *q, struct bytes body)
+{
+	struct bytes definition = object_bytes(body, "Definition"), name = object_bytes(body, "BackupName");
+	bool last = bytes_is(object_bytes(body, "Type"), "SYSTEM");
+	char id[RECORD_ID_MAX];
+	int code;
+
+	if (!item_check(definition) || name.n == 0) {
+		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"), BYTES_NONE, false);
+		return;
+	}
+	if (!agent_has_room(q, last ? JOB_LAST_BACKUP : JOB_BACKUP))
+		return;
+	code = backup_ask(&q->g->a, name, definition, last ? "SYSTEM" : "USER", id);
+	if (code == 0)
+		code = backup_get(&q->g->a, id, false, &q->g->build);
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	agent_answer_built(q);
+	agent_start(q->g, last ? JOB_LAST_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
+}
+
+/* Builds the backup with this ARN.  False: it is refused. */
+static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
+{
+	struct agent *g = q->g;
+	char id[RECORD_ID_MAX];
+	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build) : DDB_EXIT_NEGATIVE;
+
+	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn))
+		return true;
+	if (code == 0 || code == DDB_EXIT_NEGATIVE)
+		agent_refuse(q, RESULT_NO_BACKUP, "Backup not found", arn);
+	else
+		agent_fail(q, code);
+	return false;
+}
+
+static void delete(const struct asker *q, struct bytes arn)
+{
+	char id[RECORD_ID_MAX];
+	int code;
+
+	if (!find_backup(q, arn, true))
+		return;
+	code = backup_delete(&q->g->a, agent_id_of(arn, BACKUP_KIND, id));
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	job_cancel(q->g->jobs, (const char *const[]){ BACKUP_KIND, "--record", id, NULL });
+	agent_answer_built(q);
+}
+
+static bool is_wanted(struct agent *g, const char *id, void *arg)
+{
+	struct bytes wanted = *(struct bytes *)arg, table = object_bytes(wanted, "TableName"), type = object_bytes(wanted, "Type"), is;
+	uint64_t until = object_u64(wanted, "Until"), created;
+
+	if (backup_get(&g->a, id, false, &g->build) != 0)
+		return false;
+	is = item_build_view(&g->build);
+	created = object_u64(is, "Created");
+	return (table.n == 0 || bytes_eq(object_bytes(is, "TableName"), table)) &&
+	       (type.n == 0 || bytes_is(type, "ALL") || bytes_eq(object_bytes(is, "Type"), type)) &&
+	       created >= object_u64(wanted, "From") && (until == 0 || created < until);
+}
+
+void agent_backup(const struct asker *q, const struct msg_admin *m)
+{
+	struct bytes wanted = item_check(m->body) ? m->body : ITEM_EMPTY;
+
+	if (bytes_is(m->verb, "backup-create"))
+		create(q, wanted);
+	else if (bytes_is(m->verb, "backup-delete"))
+		delete(q, m->name);
+	else if (bytes_is(m->verb, "backup-pending"))
+		agent_answer(q, job_works_on(q->g->jobs, JOB_BACKUP, m->name) ? RESULT_BACKUP_IN_USE : RESULT_OK, BYTES_NONE, BYTES_NONE, false);
+	else if (bytes_is(m->verb, "backup-list"))
+		agent_list(q, &(struct agent_list){ .kind = BACKUP_KIND, .after = m->name, .limit = m->limit, .get = is_wanted, .arg = &wanted });
+	else if (find_backup(q, m->name, false))
+		agent_answer_built(q);
+}
+
+/* --- restores ----------------------------------------------------------------------------------------------------- */
+
+/* The next look at autoadmin's list of restores starts a job that fills the table. */
+static void created(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table)
+{
+	(void)id, (void)table;
+	agent_answer(q, m->result == RESULT_IN_USE ? RESULT_TABLE_EXISTS : (enum result)m->result, m->text, m->body, false);
+}
+
+/* Where a restore takes the table from: a backup, or a table as of some time.  False: it is refused. */
+static bool find_source(const struct asker *q, struct bytes body, struct past *p, uint64_t *time)
+{
+	struct bytes backup = object_bytes(body, "Backup"), is;
+	struct agent *g = q->g;
+	uint64_t begins;
+	int code;
+
+	if (backup.n > 0) {
+		if (!find_backup(q, backup, false))
+			return false;
+		is = item_build_view(&g->build);
+		*time = object_u64(is, "Time");
+		if (backup_why_lost(is).n > 0) {
+			agent_refuse(q, RESULT_NO_BACKUP, "The backup cannot be restored", backup_why_lost(is));
+			return false;
+		}
+		if (*time == 0) {
+			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
+			return false;
+		}
+		code = past_table(&g->a, object_u64(is, "Table"), p);
+	} else {
+		*time = object_u64(body, "Time");
+		code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
+	}
+	if (code == DDB_EXIT_NEGATIVE)
+		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME, BYTES_LIT("The table's definition in the archive is damaged, "
+			"missing or not written yet. If the table is still there, ddb-archive push TABLE writes it"), BYTES_NONE, false);
+	else if (code != 0)
+		agent_fail(q, code);
+	if (code != 0)
+		return false;
+	if (backup.n > 0)
+		return true;                             /* what it needs is kept, however old it is */
+	if (*time == 0)
+		*time = p->reach;
+	if (past_begins(&g->a, p, &begins) != 0 || *time < begins || *time > p->reach) {
+		agent_answer(q, RESULT_RESTORE_TIME, BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE, false);
+		return false;
+	}
+	return true;
+}
+
+void agent_restore(const struct asker *q, const struct msg_admin *m)
+{
+	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, definition = object_bytes(body, "Definition");
+	struct past p = { .groups = 0 };
+	struct agent *g = q->g;
+	uint64_t time;
+
+	if (!item_check(definition)) {
+		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"), BYTES_NONE, false);
+		return;
+	}
+	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
+		define_restore(&g->build, definition, &(struct define_source){ &p.table, object_bytes(body, "Backup"), time, NULL });
+		agent_create(q, JOB_RESTORE, item_build_view(&g->build), created, "");
+	}
+	past_fini(&p);
+}

@@ -1,0 +1,456 @@
+#include "export/export.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/when.h"
+#include "export/export_changes.h"
+#include "export/export_file.h"
+#include "export/export_ion.h"
+#include "expr/expr_eval.h"
+#include "format/inventory.h"
+#include "format/object.h"
+#include "json/item_json.h"
+#include "pitr/past.h"
+#include "push/push.h"
+
+struct export {
+	struct record *r;
+	struct bucket bucket;
+	struct past past;
+	char *root, *dir;                        /* PREFIX/AWSDynamoDB, and that of this export in it */
+	const char *id;
+	bool ion, changes, old_images;
+	uint64_t from, time;                     /* from: of an incremental export */
+	uint64_t version;                        /* of the definition whose partitions are the steps */
+	struct export_file file;
+	struct item_build build;
+	struct bytes key, filter, projection;    /* programs of expr_eval.h; empty: none */
+	struct buf projected;
+	uint64_t items, bytes, ended;
+	struct buf files;                        /* manifest-files.json */
+};
+
+static bool asks(const struct export *e, const char *name, const char *value)
+{
+	return bytes_is(object_bytes(e->r->asked, name), value);
+}
+
+/* --- when --------------------------------------------------------------------------------------------------------- */
+
+static int take_times(void *arg, struct bytes head)
+{
+	struct export *e = arg;
+
+	if (e->time == 0) {
+		e->from = object_u64(head, "From");
+		e->time = object_u64(head, "Time");
+		e->version = object_u64(head, "Version");
+	}
+	return 0;
+}
+
+/* The first step fixes the times and the partitions, so that a process that goes on exports the same. */
+static int fix_times(struct export *e, const char *table)
+{
+	struct item_build b;
+	int code;
+
+	if (e->r->steps > 0) {
+		code = record_steps(e->r, take_times, e);
+		return code == 0 ? past_version(e->r->a, e->version, &e->past) : code;
+	}
+	e->from = object_u64(e->r->asked, "From");
+	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
+	if (e->time == 0)
+		e->time = e->past.reach;
+	if (e->time > e->past.reach || e->from > e->time)
+		return record_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "table %s: the archive does not reach the time that is asked for",
+			table);
+	item_build_init(&b);
+	item_build_item(&b);
+	object_put_u64(&b, "From", e->from);
+	object_put_u64(&b, "Time", e->time);
+	object_put_u64(&b, "Version", e->past.table.version);
+	item_build_close(&b);
+	code = record_step(e->r, &b);
+	item_build_fini(&b);
+	return code;
+}
+
+/* --- data --------------------------------------------------------------------------------------------------------- */
+
+/* "Item":{..} in the file's format. */
+static void put_item(struct export *e, const char *name, struct bytes item)
+{
+	struct buf *b = &e->file.text;
+
+	buf_fmt(b, e->ion ? "%s:" : "\"%s\":", name);
+	if (e->ion)
+		export_ion_item(b, item);
+	else
+		item_json_item(&(struct json_write){ .b = b }, item, true);
+}
+
+static int end_line(struct export *e, uint64_t bytes)
+{
+	buf_str(&e->file.text, "}\n");
+	e->bytes += bytes;
+	if (++e->items % 1000 == 0)
+		log_progress("%" PRIu64 " items", e->items);
+	return export_file_line(&e->file);
+}
+
+/* Items that another key condition leaves out are not billed; those that a filter leaves out are read. */
+static bool is_wanted(struct export *e, struct bytes item)
+{
+	if (e->key.n > 0 && expr_eval_condition(e->key, item) != EXPR_TRUE)
+		return false;
+	if (e->filter.n == 0 || expr_eval_condition(e->filter, item) == EXPR_TRUE)
+		return true;
+	e->bytes += item_size(item);
+	return false;
+}
+
+/* Valid until the next call. */
+static struct bytes project(struct export *e, struct bytes item)
+{
+	if (e->projection.n == 0)
+		return item;
+	buf_clear(&e->projected);
+	return expr_eval_projection(e->projection, item, &e->projected) == EXPR_TRUE ? buf_view(&e->projected) : ITEM_EMPTY;
+}
+
+static int add_item(void *arg, struct bytes item)
+{
+	struct export *e = arg;
+
+	if (!is_wanted(e, item))
+		return 0;
+	buf_str(&e->file.text, e->ion ? "$ion_1_0 {" : "{");
+	put_item(e, "Item", project(e, item));
+	return end_line(e, item_size(item));
+}
+
+static int add_change(void *arg, const struct export_change *c)
+{
+	struct export *e = arg;
+	const struct key_schema *key = &e->past.table.key;
+	struct bytes some = c->new.n > 0 ? c->new : c->old;
+	struct item_build *b = &e->build;
+	struct buf *text = &e->file.text;
+	struct value v;
+
+	if (!is_wanted(e, some))
+		return 0;
+	buf_str(text, e->ion ? "$ion_1_0 {Record:{" : "{");
+	item_build_reset(b);
+	item_build_item(b);
+	object_put_u64(b, "WriteTimestampMicros", c->time);
+	item_build_close(b);
+	put_item(e, "Metadata", item_build_view(b));
+	item_build_reset(b);
+	item_build_item(b);
+	for (size_t i = 0; i < key->n; i++)
+		if (item_get(some, key->part[i].name, &v))
+			item_build_name(b, key->part[i].name), item_build_raw(b, v.raw);
+	item_build_close(b);
+	buf_u8(text, ',');
+	put_item(e, "Keys", item_build_view(b));
+	if (c->old.n > 0 && e->old_images)
+		buf_u8(text, ','), put_item(e, "OldImage", project(e, c->old));
+	if (c->new.n > 0)
+		buf_u8(text, ','), put_item(e, "NewImage", project(e, c->new));
+	if (e->ion)
+		buf_u8(text, '}');
+	return end_line(e, item_size(some));
+}
+
+/* A partition is a step. */
+static int export_part(struct export *e, size_t i)
+{
+	uint64_t group = e->past.group[i];
+	char *stem = mem_fmt("%s/data/%s-%" PRIx64, e->changes ? e->root : e->dir, e->id, group);
+	struct item_build b;
+	int code;
+
+	fault_hit("export.part");
+	e->items = e->bytes = 0;
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Files")), item_build_open(&b, ITEM_L);
+	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
+	if (code == 0)
+		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e) :
+			past_items(e->r->a, &e->past, i, e->time, add_item, e);
+	if (code == 0)
+		code = export_file_end(&e->file);
+	export_file_fini(&e->file);
+	item_build_close(&b);
+	object_put_u64(&b, "Group", group);
+	object_put_u64(&b, "Items", e->items);
+	object_put_u64(&b, "Bytes", e->bytes);
+	object_put_u64(&b, "Ended", clock_wall_us() / 1000);
+	item_build_close(&b);
+	if (code == 0)
+		code = record_step(e->r, &b);
+	item_build_fini(&b);
+	free(stem);
+	return code;
+}
+
+/* --- manifests ---------------------------------------------------------------------------------------------------- */
+
+static void add_file(struct buf *out, struct bytes file)
+{
+	struct bytes md5 = object_bytes(file, "Md5");
+	struct json_write w = { .b = out };
+	struct buf hex = { 0 };
+
+	buf_hex(&hex, md5);
+	json_write_object(&w);
+	json_write_name(&w, "itemCount"), json_write_u64(&w, object_u64(file, "Items"));
+	json_write_name(&w, "md5Checksum"), json_write_base64(&w, md5);
+	json_write_name(&w, "etag"), json_write_string(&w, buf_view(&hex));
+	json_write_name(&w, "dataFileS3Key"), json_write_string(&w, object_bytes(file, "Key"));
+	json_write_object_end(&w);
+	buf_u8(out, '\n');
+	buf_fini(&hex);
+}
+
+static int add_step(void *arg, struct bytes head)
+{
+	struct export *e = arg;
+	struct item_iter it;
+	struct value v, file;
+
+	if (!item_get(head, BYTES_LIT("Files"), &v))
+		return 0;
+	for (it = item_iter(v.body); item_next_value(&it, &file);)
+		add_file(&e->files, file.body);
+	e->items += object_u64(head, "Items");
+	e->bytes += object_u64(head, "Bytes");
+	if (object_u64(head, "Ended") > e->ended)
+		e->ended = object_u64(head, "Ended");
+	return 0;
+}
+
+/* 2020-11-04T07:28:34.028Z */
+static void put_time(struct json_write *w, const char *name, uint64_t us)
+{
+	struct buf text = { 0 };
+
+	when_print(&text, us);
+	text.n -= 4;                                     /* microseconds, and the Z */
+	buf_u8(&text, 'Z');
+	json_write_name(w, name), json_write_string(w, buf_view(&text));
+	buf_fini(&text);
+}
+
+static void put_string(struct json_write *w, const char *name, struct bytes s)
+{
+	json_write_name(w, name);
+	if (s.n > 0)
+		json_write_string(w, s);
+	else
+		json_write_null(w);
+}
+
+static void summarize(const struct export *e, const char *files, struct buf *out)
+{
+	struct json_write w = { .b = out };
+	struct bytes asked = e->r->asked;
+
+	json_write_object(&w);
+	json_write_name(&w, "version"), json_write_str(&w, e->changes ? "2023-08-01" : "2020-06-30");
+	put_string(&w, "exportArn", object_bytes(asked, "ExportArn"));
+	put_time(&w, "startTime", object_u64(asked, "Started") * 1000);
+	put_time(&w, "endTime", e->ended * 1000);
+	put_string(&w, "tableArn", e->past.table.arn);
+	put_string(&w, "tableId", object_bytes(e->past.table.definition, "TableId"));
+	if (e->changes) {
+		put_time(&w, "exportFromTime", e->from);
+		put_time(&w, "exportToTime", e->time);
+	} else {
+		put_time(&w, "exportTime", e->time);
+	}
+	put_string(&w, "s3Bucket", object_bytes(asked, "Bucket"));
+	put_string(&w, "s3Prefix", object_bytes(asked, "Prefix"));
+	put_string(&w, "s3SseAlgorithm", object_bytes(asked, "SseAlgorithm"));
+	put_string(&w, "s3SseKmsKeyId", object_bytes(asked, "SseKey"));
+	put_string(&w, "manifestFilesS3Key", bytes_str(files));
+	json_write_name(&w, "billedSizeBytes"), json_write_u64(&w, e->bytes);
+	json_write_name(&w, "itemCount"), json_write_u64(&w, e->items);
+	json_write_name(&w, "outputFormat"), json_write_str(&w, e->ion ? "ION" : "DYNAMODB_JSON");
+	if (e->changes)
+		json_write_name(&w, "outputView"), json_write_str(&w, e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
+	json_write_name(&w, "exportType"), json_write_str(&w, e->changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
+	json_write_object_end(&w);
+	buf_u8(out, '\n');
+}
+
+static int put_file(struct export *e, const char *stem, const char *suffix, struct bytes data)
+{
+	char *name = mem_fmt("%s/%s.%s", e->dir, stem, suffix);
+	int code = export_file_put(e->r, e->bucket.repo, name, data);
+
+	free(name);
+	return code;
+}
+
+/* The file, and its MD5 in base64 under two names: the one that the service writes, and the one in its guide. */
+static int put_manifest(struct export *e, const char *stem, struct bytes text)
+{
+	static const char *const suffixes[] = { "md5", "checksum" };
+	struct buf sum = { 0 };
+	struct json_write w = { .b = &sum };
+	uint8_t md5[16];
+	int code = put_file(e, stem, "json", text);
+
+	export_file_md5(text, md5);
+	json_write_base64(&w, (struct bytes){ md5, sizeof md5 });
+	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes && code == 0; i++)
+		code = put_file(e, stem, suffixes[i], (struct bytes){ sum.p + 1, sum.n - 2 });
+	buf_fini(&sum);
+	return code;
+}
+
+static int put_manifests(struct export *e)
+{
+	char *files = mem_fmt("%s/manifest-files.json", e->dir);
+	struct buf summary = { 0 };
+	int code;
+
+	e->items = e->bytes = 0;
+	code = record_steps(e->r, add_step, e);
+	if (code == 0)
+		code = put_manifest(e, "manifest-files", buf_view(&e->files));
+	if (code == 0) {
+		summarize(e, files, &summary);
+		code = put_manifest(e, "manifest-summary", buf_view(&summary));
+	}
+	buf_fini(&summary);
+	free(files);
+	return code;
+}
+
+/* --- all of it ---------------------------------------------------------------------------------------------------- */
+
+static int open_bucket(struct export *e, const struct archive_options *o)
+{
+	struct bytes prefix = object_bytes(e->r->asked, "Prefix");
+	char *started;
+	int code;
+
+	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
+		prefix.n--;
+	e->root = mem_fmt("%.*s%sAWSDynamoDB", (int)prefix.n, (const char *)prefix.p, prefix.n > 0 ? "/" : "");
+	e->dir = mem_fmt("%s/%s", e->root, e->id);
+	started = mem_fmt("%s/_started", e->dir);
+	code = bucket_open(e->r, o, started, true, &e->bucket);
+	if (code == 0)
+		code = export_file_put(e->r, e->bucket.repo, started, BYTES_NONE);
+	free(started);
+	return code;
+}
+
+static bool read_filter(struct export *e)
+{
+	e->key = object_bytes(e->r->asked, "KeyCondition");
+	e->filter = object_bytes(e->r->asked, "Filter");
+	e->projection = object_bytes(e->r->asked, "Projection");
+	return (e->key.n == 0 || expr_check(e->key, EXPR_KIND_CONDITION)) && (e->filter.n == 0 || expr_check(e->filter, EXPR_KIND_CONDITION)) &&
+	       (e->projection.n == 0 || expr_check(e->projection, EXPR_KIND_PROJECTION));
+}
+
+struct source {
+	struct bytes uuid;                       /* the TableId that was asked for */
+	uint64_t table;
+};
+
+static int take_source(void *arg, struct inventory *i)
+{
+	struct source *s = arg;
+
+	if (i->definition.n > 0 && bytes_eq(object_bytes(i->definition, "TableId"), s->uuid))
+		s->table = i->table;
+	return 0;
+}
+
+/* While the export waited for its turn, its table may have been dropped, and another one may have got the name. */
+static int find_source(struct export *e, char *table, uint64_t *reach)
+{
+	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
+	int code = past_find(e->r->a, table, &e->past);
+
+	if (code != 0 || s.uuid.n == 0 || bytes_eq(object_bytes(e->past.table.definition, "TableId"), s.uuid))
+		return code;
+	past_fini(&e->past);
+	e->past = (struct past){ .groups = 0 };
+	*reach = 0;
+	code = inventory_each(e->r->a, &table, 1, take_source, &s);
+	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : past_table(e->r->a, s.table, &e->past);
+}
+
+static int run(struct export *e, const struct archive_options *o, char *table)
+{
+	uint64_t reach = e->r->steps == 0 ? push_now(e->r->a, table) : 0;
+	int code = find_source(e, table, &reach);
+
+	if (code == DDB_EXIT_NEGATIVE)
+		return record_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name", table);
+	if (reach > 0)
+		e->past.reach = reach;
+	if (code == 0 && !read_filter(e))
+		code = record_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter", "table %s: the filter is of another version of ddb", table);
+	if (code == 0)
+		code = fix_times(e, table);
+	if (code == 0)
+		code = open_bucket(e, o);
+	for (size_t i = e->r->steps - 1; i < e->past.groups && code == 0; i++)
+		code = export_part(e, i);
+	log_progress("%s", "");
+	return code == 0 ? put_manifests(e) : code;
+}
+
+int export_run(struct record *r, const struct archive_options *o)
+{
+	struct bytes name = object_bytes(r->asked, "TableName");
+	struct export e = { .r = r, .id = strrchr(r->dir, '/') + 1 };
+	char *table = mem_copy(name.p, name.n), *manifest;
+	struct item_build end;
+	int code;
+
+	e.ion = asks(&e, "Format", "ION");
+	e.changes = asks(&e, "Type", "INCREMENTAL_EXPORT");
+	e.old_images = !asks(&e, "View", "NEW_IMAGE");
+	item_build_init(&e.build);
+	code = run(&e, o, table);
+	item_build_init(&end);
+	item_build_item(&end);
+	if (code == 0) {
+		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
+		object_put_u64(&end, e.changes ? "To" : "Time", e.time);
+		object_put_u64(&end, "Items", e.items);
+		object_put_u64(&end, "Bytes", e.bytes);
+		item_build_name(&end, BYTES_LIT("Manifest")), item_build_s(&end, bytes_str(manifest));
+		free(manifest);
+	}
+	code = record_done(r, code, &end);
+	item_build_fini(&end);
+	item_build_fini(&e.build);
+	bucket_close(&e.bucket);
+	past_fini(&e.past);
+	buf_fini(&e.files);
+	buf_fini(&e.projected);
+	free(e.root);
+	free(e.dir);
+	free(table);
+	return code;
+}

@@ -1,0 +1,210 @@
+#include "export/export_changes.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+
+#define PARTS 256                                /* with 24 GB of changes a part has 100 MB */
+#define PART_BYTES ((size_t)128 << 10)           /* of a part in memory, before it goes to its file */
+#define PART_BYTES_MAX ((size_t)4 << 30)
+
+struct part {
+	struct buf rest;                         /* what is not in the file */
+	int fd;                                  /* -1: there is none yet */
+	size_t bytes;                            /* in the file */
+};
+
+struct changes {
+	const struct past *p;
+	struct key_hasher *hasher;
+	struct newest *changed;                  /* when each was last written */
+	struct buf key;
+	const char *dir;                         /* for temporary files, which have no name */
+	bool later;                              /* the items that come now are as of the later time */
+	struct part part[PARTS];
+};
+
+struct version {
+	struct bytes key, item;
+	uint64_t time;
+	bool later;
+};
+
+/* The hash in a key is not enough: all items with the same partition key have the same one. */
+static struct part *part_of(struct changes *c, struct bytes key)
+{
+	uint64_t h = bytes_fnv(BYTES_FNV, key);
+
+	return &c->part[(h ^ h >> 32) % PARTS];
+}
+
+static int spill(struct changes *c, struct part *p)
+{
+	char *name;
+	int code;
+
+	if (p->fd < 0) {
+		name = mem_fmt("%s/changes.XXXXXX", c->dir);
+		p->fd = mkostemp(name, O_CLOEXEC);
+		if (p->fd < 0)
+			log_err("%s: %m", name);
+		else
+			unlink(name);
+		free(name);
+	}
+	code = p->fd >= 0 ? out_to(p->fd, "a temporary file", buf_view(&p->rest)) : DDB_EXIT_IO;
+	p->bytes += p->rest.n;
+	buf_clear(&p->rest);
+	return code;
+}
+
+static int add_item(void *arg, struct bytes item)
+{
+	struct changes *c = arg;
+	struct part *p;
+	uint64_t time;
+	size_t wrong;
+
+	buf_clear(&c->key);
+	if (key_of_item(&c->key, c->hasher, &c->p->table.key, item, &wrong) != KEY_OK) {
+		log_err("an item of the archive has no key of its table");
+		return DDB_EXIT_NEGATIVE;
+	}
+	time = newest_of(c->changed, buf_view(&c->key));
+	if (time == 0)
+		return 0;
+	p = part_of(c, buf_view(&c->key));
+	buf_u8(&p->rest, c->later);
+	buf_u64(&p->rest, time);
+	buf_lenbytes(&p->rest, buf_view(&c->key));
+	buf_lenbytes(&p->rest, item);
+	return p->rest.n >= PART_BYTES ? spill(c, p) : 0;
+}
+
+/* The file in front of what is in memory. */
+static int load(struct part *p, struct buf *all)
+{
+	size_t left = p->bytes;
+	uint8_t *room;
+
+	buf_init(all, PART_BYTES_MAX);
+	room = buf_room(all, p->bytes + p->rest.n);
+	if (room == NULL) {
+		log_err("too many changes: export a shorter time");
+		return DDB_EXIT_NEGATIVE;
+	}
+	while (left > 0) {
+		ssize_t n = pread(p->fd, room + p->bytes - left, left, (off_t)(p->bytes - left));
+
+		if (n <= 0) {
+			log_err("a temporary file: %m");
+			return DDB_EXIT_IO;
+		}
+		left -= (size_t)n;
+	}
+	all->n = p->bytes;
+	buf_bytes(all, buf_view(&p->rest));
+	return 0;
+}
+
+static int version_cmp(const void *a, const void *b)
+{
+	const struct version *x = a, *y = b;
+	int order = bytes_cmp(x->key, y->key);
+
+	return order != 0 ? order : x->later - y->later;
+}
+
+static size_t read_versions(struct bytes all, struct version **out)
+{
+	struct cur c = cur_of(all);
+	size_t n = 0, cap = 0;
+
+	for (*out = NULL; !c.bad && !cur_done(&c); n++) {
+		if (n == cap) {
+			cap = cap > 0 ? 2 * cap : 256;
+			*out = mem_resize(*out, cap * sizeof **out);
+		}
+		(*out)[n].later = cur_u8(&c) != 0;
+		(*out)[n].time = cur_u64(&c);
+		(*out)[n].key = cur_lenbytes(&c);
+		(*out)[n].item = cur_lenbytes(&c);
+	}
+	if (n > 0)
+		qsort(*out, n, sizeof **out, version_cmp);
+	return n;
+}
+
+/* Sorted versions: one or two of each key. */
+static int compare(const struct version *v, size_t n, int (*each)(void *arg, const struct export_change *change), void *arg)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < n && code == 0; i++) {
+		struct export_change change = { .time = v[i].time };
+
+		if (!v[i].later)
+			change.old = v[i].item;
+		if (!v[i].later && i + 1 < n && bytes_eq(v[i].key, v[i + 1].key))
+			i++;
+		if (v[i].later)
+			change.new = v[i].item;
+		if (!bytes_eq(change.old, change.new))
+			code = each(arg, &change);
+	}
+	return code;
+}
+
+static int compare_all(struct changes *c, int (*each)(void *arg, const struct export_change *change), void *arg)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < PARTS && code == 0; i++) {
+		struct buf all = { 0 };
+		struct version *v = NULL;
+		size_t n = 0;
+
+		code = load(&c->part[i], &all);
+		if (code == 0)
+			n = read_versions(buf_view(&all), &v);
+		if (code == 0)
+			code = compare(v, n, each, arg);
+		free(v);
+		buf_fini(&all);
+	}
+	return code;
+}
+
+int export_changes_read(struct archive *a, const struct past *p, size_t group, uint64_t from, uint64_t until,
+	int (*each)(void *arg, const struct export_change *change), void *arg)
+{
+	struct changes *c = mem_new(sizeof *c);
+	int code;
+
+	*c = (struct changes){ .p = p, .hasher = key_hasher_new(), .changed = newest_new(), .dir = a->home };
+	for (size_t i = 0; i < PARTS; i++)
+		c->part[i].fd = -1;
+	code = past_changed(a, p, group, from, until, c->changed);
+	if (code == 0)
+		code = past_items(a, p, group, from, add_item, c);
+	c->later = true;
+	if (code == 0)
+		code = past_items(a, p, group, until, add_item, c);
+	if (code == 0)
+		code = compare_all(c, each, arg);
+	for (size_t i = 0; i < PARTS; i++) {
+		buf_fini(&c->part[i].rest);
+		if (c->part[i].fd >= 0)
+			close(c->part[i].fd);
+	}
+	newest_free(c->changed);
+	key_hasher_free(c->hasher);
+	buf_fini(&c->key);
+	free(c);
+	return code;
+}

@@ -1,0 +1,112 @@
+#include "export/export_file.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <libdeflate.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "format/object.h"
+
+#define TEXT_BYTES (24u << 20)                   /* a file is full then; one line more is at most 3 MB */
+#define LEVEL 6
+
+void export_file_md5(struct bytes data, uint8_t out[16])
+{
+	uint8_t sum[EVP_MAX_MD_SIZE];
+	unsigned n = 0;
+	int ok = EVP_Digest(data.p, data.n, sum, &n, EVP_md5(), NULL);
+
+	assert(ok == 1 && n == 16);
+	memcpy(out, sum, 16);
+}
+
+int export_file_put(struct record *r, struct repo *bucket, const char *name, struct bytes data)
+{
+	enum repo_result result = repo_put(bucket, name, data);
+
+	return result == REPO_OK ? 0 : bucket_failed(r, bucket, result);
+}
+
+struct leftover {
+	struct repo *bucket;
+	enum repo_result result;
+};
+
+static bool delete(void *arg, const char *name, uint64_t bytes)
+{
+	struct leftover *l = arg;
+
+	(void)bytes;
+	l->result = repo_delete(l->bucket, name);
+	return l->result == REPO_OK;
+}
+
+int export_file_begin(struct export_file *f, struct record *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list)
+{
+	struct leftover l = { bucket, REPO_OK };
+	enum repo_result result;
+
+	*f = (struct export_file){ .record = r, .bucket = bucket, .list = list, .stem = mem_fmt("%s-", stem),
+		.suffix = ion ? "ion.gz" : "json.gz" };
+	result = repo_list(bucket, f->stem, NULL, delete, &l);
+	if (result == REPO_OK)
+		result = l.result;
+	return result == REPO_OK ? 0 : bucket_failed(r, bucket, result);
+}
+
+static void zip(struct bytes text, struct buf *out)
+{
+	struct libdeflate_compressor *c = libdeflate_alloc_compressor(LEVEL);
+	size_t max = libdeflate_gzip_compress_bound(c, text.n);
+	uint8_t *room = buf_room(out, max);
+
+	assert(c != NULL && room != NULL);
+	out->n = libdeflate_gzip_compress(c, text.p, text.n, room, max);
+	assert(out->n > 0);
+	libdeflate_free_compressor(c);
+}
+
+static int write_file(struct export_file *f)
+{
+	char *name = mem_fmt("%s%" PRIu64 ".%s", f->stem, f->files, f->suffix);
+	struct item_build *b = f->list;
+	struct buf zipped = { 0 };
+	uint8_t md5[16];
+	int code;
+
+	zip(buf_view(&f->text), &zipped);
+	export_file_md5(buf_view(&zipped), md5);
+	code = export_file_put(f->record, f->bucket, name, buf_view(&zipped));
+	item_build_open(b, ITEM_M);
+	item_build_name(b, BYTES_LIT("Key")), item_build_s(b, bytes_str(name));
+	object_put_u64(b, "Items", f->items);
+	item_build_name(b, BYTES_LIT("Md5")), item_build_b(b, (struct bytes){ md5, sizeof md5 });
+	item_build_close(b);
+	f->files++;
+	f->items = 0;
+	buf_clear(&f->text);
+	buf_fini(&zipped);
+	free(name);
+	return code;
+}
+
+int export_file_line(struct export_file *f)
+{
+	assert(!f->text.over);
+	f->items++;
+	return f->text.n >= TEXT_BYTES ? write_file(f) : 0;
+}
+
+int export_file_end(struct export_file *f)
+{
+	return f->items > 0 || f->files == 0 ? write_file(f) : 0;
+}
+
+void export_file_fini(struct export_file *f)
+{
+	buf_fini(&f->text);
+	free(f->stem);
+}

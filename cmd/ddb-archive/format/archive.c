@@ -1,0 +1,213 @@
+#include "format/archive.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/home.h"
+#include "format/object.h"
+#include "run/health.h"
+
+#define LOCK_NAME_MAX 200                        /* of a table in a file's name; a longer one is cut, and its hash follows */
+
+static char *find_home(const char *wanted)
+{
+	const char *home = wanted != NULL ? wanted : getenv("DDB_HOME"), *user = getenv("HOME");
+
+	if (home != NULL && home[0] != '\0')
+		return mem_str(home);
+	return user != NULL ? mem_fmt("%s/.ddb", user) : NULL;
+}
+
+struct repo_options archive_repo_options(const struct archive *a, const struct archive_options *o)
+{
+	static const struct cluster_archive none;
+	const struct cluster_archive *c = o->repo == NULL ? &a->cluster.archive : &none;
+
+	return (struct repo_options){
+		.url = o->repo != NULL ? o->repo : c->url,
+		.endpoint = o->endpoint != NULL ? o->endpoint : c->endpoint,
+		.region = o->region != NULL ? o->region : c->region,
+		.profile = o->profile != NULL ? o->profile : c->profile,
+		.role = o->profile == NULL ? c->role : NULL, .router = a->router,
+		.cacert = o->cacert != NULL ? o->cacert : c->cacert,
+		.path_style = o->path_style || c->path_style,
+		.bytes_per_s = o->bytes_per_s, .retry_ms = o->retry_ms,
+	};
+}
+
+/* Then all that write to its archive have the home, where they can take turns. */
+static bool is_on_one_host(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		if (strncmp(c->nodes[i].addr, "unix:", 5) != 0 || c->nodes[i].addr[5] == '/')
+			return false;
+	}
+	return true;
+}
+
+static int open_repo(struct archive *a, const struct archive_options *o)
+{
+	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" ARCHIVE_KEY, a->home);
+	char *turns = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_TURNS, a->home) : mem_str("");
+	struct repo_options r = archive_repo_options(a, o);
+	struct buf why = { 0 };
+
+	a->repo_hash = r.url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(r.url)) : 0;
+	if (r.url == NULL)
+		r.url = here;
+	r.careful = true;
+	r.key_file = o->key_file != NULL ? o->key_file : key;
+	r.key_optional = o->key_file == NULL;
+	a->everything = strncmp(r.url, "s3:", 3) == 0;
+	r.turns = a->everything ? turns : NULL;
+	a->repo = repo_open(&r, &why);
+	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
+	if (a->repo == NULL) {
+		buf_u8(&why, 0);
+		log_err("%s", (const char *)why.p);
+		health_note(HEALTH_UNWRITABLE, (const char *)why.p);
+	}
+	buf_fini(&why);
+	free(here);
+	free(key);
+	free(turns);
+	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;
+}
+
+int archive_open(struct archive *a, const struct archive_options *o)
+{
+	struct buf hex = { 0 };
+
+	*a = (struct archive){ .verbose = o->verbose, .home = find_home(o->home) };
+	if (a->home == NULL) {
+		log_err("no home: give --home, or set DDB_HOME");
+		return DDB_EXIT_USAGE;
+	}
+	switch (cluster_load(a->home, &a->cluster)) {
+	case 0:
+		break;
+	case 1:
+		log_err("%s: there is no cluster", a->home);
+		return DDB_EXIT_USAGE;
+	default:
+		return DDB_EXIT_USAGE;
+	}
+	buf_hex(&hex, (struct bytes){ a->cluster.id, sizeof a->cluster.id });
+	memcpy(a->id, hex.p, sizeof a->id - 1);
+	buf_fini(&hex);
+	log_limit(o->quiet ? LOG_LEVEL_ERR : o->verbose ? LOG_LEVEL_INFO : LOG_LEVEL_WARN);
+	a->router = home_endpoint(a->home);
+	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
+		a->router = mem_str(getenv(CLUSTER_ROUTER));
+	a->link = link_open(a->home, &a->cluster);
+	return open_repo(a, o);
+}
+
+void archive_close(struct archive *a)
+{
+	link_close(a->link);
+	repo_close(a->repo);
+	cluster_fini(&a->cluster);
+	free(a->dir);
+	free(a->router);
+	free(a->home);
+}
+
+static void add_arg(char **args, const char *option, const char *value)
+{
+	while (*args != NULL)
+		args++;
+	if (value != NULL) {
+		args[0] = mem_str(option);
+		args[1] = mem_str(value);
+		args[2] = NULL;
+	}
+}
+
+void archive_args(const struct archive *a, const struct archive_options *o, char **args)
+{
+	char *rate = o->bytes_per_s > 0 ? mem_fmt("%" PRIu64, o->bytes_per_s) : NULL;
+
+	args[0] = NULL;
+	add_arg(args, "--home", a->home);
+	add_arg(args, "--repo", o->repo);
+	add_arg(args, "--endpoint", o->endpoint);
+	add_arg(args, "--region", o->region);
+	add_arg(args, "--profile", o->profile);
+	add_arg(args, "--cacert", o->cacert);
+	add_arg(args, "--key-file", o->key_file);
+	add_arg(args, "--limit-rate", rate);
+	if (o->path_style) {
+		while (*args != NULL)
+			args++;
+		args[0] = mem_str("--path-style");
+		args[1] = NULL;
+	}
+	free(rate);
+}
+
+char *archive_table(const struct archive *a, uint64_t table)
+{
+	return mem_fmt("%s/t/%016" PRIx64, a->id, table);
+}
+
+char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
+{
+	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64, a->id, table, group);
+}
+
+int archive_lock_file(const struct archive *a, const char *kind, const char *table)
+{
+	char *path = strlen(table) <= LOCK_NAME_MAX ? mem_fmt("%s/run/%s-%s.lock", a->home, kind, table) :
+		mem_fmt("%s/run/%s-%.*s-%016" PRIx64 ".lock", a->home, kind, LOCK_NAME_MAX, table, bytes_fnv(BYTES_FNV, bytes_str(table)));
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	free(path);
+	return fd;
+}
+
+int archive_failed(const struct archive *a, const char *name, enum repo_result r)
+{
+	log_err("%s: %s", name, repo_why(a->repo));
+	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED)
+		health_note(HEALTH_FAILED, repo_why(a->repo));
+	switch (r) {
+	case REPO_ABSENT:
+	case REPO_EXISTS:
+	case REPO_DAMAGED:
+		return DDB_EXIT_NEGATIVE;
+	case REPO_REFUSED:
+	case REPO_SEALED:
+		return DDB_EXIT_REFUSED;
+	case REPO_UNAVAILABLE:
+		return DDB_EXIT_UNAVAILABLE;
+	default:
+		return DDB_EXIT_IO;
+	}
+}
+
+enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw, struct bytes *head)
+{
+	enum repo_result r = repo_get_part(a->repo, name, 0, bytes < OBJECT_PEEK_BYTES ? bytes : OBJECT_PEEK_BYTES, raw);
+
+	if (r != REPO_OK || !object_peek(buf_view(raw), head))
+		*head = BYTES_NONE;
+	return r;
+}
+
+bool archive_number(const char *name, uint64_t *out)
+{
+	const char *last = strrchr(name, '/');
+	uint8_t raw[8];
+
+	last = last != NULL ? last + 1 : name;
+	if (!bytes_hex(bytes_str(last), raw, sizeof raw))
+		return false;
+	*out = load_be64(raw);
+	return true;
+}

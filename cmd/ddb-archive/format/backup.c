@@ -1,0 +1,126 @@
+#include "format/backup.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "format/object.h"
+
+#define LOST_KIND "lost"
+
+static void copy(struct item_build *b, struct bytes from, const char *name, const char *as)
+{
+	struct value v;
+
+	if (item_get(from, bytes_str(name), &v)) {
+		item_build_name(b, bytes_str(as));
+		item_build_raw(b, v.raw);
+	}
+}
+
+int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type, char id[RECORD_ID_MAX])
+{
+	struct buf arn = { 0 };
+	struct item_build b;
+	int code;
+
+	record_id(id);
+	buf_bytes(&arn, object_bytes(definition, "TableArn"));
+	buf_fmt(&arn, "/" BACKUP_KIND "/%s", id);
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("BackupArn")), item_build_s(&b, buf_view(&arn));
+	item_build_name(&b, BYTES_LIT("BackupName")), item_build_s(&b, name);
+	item_build_name(&b, BYTES_LIT("Type")), item_build_s(&b, bytes_str(type));
+	object_put_u64(&b, "Created", clock_wall_us() / 1000);
+	copy(&b, definition, "Id", "Table");
+	copy(&b, definition, "TableName", "TableName");
+	copy(&b, definition, "ItemCount", "Items");
+	copy(&b, definition, "TableSizeBytes", "Bytes");
+	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, definition);
+	item_build_close(&b);
+	code = record_ask(a, BACKUP_KIND, id, &b);
+	item_build_fini(&b);
+	buf_fini(&arn);
+	return code;
+}
+
+int backup_done(struct record *r, uint64_t time, uint64_t finished)
+{
+	struct item_build more;
+	int code;
+
+	item_build_init(&more);
+	item_build_item(&more);
+	object_put_u64(&more, "Time", time);
+	object_put_u64(&more, "Finished", finished);
+	code = record_done(r, 0, &more);
+	item_build_fini(&more);
+	return code;
+}
+
+int backup_lose(struct archive *a, const char *id, const char *why)
+{
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
+	item_build_close(&b);
+	log_warn("backup %s cannot be restored: %s", id, why);
+	code = record_is_there(a, LOST_KIND, id) ? 0 : record_ask(a, LOST_KIND, id, &b);
+	item_build_fini(&b);
+	return code;
+}
+
+int backup_regain(struct archive *a, const char *id)
+{
+	return record_delete(a, LOST_KIND, id);
+}
+
+int backup_delete(struct archive *a, const char *id)
+{
+	int code = record_delete(a, BACKUP_KIND, id);
+
+	return code == 0 ? backup_regain(a, id) : code;
+}
+
+struct bytes backup_why_lost(struct bytes backup)
+{
+	return object_bytes(backup, "Lost");
+}
+
+static void describe(struct item_build *out, struct bytes record, struct bytes lost, bool deleted)
+{
+	struct item_iter it = item_iter(record);
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(out);
+	item_build_item(out);
+	while (item_next_pair(&it, &name, &v))
+		if (!bytes_is(name, "Status"))
+			item_build_name(out, name), item_build_raw(out, v.raw);
+	if (lost.n > 0)
+		item_build_name(out, BYTES_LIT("Lost")), item_build_s(out, bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
+	item_build_name(out, BYTES_LIT("Status"));
+	item_build_s(out, bytes_str(deleted || lost.n > 0 ? "DELETED" : object_u64(record, "Time") > 0 ? "AVAILABLE" : "CREATING"));
+	item_build_close(out);
+}
+
+int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
+{
+	struct item_build b, mark;
+	struct bytes lost = BYTES_NONE;
+	int code;
+
+	item_build_init(&b);
+	item_build_init(&mark);
+	code = record_get(a, BACKUP_KIND, id, &b);
+	if (code == 0 && record_get(a, LOST_KIND, id, &mark) == 0)
+		lost = backup_why_lost(item_build_view(&mark));
+	if (code == 0)
+		describe(out, item_build_view(&b), lost, deleted);
+	item_build_fini(&b);
+	item_build_fini(&mark);
+	return code;
+}

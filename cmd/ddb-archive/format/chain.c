@@ -1,0 +1,304 @@
+#include "format/chain.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "proto/entry.h"
+
+/* --- what is there ------------------------------------------------------------------------------------------------ */
+
+struct names {                                   /* numbers at the end of names, ascending */
+	uint64_t *v;
+	size_t n, cap;
+};
+
+static void add_number(struct names *l, uint64_t v)
+{
+	if (l->n == l->cap) {
+		l->cap = l->cap > 0 ? 2 * l->cap : 64;
+		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
+	}
+	l->v[l->n++] = v;
+}
+
+/* snap/SLOT/end */
+static bool take_end(void *arg, const char *name, uint64_t bytes)
+{
+	size_t n = strlen(name);
+	uint64_t slot;
+	char *dir;
+
+	(void)bytes;
+	if (n < 4 || strcmp(name + n - 4, "/end") != 0)
+		return true;
+	dir = mem_fmt("%.*s", (int)(n - 4), name);
+	if (archive_number(dir, &slot))
+		add_number(arg, slot);
+	free(dir);
+	return true;
+}
+
+int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t *slot, struct buf *end)
+{
+	char *prefix = mem_fmt("%s/snap/", group);
+	struct names ends = { 0 };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take_end, &ends);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	*slot = 0;
+	while (code == 0 && *slot == 0 && ends.n > 0) {
+		uint64_t at = ends.v[--ends.n];
+		char *name = mem_fmt("%s/snap/%016" PRIx64 "/end", group, at);
+		struct bytes head;
+
+		buf_clear(end);
+		r = repo_get(a->repo, name, end);
+		if (r != REPO_OK && r != REPO_DAMAGED)
+			code = archive_failed(a, name, r);
+		else if (!object_open(buf_view(end), &head, NULL))
+			log_warn("%s is damaged: an earlier snapshot takes its place", name);
+		else if (object_u64(head, "Time") <= time)
+			*slot = at;
+		free(name);
+	}
+	free(ends.v);
+	free(prefix);
+	return code;
+}
+
+/* Go on behind the segment raw. */
+static bool follow(struct chain *c, struct bytes raw)
+{
+	struct bytes head;
+
+	if (!object_open(raw, &head, NULL) || object_u64(head, "Last") < object_u64(head, "First"))
+		return false;
+	c->next = object_u64(head, "Last") + 1;
+	c->whole = object_u64(head, "Whole");
+	c->time = object_u64(head, "LastTime");
+	c->quiet = object_u64(head, "Quiet");
+	c->number = object_u64(head, "Number");
+	memcpy(c->before, object_sum(raw).p, sizeof c->before);
+	return true;
+}
+
+struct segments {                                /* those since a snapshot */
+	struct names slots;
+	uint64_t bytes;
+};
+
+static bool take_segment(void *arg, const char *name, uint64_t bytes)
+{
+	struct segments *s = arg;
+	uint64_t slot;
+
+	if (archive_number(name, &slot))
+		add_number(&s->slots, slot);
+	s->bytes += bytes;
+	return true;
+}
+
+/* Go on behind the last segment from that slot on.  If it is damaged, it is the next to be written. */
+static int load_last(struct archive *a, const char *group, uint64_t from, struct chain *c)
+{
+	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, from - 1);
+	struct segments s = { .bytes = 0 };
+	enum repo_result r = repo_list(a->repo, prefix, after, take_segment, &s);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	bool found = false;
+
+	c->bytes = s.bytes;
+	for (size_t i = s.slots.n; i > 0 && code == 0 && !found; i--) {
+		char *name = mem_fmt("%s/log/%016" PRIx64, group, s.slots.v[i - 1]);
+		struct buf raw = { 0 };
+
+		r = repo_get(a->repo, name, &raw);
+		if (r != REPO_OK && r != REPO_DAMAGED)
+			code = archive_failed(a, name, r);
+		else if (!(found = follow(c, buf_view(&raw))))
+			log_warn("%s is damaged", name);
+		buf_fini(&raw);
+		free(name);
+	}
+	if (s.slots.n > 0 && s.slots.v[0] != from && c->whole <= from)
+		c->whole = s.slots.v[0];                 /* the snapshot is of a process that has archived nothing behind it */
+	free(s.slots.v);
+	free(prefix);
+	free(after);
+	return code;
+}
+
+bool chain_begins(struct bytes end)
+{
+	return object_u64(end, "Begins") > 0;
+}
+
+static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+{
+	char *prefix = archive_group(a, table, group);
+	struct buf end = { 0 };
+	struct bytes head;
+	int code;
+
+	*out = (struct chain){ .table = table, .group = group };
+	code = chain_snapshot(a, prefix, UINT64_MAX, &out->snapshot, &end);
+	if (code == 0 && out->snapshot > 0) {
+		object_open(buf_view(&end), &head, NULL);
+		out->snapshot_bytes = object_u64(head, "Bytes");
+		out->snapshot_time = object_u64(head, "Time");
+		out->next = out->whole = out->snapshot;
+		if (object_bytes(head, "Before").n == sizeof out->before)
+			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
+		out->begins = chain_begins(head);
+		out->number = object_u64(head, "Number");
+		code = load_last(a, prefix, out->snapshot, out);
+	} else if (code == 0 && first > 0) {
+		out->next = out->whole = out->first = first;
+		code = load_last(a, prefix, first, out);
+	}
+	buf_fini(&end);
+	free(prefix);
+	return code;
+}
+
+int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *out)
+{
+	return load(a, table, group, 0, out);
+}
+
+int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out)
+{
+	return load(a, table, group, first, out);
+}
+
+/* --- a new segment ------------------------------------------------------------------------------------------------ */
+
+struct segment {
+	uint64_t last, whole, quiet;
+	uint64_t first_time, last_time;
+	struct bytes entries;                    /* none: a gap */
+};
+
+bool chain_is_gap(struct bytes head)
+{
+	return object_u64(head, "Whole") > object_u64(head, "Last");
+}
+
+/* How many entries there are, and the times of the first and the last.  False: they are malformed. */
+static bool measure(struct segment *s, uint64_t first)
+{
+	struct cur c = cur_of(s->entries);
+	struct entry e;
+	uint64_t n;
+
+	for (n = 0; !c.bad && !cur_done(&c); n++) {
+		if (!entry_get(cur_lenbytes(&c), &e))
+			return false;
+		s->last_time = e.timestamp;
+		s->quiet = e.type == ENTRY_WRITE || e.type == ENTRY_SPLIT ? 0 : s->quiet + 1;
+		if (n == 0)
+			s->first_time = e.timestamp;
+	}
+	s->last = first + n - 1;
+	return !c.bad && n > 0;
+}
+
+static void make(const struct chain *c, const struct segment *s, struct buf *out)
+{
+	struct item_build head;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	object_put_u64(&head, "Table", c->table);
+	object_put_u64(&head, "Group", c->group);
+	object_put_u64(&head, "First", c->next);
+	object_put_u64(&head, "Last", s->last);
+	object_put_u64(&head, "Whole", s->whole);
+	object_put_u64(&head, "FirstTime", s->first_time);
+	object_put_u64(&head, "LastTime", s->last_time);
+	object_put_u64(&head, "Number", c->number + 1);
+	if (s->quiet > 0)
+		object_put_u64(&head, "Quiet", s->quiet);
+	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
+	item_build_close(&head);
+	object_make(&head, s->entries, out);
+	item_build_fini(&head);
+}
+
+/* Somebody has archived from this slot on.  What is in both must be the same. */
+static int adopt(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *damaged)
+{
+	struct buf raw = { 0 }, theirs = { 0 };
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	int code = r == REPO_OK || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
+	struct bytes head;
+	size_t n;
+
+	*damaged = code == 0 && !object_open(buf_view(&raw), &head, &theirs);
+	if (code == 0 && !*damaged) {
+		n = theirs.n < entries.n ? theirs.n : entries.n;
+		if (n > 0 && memcmp(theirs.p, entries.p, n) != 0) {
+			log_err("%s has other entries than the log of the partition", name);
+			code = DDB_EXIT_NEGATIVE;
+		} else {
+			*damaged = !follow(c, buf_view(&raw));
+			c->bytes += raw.n;
+		}
+	}
+	buf_fini(&raw);
+	buf_fini(&theirs);
+	return code;
+}
+
+static int put(struct archive *a, struct chain *c, const struct segment *s)
+{
+	char *group = archive_group(a, c->table, c->group), *name = mem_fmt("%s/log/%016" PRIx64, group, c->next);
+	struct buf raw = { 0 };
+	enum repo_result r;
+	bool again = false;
+	int code = 0;
+
+	make(c, s, &raw);
+	do {
+		r = repo_put(a->repo, name, buf_view(&raw));
+		if (r == REPO_OK) {
+			follow(c, buf_view(&raw));
+			c->bytes += raw.n;
+			break;
+		}
+		code = r == REPO_EXISTS ? adopt(a, c, name, s->entries, &again) : archive_failed(a, name, r);
+		if (code == 0 && again) {
+			log_warn("%s is damaged, and written again", name);
+			r = repo_discard(a->repo, name);
+			code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+		}
+	} while (code == 0 && again);
+	buf_fini(&raw);
+	free(group);
+	free(name);
+	return code;
+}
+
+int chain_append(struct archive *a, struct chain *c, struct bytes entries)
+{
+	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
+
+	if (!measure(&s, c->next)) {
+		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group, c->next);
+		return DDB_EXIT_NEGATIVE;
+	}
+	return put(a, c, &s);
+}
+
+int chain_lose(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
+{
+	uint64_t time = after > c->time ? after : c->time;
+
+	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64 " any more; a new snapshot follows", c->group, c->next,
+		slot - 1);
+	return put(a, c, &(struct segment){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
+}

@@ -1,0 +1,393 @@
+#include "format/inventory.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/table.h"
+#include "format/chain.h"
+#include "format/reach.h"
+
+#define NUMBER_DIGITS 16
+#define PART_DIGITS 8
+
+/* Room for one more in a list that doubles at each power of two. */
+static void *grow(void *v, size_t n, size_t each)
+{
+	return (n & (n - 1)) == 0 ? mem_resize(v, (n > 0 ? 2 * n : 1) * each) : v;
+}
+
+char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t first)
+{
+	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64 "/log/%016" PRIx64, a->id, table, group, first);
+}
+
+char *inventory_snapshot_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, const char *last)
+{
+	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64 "/snap/%016" PRIx64 "/%s", a->id, table, group, slot, last);
+}
+
+/* --- tables ------------------------------------------------------------------------------------------------------- */
+
+static bool take_first(void *arg, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	*(char **)arg = mem_str(name);
+	return false;
+}
+
+/* The objects of a table are many, so the list is asked for one name at a time. */
+int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
+{
+	char *prefix = mem_fmt("%s/t/", a->id), *after = NULL, *first = NULL;
+	size_t whole = strlen(prefix) + NUMBER_DIGITS;
+	enum repo_result r;
+	int code = 0;
+
+	*table = NULL;
+	*n = 0;
+	while ((r = repo_list(a->repo, prefix, after, take_first, &first)) == REPO_OK && first != NULL) {
+		uint64_t id;
+
+		first[strlen(first) > whole ? whole : strlen(first)] = '\0';
+		if (archive_number(first, &id)) {
+			*table = grow(*table, *n, sizeof **table);
+			(*table)[(*n)++] = id;
+		}
+		free(after);
+		after = mem_fmt("%s/z", first);
+		free(first);
+		first = NULL;
+	}
+	if (r != REPO_OK)
+		code = archive_failed(a, prefix, r);
+	free(first);
+	free(after);
+	free(prefix);
+	return code;
+}
+
+/* --- names -------------------------------------------------------------------------------------------------------- */
+
+/* Digits at *s, and what follows them; moves *s behind both. */
+static bool number(const char **s, size_t digits, const char *then, uint64_t *out)
+{
+	uint8_t raw[8] = { 0 };
+
+	if (strnlen(*s, digits) < digits || !bytes_hex((struct bytes){ (const uint8_t *)*s, digits }, raw + 8 - digits / 2, digits / 2) ||
+	    strncmp(*s + digits, then, strlen(then)) != 0)
+		return false;
+	*out = load_be64(raw);
+	*s += digits + strlen(then);
+	return true;
+}
+
+static struct inventory_group *group_of(struct inventory *i, uint64_t group)
+{
+	if (i->groups == 0 || i->group[i->groups - 1].group != group) {
+		i->group = grow(i->group, i->groups, sizeof *i->group);
+		i->group[i->groups++] = (struct inventory_group){ .group = group };
+	}
+	return &i->group[i->groups - 1];
+}
+
+static struct inventory_snapshot *snapshot_of(struct inventory_group *g, uint64_t slot)
+{
+	if (g->snapshots == 0 || g->snapshot[g->snapshots - 1].slot != slot) {
+		g->snapshot = grow(g->snapshot, g->snapshots, sizeof *g->snapshot);
+		g->snapshot[g->snapshots++] = (struct inventory_snapshot){ .slot = slot };
+	}
+	return &g->snapshot[g->snapshots - 1];
+}
+
+/* What follows g/ */
+static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
+{
+	struct inventory_snapshot *snap;
+	uint64_t group, at, part;
+
+	if (!number(&s, NUMBER_DIGITS, "/", &group))
+		return false;
+	if (strncmp(s, "log/", 4) == 0) {
+		struct inventory_group *g;
+
+		s += 4;
+		if (!number(&s, NUMBER_DIGITS, "", &at) || *s != '\0')
+			return false;
+		g = group_of(i, group);
+		g->segment = grow(g->segment, g->segments, sizeof *g->segment);
+		g->segment[g->segments++] = (struct inventory_segment){ at, bytes };
+		return true;
+	}
+	if (strncmp(s, "snap/", 5) != 0)
+		return false;
+	s += 5;
+	if (!number(&s, NUMBER_DIGITS, "/", &at) || (strcmp(s, "end") != 0 && (!number(&s, PART_DIGITS, "", &part) || *s != '\0')))
+		return false;
+	snap = snapshot_of(group_of(i, group), at);
+	if (*s != '\0') {
+		snap->whole = true;
+	} else {
+		snap->part = grow(snap->part, snap->parts, sizeof *snap->part);
+		snap->part[snap->parts++] = (struct inventory_part){ part, bytes };
+		snap->bytes += bytes;
+	}
+	return true;
+}
+
+static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
+{
+	const struct { const char *dir; uint64_t *to; } times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->told } };
+	uint64_t v;
+
+	if (strncmp(s, "g/", 2) == 0)
+		return take_group(i, s + 2, bytes);
+	if (strncmp(s, "def/", 4) == 0) {
+		s += 4;
+		if (!number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
+			return false;
+		i->version = grow(i->version, i->versions, sizeof *i->version);
+		i->version[i->versions++] = v;
+		return true;
+	}
+	for (size_t t = 0; t < sizeof times / sizeof *times; t++) {
+		if (strncmp(s, times[t].dir, strlen(times[t].dir)) != 0)
+			continue;
+		s += strlen(times[t].dir);
+		if (!number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
+			return false;
+		*times[t].to = v;
+		return true;
+	}
+	return false;
+}
+
+struct reading {
+	struct inventory *i;
+	size_t skip;                             /* CLUSTER/t/TABLE/ */
+};
+
+static bool take(void *arg, const char *name, uint64_t bytes)
+{
+	struct reading *r = arg;
+	struct inventory *i = r->i;
+
+	i->objects++;
+	i->bytes += bytes;
+	if (!take_one(i, name + r->skip, bytes)) {
+		i->strange = grow(i->strange, i->stranges, sizeof *i->strange);
+		i->strange[i->stranges++] = mem_str(name);
+	}
+	return true;
+}
+
+/* The newest that can be read. */
+static int read_definition(struct archive *a, struct inventory *i)
+{
+	int code = 0;
+
+	for (size_t k = i->versions; k > 0 && i->name == NULL && code == 0; k--) {
+		char *dir = archive_table(a, i->table), *name = mem_fmt("%s/def/%016" PRIx64, dir, i->version[k - 1]);
+		struct buf raw = { 0 };
+		enum repo_result r = repo_get(a->repo, name, &raw);
+		struct bytes head, is;
+
+		if (r == REPO_FAILED)
+			archive_failed(a, name, r);      /* it says why; an earlier definition still has the name */
+		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
+			code = archive_failed(a, name, r);
+		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
+			is = object_bytes(head, "TableName");
+			i->name = mem_copy(is.p, is.n);
+			i->definition = bytes_copy(object_bytes(head, "Definition"));
+		}
+		buf_fini(&raw);
+		free(name);
+		free(dir);
+	}
+	if (i->name == NULL)
+		i->name = mem_str("?");
+	return code;
+}
+
+int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
+{
+	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/", dir);
+	enum repo_result r;
+	int code;
+
+	*out = (struct inventory){ .table = table };
+	r = repo_list(a->repo, prefix, NULL, take, &(struct reading){ out, strlen(prefix) });
+	code = r == REPO_OK ? read_definition(a, out) : archive_failed(a, prefix, r);
+	free(prefix);
+	free(dir);
+	return code;
+}
+
+void inventory_fini(struct inventory *i)
+{
+	for (size_t g = 0; g < i->groups; g++) {
+		for (size_t s = 0; s < i->group[g].snapshots; s++)
+			free(i->group[g].snapshot[s].part);
+		free(i->group[g].snapshot);
+		free(i->group[g].segment);
+	}
+	for (size_t s = 0; s < i->stranges; s++)
+		free(i->strange[s]);
+	free(i->strange);
+	free(i->group);
+	free(i->version);
+	free(i->name);
+	free((void *)i->definition.p);
+	*i = (struct inventory){ .table = 0 };
+}
+
+/* --- times -------------------------------------------------------------------------------------------------------- */
+
+static int read_end(struct archive *a, const struct inventory *i, uint64_t group, struct inventory_snapshot *s)
+{
+	char *name = inventory_snapshot_name(a, i->table, group, s->slot, "end");
+	struct buf raw = { 0 };
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
+	struct bytes head;
+
+	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
+		s->read = object_u64(head, "Parts") == s->parts && (object_u64(head, "Bytes") == 0 || object_u64(head, "Bytes") == s->bytes);
+		s->begins = chain_begins(head);
+		s->time = object_u64(head, "Time");
+		s->items = object_u64(head, "Items");
+		s->previous = object_u64(head, "Previous");
+	}
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+int inventory_times(struct archive *a, struct inventory *i)
+{
+	int code = 0;
+
+	for (size_t g = 0; g < i->groups && code == 0; g++)
+		for (size_t s = 0; s < i->group[g].snapshots && code == 0; s++)
+			if (i->group[g].snapshot[s].whole && !i->group[g].snapshot[s].read)
+				code = read_end(a, i, i->group[g].group, &i->group[g].snapshot[s]);
+	return code;
+}
+
+uint64_t inventory_begins(const struct inventory *i)
+{
+	uint64_t time = i->floor > 0 ? i->floor : UINT64_MAX;
+	struct table t;
+
+	if (i->definition.n > 0 && table_init(&t, i->definition)) {
+		time = t.created_ms * 1000 < time ? t.created_ms * 1000 : time;
+		table_fini(&t);
+	}
+	return time;
+}
+
+const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group)
+{
+	for (size_t g = 0; g < i->groups; g++)
+		if (i->group[g].group == group)
+			return &i->group[g];
+	return NULL;
+}
+
+const struct inventory_snapshot *inventory_at(const struct inventory_group *g, uint64_t time)
+{
+	for (size_t s = g->snapshots; s > 0; s--)
+		if (g->snapshot[s - 1].read && g->snapshot[s - 1].time <= time)
+			return &g->snapshot[s - 1];
+	return NULL;
+}
+
+int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t segment,
+	struct inventory_times *out)
+{
+	char *name = inventory_segment_name(a, i->table, g->group, g->segment[segment].first);
+	struct buf raw = { 0 };
+	struct bytes head;
+	enum repo_result r = archive_peek(a, name, g->segment[segment].bytes, &raw, &head);
+	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+
+	if (code == 0 && head.n == 0) {
+		log_err("%s is damaged", name);
+		code = DDB_EXIT_NEGATIVE;
+	} else if (code == 0) {
+		*out = (struct inventory_times){ object_u64(head, "Last"), object_u64(head, "FirstTime"), object_u64(head, "LastTime"),
+			object_u64(head, "Number") };
+	}
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+int inventory_later(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin, uint64_t time, size_t *out)
+{
+	size_t low = begin, high = g->segments;
+	int code = 0;
+
+	while (low < high && code == 0) {
+		size_t middle = low + (high - low) / 2;
+		struct inventory_times t = { .last = 0 };
+
+		code = inventory_segment_times(a, i, g, middle, &t);
+		if (t.first_time > time)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	*out = low;
+	return code;
+}
+
+/* --- by name ------------------------------------------------------------------------------------------------------ */
+
+static bool is_wanted(const char *name, char *const *names, size_t n, bool *found)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(names[i], name) == 0)
+			return found[i] = true;
+	return n == 0;
+}
+
+int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i), void *arg)
+{
+	bool *found = mem_new(n + 1);
+	struct reach *reach = NULL;
+	uint64_t *table;
+	size_t tables, reaches = 0;
+	int code = inventory_tables(a, &table, &tables);
+
+	if (code == 0)
+		code = reach_get(a, &reach, &reaches);
+
+	for (size_t t = 0; t < tables && code == 0; t++) {
+		struct inventory i = { .table = table[t] };
+
+		code = inventory_read(a, table[t], &i);
+		i.reach = i.told;
+		for (size_t k = 0; k < reaches; k++)
+			if (reach[k].table == table[t]) {
+				i.reach = reach[k].time > i.reach ? reach[k].time : i.reach;
+				i.slots = reach[k].slots;
+			}
+		if (code == 0 && is_wanted(i.name, names, n, found))
+			code = each(arg, &i);
+		inventory_fini(&i);
+	}
+	for (size_t k = 0; k < n && code == 0; k++)
+		if (!found[k]) {
+			log_err("table %s: the archive has none of this name", names[k]);
+			code = DDB_EXIT_NEGATIVE;
+		}
+	free(reach);
+	free(table);
+	free(found);
+	return code;
+}

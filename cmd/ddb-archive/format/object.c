@@ -1,0 +1,150 @@
+#include "format/object.h"
+
+#include <assert.h>
+#include <libdeflate.h>
+#include <openssl/evp.h>
+#include <string.h>
+
+#define MAGIC "ddb archive 1\n"
+#define MAGIC_BYTES (sizeof MAGIC - 1)
+#define LEVEL 4                                  /* of compression: 100 MB a second on one core */
+
+static void put_sum(struct buf *b, size_t from)
+{
+	uint8_t sum[OBJECT_SUM_BYTES];
+
+	if (EVP_Digest(b->p + from, b->n - from, sum, NULL, EVP_sha256(), NULL) != 1)
+		assert(!"SHA-256");
+	buf_put(b, sum, sizeof sum);
+}
+
+void object_make(const struct item_build *head, struct bytes data, struct buf *out)
+{
+	struct libdeflate_compressor *c = libdeflate_alloc_compressor(LEVEL);
+	size_t from = out->n, max = libdeflate_zlib_compress_bound(c, data.n), n;
+	uint8_t *room;
+
+	assert(c != NULL && item_build_ok(head) && data.n <= OBJECT_DATA_BYTES_MAX);
+	buf_str(out, MAGIC);
+	buf_lenbytes(out, item_build_view(head));
+	buf_u64(out, data.n);
+	room = buf_room(out, max);
+	assert(room != NULL);
+	n = libdeflate_zlib_compress(c, data.p, data.n, room, max);
+	assert(n > 0);
+	out->n += n;
+	libdeflate_free_compressor(c);
+	put_sum(out, from);
+}
+
+static bool inflate_all(struct bytes from, uint64_t n, struct buf *out)
+{
+	struct libdeflate_decompressor *d = libdeflate_alloc_decompressor();
+	uint8_t *room = buf_room(out, n);
+	bool ok = room != NULL && libdeflate_zlib_decompress(d, from.p, from.n, room, n, NULL) == LIBDEFLATE_SUCCESS;
+
+	libdeflate_free_decompressor(d);
+	if (ok)
+		out->n += n;
+	return ok;
+}
+
+/* The head and what follows it, if the checksum holds. */
+static bool unwrap(struct bytes raw, struct bytes *head, struct cur *rest)
+{
+	uint8_t sum[OBJECT_SUM_BYTES];
+
+	if (raw.n < MAGIC_BYTES + OBJECT_SUM_BYTES || memcmp(raw.p, MAGIC, MAGIC_BYTES) != 0)
+		return false;
+	raw.n -= OBJECT_SUM_BYTES;
+	if (EVP_Digest(raw.p, raw.n, sum, NULL, EVP_sha256(), NULL) != 1 || memcmp(sum, raw.p + raw.n, sizeof sum) != 0)
+		return false;
+	*rest = cur_of((struct bytes){ raw.p + MAGIC_BYTES, raw.n - MAGIC_BYTES });
+	*head = cur_lenbytes(rest);
+	return !rest->bad;
+}
+
+bool object_is_whole(struct bytes raw)
+{
+	struct bytes head;
+	struct cur rest;
+
+	return unwrap(raw, &head, &rest);
+}
+
+bool object_open(struct bytes raw, struct bytes *head, struct buf *data)
+{
+	struct cur c;
+	uint64_t n;
+
+	if (!unwrap(raw, head, &c))
+		return false;
+	n = cur_u64(&c);
+	if (c.bad || !item_check(*head) || n > OBJECT_DATA_BYTES_MAX)
+		return false;
+	return data == NULL || inflate_all(cur_rest(&c), n, data);
+}
+
+static void mend_text(uint8_t *text, size_t n)
+{
+	for (size_t i = 0; i < n;) {
+		size_t step = bytes_char((struct bytes){ text + i, n - i });
+
+		if (step == 0)
+			text[i++] = '?';
+		i += step;
+	}
+}
+
+void object_mend_text(struct buf *raw)
+{
+	struct bytes head, name;
+	struct cur rest;
+	struct value v;
+
+	if (!unwrap(buf_view(raw), &head, &rest) || item_check(head))
+		return;
+	for (struct item_iter it = item_iter(head); item_next_pair(&it, &name, &v);)
+		if (v.tag == ITEM_S)
+			mend_text(raw->p + (v.body.p - raw->p), v.body.n);
+	raw->n -= OBJECT_SUM_BYTES;
+	put_sum(raw, 0);
+}
+
+bool object_peek(struct bytes begin, struct bytes *head)
+{
+	struct cur c = cur_of(begin);
+
+	if (!bytes_is(cur_bytes(&c, MAGIC_BYTES), MAGIC))
+		return false;
+	*head = cur_lenbytes(&c);
+	return !c.bad && item_check(*head);
+}
+
+struct bytes object_sum(struct bytes raw)
+{
+	assert(raw.n >= OBJECT_SUM_BYTES);
+	return (struct bytes){ raw.p + raw.n - OBJECT_SUM_BYTES, OBJECT_SUM_BYTES };
+}
+
+void object_put_u64(struct item_build *head, const char *name, uint64_t v)
+{
+	item_build_name(head, bytes_str(name));
+	item_build_u64(head, v);
+}
+
+uint64_t object_u64(struct bytes head, const char *name)
+{
+	struct value v;
+	struct num n;
+	uint64_t u;
+
+	return item_get(head, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, &u) ? u : 0;
+}
+
+struct bytes object_bytes(struct bytes head, const char *name)
+{
+	struct value v;
+
+	return item_get(head, bytes_str(name), &v) && (v.tag == ITEM_S || v.tag == ITEM_B) ? v.body : BYTES_NONE;
+}

@@ -1,0 +1,479 @@
+#include "import/import.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/escape.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/index.h"
+#include "format/bucket.h"
+#include "format/define.h"
+#include "format/object.h"
+#include "import/import_file.h"
+#include "import/import_manifest.h"
+#include "pitr/newest.h"
+#include "restore/fill.h"
+#include "restore/remake.h"
+
+#define PART_BYTES ((size_t)8 << 20)             /* of a file, fetched at a time */
+#define PIECE_BYTES ((size_t)8 << 20)
+#define TOLD_MAX 100                             /* refused items, a line each */
+
+struct source {                                  /* an object in the bucket */
+	char *name;
+	uint64_t bytes;
+};
+
+struct download {                                /* of a source */
+	struct repo *bucket;
+	const struct source *source;
+	uint64_t at;                             /* bytes that were fetched so far */
+	struct buf part;
+	size_t part_at;
+	enum repo_result result;
+};
+
+struct import {
+	struct record *r;
+	struct bucket bucket;
+	struct source *source;
+	size_t sources;
+	struct import_format format;
+	char *encoding, *table;
+	struct place to;
+	struct index_set indexes;
+	struct key_hasher *hasher;
+	struct item_build item;
+	struct buf key, why;
+
+	/* the piece at hand: keys and items, each with its length in front */
+	struct buf piece;
+	struct newest *newest;
+	uint64_t number;
+
+	/* as steps have it */
+	size_t file;                             /* how many are read */
+	uint64_t records;                        /* and of the next one these */
+	uint64_t read, errors, bytes;
+	bool over;                               /* all is written */
+	char *first;                             /* the first refused item */
+};
+
+/* --- the bucket --------------------------------------------------------------------------------------------------- */
+
+/* What an export has beside its items. */
+static bool is_manifest(const char *name)
+{
+	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json", "manifest-files.md5", "manifest-summary.checksum",
+		"manifest-summary.json", "manifest-summary.md5" };
+	const char *slash = strrchr(name, '/');
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* Empty objects are what tools take for folders. */
+static bool add_source(void *arg, const char *name, uint64_t bytes)
+{
+	struct import *m = arg;
+
+	if (bytes > 0 && !is_manifest(name) && !bucket_is_archives(&m->bucket, name)) {
+		m->source = mem_resize(m->source, (m->sources + 1) * sizeof *m->source);
+		m->source[m->sources++] = (struct source){ mem_str(name), bytes };
+	}
+	return true;
+}
+
+static int find_sources(struct import *m, const struct archive_options *o)
+{
+	struct bytes wanted = object_bytes(m->r->asked, "Prefix");
+	char *prefix = mem_copy(wanted.p, wanted.n);
+	int code = bucket_open(m->r, o, prefix, false, &m->bucket);
+	enum repo_result listed;
+	struct value needed;
+
+	if (code == 0) {
+		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
+		if (listed != REPO_OK)
+			code = bucket_failed(m->r, m->bucket.repo, listed);
+		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))    /* the API makes an empty table */
+			code = record_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey", "the bucket has no files whose names begin with \"%s\"", prefix);
+		else if (m->r->steps == 0)
+			code = import_manifest_check(m->r, &m->bucket, prefix);
+	}
+	free(prefix);
+	return code;
+}
+
+/* As read(2). */
+static ssize_t download(void *arg, void *to, size_t n)
+{
+	struct download *d = arg;
+	size_t left = d->part.n - d->part_at;
+
+	if (left == 0 && d->at < d->source->bytes) {
+		left = d->source->bytes - d->at < PART_BYTES ? (size_t)(d->source->bytes - d->at) : PART_BYTES;
+		buf_clear(&d->part);
+		d->part_at = 0;
+		d->result = repo_get_part(d->bucket, d->source->name, d->at, left, &d->part);
+		if (d->result != REPO_OK) {
+			errno = EIO;
+			return -1;
+		}
+		d->at += left;
+	}
+	n = n < left ? n : left;
+	memcpy(to, d->part.p + d->part_at, n);
+	d->part_at += n;
+	return (ssize_t)n;
+}
+
+/* --- the table ---------------------------------------------------------------------------------------------------- */
+
+static const char *id_of(const struct import *m)
+{
+	return strrchr(m->r->dir, '/') + 1;
+}
+
+static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer, struct msg_admin_done *done)
+{
+	return place_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table), body != NULL ? item_build_view(body) : BYTES_NONE, answer,
+		done);
+}
+
+/* Is the table there, and only for this import? */
+static bool is_ours(struct import *m)
+{
+	char id[RECORD_ID_MAX];
+
+	return import_of(m->r->a, m->table, id) && strcmp(id, id_of(m)) == 0;
+}
+
+static int make_table(struct import *m)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done done = { 0 };
+	struct item_build b;
+	enum result result;
+	int code = 0;
+
+	item_build_init(&b);
+	define_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
+	result = ask_admin(m, "create", &b, &answer, &done);
+	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
+		code = DDB_EXIT_UNAVAILABLE;
+	else if (result != RESULT_OK && !(result == RESULT_IN_USE && is_ours(m)))
+		code = record_fail(m->r, DDB_EXIT_NEGATIVE, result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
+			"table %s cannot be created: %.*s", m->table, (int)done.text.n, (const char *)done.text.p);
+	item_build_fini(&b);
+	buf_fini(&answer);
+	if (code == 0 && place_find(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
+		code = DDB_EXIT_UNAVAILABLE;
+	if (code == DDB_EXIT_UNAVAILABLE)
+		log_err("table %s: the cluster does not answer", m->table);
+	return code;
+}
+
+/* Clients may use the table from now on, if there is one.  An earlier process may have come so far. */
+static int open_table(struct import *m, struct item_build *end)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done done;
+	struct item_build change;
+	enum result result = RESULT_OK;
+
+	item_build_init(&change);
+	item_build_item(&change);
+	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
+	item_build_close(&change);
+	if (is_ours(m)) {
+		result = ask_admin(m, "update", &change, &answer, &done);
+		m->over = true;
+	}
+	if (result == RESULT_OK && m->over && ask_admin(m, "describe", NULL, &answer, &done) == RESULT_OK)
+		item_build_name(end, BYTES_LIT("Definition")), item_build_b(end, done.body);
+	item_build_fini(&change);
+	buf_fini(&answer);
+	if (result == RESULT_OK || result == RESULT_NO_TABLE)
+		return 0;
+	log_err("table %s: %s", m->table, result_info(result)->name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+/* --- steps -------------------------------------------------------------------------------------------------------- */
+
+static int take_step(struct import *m)
+{
+	struct buf raw = { 0 };
+	struct bytes head, first;
+	int code = record_last(m->r, &raw, &head);
+
+	if (code == 0) {
+		m->file = object_u64(head, "Files");
+		m->records = object_u64(head, "Records");
+		m->read = object_u64(head, "Read");
+		m->errors = object_u64(head, "Errors");
+		m->bytes = object_u64(head, "Bytes");
+		m->over = object_u64(head, "Over") > 0;
+		first = object_bytes(head, "First");
+		m->first = first.n > 0 ? mem_copy(first.p, first.n) : NULL;
+	}
+	buf_fini(&raw);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+static int put_step(struct import *m)
+{
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	object_put_u64(&b, "Files", m->file);
+	object_put_u64(&b, "Records", m->records);
+	object_put_u64(&b, "Read", m->read);
+	object_put_u64(&b, "Items", m->read - m->errors);
+	object_put_u64(&b, "Errors", m->errors);
+	object_put_u64(&b, "Bytes", m->bytes);
+	object_put_u64(&b, "Over", m->over);
+	if (m->first != NULL)
+		item_build_name(&b, BYTES_LIT("First")), item_build_s(&b, bytes_str(m->first));
+	item_build_close(&b);
+	code = record_step(m->r, &b);
+	item_build_fini(&b);
+	return code;
+}
+
+/* --- items -------------------------------------------------------------------------------------------------------- */
+
+static int write_piece(struct import *m)
+{
+	struct fill *f = fill_begin(m->r->a->link, &m->to);
+	struct cur c = cur_of(buf_view(&m->piece));
+	int code = 0, ended;
+
+	for (uint64_t i = 1; !cur_done(&c) && code == 0; i++) {
+		struct bytes key = cur_lenbytes(&c), item = cur_lenbytes(&c);
+
+		if (newest_of(m->newest, key) == i)
+			code = fill_item(f, item);
+	}
+	ended = fill_end(f);
+	newest_free(m->newest);
+	m->newest = newest_new();
+	m->number = 0;
+	buf_clear(&m->piece);
+	code = code != 0 ? code : ended;
+	return code == 0 ? put_step(m) : code;
+}
+
+/* Why no table of this kind can have the item; NULL: it can.  Its key is in m->key then. */
+static const char *judge(struct import *m, struct bytes item)
+{
+	const struct key_schema *s = &m->to.table.key;
+	enum key_result r;
+	size_t part;
+
+	buf_clear(&m->key);
+	buf_clear(&m->why);
+	r = key_of_item(&m->key, m->hasher, s, item, &part);
+	if (r != KEY_OK)
+		buf_fmt(&m->why, "the key %.*s %s", (int)s->part[part].name.n, (const char *)s->part[part].name.p,
+			r == KEY_MISSING ? "is missing" : r == KEY_WRONG_TYPE ? "has another type" : r == KEY_EMPTY ? "is empty" : "is too long");
+	else if (index_check(&m->indexes, item, &m->why))
+		return NULL;
+	buf_u8(&m->why, 0);
+	return (const char *)m->why.p;
+}
+
+/* Steps are items, so their text must be UTF-8.  The name of a file and a message that was cut need not be. */
+static char *describe_refusal(const char *file, uint64_t line, const char *why)
+{
+	char *raw = mem_fmt("%s, line %" PRIu64 ": %s", file, line, why);
+	struct buf text = { 0 };
+
+	escape_put(&text, bytes_str(raw), "");
+	buf_u8(&text, 0);
+	free(raw);
+	return (char *)text.p;
+}
+
+static void refuse(struct import *m, const char *file, uint64_t line, const char *why)
+{
+	if (m->first == NULL)
+		m->first = describe_refusal(file, line, why);
+	if (m->errors++ < TOLD_MAX)
+		log_err("%s, line %" PRIu64 ": %s", file, line, why);
+	if (m->errors == TOLD_MAX + 1)
+		log_err("more items are refused");
+}
+
+static int take_item(struct import *m)
+{
+	struct bytes item = item_build_view(&m->item);
+
+	fault_hit("import.item");
+	newest_note(m->newest, buf_view(&m->key), ++m->number);
+	buf_lenbytes(&m->piece, buf_view(&m->key));
+	buf_lenbytes(&m->piece, item);
+	return m->piece.n >= PIECE_BYTES ? write_piece(m) : 0;
+}
+
+static int read_file(struct import *m, const struct source *s)
+{
+	struct download d = { .bucket = m->bucket.repo, .source = s, .result = REPO_OK };
+	uint64_t seen = 0, skip = m->records;
+	enum import_file_result r;
+	struct import_file f;
+	const char *why;
+	int code = 0;
+
+	if (!import_file_open(&f, &m->format, download, &d))
+		code = record_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s", m->encoding);
+	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
+		if (seen++ < skip)
+			continue;                        /* an earlier process has dealt with it */
+		m->records++;
+		why = r == IMPORT_FILE_REFUSED ? f.message : judge(m, item_build_view(&m->item));
+		if (++m->read % 1000 == 0)
+			log_progress("%" PRIu64 " items", m->read);
+		if (why != NULL)
+			refuse(m, s->name, f.line, why);
+		else
+			code = take_item(m);
+	}
+	if (code == 0 && r == IMPORT_FILE_FAILED && d.result != REPO_OK) {
+		code = bucket_failed(m->r, m->bucket.repo, d.result);
+	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
+		m->read++;
+		refuse(m, s->name, f.line, f.message);   /* the rest of the file */
+	}
+	if (f.doubtful > 0)
+		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as the service does; if its point separates thousands, "
+			"use ddb load --decimal-comma", s->name, f.doubtful);
+	import_file_close(&f);
+	buf_fini(&d.part);
+	return code;
+}
+
+static int read_all(struct import *m)
+{
+	int code = 0;
+
+	m->newest = newest_new();
+	for (; m->file < m->sources && code == 0; m->file += code == 0) {
+		code = read_file(m, &m->source[m->file]);
+		if (code == 0) {
+			m->bytes += m->source[m->file].bytes;
+			m->records = 0;
+		}
+	}
+	log_progress("%s", "");
+	m->over = true;
+	return code == 0 ? write_piece(m) : code;
+}
+
+bool import_of(struct archive *a, const char *table, char id[RECORD_ID_MAX])
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done done;
+	struct value restore;
+	struct bytes is = BYTES_NONE;
+
+	if (place_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) == RESULT_OK &&
+	    item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
+		is = object_bytes(restore.body, "Import");
+	if (is.n >= RECORD_ID_MAX)
+		is.n = 0;
+	memcpy(id, is.n > 0 ? (const char *)is.p : "", is.n);
+	id[is.n] = '\0';
+	buf_fini(&answer);
+	return id[0] != '\0';
+}
+
+/* --- all of it ---------------------------------------------------------------------------------------------------- */
+
+static bool read_request(struct import *m)
+{
+	struct bytes asked = m->r->asked, separator = object_bytes(asked, "Delimiter"), form = object_bytes(asked, "Format"),
+		encoding = object_bytes(asked, "Encoding"), name = object_bytes(object_bytes(asked, "Definition"), "TableName");
+	struct value v;
+
+	m->table = mem_copy(name.p, name.n);
+	m->encoding = encoding.n > 0 ? mem_copy(encoding.p, encoding.n) : NULL;
+	m->format = (struct import_format){ .encoding = m->encoding, .separator = separator.n > 0 ? separator.p[0] : ',', .headers = ITEM_EMPTY,
+		.form = bytes_is(form, "CSV") ? IMPORT_CSV : bytes_is(form, "ION") ? IMPORT_ION : IMPORT_JSON };
+	if (item_get(asked, BYTES_LIT("Headers"), &v) && v.tag == ITEM_L)
+		m->format.headers = v.body;
+	return item_check(object_bytes(asked, "Definition")) && name.n > 0;
+}
+
+static int run(struct import *m, const struct archive_options *o)
+{
+	struct value types;
+	int code = take_step(m);
+
+	if (code != 0 || m->over)
+		return code;
+	code = find_sources(m, o);
+	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && remake_end_import(m->r) != 0)   /* the agent has made the table ahead */
+		code = DDB_EXIT_UNAVAILABLE;
+	if (code == 0)
+		code = make_table(m);
+	if (code != 0)
+		return code;
+	if (!index_set_init(&m->indexes, m->to.table.definition) ||
+	    !item_get(m->to.table.definition, BYTES_LIT("AttributeDefinitions"), &types))
+		return record_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition makes no sense", m->table);
+	m->format.types = types.body;
+	m->format.key = &m->to.table.key;
+	return read_all(m);
+}
+
+int import_run(struct record *r, const struct archive_options *o)
+{
+	struct import m = { .r = r, .hasher = key_hasher_new() };
+	struct item_build end;
+	int code, opened;
+
+	item_build_init(&m.item);
+	item_build_init(&end);
+	item_build_item(&end);
+	code = read_request(&m) ? run(&m, o) : record_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
+	if (code == 0 && m.errors > 0)
+		code = record_fail(r, DDB_EXIT_LINES, "ItemValidationError", "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors,
+			m.read, m.first);
+	if (code != DDB_EXIT_UNAVAILABLE) {
+		opened = open_table(&m, &end);
+		code = opened != 0 ? opened : code;
+	}
+	object_put_u64(&end, "Read", m.read);
+	object_put_u64(&end, "Items", m.read - m.errors);
+	object_put_u64(&end, "Errors", m.errors);
+	object_put_u64(&end, "Bytes", m.bytes);
+	code = record_done(r, code, &end);
+	for (size_t i = 0; i < m.sources; i++)
+		free(m.source[i].name);
+	free(m.source);
+	bucket_close(&m.bucket);
+	index_set_fini(&m.indexes);
+	place_fini(&m.to);
+	key_hasher_free(m.hasher);
+	newest_free(m.newest);
+	item_build_fini(&m.item);
+	item_build_fini(&end);
+	buf_fini(&m.key);
+	buf_fini(&m.why);
+	buf_fini(&m.piece);
+	free(m.encoding);
+	free(m.table);
+	free(m.first);
+	return code;
+}

@@ -1,0 +1,114 @@
+/* The definition of the table that an import makes, from a description in JSON. */
+#include "data/index.h"
+#include "data/table.h"
+#include "format/define.h"
+#include "format/object.h"
+#include "import/import.h"
+#include "json/pjson.h"
+
+static bool is_kept(struct bytes name)
+{
+	static const char *const kept[] = { "AttributeDefinitions", "GlobalSecondaryIndexes", "KeySchema", "LocalSecondaryIndexes",
+		"OnDemandThroughput", "TableClass" };
+
+	for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+		if (bytes_is(name, kept[i]))
+			return true;
+	return false;
+}
+
+static void put_units(struct item_build *b, const char *name, uint64_t units)
+{
+	item_build_name(b, bytes_str(name)), item_build_u64(b, units);
+}
+
+/* A table without units is on demand. */
+static void put_throughput(struct item_build *b, struct bytes asked)
+{
+	uint64_t read = 0, write = 0;
+	struct value v;
+
+	if (item_get(asked, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
+		read = object_u64(v.body, "ReadCapacityUnits");
+		write = object_u64(v.body, "WriteCapacityUnits");
+	}
+	item_build_name(b, BYTES_LIT("BillingMode"));
+	item_build_s(b, bytes_str(read > 0 && write > 0 ? "PROVISIONED" : "PAY_PER_REQUEST"));
+	item_build_name(b, BYTES_LIT("ProvisionedThroughput")), item_build_open(b, ITEM_M);
+	put_units(b, "ReadCapacityUnits", read);
+	put_units(b, "WriteCapacityUnits", write);
+	put_units(b, "NumberOfDecreasesToday", 0);
+	item_build_close(b);
+}
+
+/* known: with what autoadmin adds, so that the definition can be checked. */
+static void build(struct item_build *b, struct bytes asked, bool known)
+{
+	struct item_iter it = item_iter(asked);
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(b);
+	item_build_item(b);
+	while (item_next_pair(&it, &name, &v))
+		if (is_kept(name))
+			item_build_name(b, name), item_build_raw(b, v.raw);
+	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, object_bytes(asked, "TableName"));
+	put_throughput(b, asked);
+	if (known) {
+		put_units(b, "Id", 1), put_units(b, "Version", 1), put_units(b, "Schema", 1);
+		item_build_name(b, BYTES_LIT("TableStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
+	}
+	item_build_close(b);
+}
+
+/* What stands there is a list of objects, or nothing at all. */
+static bool has_objects(struct bytes asked, const char *name)
+{
+	struct value list, v;
+	struct item_iter it;
+
+	if (!item_get(asked, bytes_str(name), &list))
+		return true;
+	for (it = item_iter(list.body); list.tag == ITEM_L && item_next_value(&it, &v);)
+		if (v.tag != ITEM_M)
+			return false;
+	return list.tag == ITEM_L;
+}
+
+bool import_define(struct item_build *b, struct bytes json, struct buf *why)
+{
+	char message[PJSON_MESSAGE_MAX];
+	struct item_build read, full;
+	struct json_read r;
+	struct bytes asked;
+	struct table t = { 0 };
+	struct value v;
+	bool fine;
+
+	item_build_init(&read);
+	item_build_init(&full);
+	json_read_init(&r, json, JSON_DEPTH_MAX);
+	json_read_next(&r);
+	fine = pjson_item(&r, &read, message) && json_read_finish(&r);
+	if (!fine)
+		buf_fmt(why, "no JSON: %s", message[0] != '\0' ? message : r.error);
+	asked = fine ? item_build_view(&read) : ITEM_EMPTY;
+	if (item_get(asked, BYTES_LIT("Table"), &v) && v.tag == ITEM_M)
+		asked = v.body;                          /* what describe-table prints */
+	if (fine) {
+		build(&full, asked, true);
+		fine = has_objects(asked, "GlobalSecondaryIndexes") && has_objects(asked, "LocalSecondaryIndexes") && table_name_ok(object_bytes(asked, "TableName")) && item_build_ok(&full) && table_init(&t, item_build_view(&full));
+		if (!fine)
+			buf_str(why, "TableName, KeySchema and AttributeDefinitions are needed, as `aws dynamodb create-table` takes them");
+	}
+	if (fine) {
+		build(&full, asked, false);
+		define_like(b, item_build_view(&full), object_bytes(asked, "TableName"), false);
+	}
+	table_fini(&t);
+	json_read_fini(&r);
+	item_build_fini(&read);
+	item_build_fini(&full);
+	return fine;
+}

@@ -1,0 +1,131 @@
+#include "pitr/committed.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+
+#include "base/mem.h"
+#include "data/lock.h"
+#include "pitr/newest.h"
+
+struct held {                                    /* a locked item */
+	UT_hash_handle hh;
+	struct bytes key, old, image;            /* owned.  image: as it is after a commit; empty: deleted */
+	uint8_t txid[LOCK_TXID_N];
+};
+
+struct committed {
+	uint64_t time;
+	struct held *held;                       /* by key */
+	struct newest *images;                   /* enum committed_image by key */
+	struct newest *found;                    /* txids */
+	bool by_txid;
+};
+
+struct committed *committed_new(bool by_txid)
+{
+	struct committed *c = mem_new(sizeof *c);
+
+	c->by_txid = by_txid;
+	committed_begin(c, 0);
+	return c;
+}
+
+static void release(struct committed *c, struct held *h)
+{
+	HASH_DEL(c->held, h);
+	free((void *)h->key.p);
+	free((void *)h->old.p);
+	free((void *)h->image.p);
+	free(h);
+}
+
+void committed_end(struct committed *c)
+{
+	struct held *h, *next;
+
+	HASH_ITER(hh, c->held, h, next)
+		release(c, h);
+}
+
+uint64_t committed_time(const struct committed *c)
+{
+	return c->time;
+}
+
+void committed_begin(struct committed *c, uint64_t time)
+{
+	committed_end(c);
+	newest_free(c->images);
+	newest_free(c->found);
+	c->images = newest_new();
+	c->found = newest_new();
+	c->time = time;
+}
+
+void committed_free(struct committed *c)
+{
+	if (c == NULL)
+		return;
+	committed_end(c);
+	newest_free(c->images);
+	newest_free(c->found);
+	free(c);
+}
+
+static void hold(struct committed *c, const struct entry_row *row)
+{
+	struct held *h;
+	struct lock l;
+
+	if (!lock_get(row->lock, &l) || l.kind == LOCK_CHECK)
+		return;
+	h = mem_new(sizeof *h);
+	h->key = bytes_copy(row->key);
+	h->old = l.exists ? bytes_copy(row->image) : BYTES_NONE;
+	h->image = bytes_copy(l.image);
+	memcpy(h->txid, l.txid.p, sizeof h->txid);
+	HASH_ADD_KEYPTR(hh, c->held, h->key.p, h->key.n, h);
+}
+
+/* A locked item changes only when its transaction ends: by a commit to the new image, otherwise to the old one. */
+static void finish(struct committed *c, const struct held *h, const struct entry *e, struct bytes image)
+{
+	bool changed = !bytes_eq(image, h->old), later = e->timestamp > c->time;
+	bool committed = e->commit > 0 ? e->commit <= c->time : changed && !later;
+
+	if (committed && c->by_txid)
+		newest_note(c->found, (struct bytes){ h->txid, sizeof h->txid }, 1);
+	if (later && (e->commit > 0 || !changed))
+		newest_note(c->images, h->key, committed ? COMMITTED_NEW : COMMITTED_OLD);
+}
+
+void committed_row(struct committed *c, const struct entry *e, const struct entry_row *row)
+{
+	struct held *h;
+
+	HASH_FIND(hh, c->held, row->key.p, row->key.n, h);
+	if (row->lock.n == 0 && h != NULL) {
+		finish(c, h, e, row->image);
+		release(c, h);
+	} else if (row->lock.n > 0 && e->timestamp <= c->time) {
+		if (h != NULL)
+			release(c, h);           /* the transaction was prepared again */
+		hold(c, row);
+	}
+}
+
+bool committed_waits(const struct committed *c)
+{
+	return c->held != NULL;
+}
+
+enum committed_image committed_image(struct committed *c, struct bytes key)
+{
+	return (enum committed_image)newest_of(c->images, key);
+}
+
+bool committed_has(struct committed *c, struct bytes txid)
+{
+	return newest_of(c->found, txid) > 0;
+}

@@ -1,0 +1,302 @@
+#include "pitr/replay.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/key.h"
+#include "format/chain.h"
+#include "format/keep.h"
+#include "format/reach.h"
+
+bool replay_has(const struct replay *r, struct bytes key)
+{
+	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
+}
+
+struct replay_segment {                          /* names ascend */
+	char *name;
+	struct buf raw;
+};
+
+void replay_forget(struct replay_kept *k)
+{
+	for (size_t i = 0; i < k->n; i++) {
+		free(k->v[i].name);
+		buf_fini(&k->v[i].raw);
+	}
+	free(k->v);
+	*k = (struct replay_kept){ .n = 0 };
+}
+
+static int by_name(const void *name, const void *segment)
+{
+	return strcmp(name, ((const struct replay_segment *)segment)->name);
+}
+
+/* The object; it lies in *raw, or is kept. */
+static enum repo_result read_segment(struct replay *r, const char *name, struct buf *raw, struct bytes *out)
+{
+	struct replay_kept *k = r->kept;
+	const struct replay_segment *known = k != NULL && k->n > 0 ? bsearch(name, k->v, k->n, sizeof *k->v, by_name) : NULL;
+	enum repo_result got;
+
+	if (known != NULL) {
+		*out = buf_view(&known->raw);
+		return REPO_OK;
+	}
+	got = repo_get(r->a->repo, name, raw);
+	*out = buf_view(raw);
+	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_KEPT_BYTES || (k->n > 0 && by_name(name, &k->v[k->n - 1]) <= 0))
+		return got;
+	if (k->n == k->cap) {
+		k->cap = k->cap > 0 ? 2 * k->cap : 64;
+		k->v = mem_resize(k->v, k->cap * sizeof *k->v);
+	}
+	k->v[k->n++] = (struct replay_segment){ mem_str(name), *raw };
+	k->bytes += raw->cap;
+	*raw = (struct buf){ 0 };
+	return got;
+}
+
+static bool is_wanted(const struct replay *r, uint64_t time)
+{
+	return time <= r->time || (r->goes_on != NULL && r->goes_on(r->arg));
+}
+
+/* The entries from slot `first` on; those that another segment has given already are skipped. */
+static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
+{
+	struct cur c = cur_of(entries);
+	struct entry_row row;
+	struct entry e;
+	int code = 0;
+
+	for (uint64_t slot = first; !cur_done(&c) && !r->over && code == 0; slot++) {
+		struct bytes raw = cur_lenbytes(&c), rest;
+
+		if (c.bad || !entry_get(raw, &e)) {
+			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archive has no such entry", r->group, slot);
+			return DDB_EXIT_NEGATIVE;
+		}
+		if (slot < r->next)
+			continue;
+		r->over = e.timestamp > r->parted || !is_wanted(r, e.timestamp);
+		r->seen = e.timestamp;
+		if (r->over || e.type != ENTRY_WRITE)
+			continue;
+		for (rest = e.rows; code == 0 && entry_row_next(&rest, &row);)
+			if (!key_is_system(row.key) && key_local(row.key) == 0 && replay_has(r, row.key))
+				code = r->row(r->arg, &e, &row);
+	}
+	return code;
+}
+
+/* Is there a backup as of that time?  Then the archive was complete up to it. */
+static bool is_backup(const struct replay *r)
+{
+	struct keep_backup *backup;
+	bool found = false;
+	size_t n;
+
+	if (keep_backups(r->a, r->table, &backup, &n) == 0)
+		for (size_t i = 0; i < n; i++)
+			found |= backup[i].time == r->time;
+	free(backup);
+	return found;
+}
+
+static bool has_all(const struct replay *r)
+{
+	return r->seen >= r->time && !is_wanted(r, UINT64_MAX);
+}
+
+/* The next entry of that log is missing.  known: it is later than that.  What a backup needs is never pruned, but may have been lost. */
+static void gap(struct replay *r, uint64_t of, uint64_t known)
+{
+	r->over = r->until <= known || r->seen == r->parted || has_all(r) ||
+		(r->newest && (known > 0 || keep_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
+	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
+}
+
+static bool take_segment(void *arg, const char *name, uint64_t bytes)
+{
+	struct buf raw = { 0 }, entries = { 0 };
+	struct replay *r = arg;
+	struct bytes object, head;
+	enum repo_result got = read_segment(r, name, &raw, &object);
+	uint64_t first, last;
+
+	(void)bytes;
+	if (got != REPO_OK) {
+		r->code = archive_failed(r->a, name, got);
+	} else if (!object_open(object, &head, &entries)) {
+		log_err("%s is damaged", name);
+		r->code = DDB_EXIT_NEGATIVE;
+	} else {
+		first = object_u64(head, "First");
+		last = object_u64(head, "Last");
+		r->missing = first > r->next || (chain_is_gap(head) && last >= r->next);
+		if (r->missing) {
+			r->known = first > r->next ? 0 : object_u64(head, "FirstTime");
+		} else if (last >= r->next) {
+			r->code = take_entries(r, buf_view(&entries), first);
+			r->next = last + 1;
+			r->over |= has_all(r);   /* the next segment may be damaged */
+		}
+	}
+	buf_fini(&raw);
+	buf_fini(&entries);
+	return r->code == 0 && !r->over && !r->missing;
+}
+
+/* The segments from the one that is named after a slot, or follows it. */
+static void take_segments(struct replay *r, const char *group, uint64_t slot)
+{
+	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, slot - 1);
+	enum repo_result got;
+
+	r->missing = false;
+	got = repo_list(r->a->repo, prefix, after, take_segment, r);
+	if (got != REPO_OK && r->code == 0)
+		r->code = archive_failed(r->a, prefix, got);
+	free(prefix);
+	free(after);
+}
+
+struct before {                                  /* the last segments that begin before a slot; the n-th is at n % CHAIN_WRITERS_MAX */
+	uint64_t slot, first[CHAIN_WRITERS_MAX];
+	uint64_t bytes[CHAIN_WRITERS_MAX];
+	size_t n;
+};
+
+static bool take_before(void *arg, const char *name, uint64_t bytes)
+{
+	struct before *b = arg;
+	uint64_t first;
+
+	if (!archive_number(name, &first))
+		return true;
+	if (first >= b->slot)
+		return false;
+	b->first[b->n % CHAIN_WRITERS_MAX] = first;
+	b->bytes[b->n++ % CHAIN_WRITERS_MAX] = bytes;
+	return true;
+}
+
+/* The last slot of a segment; 0: it is damaged, or r->code says why it cannot be read. */
+static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uint64_t bytes)
+{
+	char *name = mem_fmt("%s/log/%016" PRIx64, group, first);
+	struct buf raw = { 0 };
+	struct bytes head;
+	enum repo_result got = archive_peek(r->a, name, bytes, &raw, &head);
+	uint64_t last = head.n > 0 ? object_u64(head, "Last") : 0;
+
+	if (got != REPO_OK)
+		r->code = archive_failed(r->a, name, got);
+	buf_fini(&raw);
+	free(name);
+	return last;
+}
+
+/*
+ * The next entry is in no segment that begins at the slot or later.  If two processes archived the partition, it may be in one that begins before.
+ * That one is read, and what follows it.
+ */
+static void take_earlier(struct replay *r, const char *group, uint64_t slot, uint64_t since)
+{
+	char *prefix = mem_fmt("%s/log/", group), *after = since > 0 ? mem_fmt("%s/log/%016" PRIx64, group, since - 1) : NULL;
+	struct before b = { .slot = slot };
+	enum repo_result got = repo_list(r->a->repo, prefix, after, take_before, &b);
+
+	if (got != REPO_OK)
+		r->code = archive_failed(r->a, prefix, got);
+	for (size_t i = b.n > CHAIN_WRITERS_MAX ? b.n - CHAIN_WRITERS_MAX : 0; r->code == 0 && i < b.n; i++) {
+		uint64_t first = b.first[i % CHAIN_WRITERS_MAX];
+
+		if (last_of(r, group, first, b.bytes[i % CHAIN_WRITERS_MAX]) >= r->next) {
+			take_segments(r, group, first);
+			break;
+		}
+	}
+	free(prefix);
+	free(after);
+}
+
+static bool take_any(void *arg, const char *name, uint64_t bytes)
+{
+	(void)name, (void)bytes;
+	*(bool *)arg = true;
+	return false;
+}
+
+/* The log ends.  If a snapshot begins later than that, the entries between them were pruned. */
+static void look_behind(struct replay *r, uint64_t of, const char *group)
+{
+	char *prefix = mem_fmt("%s/snap/", group), *after = mem_fmt("%s/snap/%016" PRIx64 "/z", group, r->next);
+	bool later = false;
+	enum repo_result got = repo_list(r->a->repo, prefix, after, take_any, &later);
+
+	if (got != REPO_OK)
+		r->code = archive_failed(r->a, prefix, got);
+	else if (later)
+		gap(r, of, 0);
+	free(prefix);
+	free(after);
+}
+
+/* The log ends.  If the archive has said that it goes further, its last segments are missing, or were written a moment ago. */
+static void look_at_end(struct replay *r, uint64_t of, const char *group, uint64_t since)
+{
+	uint64_t told;
+
+	r->code = reach_next(r->a, r->table, of, &told);
+	if (r->code != 0 || told <= r->next)
+		return;
+	take_segments(r, group, r->next);
+	if (r->code == 0 && !r->over && r->next < told)
+		take_earlier(r, group, r->next, since);
+	if (!r->over && !r->missing && r->next < told) {
+		r->missing = true;
+		r->known = 0;
+	}
+}
+
+/* One log, from that slot on.  since: no segment that begins before that slot has it.  left: so many splits follow. */
+static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, size_t left)
+{
+	char *group = archive_group(r->a, r->table, of);
+
+	r->parted = left > 0 ? r->split[left - 1].time : UINT64_MAX;
+	r->until = r->parted < r->time ? r->parted : r->time;
+	r->next = slot;
+	r->over = false;
+	r->code = 0;
+	take_segments(r, group, slot);
+	if (r->code == 0 && !r->over)
+		take_earlier(r, group, slot, since);
+	if (r->code == 0 && !r->over && !r->missing)
+		look_at_end(r, of, group, since);
+	if (r->code == 0 && r->missing)
+		gap(r, of, r->known);
+	else if (r->code == 0 && !r->over)
+		look_behind(r, of, group);
+	free(group);
+}
+
+int replay_run(struct replay *r, uint64_t slot)
+{
+	size_t left = r->splits;
+
+	r->seen = 0;
+	run(r, r->group, slot, r->since, left);
+	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1)) {
+		r->seen = r->split[left].time;           /* later entries of the parent say nothing about this log */
+		run(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
+	}
+	return r->code;
+}

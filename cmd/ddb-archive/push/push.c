@@ -1,0 +1,449 @@
+#include "push/push.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/lineage.h"
+#include "format/reach.h"
+#include "push/leader.h"
+#include "push/push_part.h"
+#include "push/snapshot.h"
+
+#define AGAIN_MS_MAX 200
+#define SPLIT_MS 30000                           /* in which memds learns of a split */
+#define LAG_US 10000000u                         /* so much a partition may be behind until the next push_run */
+
+static void put_partitions(const struct place *p, struct item_build *b)
+{
+	item_build_name(b, BYTES_LIT("Partitions")), item_build_open(b, ITEM_L);
+	for (size_t i = 0; i < p->parts; i++) {
+		item_build_open(b, ITEM_M);
+		object_put_u64(b, "Group", p->part[i].group);
+		item_build_name(b, BYTES_LIT("Low")), item_build_b(b, p->part[i].low);
+		item_build_name(b, BYTES_LIT("High")), item_build_b(b, p->part[i].high);
+		item_build_close(b);
+	}
+	item_build_close(b);
+}
+
+/* Deletes the object if it is damaged. */
+static bool make_room(struct archive *a, const char *name)
+{
+	struct buf raw = { 0 };
+	struct bytes head;
+	enum repo_result r = repo_get(a->repo, name, &raw);
+	bool damaged = r == REPO_DAMAGED || (r == REPO_OK && !object_open(buf_view(&raw), &head, NULL));
+
+	buf_fini(&raw);
+	if (damaged)
+		log_warn("%s is damaged, and written again", name);
+	return damaged && repo_discard(a->repo, name) == REPO_OK;
+}
+
+static int put_definition(struct archive *a, struct push *p)
+{
+	const struct table *t = &p->place.table;
+	char *dir = archive_table(a, t->id), *name = mem_fmt("%s/def/%016" PRIx64, dir, t->version);
+	struct item_build head;
+	struct buf raw = { 0 };
+	enum repo_result r;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	item_build_name(&head, BYTES_LIT("TableName")), item_build_s(&head, t->name);
+	item_build_name(&head, BYTES_LIT("Definition")), item_build_b(&head, t->definition);
+	object_put_u64(&head, "Table", t->id);
+	put_partitions(&p->place, &head);
+	item_build_close(&head);
+	object_make(&head, BYTES_NONE, &raw);
+	r = repo_put(a->repo, name, buf_view(&raw));
+	if (r == REPO_EXISTS && make_room(a, name))
+		r = repo_put(a->repo, name, buf_view(&raw));
+	item_build_fini(&head);
+	buf_fini(&raw);
+	if (r == REPO_OK)
+		p->version = t->version;
+	free(dir);
+	free(name);
+	return r == REPO_OK ? 0 : archive_failed(a, "definition", r);
+}
+
+/* One small object in the place of another; its name says a time. */
+static int put_time(struct archive *a, struct push *p, const char *what, uint64_t time, uint64_t *old)
+{
+	char *dir = archive_table(a, p->place.table.id), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
+	char *before = mem_fmt("%s/%s/%016" PRIx64, dir, what, *old);
+	struct item_build head;
+	struct buf raw = { 0 };
+	enum repo_result r;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	object_put_u64(&head, "Table", p->place.table.id);
+	object_put_u64(&head, "Time", time);
+	item_build_name(&head, BYTES_LIT("Partitions")), item_build_open(&head, ITEM_L);
+	for (size_t i = 0; i < p->place.parts; i++) {
+		item_build_open(&head, ITEM_M);
+		object_put_u64(&head, "Group", p->chain[i].group);
+		object_put_u64(&head, "Next", p->chain[i].next);
+		object_put_u64(&head, "Snapshot", p->chain[i].snapshot);
+		item_build_close(&head);
+	}
+	item_build_close(&head);
+	item_build_close(&head);
+	object_make(&head, BYTES_NONE, &raw);
+	r = repo_put(a->repo, name, buf_view(&raw));
+	if (r == REPO_EXISTS)
+		r = REPO_OK;                             /* another process says the same */
+	if (r == REPO_OK && *old > 0 && *old != time)
+		r = repo_delete(a->repo, before);
+	if (r == REPO_OK)
+		*old = time;
+	else
+		archive_failed(a, name, r);
+	item_build_fini(&head);
+	buf_fini(&raw);
+	free(dir);
+	free(name);
+	free(before);
+	return r == REPO_OK ? 0 : DDB_EXIT_UNAVAILABLE;
+}
+
+/* Since when there is no gap up to now. */
+static int tell_floor(struct archive *a, struct push *p)
+{
+	uint64_t floor = 0;
+
+	fault_hit("push.floor");
+	for (size_t i = 0; i < p->place.parts; i++)
+		if (p->chain[i].begins && p->chain[i].snapshot_time > floor)
+			floor = p->chain[i].snapshot_time;
+	return push_floor(a, p, floor);
+}
+
+struct times {
+	struct archive *a;
+	char *newest;
+};
+
+/* Processes that push at the same time leave older ones. */
+static bool take_time(void *arg, const char *name, uint64_t bytes)
+{
+	struct times *t = arg;
+
+	(void)bytes;
+	if (t->newest != NULL)
+		repo_delete(t->a->repo, t->newest);
+	free(t->newest);
+	t->newest = mem_str(name);
+	return true;
+}
+
+static int newest_time(struct archive *a, const struct push *p, const char *what, uint64_t *out)
+{
+	char *dir = archive_table(a, p->place.table.id), *prefix = mem_fmt("%s/%s/", dir, what);
+	struct times all = { .a = a };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take_time, &all);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	if (all.newest != NULL)
+		archive_number(all.newest, out);
+	free(all.newest);
+	free(prefix);
+	free(dir);
+	return code;
+}
+
+/* Does the archive have a partition's items as of that time?  Perhaps as a part of another one, which was split then. */
+static int has_past(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
+{
+	char *dir = archive_group(a, t->id, group);
+	struct buf end = { 0 };
+	struct lineage l;
+	uint64_t slot;
+	int code = chain_snapshot(a, dir, time, &slot, &end);
+
+	*has = code == 0 && slot > 0;
+	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
+		code = has_past(a, t, l.parent, l.time, has);
+	buf_fini(&end);
+	free(dir);
+	return code;
+}
+
+static int load_chain(struct archive *a, const struct table *t, uint64_t group, struct chain *out)
+{
+	int code = chain_load(a, t->id, group, out);
+	struct lineage l;
+	bool has = false;
+
+	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
+		code = has_past(a, t, l.parent, l.time, &has);
+	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
+}
+
+/* The chains of all partitions of p->place; those of `old` are known. */
+static int load_chains(struct archive *a, struct push *p, const struct chain *old, size_t n)
+{
+	int code = 0;
+
+	p->chain = mem_new(p->place.parts * sizeof *p->chain);
+	for (size_t i = 0; i < p->place.parts && code == 0; i++) {
+		size_t k = 0;
+
+		while (k < n && old[k].group != p->place.part[i].group)
+			k++;
+		if (k < n) {
+			p->chain[i] = old[k];
+			continue;
+		}
+		code = load_chain(a, &p->place.table, p->place.part[i].group, &p->chain[i]);
+		if (code == 0)
+			code = push_part_check(&(struct push_part){ a, p, &p->place.part[i], &p->chain[i] });
+	}
+	return code;
+}
+
+/* p->place is known. */
+static int begin(struct archive *a, struct push *p)
+{
+	int code = load_chains(a, p, NULL, 0);
+
+	if (code == 0)
+		code = newest_time(a, p, "reach", &p->told);
+	return code == 0 ? newest_time(a, p, "floor", &p->floor) : code;
+}
+
+int push_begin(struct archive *a, const char *table, struct push *p)
+{
+	enum result r = place_find(a->link, &a->cluster, table, &p->place);
+
+	p->chain = NULL;
+	p->version = p->reach = p->confirmed = p->told = p->floor = 0;
+	if (r == RESULT_OK)
+		return begin(a, p);
+	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
+	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+/* The definition may have changed since the last time, replicas may have moved, and partitions may have been split. */
+static int look_again(struct archive *a, struct push *p)
+{
+	char *name = mem_fmt("%.*s", (int)p->place.table.name.n, (const char *)p->place.table.name.p);
+	struct chain *old = p->chain;
+	size_t n = p->place.parts;
+	struct place now;
+	enum result r = place_find(a->link, &a->cluster, name, &now);
+	int code = r == RESULT_OK ? 0 : r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+
+	if (code == 0 && now.table.id != p->place.table.id) {
+		place_fini(&now);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	if (code == 0) {
+		place_fini(&p->place);
+		p->place = now;
+		code = load_chains(a, p, old, n);
+		free(old);
+	} else {
+		log_err("table %s: %s", name, code == DDB_EXIT_NEGATIVE ? "it was deleted" : "the cluster does not answer");
+	}
+	free(name);
+	return code;
+}
+
+/* Every partition once. */
+static int push_parts(struct archive *a, struct push *p, uint64_t *reach)
+{
+	int code = 0;
+
+	*reach = UINT64_MAX;
+	for (size_t i = 0; i < p->place.parts && code == 0; i++) {
+		uint64_t one = 0;
+
+		code = push_part_run(&(struct push_part){ a, p, &p->place.part[i], &p->chain[i] }, &one);
+		*reach = one < *reach ? one : *reach;
+	}
+	return code;
+}
+
+/* No time before this one can be had of all partitions.  Behind a gap, none can until there is a new snapshot. */
+static uint64_t begins(const struct push *p)
+{
+	uint64_t time = 0;
+
+	for (size_t i = 0; i < p->place.parts; i++) {
+		const struct chain *c = &p->chain[i];
+
+		if (c->broken)
+			return UINT64_MAX;
+		if (chain_goes_on(c))
+			continue;
+		if (c->whole > c->snapshot)
+			return UINT64_MAX;
+		time = c->snapshot_time > time ? c->snapshot_time : time;
+	}
+	return time;
+}
+
+static int run_once(struct archive *a, struct push *p)
+{
+	int code = p->version > 0 ? look_again(a, p) : 0;
+	uint64_t reach = 0;
+
+	if (code == 0 && p->version != p->place.table.version)
+		code = put_definition(a, p);
+	p->due = false;
+	p->confirmed = 0;
+	/* Snapshots take a while, and clocks differ.  So some partitions may be archived up to an earlier time than others have entries of. */
+	for (int pass = 0; pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p) || reach + LAG_US < p->wanted); pass++) {
+		code = push_parts(a, p, &reach);
+		if (push_newest(p) > p->wanted && !p->final)
+			p->wanted = push_newest(p);
+	}
+	if (code != 0 || reach < begins(p))
+		return code;
+	p->confirmed = reach;
+	if (reach > p->reach)
+		p->reach = reach;
+	/* First how far the archive goes, then where it begins: an archive that has a beginning always has an end. */
+	if (!p->log_only || p->told == 0)
+		code = push_tell(a, p);
+	return code == 0 ? tell_floor(a, p) : code;
+}
+
+int push_run(struct archive *a, struct push *p)
+{
+	uint64_t version = 0, end = 0;
+	int code;
+
+	while ((code = run_once(a, p)) == SNAPSHOT_SPLIT) {
+		if (version != p->version)
+			end = clock_ms() + SPLIT_MS;
+		version = p->version;
+		if (clock_ms() >= end) {
+			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows whether autoadmin is active",
+				(int)p->place.table.name.n, (const char *)p->place.table.name.p);
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		link_rest(a->link, AGAIN_MS_MAX);
+	}
+	return code;
+}
+
+int push_tell(struct archive *a, struct push *p)
+{
+	return p->reach > p->told ? put_time(a, p, "reach", p->reach, &p->told) : 0;
+}
+
+int push_floor(struct archive *a, struct push *p, uint64_t time)
+{
+	return time > p->floor ? put_time(a, p, "floor", time, &p->floor) : 0;
+}
+
+int push_lock(struct archive *a, const char *table)
+{
+	int fd = archive_lock_file(a, "push", table);
+
+	if (fd >= 0)
+		flock(fd, LOCK_EX);
+	return fd;
+}
+
+void push_unlock(int lock)
+{
+	if (lock >= 0)
+		close(lock);
+}
+
+void push_end(struct push *p)
+{
+	place_fini(&p->place);
+	free(p->chain);
+	p->chain = NULL;
+}
+
+/* --- a time that is final ----------------------------------------------------------------------------------------- */
+
+uint64_t push_newest(const struct push *p)
+{
+	uint64_t time = 0;
+
+	for (size_t i = 0; i < p->place.parts; i++) {
+		time = p->chain[i].time > time ? p->chain[i].time : time;
+		time = p->chain[i].snapshot_time > time ? p->chain[i].snapshot_time : time;
+	}
+	return time;
+}
+
+/* Push until all leaders have confirmed p->wanted, or any time if `any`.  Locks and splits take a moment. */
+static int run_until(struct archive *a, struct push *p, bool any)
+{
+	uint64_t end = 0;
+
+	for (unsigned i = 1;; i++) {
+		int code = push_run(a, p);
+
+		if (code != 0 || (p->confirmed > 0 && (any || p->confirmed >= p->wanted)))
+			return code;
+		end = end == 0 ? clock_ms() + LEADER_LOCK_MS : end;
+		if (clock_ms() >= end) {
+			log_err("table %.*s: %s", (int)p->place.table.name.n, (const char *)p->place.table.name.p, leader_why(RESULT_CONFLICT));
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		link_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
+	}
+}
+
+/* An acknowledged write is chosen, and so are all entries of an acknowledged transaction.  So after one push the archive has their times. */
+static int choose_time(struct archive *a, struct push *p, uint64_t *time)
+{
+	int code = run_until(a, p, true);
+
+	if (code == 0)
+		code = reach_of(a, p->place.table.id, time);
+	*time = p->reach > *time ? p->reach : *time;
+	*time = push_newest(p) > *time ? push_newest(p) : *time;
+	return code;
+}
+
+int push_settle(struct archive *a, struct push *p, uint64_t *time)
+{
+	bool choose = *time == 0;
+	int code;
+
+	do {
+		p->final = false;
+		code = choose ? choose_time(a, p, time) : 0;
+		p->wanted = *time;
+		p->final = true;
+		if (code == 0)
+			code = run_until(a, p, false);
+	} while (code == 0 && choose && *time < p->floor);       /* there was a gap meanwhile */
+	return code;
+}
+
+uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time)
+{
+	char *name = mem_fmt("%.*s", (int)table.n, (const char *)table.p);
+	struct push p = { .reach = 0 };
+	bool done = place_is_reached(a->link, &a->cluster) && place_find(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
+		(id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
+
+	push_end(&p);
+	free(name);
+	return done ? time : 0;
+}
+
+uint64_t push_now(struct archive *a, const char *table)
+{
+	return push_until(a, bytes_str(table), 0, 0);
+}

@@ -1,0 +1,305 @@
+#include "push/push_part.h"
+
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "format/reach.h"
+#include "proto/entry.h"
+#include "push/leader.h"
+#include "push/snapshot.h"
+
+#define READ_BYTES (512u << 10)
+#define SNAPSHOT_AFTER_US 86400000000u           /* a day: whoever restores applies no longer a log */
+#define SNAPSHOT_AFTER_BYTES (256u << 20)        /* of segments, or half of what the last snapshot had */
+#define SNAPSHOT_TRIES 5
+#define ELSEWHERE_MS 20000                       /* a node that was killed has started again by then */
+#define AGAIN_MS 100
+
+static int no_answer(const struct push_part *o, enum result r)
+{
+	log_err("table %.*s, partition %" PRIu64 ": %s", (int)o->p->place.table.name.n, (const char *)o->p->place.table.name.p, o->at->group,
+		leader_why(r));
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static int no_answer_elsewhere(const struct push_part *o, uint64_t from)
+{
+	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64 ", and a replica that may have it does not answer",
+		(int)o->p->place.table.name.n, (const char *)o->p->place.table.name.p, o->at->group, from);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+/* --- the log ------------------------------------------------------------------------------------------------------ */
+
+static enum result read_log(const struct push_part *o, uint64_t from, uint32_t bytes, struct buf *answer, struct msg_log_part *m)
+{
+	struct buf q = { 0 };
+	enum result r;
+
+	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = bytes,
+		.consistent = 1 }, MSG_VERSION);
+	r = place_ask(o->a->link, o->at, MSG_log_read, buf_view(&q), answer);
+	if (r == RESULT_OK && !msg_get_log_part(buf_view(answer), m, MSG_VERSION))
+		r = RESULT_INTERNAL;
+	buf_fini(&q);
+	return r;
+}
+
+/* Asks the other replicas once.  *lost: all of them have answered, and none has the slot. */
+static bool ask_others(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer, struct msg_log_part *m, bool *lost)
+{
+	*lost = true;
+	for (size_t i = 1; i < o->at->replicas; i++) {
+		bool told;
+
+		buf_clear(answer);
+		told = link_ask(o->a->link, o->at->replica[i], MSG_log_read, question, answer) &&
+			msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
+		if (told && m->first == from && m->entries.n > 0)
+			return true;
+		*lost &= told && m->chosen >= from;
+	}
+	return false;
+}
+
+/*
+ * The leader's log lacks that slot.  Another replica may have it; it tells only what it knows to be chosen.  While one does not answer, as it is
+ * just starting again, nobody knows whether the slot is lost.
+ */
+static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m, bool *lost)
+{
+	uint64_t end = clock_ms() + ELSEWHERE_MS;
+	struct buf q = { 0 };
+	bool found;
+
+	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = READ_BYTES },
+		MSG_VERSION);
+	while (!(found = ask_others(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
+		link_rest(o->a->link, AGAIN_MS);
+	buf_fini(&q);
+	return found;
+}
+
+static void forget(void *arg, struct bytes answer)
+{
+	(void)arg, (void)answer;
+}
+
+/* The other replicas keep their logs, too: one of them may lead next. */
+static void keep_logs(const struct push_part *o)
+{
+	struct buf q = { 0 };
+
+	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = o->c->next }, MSG_VERSION);
+	for (size_t i = 1; i < o->at->replicas; i++)
+		link_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
+	link_wait(o->a->link, 0);
+	buf_fini(&q);
+}
+
+struct reading {
+	struct buf entries;
+	uint64_t upto;                           /* what was chosen at the first question; later entries can wait */
+	uint64_t time;                           /* with these, the log is complete up to then */
+	uint64_t lost;                           /* no log has the entries behind these, up to that slot; 0: they have */
+	bool split;                              /* some of the keys are another partition's, which is not known yet */
+};
+
+static uint64_t count(struct bytes entries)
+{
+	struct cur c = cur_of(entries);
+	uint64_t n = 0;
+
+	for (; !c.bad && !cur_done(&c); n++)
+		cur_lenbytes(&c);
+	return n;
+}
+
+/* Entries from a slot on, as many as an object takes. */
+static int read_entries(const struct push_part *o, uint64_t from, struct reading *to)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part m;
+	int code = 0;
+
+	buf_clear(&to->entries);
+	to->lost = 0;
+	do {
+		enum result r = read_log(o, from, READ_BYTES, &answer, &m);
+
+		if (r != RESULT_OK) {
+			code = no_answer(o, r);
+			break;
+		}
+		if (m.chosen + 1 < from) {
+			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, which must be an older copy of itself; give "
+				"it another --repo", o->at->group);
+			code = DDB_EXIT_NEGATIVE;
+			break;
+		}
+		to->split |= leader_is_split(o->at, m.partition);
+		to->upto = to->upto == 0 ? m.chosen : to->upto;
+		to->time = m.chosen == to->upto ? m.time : to->time;
+		if (from <= m.chosen && (m.first > from || m.entries.n == 0)) {
+			uint64_t begins = m.first > from ? m.first : m.chosen + 1;
+			bool lost;
+
+			if (!read_elsewhere(o, from, &answer, &m, &lost)) {
+				code = lost ? 0 : no_answer_elsewhere(o, from);
+				to->lost = lost ? begins : 0;
+				break;
+			}
+		}
+		buf_bytes(&to->entries, m.entries);
+		from += count(m.entries);
+	} while (m.entries.n > 0 && from <= to->upto && to->entries.n < OBJECT_DATA_BYTES);
+	buf_fini(&answer);
+	return code;
+}
+
+/* What the archive was complete up to can still be restored. */
+static int lose(const struct push_part *o, uint64_t slot)
+{
+	uint64_t reach;
+	int code = reach_of(o->a, o->p->place.table.id, &reach);
+
+	return code == 0 ? chain_lose(o->a, o->c, slot, reach > o->p->reach ? reach : o->p->reach) : code;
+}
+
+/* All entries that are chosen by now.  *reach: nothing earlier is still to come; 0: who knows, because the partition was split. */
+static int push_log(const struct push_part *o, uint64_t *reach)
+{
+	struct reading r = { .upto = 0 };
+	int code;
+
+	do {
+		code = read_entries(o, o->c->next, &r);
+		if (code == 0 && r.entries.n > 0)
+			code = chain_append(o->a, o->c, buf_view(&r.entries));
+		else if (code == 0 && r.lost > 0)
+			code = lose(o, r.lost);
+	} while (code == 0 && o->c->next <= r.upto);
+	*reach = r.split ? 0 : r.time;
+	buf_fini(&r.entries);
+	return code;
+}
+
+/*
+ * Is the log the one that was archived?  It is not if the cluster's directory was replaced by an older copy, and others have written since:
+ * then the last entry of the archive has another time there.  If the archive ends with a snapshot, the entry before it is too late.
+ */
+int push_part_check(const struct push_part *o)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part m;
+	enum result r;
+	struct entry e;
+	bool at_snapshot = o->c->next == o->c->snapshot;
+	int code = 0;
+
+	if (o->c->next <= 1 || (!at_snapshot && (o->c->time == 0 || o->c->whole == o->c->next)))
+		return 0;
+	r = read_log(o, o->c->next - 1, 1, &answer, &m);
+	if (r != RESULT_OK) {
+		code = no_answer(o, r);
+	} else if (m.first == o->c->next - 1 && m.entries.n > 0) {
+		struct cur list = cur_of(m.entries);
+
+		if (!entry_get(cur_lenbytes(&list), &e) || (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
+			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, which must have been an older copy of itself; "
+				"give it another --repo", o->at->group);
+			code = DDB_EXIT_NEGATIVE;
+		}
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+/* Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader, whose clock is behind. */
+static bool is_behind(const struct push_part *o, uint64_t reach)
+{
+	return o->c->time < o->p->wanted && (o->p->final || reach < o->p->wanted);
+}
+
+static int advance(const struct push_part *o, uint64_t *reach)
+{
+	uint64_t newest;
+	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->place.table.id, o->at }, o->p->wanted, &newest);
+
+	return r == RESULT_OK ? push_log(o, reach) : no_answer(o, r);
+}
+
+/* --- snapshots ---------------------------------------------------------------------------------------------------- */
+
+/* now: by the leader's clock. */
+static bool is_due(const struct push_part *o, uint64_t now)
+{
+	const struct chain *c = o->c;
+	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
+	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
+
+	return c->due || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most || (c->next > c->snapshot + c->quiet && wanted);
+}
+
+static int push_meanwhile(void *arg)
+{
+	const struct push_part *o = arg;
+	uint64_t reach;
+	int code = push_log(o, &reach);
+
+	if (code == 0)
+		keep_logs(o);
+	return code;
+}
+
+/* The first snapshot begins behind all that is chosen now, a later one behind the last segment. */
+static int take_snapshot(const struct push_part *o)
+{
+	struct push_part m = *o;
+	struct buf answer = { 0 };
+	struct msg_log_part now;
+	int code = 0;
+
+	if (o->c->next == 0) {
+		enum result r = read_log(o, UINT64_MAX, 0, &answer, &now);
+
+		if (r == RESULT_OK)
+			o->c->next = o->c->whole = now.chosen + 1;
+		else
+			code = no_answer(o, r);
+	}
+	buf_fini(&answer);
+	/* If another process takes one from the same slot, and has found other items, there are later entries by now. */
+	for (unsigned i = 0; i < SNAPSHOT_TRIES && code == 0; i++) {
+		code = push_meanwhile(&m);
+		if (code == 0)
+			code = snapshot_take(o->a, &o->p->place, o->at, o->c, push_meanwhile, &m);
+		if (code != SNAPSHOT_TAKEN)
+			return code;
+		code = 0;
+	}
+	return code;
+}
+
+int push_part_run(const struct push_part *o, uint64_t *reach)
+{
+	int code = 0;
+
+	*reach = 0;
+	if (o->c->next > 0)
+		code = push_log(o, reach);
+	if (code == 0 && o->c->next > 0 && is_behind(o, *reach))
+		code = advance(o, reach);
+	if (code == 0 && is_due(o, *reach) && o->p->log_only) {
+		o->p->due = true;
+	} else if (code == 0 && is_due(o, *reach)) {
+		code = take_snapshot(o);
+		if (code == 0)
+			code = push_log(o, reach);
+	}
+	if (code == 0 && o->c->next > 0)
+		keep_logs(o);
+	return code;
+}

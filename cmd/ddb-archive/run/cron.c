@@ -1,0 +1,160 @@
+#include "run/cron.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cli/jitter.h"
+
+#define SHOW_MS 200
+
+char *cron_file(const struct archive *a, const char *name)
+{
+	char *dir = mem_fmt("%s/" CRON_DIR, a->home), *path = mem_fmt("%s/%s", dir, name);
+
+	if (mkdir(dir, 0755) != 0 && errno != EEXIST)
+		log_err("%s: %m", dir);
+	free(dir);
+	return path;
+}
+
+/* --- one at a time ------------------------------------------------------------------------------------------------ */
+
+/* Each use has a byte of the file; a crash frees it. */
+static int take(int fd, off_t byte, short type)
+{
+	struct flock l = { .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1 };
+
+	return fcntl(fd, F_OFD_SETLK, &l);
+}
+
+static int lock(struct cron *c, const char *path, unsigned use)
+{
+	static const struct { unsigned use; off_t byte; short type; const char *other; } ways[] = {
+		{ CRON_PUSH, 0, F_WRLCK, "another push" },
+		{ CRON_VERIFY, 1, F_WRLCK, "another verify" },
+		{ CRON_READ, 2, F_RDLCK, "prune" },
+		{ CRON_DELETE, 2, F_WRLCK, "another prune, or a command that needs all objects," },
+	};
+
+	c->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+	if (c->lock < 0) {
+		log_err("%s: %m", path);
+		return DDB_EXIT_IO;
+	}
+	for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
+		if ((use & ways[i].use) == 0 || take(c->lock, ways[i].byte, ways[i].type) == 0)
+			continue;
+		if (errno != EAGAIN && errno != EACCES) {
+			log_err("%s: %m", path);
+			return DDB_EXIT_IO;
+		}
+		log_warn("%s: %s is under way (%s)", c->command, ways[i].other, path);
+		return DDB_EXIT_BUSY;
+	}
+	return 0;
+}
+
+/* --- when --------------------------------------------------------------------------------------------------------- */
+
+int cron_begin(struct cron *c, const struct archive *a, const char *command, unsigned use, const struct cron_options *o)
+{
+	char *path = cron_file(a, "lock");
+	int code;
+
+	*c = (struct cron){ .command = command, .lock = -1, .shows = isatty(STDERR_FILENO) != 0 };
+	c->dir = mem_copy(path, strlen(path) - strlen("/lock"));
+	code = stop_open(&c->stop, (const int[]){ SIGTERM, 0 });
+	if (code == 0)
+		jitter_wait(&c->stop, a->home, command, o->jitter_ms);
+	if (code == 0 && stop_asked(&c->stop))
+		code = DDB_EXIT_INCOMPLETE;
+	if (code == 0)
+		code = lock(c, path, use);
+	c->end_ms = o->max_ms > 0 ? clock_ms() + o->max_ms : 0;
+	free(path);
+	return code;
+}
+
+bool cron_over(struct cron *c)
+{
+	return stop_asked(&c->stop) || (c->end_ms > 0 && clock_ms() >= c->end_ms);
+}
+
+void cron_show(struct cron *c, const char *fmt, ...)
+{
+	uint64_t now = clock_ms();
+	char text[LOG_LINE_BYTES_MAX];
+	va_list ap;
+
+	if (!c->shows || now < c->shown_ms + SHOW_MS)
+		return;
+	c->shown_ms = now;
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	log_progress("%s", text);
+}
+
+/* --- how it ended ------------------------------------------------------------------------------------------------- */
+
+static bool read_last(const char *path, struct cron_past *out)
+{
+	struct buf text = { 0 };
+	bool ok = file_read(path, &text) == 0;
+
+	buf_u8(&text, 0);
+	ok = ok && sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &out->code, &out->ran, &out->done) == 3;
+	buf_fini(&text);
+	return ok;
+}
+
+bool cron_last(const struct archive *a, const char *command, struct cron_past *out)
+{
+	char *path = mem_fmt("%s/" CRON_DIR "/%s", a->home, command);
+	bool ok = read_last(path, out);
+
+	free(path);
+	return ok;
+}
+
+static void note(const struct cron *c, int code)
+{
+	char *path = mem_fmt("%s/%s", c->dir, c->command);
+	struct cron_past last = { 0 };
+	uint64_t now = clock_wall_us();
+	struct buf text = { 0 };
+
+	read_last(path, &last);
+	buf_fmt(&text, "exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, now, code == 0 ? now : last.done);
+	file_replace(path, buf_view(&text), false);
+	buf_fini(&text);
+	free(path);
+}
+
+int cron_end(struct cron *c, int code)
+{
+	if (c->dir == NULL)
+		return code;
+	if (c->shown_ms > 0)
+		log_progress("%s", "");
+	if (code != DDB_EXIT_BUSY)
+		note(c, code);
+	stop_close(&c->stop);
+	if (c->lock >= 0)
+		close(c->lock);
+	free(c->dir);
+	c->dir = NULL;
+	return code;
+}

@@ -1,0 +1,334 @@
+#include "run/job.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/queue.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define AGAIN_FACTOR_MAX 60                      /* the pause is doubled each time, up to so many times the first */
+#define OPTIONS_MAX 24
+#define LEADER "DDB_ARCHIVE_LEADER"              /* the pid of who starts jobs, in their environment */
+
+struct job {
+	struct jobs *all;
+	char *args[JOB_ARGS_MAX + 1];            /* owned */
+	enum job_queue queue;                    /* JOB_QUEUES: none */
+	struct bytes table;                      /* owned */
+	uv_process_t process;
+	uv_timer_t again;
+	uint64_t again_ms;
+	enum { WAITING, RUNNING, RESTING } state;        /* for its turn; for its end; for the timer */
+	bool wanted;
+	int code, signal;                        /* how it ended; code -1: by a signal */
+	unsigned attempts, deaths, tries;
+	char *give_up;                           /* why; NULL: it goes on */
+	TAILQ_ENTRY(job) next;
+};
+
+struct jobs {
+	uv_loop_t *loop;
+	char *program;
+	char *const *options;
+	uint64_t again_ms;
+	size_t at_once, running[JOB_QUEUES + 1];
+	TAILQ_HEAD(, job) list;                  /* oldest first */
+	bool stopping;
+};
+
+struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o)
+{
+	struct jobs *j = mem_new(sizeof *j);
+
+	j->loop = loop;
+	j->options = o->options;
+	j->at_once = o->at_once;
+	j->again_ms = o->again_ms;
+	j->program = realpath(o->program, NULL);
+	if (j->program == NULL)
+		abort();
+	TAILQ_INIT(&j->list);
+	job_lead();
+	return j;
+}
+
+/* --- one job ------------------------------------------------------------------------------------------------------ */
+
+static bool is_same(const struct job *job, const char *const *args)
+{
+	size_t i = 0;
+
+	while (args[i] != NULL && job->args[i] != NULL && strcmp(args[i], job->args[i]) == 0)
+		i++;
+	return args[i] == NULL && job->args[i] == NULL;
+}
+
+static struct job *find(struct jobs *j, const char *const *args)
+{
+	struct job *job;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		if (is_same(job, args))
+			return job;
+	return NULL;
+}
+
+static void on_closed(uv_handle_t *h)
+{
+	struct job *job = h->data;
+
+	for (size_t i = 0; job->args[i] != NULL; i++)
+		free(job->args[i]);
+	free((void *)job->table.p);
+	free(job->give_up);
+	free(job);
+}
+
+static void forget(struct job *job)
+{
+	TAILQ_REMOVE(&job->all->list, job, next);
+	uv_close((uv_handle_t *)&job->again, on_closed);
+}
+
+static void start_due(struct jobs *j);
+
+static void on_again(uv_timer_t *t)
+{
+	struct job *job = t->data;
+
+	job->state = WAITING;
+	start_due(job->all);
+}
+
+static void later(struct job *job)
+{
+	uint64_t most = job->all->again_ms * AGAIN_FACTOR_MAX;
+
+	job->state = RESTING;
+	uv_timer_start(&job->again, on_again, job->again_ms, 0);
+	job->again_ms = job->again_ms * 2 < most ? job->again_ms * 2 : most;
+}
+
+/* Would the same job fail in the same way?  Its last line in the log says why. */
+static bool is_final(int code)
+{
+	return code == DDB_EXIT_DONE || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_USAGE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_LINES;
+}
+
+/* Count a failed attempt.  Returns why there is to be no other, to be freed; or NULL. */
+static char *judge(struct job *job)
+{
+	const char *meaning = job->code < 0 ? strsignal(job->signal) : exit_meaning(job->code);
+	bool passing = job->code == DDB_EXIT_UNAVAILABLE || job->code == DDB_EXIT_REFUSED || job->code == DDB_EXIT_INCOMPLETE;
+
+	if (job->queue == JOB_QUEUES || job->queue == JOB_PUSH || job->code == DDB_EXIT_BUSY)
+		return NULL;
+	if (passing ? job->queue == JOB_RESTORE || ++job->tries < JOB_TRIES_MAX : ++job->deaths < JOB_DEATHS_MAX)
+		return NULL;
+	return mem_fmt("ddb-archive has given up after %u attempts (%s); log/archive.log in the home tells more", job->deaths + job->tries,
+		meaning != NULL ? meaning : "unknown exit code");
+}
+
+static void on_gone(uv_handle_t *h)
+{
+	struct job *job = h->data;
+	struct jobs *j = job->all;
+	const char *meaning = exit_meaning(job->code);
+
+	j->running[job->queue]--;
+	if (!job->wanted || is_final(job->code)) {
+		if (!j->stopping && job->code > DDB_EXIT_DONE)
+			log_warn("%s %s ended with code %d (%s)", job->args[0], job->args[1] != NULL ? job->args[1] : "", job->code,
+				 meaning != NULL ? meaning : "?");
+		forget(job);
+	} else if (job->give_up == NULL && (job->give_up = judge(job)) != NULL) {
+		job->state = WAITING;
+	} else {
+		later(job);
+	}
+	start_due(j);
+}
+
+static void on_exit_of(uv_process_t *p, int64_t code, int signal)
+{
+	struct job *job = p->data;
+
+	job->code = signal == 0 ? (int)code : -1;
+	job->signal = signal;
+	uv_close((uv_handle_t *)p, on_gone);
+}
+
+static void start(struct job *job)
+{
+	struct jobs *j = job->all;
+	uv_stdio_container_t io[3] = { { .flags = UV_IGNORE }, { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
+				       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO } };
+	char *args[JOB_ARGS_MAX + OPTIONS_MAX + 4], give_up[] = "--give-up";
+	size_t n = 0;
+	uv_process_options_t o = { .exit_cb = on_exit_of, .file = j->program, .args = args, .stdio = io, .stdio_count = 3 };
+	int r;
+
+	args[n++] = j->program;
+	args[n++] = job->args[0];
+	for (size_t i = 0; j->options[i] != NULL && i < OPTIONS_MAX; i++)
+		args[n++] = j->options[i];
+	if (job->give_up != NULL)
+		args[n++] = give_up, args[n++] = job->give_up;
+	for (size_t i = 1; job->args[i] != NULL; i++)
+		args[n++] = job->args[i];
+	args[n] = NULL;
+	job->process.data = job;
+	r = uv_spawn(j->loop, &job->process, &o);
+	if (r != 0) {
+		log_err("%s: %s", job->args[0], uv_strerror(r));
+		job->code = DDB_EXIT_UNAVAILABLE;
+		uv_close((uv_handle_t *)&job->process, on_gone);
+	}
+	job->state = RUNNING;
+	job->attempts++;
+	j->running[job->queue]++;
+}
+
+/* --- all of them -------------------------------------------------------------------------------------------------- */
+
+static void start_due(struct jobs *j)
+{
+	struct job *job;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		if (job->state == WAITING && (job->queue == JOB_QUEUES || j->running[job->queue] < j->at_once))
+			start(job);
+}
+
+void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
+{
+	struct job *job;
+
+	if (j->stopping || find(j, args) != NULL)
+		return;
+	job = mem_new(sizeof *job);
+	*job = (struct job){ .all = j, .queue = queue, .table = bytes_copy(table), .again_ms = j->again_ms, .state = WAITING, .wanted = true };
+	for (size_t i = 0; args[i] != NULL && i < JOB_ARGS_MAX; i++)
+		job->args[i] = mem_str(args[i]);
+	uv_timer_init(j->loop, &job->again);
+	job->again.data = job;
+	TAILQ_INSERT_TAIL(&j->list, job, next);
+	start_due(j);
+}
+
+void job_start(struct jobs *j, const char *const *args)
+{
+	job_enqueue(j, JOB_QUEUES, BYTES_NONE, args);
+}
+
+static void end(struct job *job)
+{
+	job->wanted = false;
+	if (job->state != RUNNING)
+		forget(job);
+	else if (!uv_is_closing((uv_handle_t *)&job->process))
+		uv_process_kill(&job->process, SIGTERM);
+}
+
+void job_end(struct jobs *j, const char *const *args)
+{
+	struct job *job = find(j, args);
+
+	if (job != NULL && job->wanted)
+		end(job);
+}
+
+void job_cancel(struct jobs *j, const char *const *args)
+{
+	struct job *job = find(j, args);
+
+	if (job != NULL && job->state == RUNNING)
+		job->wanted = false;
+	else if (job != NULL)
+		forget(job);
+}
+
+void job_stop(struct jobs *j)
+{
+	struct job *job, *next;
+
+	j->stopping = true;
+	for (job = TAILQ_FIRST(&j->list); job != NULL; job = next) {
+		next = TAILQ_NEXT(job, next);
+		end(job);
+	}
+}
+
+void job_clear(struct jobs *j, enum job_queue queue)
+{
+	struct job *job, *next;
+
+	for (job = TAILQ_FIRST(&j->list); job != NULL; job = next) {
+		next = TAILQ_NEXT(job, next);
+		if (job->queue == queue && job->attempts == 0)
+			forget(job);
+	}
+}
+
+size_t job_count(const struct jobs *j, enum job_queue queue)
+{
+	const struct job *job;
+	size_t n = 0;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		n += job->queue == queue;
+	return n;
+}
+
+bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table)
+{
+	const struct job *job;
+
+	TAILQ_FOREACH(job, &j->list, next)
+		if (job->queue == queue && bytes_eq(job->table, table))
+			return true;
+	return false;
+}
+
+bool job_over(const struct jobs *j)
+{
+	return TAILQ_EMPTY(&j->list);
+}
+
+void job_list_free(struct jobs *j)
+{
+	if (j == NULL)
+		return;
+	free(j->program);
+	free(j);
+}
+
+void job_lead(void)
+{
+	char pid[16];
+
+	snprintf(pid, sizeof pid, "%d", (int)getpid());
+	setenv(LEADER, pid, 1);
+}
+
+bool job_is_one(void)
+{
+	return getenv(LEADER) != NULL;
+}
+
+void job_follow(void)
+{
+	const char *leader = getenv(LEADER);
+
+	if (leader == NULL)
+		return;
+	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	if (getppid() != (pid_t)atoi(leader))
+		exit(DDB_EXIT_INCOMPLETE);
+}

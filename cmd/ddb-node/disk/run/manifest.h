@@ -1,0 +1,68 @@
+/*
+ * manifest: which runs a store consists of, and what it knows of each group: an SQLite database.  Format: ddb-store(5).
+ *
+ * Everything between manifest_begin and manifest_commit becomes durable at once, or not at all.  What a run has counts from the
+ * commit on that names it.  Every -1 has been logged.
+ * Fault point: store.commit.
+ */
+#ifndef DISK_MANIFEST_H
+#define DISK_MANIFEST_H
+
+#include "disk/run/share.h"
+#include "store/store.h"
+
+/*
+ * Versions of ddb before format 5 look for a store under this name, and refuse its format.  Without that they would take the whole node for
+ * an empty one.
+ */
+#define MANIFEST_FILE "0000000000000000.00000000.db"
+
+struct manifest;
+
+enum manifest_level {
+	MANIFEST_YOUNG = 0,          /* newer than all runs with a lower age */
+	MANIFEST_OLD = 1,            /* older than all young runs; the old ones divide the keys among them */
+};
+
+struct manifest_run {
+	uint64_t number, age, locked;            /* locked: rows that transactions have locked */
+	uint64_t bytes;                          /* of its rows, or of those that they replaced, whichever is more */
+	enum manifest_level level;
+	bool old_format;                         /* a store of an earlier version: its keys have no space */
+	char *file;                              /* its name; owned, as are: */
+	struct bytes low, high;                  /* of the keys in it; OLD: it has all keys from low to the low of the next one */
+};
+
+struct manifest_group {
+	uint64_t group;
+	uint32_t space;                          /* 0: its rows are lost */
+	struct share *share;                     /* NULL: it has all of the space */
+	struct store_meta meta;
+};
+
+struct manifest_next {                           /* numbers that were never used */
+	uint64_t run;
+	uint32_t space;
+};
+
+/* Made if it is missing.  *fresh: it has just been made, by a transaction that the caller must commit.  look: as in run.h. */
+struct manifest *manifest_open(const char *path, bool look, bool *fresh);
+void manifest_close(struct manifest *m);
+int manifest_next(struct manifest *m, struct manifest_next *out);
+/* Newest first, then the old ones by low; each may keep what run points to. */
+int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg);
+/* The share is new, and each keeps it. */
+int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg);
+
+int manifest_begin(struct manifest *m);
+int manifest_put_run(struct manifest *m, const struct manifest_run *run);
+int manifest_remove_run(struct manifest *m, uint64_t number);
+int manifest_put_group(struct manifest *m, const struct manifest_group *group);
+int manifest_remove_group(struct manifest *m, uint64_t group);
+int manifest_put_next(struct manifest *m, const struct manifest_next *next);
+int manifest_commit(struct manifest *m);
+int manifest_copy(struct manifest *m, const char *path); /* all of it, into a new file, which is not synced */
+
+void manifest_run_fini(struct manifest_run *run);
+
+#endif

@@ -1,0 +1,110 @@
+/* run_format: what the writer of runs (run_write.c) and the reader (run.c) must agree on.  Private to them. */
+#ifndef DISK_RUN_FORMAT_H
+#define DISK_RUN_FORMAT_H
+
+#include <string.h>
+
+#include "data/key.h"
+#include "disk/run/run.h"
+#include "disk/run/sum.h"
+
+#define RUN_APPLICATION_ID 0x64646272            /* "ddbr" */
+#define RUN_VERSION 1
+
+#define RUN_FILTER_BITS 10                       /* a key: one in a hundred that is not here seems to be */
+#define RUN_FILTER_PROBES 6                      /* an even number */
+
+/* Mixes 8 bytes at a time (splitmix64). */
+static inline uint64_t run_filter_hash(struct bytes key)
+{
+	uint64_t h = key.n * 0x9e3779b97f4a7c15u;
+
+	for (size_t at = 0; at < key.n; at += 8) {
+		uint8_t last[8] = { 0 };
+		uint64_t x;
+
+		if (key.n - at >= 8) {
+			x = load_u64(key.p + at);
+		} else {
+			memcpy(last, key.p + at, key.n - at);
+			x = load_u64(last);
+		}
+		h = (h ^ x) * 0xbf58476d1ce4e5b9u;
+		h ^= h >> 32;
+	}
+	h = (h ^ h >> 27) * 0x94d049bb133111ebu;
+	return h ^ h >> 31;
+}
+
+/*
+ * A Bloom filter: a key sets the bits h, h + d, h + 2d, ...  The bits are seldom in the processor's cache.  Half of the probes are made without
+ * a branch between them, so that the processor fetches their bits at the same time.
+ */
+static inline bool run_filter_has(struct bytes filter, uint64_t h)
+{
+	uint64_t bits = filter.n * 8, d = h >> 17 | 1;
+	unsigned all = 1;
+
+	for (int half = 0; half < 2 && all != 0; half++)
+		for (int i = 0; i < RUN_FILTER_PROBES / 2; i++, h += d)
+			all &= (unsigned)filter.p[h % bits / 8] >> (h % bits % 8);
+	return all != 0;
+}
+
+/*
+ * What each row adds to the counts of its group (store_row_worth), for those who replace it: a hash table, 8 bytes a slot.  The first 4 are
+ * a tag, 0 in an empty slot; the others are 0 for a row that does not count, else its size as the API counts it, and 1.
+ * A wrong byte here makes a wrong count, not a wrong item.
+ */
+#define RUN_WORTH_BYTES 8
+#define RUN_WORTH_ROWS_MAX 50000000u             /* SQLite's limit of 1 GB is near; without the table, rows are read */
+
+static inline uint64_t run_worth_slots(uint64_t rows)
+{
+	return rows + rows / 2 + 8;
+}
+
+static inline uint64_t run_worth_slot(uint64_t h, uint64_t slots)
+{
+	return (h >> 32) * slots >> 32;
+}
+
+static inline uint32_t run_worth_tag(uint64_t h)
+{
+	return (uint32_t)h | 1;
+}
+
+/*
+ * A Query asks every young run for the rows of one partition key.  A second filter has the partition keys of rows that have more than that in
+ * their key; of others the whole key is in the first filter.
+ */
+#define RUN_COLLECTION_BYTES (RUN_SPACE_BYTES + KEY_HASH_N)
+
+static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
+{
+	uint8_t head[16];
+
+	store_u64(head, run);
+	store_u64(head + 8, filter.n);
+	return sum_more(sum_more(0, (struct bytes){ head, sizeof head }), filter);
+}
+
+/*
+ * Fences: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the fences mostly tell the block
+ * of a key without a search in SQLite's index.  They need no checksum, because each block says which keys belong into it.
+ */
+#define RUN_FENCE_BYTES 8
+#define RUN_FENCES_MAX (1u << 20)                /* a run with more blocks has none */
+
+/* A damaged filter would hide rows, a damaged list of locked keys a transaction. */
+static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct bytes filter, struct bytes locked)
+{
+	uint8_t head[24];
+
+	store_u64(head, run);
+	store_u64(head + 8, blocks);
+	store_u64(head + 16, filter.n);
+	return sum_more(sum_more(sum_more(0, (struct bytes){ head, sizeof head }), filter), locked);
+}
+
+#endif

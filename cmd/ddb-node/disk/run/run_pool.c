@@ -1,0 +1,119 @@
+#include "disk/run/run_pool.h"
+
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "base/mem.h"
+
+#define NEAR 128                                         /* a power of two */
+
+struct pooled {
+	UT_hash_handle hh;
+	uint64_t number, used;                            /* used: the pool's time of the last use */
+	struct run *run;
+};
+
+struct run_pool {
+	const char *dir;
+	unsigned max;
+	bool look;
+	uint64_t time;
+	struct pooled *all;
+	/* By number, without a search: a read asks a dozen runs, one after the other.  NULL, or another run with the same place: see all. */
+	struct pooled *near[NEAR];
+};
+
+struct run_pool *run_pool_new(const char *dir, unsigned max, bool look)
+{
+	struct run_pool *p = mem_new(sizeof *p);
+
+	p->dir = dir;
+	p->max = max;
+	p->look = look;
+	return p;
+}
+
+static struct pooled **near(struct run_pool *p, uint64_t number)
+{
+	return &p->near[number % NEAR];
+}
+
+static void close_entry(struct run_pool *p, struct pooled *e)
+{
+	if (*near(p, e->number) == e)
+		*near(p, e->number) = NULL;
+	HASH_DEL(p->all, e);
+	run_close(e->run);
+	free(e);
+}
+
+void run_pool_free(struct run_pool *p)
+{
+	if (p == NULL)
+		return;
+	while (p->all != NULL)
+		close_entry(p, p->all);
+	free(p);
+}
+
+static struct pooled *least_recently_used(const struct run_pool *p)
+{
+	struct pooled *least = NULL;
+
+	for (struct pooled *e = p->all; e != NULL; e = e->hh.next)
+		if (!run_is_busy(e->run) && (least == NULL || e->used < least->used))
+			least = e;
+	return least;
+}
+
+static void make_room(struct run_pool *p)
+{
+	struct pooled *e;
+
+	while (HASH_COUNT(p->all) >= p->max && (e = least_recently_used(p)) != NULL)
+		close_entry(p, e);
+}
+
+static struct pooled *open_entry(struct run_pool *p, const struct manifest_run *of)
+{
+	struct pooled *e;
+	struct run *r;
+	char *path;
+
+	make_room(p);
+	path = mem_fmt("%s/%s", p->dir, of->file);
+	r = of->old_format ? run_open_old(path, run_space(of->low), p->look) : run_open(path, of->number, p->look);
+	free(path);
+	if (r == NULL)
+		return NULL;
+	e = mem_new(sizeof *e);
+	e->number = of->number;
+	e->run = r;
+	HASH_ADD(hh, p->all, number, sizeof e->number, e);
+	return e;
+}
+
+struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of)
+{
+	struct pooled *e = *near(p, of->number);
+
+	if (e == NULL || e->number != of->number) {
+		HASH_FIND(hh, p->all, &of->number, sizeof of->number, e);
+		if (e == NULL)
+			e = open_entry(p, of);
+		if (e == NULL)
+			return NULL;
+		*near(p, of->number) = e;
+	}
+	e->used = ++p->time;
+	return e->run;
+}
+
+void run_pool_close(struct run_pool *p, uint64_t number)
+{
+	struct pooled *e;
+
+	HASH_FIND(hh, p->all, &number, sizeof number, e);
+	if (e != NULL)
+		close_entry(p, e);
+}

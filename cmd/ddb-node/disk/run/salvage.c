@@ -1,0 +1,90 @@
+#include "disk/run/salvage.h"
+
+#include <sqlite3.h>
+#include <sys/stat.h>
+
+#include "disk/run/run.h"
+#include "disk/run/sql.h"
+#include "store/block.h"
+
+#define BLOCK_BYTES_MIN 16u
+
+/* Any statement may fail: then that part of the database is damaged, or the disk cannot read it. */
+struct salvage {
+	sqlite3 *db;
+	sqlite3_stmt *read;
+	uint64_t run, blocks;                    /* blocks: at least as many as there are */
+};
+
+static uint64_t count(sqlite3 *db, uint64_t most)
+{
+	static const char *const text[] = { "SELECT blocks FROM summary", "SELECT max(number) FROM block" };
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < sizeof text / sizeof *text && (n == 0 || n > most); i++) {
+		sqlite3_stmt *s = NULL;
+
+		n = sqlite3_prepare_v2(db, text[i], -1, &s, NULL) == SQLITE_OK && sqlite3_step(s) == SQLITE_ROW ?
+			(uint64_t)sqlite3_column_int64(s, 0) : 0;
+		sqlite3_finalize(s);
+	}
+	return n < most ? n : most;
+}
+
+static void open_run(struct salvage *s, const char *path)
+{
+	struct stat st = { .st_size = 0 };
+
+	stat(path, &st);
+	if (sql_open(path, SQL_IMMUTABLE, &s->db) == SQLITE_OK &&
+	    sqlite3_prepare_v2(s->db, "SELECT data FROM block WHERE number = ?1", -1, &s->read, NULL) == SQLITE_OK)
+		s->blocks = count(s->db, (uint64_t)st.st_size / BLOCK_BYTES_MIN);
+}
+
+static bool read_block(struct salvage *s, uint64_t number, struct block *out)
+{
+	sqlite3_reset(s->read);
+	sqlite3_bind_int64(s->read, 1, (int64_t)number);
+	return sqlite3_step(s->read) == SQLITE_ROW && block_open(sql_column(s->read, 0), s->run, number, out);
+}
+
+int salvage_run(const char *from, const char *to, const struct manifest_run *run, void (*each)(void *arg, struct bytes from, struct bytes until),
+	void *arg)
+{
+	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
+	struct salvage s = { .run = run->number };
+	struct buf until = { 0 };                        /* of the last sound block: the first key behind it */
+	bool lost = false, end = false;
+	int r = w != NULL ? 0 : -1;
+
+	if (r == 0)
+		open_run(&s, from);
+	for (uint64_t number = 1; number <= s.blocks && !end && r == 0; number++) {
+		struct bytes key, row;
+		struct block b;
+
+		if (!read_block(&s, number, &b)) {
+			lost = true;                     /* up to the first key of the next sound block */
+			continue;
+		}
+		while (r == 0 && block_next(&b.rows, &key, &row)) {
+			if (lost)
+				each(arg, buf_view(&until), key);
+			lost = false;
+			r = run_add(w, key, row);
+		}
+		end = b.until.n == 0;
+		buf_clear(&until);
+		buf_bytes(&until, b.until);
+	}
+	if (!end)
+		each(arg, buf_view(&until), BYTES_NONE);
+	if (r == 0)
+		r = run_finish(w);
+	else
+		run_give_up(w);
+	sqlite3_finalize(s.read);
+	sqlite3_close(s.db);
+	buf_fini(&until);
+	return r;
+}

@@ -1,0 +1,14 @@
+/* salvage: what is whole of a damaged run, in a run of its own. */
+#ifndef DISK_SALVAGE_H
+#define DISK_SALVAGE_H
+
+#include "disk/run/manifest.h"
+
+/*
+ * Write all sound blocks of the run in the file `from` to the new file `to`, and call each for what is missing there: the keys that were in
+ * from <= key < until (n = 0: open).  -1 after logging why nothing could be written.  The new file is not synced.
+ */
+int salvage_run(const char *from, const char *to, const struct manifest_run *run, void (*each)(void *arg, struct bytes from, struct bytes until),
+	void *arg);
+
+#endif

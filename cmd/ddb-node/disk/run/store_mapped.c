@@ -1,0 +1,60 @@
+#include "disk/run/store_mapped.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "disk/reserve.h"
+
+/* The file that is mapped at an address; see proc(5). */
+static bool find(uintptr_t at, char path[PATH_MAX], bool *writable)
+{
+	FILE *maps = fopen("/proc/self/maps", "re");
+	char line[PATH_MAX + 100], mode[5];
+	unsigned long first, end;
+	bool found = false;
+
+	_Static_assert(PATH_MAX == 4096, "the width below");
+	while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
+		path[0] = '\0';
+		found = sscanf(line, "%lx-%lx %4s %*s %*s %*s %4095[^\n]", &first, &end, mode, path) >= 3 && at >= first && at < end;
+	}
+	if (maps != NULL)
+		fclose(maps);
+	*writable = found && mode[1] == 'w';
+	return found && path[0] == '/';
+}
+
+/* The signal interrupts an access to mapped memory, never a function that holds a lock.  So any function may be called here. */
+static void on_bus(int number, siginfo_t *info, void *context)
+{
+	char path[PATH_MAX];
+	bool writable;
+
+	(void)context;
+	if (info->si_code <= 0 || !find((uintptr_t)info->si_addr, path, &writable)) {
+		signal(number, SIG_DFL);                 /* another cause: the process dies of the signal */
+		raise(number);
+		return;
+	}
+	if (writable && reserve_spend())
+		return;                                  /* the access is done again */
+	/* The kernel does not say why.  Databases are mapped to be read only; a -shm is new, and seldom read from the disk. */
+	errno = writable ? ENOSPC : EIO;
+	log_err("%s: %m", path);
+	_exit(DDB_EXIT_IO);
+}
+
+void store_mapped_watch(void)
+{
+	struct sigaction a = { .sa_sigaction = on_bus, .sa_flags = SA_SIGINFO };
+
+	sigemptyset(&a.sa_mask);
+	sigaction(SIGBUS, &a, NULL);
+}

@@ -1,0 +1,15 @@
+/* sum: a CRC-32 over several things, one after the other. */
+#ifndef DISK_SUM_H
+#define DISK_SUM_H
+
+#include <libdeflate.h>
+
+#include "base/bytes.h"
+
+/* libdeflate takes NULL for a wish to begin anew. */
+static inline uint32_t sum_more(uint32_t sum, struct bytes v)
+{
+	return v.n > 0 ? libdeflate_crc32(sum, v.p, v.n) : sum;
+}
+
+#endif

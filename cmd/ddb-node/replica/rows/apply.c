@@ -1,0 +1,315 @@
+/*
+ * Gives chosen entries to the store, in large batches ordered by key.  The applied slot and the state hash change in the same
+ * transaction as the rows.  Source: DESIGN, D6.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "item/item.h"
+#include "replica/replica_impl.h"
+#include "store/system_row.h"
+
+#define SLICE_SLOTS 128                          /* most slots that a turn adds to a batch */
+#define CACHE_BYTES_MAX (16u << 20)              /* of entries that a group keeps in memory for replicas that lag */
+#define CACHE_ALL_BYTES_MAX (64u << 20)          /* of all groups: when a node is down, most groups have a replica that lags */
+
+struct place {                                   /* offsets of a row in the batch's memory, which moves while it grows */
+	size_t key, key_n, row, row_n;
+	uint64_t slot;
+	struct store_was was;
+};
+
+/* The next batch for the store.  It grows as entries are chosen, because making it at once would stop the loop for milliseconds. */
+struct batch {
+	struct store_batch *b;
+	struct place *place;
+	size_t n, cap;
+	uint64_t before;                         /* the slot before its first one */
+	uint64_t since;                          /* when its first slot was chosen */
+	uint64_t barrier;                        /* the slot of the barrier that ends it; 0: none does */
+	bool ends;                               /* another entry has to */
+	size_t low, low_n;                       /* of a split, the only slot of its batch: where the new group's first key is in the memory */
+};
+
+static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const struct entry_row *row, struct store_was was)
+{
+	struct place *p;
+
+	if (t->n == t->cap) {
+		t->cap = t->cap > 0 ? 2 * t->cap : 64;
+		t->place = mem_resize(t->place, t->cap * sizeof *t->place);
+	}
+	p = &t->place[t->n++];
+	*p = (struct place){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
+	buf_bytes(&t->b->memory, row->key);
+	p->row = t->b->memory.n;
+	if (!(row->flags & ENTRY_ROW_DELETE)) {
+		struct item_head h = { .time_us = e->timestamp, .slot = slot, .lock = row->lock };
+
+		item_head_put(&t->b->memory, &h);
+		buf_bytes(&t->b->memory, row->image);
+	} else if (e->timestamp > t->b->meta.deleted_clock && !system_row_is(row->key) && key_local(row->key) == 0) {
+		t->b->meta.deleted_clock = e->timestamp;
+	}
+	p->row_n = t->b->memory.n - p->row;
+}
+
+/* By key, the newest slot first. */
+static int order(const void *pa, const void *pb, void *arg)
+{
+	const struct place *a = pa, *b = pb;
+	const uint8_t *memory = arg;
+	int c = bytes_cmp((struct bytes){ memory + a->key, a->key_n }, (struct bytes){ memory + b->key, b->key_n });
+
+	return c != 0 ? c : a->slot > b->slot ? -1 : a->slot < b->slot;
+}
+
+static void finish_rows(struct batch *t)
+{
+	const uint8_t *m = t->b->memory.p;
+	struct store_row *rows = mem_new(t->n * sizeof *rows);
+	size_t n = 0;
+
+	if (t->n > 0)
+		qsort_r(t->place, t->n, sizeof *t->place, order, (void *)m);
+	for (size_t i = 0; i < t->n; i++) {
+		const struct place *p = &t->place[i];
+		struct bytes key = { m + p->key, p->key_n };
+
+		if (n > 0 && bytes_eq(rows[n - 1].key, key))
+			rows[n - 1].was = p->was;        /* an older version of the same key: the store never had the one that replaced it */
+		else
+			rows[n++] = (struct store_row){ key, { m + p->row, p->row_n }, p->was };
+	}
+	t->b->rows = rows;
+	t->b->n = n;
+}
+
+/* Histories have old images, too, which may be much larger than what replaces them. */
+static size_t bytes_of(const struct group *g, const struct batch *t)
+{
+	return t->b->memory.n + g->history.rows.memory.n;
+}
+
+/* The rows that say where the keys are now, and, in both groups, where they were. */
+static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
+{
+	struct system_key key = system_row_split(slot), parent = system_row_parent(g->id);
+	uint8_t time[8];
+
+	store_u64(time, e->timestamp);
+	add_row(t, slot, e, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&parent), .image = { time, sizeof time } },
+		(struct store_was){ 0 });
+	add_row(t, slot, e, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&key), .image = split_apply(n, g, slot, e, t->b) },
+		(struct store_was){ 0 });
+	t->low = t->b->memory.n;
+	t->low_n = e->low.n;
+	buf_bytes(&t->b->memory, e->low);
+}
+
+static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
+{
+	struct history_entry h = history_take(n, g, slot, e);
+	struct bytes rest = e->rows;
+	struct entry_row row;
+
+	while (entry_row_next(&rest, &row)) {
+		struct store_was was = history_take_row(n, g, &h, &row);
+
+		add_row(t, slot, e, &row, was);
+	}
+	t->ends = h.turns;
+}
+
+static void fill(struct node *n, struct group *g, struct batch *t, uint64_t last)
+{
+	struct buf scratch = { 0 };
+
+	for (uint64_t slot = g->submitted.slot + 1; slot <= last && bytes_of(g, t) < STORE_BATCH_BYTES && t->barrier == 0 && !t->ends; slot++) {
+		struct bytes raw;
+		struct entry e;
+		bool ok = wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e);
+
+		assert(ok);
+		t->ends = e.type == ENTRY_SPLIT;
+		if (e.type == ENTRY_SPLIT && slot > t->before + 1)
+			break;                           /* it gets a batch of its own */
+		if (e.type == ENTRY_SPLIT)
+			add_split(n, g, t, slot, &e);
+		if (e.type == ENTRY_WRITE)
+			add_rows(n, g, t, slot, &e);
+		if (e.type == ENTRY_CONFIG)
+			wire_config_of_entry(raw, slot, &g->submitted.config);
+		if (e.type == ENTRY_BARRIER)
+			t->barrier = slot;
+		entry_hash_next(&g->submitted.hash, slot, raw);
+		g->submitted.slot = slot;
+		g->submitted.clock = e.timestamp;
+		g->submitted.origin = e.origin;
+	}
+	buf_fini(&scratch);
+}
+
+static void finish_meta(struct group *g, struct store_meta *m)
+{
+	struct buf config = { 0 };
+
+	m->applied = g->submitted.slot;
+	m->clock = g->submitted.clock;
+	m->hash = g->submitted.hash;
+	m->config_slot = g->submitted.config.slot;
+	wire_config_to_entry(&config, &g->submitted.config, 0);
+	entry_stamp(&config, g->submitted.origin, 0);    /* needed when the log begins behind this slot */
+	assert(config.n <= sizeof m->config);
+	memcpy(m->config, config.p, config.n);
+	m->config_bytes = (uint32_t)config.n;
+	buf_fini(&config);
+}
+
+/*
+ * An entry can be chosen before its record is on our own disk.  The store must not get it before: a power cut could keep the rows and
+ * lose the record.
+ */
+static uint64_t durable_upto(const struct node *n, const struct group *g, uint64_t last)
+{
+	uint64_t durable = wal_durable(n->wal);
+
+	for (uint64_t slot = g->submitted.slot + 1; slot <= last; slot++)
+		if (glog_at(&g->log, slot)->position >= durable || !split_may_apply(n, g, slot))
+			return slot - 1;
+	return last;
+}
+
+static struct batch *begin(const struct group *g)
+{
+	struct batch *t = mem_new(sizeof *t);
+
+	t->b = mem_new(sizeof *t->b);
+	t->b->group = g->id;
+	t->b->meta.deleted_clock = g->deleted_clock;
+	buf_room(&t->b->memory, g->batch_bytes);         /* memory that grows is copied again and again */
+	t->before = g->submitted.slot;
+	t->since = g->apply_since;
+	return t;
+}
+
+static bool is_full(const struct group *g)
+{
+	return g->batch->barrier != 0 || g->batch->ends || g->submitted.slot - g->batch->before >= STORE_BATCH_ROWS ||
+	       bytes_of(g, g->batch) >= STORE_BATCH_BYTES;
+}
+
+static void gather(struct node *n, struct group *g)
+{
+	uint64_t last = g->chosen;
+
+	if (g->batch != NULL && is_full(g))
+		return;
+	if (last > g->submitted.slot + SLICE_SLOTS)
+		last = g->submitted.slot + SLICE_SLOTS;
+	last = durable_upto(n, g, last);
+	if (last == g->submitted.slot)
+		return;
+	if (g->batch == NULL)
+		g->batch = begin(g);
+	fill(n, g, g->batch, last);
+	assert(!g->batch->b->memory.over);
+	g->apply_since = g->submitted.slot < g->chosen ? n->now : 0;
+}
+
+bool apply_rests(const struct group *g)
+{
+	return g->submitted.slot == g->chosen && !g->applying && !g->install.complete && g->install.transfer == 0 && g->batch == NULL;
+}
+
+/*
+ * Is the batch large or old enough?  One row costs less in a large batch, and mostly nobody waits for the store.  Groups wait for different
+ * times, so that they do not all come at once.
+ */
+static bool is_worth_it(const struct node *n, const struct group *g)
+{
+	const struct batch *t = g->batch;
+	uint64_t half = n->opt.apply_delay_us / 2;
+
+	return t->barrier != 0 || t->ends || split_is_near(g) || g->submitted.slot - t->before >= n->opt.apply_rows || bytes_of(g, t) >= n->opt.apply_bytes ||
+	       g->hurried > t->before || n->now >= t->since + half + turn_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
+}
+
+static void finish_split(struct batch *t)
+{
+	struct store_meta *m = &t->b->child_meta;
+	const struct store_meta *of = &t->b->meta;
+
+	if (t->low_n == 0)
+		return;
+	t->b->split = (struct bytes){ t->b->memory.p + t->low, t->low_n };
+	m->applied = of->applied;
+	m->clock = of->clock;
+	m->deleted_clock = of->deleted_clock;
+	m->hash = of->hash;
+}
+
+void apply_run(struct node *n, struct group *g)
+{
+	struct batch *t;
+
+	if (g->log_only != NULL)
+		log_replica_run(n, g);
+	if (g->install.complete || g->rowless || !g->ready)
+		return;
+	gather(n, g);
+	t = g->batch;
+	if (t == NULL || g->applying || !is_worth_it(n, g))
+		return;
+	g->batch = NULL;
+	g->deleted_clock = t->b->meta.deleted_clock;
+	g->batch_bytes = t->b->memory.n;
+	buf_fit(&t->b->memory);
+	finish_rows(t);
+	finish_meta(g, &t->b->meta);
+	finish_split(t);
+	t->b->urgent = split_is_near(g);
+	g->parting = t->low_n > 0;
+	g->parting_to = t->b->child;
+	g->applying = true;
+	g->barrier = t->barrier;
+	g->applying_since = t->since;
+	history_submit(n, g);                            /* first: the store must have it before the entries */
+	n->store.ops->apply(n->store.ctx, t->b);
+	free(t->place);
+	free(t);
+}
+
+void apply_forget(struct group *g)
+{
+	if (g->batch == NULL)
+		return;
+	buf_fini(&g->batch->b->memory);
+	free(g->batch->b);
+	free(g->batch->place);
+	free(g->batch);
+	g->batch = NULL;
+	history_forget(g);
+}
+
+void apply_done(struct node *n, struct group *g, const struct store_meta *meta)
+{
+	uint64_t lagging = group_lagging(g), forget = meta->applied;
+
+	g->meta = *meta;
+	g->applying = false;
+	metrics_observe(&n->metrics.apply_lag_us, n->now - g->applying_since);
+	overlay_applied(g->overlay, meta->applied);
+	/* Replicas that lag a little get entries from memory, others from the log. */
+	if (lagging <= forget && g->log.cached < CACHE_BYTES_MAX && n->cached < CACHE_ALL_BYTES_MAX)
+		forget = lagging - 1;
+	glog_forget(&g->log, forget);
+	if (g->parting)
+		split_applied(n, g, g->parting_to);
+	g->parting = false;
+	if (g->barrier != 0 && g->barrier == meta->applied)
+		hold_take(n, g, g->barrier);
+	turn_changed(n, g);
+}

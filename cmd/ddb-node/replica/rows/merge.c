@@ -1,0 +1,55 @@
+#include "replica/rows/merge.h"
+
+#include "replica/replica_impl.h"
+
+void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse, uint64_t upto)
+{
+	*m = (struct merge){ .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true };
+	overlay_seek(g->overlay, from, reverse, upto, &m->recent);
+	m->stored = m->ops->seek(n->store.ctx, g->id, from, until, reverse);
+	m->have_stored = m->stored != NULL;
+	m->have_recent = true;
+}
+
+void merge_close(struct merge *m)
+{
+	if (m->stored != NULL)
+		m->ops->close(m->stored);
+}
+
+/* Move on only now: the result of the last call pointed to these rows. */
+static void step(struct merge *m)
+{
+	int c;
+
+	if (m->use_recent)
+		m->have_recent = m->have_recent && overlay_next(&m->recent, &m->recent_key, &m->version);
+	if (m->use_stored)
+		m->have_stored = m->have_stored && m->ops->next(m->stored, &m->stored_key, &m->row);
+	if (m->have_recent && m->have_stored) {
+		c = bytes_cmp(m->recent_key, m->stored_key);
+		m->use_recent = m->reverse ? c >= 0 : c <= 0;
+		m->use_stored = m->reverse ? c <= 0 : c >= 0;
+	} else {
+		m->use_recent = m->have_recent;
+		m->use_stored = m->have_stored;
+	}
+}
+
+bool merge_next(struct merge *m)
+{
+	for (step(m); m->use_recent || m->use_stored; step(m)) {
+		struct image im = { 0 };
+
+		if (!m->use_recent && !image_of_row(m->row, &im)) {
+			m->bad = true;
+			return false;
+		}
+		if (m->use_recent ? m->version.deleted : !im.found)
+			continue;
+		m->key = m->use_recent ? m->recent_key : m->stored_key;
+		m->item = m->use_recent ? m->version.image : im.item;
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,94 @@
+/*
+ * What entries and the store say of a group's rows: newer versions go into the overlay, locked keys into the lock table, and the
+ * owner of the replicas hears of each row.
+ */
+#include <assert.h>
+
+#include "replica/replica_impl.h"
+
+/* An entry at slot locks a key, or frees it. */
+static void note_lock(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row)
+{
+	struct lock lock;
+
+	if (row->lock.n > 0 && lock_get(row->lock, &lock))
+		lock_table_add(&g->locks, row->key, lock.txid, n->now);
+	else if (lock_table_count(&g->locks) > 0)
+		lock_table_release(&g->locks, row->key, slot);
+}
+
+void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct counted *raw)
+{
+	struct bytes rest = e->rows;
+	struct entry_row row;
+
+	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
+		struct overlay_version v = { slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw };
+		struct lock lock;
+
+		if (row.lock.n > 0 && lock_get(row.lock, &lock) && !lock.exists) {
+			v.deleted = true;
+			v.image = BYTES_NONE;
+		}
+		overlay_put(g->overlay, row.key, &v);
+		note_lock(n, g, slot, &row);
+		n->events.row(n, g, slot, &row);
+	}
+}
+
+static struct counted *hold_entry(struct node *n, struct group *g, uint64_t slot)
+{
+	struct buf scratch = { 0 };
+	struct counted *entry;
+	struct bytes raw;
+	bool ok = wire_entry(n, g, slot, &scratch, &raw);
+
+	assert(ok);
+	entry = counted_hold(glog_at(&g->log, slot)->entry);
+	if (entry == NULL)
+		entry = counted_new(raw);
+	buf_fini(&scratch);
+	return entry;
+}
+
+void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
+{
+	for (uint64_t slot = from; slot <= to; slot++) {
+		struct counted *raw = hold_entry(n, g, slot);
+		struct entry e;
+		bool ok = entry_get(counted_view(raw), &e);
+
+		assert(ok);
+		rows_load_entry(n, g, slot, &e, raw);
+		counted_drop(raw);
+	}
+}
+
+struct stored {
+	struct node *n;
+	struct group *g;
+};
+
+static void stored_lock(void *arg, struct bytes key, struct bytes row)
+{
+	struct stored *s = arg;
+	struct image im = { 0 };
+
+	if (image_of_row(row, &im) && im.locked)
+		lock_table_add(&s->g->locks, key, im.lock.txid, s->n->now);
+}
+
+void rows_load_locks(struct node *n, struct group *g)
+{
+	n->store.ops->locks(n->store.ctx, g->id, stored_lock, &(struct stored){ n, g });
+}
+
+void rows_retract(struct node *n, struct group *g)
+{
+	if (g->overlay_top <= g->chosen)
+		return;
+	overlay_retract(g->overlay, g->chosen + 1);
+	lock_table_retract(&g->locks, n->now);
+	g->overlay_top = g->chosen;
+	n->events.retracted(n, g);
+}

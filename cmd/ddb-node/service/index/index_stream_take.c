@@ -1,0 +1,188 @@
+/* The index group: writes the rows that a source sends, each once. */
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "service/change.h"
+#include "service/index/index_stream_impl.h"
+#include "store/system_row.h"
+
+struct taken {
+	struct msg_index_row row;
+	size_t at;                               /* its place in the message */
+};
+
+static void drop_first(struct index_stream *f)
+{
+	struct owed *o = STAILQ_FIRST(&f->owed);
+
+	STAILQ_REMOVE_HEAD(&f->owed, next);
+	f->nowed--;
+	free(o);
+}
+
+/* After a change of the leader their slots may hold other entries. */
+void index_stream_take_forget(struct index_stream *f)
+{
+	while (!STAILQ_EMPTY(&f->owed))
+		drop_first(f);
+}
+
+static void say(struct node *n, const struct group *g, uint32_t replica, uint64_t source, uint64_t upto)
+{
+	struct buf out = { 0 };
+
+	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, turn_self(n), upto }, MSG_VERSION);
+	turn_send(n, replica, MSG_index_batch_ack, buf_view(&out), 0);
+	buf_fini(&out);
+}
+
+/* Not before slot is chosen: the source deletes its outbox rows, and this entry could still be lost. */
+static void say_at(struct node *n, struct group *g, struct index_stream *f, uint64_t slot, const struct msg_index_batch *m)
+{
+	struct owed *o;
+	bool now = slot <= group_chosen(g);
+
+	if (now) {
+		say(n, g, m->from, m->source, m->upto);
+	} else if (f->nowed < INDEX_STREAM_OWED_MAX) {
+		o = mem_new(sizeof *o);
+		*o = (struct owed){ .slot = slot, .source = m->source, .upto = m->upto, .replica = m->from };
+		STAILQ_INSERT_TAIL(&f->owed, o, next);
+		f->nowed++;
+	}
+}
+
+void index_stream_take_answer(struct node *n, struct group *g, struct index_stream *f)
+{
+	struct owed *o;
+
+	while ((o = STAILQ_FIRST(&f->owed)) != NULL && o->slot <= group_chosen(g)) {
+		say(n, g, o->replica, o->source, o->upto);
+		drop_first(f);
+	}
+}
+
+/* Up to what time this group has the changes of source, and the slot that says so.  An unreadable row counts as 0. */
+static void look_source(struct node *n, struct group *g, uint64_t source, uint64_t *upto, uint64_t *slot)
+{
+	struct system_key key = system_row_source(source);
+	struct image im = { 0 };
+	struct cur c = { 0 };
+
+	if (image_look(n, g, system_row_view(&key), OVERLAY_NEWEST, &im) && im.found)
+		c = cur_of(im.item);
+	*upto = cur_u64(&c);
+	*slot = im.slot;
+	buf_fini(&im.row);
+}
+
+/* Decode the rows of m into v, which has room for ENTRY_ROWS_MAX.  False: m is malformed. */
+static bool read_rows(const struct group *g, const struct msg_index_batch *m, struct taken *v, size_t *n)
+{
+	struct bytes rest = m->rows, raw;
+	uint64_t last = m->after + 1;
+
+	for (*n = 0; msg_list_next(&rest, &raw); ++*n) {
+		struct msg_index_row *r = &v[*n].row;
+
+		if (*n == ENTRY_ROWS_MAX - 1 || !msg_get_index_row(raw, r, MSG_VERSION) || r->time < last || r->time > m->upto ||
+		    key_is_system(r->key) || r->key.n > ENTRY_KEY_BYTES_MAX || !group_in_range(g, r->key) ||
+		    (r->item.n > 0 && !item_check(r->item)))
+			return false;
+		last = r->time;
+		v[*n].at = *n;
+	}
+	return rest.n == 0;
+}
+
+/* By key, the newest change first. */
+static int order(const void *pa, const void *pb)
+{
+	const struct taken *a = pa, *b = pb;
+	int c = bytes_cmp(a->row.key, b->row.key);
+
+	return c != 0 ? c : a->at > b->at ? -1 : a->at < b->at;
+}
+
+static enum result take_rows(struct node *n, struct group *g, const struct msg_index_batch *m, uint64_t upto, struct taken *v, size_t nrows,
+				 uint64_t *slot)
+{
+	struct system_key key = system_row_source(m->source);
+	enum result verdict = RESULT_OVERLOADED;
+	struct change c;
+	uint8_t le[8];
+
+	if (nrows > 0)
+		qsort(v, nrows, sizeof *v, order);
+	change_begin(&c, n, g);
+	for (size_t i = 0; i < nrows; i++)
+		if (v[i].row.time > upto && (i == 0 || !bytes_eq(v[i - 1].row.key, v[i].row.key)))
+			change_row(&c, v[i].row.key, v[i].row.item);
+	store_u64(le, m->upto);
+	change_row(&c, system_row_view(&key), (struct bytes){ le, sizeof le });
+	if (!change_over(&c))
+		verdict = change_propose(&c, 0, slot);
+	else
+		replica_bad_message(n);
+	change_fini(&c);
+	return verdict;
+}
+
+/* Has a key of the batch left this group by a split?  Then the source sends it to the other one. */
+static bool redirect(struct node *n, struct group *g, const struct msg_index_batch *m)
+{
+	struct bytes rest = m->rows, raw;
+	struct buf partition = { 0 }, out = { 0 };
+	struct msg_index_row r;
+	bool moved = false;
+
+	while (!moved && msg_list_next(&rest, &raw) && msg_get_index_row(raw, &r, MSG_VERSION))
+		moved = !key_is_system(r.key) && split_has_left(n, g, r.key);
+	if (!moved)
+		return false;
+	split_partition(n, g, r.key, &partition);
+	msg_put_index_moved(&out, &(struct msg_index_moved){ group_id(g), m->source, buf_view(&partition) }, MSG_VERSION);
+	turn_send(n, m->from, MSG_index_moved, buf_view(&out), 0);
+	buf_fini(&partition);
+	buf_fini(&out);
+	return true;
+}
+
+static void take(struct node *n, struct group *g, struct index_stream *f, const struct msg_index_batch *m)
+{
+	struct taken *v = mem_new(ENTRY_ROWS_MAX * sizeof *v);
+	uint64_t upto, slot;
+	size_t nrows;
+
+	look_source(n, g, m->source, &upto, &slot);
+	if (!read_rows(g, m, v, &nrows)) {
+		replica_bad_message(n);
+	} else if (m->upto <= upto) {
+		say_at(n, g, f, slot, m);
+	} else if (m->after > upto) {
+		log_err("group %llu: has everything of group %llu up to %llu, and is told what came after %llu", (unsigned long long)group_id(g),
+			(unsigned long long)m->source, (unsigned long long)upto, (unsigned long long)m->after);
+		metrics_add(&service_of(n)->metrics.index_gaps, 1);
+	} else if (take_rows(n, g, m, upto, v, nrows, &slot) == RESULT_OK) {
+		say_at(n, g, f, slot, m);
+	}
+	free(v);
+}
+
+/* Without an acknowledgement the source sends the batch again, to all nodes. */
+void index_stream_take(struct node *n, struct bytes body)
+{
+	struct msg_index_batch m;
+	struct group *g;
+	struct index_stream *f;
+
+	if (!msg_get_index_batch(body, &m, MSG_VERSION) || m.source == 0 || m.after >= m.upto) {
+		replica_bad_message(n);
+		return;
+	}
+	g = turn_find(n, m.group);
+	f = g != NULL ? index_stream_leading(n, g) : NULL;
+	if (f != NULL && group_may_serve(n, g) && replica_room(n) == RESULT_OK && !redirect(n, g, &m))
+		take(n, g, f, &m);
+}

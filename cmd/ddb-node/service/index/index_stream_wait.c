@@ -1,0 +1,112 @@
+/* Routers, and groups that came of a split, wait until the global indexes have what this group has written. */
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "service/index/index_stream_impl.h"
+
+static void drop_first(struct index_stream *f)
+{
+	struct asking *a = STAILQ_FIRST(&f->asking);
+
+	STAILQ_REMOVE_HEAD(&f->asking, next);
+	f->nasking--;
+	free(a);
+}
+
+void index_stream_wait_forget(struct index_stream *f)
+{
+	while (f->nasking > 0)
+		drop_first(f);
+}
+
+void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f)
+{
+	for (const struct asking *a; (a = STAILQ_FIRST(&f->asking)) != NULL; drop_first(f))
+		if (a->heir == 0)
+			wait_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
+}
+
+static void tell(struct node *n, struct group *g, const struct asking *a)
+{
+	struct buf out = { 0 };
+
+	if (a->heir != 0) {
+		msg_put_index_sent_ack(&out, &(struct msg_index_sent_ack){ a->heir, group_id(g), a->time }, MSG_VERSION);
+		turn_send(n, a->replica, MSG_index_sent_ack, buf_view(&out), 0);
+	} else {
+		msg_put_done(&out, &(struct msg_done){ .result = RESULT_OK }, MSG_VERSION);
+		turn_answer(n, a->conn, a->rid, MSG_done, buf_view(&out), 0);
+	}
+	buf_fini(&out);
+}
+
+void index_stream_wait_answer(struct node *n, struct group *g, struct index_stream *f)
+{
+	struct asking *a;
+
+	while ((a = STAILQ_FIRST(&f->asking)) != NULL && index_stream_knows(n, g, a->time)) {
+		tell(n, g, a);
+		drop_first(f);
+	}
+}
+
+static void add(struct index_stream *f, const struct asking *of)
+{
+	struct asking *a = mem_copy(of, sizeof *of);
+
+	STAILQ_INSERT_TAIL(&f->asking, a, next);
+	f->nasking++;
+}
+
+void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_index_wait m;
+	struct index_stream *f;
+	struct group *g;
+
+	if (!msg_get_index_wait(body, &m, MSG_VERSION)) {
+		wait_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, "malformed request");
+		return;
+	}
+	g = turn_find(n, m.group);
+	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
+	if (f == NULL || f->nasking == INDEX_STREAM_ASKING_MAX) {
+		wait_refuse(n, g, conn, rid, MSG_done, f == NULL ? RESULT_NOT_LEADER : RESULT_OVERLOADED, NULL);
+		return;
+	}
+	add(f, &(struct asking){ .conn = conn, .rid = rid, .time = f->newest });
+	index_stream_wait_answer(n, g, f);
+}
+
+static struct asking *find(struct index_stream *f, uint64_t heir)
+{
+	struct asking *a;
+
+	STAILQ_FOREACH(a, &f->asking, next)
+		if (a->heir == heir)
+			return a;
+	return NULL;
+}
+
+/* Who gets no answer asks again, and another replica may lead the new group then. */
+void index_stream_asked(struct node *n, struct bytes body)
+{
+	struct msg_index_sent m;
+	struct index_stream *f;
+	struct asking *a;
+	struct group *g;
+
+	if (!msg_get_index_sent(body, &m, MSG_VERSION) || m.heir == 0) {
+		replica_bad_message(n);
+		return;
+	}
+	g = turn_find(n, m.group);
+	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
+	a = f != NULL ? find(f, m.heir) : NULL;
+	if (a != NULL)
+		a->replica = m.from;
+	if (f == NULL || a != NULL || f->nasking == INDEX_STREAM_ASKING_MAX)
+		return;
+	add(f, &(struct asking){ .heir = m.heir, .replica = m.from, .time = m.time });
+	turn_changed(n, g);
+}

@@ -1,0 +1,80 @@
+/* Which indexes a group maintains: a system row, written like any other, so that each write knows whether it comes before or after. */
+#include "base/log.h"
+#include "item/item.h"
+#include "service/change.h"
+#include "service/service_impl.h"
+#include "store/system_row.h"
+
+static bool look(struct node *n, struct group *g, uint64_t upto, struct image *im)
+{
+	struct system_key key = system_row_indexes();
+
+	return image_look(n, g, system_row_view(&key), upto, im) && im->found;
+}
+
+static struct service_group *known(struct node *n, struct group *g)
+{
+	struct service_group *s = service_group(g);
+	struct image im = { 0 };
+	struct value v;
+
+	if (s->indexes_known)
+		return s;
+	index_set_fini(&s->indexes);
+	s->indexes = (struct index_set){ 0 };
+	if (look(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
+		log_err("group %llu: the system row with its indexes is malformed", (unsigned long long)group_id(g));
+	s->deleted = im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
+	s->indexes_slot = im.slot;
+	s->indexes_known = true;
+	buf_fini(&im.row);
+	return s;
+}
+
+const struct index_set *indexes_of(struct node *n, struct group *g)
+{
+	return &known(n, g)->indexes;
+}
+
+bool indexes_deleted(struct node *n, struct group *g)
+{
+	return known(n, g)->deleted;
+}
+
+uint64_t indexes_slot(struct node *n, struct group *g)
+{
+	return known(n, g)->indexes_slot;
+}
+
+uint64_t indexes_version(struct node *n, struct group *g)
+{
+	uint64_t version = indexes_of(n, g)->version;
+	struct image im = { 0 };
+	struct index_set chosen;
+
+	if (indexes_slot(n, g) <= group_chosen(g))
+		return version;
+	version = 0;
+	if (look(n, g, group_chosen(g), &im) && index_set_init(&chosen, im.item)) {
+		version = chosen.version;
+		index_set_fini(&chosen);
+	}
+	buf_fini(&im.row);
+	return version;
+}
+
+enum result indexes_set(struct node *n, struct group *g, struct bytes definition)
+{
+	struct system_key key = system_row_indexes();
+	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_READY;
+	struct change c;
+	uint64_t slot;
+
+	if (r != RESULT_OK)
+		return r;
+	change_begin(&c, n, g);
+	change_row(&c, system_row_view(&key), definition);
+	r = change_propose(&c, 0, &slot);
+	change_fini(&c);
+	return r;
+}

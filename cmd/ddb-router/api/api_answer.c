@@ -1,0 +1,233 @@
+/* Source: the API's models, for the types' prefixes. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "api/api_impl.h"
+
+#define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)
+
+static const char json_1_0[] = "application/x-amz-json-1.0", json_1_1[] = "application/x-amz-json-1.1";
+
+static void send_json(struct http_req *http, int status, struct bytes body)
+{
+	struct bytes type = httpmsg_header(http_msg(http), "content-type", NULL);
+
+	http_answer(http, status, bytes_starts(type, BYTES_LIT("application/x-amz-json-1.1")) ? json_1_1 : json_1_0, body);
+}
+
+/* Messages quote what the client sent, cut anywhere; JSON is UTF-8. */
+static void write_text(struct json_write *w, const char *text)
+{
+	struct bytes t = bytes_str(text);
+	char copy[256];
+	size_t n = 0;
+
+	if (bytes_utf8(t)) {
+		json_write_string(w, t);
+		return;
+	}
+	for (size_t i = 0; i < t.n && n + 1 < sizeof copy; i++)
+		copy[n++] = t.p[i] < 0x80 ? (char)t.p[i] : '?';
+	copy[n] = '\0';
+	json_write_str(w, copy);
+}
+
+static struct json_write *begin(struct api *a)
+{
+	buf_clear(&a->out);
+	a->w = (struct json_write){ .b = &a->out };
+	json_write_object(&a->w);
+	return &a->w;
+}
+
+static void write_error(struct api *a, const char *space, const char *type, const char *name, const char *message)
+{
+	struct json_write *w = begin(a);
+	char whole[160];
+
+	snprintf(whole, sizeof whole, "%s%s", space, type);
+	json_write_name(w, "__type");
+	json_write_str(w, whole);
+	if (message != NULL) {
+		json_write_name(w, name);
+		write_text(w, message);
+	}
+}
+
+void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type, const char *message)
+{
+	write_error(a, space, type, "message", message);
+	json_write_object_end(&a->w);
+	send_json(http, status, buf_view(&a->out));
+}
+
+void api_answer_text(struct http_req *http, int status, struct bytes text)
+{
+	http_answer(http, status, "text/plain", text);
+}
+
+/* --- of a request ------------------------------------------------------------------------------------------------- */
+
+struct json_write *api_begin(struct api_req *q)
+{
+	return begin(q->api);
+}
+
+static void end(struct api_req *q, int status)
+{
+	struct api *a = q->api;
+
+	json_write_object_end(&a->w);
+	if (a->out.over) {
+		write_error(a, API_SPACE_DYNAMODB, "InternalServerError", "message", "The answer is too large");
+		json_write_object_end(&a->w);
+		status = 500;
+	}
+	send_json(q->http, status, buf_view(&a->out));
+	api_ended(q, status);
+}
+
+void api_end(struct api_req *q)
+{
+	end(q, 200);
+}
+
+void api_answer_json(struct api_req *q, struct bytes body)
+{
+	send_json(q->http, 200, body);
+	api_ended(q, 200);
+}
+
+void api_answer_nothing(struct api_req *q)
+{
+	api_answer_json(q, BYTES_NONE);
+}
+
+void api_answer_time(struct json_write *w, const char *name, uint64_t us)
+{
+	json_write_name(w, name);
+	if (us % 1000000 < 1000)
+		json_write_u64(w, us / 1000000);
+	else
+		json_write_double(w, (double)(us / 1000) / 1000, 3);
+}
+
+void api_error(struct api_req *q, int status, const char *type, const char *message)
+{
+	write_error(q->api, API_SPACE_SERVICE, type, "Message", message);
+	end(q, status);
+}
+
+/* Source: API reference, ThrottlingReason. */
+static void write_throttled(struct api *a, const struct api_throttled *t, const char *text)
+{
+	static const struct {
+		const char *space, *type, *reasons, *why;
+	} limits[] = {
+		[API_LIMIT_PROVISIONED] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException", "ThrottlingReasons",
+		                            "ProvisionedThroughputExceeded" },
+		[API_LIMIT_MAX] = { API_SPACE_AVAILABILITY, "ThrottlingException", "throttlingReasons", "MaxOnDemandThroughputExceeded" },
+		[API_LIMIT_ACCOUNT] = { API_SPACE_DYNAMODB, "RequestLimitExceeded", "ThrottlingReasons", "AccountLimitExceeded" },
+		[API_LIMIT_PARTITION] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException", "ThrottlingReasons",
+		                          "KeyRangeThroughputExceeded" },
+	};
+	struct json_write *w = &a->w;
+	char reason[64];
+
+	snprintf(reason, sizeof reason, "%s%s%s", t->index ? "Index" : "Table", t->write ? "Write" : "Read", limits[t->limit].why);
+	write_error(a, limits[t->limit].space, limits[t->limit].type, "message", text);
+	json_write_name(w, limits[t->limit].reasons);
+	json_write_array(w);
+	json_write_object(w);
+	json_write_name(w, "reason");
+	json_write_str(w, reason);
+	json_write_name(w, "resource");
+	json_write_string(w, buf_view(&t->resource));
+	json_write_object_end(w);
+	json_write_array_end(w);
+}
+
+static void write_result(struct api_req *q, enum result result, const char *text)
+{
+	const struct result_info *info = result_info(result);
+	const char *space = result == RESULT_INVALID ? API_SPACE_VALIDATE :
+	                    result == RESULT_NOT_SUPPORTED || result == RESULT_ACCESS_DENIED ? API_SPACE_SERVICE :
+	                    result == RESULT_EXPIRED_ITERATOR || result == RESULT_TRIMMED ? API_SPACE_STREAMS : API_SPACE_DYNAMODB;
+
+	if (text == NULL || text[0] == '\0')
+		text = info->message != NULL ? info->message : "";
+	if (result == RESULT_THROTTLED && q->throttled.resource.n > 0)
+		write_throttled(q->api, &q->throttled, text);
+	else
+		write_error(q->api, space, info->api, "message", text);
+}
+
+void api_refuse(struct api_req *q, enum result result, const char *fmt, ...)
+{
+	struct buf *b = &q->api->scratch;
+	char *text;
+	va_list ap;
+	int n;
+
+	if (fmt == NULL) {
+		api_fail(q, result, BYTES_NONE);
+		return;
+	}
+	buf_clear(b);
+	text = (char *)buf_room(b, MESSAGE_MAX);
+	va_start(ap, fmt);
+	n = vsnprintf(text, MESSAGE_MAX, fmt, ap);
+	va_end(ap);
+	if (q->told != NULL) {
+		api_told(q, &(struct api_outcome){ .result = result, .text = n < 0 ? BYTES_NONE : bytes_str(text) });
+		return;
+	}
+	write_result(q, result, n < 0 ? NULL : text);
+	end(q, result_info(result)->http);
+}
+
+void api_fail(struct api_req *q, enum result result, struct bytes text)
+{
+	struct buf *b = &q->api->scratch;
+
+	if (q->told != NULL) {
+		api_told(q, &(struct api_outcome){ .result = result, .text = text, .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
+		return;
+	}
+	buf_clear(b);
+	buf_put(b, text.p, text.n < MESSAGE_MAX ? text.n : MESSAGE_MAX);
+	buf_u8(b, 0);
+	write_result(q, result, (const char *)b->p);
+	end(q, result_info(result)->http);
+}
+
+void api_fail_item(struct api_req *q, enum result result, struct bytes item)
+{
+	if (q->told != NULL) {
+		buf_clear(&q->api->scratch);
+		buf_lenbytes(&q->api->scratch, item);
+		api_told(q, &(struct api_outcome){ .result = result, .items = buf_view(&q->api->scratch) });
+		return;
+	}
+	write_result(q, result, NULL);
+	json_write_name(&q->api->w, "Item");
+	djson_write_item(&q->api->w, item);
+	end(q, result_info(result)->http);
+}
+
+struct json_write *api_begin_error(struct api_req *q, const char *type, struct bytes message)
+{
+	struct buf *b = &q->api->scratch;
+
+	buf_clear(b);
+	buf_put(b, message.p, message.n < MESSAGE_MAX ? message.n : MESSAGE_MAX);
+	buf_u8(b, 0);
+	write_error(q->api, API_SPACE_DYNAMODB, type, "Message", (const char *)b->p);
+	return &q->api->w;
+}
+
+void api_end_error(struct api_req *q)
+{
+	end(q, 400);
+}

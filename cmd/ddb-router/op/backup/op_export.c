@@ -1,0 +1,303 @@
+/*
+ * ExportTableToPointInTime, DescribeExport, ListExports.  Source: the API reference; the developer guide on exports to S3, for the length
+ * of incremental ones and for filters.
+ */
+#include "base/clock.h"
+#include "base/when.h"
+#include "data/define.h"
+#include "op/backup/op_backup.h"
+#include "op/backup/op_job.h"
+
+#define MINUTE ((uint64_t)60 * 1000000)
+
+const uint8_t op_export_members[] = {
+	API_TABLE_ARN | API_REQUIRED, API_EXPORT_TIME, API_CLIENT_TOKEN, API_S3_BUCKET | API_REQUIRED, API_S3_OWNER, API_S3_PREFIX,
+	API_S3_ALGORITHM, API_S3_KEY, API_EXPORT_FORMAT, API_EXPORT_TYPE, API_EXPORT_CHANGES, API_EXPORT_FILTER, API_NO_MEMBER
+};
+const uint8_t op_export_describe_members[] = { API_EXPORT_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint8_t op_export_list_members[] = { API_TABLE_ARN, API_MAX_RESULTS, API_NEXT_TOKEN, API_NO_MEMBER };
+static const uint8_t changes[] = { API_EXPORT_FROM, API_EXPORT_TO, API_EXPORT_VIEW, API_NO_MEMBER };
+static const uint8_t filter[] = {
+	API_EXPRESSION_NAMES, API_EXPRESSION_VALUES, API_FILTER_EXPRESSION, API_KEY_CONDITION_EXPRESSION, API_PROJECTION_EXPRESSION, API_NO_MEMBER
+};
+
+enum djson_result op_export_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
+{
+	size_t from = json_read_where(r);
+	enum djson_result result = api_read_inner(q, m == API_EXPORT_FILTER ? filter : changes, r, e);
+
+	if (result == DJSON_OK && m == API_EXPORT_FILTER)
+		q->m[m].s = json_read_text(r, from);
+	return result;
+}
+
+void op_export_test(struct api_req *q)
+{
+	op_job_test_token(q);
+	op_job_test_bucket(q);
+	api_test_inner(q, "incrementalExportSpecification.", changes, NULL);
+}
+
+/* --- answers ------------------------------------------------------------------------------------------------------ */
+
+#define N(list) (sizeof(list) / sizeof *(list))
+
+static void write_changes(struct json_write *w, struct bytes export)
+{
+	static const struct op_job_member members[] = {
+		{ "From", "ExportFromTime", OP_JOB_US }, { "To", "ExportToTime", OP_JOB_US }, { "View", "ExportViewType", OP_JOB_VALUE },
+	};
+
+	if (!bytes_is(op_recovery_s(export, "Type"), "INCREMENTAL_EXPORT"))
+		return;
+	json_write_name(w, "IncrementalExportSpecification");
+	json_write_object(w);
+	op_job_write(w, export, members, N(members));
+	json_write_object_end(w);
+}
+
+/* As it was asked for. */
+static void write_filter(struct json_write *w, struct bytes export)
+{
+	struct bytes text = op_recovery_s(export, "FilterSpecification");
+
+	if (text.n > 0)
+		json_write_name(w, "FilterSpecification"), json_write_raw(w, text);
+}
+
+/* What the client has left open.  An export without a time is as of its start, and tells the exact time when it is done. */
+static void write_defaults(struct json_write *w, struct bytes export)
+{
+	struct value v;
+
+	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
+		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
+	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
+		json_write_name(w, "S3SseAlgorithm"), json_write_str(w, op_recovery_s(export, "SseKey").n > 0 ? "KMS" : "AES256");
+}
+
+static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	static const struct op_job_member members[] = {
+		{ "ExportArn", "ExportArn", OP_JOB_VALUE }, { "Status", "ExportStatus", OP_JOB_VALUE }, { "Started", "StartTime", OP_JOB_MS },
+		{ "Ended", "EndTime", OP_JOB_MS }, { "Manifest", "ExportManifest", OP_JOB_VALUE }, { "TableId", "TableId", OP_JOB_VALUE },
+		{ "Time", "ExportTime", OP_JOB_US }, { "ClientToken", "ClientToken", OP_JOB_VALUE }, { "Bucket", "S3Bucket", OP_JOB_VALUE },
+		{ "BucketOwner", "S3BucketOwner", OP_JOB_VALUE }, { "Prefix", "S3Prefix", OP_JOB_VALUE },
+		{ "SseAlgorithm", "S3SseAlgorithm", OP_JOB_VALUE }, { "SseKey", "S3SseKmsKeyId", OP_JOB_VALUE },
+		{ "FailureCode", "FailureCode", OP_JOB_VALUE }, { "FailureMessage", "FailureMessage", OP_JOB_VALUE },
+		{ "Format", "ExportFormat", OP_JOB_VALUE }, { "Bytes", "BilledSizeBytes", OP_JOB_VALUE }, { "Items", "ItemCount", OP_JOB_VALUE },
+		{ "Type", "ExportType", OP_JOB_VALUE },
+	};
+	struct json_write *w;
+
+	if (!op_backup_given(q, result, m))
+		return;
+	w = api_begin(q);
+	json_write_name(w, "ExportDescription");
+	json_write_object(w);
+	op_job_write(w, m->body, members, N(members));
+	op_job_write_table(w, op_recovery_s(m->body, "ExportArn"));
+	write_defaults(w, m->body);
+	write_changes(w, m->body);
+	write_filter(w, m->body);
+	json_write_object_end(w);
+	api_end(q);
+}
+
+void op_export_describe(struct api_req *q)
+{
+	if (op_job_named(q, q->m[API_EXPORT_ARN].s, "export", "Export"))
+		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, described);
+}
+
+static void summary(struct json_write *w, struct bytes export)
+{
+	static const struct op_job_member members[] = {
+		{ "ExportArn", "ExportArn", OP_JOB_VALUE }, { "Status", "ExportStatus", OP_JOB_VALUE }, { "Type", "ExportType", OP_JOB_VALUE },
+	};
+
+	op_job_write(w, export, members, N(members));
+	if (op_recovery_s(export, "Type").n == 0)
+		json_write_name(w, "ExportType"), json_write_str(w, "FULL_EXPORT");
+}
+
+static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	op_job_listed(q, result, m, "ExportSummaries", "ExportArn", summary);
+}
+
+void op_export_list(struct api_req *q)
+{
+	op_job_list(q, "export-list", API_MAX_RESULTS, listed);
+}
+
+/* --- export ------------------------------------------------------------------------------------------------------- */
+
+static bool is_incremental(const struct api_req *q)
+{
+	return api_is(q, API_EXPORT_TYPE, "INCREMENTAL_EXPORT");
+}
+
+static void create(struct api_req *q, struct bytes definition)
+{
+	static const struct { enum api_member m; const char *name; } given[] = {
+		{ API_CLIENT_TOKEN, "ClientToken" }, { API_S3_BUCKET, "Bucket" }, { API_S3_OWNER, "BucketOwner" }, { API_S3_PREFIX, "Prefix" },
+		{ API_S3_ALGORITHM, "SseAlgorithm" }, { API_S3_KEY, "SseKey" }, { API_EXPORT_FILTER, "FilterSpecification" },
+	};
+	static const struct { enum api_prog prog; const char *name; } programs[] = {
+		{ API_PROG_CONDITION, "KeyCondition" }, { API_PROG_FILTER, "Filter" }, { API_PROG_PROJECTION, "Projection" },
+	};
+	struct item_build *b = &q->item;
+
+	item_build_reset(b);
+	item_build_item(b);
+	for (size_t i = 0; i < N(given); i++)
+		op_job_put(q, b, given[i].m, given[i].name);
+	op_job_put_time(q, b, API_EXPORT_TIME, "Time");
+	op_job_put_time(q, b, API_EXPORT_FROM, "From");
+	op_job_put_time(q, b, API_EXPORT_TO, "To");
+	op_job_put(q, b, API_EXPORT_TYPE, "Type");
+	item_build_name(b, BYTES_LIT("Format"));
+	item_build_s(b, q->m[API_EXPORT_FORMAT].given ? q->m[API_EXPORT_FORMAT].s : BYTES_LIT("DYNAMODB_JSON"));
+	if (is_incremental(q)) {
+		item_build_name(b, BYTES_LIT("View"));
+		item_build_s(b, q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
+	}
+	for (size_t i = 0; i < N(programs); i++)
+		if (q->prog[programs[i].prog].n > 0)
+			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
+	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, op_recovery_s(definition, "TableId"));
+	item_build_close(b);
+	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, described);
+}
+
+/* 2026-10-09T00:41:50Z, and with milliseconds if there are some. */
+static void put_time(struct buf *out, uint64_t us)
+{
+	when_print(out, us);
+	out->n -= us % 1000000 == 0 ? 8 : 4;
+	buf_u8(out, 'Z');
+}
+
+/* What is wrong with the times of an incremental export; nothing: they are fine. */
+static void test_period(const struct api_req *q, const struct op_recovery_window *w, struct buf *wrong)
+{
+	uint64_t own = clock_wall_us(), now = own > w->latest ? own : w->latest, from = (uint64_t)q->m[API_EXPORT_FROM].i;
+	uint64_t to = q->m[API_EXPORT_TO].given ? (uint64_t)q->m[API_EXPORT_TO].i : now;
+
+	if (from < w->earliest) {
+		buf_str(wrong, "Incremental export period from time cannot be less than the table creation time : ");
+		put_time(wrong, from);
+	} else if (to > now) {
+		buf_str(wrong, "Incremental export period to time cannot be greater than the current time : ");
+		put_time(wrong, to);
+	} else if (from >= to) {
+		buf_str(wrong, "Incremental export period from time should not be greater or equal to incremental export period to time");
+	} else if (to < from + 15 * MINUTE) {
+		buf_str(wrong, "Difference between export period from time and export period to time is less than 15 minutes");
+	} else if (to > from + 24 * 60 * MINUTE) {
+		buf_str(wrong, "Difference between export period from time and export period to time is greater than 24 hours");
+	}
+}
+
+static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct bytes definition = buf_view(&op_table_spec_of(q)->old);
+	struct op_recovery r = op_recovery_of(definition);
+	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
+	uint64_t time = op_recovery_time(&w, (uint64_t)q->m[API_EXPORT_TIME].i);
+	struct buf wrong = { 0 };
+
+	q->m[API_EXPORT_TIME].i = (int64_t)time;
+	q->m[API_EXPORT_FROM].i = (int64_t)op_recovery_time(&w, (uint64_t)q->m[API_EXPORT_FROM].i);
+	if (result != RESULT_OK) {
+		api_fail(q, result, m->text);
+		return;
+	}
+	if (is_incremental(q))
+		test_period(q, &w, &wrong);
+	else if (time < w.earliest || (time > clock_wall_us() && time > w.latest))
+		buf_str(&wrong, "Export Time is invalid");
+	if (wrong.n == 0 && (w.latest == 0 || (!is_incremental(q) && time > w.latest)))
+		buf_str(&wrong, "Point in Time Recovery is not available for specified export time");
+	if (wrong.n == 0)
+		create(q, definition);
+	else
+		api_fail(q, RESULT_EXPORT_TIME, buf_view(&wrong));
+	buf_fini(&wrong);
+}
+
+/* The expressions of the filter.  ddb-archive looks at each item, so a condition on the key is one like any other.  False after refusing. */
+static bool compile(struct api_req *q, struct bytes definition)
+{
+	struct buf *keys = &q->progs[API_PROG_CONDITION];
+	struct key_schema key;
+	struct bytes types;
+	bool ok;
+
+	if (!define_list(definition, "AttributeDefinitions", &types) || !define_key(definition, types, &key)) {
+		api_fail(q, RESULT_INTERNAL, BYTES_LIT("a table without a key"));
+		return false;
+	}
+	ok = api_compile(q, &key);
+	if (ok && q->m[API_KEY_CONDITION_EXPRESSION].given) {
+		buf_clear(keys);
+		ok = expr_compile_condition(q->m[API_KEY_CONDITION_EXPRESSION].s, &q->subst, keys, &q->failed);
+		q->prog[API_PROG_CONDITION] = buf_view(keys);
+		if (!ok)
+			api_fail(q, RESULT_INVALID, buf_view(&q->failed));
+	}
+	return ok;
+}
+
+static void found(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct op_table_spec *s = op_table_spec_of(q);
+
+	if (!op_recovery_table(q, q->m[API_TABLE_ARN].s, result, m) || !op_recovery_on(q, s->name, m->body) ||
+	    (q->m[API_EXPORT_FILTER].given && !compile(q, m->body)))
+		return;
+	if (!q->m[API_EXPORT_TIME].given && !is_incremental(q)) {
+		create(q, m->body);
+		return;
+	}
+	buf_clear(&s->old);
+	buf_bytes(&s->old, m->body);
+	api_archive(q, "window", s->name, BYTES_NONE, 0, looked);
+}
+
+/* What does not fit together; NULL: nothing. */
+static const char *mistake(const struct api_req *q)
+{
+	bool changes_given = q->m[API_EXPORT_CHANGES].given;
+
+	if (q->m[API_EXPORT_FILTER].given && !q->m[API_FILTER_EXPRESSION].given && !q->m[API_KEY_CONDITION_EXPRESSION].given &&
+	    !q->m[API_PROJECTION_EXPRESSION].given)
+		return "Invalid FilterSpecification: The specification can not be empty";
+	if (!is_incremental(q) && changes_given)
+		return q->m[API_EXPORT_TYPE].given ? "When Export Type is Full Export , Incremental Export Specification should not be provided" :
+			"Export Type expected to be Incremental Export when incremental export specification is provided";
+	if (is_incremental(q) && !changes_given)
+		return "Incremental Export Specification expected when export type is set as Incremental Export";
+	if (is_incremental(q) && !q->m[API_EXPORT_FROM].given)
+		return "ExportFromTime must be provided in IncrementalExportSpecification";
+	return NULL;
+}
+
+void op_export(struct api_req *q)
+{
+	struct bytes arn = q->m[API_TABLE_ARN].s;
+	const char *wrong = mistake(q);
+	enum result r = RESULT_INVALID;
+
+	if (wrong != NULL)
+		buf_fmt(&q->failed, "Invalid Request: %s", wrong);
+	else
+		r = api_arn_resource(arn, q->op->name, api_arn_region(q), &q->failed);
+	if (r != RESULT_OK) {
+		api_fail(q, r, buf_view(&q->failed));
+		return;
+	}
+	op_table_spec_of(q)->name = api_table_name(arn);
+	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, found);
+}

@@ -1,0 +1,277 @@
+/*
+ * DescribeContinuousBackups and UpdateContinuousBackups.  The setting is in the table's definition; ddb-archive sees it there, and knows
+ * to which times the table can be restored.  Source: the API reference; the developer guide on point-in-time recovery.
+ */
+#include "op/backup/op_recovery.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "data/define.h"
+#include "op/table/op_table_settings.h"
+#include "route/pause.h"
+
+#define SECOND ((uint64_t)1000000)
+#define DAY (86400 * SECOND)
+#define LOOK_MS 20                               /* whether the first snapshot is there */
+#define FIRST_MS 8000                            /* so long UpdateContinuousBackups waits for it */
+#define ANSWER_MS 2000                           /* kept of the request's time */
+
+const uint8_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
+
+/* --- of a table --------------------------------------------------------------------------------------------------- */
+
+uint64_t op_recovery_u64(struct bytes item, const char *name)
+{
+	uint64_t v;
+
+	return item.n > 0 && define_u64(item, name, UINT64_MAX, &v) ? v : 0;
+}
+
+struct bytes op_recovery_s(struct bytes item, const char *name)
+{
+	struct bytes v;
+
+	return item.n > 0 && define_s(item, name, &v) ? v : BYTES_NONE;
+}
+
+struct bytes op_recovery_table_arn(struct bytes arn)
+{
+	size_t n = 0;
+
+	for (unsigned slashes = 0; n < arn.n; n++)
+		if (arn.p[n] == '/' && ++slashes == 2)
+			break;
+	return (struct bytes){ arn.p, n };
+}
+
+struct op_recovery op_recovery_of(struct bytes definition)
+{
+	struct op_recovery r = { .enabled = false };
+	struct value v, enabled;
+
+	if (!item_get(definition, BYTES_LIT("Recovery"), &v) || v.tag != ITEM_M)
+		return r;
+	r.enabled = item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
+	r.days = op_recovery_u64(v.body, "Days");
+	r.since = op_recovery_u64(v.body, "Since") * 1000;
+	return r;
+}
+
+struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct bytes archived, uint64_t now)
+{
+	struct op_recovery_window w = { .latest = 0 };
+	uint64_t oldest = now > r->days * DAY ? now - r->days * DAY : 0;
+
+	if (!item_check(archived))
+		return w;
+	w.earliest = op_recovery_u64(archived, "Earliest");
+	w.latest = op_recovery_u64(archived, "Latest");
+	if (w.earliest < r->since)
+		w.earliest = r->since;
+	if (w.earliest < oldest)
+		w.earliest = oldest;
+	return w.earliest <= w.latest ? w : (struct op_recovery_window){ .latest = 0 };
+}
+
+uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked)
+{
+	return asked < w->earliest && asked >= w->earliest / SECOND * SECOND ? w->earliest : asked;
+}
+
+void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
+                     void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+{
+	struct item_build *b = &q->item;
+
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, op_recovery_u64(definition, "Id"));
+	if (first != NULL)
+		item_build_name(b, BYTES_LIT("First")), item_build_s(b, bytes_str(first));
+	item_build_close(b);
+	api_archive(q, "window", op_recovery_s(definition, "TableName"), item_build_view(b), 0, done);
+}
+
+bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
+{
+	if (result != RESULT_NO_TABLE)
+		return op_table_given(q, result, m);
+	api_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found: %.*s", (int)name.n, (const char *)name.p);
+	return false;
+}
+
+bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definition)
+{
+	if (op_recovery_of(definition).enabled)
+		return true;
+	api_refuse(q, RESULT_NO_RECOVERY, "Point in time recovery is not enabled for table '%.*s'", (int)name.n, (const char *)name.p);
+	return false;
+}
+
+/* --- describe ----------------------------------------------------------------------------------------------------- */
+
+static void answer(struct api_req *q, const struct op_recovery *r, const struct op_recovery_window *window)
+{
+	struct json_write *w = api_begin(q);
+
+	json_write_name(w, "ContinuousBackupsDescription");
+	json_write_object(w);
+	json_write_name(w, "ContinuousBackupsStatus");
+	json_write_str(w, "ENABLED");
+	json_write_name(w, "PointInTimeRecoveryDescription");
+	json_write_object(w);
+	json_write_name(w, "PointInTimeRecoveryStatus");
+	json_write_str(w, r->enabled ? "ENABLED" : "DISABLED");
+	if (r->enabled) {
+		json_write_name(w, "RecoveryPeriodInDays");
+		json_write_u64(w, r->days);
+	}
+	if (window != NULL) {
+		api_answer_time(w, "EarliestRestorableDateTime", window->earliest);
+		api_answer_time(w, "LatestRestorableDateTime", window->latest);
+	}
+	json_write_object_end(w);
+	json_write_object_end(w);
+	api_end(q);
+}
+
+/* While nothing is archived, or ddb-archive does not say, the times are left out: each that is announced can be restored. */
+static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct op_recovery r = op_recovery_of(buf_view(&op_table_spec_of(q)->old));
+	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
+
+	answer(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
+}
+
+static void show_after(struct api_req *q, struct bytes definition, const char *first,
+                       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+{
+	struct op_recovery r = op_recovery_of(definition);
+
+	if (!r.enabled) {
+		answer(q, &r, NULL);
+		return;
+	}
+	buf_clear(&op_table_spec_of(q)->old);
+	buf_bytes(&op_table_spec_of(q)->old, definition);
+	op_recovery_ask(q, definition, first, done);
+}
+
+static void show(struct api_req *q, struct bytes definition)
+{
+	show_after(q, definition, NULL, looked);
+}
+
+static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	if (op_recovery_table(q, q->m[API_TABLE_NAME].s, result, m))
+		show(q, m->body);
+}
+
+void op_recovery_describe(struct api_req *q)
+{
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, described);
+}
+
+/* --- update ------------------------------------------------------------------------------------------------------- */
+
+void op_recovery_test(struct api_req *q)
+{
+	static const char where[] = "pointInTimeRecoverySpecification.recoveryPeriodInDays";
+	const struct op_table_spec *s = op_table_spec_of(q);
+	int64_t n = s->recovery_days.v;
+	char days[32];
+
+	if (!q->m[API_POINT_IN_TIME].given)
+		return;
+	snprintf(days, sizeof days, "%lld", (long long)n);
+	if (!s->recovery_given)
+		api_constraint(q, "pointInTimeRecoverySpecification.pointInTimeRecoveryEnabled", BYTES_NONE, "Member must not be null");
+	if (s->recovery_days.given && n < 1)
+		api_constraint(q, where, bytes_str(days), "Member must have value greater than or equal to 1");
+	if (s->recovery_days.given && n > OP_RECOVERY_DAYS_MAX)
+		api_constraint(q, where, bytes_str(days), "Member must have value less than or equal to 35");
+}
+
+static enum result change(struct api_req *q, struct bytes definition)
+{
+	const struct op_table_spec *s = op_table_spec_of(q);
+	struct op_recovery old = op_recovery_of(definition);
+	struct item_build *b = &q->item;
+
+	op_table_settings_begin(b, definition);
+	item_build_name(b, BYTES_LIT("Recovery")), item_build_open(b, ITEM_M);
+	item_build_name(b, BYTES_LIT("Enabled")), item_build_bool(b, s->recovery);
+	if (s->recovery) {
+		item_build_name(b, BYTES_LIT("Days"));
+		item_build_u64(b, s->recovery_days.given ? (uint64_t)s->recovery_days.v : OP_RECOVERY_DAYS_MAX);
+		item_build_name(b, BYTES_LIT("Since")), item_build_u64(b, (old.enabled ? old.since : clock_wall_us()) / 1000);
+	}
+	item_build_close(b);
+	item_build_close(b);
+	return RESULT_OK;
+}
+
+static void look(void *arg);
+
+/* The archive begins with a snapshot, which is waited for.  That of a large table takes too long. */
+static void begun(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct op_table_spec *s = op_table_spec_of(q);
+	struct op_recovery r = op_recovery_of(buf_view(&s->old));
+
+	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 && clock_ms() < s->wait_until_ms)
+		pause_for(q->r->loop, LOOK_MS, look, q);
+	else
+		looked(q, result, m);
+}
+
+static void look(void *arg)
+{
+	op_recovery_ask(arg, buf_view(&op_table_spec_of(arg)->old), NULL, begun);
+}
+
+static void begin(struct api_req *q, struct bytes definition)
+{
+	uint64_t until_ms = clock_ms() + FIRST_MS;
+
+	op_table_spec_of(q)->wait_until_ms = until_ms + ANSWER_MS < q->deadline_ms ? until_ms : q->deadline_ms - ANSWER_MS;
+	show_after(q, definition, "push", begun);
+}
+
+/* Recovery that nobody takes care of must fail now, and not on the day when a restore is needed. */
+static void reached(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	if (result == RESULT_OK)
+		op_table_edit(q, q->m[API_TABLE_NAME].s, change, begin);
+	else
+		api_fail(q, result, m->text);
+}
+
+static void to_update(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct bytes name = q->m[API_TABLE_NAME].s;
+
+	if (!op_recovery_table(q, name, result, m))
+		return;
+	if (bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
+		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later", (int)name.n,
+		           (const char *)name.p);
+	else if (op_table_spec_of(q)->recovery)
+		op_recovery_ask(q, m->body, "probe", reached);
+	else
+		op_table_edit(q, name, change, show);
+}
+
+void op_recovery_update(struct api_req *q)
+{
+	const struct op_table_spec *s = op_table_spec_of(q);
+
+	if (!s->recovery && s->recovery_days.given)
+		api_refuse(q, RESULT_INVALID, "Invalid Request: Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery.");
+	else
+		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, to_update);
+}

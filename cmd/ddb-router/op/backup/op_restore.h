@@ -1,0 +1,14 @@
+/* op_restore: new tables that begin with the items of another one. */
+#ifndef ROUTER_OP_RESTORE_H
+#define ROUTER_OP_RESTORE_H
+
+#include "op/backup/op_backup.h"
+
+/*
+ * op_restore_define.c: the definition of the new table: the source's, with what the request overrides.
+ *   b  reset; has the item then
+ * RESULT_OK, or RESULT_INVALID with the reason appended to err.
+ */
+enum result op_restore_define(struct api_req *q, struct bytes source, struct item_build *b, struct buf *err);
+
+#endif

@@ -1,0 +1,267 @@
+/*
+ * A restored table has the keys, indexes, throughput, class and encryption of its source, but not its stream, time to live, recovery, tags
+ * and protection.  Source: the API reference, RestoreTableToPointInTime.
+ */
+#include "op/backup/op_restore.h"
+
+#include "base/clock.h"
+#include "op/table/op_index.h"
+#include "op/table/op_table_change.h"
+
+struct define {
+	struct api_req *q;
+	const struct op_table_spec *s;
+	struct bytes source;
+	uint64_t now_ms;
+	bool on_demand;
+	struct item_build *b;
+	struct buf *err;
+};
+
+static void copy(struct item_build *b, struct bytes from, const char *name)
+{
+	struct value v;
+
+	if (item_get(from, bytes_str(name), &v))
+		item_build_name(b, bytes_str(name)), item_build_raw(b, v.raw);
+}
+
+static struct op_table_number number(uint64_t v)
+{
+	return (struct op_table_number){ v > 0, (int64_t)v };
+}
+
+/* What was asked for, and the rest as it was. */
+static struct op_table_throughput merge(const struct define *d, const struct op_table_throughput *asked, const struct op_table_settings *was)
+{
+	struct op_table_throughput t = *asked;
+
+	if (!d->on_demand && !t.units_given && was->read > 0) {
+		t.units_given = true;
+		t.read = number(was->read);
+		t.write = number(was->write);
+	}
+	if (d->on_demand && !t.limits_given) {
+		t.max_read = number(was->max_read);
+		t.max_write = number(was->max_write);
+	}
+	return t;
+}
+
+static void put_throughput(const struct define *d, const struct op_table_throughput *t)
+{
+	struct op_table_settings new = op_table_units_new(t, d->on_demand);
+
+	op_table_settings_put_throughput(d->b, &new);
+	if (t->warm_given)
+		op_table_settings_put_warm(d->b, &new);
+	if (new.max_read > 0 || new.max_write > 0)
+		op_table_settings_put_limits(d->b, &new);
+}
+
+/* --- indexes ------------------------------------------------------------------------------------------------------ */
+
+static bool has(struct bytes list, struct bytes name)
+{
+	struct item_iter it = item_iter(list);
+	struct value v;
+
+	while (item_next_value(&it, &v))
+		if (bytes_eq(v.body, name))
+			return true;
+	return false;
+}
+
+static bool same_projection(const struct op_index_spec *x, struct bytes index)
+{
+	struct value p, type, list = { .body = ITEM_EMPTY };
+
+	if (!item_get(index, BYTES_LIT("Projection"), &p) || !item_get(p.body, BYTES_LIT("ProjectionType"), &type))
+		return false;
+	item_get(p.body, BYTES_LIT("NonKeyAttributes"), &list);
+	if (list.tag == ITEM_NONE)
+		list.body = ITEM_EMPTY;
+	if (!bytes_eq(x->projection, type.body) || x->nincluded != item_count(list.body))
+		return false;
+	for (size_t i = 0; i < op_index_spec_included(x); i++)
+		if (!has(list.body, x->included[i]))
+			return false;
+	return true;
+}
+
+static bool same_keys(const struct op_index_spec *x, struct bytes index)
+{
+	struct value list, v, name, kind;
+	struct item_iter it;
+	size_t i = 0;
+
+	if (!item_get(index, BYTES_LIT("KeySchema"), &list) || item_count(list.body) != x->schemas)
+		return false;
+	for (it = item_iter(list.body); item_next_value(&it, &v); i++)
+		if (!item_get(v.body, BYTES_LIT("AttributeName"), &name) || !bytes_eq(name.body, x->schema[i].a) ||
+		    !item_get(v.body, BYTES_LIT("KeyType"), &kind) || !bytes_eq(kind.body, x->schema[i].b))
+			return false;
+	return true;
+}
+
+static struct bytes list_of(struct bytes source, const char *name)
+{
+	struct value v;
+
+	return item_get(source, bytes_str(name), &v) && v.tag == ITEM_L ? v.body : ITEM_EMPTY;
+}
+
+/* The index of the source that has the keys and the projection of x, be it under another name.  Empty: there is none. */
+static struct bytes original(struct bytes list, const struct op_index_spec *x)
+{
+	struct item_iter it = item_iter(list);
+	struct bytes found = BYTES_NONE;
+	struct value v;
+
+	while (item_next_value(&it, &v))
+		if (same_keys(x, v.body) && same_projection(x, v.body) && (found.n == 0 || bytes_eq(op_recovery_s(v.body, "IndexName"), x->name)))
+			found = v.body;
+	return found;
+}
+
+/* How many indexes of the request have this name. */
+static size_t count_named(const struct op_table_spec *s, struct bytes name)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->global.kept; i++)
+		n += bytes_eq(s->global.v[i].name, name);
+	for (size_t i = 0; i < s->local.kept; i++)
+		n += bytes_eq(s->local.v[i].name, name);
+	return n;
+}
+
+/* Does the new table get an index of this name from a list of the source that is not overridden? */
+static bool is_inherited(const struct define *d, const char *list, enum api_member override, struct bytes name)
+{
+	struct item_iter it = item_iter(list_of(d->source, list));
+	struct value v;
+
+	while (!d->q->m[override].given && item_next_value(&it, &v))
+		if (bytes_eq(op_recovery_s(v.body, "IndexName"), name))
+			return true;
+	return false;
+}
+
+/* The source may have more indexes than the request, but no others. */
+static void test_known(const struct define *d, const struct op_index_list *asked, const char *name)
+{
+	struct bytes list = list_of(d->source, name);
+	bool known = asked->n == asked->kept && asked->n <= item_count(list);
+
+	for (size_t i = 0; i < asked->kept; i++)
+		known &= original(list, &asked->v[i]).n > 0;
+	if (d->err->n == 0 && !known)
+		buf_fmt(d->err, DJSON_PREFIX "The %s provided should match existing secondary indexes", name);
+	for (size_t i = 0; i < asked->kept && d->err->n == 0; i++) {
+		struct bytes x = asked->v[i].name;
+
+		if (count_named(d->s, x) > 1 || is_inherited(d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, x) ||
+		    is_inherited(d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, x))
+			buf_fmt(d->err, DJSON_PREFIX "Duplicate index name: %.*s", (int)x.n, (const char *)x.p);
+	}
+}
+
+static void put_global(const struct define *d, struct bytes index, const struct op_index_spec *asked)
+{
+	struct op_table_settings was = op_table_settings_of_index(d->source, index, d->now_ms);
+	struct op_index_spec x = asked != NULL ? *asked : (struct op_index_spec){ .name = op_recovery_s(index, "IndexName") };
+
+	if (asked == NULL || d->on_demand)
+		x.t = merge(d, &x.t, &was);      /* a provisioned index that is named needs its throughput, as in CreateTable */
+	if (d->err->n == 0)
+		op_index_test_throughput(&x, d->on_demand, d->err);
+	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
+	put_throughput(d, &x.t);
+}
+
+/* asked: NULL if the index stays as it is. */
+static void put_index(const struct define *d, struct bytes index, const struct op_index_spec *asked, bool global)
+{
+	item_build_open(d->b, ITEM_M);
+	item_build_name(d->b, BYTES_LIT("IndexName")), item_build_s(d->b, asked != NULL ? asked->name : op_recovery_s(index, "IndexName"));
+	copy(d->b, index, "KeySchema");
+	copy(d->b, index, "Projection");
+	if (global)
+		put_global(d, index, asked);
+	item_build_close(d->b);
+}
+
+static void put_indexes(const struct define *d, const char *name, enum api_member override, const struct op_index_list *asked, bool global)
+{
+	struct bytes list = list_of(d->source, name);
+	struct item_iter it = item_iter(list);
+	bool chosen = d->q->m[override].given, any = false;
+	struct value v;
+
+	if (chosen)
+		test_known(d, asked, name);
+	for (size_t i = 0; d->err->n == 0 && (chosen ? i < asked->kept : item_next_value(&it, &v)); i++) {
+		struct bytes index = chosen ? original(list, &asked->v[i]) : v.body;
+
+		if (!chosen && bytes_is(op_recovery_s(index, "IndexStatus"), "DELETING"))
+			continue;
+		if (!any)
+			item_build_name(d->b, bytes_str(name)), item_build_open(d->b, ITEM_L);
+		any = true;
+		put_index(d, index, chosen ? &asked->v[i] : NULL, global);
+	}
+	if (any)
+		item_build_close(d->b);
+}
+
+/* --- the table ---------------------------------------------------------------------------------------------------- */
+
+/* The messages are those of CreateTable. */
+static void test_units(const struct define *d, const struct op_table_throughput *t)
+{
+	if (d->on_demand && t->units_given)
+		buf_str(d->err, DJSON_PREFIX "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "
+					     "PAY_PER_REQUEST");
+	else if (!d->on_demand && !t->units_given)
+		buf_str(d->err, DJSON_PREFIX "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is "
+					     "PROVISIONED");
+	else
+		op_table_units_test(t, BYTES_NONE, d->err);
+	if (d->err->n == 0)
+		op_table_units_test_limits(t, BYTES_NONE, d->on_demand, false, d->err);
+}
+
+static void put_encryption(const struct define *d)
+{
+	if (!d->q->m[API_SSE_OVERRIDE].given)
+		copy(d->b, d->source, "SSEDescription");
+	else if (op_table_change_encrypts(d->s))
+		op_table_settings_put_sse(d->b, d->s, d->q->region);
+}
+
+enum result op_restore_define(struct api_req *q, struct bytes source, struct item_build *b, struct buf *err)
+{
+	uint64_t now_ms = clock_wall_us() / 1000;
+	struct op_table_settings was = op_table_settings_of(source, now_ms);
+	struct define d = { .q = q, .s = op_table_spec_of(q), .source = source, .now_ms = now_ms, .b = b, .err = err };
+	struct op_table_throughput t;
+
+	d.on_demand = q->m[API_BILLING_OVERRIDE].given ? api_is(q, API_BILLING_OVERRIDE, "PAY_PER_REQUEST") : was.on_demand;
+	t = merge(&d, &d.s->t, &was);
+	test_units(&d, &t);
+	if (err->n == 0)
+		op_table_change_test_sse(d.s, err);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TARGET_TABLE].s);
+	copy(b, source, "AttributeDefinitions");
+	copy(b, source, "KeySchema");
+	item_build_name(b, BYTES_LIT("BillingMode")), item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	put_throughput(&d, &t);
+	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local, false);
+	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global, true);
+	put_encryption(&d);
+	copy(b, source, "TableClass");
+	item_build_close(b);
+	return err->n == 0 ? RESULT_OK : RESULT_INVALID;
+}

@@ -1,0 +1,321 @@
+#include "op/item/op_batch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "op/item/op_batch_read.h"
+#include "proto/msg.h"
+#include "throttle/throttle.h"
+
+/* --- lifetime ----------------------------------------------------------------------------------------------------- */
+
+static void batch_free(void *own)
+{
+	struct op_batch *b = own;
+	struct router *r = b->q->r;
+
+	for (size_t i = 0; i < b->ntables; i++) {
+		struct op_batch_table *t = &b->table[i];
+
+		if (t->refresh_due)                      /* refused before its keys were known */
+			route_refresh(r, t->table, BYTES_NONE);
+		route_release(t->table);
+		api_units_fini(&t->units);
+		expr_subst_fini(&t->names);
+		free(t->attributes);
+		buf_fini(&t->program);
+	}
+	for (size_t i = 0; i < b->nrows; i++)
+		free((void *)b->row[i].got.p);
+	r->held_bytes -= b->held_bytes;
+	free(b->table);
+	buf_fini(&b->items);
+	buf_fini(&b->keys);
+	buf_fini(&b->why);
+	free(b);
+}
+
+enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
+{
+	struct op_batch *b;
+
+	(void)m;
+	if (q->own_free != NULL)                         /* RequestItems twice: the reader will say so */
+		q->own_free(q->own);
+	b = mem_new(sizeof *b);
+	b->table = mem_new(OP_BATCH_TABLES_MAX * sizeof *b->table);
+	b->q = q;
+	q->own = b;
+	q->own_free = batch_free;
+	return op_batch_read_tables(b, r, e);
+}
+
+struct bytes op_batch_item(const struct op_batch_row *row)
+{
+	return (struct bytes){ row->batch->items.p + row->item_at, row->item_n };
+}
+
+struct bytes op_batch_key(const struct op_batch_row *row)
+{
+	return (struct bytes){ row->batch->keys.p + row->key_at, row->key_n };
+}
+
+/* --- throughput --------------------------------------------------------------------------------------------------- */
+
+/* Rows beyond the throughput of their table are left for the client to try again. */
+static bool admit(struct op_batch_row *row, enum throttle_kind kind)
+{
+	const struct route_table *t = row->table->table;
+	struct api_req *q = row->batch->q;
+	struct bytes item = row->put ? op_batch_item(row) : BYTES_NONE;
+	uint64_t halves = kind == THROTTLE_READ ? capacity_read_halves(0, row->table->consistent) : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
+	const struct index *by;
+
+	if (!throttle_holds(q->r, t))
+		return true;
+	if (!throttle_take(q->r, t, NULL, kind, item, halves, &by)) {
+		op_batch_settle(row, RESULT_THROTTLED, throttle_say(q, t, by, kind));
+		return false;
+	}
+	row->table->paid += halves;
+	return true;
+}
+
+static void settle_units(const struct op_batch *b)
+{
+	enum throttle_kind kind = b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
+
+	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
+		if (throttle_holds(b->q->r, t->table))
+			throttle_settle(b->q->r, t->table, NULL, kind, &t->units, t->paid);
+}
+
+/* --- many things at once ------------------------------------------------------------------------------------------ */
+
+/* The loop that starts the calls counts as pending, too, because answers may come while it runs. */
+static void begin(struct op_batch *b, void (*next)(struct op_batch *b))
+{
+	b->pending = 1;
+	b->next = next;
+}
+
+static void settled(struct op_batch *b)
+{
+	if (--b->pending == 0)
+		b->next(b);
+}
+
+static bool for_good(enum result result)
+{
+	return result != RESULT_OK && result_info(result)->retry == RESULT_NOBODY;
+}
+
+/* A node refuses a row whose partition may have no more. */
+struct bytes op_batch_text(const struct op_batch_row *row, enum result result, struct bytes text, struct bytes units)
+{
+	const struct route_table *t = row->table->table;
+	struct api_req *q = row->batch->q;
+
+	if (result != RESULT_THROTTLED)
+		return text;
+	return throttle_say_cap(q, t, throttle_short(t, units), q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
+}
+
+void op_batch_settle(struct op_batch_row *row, enum result result, struct bytes text)
+{
+	struct op_batch *b = row->batch;
+
+	row->result = result;
+	if (result != RESULT_OK && (b->failed == RESULT_OK || (for_good(result) && !for_good(b->failed)))) {
+		b->failed = result;
+		buf_clear(&b->why);
+		buf_bytes(&b->why, text);
+	}
+	settled(b);
+}
+
+bool op_batch_unprocessed(const struct op_batch_row *row)
+{
+	return row->result != RESULT_OK && !for_good(row->result);
+}
+
+bool op_batch_succeeded(struct op_batch *b)
+{
+	bool some = false;
+
+	settle_units(b);
+	for (size_t i = 0; i < b->nrows; i++)
+		some |= b->row[i].result == RESULT_OK;
+	if (some && !for_good(b->failed))
+		return true;
+	api_fail(b->q, b->failed, buf_view(&b->why));
+	return false;
+}
+
+void op_batch_call(struct op_batch *b, unsigned type,
+                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out),
+                   void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
+                   void (*next)(struct op_batch *b))
+{
+	begin(b, next);
+	for (size_t i = 0; i < b->nrows; i++) {
+		struct op_batch_row *row = &b->row[i];
+		struct call_request call = { .type = type, .key = op_batch_key(row), .deadline_ms = b->q->deadline_ms,
+		                             .encode = encode, .done = done, .arg = row };
+
+		b->pending++;
+		if (!admit(row, type == MSG_write ? THROTTLE_WRITE : THROTTLE_READ))
+			continue;
+		call.kind = type == MSG_write ? CALL_WRITE : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER : CALL_READ_ANY;
+		call_start(b->q->r, row->table->table, &call);
+	}
+	settled(b);
+}
+
+/* --- tables and keys ---------------------------------------------------------------------------------------------- */
+
+bool op_batch_twice(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row))
+{
+	for (const struct op_batch_row *other = row->batch->row; other < row; other++)
+		if (other->table == row->table && bytes_eq(what(other), what(row)))
+			return true;
+	return false;
+}
+
+/* Check a put against the keys of the table's indexes.  False after refusing. */
+static bool fits_indexes(struct op_batch *b, const struct op_batch_row *row)
+{
+	const struct index_set *s = &row->table->table->indexes;
+
+	if (!row->put || s->n == 0 || index_check(s, op_batch_item(row), &b->why))
+		return true;
+	api_fail(b->q, RESULT_INVALID, buf_view(&b->why));
+	return false;
+}
+
+/* The keys of all rows; false after refusing. */
+static bool keys(struct op_batch *b)
+{
+	struct api_req *q = b->q;
+
+	for (size_t i = 0; i < b->nrows; i++) {
+		struct op_batch_row *row = &b->row[i];
+		const struct key_schema *s = &row->table->table->table.key;
+		enum key_result result;
+		size_t part;
+
+		row->key_at = b->keys.n;
+		result = (row->put ? key_of_item : key_of_exact)(&b->keys, q->r->hasher, s, op_batch_item(row), &part);
+		if (result != KEY_OK) {
+			/* Items get the messages for keys here; PutItem has others. */
+			bool unlike = result == KEY_MISSING || result == KEY_WRONG_TYPE;
+
+			api_key_message(&b->why, s, result, part, op_batch_item(row), !row->put || unlike);
+			api_fail(q, RESULT_INVALID, buf_view(&b->why));
+			return false;
+		}
+		row->key_n = b->keys.n - row->key_at;
+		if (!fits_indexes(b, row))
+			return false;
+		if (q->op->kind == API_OP_WRITES && op_batch_twice(row, op_batch_key)) {
+			api_refuse(q, RESULT_INVALID, OP_BATCH_TWICE);
+			return false;
+		}
+	}
+	return true;
+}
+
+static void routed(struct op_batch *b)
+{
+	void (*next)(struct op_batch *b) = b->then;
+
+	for (size_t i = 0; i < b->ntables; i++)
+		if (b->table[i].result != RESULT_OK) {
+			api_refuse(b->q, b->table[i].result, NULL);
+			return;
+		}
+	if (!keys(b))
+		return;
+	for (size_t i = 0; i < b->nrows; i++) {
+		struct op_batch_table *t = b->row[i].table;
+
+		if (t->refresh_due)                      /* once a table, be there as many rows as there may */
+			route_refresh(b->q->r, t->table, op_batch_key(&b->row[i]));
+		t->refresh_due = false;
+	}
+	next(b);
+}
+
+static void fetched(void *arg, enum result result, struct route_table *found)
+{
+	struct op_batch_table *t = arg;
+
+	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
+	if (t->result == RESULT_OK) {
+		t->table = route_hold(found);
+		api_for(t->batch->q, found);
+	}
+	settled(t->batch);
+}
+
+void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
+{
+	struct router *r = b->q->r;
+
+	b->then = next;
+	begin(b, routed);
+	for (size_t i = 0; i < b->ntables; i++) {
+		struct op_batch_table *t = &b->table[i];
+		struct route_table *cached = route_cached(r, t->name);
+
+		if (cached != NULL && route_serves(cached)) {
+			t->table = route_hold(cached);
+			api_for(b->q, cached);
+			t->refresh_due = true;
+			continue;
+		}
+		b->pending++;
+		route_fetch(r, t->name, BYTES_NONE, fetched, t);
+	}
+	settled(b);
+}
+
+/* --- answers ------------------------------------------------------------------------------------------------------ */
+
+void op_batch_left(const struct op_batch *b, struct json_write *w, const char *name,
+                   void (*open)(struct json_write *w),
+                   void (*row)(struct json_write *w, const struct op_batch_row *row),
+                   void (*close)(struct json_write *w, const struct op_batch_table *t))
+{
+	json_write_name(w, name);
+	json_write_object(w);
+	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
+		bool any = false;
+
+		for (const struct op_batch_row *r = b->row; r < b->row + b->nrows; r++) {
+			if (r->table != t || !op_batch_unprocessed(r))
+				continue;
+			if (!any) {
+				json_write_key(w, t->given);
+				open(w);
+			}
+			any = true;
+			row(w, r);
+		}
+		if (any)
+			close(w, t);
+	}
+	json_write_object_end(w);
+}
+
+void op_batch_consumed(const struct op_batch *b, struct json_write *w)
+{
+	if (!api_wants_capacity(b->q))
+		return;
+	json_write_name(w, "ConsumedCapacity");
+	json_write_array(w);
+	for (size_t i = 0; i < b->ntables; i++)
+		api_consumed_value(w, b->q, b->table[i].name, &b->table[i].table->indexes, &b->table[i].units, NULL);
+	json_write_array_end(w);
+}

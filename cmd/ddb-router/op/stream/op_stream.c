@@ -1,0 +1,250 @@
+/* ListStreams and DescribeStream. */
+#include "op/stream/op_stream.h"
+
+#include "base/clock.h"
+#include "data/define.h"
+#include "op/table/op_table_model.h"
+
+#define LIST_MAX 100
+
+const uint8_t op_stream_list_members[] = { API_TABLE_NAME, API_LIMIT, API_EXCLUSIVE_START_STREAM, API_NO_MEMBER };
+const uint8_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_EXCLUSIVE_START_SHARD, API_SHARD_FILTER, API_NO_MEMBER };
+
+static void write_text(struct json_write *w, const char *name, struct buf *text)
+{
+	json_write_name(w, name);
+	json_write_string(w, buf_view(text));
+	buf_clear(text);
+}
+
+static size_t limit_of(const struct api_req *q)
+{
+	return q->m[API_LIMIT].given ? (size_t)q->m[API_LIMIT].i : LIST_MAX;
+}
+
+/* --- ListStreams -------------------------------------------------------------------------------------------------- */
+
+/* Each: label as u64, table's name.  The last one's ARN is told whenever the page is full, also if nothing follows. */
+static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct cur c = cur_of(m->body);
+	struct buf arn = { 0 }, label = { 0 };
+	struct json_write *w;
+	size_t n = 0;
+
+	if (result != RESULT_OK) {
+		api_fail(q, result, m->text);
+		return;
+	}
+	w = api_begin(q);
+	json_write_name(w, "Streams");
+	json_write_array(w);
+	for (; !cur_done(&c) && !c.bad; n++) {
+		uint64_t ms = cur_u64(&c);
+		struct bytes table = cur_lenbytes(&c);
+
+		buf_clear(&arn);
+		op_stream_arn(&arn, q->region, table, ms);
+		op_stream_label(&label, ms);
+		json_write_object(w);
+		json_write_name(w, "StreamArn");
+		json_write_string(w, buf_view(&arn));
+		json_write_name(w, "TableName");
+		json_write_string(w, table);
+		write_text(w, "StreamLabel", &label);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+	if (n > 0 && n == limit_of(q))
+		write_text(w, "LastEvaluatedStreamArn", &arn);
+	buf_fini(&arn);
+	buf_fini(&label);
+	api_end(q);
+}
+
+void op_stream_list(struct api_req *q)
+{
+	struct bytes start = q->m[API_EXCLUSIVE_START_STREAM].s;
+	struct op_stream_arn at = { .table = BYTES_NONE };
+
+	if (limit_of(q) > LIST_MAX) {
+		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum allowed size: %d", LIST_MAX);
+		return;
+	}
+	if (start.n > 0 && !op_stream_arn_read(start, api_arn_region(q), &at)) {
+		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
+		return;
+	}
+	buf_clear(&q->values);
+	if (start.n > 0) {
+		buf_u64(&q->values, at.label_ms);
+		buf_bytes(&q->values, at.table);
+	}
+	api_admin(q, "streams", q->m[API_TABLE_NAME].s, buf_view(&q->values), (uint32_t)limit_of(q), listed);
+}
+
+/* --- DescribeStream ----------------------------------------------------------------------------------------------- */
+
+/* The filter's Type is kept as the member's value, its ShardId as that of a member that this operation does not have. */
+enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
+{
+	struct op_table_field f[] = { OP_TABLE_FIELD("Type", JSON_STRING), OP_TABLE_FIELD("ShardId", JSON_STRING) };
+	enum djson_result result = op_table_model_read(r, f, 2, e);
+
+	q->m[m].s = f[0].s;
+	q->m[API_SHARD_ID] = (struct api_value){ .given = f[1].given, .s = f[1].s };
+	return result;
+}
+
+void op_stream_test(struct api_req *q)
+{
+	struct bytes type = q->m[API_SHARD_FILTER].s;
+
+	if (type.p != NULL && !bytes_is(type, "CHILD_SHARDS"))
+		api_constraint(q, "shardFilter.type", type, "Member must satisfy enum value set: [CHILD_SHARDS]");
+}
+
+static void write_range(struct json_write *w, const struct op_stream_shard *s, const struct op_stream *stream)
+{
+	struct buf text = { 0 };
+
+	json_write_name(w, "SequenceNumberRange");
+	json_write_object(w);
+	op_stream_sequence(&text, op_stream_first(s->after, stream));
+	write_text(w, "StartingSequenceNumber", &text);
+	if (s->upto > 0) {
+		op_stream_sequence(&text, op_stream_last(s->upto, stream));
+		write_text(w, "EndingSequenceNumber", &text);
+	}
+	json_write_object_end(w);
+	buf_fini(&text);
+}
+
+static void write_shard(struct json_write *w, const struct op_stream_shard *s, const struct op_stream *stream)
+{
+	struct buf text = { 0 };
+
+	json_write_object(w);
+	op_stream_id(&text, stream, s->after, s->group);
+	write_text(w, "ShardId", &text);
+	write_range(w, s, stream);
+	if (s->parent_group > 0) {
+		op_stream_id(&text, stream, s->parent_after, s->parent_group);
+		write_text(w, "ParentShardId", &text);
+	}
+	json_write_object_end(w);
+	buf_fini(&text);
+}
+
+static bool is_wanted(const struct api_req *q, const struct op_stream_shard *s, const struct op_stream *stream)
+{
+	uint64_t after, group;
+
+	if (q->m[API_SHARD_FILTER].given && q->m[API_SHARD_ID].given)
+		return op_stream_id_read(q->m[API_SHARD_ID].s, stream, &after, &group) && s->parent_after == after && s->parent_group == group;
+	/* The shard with which the last page ended may be gone by now. */
+	return !op_stream_id_read(q->m[API_EXCLUSIVE_START_SHARD].s, stream, &after, &group) || s->after > after ||
+	       (s->after == after && s->group > group);
+}
+
+static void write_shards(struct json_write *w, const struct api_req *q, const struct route_whole *t, const struct op_stream *stream)
+{
+	const struct op_stream_shard *last = NULL;
+	struct op_stream_shards all;
+	struct buf text = { 0 };
+	bool more = false;
+	size_t n = 0;
+
+	op_stream_shards(t, stream, clock_wall_us() / 1000, &all);
+	json_write_name(w, "Shards");
+	json_write_array(w);
+	for (size_t i = 0; i < all.n && !more; i++) {
+		if (!is_wanted(q, &all.v[i], stream))
+			continue;
+		more = n == limit_of(q);
+		if (more)
+			break;
+		last = &all.v[i];
+		write_shard(w, last, stream);
+		n++;
+	}
+	json_write_array_end(w);
+	if (more && last != NULL) {
+		op_stream_id(&text, stream, last->after, last->group);
+		write_text(w, "LastEvaluatedShardId", &text);
+	}
+	buf_fini(&text);
+	op_stream_shards_fini(&all);
+}
+
+static void write_key(struct json_write *w, struct bytes definition)
+{
+	struct value v;
+
+	item_get(definition, BYTES_LIT("KeySchema"), &v);
+	json_write_name(w, "KeySchema");
+	json_write_array(w);
+	for (struct item_iter it = item_iter(v.body); item_next_value(&it, &v);) {
+		static const char *const names[] = { "AttributeName", "KeyType" };
+
+		json_write_object(w);
+		for (size_t i = 0; i < 2; i++) {
+			struct bytes s;
+
+			define_s(v.body, names[i], &s);
+			json_write_name(w, names[i]);
+			json_write_string(w, s);
+		}
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
+static void found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)
+{
+	struct bytes arn = q->m[API_STREAM_ARN].s;
+	struct op_stream_arn at;
+	struct buf label = { 0 };
+	struct json_write *w;
+
+	op_stream_arn_read(arn, api_arn_region(q), &at);
+	if (result == RESULT_NO_TABLE) {
+		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream: %.*s not found", (int)arn.n, (const char *)arn.p);
+		return;
+	}
+	if (result != RESULT_OK) {
+		api_refuse(q, result, NULL);
+		return;
+	}
+	w = api_begin(q);
+	json_write_name(w, "StreamDescription");
+	json_write_object(w);
+	json_write_name(w, "StreamArn");
+	json_write_string(w, arn);
+	op_stream_label(&label, s->label_ms);
+	write_text(w, "StreamLabel", &label);
+	json_write_name(w, "StreamStatus");
+	json_write_str(w, s->ended_ms > 0 ? "DISABLED" : "ENABLED");
+	json_write_name(w, "StreamViewType");
+	json_write_string(w, s->view);
+	api_answer_time(w, "CreationRequestDateTime", s->label_ms * 1000);
+	json_write_name(w, "TableName");
+	json_write_string(w, at.table);
+	write_key(w, t->definition);
+	write_shards(w, q, t, s);
+	json_write_object_end(w);
+	buf_fini(&label);
+	api_end(q);
+}
+
+void op_stream_describe(struct api_req *q)
+{
+	struct op_stream_arn at;
+
+	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_region(q), &at))
+		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
+	else if (limit_of(q) > LIST_MAX)
+		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum: %d", LIST_MAX);
+	else
+		op_stream_table(q, &at, found);
+}

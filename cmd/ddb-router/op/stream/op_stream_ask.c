@@ -1,0 +1,105 @@
+#include "op/stream/op_stream_ask.h"
+
+#include "base/clock.h"
+
+#define ASK_MS 3000                              /* a leader that dies has a successor by then */
+#define NEWEST UINT64_MAX                        /* as changes.after_time */
+
+void op_stream_ask_init(struct op_stream_ask *a, struct api_req *q, uint64_t group, uint64_t label_ms)
+{
+	*a = (struct op_stream_ask){ .q = q, .m = { .group = group, .stream = label_ms } };
+}
+
+void op_stream_ask_fini(struct op_stream_ask *a)
+{
+	buf_fini(&a->best);
+}
+
+static bool may_ask(const struct op_stream_ask *a, uint32_t replica)
+{
+	for (size_t i = 0; i < a->nasked; i++)
+		if (a->asked[i] == replica)
+			return false;
+	return replica != 0 && a->nasked < ROUTER_MEMBERS_MAX && route_peer(a->q->r, replica) != NULL;
+}
+
+/* A replica that was not asked yet and is up; 0: there is none.  The leader has a new change first. */
+static uint32_t next_replica(const struct op_stream_ask *a)
+{
+	const struct route_part *p = route_part(a->q->table, buf_view(&a->q->key));
+
+	if (p != NULL && call_is_consistent(a->q->r, false) && may_ask(a, p->leader))
+		return p->leader;
+	for (uint32_t i = 0; p != NULL && i < p->nmembers; i++) {
+		uint32_t m = p->member[(a->q->r->turn + i) % p->nmembers];
+
+		if (may_ask(a, m))
+			return m;
+	}
+	return 0;
+}
+
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+{
+	struct op_stream_ask *a = arg;
+
+	(void)p;
+	a->m.table = t->table.id;
+	msg_put_changes(out, &a->m, version);
+}
+
+static void ask_next(struct op_stream_ask *a);
+
+static void answered(void *arg, enum result result, struct route_table *t, struct bytes body)
+{
+	struct op_stream_ask *a = arg;
+	struct msg_changes_page m;
+
+	(void)t;
+	if (result == RESULT_OK && !msg_get_changes_page(body, &m, MSG_VERSION))
+		result = RESULT_INTERNAL;
+	if (result == RESULT_OK && (a->best.n == 0 || m.oldest_time < a->oldest)) {
+		buf_clear(&a->best);
+		buf_bytes(&a->best, body);
+		a->oldest = m.oldest_time;
+	}
+	if (a->best.n == 0) {
+		a->told(a->q, result, NULL);
+	} else if (a->m.after_time < a->oldest && next_replica(a) != 0) {
+		ask_next(a);
+	} else {
+		msg_get_changes_page(buf_view(&a->best), &m, MSG_VERSION);
+		a->told(a->q, RESULT_OK, &m);
+	}
+}
+
+static void ask_next(struct op_stream_ask *a)
+{
+	struct api_req *q = a->q;
+	uint64_t by_ms = clock_ms() + ASK_MS;
+	uint32_t replica = next_replica(a);
+
+	if (replica != 0)
+		a->asked[a->nasked++] = replica;
+	q->r->turn++;
+	call_start(q->r, q->table, &(struct call_request){
+		.kind = a->m.after_time == NEWEST ? CALL_READ_LEADER : CALL_READ_ANY, .type = MSG_changes, .key = buf_view(&q->key),
+		.replica = replica, .deadline_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms, .encode = encode, .done = answered, .arg = a });
+}
+
+void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max, op_stream_told *told)
+{
+	a->m.after_time = at.time;
+	a->m.after_n = at.n;
+	a->m.limit = limit;
+	a->m.bytes_max = bytes_max;
+	a->told = told;
+	a->nasked = 0;
+	buf_clear(&a->best);
+	ask_next(a);
+}
+
+void op_stream_ask_newest(struct op_stream_ask *a, op_stream_told *told)
+{
+	op_stream_ask_changes(a, (struct op_stream_at){ NEWEST, 0 }, 0, 0, told);
+}

@@ -1,0 +1,115 @@
+#include "op/stream/op_stream_queue.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "route/pause.h"
+
+#define LOOK_MS 10                               /* nobody tells the queue when answers have been sent */
+
+struct op_stream_queue {
+	uv_loop_t *loop;
+	const struct http_counts *http;
+	STAILQ_HEAD(, op_stream_queue_turn) waiting;
+	unsigned nwaiting, nturns;
+	bool looking;                            /* a call of look is due */
+};
+
+struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_counts *http)
+{
+	struct op_stream_queue *s = mem_new(sizeof *s);
+
+	s->loop = loop;
+	s->http = http;
+	STAILQ_INIT(&s->waiting);
+	return s;
+}
+
+void op_stream_queue_free(struct op_stream_queue *s)
+{
+	free(s);
+}
+
+static bool has_room(const struct op_stream_queue *s)
+{
+	return s->nturns < OP_STREAM_QUEUE_TURNS_MAX && s->http->unsent_bytes < OP_STREAM_QUEUE_UNSENT_BYTES_MAX;
+}
+
+static bool may_wait(const struct api_req *q)
+{
+	return clock_ms() < q->start_us / 1000 + OP_STREAM_QUEUE_WAIT_MS_MAX && !http_gone(q->http);
+}
+
+static void grant(struct op_stream_queue *s, struct op_stream_queue_turn *t)
+{
+	s->nturns++;
+	t->granted = true;
+	t->run(t->q);
+}
+
+static void refuse(struct api_req *q)
+{
+	api_refuse(q, RESULT_LIMIT, "Rate exceeded: this router has too many readers of streams; try again later, or use another router");
+}
+
+static void admit(void *queue)
+{
+	struct op_stream_queue *s = queue;
+	struct op_stream_queue_turn *t;
+
+	while ((t = STAILQ_FIRST(&s->waiting)) != NULL) {
+		bool wanted = may_wait(t->q);
+
+		if (wanted && !has_room(s))
+			return;
+		STAILQ_REMOVE_HEAD(&s->waiting, next);
+		s->nwaiting--;
+		if (wanted)
+			grant(s, t);
+		else
+			refuse(t->q);
+	}
+}
+
+static void look(void *queue)
+{
+	struct op_stream_queue *s = queue;
+
+	admit(s);
+	s->looking = s->nwaiting > 0;
+	if (s->looking)
+		pause_for(s->loop, LOOK_MS, look, s);
+}
+
+void op_stream_queue_enter(struct op_stream_queue_turn *t, struct api_req *q, void (*run)(struct api_req *q))
+{
+	struct op_stream_queue *s = q->r->readers;
+
+	*t = (struct op_stream_queue_turn){ .q = q, .run = run };
+	if (s == NULL) {
+		run(q);
+	} else if (s->nwaiting == 0 && has_room(s)) {
+		grant(s, t);
+	} else if (s->nwaiting == OP_STREAM_QUEUE_WAITING_MAX) {
+		refuse(q);
+	} else {
+		STAILQ_INSERT_TAIL(&s->waiting, t, next);
+		s->nwaiting++;
+		if (!s->looking)
+			pause_for(s->loop, LOOK_MS, look, s);
+		s->looking = true;
+	}
+}
+
+/* The next request runs from the loop: this one is only half freed. */
+void op_stream_queue_leave(struct op_stream_queue_turn *t)
+{
+	struct op_stream_queue *s = t->granted ? t->q->r->readers : NULL;
+
+	if (s == NULL)
+		return;
+	s->nturns--;
+	if (s->nwaiting > 0)
+		pause_for(s->loop, 0, admit, s);
+}

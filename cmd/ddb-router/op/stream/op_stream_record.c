@@ -1,0 +1,100 @@
+/* A change of an item as a record of DynamoDB Streams. */
+#include <inttypes.h>
+
+#include "op/stream/op_stream.h"
+
+static void write_str(struct json_write *w, const char *name, const char *text)
+{
+	json_write_name(w, name);
+	json_write_str(w, text);
+}
+
+/* The attributes of the item's key; returns their size. */
+static uint64_t write_keys(const struct op_stream_writer *x, struct bytes item)
+{
+	uint64_t size = 0;
+
+	json_write_name(x->w, "Keys");
+	json_write_object(x->w);
+	for (size_t i = 0; i < x->key->n; i++) {
+		struct bytes name = x->key->part[i].name;
+		struct value v;
+
+		if (!item_get(item, name, &v))
+			continue;
+		json_write_key(x->w, name);
+		djson_write_value(x->w, v);
+		size += name.n + item_value_size(v);
+	}
+	json_write_object_end(x->w);
+	return size;
+}
+
+static uint64_t write_image(const struct op_stream_writer *x, const char *name, struct bytes item, const char *view)
+{
+	if (item.n == 0 || !(bytes_is(x->view, view) || bytes_is(x->view, "NEW_AND_OLD_IMAGES")))
+		return 0;
+	json_write_name(x->w, name);
+	djson_write_item(x->w, item);
+	return item_size(item);
+}
+
+static void write_sequence(const struct op_stream_writer *x, const struct msg_change *c)
+{
+	struct buf text = { 0 };
+
+	op_stream_sequence(&text, (struct op_stream_at){ c->time, c->n });
+	json_write_name(x->w, "SequenceNumber");
+	json_write_string(x->w, buf_view(&text));
+	buf_fini(&text);
+}
+
+/* The same for every reader, and no other record has it. */
+static void write_id(const struct op_stream_writer *x, const struct msg_change *c)
+{
+	struct buf text = { 0 };
+
+	buf_fmt(&text, "%012" PRIx64 "%016" PRIx64 "%04x", x->group, c->time, (unsigned)c->n);
+	json_write_name(x->w, "eventID");
+	json_write_string(x->w, buf_view(&text));
+	buf_fini(&text);
+}
+
+static void write_expiry(struct json_write *w)
+{
+	json_write_name(w, "userIdentity");
+	json_write_object(w);
+	write_str(w, "Type", "Service");
+	write_str(w, "PrincipalId", "dynamodb.amazonaws.com");
+	json_write_object_end(w);
+}
+
+uint64_t op_stream_record(const struct op_stream_writer *x, const struct msg_change *c)
+{
+	struct json_write *w = x->w;
+	uint64_t size;
+
+	json_write_object(w);
+	write_id(x, c);
+	write_str(w, "eventName", c->kind == MSG_CHANGE_INSERT ? "INSERT" : c->kind == MSG_CHANGE_REMOVE ? "REMOVE" : "MODIFY");
+	write_str(w, "eventVersion", "1.1");
+	write_str(w, "eventSource", "aws:dynamodb");
+	write_str(w, "awsRegion", x->region);
+	json_write_name(w, "dynamodb");
+	json_write_object(w);
+	json_write_name(w, "ApproximateCreationDateTime");
+	json_write_u64(w, c->time / 1000000);
+	size = write_keys(x, c->new.n > 0 ? c->new : c->old);
+	size += write_image(x, "NewImage", c->new, "NEW_IMAGE");
+	size += write_image(x, "OldImage", c->old, "OLD_IMAGE");
+	write_sequence(x, c);
+	json_write_name(w, "SizeBytes");
+	json_write_u64(w, size);
+	json_write_name(w, "StreamViewType");
+	json_write_string(w, x->view);
+	json_write_object_end(w);
+	if (c->expired)
+		write_expiry(w);
+	json_write_object_end(w);
+	return size;
+}

@@ -1,0 +1,69 @@
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "op/stream/op_stream.h"
+
+struct finding {
+	struct op_stream_arn arn;
+	op_stream_found *done;
+	bool deleted;                            /* the table with the ARN's name, if there is one, does not have the stream */
+};
+
+void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
+		       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+{
+	uint8_t label[8];
+
+	store_u64(label, arn->label_ms);
+	api_admin(q, "stream", arn->table, (struct bytes){ label, sizeof label }, 0, done);
+}
+
+/* An autoadmin of an earlier version keeps no such streams.  A question that was not answered has changed nothing. */
+enum result op_stream_deleted_result(enum result result)
+{
+	return result == RESULT_NOT_SUPPORTED ? RESULT_NO_TABLE : result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result;
+}
+
+static void finish(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)
+{
+	op_stream_found *done = ((struct finding *)q->own)->done;
+
+	free(q->own);
+	q->own = NULL;
+	q->own_free = NULL;
+	done(q, result, t, s);
+}
+
+static void mapped(void *arg, enum result result, const struct route_whole *t);
+
+static void named(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	if (result == RESULT_OK)
+		route_whole(q->r, m->body, q->deadline_ms, mapped, q);
+	else
+		finish(q, op_stream_deleted_result(result), NULL, NULL);
+}
+
+static void mapped(void *arg, enum result result, const struct route_whole *t)
+{
+	struct api_req *q = arg;
+	struct finding *x = q->own;
+	struct op_stream s = { 0 };
+
+	if (result == RESULT_OK && !op_stream_find(t->definition, x->arn.label_ms, clock_wall_us() / 1000, &s))
+		result = RESULT_NO_TABLE;
+	if (result != RESULT_NO_TABLE || x->deleted) {
+		finish(q, result, t, &s);
+		return;
+	}
+	x->deleted = true;
+	op_stream_deleted(q, &x->arn, named);
+}
+
+void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done)
+{
+	q->own = mem_copy(&(struct finding){ .arn = *arn, .done = done }, sizeof(struct finding));
+	q->own_free = free;
+	route_whole(q->r, arn->table, q->deadline_ms, mapped, q);
+}

@@ -1,0 +1,53 @@
+/*
+ * UpdateTable.  When it answers, all changes but those of indexes are in force.  The answer says UPDATING, as that of the
+ * service.
+ */
+#include "base/clock.h"
+#include "op/table/op_table.h"
+#include "op/table/op_table_change.h"
+
+const uint8_t op_table_update_members[] = {
+	API_ATTRIBUTE_DEFINITIONS, API_TABLE_NAME, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT, API_GLOBAL_INDEX_UPDATES, API_STREAM, API_SSE,
+	API_REPLICA_UPDATES, API_TABLE_CLASS, API_DELETION_PROTECTION, API_MULTI_REGION, API_GLOBAL_TABLE_WITNESSES,
+	API_GLOBAL_TABLE_SETTINGS, API_ON_DEMAND_THROUGHPUT, API_WARM_THROUGHPUT, API_DISASSOCIATION_PROTECTION,
+	API_VECTOR_INDEX_UPDATES, API_NO_MEMBER
+};
+
+static enum result change(struct api_req *q, struct bytes old)
+{
+	struct op_table_spec *s = op_table_spec_of(q);
+
+	buf_clear(&s->old);
+	buf_bytes(&s->old, old);
+	return op_table_change(q, old, clock_wall_us() / 1000, &q->item, &q->failed);
+}
+
+static void changed(struct api_req *q, struct bytes definition)
+{
+	bool slow = q->m[API_BILLING_MODE].given || q->m[API_PROVISIONED_THROUGHPUT].given || q->m[API_STREAM].given ||
+		    q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0;
+	struct json_write *w = api_begin(q);
+
+	json_write_name(w, "TableDescription");
+	op_table_write(w, definition, (struct op_table_view){ .region = q->region, .status = slow ? "UPDATING" : NULL, .old = buf_view(&op_table_spec_of(q)->old) });
+	api_end(q);
+}
+
+static const char *unsupported(struct api_req *q)
+{
+	if (q->m[API_REPLICA_UPDATES].given || q->m[API_MULTI_REGION].given || q->m[API_GLOBAL_TABLE_WITNESSES].given ||
+	    q->m[API_GLOBAL_TABLE_SETTINGS].given || q->m[API_DISASSOCIATION_PROTECTION].given)
+		return "Replicas are not supported yet";
+	return q->m[API_VECTOR_INDEX_UPDATES].given ? "Vector indexes are not supported yet" : NULL;
+}
+
+void op_table_update(struct api_req *q)
+{
+	op_table_change_test(q, &q->failed);
+	if (q->failed.n > 0)
+		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
+	else if (unsupported(q) != NULL)
+		api_refuse(q, RESULT_NOT_SUPPORTED, "%s", unsupported(q));
+	else
+		op_table_edit(q, q->m[API_TABLE_NAME].s, change, changed);
+}

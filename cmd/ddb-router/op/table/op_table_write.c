@@ -1,0 +1,319 @@
+/* Source: the API reference, TableDescription. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "data/define.h"
+#include "json/pjson.h"
+#include "op/table/op_index.h"
+#include "op/table/op_table.h"
+
+static void copy(struct json_write *w, struct bytes item, const char *name)
+{
+	pjson_write_member(w, item, name, name);
+}
+
+/* was: the settings before an update that is shown as going on; all zero: there is no such update. */
+static void write_throughput(struct json_write *w, struct bytes d, const struct op_table_settings *t, const struct op_table_settings *was)
+{
+	const struct op_table_settings *u = !t->on_demand && was->read > 0 ? was : t;
+	struct value v;
+
+	json_write_name(w, "ProvisionedThroughput");
+	json_write_object(w);
+	if (item_get(d, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
+		copy(w, v.body, "LastIncreaseDateTime");
+		copy(w, v.body, "LastDecreaseDateTime");
+	}
+	json_write_name(w, "NumberOfDecreasesToday");
+	json_write_u64(w, u->decreases);
+	json_write_name(w, "ReadCapacityUnits");
+	json_write_u64(w, u->read);
+	json_write_name(w, "WriteCapacityUnits");
+	json_write_u64(w, u->write);
+	json_write_object_end(w);
+}
+
+/* A table that was never on demand has no BillingModeSummary.  While the table is being created, the summary has no time. */
+static void write_billing(struct json_write *w, struct bytes d, const struct op_table_settings *t, bool creating)
+{
+	struct value v;
+	bool changed = item_get(d, BYTES_LIT("LastUpdateToPayPerRequestDateTime"), &v);
+
+	if (!t->on_demand && !changed)
+		return;
+	json_write_name(w, "BillingModeSummary");
+	json_write_object(w);
+	json_write_name(w, "BillingMode");
+	json_write_str(w, t->on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	if (changed || !creating)
+		pjson_write_member(w, d, changed ? "LastUpdateToPayPerRequestDateTime" : "CreationDateTime", "LastUpdateToPayPerRequestDateTime");
+	json_write_object_end(w);
+}
+
+static void write_warm(struct json_write *w, const struct op_table_settings *t, const struct op_table_settings *was)
+{
+	json_write_name(w, "WarmThroughput");
+	json_write_object(w);
+	json_write_name(w, "ReadUnitsPerSecond");
+	json_write_u64(w, t->warm_read);
+	json_write_name(w, "WriteUnitsPerSecond");
+	json_write_u64(w, t->warm_write);
+	json_write_name(w, "Status");
+	json_write_str(w, t->warm_read == was->warm_read && t->warm_write == was->warm_write ? "ACTIVE" : "UPDATING");
+	json_write_object_end(w);
+}
+
+/* The table's ARN, or that of something of it: kind is "/stream/" or "/index/", or "". */
+static void write_arn(struct json_write *w, const char *name, struct bytes d, const char *region, const char *kind, struct bytes which)
+{
+	struct buf arn = { 0 };
+	struct value table;
+
+	if (!item_get(d, BYTES_LIT("TableName"), &table))
+		return;
+	table_arn(&arn, region, API_ACCOUNT, table.body);
+	buf_str(&arn, kind);
+	buf_bytes(&arn, which);
+	json_write_name(w, name);
+	json_write_string(w, buf_view(&arn));
+	buf_fini(&arn);
+}
+
+static void write_stream(struct json_write *w, struct bytes d, const char *region)
+{
+	struct value label;
+
+	copy(w, d, "StreamSpecification");
+	copy(w, d, "LatestStreamLabel");
+	if (item_get(d, BYTES_LIT("LatestStreamLabel"), &label))
+		write_arn(w, "LatestStreamArn", d, region, "/stream/", label.body);
+}
+
+static void write_class(struct json_write *w, struct bytes d)
+{
+	struct value v;
+
+	if (!item_get(d, BYTES_LIT("TableClass"), &v))
+		return;
+	json_write_name(w, "TableClassSummary");
+	json_write_object(w);
+	json_write_name(w, "TableClass");
+	json_write_string(w, v.body);
+	pjson_write_member(w, d, "TableClassDateTime", "LastUpdateDateTime");
+	json_write_object_end(w);
+}
+
+static void write_size(struct json_write *w, struct bytes d, const char *name)
+{
+	struct value v;
+
+	if (item_get(d, bytes_str(name), &v)) {
+		copy(w, d, name);
+	} else {
+		json_write_name(w, name);
+		json_write_u64(w, 0);
+	}
+}
+
+static int by_name(const void *a, const void *b)
+{
+	const struct value *const v[] = { a, b };
+	struct value name[2] = { 0 };
+
+	for (size_t i = 0; i < 2; i++)
+		item_get(v[i]->body, BYTES_LIT("AttributeName"), &name[i]);
+	return bytes_cmp(name[0].body, name[1].body);
+}
+
+/* In the order of their names.  What no key uses any more belongs to an index that is gone. */
+static void write_attributes(struct json_write *w, struct bytes d)
+{
+	struct value list, name, v[OP_TABLE_DEFINITIONS_MAX];
+	struct item_iter it;
+	size_t n = 0;
+
+	if (!item_get(d, BYTES_LIT("AttributeDefinitions"), &list) || list.tag != ITEM_L)
+		return;
+	for (it = item_iter(list.body); n < OP_TABLE_DEFINITIONS_MAX && item_next_value(&it, &v[n]);)
+		n += item_get(v[n].body, BYTES_LIT("AttributeName"), &name) && op_index_uses(d, name.body);
+	qsort(v, n, sizeof *v, by_name);
+	json_write_name(w, "AttributeDefinitions");
+	json_write_array(w);
+	for (size_t i = 0; i < n; i++)
+		pjson_write_value(w, v[i]);
+	json_write_array_end(w);
+}
+
+static void write_index_state(struct json_write *w, struct bytes index, bool creating, bool updating, const struct index_set *map)
+{
+	struct value v;
+
+	json_write_name(w, "IndexStatus");
+	if (creating) {
+		json_write_str(w, "CREATING");
+		return;
+	}
+	if (!item_get(index, BYTES_LIT("IndexStatus"), &v) || bytes_is(v.body, "ACTIVE")) {
+		json_write_str(w, map != NULL && !op_index_known(index, map) ? "CREATING" : updating ? "UPDATING" : "ACTIVE");
+		return;
+	}
+	json_write_string(w, v.body);
+	if (bytes_is(v.body, "CREATING"))
+		copy(w, index, "Backfilling");
+}
+
+static void write_local(struct json_write *w, struct bytes d, struct bytes index, const char *region)
+{
+	struct value name;
+
+	write_size(w, index, "IndexSizeBytes");
+	write_size(w, index, "ItemCount");
+	if (item_get(index, BYTES_LIT("IndexName"), &name))
+		write_arn(w, "IndexArn", d, region, "/index/", name.body);
+}
+
+static void write_global(struct json_write *w, struct bytes d, struct bytes index, bool creating, struct op_table_view view)
+{
+	uint64_t now_ms = clock_wall_us() / 1000;
+	struct op_table_settings t = op_table_settings_of_index(d, index, now_ms), was = t;
+	struct value name;
+
+	if (view.old.n > 0 && item_get(index, BYTES_LIT("IndexName"), &name))
+		was = op_table_settings_of_index(view.old, op_index_in(view.old, name.body), now_ms);
+	write_index_state(w, index, creating, was.read != t.read || was.write != t.write, view.map);
+	write_throughput(w, index, &t, &was);
+	write_local(w, d, index, view.region);
+	copy(w, index, "OnDemandThroughput");
+	write_warm(w, &t, &was);
+}
+
+static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool global, bool creating, struct op_table_view view)
+{
+	struct value list, v;
+	struct item_iter it;
+
+	if (!item_get(d, bytes_str(name), &list) || list.tag != ITEM_L || item_count(list.body) == 0)
+		return;
+	json_write_name(w, name);
+	json_write_array(w);
+	for (it = item_iter(list.body); item_next_value(&it, &v);) {
+		json_write_object(w);
+		copy(w, v.body, "IndexName");
+		copy(w, v.body, "KeySchema");
+		copy(w, v.body, "Projection");
+		if (global)
+			write_global(w, d, v.body, creating, view);
+		else
+			write_local(w, d, v.body, view.region);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
+/* While a table gets its first key, its SSEDescription has only the status. */
+static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
+{
+	struct value v;
+
+	if (old.n == 0 || item_get(old, BYTES_LIT("SSEDescription"), &v) || !item_get(d, BYTES_LIT("SSEDescription"), &v)) {
+		copy(w, d, "SSEDescription");
+		return;
+	}
+	json_write_name(w, "SSEDescription");
+	json_write_raw(w, BYTES_LIT("{\"Status\":\"UPDATING\"}"));
+}
+
+static void write_status(struct json_write *w, struct bytes status)
+{
+	json_write_name(w, "TableStatus");
+	json_write_string(w, status);
+}
+
+/* While the table is being restored. */
+static void write_restore(struct json_write *w, struct bytes d, const char *region)
+{
+	struct buf arn = { 0 };
+	struct value v, from;
+	uint64_t time;
+
+	if (!item_get(d, BYTES_LIT("Restore"), &v) || v.tag != ITEM_M)
+		return;
+	json_write_name(w, "RestoreSummary");
+	json_write_object(w);
+	if (item_get(v.body, BYTES_LIT("Backup"), &from) && from.body.n > 0) {
+		json_write_name(w, "SourceBackupArn");
+		json_write_string(w, from.body);
+	}
+	if (item_get(v.body, BYTES_LIT("Source"), &from)) {
+		table_arn(&arn, region, API_ACCOUNT, from.body);
+		json_write_name(w, "SourceTableArn");
+		json_write_string(w, buf_view(&arn));
+		buf_fini(&arn);
+	}
+	if (define_u64(v.body, "Time", UINT64_MAX, &time))
+		api_answer_time(w, "RestoreDateTime", time);
+	json_write_name(w, "RestoreInProgress");
+	json_write_bool(w, true);
+	json_write_object_end(w);
+}
+
+/* Throughput, sizes, ARN, id and billing of the table. */
+static void write_counts(struct json_write *w, struct bytes d, const struct op_table_settings *t, const struct op_table_settings *was,
+                         bool creating, const char *region)
+{
+	write_throughput(w, d, t, was);
+	write_size(w, d, "TableSizeBytes");
+	write_size(w, d, "ItemCount");
+	write_arn(w, "TableArn", d, region, "", BYTES_NONE);
+	copy(w, d, "TableId");
+	write_billing(w, d, t, creating);
+}
+
+static void write_protection(struct json_write *w, struct bytes d)
+{
+	struct value v;
+
+	json_write_name(w, "DeletionProtectionEnabled");
+	json_write_bool(w, item_get(d, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE);
+}
+
+void op_table_write(struct json_write *w, struct bytes d, struct op_table_view view)
+{
+	uint64_t now_ms = clock_wall_us() / 1000;
+	struct op_table_settings t = op_table_settings_of(d, now_ms), was = view.old.n > 0 ? op_table_settings_of(view.old, now_ms) : t;
+	struct value v;
+	struct bytes status = view.status != NULL ? bytes_str(view.status) : item_get(d, BYTES_LIT("TableStatus"), &v) ? v.body :
+		BYTES_LIT("ACTIVE");
+	bool creating = bytes_is(status, "CREATING");
+
+	json_write_object(w);
+	write_attributes(w, d);
+	copy(w, d, "TableName");
+	copy(w, d, "KeySchema");
+	write_status(w, status);
+	copy(w, d, "CreationDateTime");
+	write_counts(w, d, &t, &was, creating, view.region);
+	write_indexes(w, d, "LocalSecondaryIndexes", false, creating, view);
+	write_indexes(w, d, "GlobalSecondaryIndexes", true, creating, view);
+	write_class(w, d);
+	write_stream(w, d, view.region);
+	write_sse(w, d, view.old);
+	write_restore(w, d, view.region);
+	copy(w, d, "OnDemandThroughput");
+	write_protection(w, d);
+	write_warm(w, &t, &was);
+	json_write_object_end(w);
+}
+
+void op_table_write_deleted(struct json_write *w, struct bytes d, const char *region)
+{
+	struct op_table_settings t = op_table_settings_of(d, clock_wall_us() / 1000);
+
+	json_write_object(w);
+	copy(w, d, "TableName");
+	write_status(w, BYTES_LIT("DELETING"));
+	write_counts(w, d, &t, &t, false, region);
+	write_protection(w, d);
+	json_write_object_end(w);
+}

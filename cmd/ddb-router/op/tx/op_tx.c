@@ -1,0 +1,607 @@
+#include "op/tx/op_tx.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "route/heat.h"
+
+#define LOCATE_MAX 3                             /* times that memds is asked for the partitions */
+#define RESTARTS_MAX 2
+
+struct bytes op_tx_row(const struct op_tx *tx, const struct op_tx_item *i)
+{
+	return (struct bytes){ tx->items.p + i->item_at, i->item_n };
+}
+
+struct bytes op_tx_key(const struct op_tx *tx, const struct op_tx_item *i)
+{
+	return (struct bytes){ tx->keys.p + i->key_at, i->key_n };
+}
+
+/* --- lifetime ----------------------------------------------------------------------------------------------------- */
+
+static void free_item(struct op_tx_item *i)
+{
+	expr_subst_fini(&i->subst);
+	buf_fini(&i->values);
+	buf_fini(&i->program);
+	buf_fini(&i->condition_program);
+	buf_fini(&i->text);
+	buf_fini(&i->indexes);
+	free((void *)i->got.p);
+}
+
+static void free_tables(struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->ntables; i++) {
+		if (tx->table[i].refresh_due)            /* refused before its keys were known */
+			route_refresh(tx->r, tx->table[i].route, BYTES_NONE);
+		route_release(tx->table[i].route);
+		api_units_fini(&tx->table[i].units);
+	}
+	free(tx->table);
+	free(tx->share);
+	tx->table = NULL;
+	tx->share = NULL;
+	tx->ntables = tx->nshares = 0;
+}
+
+/* All but what the ledger's row needs. */
+static void strip(struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->nitems; i++)
+		free_item(&tx->item[i]);
+	free(tx->item);
+	tx->item = NULL;
+	tx->nitems = 0;
+	free_tables(tx);
+	tx->r->held_bytes -= tx->held_bytes;
+	tx->held_bytes = 0;
+	if (tx->statements != NULL)
+		tx->statements->free(tx->statements_arg);
+	tx->statements = NULL;
+	buf_fini(&tx->items);
+	buf_fini(&tx->keys);
+	buf_fini(&tx->why);
+}
+
+static void destroy(struct op_tx *tx)
+{
+	strip(tx);
+	route_release(tx->ledger.route);
+	buf_fini(&tx->ledger.pk);
+	buf_fini(&tx->ledger.key);
+	buf_fini(&tx->ledger.reads);
+	free(tx);
+}
+
+void op_tx_free(struct op_tx *tx)
+{
+	struct router *r = tx->r;
+
+	r->tx_behind--;
+	destroy(tx);
+	if (r->tx_behind == 0 && r->tx_idle != NULL)
+		r->tx_idle(r);
+}
+
+static void request_ended(void *own)
+{
+	struct op_tx *tx = own;
+
+	tx->q = NULL;
+	if (!tx->behind) {
+		destroy(tx);
+		return;
+	}
+	tx->r->tx_behind++;
+	strip(tx);
+}
+
+struct op_tx *op_tx_new(struct api_req *q)
+{
+	struct op_tx *tx = mem_new(sizeof *tx);
+
+	tx->q = q;
+	tx->r = q->r;
+	q->own = tx;
+	q->own_free = request_ended;
+	return tx;
+}
+
+struct op_tx_item *op_tx_add(struct op_tx *tx, uint8_t kind)
+{
+	if (tx->nitems == tx->items_cap) {
+		tx->items_cap = tx->items_cap > 0 ? 2 * tx->items_cap : 4;
+		tx->item = mem_resize(tx->item, tx->items_cap * sizeof *tx->item);
+	}
+	tx->item[tx->nitems] = (struct op_tx_item){ .kind = kind };
+	return &tx->item[tx->nitems++];
+}
+
+enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
+{
+	(void)m;
+	if (q->own_free != NULL)                         /* TransactItems twice: the reader will say so */
+		q->own_free(q->own);
+	return op_tx_read_items(op_tx_new(q), r, e);
+}
+
+/* --- many things at once ------------------------------------------------------------------------------------------ */
+
+/* The loop that starts the calls counts as pending, too, because answers may come while it runs. */
+static void begin(struct op_tx *tx, void (*next)(struct op_tx *tx))
+{
+	tx->pending = 1;
+	tx->next = next;
+}
+
+static void settled(struct op_tx *tx)
+{
+	if (--tx->pending == 0)
+		tx->next(tx);
+}
+
+void op_tx_settle(struct op_tx_share *s, enum result result)
+{
+	s->result = result;
+	s->due = result != RESULT_OK;
+	settled(s->tx);
+}
+
+void op_tx_due(struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->nshares; i++)
+		tx->share[i].due = true;
+}
+
+static bool is_in(const struct route_part *p, struct bytes key)
+{
+	return bytes_cmp(key, p->low) >= 0 && (p->high.n == 0 || bytes_cmp(key, p->high) < 0);
+}
+
+static bool is_whole(void *arg, const struct route_part *p)
+{
+	const struct op_tx_share *s = arg;
+
+	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next)
+		if (!is_in(p, op_tx_key(s->tx, i)))
+			return false;
+	return true;
+}
+
+static void send_share(struct op_tx_share *s);
+
+/* The partition was split.  The items that are not with the first one any more become a share of their own, which may be parted again. */
+static void part(struct op_tx_share *s, struct route_table *t)
+{
+	struct op_tx *tx = s->tx;
+	const struct route_part *p = route_part(t, op_tx_key(tx, s->first));
+	struct op_tx_share *other = &tx->share[tx->nshares];
+	struct op_tx_item *i = s->first->next, *next;
+
+	assert(tx->nshares < tx->nitems);                /* each share has an item at least */
+	if (t != s->table->route) {
+		route_hold(t);
+		route_release(s->table->route);
+		s->table->route = t;
+	}
+	*other = (struct op_tx_share){ .tx = tx, .table = s->table, .last = &other->first, .due = true };
+	s->last = &s->first->next;
+	s->first->next = NULL;
+	for (; i != NULL; i = next) {
+		struct op_tx_share *to = p != NULL && is_in(p, op_tx_key(tx, i)) ? s : other;
+
+		next = i->next;
+		i->next = NULL;
+		*to->last = i;
+		to->last = &i->next;
+	}
+	if (other->first != NULL) {
+		tx->nshares++;
+		send_share(other);
+	}
+	send_share(s);
+}
+
+static void answered(void *arg, enum result result, struct route_table *t, struct bytes body)
+{
+	struct op_tx_share *s = arg;
+
+	if (result == RESULT_NO_GROUP && s->first->next != NULL) {
+		part(s, t);
+		settled(s->tx);
+	} else {
+		s->tx->sending.done(s, result, t, body);
+	}
+}
+
+static void send_share(struct op_tx_share *s)
+{
+	struct op_tx *tx = s->tx;
+
+	tx->pending++;
+	/* All of them may be done twice. */
+	call_start(tx->r, s->table->route, &(struct call_request){
+		.kind = CALL_READ_LEADER, .type = tx->sending.type, .key = op_tx_key(tx, s->first), .deadline_ms = tx->sending.deadline_ms,
+		.encode = tx->sending.encode, .whole = is_whole, .done = answered, .arg = s });
+}
+
+void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
+                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out),
+                void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
+                void (*next)(struct op_tx *tx))
+{
+	size_t n = tx->nshares;                          /* a share that is parted sends both parts itself */
+
+	begin(tx, next);
+	tx->sending = (struct op_tx_sending){ type, deadline_ms, encode, done };
+	for (size_t i = 0; i < n; i++)
+		if (tx->share[i].due)
+			send_share(&tx->share[i]);
+	settled(tx);
+}
+
+bool op_tx_keep(struct op_tx *tx, struct op_tx_item *i, struct bytes item)
+{
+	struct router *r = tx->r;
+
+	tx->held_bytes -= i->got.n;
+	r->held_bytes -= i->got.n;
+	free((void *)i->got.p);
+	i->got = BYTES_NONE;
+	if (r->held_bytes + item.n > ROUTER_HELD_BYTES_MAX)
+		return false;
+	i->got = bytes_copy(item);
+	tx->held_bytes += item.n;
+	r->held_bytes += item.n;
+	return true;
+}
+
+static bool is_reason(enum result result)
+{
+	return result == RESULT_CONDITION_FAILED || result == RESULT_CONFLICT || result == RESULT_INVALID ||
+	       result == RESULT_THROTTLED || result == RESULT_COLLECTION_FULL;
+}
+
+bool op_tx_has_reason(const struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->nitems; i++)
+		if (is_reason(tx->item[i].result))
+			return true;
+	return false;
+}
+
+enum result op_tx_failure(const struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->nshares; i++)
+		if (tx->share[i].result != RESULT_OK && !is_reason(tx->share[i].result))
+			return tx->share[i].result;
+	return RESULT_OK;
+}
+
+/* --- throughput --------------------------------------------------------------------------------------------------- */
+
+static struct bytes written(const struct op_tx *tx, const struct op_tx_item *i)
+{
+	return i->kind == MSG_OP_PUT ? op_tx_row(tx, i) : BYTES_NONE;
+}
+
+/* Transactions cost twice as much as other requests. */
+static uint64_t least_of(const struct op_tx *tx, const struct op_tx_item *i, enum throttle_kind kind)
+{
+	struct bytes item = written(tx, i);
+
+	return 2 * (kind == THROTTLE_READ ? capacity_read_halves(0, true) : capacity_write_halves(item.n > 0 ? item_size(item) : 0));
+}
+
+static bool is_left(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
+{
+	const struct route_table *t = i->table->route;
+	const struct index *by;
+
+	if (!throttle_holds(tx->r, t) || throttle_left(tx->r, t, NULL, kind, written(tx, i), least_of(tx, i, kind), &by))
+		return true;
+	i->result = RESULT_THROTTLED;
+	buf_clear(&i->text);
+	buf_bytes(&i->text, throttle_say(tx->q, t, by, kind));
+	return false;
+}
+
+static void pay(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
+{
+	uint64_t halves = least_of(tx, i, kind);
+
+	if (!throttle_holds(tx->r, i->table->route))
+		return;
+	throttle_pay(tx->r, i->table->route, NULL, kind, halves);
+	i->table->paid += halves;
+}
+
+static void count(const struct op_tx *tx, const struct op_tx_item *i, bool write)
+{
+	const struct route_table *t = i->table->route;
+	const struct route_part *p = route_part(t, op_tx_key(tx, i));
+
+	if (p != NULL)
+		heat_add(tx->r->heat, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
+}
+
+bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
+{
+	bool ok = true;
+
+	for (size_t n = 0; n < tx->nitems; n++)
+		ok &= is_left(tx, &tx->item[n], kind);
+	for (size_t n = 0; ok && n < tx->nitems; n++) {
+		pay(tx, &tx->item[n], kind);
+		count(tx, &tx->item[n], kind == THROTTLE_WRITE);
+	}
+	if (!ok)
+		op_tx_cancelled(tx);
+	return ok;
+}
+
+void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind)
+{
+	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
+		if (throttle_holds(tx->r, t->route))
+			throttle_settle(tx->r, t->route, NULL, kind, &t->units, t->paid);
+}
+
+/* --- expressions -------------------------------------------------------------------------------------------------- */
+
+/* What depends on the key could not be seen before. */
+static bool compile_keyed(struct op_tx_item *i, struct buf *err)
+{
+	const struct route_table *t = i->table->route;
+
+	if (!i->update.given)
+		return api_scalars(t, buf_view(&i->program), EXPR_KIND_PROJECTION, err);
+	buf_clear(&i->program);
+	return expr_compile_update(i->update.s, &i->subst, &t->table.key, &i->program, err) &&
+	       api_scalars(t, buf_view(&i->program), EXPR_KIND_UPDATE, err);
+}
+
+/* --- keys --------------------------------------------------------------------------------------------------------- */
+
+/* An empty or too long key is refused like other malformed input; one that does not fit the schema cancels. */
+static bool make_key(struct op_tx *tx, struct op_tx_item *i)
+{
+	const struct key_schema *s = &i->table->route->table.key;
+	bool put = i->kind == MSG_OP_PUT;
+	enum key_result result;
+	size_t part;
+
+	i->result = RESULT_OK;
+	buf_clear(&i->text);
+	i->key_at = tx->keys.n;
+	result = (put ? key_of_item : key_of_exact)(&tx->keys, tx->r->hasher, s, op_tx_row(tx, i), &part);
+	i->key_n = tx->keys.n - i->key_at;
+	if (result == KEY_OK)
+		return true;
+	api_key_message(&i->text, s, result, part, op_tx_row(tx, i), !put);
+	i->result = RESULT_INVALID;
+	return result == KEY_MISSING || result == KEY_WRONG_TYPE || result == KEY_EXTRA;
+}
+
+/* The same of the keys of indexes. */
+static bool fits_indexes(struct op_tx *tx, struct op_tx_item *i)
+{
+	const struct index_set *s = &i->table->route->indexes;
+	enum key_result result;
+
+	if (i->kind != MSG_OP_PUT || i->result != RESULT_OK || s->n == 0)
+		return true;
+	result = index_judge(s, op_tx_row(tx, i), &i->text);
+	i->result = result == KEY_OK ? RESULT_OK : RESULT_INVALID;
+	return result == KEY_OK || result == KEY_WRONG_TYPE;
+}
+
+static bool duplicate(const struct op_tx *tx, const struct op_tx_item *i)
+{
+	for (const struct op_tx_item *other = tx->item; other < i; other++)
+		if (i->result == RESULT_OK && other->result == RESULT_OK && other->table == i->table &&
+		    bytes_eq(op_tx_key(tx, other), op_tx_key(tx, i)))
+			return true;
+	return false;
+}
+
+/* Of several keys that do not fit the service tells the first. */
+static void keep_first_reason(struct op_tx *tx)
+{
+	bool told = false;
+
+	for (struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
+		if (told)
+			i->result = RESULT_OK;
+		told |= i->result != RESULT_OK;
+	}
+}
+
+/* False after refusing. */
+static bool keys(struct op_tx *tx)
+{
+	buf_clear(&tx->keys);
+	for (size_t n = 0; n < tx->nitems; n++) {
+		struct op_tx_item *i = &tx->item[n];
+
+		if (!(tx->statements != NULL ? tx->statements->found(tx, i, &tx->why) : compile_keyed(i, &tx->why))) {
+			api_fail(tx->q, RESULT_INVALID, buf_view(&tx->why));
+			return false;
+		}
+		if (!make_key(tx, i) || !fits_indexes(tx, i)) {
+			api_fail(tx->q, RESULT_INVALID, buf_view(&i->text));
+			return false;
+		}
+		if (duplicate(tx, i)) {
+			api_refuse(tx->q, RESULT_INVALID,
+			           "Transaction request cannot include multiple operations on one item");
+			return false;
+		}
+	}
+	if (!op_tx_has_reason(tx))
+		return true;
+	keep_first_reason(tx);
+	op_tx_cancelled(tx);
+	return false;
+}
+
+/* --- shares ------------------------------------------------------------------------------------------------------- */
+
+static struct op_tx_share *share_of(struct op_tx *tx, const struct op_tx_item *i)
+{
+	uint64_t group = route_part(i->table->route, op_tx_key(tx, i))->group;
+	struct op_tx_share *s;
+
+	for (s = tx->share; s < tx->share + tx->nshares; s++)
+		if (s->group == group)
+			return s;
+	tx->nshares++;
+	*s = (struct op_tx_share){ .tx = tx, .table = i->table, .group = group, .last = &s->first, .due = true };
+	return s;
+}
+
+static void divide(struct op_tx *tx)
+{
+	tx->share = mem_new(tx->nitems * sizeof *tx->share);
+	for (size_t n = 0; n < tx->nitems; n++) {
+		struct op_tx_item *i = &tx->item[n];
+		struct op_tx_share *s = share_of(tx, i);
+
+		i->next = NULL;
+		*s->last = i;
+		s->last = &i->next;
+	}
+	tx->then(tx);
+}
+
+static void located(void *arg, enum result result, struct route_table *found)
+{
+	struct op_tx_table *t = arg;
+
+	if (result == RESULT_OK && found->table.id == t->route->table.id && found != t->route) {
+		route_hold(found);
+		route_release(t->route);
+		t->route = found;
+	}
+	settled(t->tx);
+}
+
+/* The partition of every item must be known, because all items of a partition go in one message. */
+static void locate(struct op_tx *tx)
+{
+	bool missing = false;
+
+	begin(tx, locate);
+	for (size_t n = 0; n < tx->nitems; n++) {
+		struct op_tx_item *i = &tx->item[n];
+
+		if (route_part(i->table->route, op_tx_key(tx, i)) != NULL)
+			continue;
+		missing = true;
+		if (tx->rounds == LOCATE_MAX)
+			continue;
+		tx->pending++;
+		route_fetch_by(tx->r, i->table->name, op_tx_key(tx, i), tx->deadline_ms, located, i->table);
+	}
+	if (!missing)
+		tx->next = divide;
+	else if (tx->rounds++ == LOCATE_MAX) {
+		api_refuse(tx->q, RESULT_UNAVAILABLE, NULL);
+		return;
+	}
+	settled(tx);
+}
+
+/* --- tables ------------------------------------------------------------------------------------------------------- */
+
+static void routed(struct op_tx *tx)
+{
+	for (size_t i = 0; i < tx->ntables; i++)
+		if (tx->table[i].result != RESULT_OK) {
+			api_refuse(tx->q, tx->table[i].result, NULL);
+			return;
+		}
+	if (!keys(tx))
+		return;
+	for (size_t n = 0; n < tx->nitems; n++) {
+		struct op_tx_table *t = tx->item[n].table;
+
+		if (t->refresh_due)                      /* once a table */
+			route_refresh(tx->r, t->route, op_tx_key(tx, &tx->item[n]));
+		t->refresh_due = false;
+	}
+	tx->rounds = 0;
+	locate(tx);
+}
+
+static void fetched(void *arg, enum result result, struct route_table *found)
+{
+	struct op_tx_table *t = arg;
+
+	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
+	if (t->result == RESULT_OK) {
+		t->route = route_hold(found);
+		api_for(t->tx->q, found);
+	}
+	settled(t->tx);
+}
+
+static void name_tables(struct op_tx *tx)
+{
+	tx->table = mem_new(tx->nitems * sizeof *tx->table);
+	for (size_t n = 0; n < tx->nitems; n++) {
+		struct op_tx_item *i = &tx->item[n];
+		struct op_tx_table *t = tx->table;
+
+		while (t < tx->table + tx->ntables && !bytes_eq(t->name, i->table_name))
+			t++;
+		if (t == tx->table + tx->ntables) {
+			*t = (struct op_tx_table){ .tx = tx, .name = i->table_name };
+			tx->ntables++;
+		}
+		i->table = t;
+	}
+}
+
+static void find_tables(struct op_tx *tx)
+{
+	free_tables(tx);
+	name_tables(tx);
+	begin(tx, routed);
+	for (size_t i = 0; i < tx->ntables; i++) {
+		struct op_tx_table *t = &tx->table[i];
+		struct route_table *cached = route_cached(tx->r, t->name);
+
+		if (cached != NULL && route_serves(cached)) {
+			t->route = route_hold(cached);
+			api_for(tx->q, cached);
+			t->refresh_due = true;
+			continue;
+		}
+		tx->pending++;
+		route_fetch(tx->r, t->name, BYTES_NONE, fetched, t);
+	}
+	settled(tx);
+}
+
+void op_tx_route(struct op_tx *tx, void (*next)(struct op_tx *tx))
+{
+	tx->then = next;
+	tx->deadline_ms = tx->q->deadline_ms;
+	find_tables(tx);
+}
+
+bool op_tx_again(struct op_tx *tx, void (*next)(struct op_tx *tx))
+{
+	if (tx->restarts == RESTARTS_MAX || clock_ms() >= tx->deadline_ms)
+		return false;
+	tx->restarts++;
+	tx->then = next;
+	find_tables(tx);
+	return true;
+}

@@ -1,0 +1,428 @@
+/*
+ * Source: common/data/ledger.h.  If the row is missing, or has another id, the transaction is cancelled.  So a transaction is
+ * cancelled by deleting its row, and a row that is not committed may be deleted or replaced at any time.
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "data/define.h"
+#include "op/tx/op_tx.h"
+#include "route/pause.h"
+
+#define ATTEMPT_MS 2000
+#define ATTEMPTS_MAX 16
+#define FIND_MS 20                               /* between questions whether the ledger is there by now */
+#define AHEAD_US_MAX 86400000000u                /* a day: if the ledger is further ahead, its clock was wrong once */
+#define VALUES_MAX 1024                          /* bytes of a condition's values */
+
+/* --- finding it --------------------------------------------------------------------------------------------------- */
+
+static void key(struct op_tx *tx)
+{
+	struct item_build b;
+	size_t part;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT(LEDGER_PK)), item_build_s(&b, buf_view(&tx->ledger.pk));
+	item_build_close(&b);
+	buf_clear(&tx->ledger.key);
+	key_of_exact(&tx->ledger.key, tx->r->hasher, &tx->ledger.route->table.key, item_build_view(&b), &part);
+	item_build_fini(&b);
+}
+
+static void found(struct op_tx *tx, struct route_table *t)
+{
+	void (*next)(struct op_tx *tx) = tx->next;
+
+	route_hold(t);
+	route_release(tx->ledger.route);
+	tx->ledger.route = t;
+	key(tx);
+	next(tx);
+}
+
+static void fetch(void *arg);
+
+static void made(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct op_tx *tx = q->own;
+
+	if (result == RESULT_OK || result == RESULT_IN_USE)
+		pause_for(tx->r->loop, FIND_MS, fetch, tx);
+	else
+		api_fail(q, result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result, m->text);
+}
+
+/* The first transaction of a cluster has the ledger created.  Until memds knows the ledger, autoadmin answers IN_USE. */
+static void fetched(void *arg, enum result result, struct route_table *t)
+{
+	struct op_tx *tx = arg;
+
+	if (result == RESULT_OK && route_serves(t))
+		found(tx, t);
+	else if (result == RESULT_UNAVAILABLE || clock_ms() >= tx->deadline_ms)
+		api_fail(tx->q, RESULT_UNAVAILABLE, BYTES_NONE);
+	else if (result == RESULT_NO_TABLE)
+		api_admin(tx->q, "ledger", BYTES_NONE, BYTES_NONE, 0, made);
+	else
+		pause_for(tx->r->loop, FIND_MS, fetch, tx);
+}
+
+static void fetch(void *arg)
+{
+	struct op_tx *tx = arg;
+
+	route_fetch(tx->r, BYTES_LIT(LEDGER_TABLE), BYTES_NONE, fetched, tx);
+}
+
+void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
+{
+	struct route_table *t = route_cached(tx->r, BYTES_LIT(LEDGER_TABLE));
+
+	tx->next = next;
+	if (t == NULL || !route_serves(t)) {
+		fetch(tx);
+		return;
+	}
+	route_hold(t);
+	route_release(tx->ledger.route);
+	tx->ledger.route = t;
+	key(tx);
+	route_refresh(tx->r, t, buf_view(&tx->ledger.key));
+	next(tx);
+}
+
+/* --- its time ----------------------------------------------------------------------------------------------------- */
+
+/* By the clock of the ledger's leader, estimated from its last answer.  0: this router has had none. */
+static uint64_t ledger_now(const struct router *r)
+{
+	return r->ledger_us > 0 ? r->ledger_us + (clock_us() - r->ledger_at_us) : 0;
+}
+
+uint64_t op_tx_ledger_passed(const struct router *r)
+{
+	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(r);
+
+	return own_us < ledger_us ? own_us : ledger_us;
+}
+
+/* If a row expired early, a repeated request would be carried out again.  So the later of the two clocks counts. */
+static uint64_t until(const struct op_tx *tx)
+{
+	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(tx->r);
+
+	return (ledger_us > own_us && ledger_us < own_us + AHEAD_US_MAX ? ledger_us : own_us) / 1000000 + OP_TX_WINDOW_S;
+}
+
+/* --- one step ----------------------------------------------------------------------------------------------------- */
+
+struct words {                                   /* of a condition or an update */
+	struct expr_subst s;
+	struct buf values;
+};
+
+static void word_name(struct words *w, const char *alias, const char *name)
+{
+	expr_subst_name(&w->s, bytes_str(alias), bytes_str(name));
+}
+
+/* Views into values must stay: there is room for all of them from the start. */
+static void word_value(struct words *w, const char *alias, struct bytes raw)
+{
+	size_t at = w->values.n;
+
+	buf_bytes(&w->values, raw);
+	expr_subst_value(&w->s, bytes_str(alias), (struct bytes){ w->values.p + at, raw.n });
+}
+
+static void word(struct words *w, const char *alias, uint8_t tag, struct bytes v)
+{
+	struct item_build b;
+
+	item_build_init(&b);
+	tag == ITEM_S ? item_build_s(&b, v) : item_build_b(&b, v);
+	word_value(w, alias, item_build_view(&b));
+	item_build_fini(&b);
+}
+
+static void word_number(struct words *w, const char *alias, uint64_t v)
+{
+	struct item_build b;
+
+	item_build_init(&b);
+	item_build_u64(&b, v);
+	word_value(w, alias, item_build_view(&b));
+	item_build_fini(&b);
+}
+
+/* The texts are ours: that they compile is tested. */
+static void compile(struct words *w, const char *condition, const char *update, struct buf *c, struct buf *u)
+{
+	struct buf err = { 0 };
+	bool ok = expr_subst_seal(&w->s, &err) && expr_compile_condition(bytes_str(condition), &w->s, c, &err) &&
+	          (update == NULL || expr_compile_update(bytes_str(update), &w->s, NULL, u, &err)) &&
+	          expr_unused(&w->s, &err);
+
+	assert(ok);
+	buf_fini(&err);
+}
+
+static struct bytes id_of(const struct op_tx *tx)
+{
+	return (struct bytes){ tx->id, sizeof tx->id };
+}
+
+static void whole_row(const struct op_tx *tx, struct item_build *b)
+{
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
+	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
+	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, BYTES_LIT(LEDGER_PENDING));
+	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
+	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, until(tx));
+	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
+	item_build_close(b);
+}
+
+/* A row with a token stays for a while after its transaction, because the client may send the token again. */
+static bool has_token(const struct op_tx *tx)
+{
+	return tx->ledger.pk.n <= OP_TX_TOKEN_MAX;
+}
+
+static void begin_condition(const struct op_tx *tx, struct words *w, struct buf *c)
+{
+	uint64_t now_us = clock_wall_us();
+
+	word_name(w, "#pk", LEDGER_PK);
+	word_name(w, "#state", LEDGER_STATE);
+	word_name(w, "#time", LEDGER_TIME);
+	word_name(w, "#until", LEDGER_UNTIL);
+	word(w, ":x", ITEM_S, BYTES_LIT(LEDGER_CANCELLED));
+	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
+	word_number(w, ":stale", now_us - OP_TX_STALE_US);
+	word_number(w, ":soon", now_us + OP_TX_STALE_US);        /* or else clocks have been put back since */
+	word_number(w, ":now", op_tx_ledger_passed(tx->r) / 1000000);
+	compile(w, "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
+	           "#until < :now", NULL, c, NULL);
+}
+
+/* A repeated request is charged for reading the larger image of each item, before or after the transaction. */
+static void put_reads(const struct op_tx *tx, struct buf *out)
+{
+	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
+		uint64_t halves = 0;
+
+		for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++)
+			if (i->table == t)
+				halves += 2 * capacity_read_halves(i->old_bytes > i->new_bytes ? i->old_bytes : i->new_bytes, true);
+		buf_u32(out, (uint32_t)halves);
+	}
+}
+
+static void commit(const struct op_tx *tx, struct words *w, struct buf *c, struct buf *u)
+{
+	struct buf reads = { 0 };
+
+	word_name(w, "#id", LEDGER_ID);
+	word_name(w, "#state", LEDGER_STATE);
+	word_name(w, "#until", LEDGER_UNTIL);
+	word(w, ":id", ITEM_B, id_of(tx));
+	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
+	word(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	word_name(w, "#commit", LEDGER_COMMIT);
+	word_number(w, ":commit", tx->commit);
+	if (has_token(tx)) {
+		put_reads(tx, &reads);
+		word_name(w, "#reads", LEDGER_READS);
+		word(w, ":reads", ITEM_B, buf_view(&reads));
+	}
+	compile(w, "#id = :id AND #state = :p", has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until" :
+	                                                        "SET #state = :c, #commit = :commit REMOVE #until", c, u);
+	buf_fini(&reads);
+}
+
+bool op_tx_ledger_reads(struct op_tx *tx)
+{
+	const struct buf *reads = &tx->ledger.reads;
+
+	if (reads->n != 4 * tx->ntables)
+		return false;
+	for (size_t i = 0; i < tx->ntables; i++)
+		tx->table[i].units.table = load_u32(reads->p + 4 * i);
+	return true;
+}
+
+static void put_op(const struct op_tx *tx, struct words *w, struct item_build *row, struct buf *c, struct buf *u,
+                   struct msg_op *op)
+{
+	switch (tx->ledger.step) {
+	case OP_TX_BEGIN:
+		begin_condition(tx, w, c);
+		whole_row(tx, row);
+		op->kind = MSG_OP_PUT;
+		op->item = item_build_view(row);
+		break;
+	case OP_TX_COMMIT:
+		commit(tx, w, c, u);
+		op->kind = MSG_OP_UPDATE;
+		break;
+	case OP_TX_DONE:
+		word_name(w, "#id", LEDGER_ID);
+		word(w, ":id", ITEM_B, id_of(tx));
+		if (has_token(tx)) {
+			word_name(w, "#until", LEDGER_UNTIL);
+			word_number(w, ":until", until(tx));
+		}
+		compile(w, "#id = :id", has_token(tx) ? "SET #until = :until" : NULL, c, u);
+		op->kind = has_token(tx) ? MSG_OP_UPDATE : MSG_OP_DELETE;
+		break;
+	case OP_TX_CANCEL:
+		word_name(w, "#id", LEDGER_ID);
+		word_name(w, "#state", LEDGER_STATE);
+		word(w, ":id", ITEM_B, id_of(tx));
+		word(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+		compile(w, "#id = :id AND #state <> :c", NULL, c, u);
+		op->kind = MSG_OP_DELETE;
+		break;
+	}
+}
+
+static void key_item(const struct op_tx *tx, struct item_build *b)
+{
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
+	item_build_close(b);
+}
+
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+{
+	struct op_tx *tx = arg;
+	struct buf c = { 0 }, u = { 0 }, ops = { 0 };
+	struct words w = { .s = { 0 } };
+	struct item_build row;
+	struct msg_op op = { .return_on_fail = 1, .key = buf_view(&tx->ledger.key) };
+
+	item_build_init(&row);
+	buf_room(&w.values, VALUES_MAX);
+	put_op(tx, &w, &row, &c, &u, &op);
+	if (op.kind == MSG_OP_UPDATE) {
+		key_item(tx, &row);
+		op.item = item_build_view(&row);
+	}
+	op.condition = buf_view(&c);
+	op.update = buf_view(&u);
+	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
+	msg_put_write(out, &(struct msg_write){ .group = p->group, .table = tx->ledger.route->table.id,
+	                                        .schema = t->table.schema, .ops = buf_view(&ops) }, version);
+	item_build_fini(&row);
+	expr_subst_fini(&w.s);
+	buf_fini(&w.values);
+	buf_fini(&c);
+	buf_fini(&u);
+	buf_fini(&ops);
+}
+
+/* --- what came of it ---------------------------------------------------------------------------------------------- */
+
+static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes v)
+{
+	struct value found_v;
+
+	return item_get(row, bytes_str(name), &found_v) && found_v.tag == tag && bytes_eq(found_v.body, v);
+}
+
+/* The condition of the step has failed, perhaps because an earlier attempt was carried out.  The row tells which it is. */
+static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
+{
+	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
+	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	struct value v;
+
+	switch (tx->ledger.step) {
+	case OP_TX_COMMIT:
+		return ours && committed ? OP_TX_WRITTEN : OP_TX_LOST;
+	case OP_TX_CANCEL:
+	case OP_TX_DONE:
+		return OP_TX_WRITTEN;                    /* it is gone */
+	}
+	if (ours)
+		return OP_TX_WRITTEN;
+	if (!row_is(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }))
+		return OP_TX_MISMATCH;
+	if (!committed)
+		return OP_TX_RUNNING;
+	if (!item_get(row, BYTES_LIT(LEDGER_ID), &v) || v.tag != ITEM_B || v.body.n != sizeof tx->id)
+		return OP_TX_MISMATCH;
+	memcpy(tx->id, v.body.p, sizeof tx->id);
+	if (!define_u64(row, LEDGER_COMMIT, UINT64_MAX, &tx->commit))
+		tx->commit = 0;
+	tx->ledger.finished = item_get(row, BYTES_LIT(LEDGER_UNTIL), &v);
+	buf_clear(&tx->ledger.reads);
+	if (item_get(row, BYTES_LIT(LEDGER_READS), &v) && v.tag == ITEM_B)
+		buf_bytes(&tx->ledger.reads, v.body);
+	return OP_TX_REPEATED;
+}
+
+static void attempt(struct op_tx *tx);
+
+static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
+{
+	struct op_tx *tx = arg;
+	struct msg_written m = { .result = RESULT_OK };
+	const struct route_part *p;
+	bool tried_enough = tx->ledger.attempts == ATTEMPTS_MAX || clock_ms() >= tx->deadline_ms;
+
+	if (body.n > 0 && !msg_get_written(body, &m, MSG_VERSION))
+		result = RESULT_INTERNAL;
+	if (t != tx->ledger.route && t != NULL && t->table.id == tx->ledger.route->table.id) {
+		route_hold(t);
+		route_release(tx->ledger.route);
+		tx->ledger.route = t;
+	}
+	p = route_part(tx->ledger.route, buf_view(&tx->ledger.key));
+	tx->ledger.group = p != NULL ? p->group : tx->ledger.group;
+	tx->ledger.doubt |= result_info(result)->applied == RESULT_MAYBE && result != RESULT_OK;
+	if (result == RESULT_OK) {
+		tx->r->ledger_us = m.timestamp;
+		tx->r->ledger_at_us = tx->ledger.asked_us;
+		tx->ledger.then(tx, OP_TX_WRITTEN);
+	} else if (result == RESULT_CONDITION_FAILED) {
+		tx->ledger.then(tx, judge(tx, m.attributes));
+	} else if ((result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE) && !tried_enough) {
+		attempt(tx);
+	} else {
+		tx->ledger.failed = result;
+		tx->ledger.then(tx, tx->ledger.doubt ? OP_TX_DOUBT : OP_TX_FAILED);
+	}
+}
+
+/* call.c never repeats a write that was sent.  These writes may be repeated, so each attempt is short. */
+static void attempt(struct op_tx *tx)
+{
+	uint64_t by = clock_ms() + ATTEMPT_MS;
+
+	tx->ledger.attempts++;
+	tx->ledger.asked_us = clock_us();
+	call_start(tx->r, tx->ledger.route, &(struct call_request){
+		.kind = CALL_WRITE, .type = MSG_write, .key = buf_view(&tx->ledger.key), .encode = encode,
+		.deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms, .done = written, .arg = tx });
+}
+
+void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadline_ms,
+                        void (*then)(struct op_tx *tx, unsigned fate))
+{
+	tx->ledger.step = step;
+	tx->ledger.attempts = 0;
+	tx->ledger.doubt = false;
+	tx->ledger.failed = RESULT_OK;
+	tx->ledger.then = then;
+	tx->deadline_ms = deadline_ms;
+	attempt(tx);
+}

@@ -1,0 +1,362 @@
+/*
+ * Source: DESIGN, D10: a write whose outcome is unknown is never sent again.
+ *
+ * A node that hangs keeps its connections open and never answers.  So while a call waits, on_look asks memds every LOOK_MS which node leads
+ * the partition, and checks whether the old node has answered any request in the meantime.  If another node leads and the old one is silent,
+ * the router closes the connection to the old one.  Its calls then end as if the node had died, and on_answer decides about each of them.
+ *
+ * A replica that may be more than a second behind passes an eventually consistent read on (DESIGN, Eventually consistent reads).  The read then
+ * makes a round without pauses: the leader, the other replicas, and as the last resort the one that has most.
+ */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "net/net_timer.h"
+#include "proto/msg.h"
+#include "route/heat.h"
+#include "route/pause.h"
+#include "route/router.h"
+
+#define BACKOFF_MS_MIN 2
+#define BACKOFF_MS_MAX 100
+#define FETCH_MS 1000
+#define READ_ATTEMPT_MS 2000                     /* after that a read is sent to another replica */
+#define LOOK_MS 250                              /* how often a waiting call checks its node */
+#define SILENT_LOOKS_LED 2                       /* checks without an answer after which a node hangs, if another one leads */
+#define SILENT_LOOKS_READ 6                      /* the same for a read that any replica can answer alone */
+#define RARE_MS 100                              /* a partition that was not read for so long has no load to spread */
+
+/* The replicas that a read has been sent to. */
+struct round {
+	uint64_t group;                          /* after a split the key may be another one's, and a new round begins */
+	uint32_t asked[ROUTER_MEMBERS_MAX], n;
+	uint32_t best;                           /* of those that have passed it on; 0: none has */
+	uint64_t best_slot;
+	bool last_resort;                        /* the last attempt was that */
+};
+
+struct call {
+	struct net_timer look;                   /* first; set while it waits for an answer */
+	struct router *r;
+	struct route_table *t;                   /* held */
+	struct call_request q;                   /* key owned */
+	uint32_t tried;                          /* replica of the last attempt */
+	unsigned attempts;
+	bool lost;                               /* the last attempt was never answered */
+	uint64_t ballot;                         /* of the partition, as the last attempt was made */
+	uint64_t heard;                          /* answers from that replica at the last look */
+	unsigned silent;                         /* looks since its last answer */
+	struct round round;                      /* of a READ_ANY */
+};
+
+static void try(void *call);
+static void send_to_one(struct call *c);
+
+static void finish(struct call *c, enum result result, struct bytes body)
+{
+	c->q.done(c->q.arg, result, c->t, body);
+	route_release(c->t);
+	free((void *)c->q.key.p);
+	free(c);
+}
+
+/* Try again after a pause, if there is time; otherwise finish with `result`. */
+static void later(struct call *c, enum result result, struct bytes body)
+{
+	uint64_t pause = BACKOFF_MS_MIN << (c->attempts < 6 ? c->attempts : 6);
+
+	if (pause > BACKOFF_MS_MAX)
+		pause = BACKOFF_MS_MAX;
+	if (clock_ms() + pause >= c->q.deadline_ms) {
+		finish(c, result, body);
+		return;
+	}
+	metrics_add(&c->r->metrics.retries, 1);
+	pause_for(c->r->loop, c->attempts == 1 && result == RESULT_NOT_LEADER ? 0 : pause, try, c);
+}
+
+static void fetched(void *arg, enum result result, struct route_table *t)
+{
+	struct call *c = arg;
+
+	if (result == RESULT_UNAVAILABLE) {              /* memds did not answer: keep the old route */
+		later(c, result, BYTES_NONE);
+		return;
+	}
+	if (result != RESULT_OK) {
+		finish(c, result, BYTES_NONE);
+		return;
+	}
+	if (t->table.id != c->t->table.id || t->table.schema != c->t->table.schema) {
+		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE);      /* a new table with the same name; its key may be another */
+		return;
+	}
+	if (t != c->t) {
+		route_hold(t);
+		route_release(c->t);
+		c->t = t;
+	}
+	later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+}
+
+static void refetch(struct call *c)
+{
+	uint64_t by = clock_ms() + FETCH_MS;
+
+	metrics_add(&c->r->metrics.misroutes, 1);
+	route_fetch_by(c->r, c->t->table.name, c->q.key, by < c->q.deadline_ms ? by : c->q.deadline_ms, fetched, c);
+}
+
+/* True if the refusal's text says that the replica passes the read on. */
+static bool note_passed_on(struct call *c, struct bytes text)
+{
+	struct bytes head = BYTES_LIT(MSG_PASSED_ON);
+	uint64_t slot = 0;
+
+	if (c->q.kind != CALL_READ_ANY || !bytes_starts(text, head))
+		return false;
+	for (size_t i = head.n; i < text.n; i++)
+		slot = slot * 10 + (uint64_t)(text.p[i] - '0');
+	if (c->round.best == 0 || slot > c->round.best_slot) {
+		c->round.best = c->tried;
+		c->round.best_slot = slot;
+	}
+	return true;
+}
+
+static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct call *c = arg;
+	struct cur cur = cur_of(body);
+	struct bytes text, partition;
+	enum result result;
+
+	(void)type;
+	net_unset_timer(c->r->net, &c->look);
+	c->lost = outcome == NET_LOST;
+	if (outcome == NET_LOST && c->q.kind == CALL_WRITE) {
+		metrics_add(&c->r->metrics.unknown, 1);
+		finish(c, RESULT_UNKNOWN, BYTES_NONE);
+		return;
+	}
+	if (outcome != NET_ANSWERED) {
+		later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+		return;
+	}
+	/* Every answer of a node begins alike: result, text, partition (messages.def). */
+	result = cur_u16(&cur);
+	text = cur_lenbytes(&cur);
+	partition = cur_lenbytes(&cur);
+	if (cur.bad)
+		result = RESULT_INTERNAL;
+	if (result == RESULT_OK || result_info(result)->retry != RESULT_ROUTER) {
+		finish(c, result, body);
+		return;
+	}
+	if (route_learn(c->r, c->t, partition))
+		later(c, RESULT_NOT_LEADER, BYTES_NONE); /* the partition was split: the next attempt goes where the key is now */
+	else if (!c->round.last_resort && note_passed_on(c, text))
+		send_to_one(c);
+	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || c->attempts % 8 == 0)
+		refetch(c);
+	else
+		later(c, result, BYTES_NONE);
+}
+
+/* The partition in the newest route; the cache may have replaced the table since the call began. */
+static struct route_part *part_now(const struct call *c)
+{
+	struct route_table *t = route_cached(c->r, c->t->table.name);
+
+	return route_part(t != NULL ? t : c->t, c->q.key);
+}
+
+/* Closes the connection to a node that hangs.  Its calls end from the loop, as if the node had died. */
+static void leave(struct call *c, struct net_peer *peer)
+{
+	for (size_t i = 0; i < c->r->nnodes; i++)
+		if (c->r->node[i].peer == peer)
+			log_warn("%s: hangs; its requests are taken back", c->r->node[i].addr);
+	metrics_add(&c->r->metrics.hung, 1);
+	net_redial(peer);
+}
+
+static void on_look(struct net_timer *timer)
+{
+	struct call *c = (struct call *)timer;
+	struct net_peer *peer = route_peer(c->r, c->tried);
+	struct route_part *p = part_now(c);
+	uint64_t heard;
+	bool moved;
+
+	net_set_timer(c->r->net, &c->look, clock_ms() + LOOK_MS, on_look);
+	if (peer == NULL || p == NULL)
+		return;
+	heard = net_peer_heard(peer);
+	c->silent = heard == c->heard ? c->silent + 1 : 0;
+	c->heard = heard;
+	moved = p->ballot > c->ballot && p->leader != 0 && p->leader != c->tried;
+	if (c->silent >= (moved ? SILENT_LOOKS_LED : SILENT_LOOKS_READ) && (moved || c->q.kind == CALL_READ_ANY)) {
+		leave(c, peer);
+	} else if (!moved && p->asked_ms + LOOK_MS <= clock_ms()) {
+		p->asked_ms = clock_ms();
+		route_refresh(c->r, c->t, c->q.key);
+	}
+}
+
+/* The leader, if it is known.  Otherwise the next replica that is up. */
+static uint32_t choose_leader(struct call *c, const struct route_part *p)
+{
+	if (p->leader != 0 && route_peer(c->r, p->leader) != NULL && !(p->leader == c->tried && (c->lost || c->attempts > 2)))
+		return p->leader;
+	for (uint32_t i = 0; i < p->nmembers; i++) {
+		uint32_t m = p->member[c->r->turn++ % p->nmembers];
+
+		if (route_peer(c->r, m) != NULL && (m != c->tried || p->nmembers == 1))
+			return m;
+	}
+	return route_peer(c->r, c->tried) != NULL ? c->tried : 0;
+}
+
+static bool may_ask(const struct call *c, uint32_t replica)
+{
+	for (uint32_t i = 0; i < c->round.n; i++)
+		if (c->round.asked[i] == replica)
+			return false;
+	return replica != 0 && c->round.n < ROUTER_MEMBERS_MAX && route_peer(c->r, replica) != NULL;
+}
+
+/* A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh only while they are read. */
+static uint32_t next_of_round(struct call *c, const struct route_part *p)
+{
+	if (c->attempts == 1 && may_ask(c, c->q.replica))
+		return c->q.replica;
+	if ((c->round.best != 0 || p->read_ms + RARE_MS <= clock_ms()) && may_ask(c, p->leader))
+		return p->leader;
+	for (uint32_t i = 0; i < p->nmembers; i++) {
+		uint32_t m = p->member[c->r->turn++ % p->nmembers];
+
+		if (may_ask(c, m))
+			return m;
+	}
+	return 0;
+}
+
+static uint32_t choose_any(struct call *c, struct route_part *p)
+{
+	bool goes_on = c->round.group == p->group && !c->round.last_resort;
+	uint32_t replica = goes_on ? next_of_round(c, p) : 0;
+
+	if (replica == 0 && goes_on && c->round.best != 0) {
+		c->round.last_resort = true;
+		return c->round.best;
+	}
+	if (replica == 0) {
+		c->round = (struct round){ .group = p->group };
+		replica = next_of_round(c, p);
+	}
+	p->read_ms = clock_ms();
+	if (replica != 0)
+		c->round.asked[c->round.n++] = replica;
+	return replica;
+}
+
+/* The caller's get or scan, marked as the last resort. */
+static void encode_last_resort(const struct call *c, const struct route_part *p, unsigned version, struct buf *out)
+{
+	struct buf plain = { 0 };
+	struct msg_scan scan;
+	struct msg_get get;
+
+	c->q.encode(c->q.arg, c->t, p, version, &plain);
+	if (c->q.type == MSG_get && msg_get_get(buf_view(&plain), &get, version)) {
+		get.consistent = MSG_READ_LAST_RESORT;
+		msg_put_get(out, &get, version);
+	} else if (c->q.type == MSG_scan && msg_get_scan(buf_view(&plain), &scan, version)) {
+		scan.consistent = MSG_READ_LAST_RESORT;
+		msg_put_scan(out, &scan, version);
+	} else {
+		buf_bytes(out, buf_view(&plain));
+	}
+	buf_fini(&plain);
+}
+
+/* Transactions count their items themselves, because several share a message. */
+static void count(const struct call *c, const struct route_part *p)
+{
+	if (c->attempts > 1 || c->round.n > 0)
+		return;
+	if (c->q.type == MSG_get || c->q.type == MSG_write)
+		heat_add(c->r->heat, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
+	else if (c->q.type == MSG_scan)
+		heat_add(c->r->heat, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
+}
+
+static void parted(void *call)
+{
+	finish(call, RESULT_NO_GROUP, BYTES_NONE);
+}
+
+static void send_to_one(struct call *c)
+{
+	struct route_part *p = route_part(c->t, c->q.key);
+	uint64_t by = clock_ms() + READ_ATTEMPT_MS;
+	struct net_peer *peer;
+	struct buf *b;
+
+	if (c->q.kind == CALL_WRITE || by > c->q.deadline_ms)
+		by = c->q.deadline_ms;
+	if (p == NULL) {
+		refetch(c);
+		return;
+	}
+	if (c->q.whole != NULL && !c->q.whole(c->q.arg, p)) {
+		pause_for(c->r->loop, 0, parted, c);
+		return;
+	}
+	count(c, p);
+	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
+	if (c->round.last_resort && c->q.type == MSG_changes) {
+		finish(c, RESULT_NOT_READY, BYTES_NONE);         /* no replica has anything new */
+		return;
+	}
+	peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;
+	b = peer != NULL ? net_request(peer, c->q.type, by, on_answer, c) : NULL;
+	if (b == NULL) {
+		if (c->attempts % 8 == 0)
+			refetch(c);
+		else
+			later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+		return;
+	}
+	if (c->round.last_resort)
+		encode_last_resort(c, p, net_peer_version(peer), b);
+	else
+		c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
+	net_requested(peer);
+	c->ballot = p->ballot;
+	c->heard = net_peer_heard(peer);
+	c->silent = 0;
+	net_set_timer(c->r->net, &c->look, clock_ms() + LOOK_MS, on_look);
+}
+
+static void try(void *call)
+{
+	struct call *c = call;
+
+	c->attempts++;
+	send_to_one(c);
+}
+
+void call_start(struct router *r, struct route_table *t, const struct call_request *q)
+{
+	struct call *c = mem_new(sizeof *c);
+
+	c->r = r;
+	c->t = route_hold(t);
+	c->q = call_settle(r, t, q);
+	c->q.key = bytes_copy(q->key);
+	try(c);
+}

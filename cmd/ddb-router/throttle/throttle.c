@@ -1,0 +1,352 @@
+#include "throttle/throttle.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "data/bucket.h"
+#include "throttle/quota.h"
+
+#define ASK_MS 500                                       /* a ddb-gac that does not answer by then is none */
+#define SILENT_MAX 3                                     /* questions after which a connection to one that has not answered is given up */
+
+struct throttle {
+	struct router *r;
+	struct quota *quota;
+	struct net_peer *gac;
+	uv_timer_t tick;
+	bool ticks, asking;
+	unsigned silent;                                 /* questions since the last answer */
+	struct metrics_count refused[2];                 /* by enum throttle_kind */
+	struct metrics_count asked, unanswered;
+};
+
+/* --- ddb-gac */
+
+static void on_shares(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct throttle *h = arg;
+	struct msg_shares m;
+
+	h->asking = false;
+	h->silent = outcome == NET_ANSWERED ? 0 : h->silent + 1;
+	if (outcome == NET_ANSWERED && type == MSG_shares && msg_get_shares(body, &m, MSG_VERSION) &&
+	    quota_told(h->quota, m.shares, clock_ms()))
+		return;
+	metrics_add(&h->unanswered, 1);
+	quota_lost(h->quota, clock_ms());
+}
+
+/* A host that has lost its power leaves its connections open.  There may be a ddb-gac at the next address. */
+static void leave_silent(struct throttle *h)
+{
+	if (h->silent < SILENT_MAX)
+		return;
+	h->silent = 0;
+	net_redial(h->gac);
+}
+
+static void on_tick(uv_timer_t *t)
+{
+	struct throttle *h = t->data;
+	uint64_t now_ms = clock_ms();
+	struct buf uses = { 0 }, *b;
+
+	if (quota_none(h->quota)) {
+		uv_timer_stop(t);
+		h->ticks = false;
+		return;
+	}
+	if (h->asking)
+		return;
+	leave_silent(h);
+	if (!quota_ask(h->quota, now_ms, &uses))
+		return;
+	b = h->gac != NULL ? net_request(h->gac, MSG_shares_ask, now_ms + ASK_MS, on_shares, h) : NULL;
+	if (b != NULL) {
+		msg_put_shares_ask(b, &(struct msg_shares_ask){ .uses = buf_view(&uses) }, MSG_VERSION);
+		net_requested(h->gac);
+		metrics_add(&h->asked, 1);
+		h->asking = true;
+	} else {
+		quota_lost(h->quota, now_ms);
+	}
+	buf_fini(&uses);
+}
+
+/* --- lifetime */
+
+void throttle_open(struct router *r, struct net_peer *gac)
+{
+	struct throttle *h = mem_new(sizeof *h);
+
+	h->r = r;
+	h->gac = gac;
+	h->quota = quota_new();
+	uv_timer_init(r->loop, &h->tick);
+	h->tick.data = h;
+	r->throttle = h;
+}
+
+void throttle_stop(struct throttle *h)
+{
+	if (h != NULL)
+		uv_close((uv_handle_t *)&h->tick, NULL);
+}
+
+void throttle_free(struct throttle *h)
+{
+	if (h == NULL)
+		return;
+	quota_free(h->quota);
+	free(h);
+}
+
+void throttle_metrics(const struct router *r, struct buf *out)
+{
+	const struct throttle *h = r->throttle;
+
+	if (h == NULL)
+		return;
+	const struct metrics_row rows[] = {
+		METRICS_COUNT("ddb_router_throttled_total", "kind=\"read\"", "requests, or parts of batches, beyond the provisioned throughput",
+		              &h->refused[THROTTLE_READ]),
+		METRICS_COUNT("ddb_router_throttled_total", "kind=\"write\"", NULL, &h->refused[THROTTLE_WRITE]),
+		METRICS_COUNT("ddb_router_shares_asked_total", NULL, "questions to ddb-gac", &h->asked),
+		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL, "of these, and those that could not be sent", &h->unanswered),
+	};
+
+	metrics_print(rows, sizeof rows / sizeof *rows, out);
+}
+
+/* --- limits */
+
+/* Units a second, or 0 if there is no limit. */
+static uint64_t units_of(const struct router *r, const struct route_table *t, const struct index *x, bool write, enum api_limit *limit)
+{
+	uint64_t provisioned = write ? t->table.write_units : t->table.read_units, max = write ? t->table.max_write : t->table.max_read;
+	uint64_t account = write ? r->figures.table_write : r->figures.table_read;
+
+	if (x != NULL) {
+		provisioned = write ? x->write_units : x->read_units;
+		max = write ? x->max_write : x->max_read;
+	}
+	*limit = t->table.billing == TABLE_PROVISIONED ? API_LIMIT_PROVISIONED : max > 0 ? API_LIMIT_MAX : API_LIMIT_ACCOUNT;
+	return *limit == API_LIMIT_PROVISIONED ? provisioned : *limit == API_LIMIT_MAX ? max : account;
+}
+
+static struct quota_of limit_of(const struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind)
+{
+	bool write = kind == THROTTLE_WRITE;
+	enum api_limit ignored;
+	struct quota_of of = { .table = t->table.id, .write = write, .version = t->table.version, .name = t->table.name,
+	                       .units = units_of(r, t, x, write, &ignored) };
+
+	if (x != NULL) {
+		of.index = x->id;
+		of.index_name = x->name;
+	}
+	return of;
+}
+
+bool throttle_holds(const struct router *r, const struct route_table *t)
+{
+	if (r->throttle == NULL)
+		return false;
+	if (t->table.billing == TABLE_PROVISIONED || t->table.max_read > 0 || t->table.max_write > 0 || r->figures.table_read > 0 ||
+	    r->figures.table_write > 0)
+		return true;
+	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++)
+		if (x->max_read > 0 || x->max_write > 0)
+			return true;
+	return false;
+}
+
+/* --- requests */
+
+static int64_t cost_of(uint64_t halves)
+{
+	return (int64_t)(halves * (BUCKET_UNIT / 2));
+}
+
+static bool is_left(struct throttle *h, const struct quota_of *of, uint64_t halves, uint64_t now_ms)
+{
+	return of->units == 0 || quota_allow(h->quota, of, cost_of(halves), now_ms);
+}
+
+static void charge(struct throttle *h, const struct quota_of *of, int64_t cost, uint64_t now_ms)
+{
+	if (of->units == 0 || cost == 0)
+		return;
+	quota_charge(h->quota, of, cost, now_ms);
+	if (h->ticks)
+		return;
+	h->ticks = true;                                 /* the first question goes at once */
+	uv_timer_start(&h->tick, on_tick, 0, QUOTA_TICK_MS);
+}
+
+static bool has_key(struct bytes item, const struct index *x)
+{
+	struct value v;
+
+	for (size_t i = 0; i < x->own; i++)
+		if (!item_get(item, x->key.part[i].name, &v))
+			return false;
+	return true;
+}
+
+static const struct index *short_index(struct throttle *h, const struct route_table *t, struct bytes item, uint64_t now_ms)
+{
+	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++) {
+		struct quota_of of = limit_of(h->r, t, x, THROTTLE_WRITE);
+
+		if (!x->local && (item.n == 0 || has_key(item, x)) && !is_left(h, &of, 2, now_ms))
+			return x;
+	}
+	return NULL;
+}
+
+bool throttle_left(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, struct bytes item,
+                   uint64_t halves, const struct index **by)
+{
+	struct quota_of of = limit_of(r, t, x, kind);
+	uint64_t now_ms = clock_ms();
+
+	*by = x;
+	if (is_left(r->throttle, &of, halves, now_ms)) {
+		if (kind == THROTTLE_WRITE && t->indexes.n > t->indexes.locals)
+			*by = short_index(r->throttle, t, item, now_ms);
+		if (*by == x)
+			return true;
+	}
+	metrics_add(&r->throttle->refused[kind], 1);
+	return false;
+}
+
+void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, uint64_t halves)
+{
+	struct quota_of of = limit_of(r, t, x, kind);
+
+	charge(r->throttle, &of, cost_of(halves), clock_ms());
+}
+
+bool throttle_take(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, struct bytes item,
+                   uint64_t halves, const struct index **by)
+{
+	bool ok = throttle_left(r, t, x, kind, item, halves, by);
+
+	if (ok)
+		throttle_pay(r, t, x, kind, halves);
+	return ok;
+}
+
+void throttle_blame(struct api_req *q, const struct api_throttled *t)
+{
+	struct buf keep = q->throttled.resource;
+
+	buf_clear(&keep);
+	buf_bytes(&keep, buf_view(&t->resource));
+	q->throttled = *t;
+	q->throttled.resource = keep;
+}
+
+static void blame(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind, enum api_limit limit)
+{
+	struct api_throttled why = { .limit = limit, .index = by != NULL, .write = kind == THROTTLE_WRITE };
+
+	buf_bytes(&why.resource, t->table.arn);
+	if (by != NULL) {
+		buf_str(&why.resource, "/index/");
+		buf_bytes(&why.resource, by->name);
+	}
+	throttle_blame(q, &why);
+	buf_fini(&why.resource);
+}
+
+static struct bytes provisioned_text(const struct index *by)
+{
+	if (by == NULL)
+		return BYTES_NONE;                       /* result.def has the text for tables */
+	return BYTES_LIT("The level of configured provisioned throughput for one or more global secondary indexes of the table was exceeded. "
+	                 "Consider increasing your provisioning level for the under-provisioned global secondary indexes with the UpdateTable API");
+}
+
+struct bytes throttle_say(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind)
+{
+	enum api_limit limit;
+
+	units_of(q->r, t, by, kind == THROTTLE_WRITE, &limit);
+	blame(q, t, by, kind, limit);
+	if (limit == API_LIMIT_MAX)
+		return BYTES_LIT("Throughput exceeds the maximum OnDemandThroughput configured on table or index");
+	if (limit == API_LIMIT_ACCOUNT)
+		return BYTES_LIT("Throughput exceeds the current throughput quota for your account. Please contact Amazon Web Services Support to "
+		                 "request a quota increase.");
+	return provisioned_text(by);
+}
+
+uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x, const struct route_table *rows,
+                      enum throttle_kind kind)
+{
+	uint64_t cap = figures_partition(&r->figures, kind == THROTTLE_WRITE), part;
+	enum api_limit limit;
+
+	if (r->throttle == NULL || t->table.billing != TABLE_PROVISIONED)
+		return 0;
+	part = rows->nparts > 0 ? units_of(r, t, x, kind == THROTTLE_WRITE, &limit) / rows->nparts : 0;
+	if (part > cap)
+		cap = part;
+	return cap < UINT32_MAX ? (uint32_t)cap : UINT32_MAX;
+}
+
+const struct index *throttle_short(const struct route_table *t, struct bytes units)
+{
+	struct msg_index_units m;
+	struct bytes part;
+
+	return msg_list_next(&units, &part) && msg_get_index_units(part, &m, MSG_VERSION) ? index_set_of(&t->indexes, m.index) : NULL;
+}
+
+struct bytes throttle_say_cap(struct api_req *q, const struct route_table *t, const struct index *x, enum throttle_kind kind)
+{
+	blame(q, t, x, kind, API_LIMIT_PARTITION);
+	return provisioned_text(x);
+}
+
+void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle_kind kind, uint64_t paid)
+{
+	struct quota_of of = limit_of(q->r, q->table, kind == THROTTLE_WRITE ? NULL : x, kind);
+
+	if (q->r->throttle != NULL)
+		charge(q->r->throttle, &of, -cost_of(paid), clock_ms());
+	api_fail(q, RESULT_THROTTLED, throttle_say_cap(q, q->table, x, kind));
+}
+
+bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item, uint64_t halves)
+{
+	const struct index *by;
+
+	if (!throttle_holds(q->r, q->table) || throttle_take(q->r, q->table, x, kind, item, halves, &by))
+		return true;
+	api_fail(q, RESULT_THROTTLED, throttle_say(q, q->table, by, kind));
+	return false;
+}
+
+void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, const struct api_units *u,
+                     uint64_t paid)
+{
+	uint64_t now_ms = clock_ms(), table = u->table;
+	struct quota_of of;
+
+	for (size_t i = 0; u->index != NULL && i < t->indexes.n; i++) {
+		const struct index *y = &t->indexes.v[i];
+
+		of = limit_of(r, t, y, kind);
+		if (y->local)                            /* they share the table's */
+			table += u->index[i];
+		else
+			charge(r->throttle, &of, cost_of(u->index[i]) - (y == x ? cost_of(paid) : 0), now_ms);
+	}
+	of = limit_of(r, t, NULL, kind);
+	charge(r->throttle, &of, cost_of(table) - (x == NULL ? cost_of(paid) : 0), now_ms);
+}

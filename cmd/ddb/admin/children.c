@@ -1,0 +1,145 @@
+#include "admin/children.h"
+
+#include <dirent.h>
+#include <libgen.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/mem.h"
+
+#define FILE_BYTES_MAX 65536
+
+/* Metadata first, and clients' requests last: each process can talk to older and newer ones, but the fewer errors the better. */
+static const char *const order[] = { "memds", "autoadmin", "gac", "archive", "node-", "router" };
+
+static size_t rank_of(const char *name)
+{
+	size_t i = 0;
+
+	while (i < sizeof order / sizeof *order && strncmp(name, order[i], strlen(order[i])) != 0)
+		i++;
+	return i;
+}
+
+static int compare(const void *a, const void *b)
+{
+	const struct child *x = a, *y = b;
+	size_t i = rank_of(x->name), k = rank_of(y->name);
+
+	return i != k ? (i > k) - (i < k) : strcmp(x->name, y->name);
+}
+
+static bool read_file(pid_t pid, const char *file, struct buf *out)
+{
+	char *path = mem_fmt("/proc/%d/%s", (int)pid, file);
+	bool good = file_read(path, out) == 0;
+
+	buf_u8(out, 0);
+	free(path);
+	return good;
+}
+
+/* The fourth word of "PID (PROGRAM) STATE PARENT ..."; a program's name may have blanks. */
+static pid_t parent_of(pid_t pid)
+{
+	struct buf text;
+	char *end;
+	int parent = 0;
+
+	buf_init(&text, FILE_BYTES_MAX);
+	if (read_file(pid, "stat", &text) && (end = strrchr((char *)text.p, ')')) != NULL && sscanf(end, ") %*c %d", &parent) != 1)
+		parent = 0;
+	buf_fini(&text);
+	return parent;
+}
+
+/* From its arguments; NULL: it is none of those that are always there. */
+static char *name_of(pid_t pid)
+{
+	struct buf text;
+	char *name = NULL;
+
+	buf_init(&text, FILE_BYTES_MAX);
+	if (read_file(pid, "cmdline", &text) && strncmp((char *)text.p, "ddb-", 4) == 0) {
+		const char *program = (char *)text.p + 4;
+
+		for (size_t i = 0; strcmp(program, "node") == 0 && name == NULL && i + 1 < text.n; i += strlen((char *)text.p + i) + 1)
+			if (strcmp((char *)text.p + i, "--node") == 0)
+				name = mem_fmt("node-%s", (char *)text.p + i + strlen("--node") + 1);
+		if (name == NULL && strcmp(program, "node") != 0)
+			name = mem_str(program);
+	}
+	buf_fini(&text);
+	if (name != NULL && rank_of(name) == sizeof order / sizeof *order) {
+		free(name);
+		name = NULL;
+	}
+	return name;
+}
+
+/* The file may have been replaced or deleted; its directory is what counts. */
+static char *dir_of(pid_t pid)
+{
+	char *link = mem_fmt("/proc/%d/exe", (int)pid), path[PATH_MAX];
+	ssize_t n = readlink(link, path, sizeof path - 1);
+
+	free(link);
+	path[n > 0 ? n : 0] = '\0';
+	return mem_str(dirname(path));
+}
+
+void children_list(pid_t supervisor, struct children *out)
+{
+	DIR *d = opendir("/proc");
+	struct dirent *e;
+
+	*out = (struct children){ NULL, 0 };
+	while (d != NULL && (e = readdir(d)) != NULL) {
+		pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
+		char *name = pid > 0 && parent_of(pid) == supervisor ? name_of(pid) : NULL;
+
+		if (name == NULL)
+			continue;
+		out->v = mem_resize(out->v, (out->n + 1) * sizeof *out->v);
+		out->v[out->n++] = (struct child){ pid, name, dir_of(pid) };
+	}
+	if (d != NULL)
+		closedir(d);
+	if (out->n > 0)
+		qsort(out->v, out->n, sizeof *out->v, compare);
+}
+
+void children_fini(struct children *c)
+{
+	for (size_t i = 0; i < c->n; i++) {
+		free(c->v[i].name);
+		free(c->v[i].dir);
+	}
+	free(c->v);
+	*c = (struct children){ NULL, 0 };
+}
+
+const struct child *children_find(const struct children *c, const char *name)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (strcmp(c->v[i].name, name) == 0)
+			return &c->v[i];
+	return NULL;
+}
+
+void children_end(pid_t supervisor, const struct child *c)
+{
+	int fd = (int)syscall(SYS_pidfd_open, c->pid, 0);
+
+	/* The number may be another process's by now.  What the descriptor means stays the same. */
+	if (fd >= 0 && parent_of(c->pid) == supervisor)
+		syscall(SYS_pidfd_send_signal, fd, SIGTERM, NULL, 0);
+	if (fd >= 0)
+		close(fd);
+}

@@ -1,0 +1,27 @@
+/*
+ * levels: the level of a cluster, and the one that each of its processes can do (common/proto/level.h).
+ * Does not: change anything.
+ */
+#ifndef DDB_LEVELS_H
+#define DDB_LEVELS_H
+
+#include "cluster/cluster.h"
+#include "cluster/link.h"
+
+struct levels_process {
+	char *name;                                      /* "node a", "router tls:10.77.0.3:7004" */
+	unsigned level;                                  /* as far as this program knows; 0: it does not answer */
+};
+
+struct levels {
+	unsigned cluster;
+	struct levels_process *process;                  /* nodes first */
+	size_t n;
+};
+
+/* 0, or an exit code after saying why: no autoadmin is active.  *out is to be given back in either case. */
+int levels_ask(struct link *l, const struct cluster *c, struct levels *out);
+bool levels_can(const struct levels *v, unsigned level);         /* every process can do it */
+void levels_fini(struct levels *v);
+
+#endif

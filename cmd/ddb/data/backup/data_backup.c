@@ -1,0 +1,316 @@
+/* ddb backup: keeps tables as they are now.  ddb recovery: has every write kept, so that any second of the last days can be restored. */
+#include "data/backup/data_backup.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/when.h"
+#include "cli/grid.h"
+#include "cmd.h"
+
+#define LOOK_MS 200                              /* at a backup that is being made */
+
+bool data_backup_is_arn(const char *text)
+{
+	return strncmp(text, "arn:", 4) == 0 && strstr(text, "/backup/") != NULL;
+}
+
+void data_backup_put_time(struct buf *out, struct bytes seconds)
+{
+	char text[40];
+
+	snprintf(text, sizeof text, "%.*s", (int)seconds.n, (const char *)seconds.p);
+	when_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
+}
+
+/* A member inside of members, as text; "" if it is not there.  To be freed. */
+static char *member(struct bytes object, const char *first, const char *second)
+{
+	struct bytes raw;
+	char *text = NULL;
+
+	if (data_member(object, first, &raw) && (second == NULL || data_member(raw, second, &raw)))
+		text = raw.n > 0 && raw.p[0] == '"' ? data_text(raw) : mem_fmt("%.*s", (int)raw.n, (const char *)raw.p);
+	return text != NULL ? text : mem_str("");
+}
+
+/* --- one backup --------------------------------------------------------------------------------------------------- */
+
+static int call_for(struct data *d, const char *op, const char *arn)
+{
+	const char *table = d->table;
+	int code;
+
+	d->table = NULL;
+	data_begin(d);
+	json_write_name(&d->w, "BackupArn");
+	json_write_str(&d->w, arn);
+	code = data_call(d, op);
+	d->table = table;
+	return code;
+}
+
+static int wait_for(struct data *d, const char *arn)
+{
+	uint64_t end = clock_ms() + d->where.timeout_ms;
+	struct timespec rest = { 0, LOOK_MS * 1000000 };
+	bool made = false;
+	int code = 0;
+
+	while (code == 0 && !made) {
+		struct bytes description = BYTES_NONE;
+		char *status;
+
+		code = call_for(d, "DescribeBackup", arn);
+		data_member(buf_view(&d->answer.body), "BackupDescription", &description);
+		status = member(description, "BackupDetails", "BackupStatus");
+		made = strcmp(status, "CREATING") != 0;
+		if (code == 0 && strcmp(status, "DELETED") == 0) {
+			char *why = member(description, "BackupDetails", "FailureMessage");
+
+			log_err("table %s: the backup has failed: %s", d->table, why[0] != '\0' ? why : "it was deleted");
+			free(why);
+			code = DDB_EXIT_NEGATIVE;
+		}
+		free(status);
+		if (code == 0 && !made && clock_ms() >= end) {
+			log_err("%s: still CREATING", arn);
+			code = DDB_EXIT_INCOMPLETE;
+		}
+		if (code == 0 && !made)
+			nanosleep(&rest, NULL);
+	}
+	return code;
+}
+
+static int create(struct data *d, const char *name, bool wait)
+{
+	char *arn;
+	int code;
+
+	data_begin(d);
+	json_write_name(&d->w, "BackupName");
+	json_write_str(&d->w, name);
+	code = data_call(d, "CreateBackup");
+	if (code != 0)
+		return code;
+	arn = member(buf_view(&d->answer.body), "BackupDetails", "BackupArn");
+	if (wait)
+		code = wait_for(d, arn);
+	out_text(&d->out, bytes_str(arn));
+	buf_str(&d->out, "\n");
+	free(arn);
+	return code;
+}
+
+/* --- all of them -------------------------------------------------------------------------------------------------- */
+
+static void add_line(void *t, struct bytes summary)
+{
+	static const char *const members[] = { "TableName", "BackupName", NULL, "BackupSizeBytes", "BackupStatus", "BackupArn" };
+	struct libscols_line *line = scols_table_new_line(t, NULL);
+	struct buf time = { 0 };
+	char *created;
+
+	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+		if (members[i] != NULL)
+			scols_line_refer_data(line, i, member(summary, members[i], NULL));
+	created = member(summary, "BackupCreationDateTime", NULL);
+	data_backup_put_time(&time, bytes_str(created));
+	scols_line_refer_data(line, 2, mem_fmt("%.19sZ", (const char *)time.p));
+	buf_fini(&time);
+	free(created);
+}
+
+/* One page.  *last: the ARN behind which the next one begins, to be freed; NULL: there is none. */
+static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary), void *arg)
+{
+	struct bytes list, summary;
+	struct json_read r;
+	int code;
+
+	data_begin(d);
+	if (type != NULL) {
+		json_write_name(&d->w, "BackupType");
+		json_write_str(&d->w, type);
+	}
+	if (*last != NULL) {
+		json_write_name(&d->w, "ExclusiveStartBackupArn");
+		json_write_str(&d->w, *last);
+	}
+	free(*last);
+	*last = NULL;
+	code = data_call(d, "ListBackups");
+	if (code != 0 || !data_member(buf_view(&d->answer.body), "BackupSummaries", &list))
+		return code;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
+		each(arg, summary);
+	json_read_fini(&r);
+	if (data_member(buf_view(&d->answer.body), "LastEvaluatedBackupArn", &list))
+		*last = data_text(list);
+	return 0;
+}
+
+/* type: NULL for those that users have made. */
+static int list_all(struct data *d, const char *type, void (*each)(void *arg, struct bytes summary), void *arg)
+{
+	char *last = NULL;
+	int code;
+
+	do {
+		code = list_page(d, type, &last, each, arg);
+	} while (code == 0 && last != NULL);
+	free(last);
+	return code;
+}
+
+struct newest {
+	char *arn;                               /* of those that are AVAILABLE */
+	double created, created_other;           /* of that one, and of the newest that is not */
+};
+
+static void keep_newest(void *arg, struct bytes summary)
+{
+	char *status = member(summary, "BackupStatus", NULL), *text = member(summary, "BackupCreationDateTime", NULL);
+	double created = strtod(text, NULL);
+	struct newest *n = arg;
+
+	if (strcmp(status, "AVAILABLE") != 0) {
+		n->created_other = created > n->created_other ? created : n->created_other;
+	} else if (created >= n->created) {
+		free(n->arn);
+		n->arn = member(summary, "BackupArn", NULL);
+		n->created = created;
+	}
+	free(status);
+	free(text);
+}
+
+int data_backup_newest(struct data *d, char **arn)
+{
+	struct newest n = { .arn = NULL };
+	int code = list_all(d, "ALL", keep_newest, &n);
+
+	if (code == 0 && n.created_other > n.created)
+		log_warn("table %s: its newest backup is not AVAILABLE; ddb backup --list shows it", d->table);
+	*arn = n.arn;
+	return code;
+}
+
+static int list(struct data *d, bool system)
+{
+	static const char *const titles[] = { "TABLE", "NAME", "CREATED", "BYTES", "STATUS", "ARN" };
+	struct libscols_table *t = grid_new();
+	int code;
+
+	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
+	code = list_all(d, system ? "ALL" : NULL, add_line, t);
+	grid_put(t, &d->out);
+	return code;
+}
+
+int data_backup_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	const char *name = NULL;
+	bool show = false, system = false, delete = false, no_wait = false;
+	const struct opt opts[] = {
+		OPT_STR('n', "name", "NAME", "of the backup (the table's)", &name),
+		OPT_FLAG('l', "list", "show the backups, of one table or of all", &show),
+		OPT_FLAG('s', "system", "with --list: also the backups that dropped tables have left", &system),
+		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
+		OPT_FLAG(0, "no-wait", "do not wait until it is there", &no_wait),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb backup", "[TABLE | ARN]", "keep a table as it is now, for ddb restore", opts, 0, 1, false };
+	int i = opt_parse(&usage, argc, argv), code;
+	const char *what = i < argc ? argv[i] : NULL;
+
+	if (system && !show)
+		opt_fail(&usage, "--system goes with --list");
+	if (what == NULL && !show)
+		opt_fail(&usage, "a table is missing; --list shows all backups");
+	if (delete && (show || !data_backup_is_arn(what)))
+		opt_fail(&usage, "--delete wants the ARN of a backup, which --list shows");
+	code = data_open(&d, delete ? NULL : what);
+	if (code == 0)
+		code = delete ? call_for(&d, "DeleteBackup", what) : show ? list(&d, system) : create(&d, name != NULL ? name : what, !no_wait);
+	return data_close(&d, code);
+}
+
+/* --- point-in-time recovery --------------------------------------------------------------------------------------- */
+
+static int switch_recovery(struct data *d, bool on, uint64_t days)
+{
+	data_begin(d);
+	json_write_name(&d->w, "PointInTimeRecoverySpecification");
+	json_write_object(&d->w);
+	json_write_name(&d->w, "PointInTimeRecoveryEnabled");
+	json_write_bool(&d->w, on);
+	if (on && days > 0) {
+		json_write_name(&d->w, "RecoveryPeriodInDays");
+		json_write_u64(&d->w, days);
+	}
+	json_write_object_end(&d->w);
+	return data_call(d, "UpdateContinuousBackups");
+}
+
+/* on, from FIRST to LAST; or off */
+static int show_recovery(struct data *d)
+{
+	struct bytes description = BYTES_NONE, recovery = BYTES_NONE, first, last;
+	char *status;
+	int code;
+
+	data_begin(d);
+	code = data_call(d, "DescribeContinuousBackups");
+	if (code != 0)
+		return code;
+	data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &description);
+	data_member(description, "PointInTimeRecoveryDescription", &recovery);
+	status = member(recovery, "PointInTimeRecoveryStatus", NULL);
+	buf_str(&d->out, strcmp(status, "ENABLED") == 0 ? "on" : "off");
+	if (data_member(recovery, "EarliestRestorableDateTime", &first) && data_member(recovery, "LatestRestorableDateTime", &last)) {
+		buf_str(&d->out, " ");
+		data_backup_put_time(&d->out, first);
+		buf_str(&d->out, " ");
+		data_backup_put_time(&d->out, last);
+	}
+	buf_str(&d->out, "\n");
+	free(status);
+	return 0;
+}
+
+int data_recovery_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	uint64_t days = 0;
+	const struct opt opts[] = {
+		OPT_U64(0, "days", "N", "how far back a restore may go (35)", &days, 1, 35),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb recovery", "TABLE [on | off]",
+		"let a table be restored to any second of the last days, or say whether it can be", opts, 1, 2, false };
+	int i = opt_parse(&usage, argc, argv), code;
+	const char *wanted = argc - i > 1 ? argv[i + 1] : NULL;
+
+	if (wanted != NULL && strcmp(wanted, "on") != 0 && strcmp(wanted, "off") != 0)
+		opt_fail(&usage, "\"%s\" is neither on nor off", wanted);
+	if (days > 0 && (wanted == NULL || strcmp(wanted, "on") != 0))
+		opt_fail(&usage, "--days goes with `on`");
+	code = data_open(&d, argv[i]);
+	if (code == 0)
+		code = wanted != NULL ? switch_recovery(&d, strcmp(wanted, "on") == 0, days) : show_recovery(&d);
+	return data_close(&d, code);
+}

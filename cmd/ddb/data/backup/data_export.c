@@ -1,0 +1,180 @@
+/* ddb export: has the server write a table to a bucket. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/when.h"
+#include "cluster/home.h"
+#include "cmd.h"
+#include "data/backup/data_job.h"
+
+static const struct data_job_kind exports = {
+	.name = "export", .describe = "DescribeExport", .description = "ExportDescription", .list = "ListExports", .summaries = "ExportSummaries",
+	.arn = "ExportArn", .status = "ExportStatus", .items = "ItemCount",
+};
+
+struct export {
+	const char *table, *format, *view;
+	struct data_job_place to;
+	uint64_t from_us, to_us;                 /* 0: not given */
+};
+
+static void put_time(struct data *d, const char *name, uint64_t us)
+{
+	if (us > 0)
+		json_write_name(&d->w, name), json_write_double(&d->w, (double)us / 1e6, 6);
+}
+
+static void put_request(struct data *d, const struct export *e, const char *arn)
+{
+	data_job_begin(d);
+	data_job_put(d, "TableArn", arn);
+	data_job_put(d, "S3Bucket", e->to.bucket);
+	data_job_put(d, "S3Prefix", e->to.prefix);
+	data_job_put(d, "ExportFormat", e->format);
+	if (e->from_us == 0) {
+		put_time(d, "ExportTime", e->to_us);
+		return;
+	}
+	data_job_put(d, "ExportType", "INCREMENTAL_EXPORT");
+	json_write_name(&d->w, "IncrementalExportSpecification");
+	json_write_object(&d->w);
+	put_time(d, "ExportFromTime", e->from_us);
+	put_time(d, "ExportToTime", e->to_us);
+	data_job_put(d, "ExportViewType", e->view);
+	json_write_object_end(&d->w);
+}
+
+static int start(struct data *d, const struct export *e)
+{
+	char *arn;
+	int code;
+
+	d->table = e->table;
+	code = data_describe(d);
+	if (code != 0)
+		return code;
+	d->table = NULL;
+	arn = data_schema_text(buf_view(&d->schema.text), "TableArn");
+	put_request(d, e, arn);
+	free(arn);
+	code = data_call(d, "ExportTableToPointInTime");
+	if (code != 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
+		log_err("an export needs `ddb recovery %s on` first; `ddb dump %s FILE` writes a local file without it", e->table, e->table);
+	if (code != 0 && strcmp(d->answer.type, "InvalidExportTimeException") == 0)
+		log_err("`ddb recovery %s` shows the times that can be exported", e->table);
+	return code;
+}
+
+/* A cluster without an object store has its buckets in the home. */
+static void say_where(const struct data *d, const char *bucket, const char *manifest)
+{
+	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL ? home_find(d->where.home) : NULL;
+	char *name = mem_fmt("buckets/%s/%s", bucket, manifest);
+
+	if (home != NULL && home_exists(home) && home_has(home, name))
+		log_info("the bucket is the directory %s/buckets/%s", home, bucket);
+	free(name);
+	free(home);
+}
+
+static void tell(struct data *d)
+{
+	struct bytes description = data_job_description(d, &exports);
+	char *bucket = data_schema_text(description, "S3Bucket"), *manifest = data_schema_text(description, "ExportManifest");
+	char *items = data_schema_text(description, exports.items), *url = mem_fmt(DATA_JOB_S3 "%s/%s", bucket, manifest);
+
+	log_info("items exported: %s", items);
+	say_where(d, bucket, manifest);
+	out_text(&d->out, bytes_str(url));
+	buf_str(&d->out, "\n");
+	free(bucket);
+	free(manifest);
+	free(items);
+	free(url);
+}
+
+/* A directory gets the file that `ddb dump --all` would write there. */
+static int dump(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	const struct opt opts[] = { DATA_OPTS(d), OPT_END };
+	char *operand[2], *path;
+	struct stat st;
+	int code;
+
+	if (!data_job_peek(&(struct opt_usage){ "ddb export", "", "", opts, 0, 2, false }, argc, argv, operand) || stat(operand[1], &st) != 0 ||
+	    !S_ISDIR(st.st_mode)) {
+		log_info("without s3://BUCKET this is ddb dump");
+		return data_dump_run(argc, argv);
+	}
+	path = mem_fmt("%s/%s.jsonl", operand[1], operand[0]);
+	log_info("without s3://BUCKET this is ddb dump, to %s", path);
+	code = data_job_locally(&d, data_dump_run, operand[0], path);
+	free(path);
+	return code;
+}
+
+static uint64_t read_time(const struct opt_usage *usage, const char *option, const char *text)
+{
+	uint64_t us = 0;
+
+	if (text != NULL && !when_parse(text, clock_wall_us(), &us))
+		opt_fail(usage, "%s \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option, text);
+	return text != NULL && us == 0 ? 1 : us;
+}
+
+static const char *read_format(const struct opt_usage *usage, const char *text)
+{
+	const char *format = text != NULL ? data_job_format(text) : "DYNAMODB_JSON";
+
+	if (format == NULL || strcmp(format, "CSV") == 0)
+		opt_fail(usage, "--format %s: an export is json or ion", text);
+	return format;
+}
+
+int data_export_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	struct export e = { .table = NULL };
+	const char *format = NULL, *from = NULL, *to = NULL;
+	bool new_image = false, list = false, no_wait = false, json = false, completed = false;
+	const struct opt opts[] = {
+		OPT_STR('f', "format", "FORMAT", "json or ion (json)", &format),
+		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (now)", &to),
+		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then: 15 minutes to 24 hours", &from),
+		OPT_FLAG(0, "new-image", "of changes: leave out how the items were before", &new_image),
+		OPT_FLAG('l', "list", "show the exports, of one table or of all", &list),
+		OPT_FLAG(0, "no-wait", "print the export's ARN, and do not wait for its end", &no_wait),
+		OPT_FLAG('j', "json", "print the API's description", &json),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb export", "TABLE s3://BUCKET[/PREFIX] | ARN",
+		"write a table to a bucket; without s3:// this is ddb dump", opts, 0, 2, false };
+	int i, code;
+
+	if (!data_job_is_meant(argc, argv))
+		return dump(argc, argv);
+	i = opt_parse(&usage, argc, argv);
+	e = (struct export){ .table = argv[i], .format = read_format(&usage, format), .view = new_image ? "NEW_IMAGE" : NULL,
+		.from_us = read_time(&usage, "--incremental-from", from), .to_us = read_time(&usage, "--to-time", to) };
+	if (new_image && from == NULL)
+		opt_fail(&usage, "--new-image goes with --incremental-from");
+	data_job_operands(&usage, &exports, list, argc - i, argv + i, &e.to);
+	code = data_open(&d, NULL);
+	if (code == 0 && list)
+		code = data_job_list(&d, &exports, e.table, json);
+	else if (code == 0)
+		code = e.to.bucket != NULL ? start(&d, &e) : data_job_describe(&d, &exports, argv[i]);
+	if (code == 0 && !list)
+		code = data_job_follow(&d, &exports, !no_wait, json, &completed);
+	if (completed && !json)
+		tell(&d);
+	data_job_place_fini(&e.to);
+	return data_close(&d, code);
+}

@@ -1,0 +1,260 @@
+/* ddb import: has the server make a table from files in a bucket. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cmd.h"
+#include "data/backup/data_job.h"
+#include "data/core/data_spec.h"
+#include "data/table/data_create.h"
+
+#define SUMMARY "manifest-summary.json"
+
+static const struct data_job_kind imports = {
+	.name = "import", .describe = "DescribeImport", .description = "ImportTableDescription", .list = "ListImports",
+	.summaries = "ImportSummaryList", .arn = "ImportArn", .status = "ImportStatus", .items = "ImportedItemCount",
+};
+
+struct import {
+	const char *table, *format, *compression, *delimiter, *header;
+	const char *key, *sort, *provisioned;
+	struct opt_list globals;
+	struct data_job_place from;
+};
+
+/* --- the files ---------------------------------------------------------------------------------------------------- */
+
+static bool cut_suffix(struct bytes *name, const char *suffix)
+{
+	size_t n = strlen(suffix);
+	bool has = name->n >= n && strncasecmp((const char *)name->p + name->n - n, suffix, n) == 0;
+
+	name->n -= has ? n : 0;
+	return has;
+}
+
+/* What the options leave open is taken from the name.  The summary of an export stands for its data files. */
+static void guess(struct import *m)
+{
+	struct bytes name = bytes_str(m->from.prefix);
+	const char *compression = "NONE";
+
+	if (cut_suffix(&name, "/" SUMMARY)) {
+		strcpy(m->from.prefix + name.n, "/data/");
+		name = bytes_str(m->from.prefix);
+	}
+	if (cut_suffix(&name, ".gz") || strstr(m->from.prefix, "AWSDynamoDB/") != NULL)
+		compression = "GZIP";
+	else if (cut_suffix(&name, ".zst"))
+		compression = "ZSTD";
+	if (m->compression == NULL)
+		m->compression = compression;
+	if (cut_suffix(&name, ".tsv") && m->delimiter == NULL && (m->format == NULL || strcmp(m->format, "CSV") == 0))
+		m->delimiter = "\t";
+	if (m->format == NULL && (m->delimiter != NULL || m->header != NULL || cut_suffix(&name, ".csv")))
+		m->format = "CSV";
+	if (m->format == NULL)
+		m->format = cut_suffix(&name, ".ion") ? "ION" : "DYNAMODB_JSON";
+}
+
+static void put_csv(struct data *d, const struct import *m)
+{
+	json_write_name(&d->w, "InputFormatOptions");
+	json_write_object(&d->w);
+	json_write_name(&d->w, "Csv");
+	json_write_object(&d->w);
+	data_job_put(d, "Delimiter", m->delimiter);
+	if (m->header != NULL) {
+		json_write_name(&d->w, "HeaderList");
+		json_write_array(&d->w);
+		for (const char *at = m->header; at != NULL; at = strchr(at, ',') != NULL ? strchr(at, ',') + 1 : NULL)
+			json_write_string(&d->w, (struct bytes){ (const uint8_t *)at, strcspn(at, ",") });
+		json_write_array_end(&d->w);
+	}
+	json_write_object_end(&d->w);
+	json_write_object_end(&d->w);
+}
+
+static void put_source(struct data *d, const struct import *m)
+{
+	json_write_name(&d->w, "S3BucketSource");
+	json_write_object(&d->w);
+	data_job_put(d, "S3Bucket", m->from.bucket);
+	data_job_put(d, "S3KeyPrefix", m->from.prefix);
+	json_write_object_end(&d->w);
+	data_job_put(d, "InputFormat", m->format);
+	data_job_put(d, "InputCompressionType", m->compression);
+	if (m->delimiter != NULL || m->header != NULL)
+		put_csv(d, m);
+}
+
+/* --- the table ---------------------------------------------------------------------------------------------------- */
+
+/* The members of a CreateTable, into the open object. */
+static int put_table(struct data *d, const struct import *m)
+{
+	char *units;
+	bool ok = data_create_units(m->provisioned, &units) == 0;
+	struct data_spec spec = { .units = units };
+	const char *hash, *sort = NULL;
+
+	if (!ok)
+		return DDB_EXIT_USAGE;
+	ok = data_spec_attribute(&spec, bytes_str(m->key), &hash) && (m->sort == NULL || data_spec_attribute(&spec, bytes_str(m->sort), &sort));
+	if (m->globals.n > 0) {
+		json_write_name(&d->w, "GlobalSecondaryIndexes");
+		json_write_array(&d->w);
+		for (size_t i = 0; ok && i < m->globals.n; i++)
+			ok = data_spec_index(&spec, m->globals.v[i], NULL, &d->w);
+		if (ok)
+			json_write_array_end(&d->w);
+	}
+	if (ok) {
+		data_spec_definitions(&spec, &d->w);
+		data_spec_keys(&d->w, hash, sort);
+		data_job_put(d, "BillingMode", units != NULL ? "PROVISIONED" : "PAY_PER_REQUEST");
+		if (units != NULL)
+			json_write_raw(&d->w, bytes_str(units));
+	} else {
+		log_err("%s", spec.message);
+	}
+	data_spec_fini(&spec);
+	free(units);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+static int start(struct data *d, struct import *m)
+{
+	int code;
+
+	guess(m);
+	data_job_begin(d);
+	put_source(d, m);
+	json_write_name(&d->w, "TableCreationParameters");
+	json_write_object(&d->w);
+	data_job_put(d, "TableName", m->table);
+	code = put_table(d, m);
+	if (code != 0)
+		return code;
+	json_write_object_end(&d->w);
+	code = data_call(d, "ImportTable");
+	if (code != 0 && strcmp(d->answer.type, "ResourceInUseException") == 0)
+		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists", m->table);
+	return code;
+}
+
+/* A local file with --key: ddb create, and then ddb load. */
+static int create_and_load(struct data *d, const struct opt_usage *usage, const struct import *m, const char *table, const char *path)
+{
+	int code;
+
+	if (m->format != NULL || m->compression != NULL || m->delimiter != NULL || m->header != NULL)
+		opt_fail(usage, "--format, --compression, --delimiter and --header are for s3://BUCKET; ddb load has options for local files");
+	if (strcmp(path, "-") != 0 && access(path, R_OK) != 0)
+		opt_fail(usage, "%s: %s; give a file or s3://BUCKET/PREFIX", path, strerror(errno));
+	log_info("without s3://BUCKET this is ddb create and ddb load");
+	code = data_open(d, table);
+	data_begin(d);
+	if (code == 0)
+		code = put_table(d, m);
+	if (code == 0)
+		code = data_call(d, "CreateTable");
+	if (code == 0)
+		code = data_create_wait(d, false);
+	if (code == 0)
+		code = data_job_locally(d, data_load_run, table, path);
+	return data_close(d, code);
+}
+
+/* --- the command -------------------------------------------------------------------------------------------------- */
+
+/* code: as data_job_follow has returned it. */
+static int tell(const struct data *d, int code, bool completed)
+{
+	struct bytes description = data_job_description(d, &imports);
+	char *items = data_schema_text(description, imports.items), *failure = data_schema_text(description, "FailureCode");
+	bool none = strcmp(items, "0") == 0;
+
+	if (completed && none) {
+		log_warn("no items were found under this prefix; the table is empty");
+	} else if (completed) {
+		log_info("items imported: %s", items);
+	} else if (strcmp(failure, "ItemValidationError") == 0) {
+		log_err(none ? "the table is empty; drop it before you try again" : "the table has the other items");
+		code = DDB_EXIT_LINES;
+	}
+	free(items);
+	free(failure);
+	return code;
+}
+
+static void check_options(const struct opt_usage *usage, struct import *m)
+{
+	static const char *const compressions[] = { "NONE", "GZIP", "ZSTD" };
+	const char *format = m->format, *compression = m->compression;
+
+	if (format != NULL && (m->format = data_job_format(format)) == NULL)
+		opt_fail(usage, "--format %s: json, ion or csv", format);
+	m->compression = NULL;
+	for (size_t i = 0; compression != NULL && i < sizeof compressions / sizeof *compressions; i++)
+		if (strcasecmp(compression, compressions[i]) == 0)
+			m->compression = compressions[i];
+	if (compression != NULL && m->compression == NULL)
+		opt_fail(usage, "--compression %s: gzip, zstd or none", compression);
+	if (m->delimiter != NULL && strcmp(m->delimiter, "tab") == 0)
+		m->delimiter = "\t";
+	if (m->from.bucket != NULL && m->key == NULL)
+		opt_fail(usage, "--key is missing: an import makes a new table, as with --key id:S");
+}
+
+int data_import_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	struct import m = { .table = NULL };
+	bool list = false, no_wait = false, json = false, completed;
+	const struct opt opts[] = {
+		OPT_STR('k', "key", "NAME:TYPE", "partition key; TYPE is S, N or B, S if it is left out", &m.key),
+		OPT_STR(0, "sort", "NAME:TYPE", "sort key; none by default", &m.sort),
+		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index, as for ddb create", &m.globals),
+		OPT_STR(0, "provisioned", "R:W", "units to provide for; on demand by default", &m.provisioned),
+		OPT_STR('f', "format", "FORMAT", "json, ion or csv (by the end of PREFIX, or json)", &m.format),
+		OPT_STR(0, "compression", "NAME", "gzip, zstd or none (by the end of PREFIX)", &m.compression),
+		OPT_STR(0, "delimiter", "CHAR", "between the cells of CSV, or tab (,)", &m.delimiter),
+		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them", &m.header),
+		OPT_FLAG('l', "list", "show the imports, of one table or of all", &list),
+		OPT_FLAG(0, "no-wait", "print the import's ARN, and do not wait for its end", &no_wait),
+		OPT_FLAG('j', "json", "print the API's description", &json),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb import", "TABLE s3://BUCKET[/PREFIX] | ARN",
+		"make a table from files in a bucket; without s3:// this is ddb load", opts, 0, 2, false };
+	char *operand[2];
+	int i, code;
+
+	if (!data_job_is_meant(argc, argv)) {
+		if (data_job_peek(&usage, argc, argv, operand) && m.key != NULL)
+			return create_and_load(&d, &usage, &m, operand[0], operand[1]);
+		log_info("without s3://BUCKET this is ddb load");
+		return data_load_run(argc, argv);
+	}
+	i = opt_parse(&usage, argc, argv);
+	m.table = argv[i];
+	data_job_operands(&usage, &imports, list, argc - i, argv + i, &m.from);
+	check_options(&usage, &m);
+	code = data_open(&d, NULL);
+	if (code == 0 && list)
+		code = data_job_list(&d, &imports, m.table, json);
+	else if (code == 0)
+		code = m.from.bucket != NULL ? start(&d, &m) : data_job_describe(&d, &imports, argv[i]);
+	if (code == 0 && !list) {
+		code = data_job_follow(&d, &imports, !no_wait, json, &completed);
+		code = tell(&d, code, completed);
+	}
+	data_job_place_fini(&m.from);
+	return data_close(&d, code);
+}

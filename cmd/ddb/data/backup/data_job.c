@@ -1,0 +1,275 @@
+#include "data/backup/data_job.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "cli/grid.h"
+
+#define LOOK_MS 50                               /* the first pause; each next one is longer by half */
+#define LOOK_MS_MAX 2000
+
+bool data_job_is_meant(int argc, char **argv)
+{
+	static const char *const words[] = { "-l", "-lj", "-jl", "--list", "-h", "--help", "--version" };
+
+	for (int i = 1; i < argc; i++) {
+		if (strncasecmp(argv[i], "s3:", 3) == 0 || strncmp(argv[i], "arn:", 4) == 0)
+			return true;
+		for (size_t k = 0; k < sizeof words / sizeof *words; k++)
+			if (strcmp(argv[i], words[k]) == 0)
+				return true;
+	}
+	return argc == 1;
+}
+
+bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *operand[2])
+{
+	char **copy = mem_copy(argv, ((size_t)argc + 1) * sizeof *argv);
+	struct buf say = { 0 };
+	int i = opt_read(usage, argc, copy, &say);
+	bool is = i > 0 && argc - i == 2;
+
+	if (is)
+		memcpy(operand, copy + i, 2 * sizeof *operand);
+	buf_fini(&say);
+	free(copy);
+	return is;
+}
+
+int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path)
+{
+	char timeout[32];
+	const char *words[][2] = {
+		{ "--home", d->where.home }, { "--endpoint", d->where.endpoint }, { "--region", d->where.region }, { "--profile", d->where.profile },
+		{ "--timeout", timeout }, { "--", table },
+	};
+	const char *argv[2 * sizeof words / sizeof *words + 3] = { "ddb" };
+	int argc = 1;
+
+	snprintf(timeout, sizeof timeout, "%" PRIu64 "ms", d->where.timeout_ms);
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+		if (words[i][1] != NULL)
+			argv[argc++] = words[i][0], argv[argc++] = words[i][1];
+	argv[argc++] = path;
+	return run(argc, (char **)argv);
+}
+
+const char *data_job_format(const char *text)
+{
+	if (strcasecmp(text, "json") == 0 || strcasecmp(text, "DYNAMODB_JSON") == 0)
+		return "DYNAMODB_JSON";
+	return strcasecmp(text, "ion") == 0 ? "ION" : strcasecmp(text, "csv") == 0 ? "CSV" : NULL;
+}
+
+static bool is_arn(const struct data_job_kind *k, const char *text)
+{
+	const char *table = strchr(text, '/'), *rest = table != NULL ? strchr(table + 1, '/') : NULL;
+
+	return strncmp(text, "arn:", 4) == 0 && rest != NULL && strncmp(rest + 1, k->name, strlen(k->name)) == 0;
+}
+
+static bool read_place(struct data_job_place *p, const char *url)
+{
+	size_t n;
+
+	if (strncmp(url, DATA_JOB_S3, strlen(DATA_JOB_S3)) != 0 || !bytes_utf8(bytes_str(url)))
+		return false;
+	url += strlen(DATA_JOB_S3);
+	n = strcspn(url, "/");
+	if (n == 0)
+		return false;
+	p->bucket = mem_copy(url, n);
+	p->prefix = mem_str(url + n + (url[n] == '/'));
+	return true;
+}
+
+void data_job_operands(const struct opt_usage *usage, const struct data_job_kind *k, bool list, int n, char **operand,
+                       struct data_job_place *place)
+{
+	*place = (struct data_job_place){ .bucket = NULL };
+	if (list && n > 1)
+		opt_fail(usage, "--list takes a table or nothing");
+	if (list || (n == 1 && is_arn(k, operand[0])))
+		return;
+	if (n < 2 || strncmp(operand[0], DATA_JOB_S3, strlen(DATA_JOB_S3)) == 0)
+		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of an %s; --list shows them", k->name);
+	if (!read_place(place, operand[1]))
+		opt_fail(usage, "\"%s\" is not s3://BUCKET or s3://BUCKET/PREFIX", operand[1]);
+}
+
+void data_job_place_fini(struct data_job_place *p)
+{
+	free(p->bucket);
+	free(p->prefix);
+}
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+void data_job_put(struct data *d, const char *name, const char *text)
+{
+	if (text != NULL && text[0] != '\0')
+		json_write_name(&d->w, name), json_write_str(&d->w, text);
+}
+
+void data_job_begin(struct data *d)
+{
+	char *token = mem_fmt("ddb-%" PRIu64 "-%d", clock_wall_us(), (int)getpid());
+
+	data_begin(d);
+	data_job_put(d, "ClientToken", token);
+	free(token);
+}
+
+int data_job_describe(struct data *d, const struct data_job_kind *k, const char *arn)
+{
+	data_begin(d);
+	data_job_put(d, k->arn, arn);
+	return data_call(d, k->describe);
+}
+
+struct bytes data_job_description(const struct data *d, const struct data_job_kind *k)
+{
+	struct bytes description;
+
+	return data_member(buf_view(&d->answer.body), k->description, &description) ? description : BYTES_LIT("{}");
+}
+
+/* --- waiting ------------------------------------------------------------------------------------------------------ */
+
+static bool has_status(const struct data *d, const struct data_job_kind *k, const char *status)
+{
+	char *text = data_schema_text(data_job_description(d, k), k->status);
+	bool has = strcmp(text, status) == 0;
+
+	free(text);
+	return has;
+}
+
+static int wait_for(struct data *d, const struct data_job_kind *k, const char *arn)
+{
+	uint64_t start_ms = clock_ms(), ms = LOOK_MS;
+	int code = 0;
+
+	while (code == 0 && (has_status(d, k, "IN_PROGRESS") || has_status(d, k, "CANCELLING"))) {
+		char *items = data_schema_text(data_job_description(d, k), k->items);
+
+		log_progress("%s in progress: %" PRIu64 " s%s%s%s", k->name, (clock_ms() - start_ms) / 1000, items[0] != '\0' ? ", " : "", items,
+		             items[0] != '\0' ? " items" : "");
+		free(items);
+		ms = data_pause(ms, LOOK_MS_MAX);
+		code = data_job_describe(d, k, arn);
+	}
+	log_progress("%s", "");
+	if (code != 0)
+		log_err("the %s may still be in progress; `ddb %s %s` waits for it again", k->name, k->name, arn);
+	return code;
+}
+
+static int failed(const struct data_job_kind *k, struct bytes description)
+{
+	char *code = data_schema_text(description, "FailureCode"), *message = data_schema_text(description, "FailureMessage");
+	char *status = data_schema_text(description, k->status);
+
+	if (code[0] != '\0')
+		log_err("the %s has failed: %s: %s", k->name, code, message);
+	else
+		log_err("the %s has not completed; its status is \"%s\"", k->name, status);
+	free(code);
+	free(message);
+	free(status);
+	return DDB_EXIT_NEGATIVE;
+}
+
+int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, bool *completed)
+{
+	char *arn = data_schema_text(data_job_description(d, k), k->arn);
+	int code = wait ? wait_for(d, k, arn) : 0;
+	bool goes_on = code == 0 && has_status(d, k, "IN_PROGRESS");
+
+	*completed = code == 0 && has_status(d, k, "COMPLETED");
+	if (code == 0 && (json || goes_on)) {
+		out_text(&d->out, json ? data_job_description(d, k) : bytes_str(arn));
+		buf_str(&d->out, "\n");
+	}
+	if (code == 0 && !goes_on && !*completed)
+		code = failed(k, data_job_description(d, k));
+	free(arn);
+	return code;
+}
+
+/* --- lists -------------------------------------------------------------------------------------------------------- */
+
+struct listing {
+	const struct data_job_kind *kind;
+	const char *table;
+	struct libscols_table *grid;             /* NULL: JSON */
+	char *token;                             /* of the next page; NULL: there is none */
+};
+
+/* The summary of an export names neither table nor time.  The table is a part of the ARN. */
+static void add_summary(struct data *d, const struct listing *l, struct bytes summary)
+{
+	char *arn = data_schema_text(summary, l->kind->arn);
+	const char *name = strchr(arn, '/') != NULL ? strchr(arn, '/') + 1 : "";
+	struct bytes table = { (const uint8_t *)name, strcspn(name, "/") };
+	bool wanted = l->table == NULL || bytes_is(table, l->table);
+
+	if (wanted && l->grid != NULL) {
+		struct libscols_line *line = scols_table_new_line(l->grid, NULL);
+
+		scols_line_refer_data(line, 0, mem_copy(table.p, table.n));
+		scols_line_refer_data(line, 1, data_schema_text(summary, l->kind->status));
+		scols_line_set_data(line, 2, arn);
+	} else if (wanted) {
+		out_text(&d->out, summary);
+		buf_str(&d->out, "\n");
+	}
+	free(arn);
+}
+
+static int list_page(struct data *d, struct listing *l)
+{
+	struct bytes raw, summary;
+	struct json_read r;
+	int code;
+
+	data_begin(d);
+	data_job_put(d, "NextToken", l->token);
+	free(l->token);
+	l->token = NULL;
+	code = data_call(d, l->kind->list);
+	if (code != 0 || !data_member(buf_view(&d->answer.body), l->kind->summaries, &raw))
+		return code;
+	json_read_init(&r, raw, DATA_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
+		add_summary(d, l, summary);
+	json_read_fini(&r);
+	if (data_member(buf_view(&d->answer.body), "NextToken", &raw))
+		l->token = data_text(raw);
+	return 0;
+}
+
+int data_job_list(struct data *d, const struct data_job_kind *k, const char *table, bool json)
+{
+	static const char *const titles[] = { "TABLE", "STATUS", "ARN" };
+	struct listing l = { k, table, json ? NULL : grid_new(), NULL };
+	int code;
+
+	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
+		scols_table_new_column(l.grid, titles[i], 0, 0);
+	do {
+		code = list_page(d, &l);
+	} while (l.token != NULL);
+	if (!json)
+		grid_put(l.grid, &d->out);
+	return code;
+}

@@ -1,0 +1,179 @@
+/* ddb restore: makes a table as another one was, from a backup or as of some time. */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/when.h"
+#include "cmd.h"
+#include "data/backup/data_backup.h"
+
+#define STALLED_MS 30000                         /* a restore that adds no items for so long is worth a word */
+
+static int from_backup(struct data *d, const char *arn, const char *as)
+{
+	d->table = NULL;
+	data_begin(d);
+	json_write_name(&d->w, "BackupArn");
+	json_write_str(&d->w, arn);
+	json_write_name(&d->w, "TargetTableName");
+	json_write_str(&d->w, as);
+	return data_call(d, "RestoreTableFromBackup");
+}
+
+/* Returns the status of HTTP. */
+static int to_time(struct data *d, const char *source, const char *as, uint64_t us)
+{
+	d->table = NULL;
+	data_begin(d);
+	json_write_name(&d->w, "SourceTableName");
+	json_write_str(&d->w, source);
+	json_write_name(&d->w, "TargetTableName");
+	json_write_str(&d->w, as);
+	if (us == 0) {
+		json_write_name(&d->w, "UseLatestRestorableTime");
+		json_write_bool(&d->w, true);
+	} else {
+		json_write_name(&d->w, "RestoreDateTime");
+		json_write_double(&d->w, (double)us / 1e6, 3);
+	}
+	return data_try(d, "RestoreTableToPointInTime");
+}
+
+/* why, code: the reason to look for a backup, and the exit code if there is none. */
+static int from_newest(struct data *d, const char *source, const char *as, const char *why, int code)
+{
+	char *arn;
+	int listed;
+
+	d->table = source;
+	listed = data_backup_newest(d, &arn);
+	if (listed == 0 && arn == NULL)
+		log_err("table %s cannot be restored: %sit has no backup that is AVAILABLE", source, why);
+	if (listed != 0 || arn != NULL)
+		code = listed != 0 ? listed : from_backup(d, arn, as);
+	free(arn);
+	return code;
+}
+
+/* To a time; without one, and without recovery, from the newest backup. */
+static int from_table(struct data *d, const char *source, const char *as, uint64_t us)
+{
+	int code;
+
+	if (to_time(d, source, as, us) == 200)
+		return 0;
+	if (us == 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
+		return from_newest(d, source, as, "its recovery is off, and ", client_exit(&d->answer));
+	if (us == 0 && strcmp(d->answer.type, "TableNotFoundException") == 0)
+		return from_newest(d, source, as, "there is no such table, and ", client_exit(&d->answer));
+	code = data_fail(d);
+	if (strcmp(d->answer.type, "InvalidRestoreTimeException") == 0 || strcmp(d->answer.type, "TableNotFoundException") == 0)
+		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` also has dropped tables", source);
+	return code;
+}
+
+/* What the answer to a restore says of its source: "from the backup ARN, as of TIME". */
+static void put_source(struct buf *out, struct bytes answer, const char *source)
+{
+	struct bytes table = BYTES_NONE, summary = BYTES_NONE, raw;
+	char *backup;
+
+	data_member(answer, "TableDescription", &table);
+	data_member(table, "RestoreSummary", &summary);
+	backup = data_member(summary, "SourceBackupArn", &raw) ? data_text(raw) : NULL;
+	buf_fmt(out, "from %s %s", backup != NULL || data_backup_is_arn(source) ? "the backup" : "table", backup != NULL ? backup : source);
+	if (data_member(summary, "RestoreDateTime", &raw)) {
+		buf_str(out, ", as of ");
+		data_backup_put_time(out, raw);
+	}
+	free(backup);
+}
+
+/* A table that cannot be filled is deleted; ddb's own message says why. */
+static int failed(const struct data *d)
+{
+	if (strcmp(d->answer.type, "ResourceNotFoundException") != 0)
+		return data_fail(d);
+	if (strstr(d->answer.message, "The restore of table ") == d->answer.message)
+		log_err("%s", d->answer.message);
+	else
+		log_err("table %s was dropped before it was full, or its restore has failed: ddb events says which", d->table);
+	return DDB_EXIT_NEGATIVE;
+}
+
+/* However long it takes: the table goes on being filled, whoever waits. */
+static int wait_until_filled(struct data *d)
+{
+	uint64_t stalled_at = clock_ms() + STALLED_MS, before = BYTES_FNV;
+
+	for (uint64_t ms = 50;; ms = ms < 1000 ? 2 * ms : ms) {
+		struct bytes table = BYTES_NONE, items = BYTES_NONE;
+		bool active;
+
+		data_begin(d);
+		if (data_try(d, "DescribeTable") != 200) {
+			log_progress("%s", "");
+			return failed(d);
+		}
+		active = data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table) &&
+			 data_schema_is(&d->schema, "ACTIVE");
+		data_member(table, "ItemCount", &items);
+		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, (int)items.n, (const char *)items.p);
+		if (active)
+			return 0;
+		if (bytes_fnv(BYTES_FNV, items) != before) {
+			before = bytes_fnv(BYTES_FNV, items);
+			stalled_at = clock_ms() + STALLED_MS;
+		} else if (clock_ms() >= stalled_at) {
+			log_warn("table %s has got no items for %d s, and the restore goes on.  It may wait for other restores; ddb status shows if "
+			         "something is wrong; ddb drop %s ends it",
+			         d->table, STALLED_MS / 1000, d->table);
+			stalled_at = UINT64_MAX;
+		}
+		nanosleep(&(struct timespec){ (time_t)(ms / 1000), (long)(ms % 1000) * 1000000 }, NULL);
+	}
+}
+
+int data_restore_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	const char *as = NULL, *when = NULL;
+	uint64_t us = 0;
+	bool no_wait = false, backup = false, arn;
+	struct buf source = { 0 };
+	const struct opt opts[] = {
+		OPT_STR(0, "as", "NAME", "the new table", &as),
+		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)", &when),
+		OPT_FLAG('b', "backup", "from the table's newest backup, although its recovery is on", &backup),
+		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &no_wait),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb restore", "TABLE | ARN", "make a table as another one was, or as a backup has it", opts, 1, 1, false };
+	int i = opt_parse(&usage, argc, argv), code;
+
+	arn = data_backup_is_arn(argv[i]);
+	if (as == NULL)
+		opt_fail(&usage, "--as is missing: the new table needs a name");
+	if ((arn || backup) && when != NULL)
+		opt_fail(&usage, "a backup has only one time; --to-time goes with a table");
+	if (when != NULL && !when_parse(when, clock_wall_us(), &us))
+		opt_fail(&usage, "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
+	if (when != NULL && us == 0)
+		us = 1;                                  /* 0 would be the latest */
+	code = data_open(&d, NULL);
+	if (code == 0)
+		code = arn ? from_backup(&d, argv[i], as) : backup ? from_newest(&d, argv[i], as, "", DDB_EXIT_NEGATIVE) : from_table(&d, argv[i], as, us);
+	if (code == 0)
+		put_source(&source, buf_view(&d.answer.body), argv[i]);
+	d.table = as;
+	if (code == 0 && !no_wait)
+		code = wait_until_filled(&d);
+	if (code == 0)
+		log_info("table %s is %s %.*s", as, no_wait ? "being restored" : "restored", (int)source.n, (const char *)source.p);
+	buf_fini(&source);
+	return data_close(&d, code);
+}

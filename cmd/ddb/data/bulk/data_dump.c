@@ -1,0 +1,189 @@
+/* data_dump: ddb dump, of one table or of all. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cmd.h"
+#include "data/core/data_dir.h"
+#include "data/core/data_guard.h"
+#include "data/core/data_page.h"
+#include "data/core/data_pool.h"
+#include "data/core/data_settings.h"
+#include "data/table/data_create.h"
+#include "data/table/data_tables.h"
+
+struct dump {
+	struct data d;
+	bool no_schema, eventual, gzip;
+	uint64_t segments;
+	const char *table;                               /* NULL: all */
+	struct data_file file;
+	struct data_dir dir;
+	uint64_t items;
+};
+
+/* The table of o->d to o->file; what stands before the progress may be NULL. */
+static int dump_table(struct dump *o, const char *what)
+{
+	struct data *d = &o->d;
+	struct buf fixed = { 0 };
+	struct data_page_job job = {
+		.op = "Scan",
+		.segments = (unsigned)o->segments,
+		.to = &o->file,
+		.progress = true,
+		.what = what,
+		.total = &o->items,
+	};
+	int code = o->no_schema ? data_describe(d) : data_settings_describe(d);
+
+	if (code == 0)
+		code = data_file_open(&o->file);
+	if (code == 0) {
+		job.progress = !isatty(o->file.fd);
+		buf_fmt(&fixed, "\"ConsistentRead\":%s", o->eventual ? "false" : "true");
+		job.fixed = buf_view(&fixed);
+		if (!o->no_schema)
+			data_schema_line(&d->schema, d->typed, &d->out);
+		code = data_file_write(&o->file, &d->out);
+	}
+	if (code == 0)
+		code = data_page_run(d, &job);
+	buf_fini(&fixed);
+	return data_file_close(&o->file, code);
+}
+
+/* --- one table */
+
+static int work_one(void *arg)
+{
+	struct dump *o = arg;
+	int code = data_open(&o->d, o->table);
+
+	if (code == 0)
+		code = dump_table(o, NULL);
+	if (code == 0 && o->file.path != NULL && isatty(STDERR_FILENO))
+		log_info("%s: %" PRIu64 " items written to %s", o->table, o->items, o->file.name);
+	return data_close(&o->d, code);
+}
+
+static void clean_one(void *arg)
+{
+	data_file_clean(&((struct dump *)arg)->file);
+}
+
+static int dump_one(struct dump *o, const char *path)
+{
+	int code = data_file_name(&o->file, path, o->gzip);
+
+	if (code == 0)
+		code = o->file.beside != NULL ? data_guard(work_one, clean_one, o) : work_one(o);
+	data_file_fini(&o->file);
+	return code;
+}
+
+/* --- all */
+
+/* Does the answer in d say that the table does not exist? */
+static bool is_gone(const struct data *d, int code)
+{
+	return code == DDB_EXIT_NEGATIVE && strcmp(d->answer.type, "ResourceNotFoundException") == 0;
+}
+
+/* Dump table i, from 0, of n tables. */
+static int dump_next(struct dump *o, const char *table, size_t i, size_t n)
+{
+	char *path = data_dir_file(&o->dir, table, i, o->gzip), *what = mem_fmt("%s, %zu of %zu", table, i + 1, n);
+	struct data *d = &o->d;
+	int code;
+
+	d->table = table;
+	data_schema_fini(&d->schema);
+	data_begin(d);
+	code = data_call(d, "DescribeTable");
+	if (code == 0)
+		code = data_create_ready(d);
+	if (code == 0)
+		code = data_file_name(&o->file, path, o->gzip);
+	if (code == 0)
+		code = dump_table(o, what);
+	data_file_fini(&o->file);
+	free(what);
+	free(path);
+	return code;
+}
+
+static int work_all(void *arg)
+{
+	struct dump *o = arg;
+	struct data_tables_names names = { NULL, 0 };
+	size_t done = 0;
+	int code = data_open(&o->d, NULL);
+
+	if (code == 0)
+		code = data_tables_list(&o->d, &names);
+	for (size_t i = 0; code == 0 && i < names.n; i++) {
+		code = dump_next(o, names.v[i], i, names.n);
+		if (is_gone(&o->d, code)) {
+			log_warn("%s: dropped meanwhile, and not in the dump", names.v[i]);
+			code = 0;
+		} else {
+			done++;
+		}
+	}
+	if (code == 0 && isatty(STDERR_FILENO))
+		log_info("%zu tables with %" PRIu64 " items written to %s", done, o->items, o->dir.path);
+	data_tables_list_fini(&names);
+	return data_close(&o->d, code);
+}
+
+static void clean_all(void *arg)
+{
+	data_dir_clean(&((struct dump *)arg)->dir);
+}
+
+static int dump_all(struct dump *o, const char *path)
+{
+	int code = data_dir_make(&o->dir, path);
+
+	if (code != 0)
+		return code;
+	code = data_guard(work_all, clean_all, o);
+	if (code != 0)
+		clean_all(o);
+	return code == 0 ? data_dir_finish(&o->dir) : code;
+}
+
+int data_dump_run(int argc, char **argv)
+{
+	struct dump o = { .d = DATA_INIT, .segments = 1 };
+	bool plain = false, all = false;
+	const struct opt opts[] = {
+		OPT_FLAG('a', "all", "write all tables, a file each, into a new directory", &all),
+		OPT_FLAG('z', "gzip", "compress, as a name that ends in .gz does", &o.gzip),
+		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &plain),
+		OPT_FLAG(0, "typed", "items with their types (the default)", &o.d.typed),
+		OPT_FLAG(0, "no-schema", "items only", &o.no_schema),
+		OPT_U64(0, "segments", "N", "read so many parts of the table at once (1)", &o.segments, 1, DATA_POOL_MAX),
+		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &o.eventual),
+		DATA_OPTS(o.d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb dump", "TABLE [FILE | -] | --all DIRECTORY",
+		"write a table, its definition first, or all, for ddb load", opts, 1, 2, false };
+	int i = opt_parse(&usage, argc, argv);
+
+	if (plain && o.d.typed)
+		opt_fail(&usage, "--plain or --typed, not both");
+	if (all && (argc - i > 1 || o.no_schema))
+		opt_fail(&usage, o.no_schema ? "--all wants the definitions: no --no-schema" : "--all wants a directory and nothing else");
+	o.d.typed = !plain;
+	if (all)
+		return dump_all(&o, argv[i]);
+	o.table = argv[i];
+	return dump_one(&o, argc - i > 1 ? argv[i + 1] : NULL);
+}

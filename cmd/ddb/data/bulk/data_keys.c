@@ -1,0 +1,26 @@
+#include "data/bulk/data_keys.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+#define HASHES ((size_t)1 << 20)                         /* 4 MB, of which a short input touches little */
+
+void data_keys_fini(struct data_keys *k)
+{
+	free(k->hashes);
+	k->hashes = NULL;
+}
+
+bool data_keys_add(struct data_keys *k, uint64_t hash)
+{
+	uint32_t *place, high = (uint32_t)(hash >> 32);
+	bool there;
+
+	if (k->hashes == NULL)
+		k->hashes = mem_new(HASHES * sizeof *k->hashes);
+	place = &k->hashes[hash % HASHES];
+	there = *place == high;
+	*place = high;
+	return there;
+}

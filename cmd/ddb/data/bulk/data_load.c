@@ -1,0 +1,733 @@
+/* data_load: ddb load. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/stop.h"
+#include "cmd.h"
+#include "data/bulk/data_batch.h"
+#include "data/bulk/data_change.h"
+#include "data/bulk/data_keys.h"
+#include "data/bulk/data_manifest.h"
+#include "data/core/data.h"
+#include "data/core/data_dir.h"
+#include "data/core/data_input.h"
+#include "data/core/data_pool.h"
+#include "data/core/data_progress.h"
+#include "data/core/data_source.h"
+#include "data/key.h"
+#include "data/table/data_create.h"
+#include "json/djson.h"
+
+#define SAID_MAX 20                                      /* how many refused lines are reported one by one */
+#define LULL_MS 100                                      /* without input, after which a part of a batch is sent */
+#define STOP_MS_MAX 2000                                 /* how long to wait for answers after a signal */
+#define CHANGES_MS_MAX 5000                              /* how long changes are taken after a signal, until their input ends */
+#define CHANGES_LOOK_MS 500                              /* how often one looks for a signal meanwhile */
+
+/* A batch and who sends it. */
+struct lane {
+	struct data_batch batch;
+	bool active, sent;
+	uint64_t ready_ms;                               /* if active and not sent: when to send */
+	uint64_t begun_ms;                               /* when its batch was to be sent first */
+};
+
+struct load {
+	struct data d;
+	struct data_input in;
+	struct data_input_opts form;
+	struct data_source_opts source;
+	const struct data_source_table *table;           /* that the input has the items of; NULL: the input stands alone */
+	bool in_memory;                                  /* the input is that table's text of items */
+	bool several;                                    /* the command has other files than this input */
+	bool made;                                       /* the table was missing */
+	bool continued;                                  /* another file of that table follows */
+	struct stop stop;
+	struct data_pool *pool;
+	struct lane lanes[DATA_POOL_MAX];
+	struct data_batch next;                          /* being filled */
+	uint64_t parallel, rate, from;
+	uint64_t patience_ms;                            /* without one item written */
+	const char *rejects;
+	int rejects_fd;
+	bool rejects_begun;                              /* they have the header */
+	struct bytes schema;                             /* the one that the input begins with; owned */
+	char *named;                                     /* the table that it names, if the user names none; owned */
+	struct buf line, json, key;
+	struct key_hasher *hasher;
+	uint64_t start_ms, progress_ms;                  /* when reading began; when an item was written last */
+	uint64_t begun, written, refused;
+	struct data_keys keys;
+	uint64_t replaced;                               /* items whose key an earlier one of the input has */
+	struct data_progress progress;
+	bool changes;                                    /* the lines are changes, as ddb tail prints them */
+	uint64_t stop_ms;                                /* when the signal came */
+	bool end;
+};
+
+/* --- lines that are refused */
+
+static int keep(struct load *l, struct bytes text)
+{
+	if (l->rejects == NULL || text.n == 0)
+		return 0;
+	buf_clear(&l->line);
+	if (!l->rejects_begun)
+		buf_bytes(&l->line, l->in.header);
+	l->rejects_begun = true;
+	buf_bytes(&l->line, text);
+	buf_str(&l->line, "\n");
+	return data_write(l->rejects_fd, l->rejects, &l->line);
+}
+
+static int refuse(struct load *l, uint64_t number, struct bytes text, const char *why)
+{
+	l->refused++;
+	if (l->refused <= SAID_MAX)
+		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
+	if (l->refused == SAID_MAX)
+		log_err("further lines that are refused are counted only");
+	return keep(l, text);
+}
+
+static int open_rejects(struct load *l)
+{
+	l->rejects_fd = -1;
+	if (l->rejects == NULL)
+		return 0;
+	l->rejects_fd = strcmp(l->rejects, "-") == 0 ? STDOUT_FILENO :
+	                open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	if (l->rejects_fd >= 0)
+		return 0;
+	log_err("%s: %m", l->rejects);
+	return DDB_EXIT_IO;
+}
+
+/* --- sending */
+
+static uint64_t dice(uint64_t most)
+{
+	uint64_t v = 0;
+
+	if (getrandom(&v, sizeof v, 0) != (ssize_t)sizeof v)
+		v = clock_us();
+	return v % (most + 1);
+}
+
+/* The time from which --rate allows that so many items have been sent. */
+static uint64_t due_ms(const struct load *l, uint64_t items)
+{
+	return l->rate == 0 ? 0 : l->start_ms + items * 1000 / l->rate;
+}
+
+static int send_lane(struct load *l, unsigned i)
+{
+	struct lane *lane = &l->lanes[i];
+
+	data_begin(&l->d);
+	data_batch_write(&lane->batch, &l->d.w, l->d.table);
+	json_write_object_end(&l->d.w);
+	lane->sent = true;
+	return data_pool_submit(l->pool, i, "BatchWriteItem", buf_view(&l->d.body)) == 0 ? 0 : DDB_EXIT_UNAVAILABLE;
+}
+
+/* Has nobody written anything for long, although this lane had something all the time? */
+static bool is_stuck(const struct load *l, const struct lane *lane, uint64_t now)
+{
+	uint64_t since = l->progress_ms > lane->begun_ms ? l->progress_ms : lane->begun_ms;
+
+	return now > since + l->patience_ms;
+}
+
+/* What a batch with something wrong in it is refused with, as opposed to a table or a key that is. */
+static bool is_of_items(const struct client_answer *a)
+{
+	return strcmp(a->type, "ValidationException") == 0 || strcmp(a->type, "SerializationException") == 0 ||
+	       strcmp(a->type, "ItemCollectionSizeLimitExceededException") == 0 || a->status == 413;
+}
+
+/* What is not known to be written when all is given up, for whoever wants to try again. */
+static void keep_rest(struct load *l, const struct data_batch *b)
+{
+	for (size_t i = b->at; i < b->n; i++)
+		keep(l, data_batch_text(b, &b->lines[i]));
+}
+
+static int take_answer(struct load *l, unsigned i)
+{
+	struct lane *lane = &l->lanes[i];
+	struct client_answer *a = &l->d.answer;
+	const struct data_batch_line *bad = NULL;
+	enum data_batch_result r;
+	uint64_t now = clock_ms();
+	size_t written = 0;
+	int code = 0;
+
+	lane->sent = false;
+	if (a->status == 200) {
+		r = data_batch_answered(&lane->batch, buf_view(&a->body), &written);
+	} else if (client_throttled(a)) {
+		r = data_batch_throttled(&lane->batch);
+	} else if (is_of_items(a)) {
+		r = data_batch_refused(&lane->batch, &bad);
+		if (bad != NULL)
+			code = refuse(l, bad->number, data_batch_text(&lane->batch, bad), a->message);
+	} else {
+		return data_fail(&l->d);
+	}
+	if (r == DATA_BATCH_NONSENSE) {
+		log_err("BatchWriteItem: an answer that makes no sense");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	l->written += written;
+	if (written > 0 || bad != NULL)
+		l->progress_ms = now;
+	if (r == DATA_BATCH_PAUSE && is_stuck(l, lane, now)) {
+		log_err("nothing written for %g s", (double)l->patience_ms / 1000);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	lane->active = r != DATA_BATCH_DONE;
+	lane->ready_ms = now + (r == DATA_BATCH_PAUSE ? dice(data_batch_pause_ms(&lane->batch)) : 0);
+	return code;
+}
+
+/*
+ * Is it time to stop?  The signal that ends this command also ends the `ddb tail` in front of it.  What that has printed must be written, for it
+ * will not print it again.  So changes are taken until their input ends.
+ */
+static bool stops(struct load *l)
+{
+	if (!stop_asked(&l->stop))
+		return false;
+	if (l->stop_ms == 0)
+		l->stop_ms = clock_ms();
+	return !l->changes || clock_ms() > l->stop_ms + CHANGES_MS_MAX;
+}
+
+/* Send what is due, then wait for one answer or until more is due. */
+static int step(struct load *l)
+{
+	uint64_t now = clock_ms(), wake = now + 1000;
+	int i, code = stops(l) ? DDB_EXIT_INCOMPLETE : 0;
+
+	for (unsigned k = 0; code == 0 && k < l->parallel; k++) {
+		struct lane *lane = &l->lanes[k];
+
+		if (!lane->active || lane->sent)
+			continue;
+		if (lane->ready_ms <= now)
+			code = send_lane(l, k);
+		else if (lane->ready_ms < wake)
+			wake = lane->ready_ms;
+	}
+	if (code != 0)
+		return code;
+	data_progress_show(&l->progress, l->written);
+	i = data_pool_wait(l->pool, wake - now, &l->d.answer);
+	if (i >= 0)
+		return take_answer(l, (unsigned)i);
+	if (i == -2)
+		return DDB_EXIT_UNAVAILABLE;
+	return 0;
+}
+
+/* Hand the next batch to an idle lane; waits for one. */
+static int dispatch(struct load *l)
+{
+	int code;
+
+	if (l->next.n == 0)
+		return 0;
+	for (;;) {
+		for (unsigned k = 0; k < l->parallel; k++) {
+			struct lane *lane = &l->lanes[k];
+			struct data_batch empty = lane->batch;
+
+			if (lane->active)
+				continue;
+			lane->batch = l->next;
+			l->next = empty;
+			data_batch_clear(&l->next);
+			lane->active = true;
+			lane->sent = false;
+			lane->ready_ms = due_ms(l, l->begun);
+			lane->begun_ms = lane->ready_ms > clock_ms() ? lane->ready_ms : clock_ms();
+			l->begun += lane->batch.n;
+			return lane->ready_ms <= clock_ms() ? send_lane(l, k) : 0;
+		}
+		code = step(l);
+		if (code != 0)
+			return code;
+	}
+}
+
+/* --- reading */
+
+static bool is_on_its_way(const struct load *l, uint64_t hash)
+{
+	for (unsigned k = 0; k < l->parallel; k++)
+		if (l->lanes[k].active && data_batch_has(&l->lanes[k].batch, hash))
+			return true;
+	return false;
+}
+
+static const char *key_problem(enum key_result r)
+{
+	switch (r) {
+	case KEY_MISSING:
+		return "no key attribute";
+	case KEY_WRONG_TYPE:
+		return "a key attribute of another type: its";
+	case KEY_EMPTY:
+		return "an empty key attribute:";
+	default:
+		return "a key attribute that is too large:";
+	}
+}
+
+/* gone: the item, of which the key is known, is to be deleted. */
+static int add_item(struct load *l, struct bytes text, bool gone)
+{
+	bool (*add)(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes json) =
+		gone ? data_batch_delete : data_batch_add;
+	struct json_write w = { .b = &l->json };
+	struct bytes item = item_build_view(&l->d.build);
+	const struct key_schema *schema = &l->d.schema.key;
+	size_t part = 0;
+	uint64_t hash, width = l->rate > 0 && l->rate < DATA_BATCH_LINES_MAX ? l->rate : DATA_BATCH_LINES_MAX;
+	enum key_result r;
+	int code = 0;
+
+	buf_clear(&l->key);
+	r = key_of_item(&l->key, l->hasher, schema, item, &part);
+	if (r != KEY_OK) {
+		char why[DATA_INPUT_MESSAGE_MAX];
+
+		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), (int)schema->part[part].name.n,
+		         (const char *)schema->part[part].name.p, item_type_name(schema->part[part].tag));
+		return refuse(l, l->in.line, text, why);
+	}
+	hash = bytes_fnv(BYTES_FNV, buf_view(&l->key));
+	if (!l->changes)
+		l->replaced += data_keys_add(&l->keys, hash);
+	/* If several lines have the same key, the last one must win. */
+	if (data_batch_has(&l->next, hash))
+		code = dispatch(l);
+	while (code == 0 && is_on_its_way(l, hash))
+		code = step(l);
+	buf_clear(&l->json);
+	djson_write_item(&w, item);
+	if (code == 0 && !add(&l->next, l->in.line, hash, text, buf_view(&l->json))) {
+		code = dispatch(l);
+		if (code == 0)
+			add(&l->next, l->in.line, hash, text, buf_view(&l->json));
+	}
+	if (code == 0 && l->next.n >= width)
+		code = dispatch(l);
+	return code;
+}
+
+static int add_change(struct load *l, struct bytes text)
+{
+	char why[DATA_CHANGE_MESSAGE_MAX];
+	bool gone;
+
+	return data_change_read(text, &l->d.build, &gone, why) ? add_item(l, text, gone) : refuse(l, l->in.line, text, why);
+}
+
+/* The next item or change, or what stands in place of one. */
+static int take(struct load *l)
+{
+	enum data_input_result r = l->changes ? data_input_object(&l->in) : data_input_next(&l->in, &l->d.build);
+
+	switch (r) {
+	case DATA_INPUT_END:
+		l->end = true;
+		return 0;
+	case DATA_INPUT_STOPPED:
+		return DDB_EXIT_INCOMPLETE;
+	case DATA_INPUT_FAILED:
+		return DDB_EXIT_IO;
+	default:
+		break;
+	}
+	if (l->in.line < l->from)
+		return 0;
+	if (r != DATA_INPUT_ITEM)
+		return refuse(l, l->in.where, l->in.text, l->in.message);
+	return l->changes ? add_change(l, l->in.text) : add_item(l, l->in.text, false);
+}
+
+/* Send all that was read, and see it written. */
+static int drain(struct load *l)
+{
+	int code = dispatch(l);
+	bool busy = true;
+
+	while (code == 0 && busy) {
+		busy = false;
+		for (unsigned k = 0; k < l->parallel; k++)
+			busy |= l->lanes[k].active;
+		if (busy)
+			code = step(l);
+	}
+	return code;
+}
+
+static int load_all(struct load *l)
+{
+	int code = 0, patience = LULL_MS;
+
+	while (code == 0 && !l->end) {
+		/* If input comes slowly, send a batch that is not full. */
+		if (!l->in_memory && !data_input_ready(&l->in, patience)) {
+			code = drain(l);
+			patience = l->changes ? CHANGES_LOOK_MS : -1;
+			if (code == 0 && l->changes && stops(l))
+				code = DDB_EXIT_INCOMPLETE;
+			continue;
+		}
+		patience = LULL_MS;
+		code = take(l);
+	}
+	return code == 0 ? drain(l) : code;
+}
+
+/* Make the table from the schema that the input begins with. */
+static int create(struct load *l)
+{
+	struct data_source s;
+	int code;
+
+	data_source_init(&s, &l->source, &l->form, &l->d);
+	code = data_source_text(&s, l->in.name, l->schema);
+	if (code == 0)
+		code = data_source_choose(&s, l->d.table);
+	if (code == 0)
+		code = data_create_from(&l->d, s.v[0].schema);
+	data_source_fini(&s);
+	return code;
+}
+
+/* A schema may come first, and says then what the items are.  It makes the table if there is none. */
+static int begin(struct load *l)
+{
+	bool typed = false, schema;
+	int code;
+
+	if (l->changes)                                  /* the first one may come much later */
+		return data_describe(&l->d);
+	schema = data_input_schema(&l->in, &l->schema, &typed);
+	if (l->d.table == NULL)
+		l->d.table = l->named = data_schema_text(l->schema, "TableName");
+	data_begin(&l->d);
+	if (data_try(&l->d, "DescribeTable") == 200) {
+		code = data_create_ready(&l->d);
+	} else if (strcmp(l->d.answer.type, "ResourceNotFoundException") != 0) {
+		return data_fail(&l->d);
+	} else if (l->table != NULL) {
+		code = data_create_from(&l->d, l->table->schema);
+		l->made = true;
+	} else if (schema) {
+		code = create(l);
+	} else {
+		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like", l->d.table);
+		if (data_dir_is_file(l->d.table) || data_dir_is_directory(l->d.table))
+			log_err("to load the tables of the file of that name: ddb load --all %s", l->d.table);
+		return DDB_EXIT_NEGATIVE;
+	}
+	return code == 0 ? data_input_begin(&l->in, &l->d.schema, l->d.table, l->d.typed || typed) : code;
+}
+
+/* --- the end */
+
+/* Wait a little for the answers that are due, so that fewer lines have to be loaded again. */
+static void settle(struct load *l)
+{
+	uint64_t end = clock_ms() + STOP_MS_MAX, now;
+	bool busy = true;
+
+	while (busy && (now = clock_ms()) < end) {
+		int i;
+
+		busy = false;
+		for (unsigned k = 0; k < l->parallel; k++)
+			busy |= l->lanes[k].active && l->lanes[k].sent;
+		i = busy ? data_pool_wait(l->pool, end - now, &l->d.answer) : -1;
+		if (i == -2 || (i >= 0 && take_answer(l, (unsigned)i) != 0))
+			return;
+	}
+}
+
+/* The first line that is neither written nor refused. */
+static uint64_t line_to_go_on(const struct load *l)
+{
+	uint64_t line = data_input_line_next(&l->in);
+
+	for (unsigned k = 0; k <= l->parallel; k++) {
+		const struct data_batch *b = k < l->parallel ? &l->lanes[k].batch : &l->next;
+
+		if ((k == l->parallel || l->lanes[k].active) && b->at < b->n && b->lines[b->at].number < line)
+			line = b->lines[b->at].number;
+	}
+	return line > l->from ? line : l->from;
+}
+
+/* Only a command for one file takes --from. */
+static void say_file(const struct load *l)
+{
+	if (l->several)
+		log_err("%s: that line is of %s; the files behind it are not loaded", l->d.table, l->in.name);
+}
+
+/* Print the summary.  Returns the exit code. */
+static int finish(struct load *l, int code)
+{
+	const char *table = l->d.table;
+
+	if (stop_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
+		settle(l);
+		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64 " goes on", table,
+		        l->written, l->refused, line_to_go_on(l));
+		say_file(l);
+		return code;
+	}
+	if (code != 0) {
+		uint64_t line = line_to_go_on(l);
+
+		for (unsigned k = 0; k < l->parallel; k++)
+			if (l->lanes[k].active)
+				keep_rest(l, &l->lanes[k].batch);
+		keep_rest(l, &l->next);
+		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64 "; --from %" PRIu64
+		        " goes on", table, l->written, l->refused, l->in.line, line);
+		say_file(l);
+		return code;
+	}
+	if (!l->continued)
+		data_input_remarks(&l->in);
+	if (l->from > 0 && l->written + l->refused == 0)
+		log_warn("%s: %s has no items from line %" PRIu64 " on", table, l->in.name, l->from);
+	if (l->replaced > 0)
+		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table, l->replaced, l->in.name);
+	if (l->refused > 0 || l->progress.on)
+		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines refused", table, l->written, l->refused);
+	return l->refused > 0 ? DDB_EXIT_LINES : 0;
+}
+
+static int run(struct load *l)
+{
+	int code = begin(l);
+
+	if (code == 0)
+		code = stop_open(&l->stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+	if (code != 0)
+		return code;
+	if (!l->changes)
+		data_input_stop_at(&l->in, l->stop.fd);
+	l->pool = data_pool_new(l->d.client, &l->d.where, (unsigned)l->parallel);
+	if (l->pool == NULL)
+		return DDB_EXIT_IO;
+	l->hasher = key_hasher_new();
+	l->start_ms = l->progress_ms = clock_ms();
+	l->progress = data_progress_start(true, l->d.table);
+	code = load_all(l);
+	data_progress_end(&l->progress);
+	return finish(l, code);
+}
+
+/* Returns code, unless closing fails.  After a signal it does not return. */
+static int leave(struct load *l, int code)
+{
+	data_pool_free(l->pool);
+	key_hasher_free(l->hasher);
+	for (unsigned k = 0; k < DATA_POOL_MAX; k++)
+		data_batch_fini(&l->lanes[k].batch);
+	data_batch_fini(&l->next);
+	data_input_close(&l->in);
+	free((void *)(uintptr_t)l->schema.p);
+	free(l->named);
+	data_keys_fini(&l->keys);
+	buf_fini(&l->line);
+	buf_fini(&l->json);
+	buf_fini(&l->key);
+	stop_close(&l->stop);
+	code = data_close(&l->d, code);
+	stop_leave(&l->stop);
+	return code;
+}
+
+/* --- inputs */
+
+/* File i of a table of a source, by the options of given; if the table has no files, its items in memory. */
+static int load_part(const struct load *given, const struct data_source *s, const struct data_source_table *table, size_t i)
+{
+	struct load l = *given;
+	int code = 0;
+
+	l.table = table;
+	l.source = (struct data_source_opts){ .like = NULL };
+	l.in_memory = table->files->n == 0;
+	l.continued = i + 1 < table->files->n;
+	if (l.in_memory) {
+		data_input_text(&l.in, table->items);
+		l.in.name = s->name;
+	} else {
+		code = data_input_open(&l.in, table->files->v[i], &l.form);
+	}
+	if (code == 0)
+		code = data_open(&l.d, table->name);
+	if (code == 0)
+		code = run(&l);
+	if (code == 0 && l.in_memory && table->items.n == 0)
+		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table is there already", s->name);
+	return leave(&l, code);
+}
+
+/* The tables of l's input, or of a directory.  After refused lines the next file is loaded all the same. */
+static int load_source(const struct load *given, struct load *l, const char *directory)
+{
+	struct data_source s;
+	int code, worst = 0;
+
+	data_source_init(&s, &l->source, &l->form, &l->d);
+	code = directory != NULL ? data_source_directory(&s, directory) : data_source_read(&s, &l->in);
+	if (code == 0)
+		code = data_source_choose(&s, l->d.table);
+	for (size_t k = 0; k < s.n; k++) {
+		for (size_t i = 0; code == 0 && (i == 0 || i < s.v[k].files->n); i++) {
+			code = load_part(given, &s, &s.v[k], i);
+			worst = code == DDB_EXIT_LINES ? code : worst;
+			code = code == DDB_EXIT_LINES ? 0 : code;
+		}
+	}
+	data_source_fini(&s);
+	return code != 0 ? code : worst;
+}
+
+/* Is the input a template or a model, and neither a dump nor items? */
+static bool describes_tables(struct load *l)
+{
+	struct bytes head;
+	bool typed;
+
+	if (l->changes || (l->d.table != NULL && (l->form.format > DATA_INPUT_JSON || l->form.separator != NULL)))
+		return false;
+	head = data_input_head(&l->in);
+	if (l->d.table == NULL || data_source_is_wanted(&l->source))
+		return l->form.format > DATA_INPUT_JSON || !data_schema_is_line(head, &typed);
+	return template_recognize(head);
+}
+
+/* table NULL: all that the input describes. */
+static int load_path(struct load *given, const char *table, const char *path)
+{
+	bool directory = strcmp(path, "-") != 0 && data_dir_is_directory(path);
+	struct load l = *given;
+	int code = data_input_open(&l.in, path, &l.form);
+
+	if (code == 0)
+		code = open_rejects(&l);
+	if (code == 0)
+		code = data_open(&l.d, table);
+	given->rejects_fd = l.rejects_fd;
+	if (code == 0 && (directory || describes_tables(&l))) {
+		code = load_source(given, &l, directory ? path : NULL);
+	} else if (code == 0 && data_source_is_wanted(&l.source)) {
+		log_err("%s: --like, --parameter and --stage go with a template, a model or a directory", l.in.name);
+		code = DDB_EXIT_USAGE;
+	} else if (code == 0) {
+		code = run(&l);
+	}
+	return leave(&l, code);
+}
+
+/* Append an operand, or the data files of the export that it stands for. */
+static int add_operand(struct data_dir_files *files, const char *table, const char *path, bool *several)
+{
+	char *export = data_manifest_find(path);
+	int code = 0;
+
+	*several |= export != NULL || data_dir_is_directory(path);
+	if (export == NULL) {
+		data_dir_files_add(files, mem_str(path));
+	} else if (table == NULL) {
+		log_err("%s: an export does not describe its table; create that, then: ddb load TABLE %s", path, path);
+		code = DDB_EXIT_USAGE;
+	} else if ((code = data_manifest_files(export, files)) == 0 && files->n == 0) {
+		log_info("%s: the export has no items", path);
+	}
+	free(export);
+	return code;
+}
+
+/* A mistyped name is told before anything is written.  After refused lines the next file is loaded all the same. */
+static int load_paths(struct load *given, const char *table, const struct data_dir_files *files)
+{
+	int code = 0, worst = 0;
+
+	for (size_t i = 0; i < files->n; i++) {
+		if (strcmp(files->v[i], "-") != 0 && access(files->v[i], R_OK) != 0) {
+			log_err("%s: %m", files->v[i]);
+			code = DDB_EXIT_USAGE;
+		}
+	}
+	for (size_t i = 0; code == 0 && i < files->n; i++) {
+		code = load_path(given, table, files->v[i]);
+		worst = code == DDB_EXIT_LINES ? code : worst;
+		code = code == DDB_EXIT_LINES ? 0 : code;
+	}
+	return code != 0 ? code : worst;
+}
+
+int data_load_run(int argc, char **argv)
+{
+	struct load l = { .d = DATA_INIT, .parallel = 4, .patience_ms = 300000, .rejects_fd = -1, .stop.fd = -1 };
+	bool all = false;
+	const struct opt opts[] = {
+		OPT_FLAG('a', "all", "load all tables of a directory of dumps, a model or a template", &all),
+		DATA_SOURCE_OPTS(l.source),
+		OPT_FLAG(0, "changes", "the lines are changes, as ddb tail prints them: keep a copy of that table up to date", &l.changes),
+		OPT_U64(0, "rate", "N", "at most so many items a second", &l.rate, 1, 1000000),
+		OPT_U64(0, "parallel", "N", "so many requests at the same time (4)", &l.parallel, 1, DATA_POOL_MAX),
+		OPT_MS(0, "patience", "TIME", "give up when nothing was written for so long (5m)", &l.patience_ms, 1, 7 * 86400000ull),
+		OPT_STR(0, "rejects", "FILE", "write lines that are refused here", &l.rejects),
+		OPT_U64(0, "from", "LINE", "go on at this line of the input", &l.from, 1, UINT64_MAX),
+		DATA_INPUT_OPTS(l.form),
+		DATA_TYPED(l.d),
+		DATA_OPTS(l.d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb load", "TABLE [FILE... | -] | --all DIRECTORY | --all FILE", "write many items: JSON, CSV or TSV",
+		opts, 1, -1, false };
+	int i = opt_parse(&usage, argc, argv), code = 0;
+	const char *table = all ? NULL : argv[i++];
+	struct data_dir_files files = { NULL, 0 };
+
+	if (all && argc - i > 1)
+		opt_fail(&usage, "--all wants a directory or a file, and no table");
+	l.several = argc - i > 1;
+	if (i == argc)
+		data_dir_files_add(&files, mem_str("-"));
+	for (; code == 0 && i < argc; i++)
+		code = add_operand(&files, table, argv[i], &l.several);
+	if ((all || l.several) && l.changes)
+		opt_fail(&usage, "--changes is for one table and one file, not for --all or a directory");
+	if ((all || l.several) && (l.rejects != NULL || l.from > 0))
+		opt_fail(&usage, "--rejects and --from are for a single file, not for --all or a directory");
+	if (code == 0)
+		code = load_paths(&l, table, &files);
+	data_dir_files_fini(&files);
+	return code;
+}

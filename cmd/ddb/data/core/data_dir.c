@@ -1,0 +1,230 @@
+#include "data/core/data_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define UNFINISHED ".new"
+#define PLAIN ".jsonl"
+#define PACKED ".jsonl.gz"
+#define SCHEMA "schema.json"
+#define PAGES "data"
+#define NAME_BYTES_MAX 230                               /* of a table's, in a file's name of at most 255 */
+#define CUT_BYTES 200
+
+static int say(const char *path)
+{
+	log_err("%s: %m", path);
+	return DDB_EXIT_IO;
+}
+
+static bool ends(const char *s, const char *end)
+{
+	size_t n = strlen(s), k = strlen(end);
+
+	return n > k && strcmp(s + n - k, end) == 0;
+}
+
+/* Ignore lost+found, which every new ext file system has. */
+static int is_file(const struct dirent *e)
+{
+	return strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 && strcmp(e->d_name, "lost+found") != 0;
+}
+
+static void free_entries(struct dirent **v, int n)
+{
+	for (int i = 0; i < n; i++)
+		free(v[i]);
+	free(v);
+}
+
+/* --- writing */
+
+int data_dir_make(struct data_dir *d, const char *path)
+{
+	struct dirent **v;
+	int n, code = 0;
+
+	*d = (struct data_dir){ .path = path, .made = mkdir(path, 0777) == 0, .fd = -1 };
+	if (!d->made && errno != EEXIST)
+		return say(path);
+	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (d->fd < 0)
+		return say(path);
+	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0) {
+		log_err("%s: another process writes it", path);
+		return DDB_EXIT_BUSY;
+	}
+	n = scandir(path, &v, is_file, alphasort);
+	if (n < 0)
+		return say(path);
+	if (n > 0) {
+		log_err("%s: not empty, there is %s; name a new directory", path, v[0]->d_name);
+		code = DDB_EXIT_USAGE;
+	}
+	free_entries(v, n);
+	return code;
+}
+
+char *data_dir_file(const struct data_dir *d, const char *table, size_t i, bool gzip)
+{
+	const char *end = gzip ? PACKED : PLAIN;
+
+	if (strlen(table) <= NAME_BYTES_MAX)
+		return mem_fmt("%s/%s%s%s", d->path, table, end, UNFINISHED);
+	return mem_fmt("%s/%.*s~%zu%s%s", d->path, CUT_BYTES, table, i + 1, end, UNFINISHED);
+}
+
+/* Each file that is not finished: renamed, or removed. */
+static int each_unfinished(const struct data_dir *d, bool finish)
+{
+	struct dirent **v;
+	int n = scandir(d->path, &v, is_file, alphasort), code = 0;
+
+	for (int i = 0; i < n && code == 0; i++) {
+		char *name = mem_str(v[i]->d_name);
+
+		if (ends(name, UNFINISHED)) {
+			name[strlen(name) - strlen(UNFINISHED)] = '\0';
+			if (finish ? renameat(d->fd, v[i]->d_name, d->fd, name) != 0 : unlinkat(d->fd, v[i]->d_name, 0) != 0)
+				code = say(d->path);
+		}
+		free(name);
+	}
+	if (n < 0)
+		return say(d->path);
+	free_entries(v, n);
+	return code;
+}
+
+int data_dir_finish(const struct data_dir *d)
+{
+	int code = each_unfinished(d, true);
+
+	return code == 0 && fsync(d->fd) != 0 ? say(d->path) : code;
+}
+
+void data_dir_clean(const struct data_dir *d)
+{
+	each_unfinished(d, false);
+	if (d->made)
+		rmdir(d->path);                          /* fails if others have put something there */
+}
+
+/* --- reading */
+
+bool data_dir_is_directory(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+bool data_dir_is_file(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
+}
+
+bool data_dir_is_dump(const char *path)
+{
+	return ends(path, PLAIN) || ends(path, PACKED);
+}
+
+void data_dir_files_add(struct data_dir_files *files, char *path)
+{
+	files->v = mem_resize(files->v, (files->n + 1) * sizeof *files->v);
+	files->v[files->n++] = path;
+}
+
+/* Takes ownership of path. */
+static void add_if_there(struct data_dir_files *files, char *path)
+{
+	if (data_dir_is_file(path))
+		data_dir_files_add(files, path);
+	else
+		free(path);
+}
+
+int data_dir_read(const char *path, struct data_dir_files *files)
+{
+	struct dirent **v;
+	int n = scandir(path, &v, is_file, alphasort), code = 0;
+
+	*files = (struct data_dir_files){ NULL, 0 };
+	if (n < 0) {
+		log_err("%s: %m", path);
+		return DDB_EXIT_USAGE;
+	}
+	for (int i = 0; i < n && code == 0; i++) {
+		const char *name = v[i]->d_name;
+
+		if (ends(name, PLAIN UNFINISHED) || ends(name, PACKED UNFINISHED)) {
+			log_err("%s: the dump was not finished: there is %s", path, name);
+			code = DDB_EXIT_USAGE;
+		} else if (data_dir_is_dump(name)) {
+			data_dir_files_add(files, mem_fmt("%s/%s", path, name));
+		}
+	}
+	if (files->n == 0)
+		add_if_there(files, mem_fmt("%s/%s", path, SCHEMA));
+	for (int i = 0, others = files->n == 0; others && i < n; i++)
+		add_if_there(files, mem_fmt("%s/%s/%s", path, v[i]->d_name, SCHEMA));
+	free_entries(v, n);
+	if (code == 0 && files->n == 0) {
+		log_err("%s: no dumps; they end in %s or %s, those of dynamodump have a %s, and an export is a directory AWSDynamoDB/ID", path,
+		        PLAIN, PACKED, SCHEMA);
+		code = DDB_EXIT_USAGE;
+	}
+	return code;
+}
+
+/* File managers leave files such as .DS_Store. */
+static int is_visible(const struct dirent *e)
+{
+	return e->d_name[0] != '.';
+}
+
+int data_dir_items(const char *schema, struct data_dir_files *files)
+{
+	struct dirent **v;
+	char *pages;
+	int n, code;
+
+	*files = (struct data_dir_files){ NULL, 0 };
+	if (data_dir_is_dump(schema)) {
+		data_dir_files_add(files, mem_str(schema));
+		return 0;
+	}
+	pages = mem_fmt("%.*s%s", (int)(strlen(schema) - strlen(SCHEMA)), schema, PAGES);
+	n = scandir(pages, &v, is_visible, versionsort);
+	code = n >= 0 || errno == ENOENT ? 0 : say(pages);   /* dynamodump --schemaOnly writes none */
+	for (int i = 0; i < n; i++) {
+		if (ends(v[i]->d_name, ".json") || ends(v[i]->d_name, ".json.gz"))
+			data_dir_files_add(files, mem_fmt("%s/%s", pages, v[i]->d_name));
+		else
+			log_warn("%s/%s is left out: its name does not end in .json", pages, v[i]->d_name);
+	}
+	if (n >= 0)
+		free_entries(v, n);
+	free(pages);
+	return code;
+}
+
+void data_dir_files_fini(struct data_dir_files *files)
+{
+	for (size_t i = 0; i < files->n; i++)
+		free(files->v[i]);
+	free(files->v);
+}

@@ -1,0 +1,201 @@
+#include "data/core/data_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+
+#define PACK_BYTES ((size_t)65536)
+#define GZIP_WINDOW (15 + 16)                            /* the largest, with gzip's header: see deflateInit2 in zlib.h */
+#define MEMORY_LEVEL 8                                   /* zlib's default */
+
+static int say(const char *name)
+{
+	log_err("%s: %m", name);
+	return DDB_EXIT_IO;
+}
+
+/* --- names */
+
+static bool ends(const char *s, const char *end)
+{
+	size_t n = strlen(s), k = strlen(end);
+
+	return n > k && strcmp(s + n - k, end) == 0;
+}
+
+/* Compressed forms that ddb does not write. */
+static int refuse_name(const char *path)
+{
+	static const char *const others[][2] = { { ".zst", "zstd" }, { ".xz", "xz" }, { ".bz2", "bzip2" }, { ".lz4", "lz4" } };
+
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+		if (ends(path, others[i][0])) {
+			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path, others[i][1]);
+			return DDB_EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+int data_file_name(struct data_file *f, const char *path, bool gzip)
+{
+	struct stat st;
+	int code;
+
+	*f = (struct data_file){ .name = "standard output", .fd = -1, .gzip = gzip };
+	if (path == NULL || strcmp(path, "-") == 0) {
+		if (!gzip || !isatty(STDOUT_FILENO))
+			return 0;
+		log_err("standard output is a terminal: it gets nothing compressed");
+		return DDB_EXIT_USAGE;
+	}
+	code = refuse_name(path);
+	if (code != 0)
+		return code;
+	f->name = path;
+	f->gzip = gzip || ends(path, ".gz");
+	f->path = realpath(path, NULL);                  /* of a link, what it leads to */
+	if (f->path == NULL)
+		f->path = mem_str(path);
+	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
+		errno = EISDIR;
+		return say(path);
+	}
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return 0;
+	f->beside = mem_fmt("%s.new", f->path);
+	return 0;
+}
+
+void data_file_fini(struct data_file *f)
+{
+	free(f->path);
+	free(f->beside);
+	buf_fini(&f->packed);
+	*f = (struct data_file){ .fd = -1 };
+}
+
+/* --- beside its name */
+
+/* Does the name still belong to the file that fd has open? */
+static bool is_there(int fd, const char *name)
+{
+	struct stat a, b;
+
+	return fstat(fd, &a) == 0 && stat(name, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/* Lock the file, so that no two processes write it and mix their lines. */
+static int open_beside(struct data_file *f)
+{
+	struct stat old;
+
+	do {
+		if (f->fd >= 0)
+			close(f->fd);
+		f->fd = open(f->beside, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+		if (f->fd < 0)
+			return say(f->beside);
+		if (flock(f->fd, LOCK_EX | LOCK_NB) != 0) {
+			log_err("%s: another process writes it", f->beside);
+			close(f->fd);
+			f->fd = -1;
+			return DDB_EXIT_BUSY;
+		}
+	} while (!is_there(f->fd, f->beside));           /* the other process has renamed it before we got the lock */
+	if (ftruncate(f->fd, 0) != 0 || (stat(f->path, &old) == 0 && fchmod(f->fd, old.st_mode & 0777) != 0))
+		return say(f->beside);
+	return 0;
+}
+
+void data_file_clean(const struct data_file *f)
+{
+	int fd = f->beside != NULL ? open(f->beside, O_WRONLY | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_there(fd, f->beside))
+		unlink(f->beside);
+	close(fd);
+}
+
+/* --- writing */
+
+int data_file_open(struct data_file *f)
+{
+	int code = 0;
+
+	if (f->path == NULL) {
+		f->fd = STDOUT_FILENO;
+	} else if (f->beside != NULL) {
+		code = open_beside(f);
+	} else {
+		f->fd = open(f->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
+		if (f->fd < 0)
+			code = say(f->name);
+	}
+	if (code == 0 && f->gzip) {
+		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
+			abort();                         /* out of memory */
+		f->packing = true;
+	}
+	return code;
+}
+
+static int pack(struct data_file *f, struct bytes text, int flush)
+{
+	int code = 0;
+
+	f->z.next_in = (uint8_t *)(uintptr_t)text.p;
+	f->z.avail_in = (uInt)text.n;
+	do {
+		uint8_t *room;
+
+		buf_clear(&f->packed);
+		room = buf_room(&f->packed, PACK_BYTES);
+		f->z.next_out = room;
+		f->z.avail_out = PACK_BYTES;
+		deflate(&f->z, flush);
+		f->packed.n = PACK_BYTES - f->z.avail_out;
+		code = out_to(f->fd, f->name, buf_view(&f->packed));
+	} while (code == 0 && f->z.avail_out == 0);
+	return code;
+}
+
+int data_file_write(struct data_file *f, struct buf *text)
+{
+	int code = f->packing ? pack(f, buf_view(text), Z_NO_FLUSH) : out_to(f->fd, f->name, buf_view(text));
+
+	buf_clear(text);
+	return code;
+}
+
+int data_file_close(struct data_file *f, int code)
+{
+	if (f->packing) {
+		if (code == 0)
+			code = pack(f, BYTES_NONE, Z_FINISH);
+		deflateEnd(&f->z);
+		f->packing = false;
+	}
+	if (f->path == NULL || f->fd < 0)
+		return code;
+	if (code == 0 && f->beside != NULL && (fsync(f->fd) != 0 || rename(f->beside, f->path) != 0))
+		code = say(f->name);
+	if (code != 0 && f->beside != NULL)
+		unlink(f->beside);
+	if (close(f->fd) != 0 && code == 0)
+		code = say(f->name);
+	f->fd = -1;
+	return code;
+}

@@ -1,0 +1,73 @@
+/*
+ * data_schema: reads the table's description that DescribeTable returns, and makes a request that creates such a table.
+ *
+ * The first line of a dump is that request, the body of a CreateTable, with three more members: DumpVersion, Items and
+ * TimeToLiveSpecification.
+ *	{"DumpVersion":1,"Items":"typed","TableName":"music","AttributeDefinitions":[..],"KeySchema":[..],..,
+ *	 "TimeToLiveSpecification":{"AttributeName":"expires","Enabled":true}}
+ * TimeToLiveSpecification has the form that UpdateTimeToLive takes.  A schema that was made of a template may also have
+ * the PointInTimeRecoverySpecification of UpdateContinuousBackups.
+ * Does not: talk to anybody.
+ */
+#ifndef DDB_DATA_SCHEMA_H
+#define DDB_DATA_SCHEMA_H
+
+#include "data/key.h"
+#include "json/json.h"
+
+#define DATA_SCHEMA_DUMP_VERSION 1
+#define DATA_SCHEMA_MESSAGE_MAX 256
+#define DATA_SCHEMA_RECOVERY "PointInTimeRecoverySpecification"
+
+struct data_schema {
+	struct buf text;                                 /* the description, JSON, verbatim */
+	struct key_schema key;                           /* n is 0 before reading; names owned */
+	/* What data_settings_describe adds: */
+	char *ttl;                                       /* the attribute of time to live; NULL: it is off */
+	struct buf tags;                                 /* an array; empty: not known */
+	bool warm;                                       /* WarmThroughput is as the user set it; AWS raises it by itself */
+};
+
+/* Copy and read a TableDescription.  False: it has no valid key. */
+bool data_schema_read(struct data_schema *s, struct bytes table);
+void data_schema_fini(struct data_schema *s);
+
+bool data_schema_is(const struct data_schema *s, const char *status); /* TableStatus */
+/* The text of a member, without the quotes of a string; "" if there is no such member.  To be freed. */
+char *data_schema_text(struct bytes object, const char *name);
+/* The type of an attribute that is in the key of the table or an index: ITEM_S, ITEM_N, ITEM_B; else ITEM_NONE. */
+uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
+
+/* The description of index i, from 0, local ones first; *global: it cannot be read consistently.  False: there is none. */
+bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *index, bool *global);
+bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global);
+/* The key attributes of an index, to be freed with data_schema_free_key: first the partition key's, then the sort key's. */
+bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key);
+void data_schema_free_key(struct key_schema *key);
+
+/* Write the member TimeToLiveSpecification into an open object. */
+void data_schema_put_ttl(struct json_write *w, const char *attribute, bool on);
+/* The first line of a dump, with its newline. */
+void data_schema_line(const struct data_schema *s, bool typed, struct buf *out);
+
+/* The attribute of time to live in the first line of a dump, to be freed; NULL: it is off. */
+char *data_schema_line_ttl(struct bytes line);
+
+/* Is line the first line of a dump, or the body of a CreateTable?  *typed: it says that the items have types. */
+bool data_schema_is_line(struct bytes line, bool *typed);
+
+/*
+ * Write the members of line that a CreateTable for another table name needs, into an open object.
+ *   units     the member ProvisionedThroughput, if the caller writes it and BillingMode; global indexes without units get these
+ *   own_warm  leave out WarmThroughput, because the caller writes it
+ * False with a message: line is from a later version, or no object.
+ */
+bool data_schema_members(struct json_write *w, struct bytes line, const char *units, bool own_warm,
+                         char message[DATA_SCHEMA_MESSAGE_MAX]);
+
+/* "artist (S), song (S)"; if several are the partition key, "country (S), city (S) / year (N)" */
+void data_schema_key_text(const struct key_schema *key, struct buf *out);
+/* The attributes that an index has: "all", "keys", "year,title" */
+void data_schema_projection_text(struct bytes index, struct buf *out);
+
+#endif

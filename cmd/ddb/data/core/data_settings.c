@@ -1,0 +1,160 @@
+#include "data/core/data_settings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+
+/* The reason why the request in d failed. */
+static int fail(const struct data *d, const char *op)
+{
+	if (d->answer.status != 200)
+		return data_fail(d);
+	log_err("%s: an answer that makes no sense", op);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+/* --- time to live */
+
+bool data_settings_try_ttl(struct data *d, char **attribute)
+{
+	struct bytes ttl, raw;
+	char *status;
+
+	*attribute = NULL;
+	data_begin(d);
+	if (data_try(d, "DescribeTimeToLive") != 200 ||
+	    !data_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
+		return false;
+	status = data_schema_text(ttl, "TimeToLiveStatus");
+	if ((strcmp(status, "ENABLED") == 0 || strcmp(status, "ENABLING") == 0) && data_member(ttl, "AttributeName", &raw))
+		*attribute = data_text(raw);
+	free(status);
+	return true;
+}
+
+int data_settings_ttl(struct data *d, char **attribute)
+{
+	return data_settings_try_ttl(d, attribute) ? 0 : fail(d, "DescribeTimeToLive");
+}
+
+int data_settings_set_ttl(struct data *d, const char *attribute, bool on)
+{
+	data_begin(d);
+	data_schema_put_ttl(&d->w, attribute, on);
+	return data_call(d, "UpdateTimeToLive");
+}
+
+/* --- tags */
+
+char *data_settings_arn(struct data *d, int *code)
+{
+	struct bytes raw;
+	char *arn = NULL;
+
+	*code = data_describe(d);
+	if (*code == 0 && data_member(buf_view(&d->schema.text), "TableArn", &raw))
+		arn = data_text(raw);
+	if (*code == 0 && arn == NULL) {
+		log_err("DescribeTable: no TableArn in the answer");
+		*code = DDB_EXIT_UNAVAILABLE;
+	}
+	return arn;
+}
+
+void data_settings_begin(struct data *d, const char *arn)
+{
+	const char *table = d->table;
+
+	d->table = NULL;
+	data_begin(d);
+	d->table = table;
+	json_write_name(&d->w, "ResourceArn");
+	json_write_str(&d->w, arn);
+}
+
+static bool read_tags(const struct data *d, struct buf *tags)
+{
+	struct bytes list, tag;
+	struct json_read r;
+	bool ok;
+
+	if (!data_member(buf_view(&d->answer.body), "Tags", &list))
+		return false;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
+		buf_str(tags, tags->p[tags->n - 1] != '[' ? "," : "");
+		buf_bytes(tags, tag);
+	}
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	return ok;
+}
+
+static bool ask_tags(struct data *d, const char *arn, struct buf *tags)
+{
+	struct bytes raw;
+	char *next = NULL;
+	bool ok;
+
+	buf_str(tags, "[");
+	do {
+		data_settings_begin(d, arn);
+		if (next != NULL) {
+			json_write_name(&d->w, "NextToken");
+			json_write_str(&d->w, next);
+		}
+		free(next);
+		next = NULL;
+		ok = data_try(d, "ListTagsOfResource") == 200 && read_tags(d, tags);
+		if (ok && data_member(buf_view(&d->answer.body), "NextToken", &raw))
+			next = data_text(raw);
+	} while (next != NULL);
+	buf_str(tags, "]");
+	return ok;
+}
+
+int data_settings_tags(struct data *d, const char *arn, struct buf *tags)
+{
+	return ask_tags(d, arn, tags) ? 0 : fail(d, "ListTagsOfResource");
+}
+
+/* --- both */
+
+/* If the server refuses the request, leave the setting out.  If it does not answer, the command ends. */
+static int go_without(const struct data *d, const char *what)
+{
+	const struct client_answer *a = &d->answer;
+
+	if (a->status == 0 || a->status >= 500)
+		return client_fail(d->client, a);
+	log_warn("%s: without its %s: %s%s%s", d->table, what, a->type, a->type[0] != '\0' ? ": " : "",
+	         a->status == 200 ? "an answer that makes no sense" : a->message);
+	return 0;
+}
+
+bool data_settings_is_aws(const struct data *d)
+{
+	return strstr(client_endpoint(d->client), ".amazonaws.com") != NULL;
+}
+
+int data_settings_describe(struct data *d)
+{
+	char *arn;
+	int code = data_describe(d);
+
+	if (code == 0 && !data_settings_try_ttl(d, &d->schema.ttl))
+		code = go_without(d, "time to live");
+	if (code != 0)
+		return code;
+	arn = data_schema_text(buf_view(&d->schema.text), "TableArn");
+	if (arn[0] != '\0' && !ask_tags(d, arn, &d->schema.tags)) {
+		buf_clear(&d->schema.tags);
+		code = go_without(d, "tags");
+	}
+	free(arn);
+	d->schema.warm = !data_settings_is_aws(d);
+	return code;
+}

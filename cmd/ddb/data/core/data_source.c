@@ -1,0 +1,334 @@
+#include "data/core/data_source.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/core/data_settings.h"
+#include "data/table.h"
+
+#define ACCOUNT "000000000000"                           /* of every cluster of ddb */
+#define LISTED_BYTES_MAX 1000                            /* of the names of tables in a message */
+
+/* --- reading */
+
+/* A path in a serverless.yml begins in its directory.  Only regular files: a pipe or a device may never end. */
+static bool include(void *arg, const char *path, struct buf *text)
+{
+	const struct data_source *s = arg;
+	const char *slash = strrchr(s->name, '/');
+	char *whole = path[0] == '/' ? mem_str(path) : mem_fmt("%.*s%s", slash != NULL ? (int)(slash - s->name) + 1 : 0, s->name, path);
+	bool ok = data_dir_is_file(whole);
+
+	if (ok) {
+		struct data_input in;
+		struct bytes all;
+
+		ok = data_input_open(&in, whole, s->form) == 0 && data_input_rest(&in, &all) == 0;
+		if (ok)
+			buf_bytes(text, all);
+		data_input_close(&in);
+	}
+	free(whole);
+	return ok;
+}
+
+void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form, const struct data *d)
+{
+	*s = (struct data_source){ .opts = *opts, .form = form };
+	s->opts.given.region = client_region(d->client);
+	s->opts.given.region_chosen = d->where.region != NULL;
+	s->opts.given.account = data_settings_is_aws(d) ? NULL : ACCOUNT;
+	s->opts.given.variable = getenv;
+	s->opts.given.include = include;
+	s->opts.given.arg = s;
+}
+
+void data_source_fini(struct data_source *s)
+{
+	for (size_t i = 0; i < s->files_n; i++)
+		data_dir_files_fini(&s->files[i]);
+	free(s->files);
+	free(s->v);
+	template_fini(&s->template);
+}
+
+bool data_source_is_wanted(const struct data_source_opts *opts)
+{
+	return opts->like != NULL || opts->given.stage != NULL || opts->given.parameters.n > 0;
+}
+
+/* Log each line of a report, behind the name of what it is about, if that has one.  Returns how many there are. */
+static size_t say(void (*log)(const char *fmt, ...), const char *subject, const struct buf *report)
+{
+	struct bytes rest = buf_view(report);
+	size_t lines = 0;
+
+	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL; lines++) {
+		size_t n = (size_t)(end - rest.p);
+
+		log("%.255s%s%.*s", subject != NULL ? subject : "", subject != NULL ? ": " : "", (int)n, (const char *)rest.p);
+		rest = (struct bytes){ end + 1, rest.n - n - 1 };
+	}
+	if (report->over)
+		log("there is more of that kind");
+	return lines;
+}
+
+static int check_options(const struct template_given *g)
+{
+	for (size_t i = 0; i < g->parameters.n; i++) {
+		const char *p = g->parameters.v[i];
+
+		if (p[0] == '=' || strchr(p, '=') == NULL || !bytes_utf8(bytes_str(p))) {
+			log_err("--parameter %s: not NAME=VALUE, in UTF-8", p);
+			return DDB_EXIT_USAGE;
+		}
+	}
+	if (bytes_utf8(bytes_str(g->stage != NULL ? g->stage : "")) && bytes_utf8(bytes_str(g->region)))
+		return 0;
+	log_err("--stage or the region is not UTF-8");
+	return DDB_EXIT_USAGE;
+}
+
+static int read_tables(struct data_source *s, const char *name, struct bytes text)
+{
+	int code = check_options(&s->opts.given);
+
+	if (code != 0 || template_read(&s->template, name, text, &s->opts.given))
+		return code;
+	say(log_err, NULL, &s->template.error);
+	return DDB_EXIT_USAGE;
+}
+
+int data_source_text(struct data_source *s, const char *name, struct bytes text)
+{
+	s->name = name;
+	return read_tables(s, name, text);
+}
+
+/* The schemas that the input begins with: `ddb tables --json` prints several, and a dump has items behind one. */
+static void read_schemas(struct data_input *in, struct buf *text)
+{
+	struct bytes line, version;
+	bool typed, dump = false;
+
+	while (!dump && !text->over && data_input_schema(in, &line, &typed)) {
+		buf_bytes(text, line);
+		buf_u8(text, '\n');
+		dump = data_member(line, "DumpVersion", &version);
+		free((void *)(uintptr_t)line.p);
+	}
+}
+
+/* dump: it must begin with a schema. */
+static int read_input(struct data_source *s, struct data_input *in, bool dump)
+{
+	struct buf text = { .max = INPUT_WINDOW_BYTES_MAX + INPUT_WINDOW_BYTES_MAX / 4 };
+	struct bytes rest;
+	int code = 0;
+
+	read_schemas(in, &text);
+	if (text.n == 0 && dump) {
+		log_err("%s: no dump: it does not begin with a table's schema", in->name);
+		code = DDB_EXIT_USAGE;
+	} else if (text.n == 0 && (code = data_input_rest(in, &rest)) == 0) {
+		/* Empty lines have been skipped, and messages are to name the lines of the file. */
+		for (uint64_t line = 1; line < in->line && !text.over; line++)
+			buf_u8(&text, '\n');
+		buf_bytes(&text, rest);
+	}
+	if (code == 0 && text.over) {
+		log_err("%s: more than %zu MB, too much for a file that describes tables", in->name, INPUT_WINDOW_BYTES_MAX >> 20);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0)
+		code = read_tables(s, in->name, text.n > 0 ? buf_view(&text) : BYTES_LIT(""));
+	buf_fini(&text);
+	return code;
+}
+
+int data_source_read(struct data_source *s, struct data_input *in)
+{
+	s->name = in->name;
+	return read_input(s, in, false);
+}
+
+int data_source_directory(struct data_source *s, const char *path)
+{
+	struct data_dir_files schemas;
+	int code = data_dir_read(path, &schemas);
+
+	s->name = path;
+	s->files = mem_new(schemas.n * sizeof *s->files);
+	for (size_t i = 0; code == 0 && i < schemas.n; i++) {
+		struct data_input in;
+
+		code = data_input_open(&in, schemas.v[i], s->form);
+		if (code == 0)
+			code = read_input(s, &in, data_dir_is_dump(schemas.v[i]));
+		data_input_close(&in);
+		if (code == 0 && s->template.n != i + 1) {
+			log_err("%s: it does not describe exactly one table", schemas.v[i]);
+			code = DDB_EXIT_USAGE;
+		}
+		if (code == 0)
+			code = data_dir_items(schemas.v[i], &s->files[s->files_n++]);
+	}
+	data_dir_files_fini(&schemas);
+	return code;
+}
+
+/* --- choosing */
+
+static const char *label(const struct template_table *t)
+{
+	return t->id != NULL ? t->id : t->name;
+}
+
+/* A parameter that nothing asked for is probably mistyped, and a default was taken in its place. */
+static size_t say_unused(const struct data_source *s)
+{
+	const struct template_given *g = &s->opts.given;
+	size_t n = 0;
+
+	for (size_t i = 0; i < g->parameters.n; i++) {
+		if (!g->used[i])
+			log_err("%s: --parameter %s: the file has no such parameter", s->name, g->parameters.v[i]);
+		n += !g->used[i];
+	}
+	if (g->stage != NULL && !g->stage_used)
+		log_err("%s: --stage is for a serverless.yml; other templates take --parameter", s->name);
+	return n + (g->stage != NULL && !g->stage_used);
+}
+
+static void say_not_found(const struct data_source *s, const char *wanted)
+{
+	const struct template *t = &s->template;
+	struct buf names = { .max = LISTED_BYTES_MAX };
+
+	say(log_warn, NULL, &t->notes);
+	say(log_err, NULL, &t->gaps);
+	for (size_t i = 0; i < t->n; i++) {
+		const struct template_table *table = &t->v[i];
+		bool both = table->id != NULL && table->name != NULL && strcmp(table->id, table->name) != 0;
+
+		say(log_err, table->id, &table->name_problems);
+		if (label(table) != NULL)
+			buf_fmt(&names, "%s%.255s%s%.255s%s", names.n > 0 ? ", " : "", label(table), both ? " (" : "", both ? table->name : "", both ? ")" : "");
+	}
+	if (wanted == NULL || names.n == 0)
+		log_err("%s: no schema: it has no table%s", s->name, t->n > 0 ? " with a name" : "");
+	else
+		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name, wanted, (int)names.n,
+		        (const char *)names.p, names.over ? ", ..." : "");
+	buf_fini(&names);
+}
+
+/* Its index; t->n if there is none. */
+static size_t find(const struct template *t, const char *wanted, bool or_only)
+{
+	size_t found = t->n, constructs = 0;
+
+	for (size_t i = 0; i < t->n; i++)
+		if (t->v[i].name != NULL && strcmp(t->v[i].name, wanted) == 0)
+			return i;
+	for (size_t i = 0; i < t->n; i++)
+		if (t->v[i].id != NULL && strcmp(t->v[i].id, wanted) == 0)
+			return i;
+	for (size_t i = 0; i < t->n; i++)
+		if (t->v[i].construct != NULL && strcmp(t->v[i].construct, wanted) == 0 && constructs++ == 0)
+			found = i;
+	if (constructs == 1)
+		return found;
+	return or_only && t->n == 1 && t->disabled == 0 && t->gaps.n == 0 ? 0 : t->n;
+}
+
+/* Turn a table's description into the request that makes it. */
+static bool make_request(struct template_table *table)
+{
+	struct data_schema schema = { .ttl = NULL };
+	bool ok = data_schema_read(&schema, buf_view(&table->schema));
+
+	buf_clear(&table->schema);
+	if (ok)
+		data_schema_line(&schema, true, &table->schema);
+	data_schema_fini(&schema);
+	return ok;
+}
+
+/* Under its own name, which need not be one that a server takes.  Returns the number of problems. */
+static size_t check_name(const struct data_source *s, const struct template_table *table)
+{
+	if (table->name == NULL)
+		return say(log_err, table->id, &table->name_problems);
+	if (table_name_ok(bytes_str(table->name)))
+		return 0;
+	log_err("%s: \"%.255s\" cannot be the name of a table, which has %d to %d letters, digits, _, - and dots; rename it there, or "
+	        "in place of --all name a new table and add --like '%.255s'", s->name, table->name, TABLE_NAME_MIN, TABLE_NAME_MAX, table->name);
+	return 1;
+}
+
+/* Add table i to those that are chosen; name NULL: under its own.  Returns the number of its problems. */
+static size_t take(struct data_source *s, size_t i, const char *name)
+{
+	static const struct data_dir_files none;
+	struct template_table *table = &s->template.v[i];
+	size_t problems = (name == NULL ? check_name(s, table) : 0) + say(log_err, label(table), &table->problems);
+
+	if (table->described && !make_request(table)) {
+		log_err("%s: a table's description without a valid KeySchema and AttributeDefinitions", s->name);
+		problems++;
+	}
+	/* Several dumps of a directory may be parts of one table. */
+	for (size_t k = 0; s->files_n == 0 && table->name != NULL && k < s->n; k++) {
+		if (s->v[k].name != NULL && strcmp(s->v[k].name, table->name) == 0) {
+			log_err("%s: two tables are called %s", s->name, table->name);
+			problems++;
+			break;
+		}
+	}
+	s->v[s->n++] = (struct data_source_table){ name != NULL ? name : table->name, buf_view(&table->schema), buf_view(&table->items),
+		i < s->files_n ? &s->files[i] : &none };
+	return problems;
+}
+
+/* Is table i another part of that dump in a directory which table `first` is one of? */
+static bool is_part_of(const struct data_source *s, size_t i, size_t first)
+{
+	const char *a = s->template.v[i].name, *b = s->template.v[first].name;
+
+	return s->files_n > 0 && a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+int data_source_choose(struct data_source *s, const char *table)
+{
+	const struct template *t = &s->template;
+	const char *wanted = s->opts.like != NULL ? s->opts.like : table;
+	size_t from = wanted != NULL ? find(t, wanted, s->opts.like == NULL) : 0, to = wanted != NULL ? from + 1 : t->n;
+	size_t problems = say_unused(s);
+
+	if (from == t->n) {
+		say_not_found(s, wanted);
+		return DDB_EXIT_USAGE;
+	}
+	if (wanted == NULL && say(log_err, NULL, &t->gaps) > 0) {
+		log_err("%s: there may be tables in what cannot be read; the others can be made one by one, by their names", s->name);
+		problems++;
+	}
+	s->v = mem_new((t->n - from) * sizeof *s->v);
+	for (size_t i = from; i < t->n; i++)
+		if (i < to || is_part_of(s, i, from))
+			problems += take(s, i, table);
+	if (problems > 0)
+		return DDB_EXIT_USAGE;
+	say(log_warn, NULL, &t->notes);
+	for (size_t i = from; i < to; i++) {
+		if (table == NULL)
+			say(log_warn, t->v[i].id, &t->v[i].name_notes);
+		say(log_warn, label(&t->v[i]), &t->v[i].notes);
+	}
+	return 0;
+}

@@ -1,0 +1,134 @@
+#include "data/core/data_types.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "json/djson.h"
+
+#define ENOUGH 500                                       /* items with an attribute */
+
+static uint64_t seen(const struct data_types *t)
+{
+	return t->s + t->n + t->b + t->other;
+}
+
+static void count(struct data_types *t, struct value v)
+{
+	if (v.tag == ITEM_S) {
+		t->s++;
+	} else if (v.tag == ITEM_N) {
+		t->n++;
+	} else if (v.tag == ITEM_B) {
+		t->b++;
+	} else {
+		t->other++;
+		snprintf(t->other_name, sizeof t->other_name, "%s", item_type_name(v.tag));
+	}
+}
+
+/* One page, from where the last one ended; only items that have one of the attributes, and only these of them. */
+static int ask(struct data *d, const struct data_types *t, size_t n, struct bytes from)
+{
+	struct buf paths = { 0 }, filter = { 0 };
+	int code;
+
+	for (size_t i = 0; i < n; i++) {
+		buf_fmt(&paths, "%s#a%zu", i > 0 ? "," : "", i);
+		buf_fmt(&filter, "%sattribute_exists(#a%zu)", i > 0 ? " OR " : "", i);
+	}
+	data_begin(d);
+	json_write_name(&d->w, "ProjectionExpression");
+	json_write_string(&d->w, buf_view(&paths));
+	json_write_name(&d->w, "FilterExpression");
+	json_write_string(&d->w, buf_view(&filter));
+	json_write_name(&d->w, "ExpressionAttributeNames");
+	json_write_object(&d->w);
+	for (size_t i = 0; i < n; i++) {
+		char alias[24];
+
+		snprintf(alias, sizeof alias, "#a%zu", i);
+		json_write_name(&d->w, alias);
+		json_write_str(&d->w, t[i].name);
+	}
+	json_write_object_end(&d->w);
+	if (from.n > 0) {
+		json_write_name(&d->w, "ExclusiveStartKey");
+		json_write_raw(&d->w, from);
+	}
+	code = data_call(d, "Scan");
+	buf_fini(&paths);
+	buf_fini(&filter);
+	return code;
+}
+
+static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t *together)
+{
+	struct bytes list, raw;
+	struct json_read r;
+	struct value v;
+	bool ok;
+
+	if (!data_member(buf_view(&d->answer.body), "Items", &list))
+		return false;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &raw)) {
+		struct json_read one;
+		struct djson_error e;
+		size_t has = 0;
+
+		json_read_init(&one, raw, DATA_DEPTH_MAX);
+		json_read_next(&one);
+		ok = djson_stored(&one, &d->build, &e) == DJSON_OK;
+		json_read_fini(&one);
+		for (size_t i = 0; ok && i < n; i++) {
+			if (item_get(item_build_view(&d->build), bytes_str(t[i].name), &v)) {
+				count(&t[i], v);
+				has++;
+			}
+		}
+		*together += has == n;
+	}
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	return ok;
+}
+
+static bool is_enough(const struct data_types *t, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (seen(&t[i]) < ENOUGH)
+			return false;
+	return true;
+}
+
+int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *together)
+{
+	bool terminal = isatty(STDERR_FILENO), more = n > 0;
+	struct buf from = { 0 };
+	struct bytes last;
+	uint64_t pages = 0;
+	int code = 0;
+
+	*together = 0;
+	while (code == 0 && more && !is_enough(t, n)) {
+		code = ask(d, t, n, buf_view(&from));
+		if (code == 0 && !count_items(d, t, n, together)) {
+			log_err("Scan: an answer that makes no sense");
+			code = DDB_EXIT_UNAVAILABLE;
+		}
+		more = code == 0 && data_member(buf_view(&d->answer.body), "LastEvaluatedKey", &last);
+		buf_clear(&from);
+		if (more)
+			buf_bytes(&from, last);
+		if (terminal && more)
+			log_progress("%s: looking for %s: %" PRIu64 " MB", d->table, t[0].name, ++pages);
+	}
+	if (terminal)
+		log_progress("%s", "");
+	buf_fini(&from);
+	return code;
+}

@@ -1,0 +1,200 @@
+/* data_sql: ddb sql. */
+#include <errno.h>
+#include <regex.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cmd.h"
+#include "data/core/data.h"
+#include "data/core/data_expr.h"
+#include "json/djson.h"
+
+#define TEXT_MAX ((size_t)64 << 10)                      /* the server has a lower limit, and says so */
+#define MALFORMED "Statement wasn't well formed"
+#define KEY_TYPE "Key attribute's data type should match"
+#define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
+#define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"      /* of routers that are not upgraded */
+
+struct sql {
+	struct data d;
+	struct buf text, parameters, token;              /* parameters: a JSON array, or empty */
+	bool eventual, consistent;                       /* as the user wants it */
+	bool strong;                                     /* what is asked for */
+	uint64_t limit, shown;
+};
+
+static int read_text(struct sql *s, const char *text)
+{
+	if (strcmp(text, "-") != 0) {
+		buf_str(&s->text, text);
+		return 0;
+	}
+	if (file_read_text("/dev/stdin", &s->text) == 0)
+		return 0;
+	log_err("standard input: %m");
+	return errno == EFBIG ? DDB_EXIT_USAGE : DDB_EXIT_IO;
+}
+
+static int read_parameters(struct sql *s, char **text, size_t n)
+{
+	struct json_write w = { .b = &s->parameters };
+	struct data_expr x;
+	bool ok = true;
+
+	if (n == 0)
+		return 0;
+	data_expr_init(&x);
+	json_write_array(&w);
+	for (size_t i = 0; ok && i < n; i++)
+		ok = data_expr_parameter(&x, bytes_str(text[i]), s->d.typed, &w);
+	json_write_array_end(&w);
+	if (!ok)
+		log_err("%s", x.message);
+	data_expr_fini(&x);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+/* Only these may be consistent, or not. */
+static bool reads(const struct sql *s)
+{
+	size_t i = 0;
+
+	while (i < s->text.n && strchr(" \t\r\n", s->text.p[i]) != NULL)
+		i++;
+	return s->text.n - i >= 6 && strncasecmp((const char *)s->text.p + i, "select", 6) == 0;
+}
+
+static int ask(struct sql *s)
+{
+	struct json_write *w = &s->d.w;
+
+	data_begin(&s->d);
+	json_write_name(w, "Statement");
+	json_write_string(w, buf_view(&s->text));
+	if (s->parameters.n > 0) {
+		json_write_name(w, "Parameters");
+		json_write_raw(w, buf_view(&s->parameters));
+	}
+	if (s->strong) {
+		json_write_name(w, "ConsistentRead");
+		json_write_bool(w, true);
+	}
+	if (s->token.n > 0) {
+		json_write_name(w, "NextToken");
+		json_write_raw(w, buf_view(&s->token));
+	}
+	return data_try(&s->d, "ExecuteStatement");
+}
+
+/* Print the items of the answer. */
+static bool show(struct sql *s)
+{
+	struct json_read r;
+	struct djson_error e;
+	struct bytes items;
+	bool ok = data_member(buf_view(&s->d.answer.body), "Items", &items);
+
+	if (!ok)
+		return false;
+	json_read_init(&r, items, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT) {
+		ok = djson_stored(&r, &s->d.build, &e) == DJSON_OK;
+		if (ok && (s->limit == 0 || s->shown++ < s->limit))
+			data_put_item(&s->d, &s->d.out, item_build_view(&s->d.build));
+	}
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	return ok;
+}
+
+/* Is there a hyphen in the name behind FROM, INTO or UPDATE, without quotes around it? */
+static bool has_bare_hyphen(const char *text)
+{
+	regex_t pattern;
+	bool found;
+
+	if (regcomp(&pattern, "(^|[[:space:]])(from|into|update)[[:space:]]+[[:alnum:]_]+-", REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
+		return false;
+	found = regexec(&pattern, text, 0, NULL, 0) == 0;
+	regfree(&pattern);
+	return found;
+}
+
+/* The service's words do not name the usual mistakes. */
+static int fail(struct sql *s)
+{
+	char *text = mem_copy(s->text.p, s->text.n);
+	bool malformed = bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(MALFORMED));
+	int code = data_fail(&s->d);
+
+	if (malformed && (strstr(text, "\u2018") != NULL || strstr(text, "\u2019") != NULL || strstr(text, "\u201c") != NULL))
+		log_err("the statement has typographic quotes; write 'strings' and \"names\" with plain ones");
+	else if (malformed && has_bare_hyphen(text))
+		log_err("a table's name with a hyphen needs double quotes, as in FROM \"dev-orders\"");
+	else if (s->parameters.n > 0 && !s->d.typed && bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
+		log_err("a parameter that looks like a number is one; write '\"1\"' for the string");
+	free(text);
+	return code;
+}
+
+static int run(struct sql *s)
+{
+	struct bytes token;
+	int code;
+
+	do {
+		code = ask(s);
+		/* Without --consistent that is no mistake of the user's. */
+		if (code != 200 && s->strong && !s->consistent &&
+		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 || strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
+			s->strong = false;
+			code = ask(s);
+		}
+		if (code != 200)
+			return fail(s);
+		if (!show(s)) {
+			log_err("ExecuteStatement: an answer that makes no sense");
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		buf_clear(&s->token);
+		if (data_member(buf_view(&s->d.answer.body), "NextToken", &token))
+			buf_bytes(&s->token, token);
+		code = data_flush(&s->d);
+	} while (code == 0 && s->token.n > 0 && (s->limit == 0 || s->shown < s->limit));
+	return code;
+}
+
+int data_sql_run(int argc, char **argv)
+{
+	struct sql s = { .d = DATA_INIT, .text = { .max = TEXT_MAX } };
+	const struct opt opts[] = {
+		OPT_U64('n', "limit", "N", "print at most so many items", &s.limit, 1, UINT64_MAX),
+		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &s.eventual),
+		OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default, save on a global index)", &s.consistent),
+		DATA_TYPED(s.d),
+		DATA_OPTS(s.d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb sql", "STATEMENT | - [PARAMETER...]", "carry out a statement of PartiQL, and print its items",
+		opts, 1, -1, false };
+	int i = opt_parse(&usage, argc, argv);
+	int code = read_text(&s, argv[i]);
+
+	if (code == 0)
+		code = read_parameters(&s, argv + i + 1, (size_t)(argc - i - 1));
+	if (code == 0)
+		code = data_open(&s.d, NULL);
+	s.strong = reads(&s) && (s.consistent || !s.eventual);
+	if (code == 0)
+		code = run(&s);
+	buf_fini(&s.text);
+	buf_fini(&s.parameters);
+	buf_fini(&s.token);
+	return data_close(&s.d, code);
+}

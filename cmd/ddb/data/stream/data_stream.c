@@ -1,0 +1,370 @@
+#include "data/stream/data_stream.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/stream/data_shard.h"
+
+#define LIST_MS 10000                                    /* how often new shards are looked for, beside those behind a closed one */
+#define EARLIER_MS 10000                                 /* by which other shards go back if one goes on behind a change */
+
+static int nonsense(const char *op)
+{
+	log_err("%s: an answer that makes no sense", op);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static struct data_stream_shard *find(const struct data_stream *s, const char *id)
+{
+	for (size_t i = 0; id != NULL && i < s->n; i++)
+		if (strcmp(s->v[i]->id, id) == 0)
+			return s->v[i];
+	return NULL;
+}
+
+static struct data_stream_shard *add(struct data_stream *s, char *id)
+{
+	struct data_stream_shard *x = mem_new(sizeof *x);
+
+	x->id = id;
+	s->v = mem_resize(s->v, (s->n + 1) * sizeof *s->v);
+	s->v[s->n++] = x;
+	return x;
+}
+
+/* --- which shards there are --------------------------------------------------------------------------------------- */
+
+static bool take_shard(struct data_stream *s, struct bytes text)
+{
+	struct bytes raw, range;
+	struct data_stream_shard *x;
+	char *id = data_member(text, "ShardId", &raw) ? data_text(raw) : NULL;
+
+	if (id == NULL)
+		return false;
+	x = find(s, id);
+	if (x == NULL)
+		x = add(s, id);
+	else
+		free(id);
+	x->listed = true;
+	x->closed = data_member(text, "SequenceNumberRange", &range) && data_member(range, "EndingSequenceNumber", &raw);
+	if (x->parent == NULL && data_member(text, "ParentShardId", &raw))
+		x->parent = data_text(raw);
+	return true;
+}
+
+/* One page; *next: the shard with which the next one begins, or NULL. */
+static bool take_page(struct data_stream *s, struct bytes answer, char **next)
+{
+	struct bytes stream, list, shard, raw;
+	struct json_read r;
+	char *status;
+	bool ok;
+
+	if (!data_member(answer, "StreamDescription", &stream) || !data_member(stream, "Shards", &list))
+		return false;
+	status = data_member(stream, "StreamStatus", &raw) ? data_text(raw) : NULL;
+	s->enabled = status != NULL && strncmp(status, "ENABL", 5) == 0;
+	free(status);
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT)
+		ok = json_read_raw(&r, &shard) && take_shard(s, shard);
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	free(*next);
+	*next = data_member(stream, "LastEvaluatedShardId", &raw) ? data_text(raw) : NULL;
+	return ok;
+}
+
+/* Forget the shards that are gone and were read. */
+static void drop_gone(struct data_stream *s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n; i++) {
+		if (!s->v[i]->listed && s->v[i]->done)
+			data_shard_free(s->v[i]);
+		else
+			s->v[n++] = s->v[i];
+	}
+	s->n = n;
+}
+
+static int list_shards(struct data_stream *s)
+{
+	char *next = NULL;
+	int code = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		s->v[i]->listed = false;
+	do {
+		data_shard_begin(s->d, "StreamArn", s->arn);
+		if (next != NULL) {
+			json_write_name(&s->d->w, "ExclusiveStartShardId");
+			json_write_str(&s->d->w, next);
+		}
+		code = data_call(s->d, DATA_SHARD_OP("DescribeStream"));
+		if (code == 0 && !take_page(s, buf_view(&s->d->answer.body), &next))
+			code = nonsense("DescribeStream");
+	} while (code == 0 && next != NULL);
+	free(next);
+	if (code == 0)
+		drop_gone(s);
+	s->listed_ms = clock_ms();
+	return code;
+}
+
+/* --- where to begin ------------------------------------------------------------------------------------------------ */
+
+/* The newest stream of a table that was deleted; NULL: none is left. */
+static char *left_stream(struct data *d)
+{
+	struct bytes list, first, raw;
+	struct json_read r;
+	char *arn = NULL;
+
+	data_begin(d);
+	if (data_try(d, DATA_SHARD_OP("ListStreams")) != 200 || !data_member(buf_view(&d->answer.body), "Streams", &list))
+		return NULL;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &first) &&
+	    data_member(first, "StreamArn", &raw))
+		arn = data_text(raw);
+	json_read_fini(&r);
+	return arn;
+}
+
+static int find_stream(struct data_stream *s, struct data *d)
+{
+	struct bytes table, raw;
+	int code;
+
+	*s = (struct data_stream){ .d = d, .begun_ms = clock_wall_us() / 1000 };
+	data_begin(d);
+	code = data_try(d, "DescribeTable") == 200 ? 0 : -1;
+	if (code != 0 && strcmp(d->answer.type, "ResourceNotFoundException") != 0)
+		return data_fail(d);
+	if (code != 0) {
+		s->arn = left_stream(d);
+		if (s->arn != NULL)
+			return 0;
+		data_begin(d);
+		code = data_call(d, "DescribeTable");    /* says what is missing */
+	}
+	if (code != 0)
+		return code;
+	if (!data_member(buf_view(&d->answer.body), "Table", &table))
+		return nonsense("DescribeTable");
+	if (data_member(table, "StreamSpecification", &raw) && data_member(table, "LatestStreamArn", &raw))
+		s->arn = data_text(raw);
+	if (s->arn != NULL)
+		return 0;
+	log_err("%s has no stream; --enable gives it one", d->table);
+	return DDB_EXIT_NEGATIVE;
+}
+
+/* The shard that has this change, and when that was; *found NULL: none has it. */
+static int find_change(struct data_stream *s, const char *sequence, struct data_stream_shard **found, double *time)
+{
+	int code = 0;
+
+	*found = NULL;
+	for (size_t i = 0; code == 0 && *found == NULL && i < s->n; i++) {
+		bool has = false;
+
+		code = data_shard_has(s->v[i], s->d, s->arn, sequence, &has, time);
+		if (has)
+			*found = s->v[i];
+	}
+	return code;
+}
+
+static int begin_behind(struct data_stream *s, const char *sequence)
+{
+	struct data_stream_shard *x;
+	double time = 0;
+	int code = find_change(s, sequence, &x, &time);
+
+	if (code != 0)
+		return code;
+	if (x == NULL) {
+		log_err("%s: the stream has no change %s, or no longer", s->d->table, sequence);
+		return DDB_EXIT_WINDOW;
+	}
+	for (size_t i = 0; i < s->n; i++)
+		s->v[i]->from_ms = (uint64_t)(time * 1000) - EARLIER_MS;
+	x->last = mem_str(sequence);
+	while ((x = find(s, x->parent)) != NULL)
+		x->done = true;
+	return 0;
+}
+
+int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_start start, const char *sequence)
+{
+	int code = find_stream(s, d);
+
+	if (code == 0)
+		code = list_shards(s);
+	for (size_t i = 0; code == 0 && start == DATA_STREAM_NOW && i < s->n; i++) {
+		s->v[i]->done = s->v[i]->closed;
+		s->v[i]->latest = true;
+		s->v[i]->from_ms = s->begun_ms;
+		if (!s->v[i]->done)
+			code = data_shard_iterator(s->v[i], d, s->arn);
+	}
+	return code == 0 && start == DATA_STREAM_BEHIND ? begin_behind(s, sequence) : code;
+}
+
+/* --- the state ------------------------------------------------------------------------------------------------------ */
+
+void data_stream_state(const struct data_stream *s, struct buf *out)
+{
+	struct json_write w = { .b = out };
+
+	json_write_object(&w);
+	json_write_name(&w, "StreamArn");
+	json_write_str(&w, s->arn);
+	json_write_name(&w, "Shards");
+	json_write_array(&w);
+	for (size_t i = 0; i < s->n; i++)
+		data_shard_state(s->v[i], &w);
+	json_write_array_end(&w);
+	json_write_object_end(&w);
+	buf_str(out, "\n");
+}
+
+static bool take_state(struct data_stream *s, struct bytes text)
+{
+	struct bytes list, shard, raw;
+	struct json_read r;
+	bool ok = data_member(text, "Shards", &list);
+
+	if (!ok)
+		return false;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT) {
+		char *id;
+
+		ok = json_read_raw(&r, &shard) && data_member(shard, "ShardId", &raw);
+		id = ok ? data_text(raw) : NULL;
+		ok = id != NULL && data_shard_resume(add(s, id), shard);
+	}
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	return ok;
+}
+
+int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text, const char *name)
+{
+	int code = find_stream(s, d);
+	struct bytes raw;
+	char *arn;
+
+	if (code != 0)
+		return code;
+	arn = data_member(text, "StreamArn", &raw) ? data_text(raw) : NULL;
+	if (arn == NULL || !take_state(s, text)) {
+		log_err("%s: not a file that --state has written", name);
+		code = DDB_EXIT_USAGE;
+	} else if (strcmp(arn, s->arn) != 0) {
+		log_err("%s: that stream of %s has ended, and there is a new one; without the file the command begins anew", name, d->table);
+		code = DDB_EXIT_WINDOW;
+	}
+	free(arn);
+	return code == 0 ? list_shards(s) : code;
+}
+
+void data_stream_fini(struct data_stream *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		data_shard_free(s->v[i]);
+	free(s->v);
+	free(s->arn);
+	*s = (struct data_stream){ .n = 0 };
+}
+
+/* --- reading -------------------------------------------------------------------------------------------------------- */
+
+/* May it be read now? */
+static bool is_open(const struct data_stream *s, const struct data_stream_shard *x)
+{
+	const struct data_stream_shard *parent = find(s, x->parent);
+
+	return !x->done && (parent == NULL || parent->done);
+}
+
+int data_stream_fill(struct data_stream *s)
+{
+	uint64_t now = clock_ms();
+	int code = s->listed_ms == 0 || now >= s->listed_ms + LIST_MS ? list_shards(s) : 0;
+
+	for (size_t i = 0; code == 0 && i < s->n; i++) {
+		struct data_stream_shard *x = s->v[i];
+
+		/* Small pages cost nearly as much as large ones, and a table that is always written to has always one more. */
+		if (!is_open(s, x) || data_shard_left(x) || (!x->full && x->read_ms > 0 && now < x->read_ms + DATA_STREAM_POLL_MS))
+			continue;
+		code = data_shard_read(x, s->d, s->arn);
+		if (x->iterator == NULL)                 /* closed and read: its children are due */
+			s->listed_ms = 0;
+	}
+	return code;
+}
+
+/* Is a before b? */
+static bool is_before(const struct data_stream_record *a, const struct data_stream_record *b)
+{
+	size_t na = strlen(a->sequence), nb = strlen(b->sequence);
+
+	if (a->time != b->time)
+		return a->time < b->time;
+	return na != nb ? na < nb : strcmp(a->sequence, b->sequence) < 0;
+}
+
+bool data_stream_next(struct data_stream *s, struct data_stream_record *out)
+{
+	struct data_stream_shard *first = NULL;
+	struct data_stream_record r;
+
+	for (size_t i = 0; i < s->n; i++) {
+		struct data_stream_shard *x = s->v[i];
+
+		if (!is_open(s, x))
+			continue;
+		/* Its next page may begin before what the others have. */
+		if (!data_shard_peek(x, &r) && x->more)
+			return false;
+		if (data_shard_left(x) && (first == NULL || is_before(&r, out))) {
+			first = x;
+			*out = r;
+		}
+	}
+	if (first != NULL)
+		data_shard_pass(first);
+	return first != NULL;
+}
+
+bool data_stream_ended(const struct data_stream *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (!s->v[i]->done)
+			return false;
+	return !s->enabled && s->listed_ms > 0;
+}
+
+bool data_stream_idle(const struct data_stream *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (!s->v[i]->done && (data_shard_left(s->v[i]) || s->v[i]->more || s->v[i]->read_ms == 0))
+			return false;
+	return s->listed_ms > 0;
+}

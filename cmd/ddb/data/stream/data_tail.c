@@ -1,0 +1,245 @@
+/* data_tail: ddb tail. */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/stop.h"
+#include "cmd.h"
+#include "data/stream/data_stream.h"
+#include "data/table/data_create.h"
+#include "json/djson.h"
+#include "json/pjson.h"
+
+#define STATE_MS 5000                                    /* how often the state is written */
+#define STATE_BYTES_MAX ((size_t)4 << 20)
+#define ONCE_MS 1000                                     /* a change can be read some time after its write was answered */
+#define FLUSH_BYTES ((size_t)64 << 10)
+
+struct tail {
+	struct data d;
+	struct data_stream stream;
+	struct stop stop;
+	const char *from, *state;
+	bool plain, once, quiet, enable;
+	struct buf held;                                 /* the state some seconds ago: whoever reads the lines has had time for them */
+	uint64_t saved_ms;
+};
+
+/* --- where to begin ------------------------------------------------------------------------------------------------ */
+
+/* Gives the table a stream, if it has none, and waits until it is there. */
+static int enable(struct tail *t)
+{
+	struct data *d = &t->d;
+	struct bytes table, raw;
+	int code;
+
+	data_begin(d);
+	code = data_call(d, "DescribeTable");
+	if (code != 0 || (data_member(buf_view(&d->answer.body), "Table", &table) && data_member(table, "StreamSpecification", &raw)))
+		return code;
+	data_begin(d);
+	json_write_name(&d->w, "StreamSpecification");
+	json_write_raw(&d->w, BYTES_LIT("{\"StreamEnabled\":true,\"StreamViewType\":\"NEW_AND_OLD_IMAGES\"}"));
+	code = data_call(d, "UpdateTable");
+	if (code != 0)
+		return code;
+	data_begin(d);
+	code = data_call(d, "DescribeTable");
+	return code == 0 ? data_create_ready(d) : code;
+}
+
+/* *found: there is a state, and the stream goes on from there. */
+static int resume(struct tail *t, bool *found)
+{
+	struct buf text = { .max = STATE_BYTES_MAX };
+	int code = 0;
+
+	*found = t->state != NULL && file_read(t->state, &text) == 0;
+	if (*found) {
+		code = data_stream_resume(&t->stream, &t->d, buf_view(&text), t->state);
+	} else if (t->state != NULL && errno != ENOENT) {
+		log_err("%s: %m", t->state);
+		code = DDB_EXIT_IO;
+	}
+	buf_fini(&text);
+	return code;
+}
+
+static int begin(struct tail *t)
+{
+	bool now = t->from == NULL || strcmp(t->from, "now") == 0, oldest = !now && strcmp(t->from, "start") == 0, found = false;
+	int code = t->enable ? enable(t) : 0;
+
+	if (code == 0)
+		code = resume(t, &found);
+	if (code == 0 && !found)
+		code = data_stream_open(&t->stream, &t->d, now ? DATA_STREAM_NOW : oldest ? DATA_STREAM_OLDEST : DATA_STREAM_BEHIND, t->from);
+	if (code == 0 && !t->quiet && !t->once && isatty(STDERR_FILENO))
+		log_info("%s: waiting for changes", t->d.table);
+	return code;
+}
+
+/* --- lines --------------------------------------------------------------------------------------------------------- */
+
+/* An attribute map with types, as plain JSON. */
+static bool put_plain(struct data *d, struct json_write *w, struct bytes object, const char *name)
+{
+	struct djson_error e = { .result = DJSON_OK };
+	struct json_read r;
+	struct bytes raw;
+
+	if (!data_member(object, name, &raw))
+		return true;
+	json_read_init(&r, raw, DATA_DEPTH_MAX);
+	json_read_next(&r);
+	e.result = djson_stored(&r, &d->build, &e);
+	json_read_fini(&r);
+	if (e.result != DJSON_OK)
+		return false;
+	json_write_name(w, name);
+	pjson_write_item(w, item_build_view(&d->build));
+	return true;
+}
+
+static bool put_line(struct tail *t, const struct data_stream_record *record)
+{
+	struct json_write w = { .b = &t->d.out };
+	struct bytes change, raw;
+	bool ok = true;
+
+	if (!t->plain) {
+		buf_bytes(&t->d.out, record->text);
+		buf_str(&t->d.out, "\n");
+		return true;
+	}
+	if (!data_member(record->text, "dynamodb", &change) || !data_member(record->text, "eventName", &raw))
+		return false;
+	json_write_object(&w);
+	json_write_name(&w, "eventName");
+	json_write_raw(&w, raw);
+	ok = put_plain(&t->d, &w, change, "Keys") && put_plain(&t->d, &w, change, "NewImage") && put_plain(&t->d, &w, change, "OldImage");
+	json_write_name(&w, "SequenceNumber");
+	json_write_str(&w, record->sequence);
+	json_write_object_end(&w);
+	buf_str(&t->d.out, "\n");
+	return ok;
+}
+
+static int print(struct tail *t, bool *some)
+{
+	struct data_stream_record record = { .time = 0 };
+	int code = 0;
+
+	while (code == 0 && data_stream_next(&t->stream, &record)) {
+		*some = true;
+		if (!put_line(t, &record)) {
+			log_err("GetRecords: an answer that makes no sense");
+			code = DDB_EXIT_UNAVAILABLE;
+		} else if (t->d.out.n >= FLUSH_BYTES) {
+			code = data_flush(&t->d);
+		}
+	}
+	return code == 0 ? data_flush(&t->d) : code;
+}
+
+/* --- state --------------------------------------------------------------------------------------------------------- */
+
+/* last: the command ends in order.  Until then the state lags, so that lines which nobody has read come again. */
+static int save(struct tail *t, bool last)
+{
+	struct buf now = { 0 };
+	int code = 0;
+
+	if (t->state == NULL || (!last && clock_ms() < t->saved_ms + STATE_MS))
+		return 0;
+	data_stream_state(&t->stream, &now);
+	if (last || t->held.n == 0) {
+		buf_clear(&t->held);
+		buf_bytes(&t->held, buf_view(&now));
+	}
+	if (file_replace(t->state, buf_view(&t->held), false) != 0)
+		code = DDB_EXIT_IO;
+	buf_fini(&t->held);
+	t->held = now;
+	t->saved_ms = clock_ms();
+	return code;
+}
+
+/* Wait for a while, a signal, or the end of whoever reads the lines. */
+static void rest(struct tail *t)
+{
+	struct pollfd fds[] = { { .fd = t->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
+
+	poll(fds, 2, DATA_STREAM_POLL_MS);
+	if ((fds[1].revents & POLLERR) != 0) {
+		signal(SIGPIPE, SIG_DFL);
+		raise(SIGPIPE);
+	}
+}
+
+static int follow(struct tail *t)
+{
+	uint64_t begun_ms = clock_ms();
+	int code = save(t, false);                       /* from now on the file says where to begin */
+
+	while (code == 0 && !stop_asked(&t->stop)) {
+		bool some = false;
+
+		code = data_stream_fill(&t->stream);
+		if (code == 0)
+			code = print(t, &some);
+		if (code == 0)
+			code = save(t, false);
+		if (code != 0 || some)
+			continue;
+		if (data_stream_ended(&t->stream)) {
+			if (!t->quiet)
+				log_info("%s: the stream was disabled, and this was all of it", t->d.table);
+			break;
+		}
+		if (t->once && data_stream_idle(&t->stream) && clock_ms() >= begun_ms + ONCE_MS)
+			break;
+		rest(t);
+	}
+	return code == 0 ? save(t, true) : code;
+}
+
+int data_tail_run(int argc, char **argv)
+{
+	struct tail t = { .d = DATA_INIT, .stop.fd = -1 };
+	const struct opt opts[] = {
+		OPT_STR(0, "from", "WHERE", "now (the default), start, or behind the change with this SequenceNumber", &t.from),
+		OPT_STR(0, "state", "FILE", "note here how far it came, and go on from there the next time", &t.state),
+		OPT_FLAG(0, "once", "end when all changes so far were printed", &t.once),
+		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
+		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
+		OPT_FLAG('q', "quiet", "say nothing but errors", &t.quiet),
+		DATA_OPTS(t.d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb tail", "TABLE", "print the changes of a table's items, a line each, as they happen", opts, 1, 1,
+		false };
+	int i = opt_parse(&usage, argc, argv);
+	int code = data_open(&t.d, argv[i]);
+
+	if (code == 0)
+		code = begin(&t);
+	if (code == 0)
+		code = stop_open(&t.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+	if (code == 0)
+		code = follow(&t);
+	data_stream_fini(&t.stream);
+	buf_fini(&t.held);
+	stop_close(&t.stop);
+	code = data_close(&t.d, code);
+	stop_leave(&t.stop);
+	return code;
+}

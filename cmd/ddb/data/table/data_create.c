@@ -1,0 +1,329 @@
+#include "data/table/data_create.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cmd.h"
+#include "data/core/data_settings.h"
+#include "data/core/data_source.h"
+#include "data/core/data_spec.h"
+
+#define WAIT_MS_MAX 600000                               /* AWS takes seconds, and minutes with many indexes */
+#define RECOVERY_MS_MAX 60000
+#define POLL_MS 20                                       /* the first pause; each next one is longer by half */
+#define POLL_MS_MAX 1000
+#define UNITS_MAX ((uint64_t)1 << 40)
+
+static bool is_missing(const struct data *d)
+{
+	return strcmp(d->answer.type, "ResourceNotFoundException") == 0;
+}
+
+/* Can the table be read and written?  It can also while an index is created or deleted. */
+static bool is_usable(struct data *d)
+{
+	struct bytes table;
+
+	return data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table) &&
+	       (data_schema_is(&d->schema, "ACTIVE") || data_schema_is(&d->schema, "UPDATING"));
+}
+
+int data_create_wait(struct data *d, bool gone)
+{
+	uint64_t end = clock_ms() + WAIT_MS_MAX, pause = POLL_MS;
+
+	for (;;) {
+		data_begin(d);
+		if (data_try(d, "DescribeTable") != 200)
+			return gone && is_missing(d) ? 0 : data_fail(d);
+		if (!gone && is_usable(d))
+			return 0;
+		if (clock_ms() >= end) {
+			log_err("%s: still not %s after %d s", d->table, gone ? "gone" : "active", WAIT_MS_MAX / 1000);
+			return DDB_EXIT_UNAVAILABLE;
+		}
+		pause = data_pause(pause, POLL_MS_MAX);
+	}
+}
+
+int data_create_ready(struct data *d)
+{
+	return is_usable(d) ? 0 : data_create_wait(d, false);
+}
+
+/* --- requests */
+
+struct create {
+	const char *key, *sort, *provisioned;
+	struct opt_list locals, globals;
+	char *units;                                     /* of provisioned, as a member; owned */
+	uint64_t warm_read, warm_write;
+	bool no_wait, all;
+	struct data_input_opts form;
+	struct data_source_opts source;
+};
+
+static void put_two(struct json_write *w, const char *member, const char *read_name, uint64_t read,
+                    const char *write_name, uint64_t write)
+{
+	json_write_name(w, member);
+	json_write_object(w);
+	if (read > 0) {
+		json_write_name(w, read_name);
+		json_write_u64(w, read);
+	}
+	if (write > 0) {
+		json_write_name(w, write_name);
+		json_write_u64(w, write);
+	}
+	json_write_object_end(w);
+}
+
+int data_create_units(const char *text, char **member)
+{
+	uint64_t read = 0, write = 0;
+	char *copy = mem_str(text != NULL ? text : ""), *colon = strchr(copy, ':');
+	bool ok = text == NULL;
+
+	*member = NULL;
+	if (colon != NULL) {
+		*colon = '\0';
+		ok = opt_u64(copy, &read) && opt_u64(colon + 1, &write) && read > 0 && write > 0 && read < UNITS_MAX &&
+		     write < UNITS_MAX;
+	}
+	free(copy);
+	if (!ok) {
+		log_err("--provisioned: \"%s\" is not READS:WRITES", text);
+		return DDB_EXIT_USAGE;
+	}
+	if (text != NULL)
+		*member = mem_fmt("\"ProvisionedThroughput\":{\"ReadCapacityUnits\":%" PRIu64 ",\"WriteCapacityUnits\":%" PRIu64 "}",
+		                  read, write);
+	return 0;
+}
+
+static void put_throughput(struct data *d, const struct create *o, bool has_own)
+{
+	if (o->units != NULL || !has_own) {
+		json_write_name(&d->w, "BillingMode");
+		json_write_str(&d->w, o->units != NULL ? "PROVISIONED" : "PAY_PER_REQUEST");
+	}
+	if (o->units != NULL)
+		json_write_raw(&d->w, bytes_str(o->units));
+	if (o->warm_read > 0 || o->warm_write > 0)
+		put_two(&d->w, "WarmThroughput", "ReadUnitsPerSecond", o->warm_read, "WriteUnitsPerSecond",
+		        o->warm_write);
+}
+
+/* The indexes of one kind, as a member; hash: of local ones. */
+static bool put_indexes(struct json_write *w, struct data_spec *spec, const struct opt_list *texts, const char *hash)
+{
+	bool ok = true;
+
+	if (texts->n == 0)
+		return true;
+	json_write_name(w, hash != NULL ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
+	json_write_array(w);
+	for (size_t i = 0; ok && i < texts->n; i++)
+		ok = data_spec_index(spec, texts->v[i], hash, w);
+	json_write_array_end(w);
+	return ok;
+}
+
+static int put_options(struct data *d, const struct create *o)
+{
+	struct data_spec spec = { .units = o->units };
+	struct buf indexes = { 0 };
+	struct json_write w = { .b = &indexes };
+	const char *hash, *sort = NULL;
+	/* One attribute in both keys: the server says so. */
+	bool ok = data_spec_attribute(&spec, bytes_str(o->key), &hash) &&
+	          (o->sort == NULL || data_spec_attribute(&spec, bytes_str(o->sort), &sort)) &&
+	          put_indexes(&w, &spec, &o->locals, hash) && put_indexes(&w, &spec, &o->globals, NULL);
+
+	if (ok) {
+		data_spec_definitions(&spec, &d->w);
+		data_spec_keys(&d->w, hash, sort);
+		if (indexes.n > 0)
+			json_write_raw(&d->w, buf_view(&indexes));
+		put_throughput(d, o, false);
+	} else {
+		log_err("%s", spec.message);
+	}
+	buf_fini(&indexes);
+	data_spec_fini(&spec);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+/* Send the CreateTable whose body is in d. */
+static int send_request(struct data *d, bool wait)
+{
+	int code = data_call(d, "CreateTable");
+
+	return code == 0 && wait ? data_create_wait(d, false) : code;
+}
+
+/* --- from a schema */
+
+static bool wants_recovery(struct bytes line, struct bytes *specification)
+{
+	struct bytes on;
+
+	return data_member(line, DATA_SCHEMA_RECOVERY, specification) && data_member(*specification, "PointInTimeRecoveryEnabled", &on) &&
+	       bytes_is(on, "true");
+}
+
+/* AWS refuses this for some seconds after a table has become ACTIVE. */
+static int set_recovery(struct data *d, struct bytes specification)
+{
+	uint64_t end = clock_ms() + RECOVERY_MS_MAX;
+
+	for (uint64_t pause = POLL_MS;; pause = data_pause(pause, POLL_MS_MAX)) {
+		data_begin(d);
+		json_write_name(&d->w, DATA_SCHEMA_RECOVERY);
+		json_write_raw(&d->w, specification);
+		if (data_try(d, "UpdateContinuousBackups") == 200)
+			return 0;
+		if (strstr(d->answer.message, "retry later") == NULL || clock_ms() >= end)
+			return data_fail(d);
+	}
+}
+
+/* What CreateTable cannot set needs a table that is ACTIVE. */
+static int from_schema(struct data *d, struct bytes line, const struct create *o)
+{
+	char message[DATA_SCHEMA_MESSAGE_MAX], *ttl;
+	struct bytes specification;
+	bool recovery = wants_recovery(line, &specification);
+	int code;
+
+	data_begin(d);
+	if (!data_schema_members(&d->w, line, o->units, o->warm_read + o->warm_write > 0, message)) {
+		log_err("%s: the schema: %s", d->table, message);
+		return DDB_EXIT_USAGE;
+	}
+	put_throughput(d, o, true);
+	ttl = data_schema_line_ttl(line);
+	code = send_request(d, !o->no_wait || ttl != NULL || recovery);
+	if (code == 0 && ttl != NULL && (code = data_settings_set_ttl(d, ttl, true)) != 0)
+		log_err("%s: the table was made, but without time to live%s", d->table, recovery ? " and point-in-time recovery" : "");
+	if (code == 0 && recovery && set_recovery(d, specification) != 0) {
+		log_err("%s: the table was made, but without point-in-time recovery", d->table);
+		code = DDB_EXIT_INCOMPLETE;
+	}
+	free(ttl);
+	return code;
+}
+
+int data_create_from(struct data *d, struct bytes line)
+{
+	return from_schema(d, line, &(struct create){ .key = NULL });
+}
+
+/* --- the command */
+
+static int read_source(struct data_source *s, const char *path, struct data_input *in, const struct data_input_opts *form)
+{
+	int code = data_input_open(in, path, form);
+
+	if (code == 0)
+		code = data_dir_is_directory(path) ? data_source_directory(s, path) : data_source_read(s, in);
+	return code == DDB_EXIT_IO ? DDB_EXIT_USAGE : code;  /* an input without a schema is a wrong argument, whatever the cause */
+}
+
+static bool is_repeated(const struct data_source *s, size_t i)
+{
+	size_t k = 0;
+
+	while (strcmp(s->v[k].name, s->v[i].name) != 0)
+		k++;
+	return k < i;
+}
+
+/* The table of d, or all if it has none.  A table that is there already, or gets no recovery, does not keep the others from being made. */
+static int from_file(struct data *d, const char *path, const struct create *o)
+{
+	const char *wanted = d->table;
+	struct data_source s;
+	struct data_input in;
+	int code, worst = 0;
+
+	data_source_init(&s, &o->source, &o->form, d);
+	code = read_source(&s, path, &in, &o->form);
+	data_input_close(&in);
+	if (code == 0)
+		code = data_source_choose(&s, wanted);
+	for (size_t i = 0; code == 0 && i < s.n; i++) {
+		if (is_repeated(&s, i))
+			continue;
+		d->table = s.v[i].name;
+		code = from_schema(d, s.v[i].schema, o);
+		if (code == 0 && wanted == NULL)
+			log_info("%s: made", d->table);
+		if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_INCOMPLETE) {
+			worst = code;
+			code = 0;
+		}
+		if (code != 0 && wanted == NULL)
+			log_err("stopped at %s, table %zu of %zu", d->table, i + 1, s.n);
+	}
+	d->table = wanted;
+	data_source_fini(&s);
+	return code != 0 ? code : worst;
+}
+
+static int from_options(struct data *d, const struct create *o)
+{
+	int code;
+
+	data_begin(d);
+	code = put_options(d, o);
+	return code == 0 ? send_request(d, !o->no_wait) : code;
+}
+
+int data_create_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	struct create o = { .key = NULL };
+	const struct opt opts[] = {
+		OPT_STR('k', "key", "NAME:TYPE", "partition key; TYPE is S, N or B, S if it is left out", &o.key),
+		OPT_STR(0, "sort", "NAME:TYPE", "sort key; none by default", &o.sort),
+		OPT_LIST(0, "local", "NAME=SORT:TYPE", "a local index, by another sort key", &o.locals),
+		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index; see ddb-tables(1) for more", &o.globals),
+		OPT_FLAG('a', "all", "make all tables of the file, under their own names", &o.all),
+		DATA_SOURCE_OPTS(o.source),
+		OPT_STR(0, "encoding", "NAME", "what the file is in, as cp1252; UTF-8 and UTF-16 tell", &o.form.encoding),
+		OPT_STR(0, "provisioned", "R:W", "units to provide for; on demand by default", &o.provisioned),
+		OPT_U64(0, "warm-read", "N", "be ready for so many read units a second", &o.warm_read, 1, UNITS_MAX),
+		OPT_U64(0, "warm-write", "N", "be ready for so many write units a second", &o.warm_write, 1, UNITS_MAX),
+		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.no_wait),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb create", "TABLE [FILE | -] | [--all] FILE",
+		"make a table of given keys, or the tables of a template, a model or a dump", opts, 1, 2, false };
+	int i = opt_parse(&usage, argc, argv), code;
+	bool alone = argc - i == 1, path = data_dir_is_file(argv[i]) || data_dir_is_directory(argv[i]) || strcmp(argv[i], "-") == 0 || argv[i][0] == '/';
+	const char *from = !alone ? argv[i + 1] : o.all || (o.key == NULL && path) ? argv[i] : NULL;
+
+	if (o.all && !alone)
+		opt_fail(&usage, "--all wants a file or a directory, and no table");
+	if ((from == NULL) == (o.key == NULL))
+		opt_fail(&usage, "%s", from == NULL ? "--key is missing, or a file that describes the table" : "a schema has its own --key");
+	if (from != NULL && (o.sort != NULL || o.locals.n + o.globals.n > 0))
+		opt_fail(&usage, "a schema has its own %s", o.sort != NULL ? "--sort" : "indexes");
+	if (from == NULL && data_source_is_wanted(&o.source))
+		opt_fail(&usage, "--like, --parameter and --stage go with a file");
+	code = data_open(&d, from != NULL && alone ? NULL : argv[i]);
+	if (code == 0)
+		code = data_create_units(o.provisioned, &o.units);
+	if (code == 0)
+		code = from != NULL ? from_file(&d, from, &o) : from_options(&d, &o);
+	free(o.units);
+	return data_close(&d, code);
+}

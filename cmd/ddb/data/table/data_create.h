@@ -1,0 +1,21 @@
+/* data_create: makes a table, for create and for load, and waits until a table is ready or gone. */
+#ifndef DDB_DATA_CREATE_H
+#define DDB_DATA_CREATE_H
+
+#include "data/core/data.h"
+
+/* Make the table of a schema that data_source has read, with time to live and recovery, and wait until it can be used. */
+int data_create_from(struct data *d, struct bytes line);
+
+/*
+ * Make the member of a request from the argument of --provisioned, READS:WRITES.  *member is to be freed; NULL if text is.
+ * 0, or an exit code after saying why.
+ */
+int data_create_units(const char *text, char **member);
+
+/* Wait until DescribeTable says ACTIVE or UPDATING; if gone is true, until it says that there is no such table. */
+int data_create_wait(struct data *d, bool gone);
+/* Wait until the table can be used.  The answer of a first DescribeTable is already in d. */
+int data_create_ready(struct data *d);
+
+#endif

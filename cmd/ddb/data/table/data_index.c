@@ -1,0 +1,354 @@
+/* data_index: ddb index. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cli/grid.h"
+#include "cmd.h"
+#include "data/core/data.h"
+#include "data/core/data_spec.h"
+#include "data/core/data_types.h"
+#include "data/table/data_create.h"
+
+#define WAIT_MS_MAX 86400000                             /* a large table takes long */
+#define BEGIN_MS_MAX 30000                               /* some servers take such requests and do nothing */
+#define POLL_MS 50                                       /* the first pause; each next one is longer by half */
+#define POLL_MS_MAX 2000
+
+/* --- the list */
+
+static char *status_of(struct bytes index)
+{
+	char *status = data_schema_text(index, "IndexStatus"), *filling = data_schema_text(index, "Backfilling"), *text;
+
+	text = mem_fmt("%s%s", status[0] != '\0' ? status : "-", strcmp(filling, "true") == 0 ? ", filling" : "");
+	free(status);
+	free(filling);
+	return text;
+}
+
+static char *text_of(struct buf *b)
+{
+	char *text = mem_copy(b->p, b->n);
+
+	buf_fini(b);
+	return text;
+}
+
+static void add_row(struct libscols_table *t, const struct data_schema *s, struct bytes index, bool global)
+{
+	struct libscols_line *row = scols_table_new_line(t, NULL);
+	struct key_schema key;
+	struct buf keys = { 0 }, has = { 0 };
+
+	if (data_schema_index_key(s, index, &key)) {
+		data_schema_key_text(&key, &keys);
+		data_schema_free_key(&key);
+	}
+	data_schema_projection_text(index, &has);
+	scols_line_refer_data(row, 0, data_schema_text(index, "IndexName"));
+	scols_line_refer_data(row, 1, mem_str(global ? "global" : "local"));
+	scols_line_refer_data(row, 2, text_of(&keys));
+	scols_line_refer_data(row, 3, text_of(&has));
+	scols_line_refer_data(row, 4, status_of(index));
+	scols_line_refer_data(row, 5, data_schema_text(index, "ItemCount"));
+	scols_line_refer_data(row, 6, data_schema_text(index, "IndexSizeBytes"));
+}
+
+/* As a table, or, if json, a line each. */
+static int list(struct data *d, bool json)
+{
+	static const char *const titles[] = { "INDEX", "KIND", "KEY", "HAS", "STATUS", "ITEMS", "BYTES" };
+	struct libscols_table *t;
+	int code = data_describe(d);
+	struct bytes index;
+	bool global;
+
+	if (code != 0)
+		return code;
+	t = grid_new();
+	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+		scols_table_new_column(t, titles[i], 0, i >= 5 ? SCOLS_FL_RIGHT : 0);
+	for (size_t n = 0; data_schema_index(&d->schema, n, &index, &global); n++) {
+		if (json) {
+			buf_bytes(&d->out, index);
+			buf_str(&d->out, "\n");
+		} else {
+			add_row(t, &d->schema, index, global);
+		}
+	}
+	grid_put(t, &d->out);
+	return 0;
+}
+
+/* --- changes */
+
+/* The name in "NAME=..", to be freed. */
+static char *name_of(const char *text)
+{
+	return mem_copy(text, strcspn(text, "="));
+}
+
+static void show_progress(const char *name, struct bytes index)
+{
+	char *status = status_of(index), *items = data_schema_text(index, "ItemCount");
+
+	log_progress("%s: %s%s%s", name, status, items[0] != '\0' ? ", items: " : "", items);
+	free(status);
+	free(items);
+}
+
+static bool is_active(struct bytes index)
+{
+	char *status = data_schema_text(index, "IndexStatus");
+	bool is = strcmp(status, "ACTIVE") == 0;
+
+	free(status);
+	return is;
+}
+
+/* Until the index is ACTIVE, or, if gone, there is none of that name. */
+static int wait_for(struct data *d, const char *name, bool gone)
+{
+	uint64_t start = clock_ms(), pause = POLL_MS;
+	bool terminal = isatty(STDERR_FILENO), begun = false, global;
+	struct bytes index;
+	int code;
+
+	for (;;) {
+		bool there;
+
+		data_schema_fini(&d->schema);
+		code = data_describe(d);
+		if (code != 0)
+			break;
+		there = data_schema_find(&d->schema, name, &index, &global);
+		if (gone ? !there : there && is_active(index))
+			break;
+		if (begun && !gone && !there) {
+			log_err("%s: somebody has dropped the index %s", d->table, name);
+			code = DDB_EXIT_NEGATIVE;
+			break;
+		}
+		begun = begun || (gone ? !is_active(index) : there);
+		if (clock_ms() - start >= (begun ? WAIT_MS_MAX : BEGIN_MS_MAX)) {
+			log_err("%s: the index %s is still not %s", d->table, name, gone ? "gone" : "active");
+			code = DDB_EXIT_UNAVAILABLE;
+			break;
+		}
+		if (terminal && there)
+			show_progress(name, index);
+		pause = data_pause(pause, POLL_MS_MAX);
+	}
+	if (terminal)
+		log_progress("%s", "");
+	return code;
+}
+
+/* The units of an index that is told none: its table's. */
+static char *units_of(const struct data_schema *s)
+{
+	struct bytes part;
+	char *read, *write, *text = NULL;
+
+	if (!data_member(buf_view(&s->text), "ProvisionedThroughput", &part))
+		return NULL;
+	read = data_schema_text(part, "ReadCapacityUnits");
+	write = data_schema_text(part, "WriteCapacityUnits");
+	if (read[0] != '\0' && strcmp(read, "0") != 0)
+		text = mem_fmt("%s:%s", read, write);
+	free(read);
+	free(write);
+	return text;
+}
+
+/* --- the types of an index's attributes */
+
+/* "year is N in 990 items, S in 10" */
+static void put_counts(struct buf *out, const struct data_types *t)
+{
+	const struct {
+		const char *name;
+		uint64_t n;
+	} kinds[] = { { "N", t->n }, { "S", t->s }, { "B", t->b }, { t->other_name, t->other } };
+	const char *between = " is ";
+
+	buf_str(out, t->name);
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+		if (kinds[i].n == 0)
+			continue;
+		buf_fmt(out, "%s%s in %" PRIu64 " item%s", between, kinds[i].name, kinds[i].n, kinds[i].n == 1 ? "" : "s");
+		between = ", ";
+	}
+}
+
+/* The only type of a key that t has; 0 if it has none, or several. */
+static char only_type(const struct data_types *t)
+{
+	if ((t->s > 0) + (t->n > 0) + (t->b > 0) != 1)
+		return 0;
+	return t->s > 0 ? 'S' : t->n > 0 ? 'N' : 'B';
+}
+
+static uint64_t count_of(const struct data_types *t, char type)
+{
+	return type == 'S' ? t->s : type == 'N' ? t->n : t->b;
+}
+
+/* Give an attribute the type that items have it in, unless the user has said one; tell what will not be in the index. */
+static int judge(const struct data *d, const struct data_types *t, char *type)
+{
+	uint64_t all = t->s + t->n + t->b + t->other;
+	struct buf counts = { 0 };
+	int code = 0;
+
+	put_counts(&counts, t);
+	if (all == 0 && *type == 0) {
+		log_info("%s: no item has %s yet: it is taken for a string; for a number say %s:N", d->table, t->name, t->name);
+	} else if (all > 0 && *type == 0) {
+		*type = only_type(t);
+		if (*type == 0) {
+			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table, (int)counts.n,
+			        (const char *)counts.p, t->name, t->n > 0 ? "N" : "S");
+			code = DDB_EXIT_USAGE;
+		}
+	}
+	if (code == 0 && all > 0 && count_of(t, *type) < all)
+		log_warn("%s: %.*s; the index holds those with %c%s", d->table, (int)counts.n, (const char *)counts.p, *type,
+		         count_of(t, *type) == 0 ? ", which is none" : "");
+	buf_fini(&counts);
+	return code;
+}
+
+/*
+ * The types of all attributes in spec: an attribute that is in a key of the table already has one, and no item has it in
+ * another; of the others the items tell.
+ */
+static int find_types(struct data *d, struct data_spec *spec)
+{
+	struct data_types looked[DATA_TYPES_ATTRIBUTES_MAX] = { { .name = NULL } };
+	char *type[DATA_TYPES_ATTRIBUTES_MAX];
+	uint64_t together;
+	bool any = false;
+	size_t n = 0;
+	int code;
+
+	for (size_t i = 0; i < spec->n; i++) {
+		uint8_t tag = data_schema_type(&d->schema, spec->attribute[i].name);
+
+		if (spec->attribute[i].type == 0 && tag != ITEM_NONE)
+			spec->attribute[i].type = item_type_name(tag)[0];
+		if (tag == ITEM_NONE && n < DATA_TYPES_ATTRIBUTES_MAX) {
+			looked[n].name = spec->attribute[i].name;
+			type[n++] = &spec->attribute[i].type;
+		}
+	}
+	code = data_types_look(d, looked, n, &together);
+	for (size_t i = 0; code == 0 && i < n; i++) {
+		code = judge(d, &looked[i], type[i]);
+		any |= looked[i].s + looked[i].n + looked[i].b > 0;
+	}
+	if (code == 0 && any && together == 0)
+		log_warn("%s: no item has all attributes of the index's key: it holds none yet", d->table);
+	return code;
+}
+
+/* --- adding and dropping */
+
+static void begin_update(struct data *d, const char *action)
+{
+	data_begin(d);
+	json_write_name(&d->w, "GlobalSecondaryIndexUpdates");
+	json_write_array(&d->w);
+	json_write_object(&d->w);
+	json_write_name(&d->w, action);
+}
+
+static int send_update(struct data *d, const char *name, bool gone, bool wait)
+{
+	int code = data_call(d, "UpdateTable");
+
+	return code == 0 && wait ? wait_for(d, name, gone) : code;
+}
+
+static int add(struct data *d, const char *text, const char *provisioned, bool wait)
+{
+	struct data_spec spec = { .n = 0 };
+	struct buf index = { 0 };
+	struct json_write w = { .b = &index };
+	char *units = NULL, *name = name_of(text), *own = NULL;
+	int code = data_describe(d);
+
+	if (code == 0 && provisioned == NULL)
+		own = units_of(&d->schema);
+	if (code == 0)
+		code = data_create_units(provisioned != NULL ? provisioned : own, &units);
+	spec.units = units;
+	if (code == 0 && !data_spec_index(&spec, text, NULL, &w)) {
+		log_err("%s", spec.message);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0)
+		code = find_types(d, &spec);
+	if (code == 0) {
+		begin_update(d, "Create");
+		json_write_raw(&d->w, buf_view(&index));
+		json_write_object_end(&d->w);
+		json_write_array_end(&d->w);
+		data_spec_definitions(&spec, &d->w);
+		code = send_update(d, name, false, wait);
+	}
+	data_spec_fini(&spec);
+	buf_fini(&index);
+	free(own);
+	free(name);
+	free(units);
+	return code;
+}
+
+static int drop(struct data *d, const char *name, bool wait)
+{
+	begin_update(d, "Delete");
+	json_write_object(&d->w);
+	json_write_name(&d->w, "IndexName");
+	json_write_str(&d->w, name);
+	json_write_object_end(&d->w);
+	json_write_object_end(&d->w);
+	json_write_array_end(&d->w);
+	return send_update(d, name, true, wait);
+}
+
+int data_index_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	const char *provisioned = NULL;
+	bool no_wait = false, json = false;
+	const struct opt opts[] = {
+		OPT_STR(0, "provisioned", "R:W", "units to provide for (the table's), if the table has such", &provisioned),
+		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
+		OPT_FLAG(0, "json", "list them as the API has them, a line each", &json),
+		DATA_OPTS(d),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb index", "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
+		"list the indexes of a table, add or drop a global one", opts, 1, 3, false };
+	int i = opt_parse(&usage, argc, argv), n = argc - i, code;
+	bool adds = n > 1 && strcmp(argv[i + 1], "add") == 0;
+
+	if (n == 2 || (n == 3 && !adds && strcmp(argv[i + 1], "drop") != 0))
+		opt_fail(&usage, "add NAME=KEY, drop NAME, or neither");
+	if (provisioned != NULL && !adds)
+		opt_fail(&usage, "--provisioned is for add");
+	code = data_open(&d, argv[i]);
+	if (code == 0 && n == 1)
+		code = list(&d, json);
+	else if (code == 0)
+		code = adds ? add(&d, argv[i + 2], provisioned, !no_wait) : drop(&d, argv[i + 2], !no_wait);
+	return data_close(&d, code);
+}

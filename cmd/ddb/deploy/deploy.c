@@ -1,0 +1,386 @@
+/*
+ * ddb deploy: this host's processes go on with the programs of another version, one after the other, while the cluster serves, and back again if
+ * clients notice.  Which of them have done so can be seen in /proc, `ddb up` finds in HOME/programs what to start, and deploy_note has the rest.
+ * So whoever is killed here can be called again.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "admin/children.h"
+#include "admin/node_safe.h"
+#include "admin/programs.h"
+#include "admin/report.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "cli/quote.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "cluster/link.h"
+#include "cmd.h"
+#include "deploy/deploy_note.h"
+#include "deploy/deploy_watch.h"
+#include "status/events.h"
+
+#define PACKAGES "/usr/lib/ddb"                          /* where Debian's packages have a directory for each version */
+#define AGAIN_MS 100
+
+struct job {
+	char *home, *dir;
+	struct cluster cluster;
+	struct link *link;
+	pid_t supervisor;
+	struct deploy_watch *watch;
+	uint64_t watch_ms, wait_ms;
+	struct deploy_note note;                         /* note.from: where the programs were that are replaced; NULL: all are as wanted */
+	bool force, stay;
+	bool back;                                       /* the wanted programs are those from before */
+	size_t replaced;
+};
+
+/* --- before the first step */
+
+static char *own_dir(void)
+{
+	char *path = realpath("/proc/self/exe", NULL), *dir = path != NULL ? mem_str(dirname(path)) : NULL;
+
+	free(path);
+	return dir;
+}
+
+/* dir, or the directory of a version; absolute.  NULL after saying why. */
+static char *find_programs(const char *wanted)
+{
+	char *path = wanted == NULL ? own_dir() : strchr(wanted, '/') != NULL ? mem_str(wanted) : mem_fmt(PACKAGES "/%s", wanted);
+	char *whole = path != NULL ? realpath(path, NULL) : NULL, *node = whole != NULL ? mem_fmt("%s/ddb-node", whole) : NULL;
+
+	if (whole == NULL || access(node, X_OK) != 0 || strchr(whole, '\n') != NULL) {
+		log_err("%s: no programs of ddb are there", path != NULL ? path : "/proc/self/exe");
+		free(whole);
+		whole = NULL;
+	}
+	free(node);
+	free(path);
+	return whole;
+}
+
+/* Programs that do not run on this machine, or cannot do the cluster's level, say so here and not in the place of a process. */
+static bool can_run(const struct job *j)
+{
+	char *program = mem_fmt("%s/ddb", j->dir);
+	int status = -1;
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		int null = open("/dev/null", O_WRONLY);
+
+		dup2(null, STDOUT_FILENO);
+		dup2(null, STDERR_FILENO);
+		execl(program, "ddb", "status", "--home", j->home, (char *)NULL);
+		_exit(DDB_EXIT_USAGE);
+	}
+	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		;
+	/* It may say that something is down: that is what an earlier call has left. */
+	if (!WIFEXITED(status) || (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != DDB_EXIT_NEGATIVE && WEXITSTATUS(status) != DDB_EXIT_UNAVAILABLE)) {
+		log_err("`%s status` cannot read this cluster, so nothing was changed", program);
+		status = -1;
+	}
+	free(program);
+	return status != -1;
+}
+
+/* --- one step */
+
+/* May the node stop?  If not at once, then perhaps when others have caught up. */
+static int wait_safe(struct job *j, const char *node)
+{
+	uint64_t end = clock_ms() + j->wait_ms;
+	struct buf why = { 0 };
+	unsigned unsafe;
+	int code;
+
+	do {
+		struct buf report = { 0 };
+
+		buf_clear(&why);
+		code = report_ask(j->link, &j->cluster, &report);
+		unsafe = code == 0 ? node_safe(buf_view(&report), node, &why) : 0;
+		buf_fini(&report);
+		if (unsafe > 0)
+			link_rest(j->link, AGAIN_MS);
+	} while (unsafe > 0 && clock_ms() < end);
+	if (unsafe > 0) {
+		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s", (int)why.n, (const char *)why.p);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	buf_fini(&why);
+	return code;
+}
+
+/* Where it listens on this host; NULL: nowhere. */
+static const char *address_of(const struct job *j, const char *name)
+{
+	const struct { const char *name; const struct cluster_addrs *a; } kinds[] = {
+		{ "memds", &j->cluster.memds }, { "autoadmin", &j->cluster.autoadmin }, { "gac", &j->cluster.gac }, { "router", &j->cluster.router },
+	};
+	const struct cluster_node *n = strncmp(name, "node-", 5) == 0 ? cluster_node(&j->cluster, name + 5) : NULL;
+
+	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++)
+		for (size_t i = 0; strcmp(name, kinds[k].name) == 0 && i < kinds[k].a->n; i++)
+			if (daemon_is_here(j->home, kinds[k].a->v[i]))
+				return kinds[k].a->v[i];
+	return n != NULL ? n->addr : strcmp(name, "archive") == 0 ? CLUSTER_ARCHIVE : NULL;
+}
+
+/* Its pid, if it runs from the wanted directory; 0: not now. */
+static pid_t pid_there(const struct job *j, const char *name)
+{
+	struct children now;
+	const struct child *c;
+	pid_t pid;
+
+	children_list(j->supervisor, &now);
+	c = children_find(&now, name);
+	pid = c != NULL && strcmp(c->dir, j->dir) == 0 ? c->pid : 0;
+	children_fini(&now);
+	return pid;
+}
+
+static pid_t wait_up(struct job *j, const char *name)
+{
+	const char *addr = address_of(j, name);
+	uint64_t end = clock_ms() + j->wait_ms;
+	pid_t pid;
+
+	while (((pid = pid_there(j, name)) == 0 || (addr != NULL && !link_reaches(j->link, addr))) && clock_ms() < end)
+		link_rest(j->link, AGAIN_MS);
+	return clock_ms() < end ? pid : 0;
+}
+
+struct living {
+	const struct job *j;
+	const char *name;
+	pid_t pid;
+};
+
+static bool lives(void *arg)
+{
+	const struct living *l = arg;
+
+	if (pid_there(l->j, l->name) == l->pid)
+		return true;
+	log_err("%s ended after its start; its log may say why", l->name);
+	return false;
+}
+
+static bool watch(struct job *j, const char *name, pid_t pid)
+{
+	struct living l = { j, name, pid };
+
+	return deploy_watch_run(j->watch, name, &j->note.before, lives, &l);
+}
+
+static int note(struct job *j, const char *watching)
+{
+	free(j->note.watching);
+	j->note.watching = watching != NULL ? mem_str(watching) : NULL;
+	return deploy_note_write(j->home, &j->note) == 0 ? 0 : DDB_EXIT_IO;
+}
+
+static void say(const struct job *j, const char *name)
+{
+	struct buf line = { 0 };
+
+	buf_fmt(&line, "%s goes on with the programs in %s\n", name, j->dir);
+	out_write(buf_view(&line));
+	buf_fini(&line);
+	events_tell(j->home, &j->cluster, name, j->dir);
+}
+
+/* c->pid is 0 if it does not run, because its program cannot: then it has nothing to lose. */
+static int replace(struct job *j, const struct child *c)
+{
+	bool node = strncmp(c->name, "node-", 5) == 0;
+	int code = node && c->pid != 0 && !j->force ? wait_safe(j, c->name + 5) : 0;
+	pid_t pid;
+
+	if (code == 0 && !j->back)
+		code = note(j, c->name);
+	if (code != 0)
+		return code;
+	deploy_watch_step(j->watch);
+	say(j, c->name);
+	if (programs_set(j->home, c->name, j->dir) != 0)
+		return DDB_EXIT_IO;
+	j->replaced++;
+	if (c->pid != 0)
+		children_end(j->supervisor, c);
+	pid = wait_up(j, c->name);
+	if (pid == 0)
+		log_err("%s does not serve with the programs in %s; its log may say why", c->name, j->dir);
+	/* The programs from before are known, and every second counts. */
+	return j->force || (pid != 0 && (j->back || watch(j, c->name, pid))) ? 0 : DDB_EXIT_NEGATIVE;
+}
+
+/* --- all of them */
+
+static int replace_all(struct job *j)
+{
+	struct child broken = { 0, NULL, NULL };
+	struct children all;
+	int code = 0;
+
+	children_list(j->supervisor, &all);
+	while (code == 0 && programs_other(j->home, j->dir, &all, &broken)) {
+		code = replace(j, &broken);
+		free(broken.name);
+		free(broken.dir);
+	}
+	for (size_t i = 0; i < all.n && code == 0; i++) {
+		const struct child *c = &all.v[j->back ? all.n - 1 - i : i];
+
+		if (strcmp(c->dir, j->dir) != 0)
+			code = replace(j, c);
+	}
+	children_fini(&all);
+	return code;
+}
+
+/* Where the programs are that would be replaced; NULL: there are none. */
+static char *find_old(const struct job *j)
+{
+	struct child broken = { 0, NULL, NULL };
+	struct children all;
+	char *old = NULL;
+
+	children_list(j->supervisor, &all);
+	for (size_t i = 0; i < all.n && old == NULL; i++)
+		if (strcmp(all.v[i].dir, j->dir) != 0)
+			old = mem_str(all.v[i].dir);
+	if (old == NULL && programs_other(j->home, j->dir, &all, &broken)) {
+		old = broken.dir;
+		free(broken.name);
+	}
+	children_fini(&all);
+	return old;
+}
+
+/* Advice is a command that can be typed as it stands. */
+static void say_stopped(const struct job *j, bool goes_back)
+{
+	char *self = own_dir(), *option = home_option(j->home);
+	struct buf dir = { 0 };
+
+	quote_sh(&dir, j->note.from);
+	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s", goes_back ? ", and going back now.  If that is interrupted, type this" : "",
+	        self != NULL ? self : ".", option, (int)dir.n, (const char *)dir.p);
+	log_err("if nothing works any more, do that with --force");
+	buf_fini(&dir);
+	free(option);
+	free(self);
+}
+
+static void go_back(struct job *j)
+{
+	char *bad = j->dir;
+
+	j->dir = j->note.from;
+	j->back = true;
+	if (replace_all(j) == 0)
+		log_err("all processes of this host run the programs in %s again", j->dir);
+	else
+		log_err("some processes of this host still run the programs in %s", bad);
+	j->dir = bad;
+}
+
+/* A process that was replaced by a call that did not live to see how it does. */
+static int watch_last(struct job *j)
+{
+	pid_t pid = j->note.watching != NULL ? wait_up(j, j->note.watching) : 0;
+
+	return pid == 0 || watch(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
+}
+
+static int deploy(struct job *j)
+{
+	bool resumed = deploy_note_read(j->home, j->dir, &j->note), goes_back;
+	int code = 0;
+
+	if (!resumed)
+		j->note = (struct deploy_note){ .to = mem_str(j->dir), .from = find_old(j) };
+	if (j->note.from == NULL)
+		return 0;
+	if (!resumed && !j->force)
+		deploy_watch_before(j->watch, &j->note.before);
+	if (resumed && !j->force)
+		code = watch_last(j);
+	if (code == 0)
+		code = replace_all(j);
+	goes_back = !j->force && !j->stay && (j->replaced > 0 || resumed);
+	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_UNAVAILABLE) {
+		say_stopped(j, goes_back);
+		if (goes_back)
+			go_back(j);
+	}
+	deploy_note_remove(j->home);
+	return code;
+}
+
+static int run(struct job *j)
+{
+	int code, fd = home_running(j->home, &j->supervisor);
+
+	if (fd < 0)
+		return home_say_away(j->home);
+	close(fd);
+	if (!programs_followed(j->home)) {
+		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, then `%s/ddb up`", j->dir);
+		return DDB_EXIT_USAGE;
+	}
+	if (!can_run(j))
+		return DDB_EXIT_USAGE;
+	j->link = link_open(j->home, &j->cluster);
+	j->watch = deploy_watch_open(j->home, &j->cluster, j->link, j->watch_ms);
+	code = deploy(j);
+	deploy_watch_close(j->watch);
+	link_close(j->link);
+	return code;
+}
+
+int deploy_run(int argc, char **argv)
+{
+	struct job j = { .watch_ms = 60000, .wait_ms = 300000 };
+	const char *home = NULL;
+	const struct opt opts[] = {
+		OPT_MS(0, "watch", "TIME", "look for so long after each process whether requests fail or take longer (1m)", &j.watch_ms, 0, 86400000),
+		OPT_MS(0, "wait", "TIME", "for a process to serve, and for a node to become dispensable (5m)", &j.wait_ms, 1000, 86400000),
+		OPT_FLAG(0, "stay", "when something goes wrong, leave all processes as they are", &j.stay),
+		OPT_FLAG(0, "force", "the cluster does not work: go on whatever happens", &j.force),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb deploy", "[VERSION | DIR]", "let this host's processes go on with the programs of another version", opts, 0, 1,
+		false };
+	int i = opt_parse(&usage, argc, argv), code;
+
+	log_limit(LOG_LEVEL_WARN);                       /* processes that are away for a moment are no news here */
+	j.dir = find_programs(i < argc ? argv[i] : NULL);
+	code = j.dir != NULL ? home_open(home, &j.home, &j.cluster) : DDB_EXIT_USAGE;
+	if (code == 0)
+		code = run(&j);
+	cluster_fini(&j.cluster);
+	deploy_note_fini(&j.note);
+	free(j.dir);
+	free(j.home);
+	return code;
+}

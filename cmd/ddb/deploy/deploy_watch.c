@@ -1,0 +1,218 @@
+#include "deploy/deploy_watch.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "cluster/ask.h"
+#include "cluster/canaries.h"
+
+#define LOOK_MS 1000
+#define FAILED_MIN 3                                     /* requests; fewer say nothing */
+#define CANARY_SHARE 0.01                                /* of a canary's requests may fail: it sends few */
+
+struct deploy_watch {
+	const char *home;
+	const struct cluster *cluster;
+	struct link *link;
+	uint64_t ms;
+	struct canaries step;                            /* what canaries had seen when the step began */
+};
+
+struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c, struct link *l, uint64_t ms)
+{
+	struct deploy_watch *w = mem_new(sizeof *w);
+
+	w->home = home;
+	w->cluster = c;
+	w->link = l;
+	w->ms = ms;
+	return w;
+}
+
+void deploy_watch_close(struct deploy_watch *w)
+{
+	if (w == NULL)
+		return;
+	canaries_fini(&w->step);
+	free(w);
+}
+
+/* --- looks */
+
+static void read_canaries(const struct deploy_watch *w, struct canaries *out)
+{
+	canaries_read(w->home, clock_wall_us() / 1000000, out);
+}
+
+static struct canaries_one told_since(const struct deploy_watch *w, const struct canaries *then)
+{
+	struct canaries now;
+	struct canaries_one gain;
+
+	read_canaries(w, &now);
+	gain = canaries_since(then, &now);
+	canaries_fini(&now);
+	return gain;
+}
+
+/* What the routers count. */
+static struct speeds_look *look(const struct deploy_watch *w)
+{
+	struct speeds_look *l = speeds_look_new();
+	size_t n;
+	struct ask *asks = ask_routers(w->home, w->cluster, MSG_metrics, &n);
+	struct msg_metrics_text m;
+
+	ask_all(w->home, w->cluster, asks, n, LOOK_MS);
+	for (size_t i = 0; i < n; i++)
+		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text && msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
+			speeds_look_add(l, asks[i].name, m.text);
+	ask_free(asks, n);
+	return l;
+}
+
+static void since(const struct deploy_watch *w, const struct speeds_look *then, struct speeds *out)
+{
+	struct speeds_look *now = look(w);
+
+	speeds_between(then, now, out);
+	speeds_look_free(now);
+}
+
+/* --- before */
+
+void deploy_watch_before(const struct deploy_watch *w, struct speeds *out)
+{
+	struct speeds_look *then;
+
+	*out = (struct speeds){ .n = 0 };
+	if (w->ms == 0)
+		return;
+	then = look(w);
+	link_rest(w->link, w->ms / 2);
+	since(w, then, out);
+	speeds_look_free(then);
+}
+
+void deploy_watch_step(struct deploy_watch *w)
+{
+	canaries_fini(&w->step);
+	read_canaries(w, &w->step);
+}
+
+/* --- after */
+
+struct watching {
+	struct deploy_watch *w;
+	const char *process;
+	const struct speeds *before;
+	bool (*lives)(void *arg);
+	void *arg;
+	struct speeds_look *begin;
+};
+
+/* More than one in a thousand, and not only because they have failed before. */
+static bool too_many_fail(const struct watching *g, const struct speeds *s)
+{
+	double usual = g->before->requests > 0 ? g->before->failed / g->before->requests : 0;
+
+	return s->failed >= FAILED_MIN && s->failed * 1000 > s->requests && s->failed > 2 * usual * s->requests;
+}
+
+static bool is_well(struct watching *g)
+{
+	struct canaries_one seen = told_since(g->w, &g->w->step);
+	struct speeds s;
+	bool good = false;
+
+	since(g->w, g->begin, &s);
+	if (!g->lives(g->arg))
+		;
+	else if (seen.wrong > 0)
+		log_err("%s: canaries got %llu wrong answers since its start: %s", g->process, (unsigned long long)seen.wrong, seen.why);
+	else if (too_many_fail(g, &s))
+		log_err("%s: of %.0f requests since its start %.0f failed", g->process, s.requests, s.failed);
+	else
+		good = true;
+	speeds_fini(&s);
+	return good;
+}
+
+static bool stays_well(struct watching *g, uint64_t ms)
+{
+	uint64_t end = clock_ms() + ms, now;
+
+	while (is_well(g)) {
+		now = clock_ms();
+		if (now >= end)
+			return true;
+		link_rest(g->w->link, end - now < LOOK_MS ? end - now : LOOK_MS);
+	}
+	return false;
+}
+
+static void say(const struct watching *g, enum speeds_verdict v, const struct speeds *s, struct bytes why)
+{
+	struct buf line = { 0 };
+
+	buf_fmt(&line, "%s: %.0f requests, %.0f failed; ", g->process, s->requests, s->failed);
+	if (v == SPEEDS_UNKNOWN)
+		buf_str(&line, "too few of a kind to say whether they take longer than before");
+	else
+		buf_bytes(&line, why);
+	buf_str(&line, "\n");
+	out_write(buf_view(&line));
+	buf_fini(&line);
+}
+
+enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };         /* SUSPECT: it is well, but slower than before, or canaries fail: why has a line */
+
+static enum half second_half(struct watching *g, struct buf *why)
+{
+	struct speeds_look *then = look(g->w);
+	struct canaries canaries;
+	struct canaries_one seen;
+	enum half half = HALF_BAD;
+	enum speeds_verdict v;
+	struct speeds s;
+
+	read_canaries(g->w, &canaries);
+	if (stays_well(g, g->w->ms - g->w->ms / 2)) {
+		since(g->w, then, &s);
+		seen = told_since(g->w, &canaries);
+		buf_clear(why);
+		v = speeds_compare(g->before, &s, why);
+		half = v == SPEEDS_SLOWER ? HALF_SUSPECT : HALF_GOOD;
+		if (seen.failed >= FAILED_MIN && (double)seen.failed > CANARY_SHARE * (double)seen.sent) {
+			half = HALF_SUSPECT;
+			buf_clear(why);
+			buf_fmt(why, "%llu of %llu requests of canaries failed: %s", (unsigned long long)seen.failed, (unsigned long long)seen.sent, seen.why);
+		}
+		if (half == HALF_GOOD)
+			say(g, v, &s, buf_view(why));
+		speeds_fini(&s);
+	}
+	canaries_fini(&canaries);
+	speeds_look_free(then);
+	return half;
+}
+
+bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct speeds *before, bool (*lives)(void *arg), void *arg)
+{
+	struct watching g = { .w = w, .process = process, .before = before, .lives = lives, .arg = arg, .begin = look(w) };
+	enum half half = stays_well(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
+	struct buf why = { 0 };
+
+	if (half == HALF_GOOD && w->ms > 0)
+		half = second_half(&g, &why);
+	if (half == HALF_SUSPECT)
+		half = second_half(&g, &why);
+	if (half == HALF_SUSPECT)
+		log_err("%s: since its start %.*s", process, (int)why.n, (const char *)why.p);
+	speeds_look_free(g.begin);
+	buf_fini(&why);
+	return half == HALF_GOOD;
+}

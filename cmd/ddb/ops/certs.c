@@ -1,0 +1,442 @@
+/* certs: ddb cert.  Certificates with which the processes of a cluster on several hosts know each other. */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "aws/cred.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "cli/grid.h"
+#include "cluster/home.h"
+#include "cmd.h"
+#include "json/json.h"
+#include "tls/cert.h"
+
+#define AUTHORITY_DAYS 7300
+#define NAMES_MAX 16
+#define ROLES_MAX (CLUSTER_NODES_MAX + 5)
+#define DATE_BYTES 32
+#define FILE_BYTES_MAX ((size_t)1 << 20)
+
+struct certs {
+	char *home;
+	struct cluster cluster;
+	struct opt_list roles;                           /* wanted beyond what the cluster file says */
+	uint64_t days;
+	bool list, json;
+	const char *out;
+};
+
+/* --- files -------------------------------------------------------------------------------------------------------- */
+
+static bool get(const char *home, const char *name, struct buf *out)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool ok;
+
+	buf_init(out, FILE_BYTES_MAX);
+	ok = file_read(path, out) == 0;
+	if (!ok && errno != ENOENT)
+		log_err("%s: %m", path);
+	free(path);
+	return ok;
+}
+
+/* Mode 0600, because the umask says so. */
+static bool put(const char *home, const char *name, struct bytes text)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool ok = file_replace(path, text, true) == 0;
+
+	free(path);
+	return ok;
+}
+
+static bool make_dir(const char *home, const char *name)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool ok = mkdir(path, 0700) == 0 || errno == EEXIST;
+
+	if (!ok)
+		log_err("%s: %m", path);
+	free(path);
+	return ok;
+}
+
+/* --- the authority ------------------------------------------------------------------------------------------------ */
+
+static int make_authority(struct certs *c)
+{
+	struct buf pem = { 0 }, key = { 0 };
+	int code = DDB_EXIT_IO;
+
+	if (home_has(c->home, "tls/ca.pem"))
+		return DDB_EXIT_DONE;
+	cert_authority(c->cluster.id, AUTHORITY_DAYS, &pem, &key);
+	/* The key first: a certificate without one could not issue anything. */
+	if (make_dir(c->home, "tls") && put(c->home, "tls/ca-key.pem", buf_view(&key)) && put(c->home, "tls/ca.pem", buf_view(&pem))) {
+		log_info("made the authority of this cluster; whoever has %s/tls/ca-key.pem can be any of its processes", c->home);
+		code = DDB_EXIT_DONE;
+	}
+	explicit_bzero(key.p, key.n);
+	buf_fini(&key);
+	buf_fini(&pem);
+	return code;
+}
+
+/* --- certificates of hosts ---------------------------------------------------------------------------------------- */
+
+/* Is this the address tls:HOST:PORT of one of the names? */
+static bool is_at(const char *addr, char **names, size_t n)
+{
+	const char *host = addr + strlen("tls:"), *end = strrchr(addr, ':');
+
+	if (strncmp(addr, "tls:", 4) != 0 || end < host)
+		return false;
+	if (host[0] == '[' && end > host && end[-1] == ']') {
+		host++;
+		end--;
+	}
+	for (size_t i = 0; i < n; i++)
+		if (strlen(names[i]) == (size_t)(end - host) && strncasecmp(names[i], host, (size_t)(end - host)) == 0)
+			return true;
+	return false;
+}
+
+static bool any_at(const struct cluster_addrs *a, char **names, size_t n)
+{
+	for (size_t i = 0; i < a->n; i++)
+		if (is_at(a->v[i], names, n))
+			return true;
+	return false;
+}
+
+static size_t find_roles(const struct certs *c, char **names, size_t n, char *roles[ROLES_MAX])
+{
+	const struct { const char *role; const struct cluster_addrs *at; } kinds[] = {
+		{ "memds", &c->cluster.memds }, { "autoadmin", &c->cluster.autoadmin }, { "router", &c->cluster.router },
+		{ "gac", &c->cluster.gac },
+	};
+	size_t k = 0;
+
+	for (size_t i = 0; i < c->cluster.nodes_n; i++)
+		if (is_at(c->cluster.nodes[i].addr, names, n))
+			roles[k++] = mem_fmt("node/%u/%s", c->cluster.nodes[i].number, c->cluster.nodes[i].name);
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+		bool wanted = any_at(kinds[i].at, names, n);
+
+		for (size_t j = 0; j < c->roles.n; j++)
+			wanted |= strcmp(c->roles.v[j], kinds[i].role) == 0;
+		if (wanted)
+			roles[k++] = mem_str(kinds[i].role);
+	}
+	if (k == 0)
+		log_warn("the cluster file has no address tls:%s:PORT: this certificate is for commands such as `ddb status` alone", names[0]);
+	roles[k++] = mem_str("tool");
+	return k;
+}
+
+/* Whoever runs a router needs the keys of clients, and all routers the same ones. */
+static bool copy_credentials(const struct certs *c)
+{
+	char *path = mem_fmt("%s/credentials", c->home), error[CRED_ERROR_MAX];
+	struct buf text = { 0 };
+	bool ok = cred_create(path, error) >= 0;
+
+	if (!ok)
+		log_err("%s", error);
+	ok = ok && get(c->home, "credentials", &text) && put(c->out, "credentials", buf_view(&text));
+	if (text.n > 0)
+		explicit_bzero(text.p, text.n);
+	buf_fini(&text);
+	free(path);
+	return ok;
+}
+
+/* The directory becomes a home of this cluster, or is one already. */
+static int fill_out(const struct certs *c, struct bytes authority)
+{
+	struct cluster there;
+	int rc, code = home_make(c->out);
+
+	if (code != 0)
+		return code;
+	rc = cluster_load(c->out, &there);
+	if (rc == 0 && memcmp(there.id, c->cluster.id, sizeof there.id) != 0) {
+		log_err("%s is the home of another cluster", c->out);
+		code = DDB_EXIT_USAGE;
+	} else if (rc < 0) {
+		code = DDB_EXIT_USAGE;
+	} else if (cluster_save(c->out, &c->cluster) != 0 || !make_dir(c->out, "tls") || !put(c->out, "tls/ca.pem", authority) ||
+	           !copy_credentials(c)) {
+		code = DDB_EXIT_IO;
+	}
+	cluster_fini(&there);
+	return code;
+}
+
+static int issue(struct certs *c, struct bytes authority, struct bytes key, char **names, size_t n)
+{
+	char *roles[ROLES_MAX], *issued = mem_fmt("tls/issued/%s.pem", names[0]);
+	struct cert_host host = { (const char *const *)names, n, (const char *const *)roles, find_roles(c, names, n, roles) };
+	struct buf pem = { 0 }, why = { 0 };
+	const char *key_at;
+	int code = DDB_EXIT_DONE;
+
+	if (!cert_issue(authority, key, c->cluster.id, &host, (unsigned)c->days, &pem, &why)) {
+		log_err("%s/tls: %.*s", c->home, (int)why.n, (const char *)why.p);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0 && c->out != NULL)
+		code = fill_out(c, authority);
+	if (code == 0 && !put(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
+		code = DDB_EXIT_IO;
+	/* What was issued is noted without its key. */
+	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;
+	if (code == 0 && (!make_dir(c->home, "tls/issued") ||
+	                  !put(c->home, issued, (struct bytes){ pem.p, (size_t)(key_at - (const char *)pem.p) })))
+		code = DDB_EXIT_IO;
+	for (size_t i = 0; i < host.roles_n; i++)
+		free(roles[i]);
+	if (pem.n > 0)
+		explicit_bzero(pem.p, pem.n);
+	buf_fini(&pem);
+	buf_fini(&why);
+	free(issued);
+	return code;
+}
+
+static int make_host(struct certs *c, char **names, size_t n)
+{
+	struct buf authority = { 0 }, key = { 0 };
+	int code = make_authority(c);
+
+	if (code == 0 && (!get(c->home, "tls/ca.pem", &authority) || !get(c->home, "tls/ca-key.pem", &key))) {
+		log_err("%s/tls: the key of the authority is not here; certificates are made where `ddb cert` has made it", c->home);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0)
+		code = issue(c, buf_view(&authority), buf_view(&key), names, n);
+	if (code == 0 && c->out != NULL)
+		log_info("%s has what %s needs: copy it there, as the home of its processes", c->out, names[0]);
+	if (key.n > 0)
+		explicit_bzero(key.p, key.n);
+	buf_fini(&authority);
+	buf_fini(&key);
+	return code;
+}
+
+/* --- the list ----------------------------------------------------------------------------------------------------- */
+
+struct listing {
+	struct libscols_table *t;                        /* for people, or NULL: */
+	struct json_write json;
+	bool expired;
+};
+
+static void say_end(int64_t until, struct buf *out)
+{
+	time_t at = (time_t)until;
+	int64_t left = until - (int64_t)time(NULL);
+	char date[DATE_BYTES] = "";
+	struct tm tm;
+
+	if (gmtime_r(&at, &tm) != NULL)
+		strftime(date, sizeof date, "%Y-%m-%d", &tm);
+	if (left < 0)
+		buf_fmt(out, "%s, expired", date);
+	else
+		buf_fmt(out, "%s, in %" PRId64 " days", date, (left + 43200) / 86400);     /* to the nearest day */
+}
+
+static void add_row(struct libscols_table *t, const char *file, const struct cert *x)
+{
+	struct libscols_line *line = scols_table_new_line(t, NULL);
+	struct buf end = { 0 };
+
+	say_end(x->until, &end);
+	scols_line_refer_data(line, 0, mem_str(file));
+	scols_line_refer_data(line, 1, mem_copy(end.p, end.n));
+	scols_line_refer_data(line, 2, mem_copy(x->names.p, x->names.n));
+	scols_line_refer_data(line, 3, mem_copy(x->roles.p, x->roles.n));
+	buf_fini(&end);
+}
+
+static void add_words(struct json_write *w, const char *name, struct bytes words)
+{
+	json_write_name(w, name);
+	json_write_array(w);
+	while (words.n > 0) {
+		const uint8_t *end = memchr(words.p, ' ', words.n);
+		size_t n = end != NULL ? (size_t)(end - words.p) : words.n;
+
+		json_write_string(w, (struct bytes){ words.p, n });
+		words.p += n + (end != NULL);
+		words.n -= n + (end != NULL);
+	}
+	json_write_array_end(w);
+}
+
+static void add_object(struct json_write *w, const char *file, const struct cert *x)
+{
+	json_write_object(w);
+	json_write_name(w, "file");
+	json_write_str(w, file);
+	json_write_name(w, "ends");
+	json_write_u64(w, x->until > 0 ? (uint64_t)x->until : 0);
+	add_words(w, "hosts", buf_view(&x->names));
+	add_words(w, "processes", buf_view(&x->roles));
+	json_write_object_end(w);
+}
+
+static void list_one(const char *home, const char *file, struct listing *l)
+{
+	struct buf pem;
+	struct cert x;
+
+	if (get(home, file, &pem) && cert_read(buf_view(&pem), &x)) {
+		l->expired |= x.until < (int64_t)time(NULL);
+		if (l->t != NULL)
+			add_row(l->t, file, &x);
+		else
+			add_object(&l->json, file, &x);
+		cert_fini(&x);
+	}
+	if (pem.n > 0)
+		explicit_bzero(pem.p, pem.n);                 /* a host's file has its key as well */
+	buf_fini(&pem);
+}
+
+static int is_pem(const struct dirent *e)
+{
+	size_t n = strlen(e->d_name);
+
+	return n > 4 && strcmp(e->d_name + n - 4, ".pem") == 0;
+}
+
+static void list_issued(const char *home, struct listing *l)
+{
+	char *dir = mem_fmt("%s/tls/issued", home);
+	struct dirent **v;
+	int n = scandir(dir, &v, is_pem, alphasort);
+
+	for (int i = 0; i < n; i++) {
+		char *file = mem_fmt("tls/issued/%s", v[i]->d_name);
+
+		list_one(home, file, l);
+		free(file);
+		free(v[i]);
+	}
+	if (n >= 0)
+		free(v);
+	free(dir);
+}
+
+static int list(const char *home, bool json)
+{
+	static const char *const columns[] = { "FILE", "ENDS", "HOST", "PROCESSES" };
+	struct buf out = { 0 };
+	struct listing l = { .t = json ? NULL : grid_new(), .json = { .b = &out } };
+	int code;
+
+	if (!home_has(home, "tls/ca.pem") && !home_has(home, "tls/host.pem")) {
+		log_err("%s has no certificates; `ddb cert` makes the authority, `ddb cert host` the others", home);
+		return DDB_EXIT_NEGATIVE;
+	}
+	for (size_t i = 0; l.t != NULL && i < sizeof columns / sizeof *columns; i++)
+		scols_table_new_column(l.t, columns[i], 0, 0);
+	if (json)
+		json_write_array(&l.json);
+	list_one(home, "tls/ca.pem", &l);
+	list_one(home, "tls/host.pem", &l);
+	list_issued(home, &l);
+	if (json) {
+		json_write_array_end(&l.json);
+		buf_str(&out, "\n");
+	} else {
+		grid_put(l.t, &out);
+	}
+	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
+	buf_fini(&out);
+	return code != 0 ? code : l.expired ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;
+}
+
+/* --- the command -------------------------------------------------------------------------------------------------- */
+
+static void check(const struct opt_usage *usage, const struct certs *c, int argc, char **argv, int i)
+{
+	static const char *const roles[] = { "memds", "autoadmin", "router", "gac" };
+
+	if (i == argc && (c->out != NULL || c->roles.n > 0))
+		opt_fail(usage, "--out and --role are for `ddb cert host NAME`");
+	if (i < argc && (strcmp(argv[i], "host") != 0 || i + 1 == argc))
+		opt_fail(usage, "to make a certificate, say: host NAME...");
+	if (i < argc && c->list)
+		opt_fail(usage, "--list stands alone");
+	if (argc - i - 1 > NAMES_MAX)
+		opt_fail(usage, "a host has %d names at most", NAMES_MAX);
+	for (int k = i + 1; k < argc; k++)
+		if (!cert_name_ok(argv[k]))
+			opt_fail(usage, "%s: neither an IP address nor the name of a host", argv[k]);
+	for (size_t r = 0; r < c->roles.n; r++) {
+		size_t k = 0;
+
+		while (k < sizeof roles / sizeof *roles && strcmp(c->roles.v[r], roles[k]) != 0)
+			k++;
+		if (k == sizeof roles / sizeof *roles)
+			opt_fail(usage, "--role %s: memds, autoadmin, router or gac", c->roles.v[r]);
+	}
+}
+
+static int run(struct certs *c, char **names, size_t n)
+{
+	int code = cluster_load(c->home, &c->cluster);
+
+	if (code != 0)
+		return code == 1 ? home_say_away(c->home) : DDB_EXIT_USAGE;
+	if (n > 0)
+		code = make_host(c, names, n);
+	else if (!c->list && !home_has(c->home, "tls/ca.pem"))
+		code = make_authority(c);
+	if (code == 0 && n == 0)
+		code = list(c->home, c->json);
+	cluster_fini(&c->cluster);
+	return code;
+}
+
+int certs_run(int argc, char **argv)
+{
+	struct certs c = { .days = 730 };
+	const char *wanted = NULL;
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_STR('o', "out", "DIR", "put what the host needs there, and not into the home", &c.out),
+		OPT_LIST(0, "role", "ROLE", "memds, autoadmin, router or gac, beyond those that the cluster file has there", &c.roles),
+		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1, AUTHORITY_DAYS),
+		OPT_FLAG('l', "list", "show the certificates, and make none", &c.list),
+		OPT_FLAG('j', "json", "show them as JSON", &c.json),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb cert", "[host NAME...]", "certificates for a cluster on several hosts", opts, 0, -1, false };
+	int i = opt_parse(&usage, argc, argv), code;
+
+	check(&usage, &c, argc, argv, i);
+	c.home = home_find(wanted);
+	if (c.home == NULL)
+		return DDB_EXIT_USAGE;
+	umask(077);
+	code = run(&c, argv + i + 1, i < argc ? (size_t)(argc - i - 1) : 0);
+	free(c.home);
+	return code;
+}

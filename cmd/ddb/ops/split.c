@@ -1,0 +1,163 @@
+/* ddb split: a partition of a table becomes two.  autoadmin does it; here the key is read, and how far it is. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/opt.h"
+#include "cluster/home.h"
+#include "cluster/place.h"
+#include "cmd.h"
+#include "data/core/data.h"
+#include "data/key.h"
+
+#define LOOK_MS 50
+
+struct job {
+	char *home;
+	struct cluster cluster;
+	struct link *link;
+	const char *table, *at;                          /* at: a partition key; NULL: autoadmin and the leader choose */
+	uint64_t token;                                  /* so that a question whose answer was lost can be repeated */
+	bool no_wait;
+};
+
+static int code_of(enum result r)
+{
+	switch (r) {
+	case RESULT_OK:
+		return DDB_EXIT_DONE;
+	case RESULT_NO_TABLE:
+	case RESULT_IN_USE:
+	case RESULT_LIMIT:
+	case RESULT_INVALID:
+	case RESULT_NOT_SUPPORTED:
+	case RESULT_CONFLICT:
+		return DDB_EXIT_NEGATIVE;
+	default:
+		return DDB_EXIT_UNAVAILABLE;
+	}
+}
+
+static int fail(const struct job *j, enum result r, struct bytes text)
+{
+	if (r == RESULT_NO_TABLE)
+		log_err("%s: there is no such table", j->table);
+	else if (r == RESULT_INVALID && j->at == NULL)
+		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table, (int)text.n, (const char *)text.p);
+	else if (text.n > 0)
+		log_err("%s: %.*s", j->table, (int)text.n, (const char *)text.p);
+	else
+		log_err("%s: the control plane does not answer (%s)", j->table, result_info(r)->name);
+	return code_of(r);
+}
+
+/* The hash of the partition key: partitions begin with a hash, so that items of one partition key stay together. */
+static int read_key(const struct job *j, struct buf *key)
+{
+	struct data d = DATA_INIT;                       /* only to read the value as `ddb get` does */
+	struct key_hasher *h;
+	struct place place;
+	struct value v;
+	enum result r = place_find(j->link, &j->cluster, j->table, &place);
+	int code;
+
+	if (r != RESULT_OK)
+		return fail(j, r, BYTES_NONE);
+	item_build_init(&d.build);
+	code = data_key_value(&d, &place.table.key.part[0], j->at, &v);
+	if (code == 0 && key_check(&place.table.key.part[0], v, false) != KEY_OK) {
+		log_err("--at \"%s\": no item can have this key", j->at);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0) {
+		h = key_hasher_new();
+		key_begin(key, h, v);
+		key->n = KEY_HASH_N;
+		key_hasher_free(h);
+	}
+	item_build_fini(&d.build);
+	place_fini(&place);
+	return code;
+}
+
+/* One question to autoadmin about the table.  group: of the split that is meant; 0: a new one. */
+static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m = { 0 };
+	struct item_build b;
+	struct value v;
+	struct num n;
+	enum result r;
+	int code = 0;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	if (*group != 0)
+		item_build_name(&b, BYTES_LIT("Group")), item_build_u64(&b, *group);
+	else
+		item_build_name(&b, BYTES_LIT("Token")), item_build_u64(&b, j->token);
+	if (*group == 0 && key.n > 0)
+		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
+	item_build_close(&b);
+	r = place_admin(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
+	if (r != RESULT_OK)
+		code = fail(j, r, m.text);
+	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
+		code = fail(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer makes no sense"));
+	else if (m.text.n > 0)
+		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, (int)m.text.n, (const char *)m.text.p);
+	*more = m.more != 0;
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return code;
+}
+
+static int run(struct job *j)
+{
+	struct buf key = { 0 };
+	uint64_t group = 0;
+	bool more = true;
+	int code = j->at != NULL ? read_key(j, &key) : 0;
+
+	while (code == 0 && more && (group == 0 || !j->no_wait)) {
+		if (group != 0)
+			link_rest(j->link, LOOK_MS);
+		code = ask(j, &group, buf_view(&key), &more);
+	}
+	log_progress("%s", "");
+	buf_fini(&key);
+	return code;
+}
+
+int split_run(int argc, char **argv)
+{
+	struct job j = { NULL };
+	const char *home = NULL;
+	const struct opt opts[] = {
+		OPT_STR(0, "at", "KEY", "a partition key: the new partition begins with its items (in the middle of the largest one)", &j.at),
+		OPT_FLAG(0, "no-wait", "do not wait until it is done", &j.no_wait),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb split", "TABLE", "make two partitions of one", opts, 1, 1, false };
+	int i = opt_parse(&usage, argc, argv), code;
+
+	j.table = argv[i];
+	while (j.token == 0)
+		if (getrandom(&j.token, sizeof j.token, 0) != sizeof j.token)
+			abort();
+	if (!table_name_ok(bytes_str(j.table)))
+		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
+	code = home_open(home, &j.home, &j.cluster);
+	if (code == 0) {
+		j.link = link_open(j.home, &j.cluster);
+		code = place_is_reached(j.link, &j.cluster) ? run(&j) : home_say_away(j.home);
+		link_close(j.link);
+	}
+	cluster_fini(&j.cluster);
+	free(j.home);
+	return code;
+}

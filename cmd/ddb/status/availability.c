@@ -1,0 +1,181 @@
+/* ddb availability: what canaries saw, summed by zone and operation. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "base/when.h"
+#include "cli/grid.h"
+#include "cluster/availability.h"
+#include "cluster/home.h"
+#include "cmd.h"
+#include "json/json.h"
+
+struct sums {
+	struct availability *v;                          /* by zone and operation, in the order of the files; p99: the worst */
+	size_t n, cap;
+};
+
+static void add(void *arg, const struct availability *a)
+{
+	struct sums *s = arg;
+	struct availability *x = s->v;
+
+	while (x < s->v + s->n && (strcmp(x->zone, a->zone) != 0 || strcmp(x->op, a->op) != 0))
+		x++;
+	if (x == s->v + s->n) {
+		if (s->n == s->cap) {
+			s->cap = s->cap > 0 ? 2 * s->cap : 16;
+			s->v = mem_resize(s->v, s->cap * sizeof *s->v);
+		}
+		x = &s->v[s->n++];
+		*x = *a;
+		return;
+	}
+	x->sent += a->sent;
+	x->failed += a->failed;
+	x->wrong += a->wrong;
+	x->refused += a->refused;
+	if (a->p99_us > x->p99_us)
+		x->p99_us = a->p99_us;
+}
+
+/* Refused requests are the client's fault, and say nothing. */
+static double percent(const struct availability *a)
+{
+	uint64_t judged = a->sent > a->refused ? a->sent - a->refused : 0;
+
+	return judged > 0 ? 100.0 * (double)(judged - a->failed - a->wrong) / (double)judged : 100;
+}
+
+static void put_json(struct buf *out, const struct availability *a, double known)
+{
+	struct json_write w = { .b = out };
+
+	json_write_object(&w);
+	json_write_name(&w, "zone"), json_write_str(&w, a->zone);
+	json_write_name(&w, "operation"), json_write_str(&w, a->op);
+	json_write_name(&w, "requests"), json_write_u64(&w, a->sent);
+	json_write_name(&w, "failed"), json_write_u64(&w, a->failed);
+	json_write_name(&w, "wrong"), json_write_u64(&w, a->wrong);
+	json_write_name(&w, "refused"), json_write_u64(&w, a->refused);
+	json_write_name(&w, "percent"), json_write_double(&w, percent(a), 4);
+	json_write_name(&w, "known"), json_write_double(&w, known, 2);
+	json_write_name(&w, "p99_ms"), json_write_double(&w, (double)a->p99_us / 1000, 3);
+	json_write_object_end(&w);
+	buf_str(out, "\n");
+}
+
+static struct libscols_table *titles(void)
+{
+	static const char *const title[] = { "ZONE", "OPERATION", "REQUESTS", "FAILED", "WRONG", "AVAILABLE", "KNOWN", "P99" };
+	struct libscols_table *grid = grid_new();
+
+	for (size_t i = 0; i < sizeof title / sizeof *title; i++)
+		scols_table_new_column(grid, title[i], 0, i >= 2 ? SCOLS_FL_RIGHT : 0);
+	return grid;
+}
+
+static void put_line(struct libscols_table *grid, const struct availability *a, double known)
+{
+	struct libscols_line *line = scols_table_new_line(grid, NULL);
+
+	scols_line_refer_data(line, 0, mem_str(a->zone));
+	scols_line_refer_data(line, 1, mem_str(a->op));
+	scols_line_refer_data(line, 2, mem_fmt("%llu", (unsigned long long)a->sent));
+	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)a->failed));
+	scols_line_refer_data(line, 4, mem_fmt("%llu", (unsigned long long)a->wrong));
+	scols_line_refer_data(line, 5, mem_fmt("%.3f %%", percent(a)));
+	scols_line_refer_data(line, 6, mem_fmt("%.1f %%", known));
+	scols_line_refer_data(line, 7, mem_fmt("%.1f ms", (double)a->p99_us / 1000));
+}
+
+/* A canary sends a request of each kind a second. */
+static int show(const struct sums *s, uint64_t seconds, double below, bool json)
+{
+	struct libscols_table *grid = json ? NULL : titles();
+	struct buf out = { 0 };
+	bool bad = false;
+	int code = 0;
+
+	for (const struct availability *a = s->v; a < s->v + s->n; a++) {
+		double known = seconds > 0 ? 100.0 * (double)a->sent / (double)seconds : 100;
+
+		if (percent(a) >= below)
+			continue;
+		bad = true;
+		if (json)
+			put_json(&out, a, known < 100 ? known : 100);
+		else
+			put_line(grid, a, known < 100 ? known : 100);
+	}
+	if (!json)
+		grid_put(grid, &out);
+	if (out.n > 0)
+		code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
+	buf_fini(&out);
+	return code != 0 ? code : below <= 100 && bad ? DDB_EXIT_NEGATIVE : 0;
+}
+
+/* "today", "yesterday" or "2026-12-23"; in UTC, as the files are named. */
+static bool read_day(const char *text, uint64_t now, uint64_t *day)
+{
+	char utc[AVAILABILITY_DATE_BYTES + sizeof "T00:00Z"];
+	uint64_t us = now * 1000000;
+
+	if (strcmp(text, "yesterday") == 0)
+		us -= (uint64_t)AVAILABILITY_DAY_SECONDS * 1000000;
+	else if (strcmp(text, "today") != 0 && (strlen(text) + 1 != AVAILABILITY_DATE_BYTES ||
+	                                        snprintf(utc, sizeof utc, "%sT00:00Z", text) < 0 || !when_parse(utc, us, &us)))
+		return false;
+	*day = us / 1000000 - us / 1000000 % AVAILABILITY_DAY_SECONDS;
+	return true;
+}
+
+int availability_run(int argc, char **argv)
+{
+	const char *wanted = NULL, *last = "today", *below = NULL;
+	uint64_t days = 1, now = clock_wall_us() / 1000000, day, end;
+	bool json = false;
+	const struct opt opts[] = {
+		OPT_STR('d', "day", "DAY", "that day: 2026-12-23, yesterday, today (today)", &last),
+		OPT_U64('n', "days", "N", "and those before it, N in all (1)", &days, 1, 400),
+		OPT_STR('b', "below", "PERCENT", "show only what was less available, and exit 1 if anything was", &below),
+		OPT_FLAG('j', "json", "an object a line", &json),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb availability", NULL, "show what canaries saw of the cluster", opts, 0, 0, false };
+	struct sums sums = { NULL, 0, 0 };
+	double limit = 101;
+	char *home, *stop = NULL;
+	int code = 0;
+
+	opt_parse(&usage, argc, argv);
+	if (!read_day(last, now, &day))
+		opt_fail(&usage, "--day: \"%s\" is no day; write it as 2026-12-23, yesterday or today", last);
+	if (below != NULL)
+		limit = strtod(below, &stop);
+	if (below != NULL && (stop == below || *stop != '\0' || !(limit > 0 && limit <= 100)))
+		opt_fail(&usage, "--below: \"%s\" is not between 0 and 100", below);
+	home = home_find(wanted);
+	if (home == NULL)
+		return DDB_EXIT_USAGE;
+	for (uint64_t i = 0; code == 0 && i < days; i++)
+		code = availability_read(home, day - (days - 1 - i) * AVAILABILITY_DAY_SECONDS, add, &sums) == 0 ? 0 : DDB_EXIT_IO;
+	end = day + AVAILABILITY_DAY_SECONDS < now ? day + AVAILABILITY_DAY_SECONDS : now - now % AVAILABILITY_SECONDS;
+	if (code == 0 && sums.n == 0) {
+		log_info("%s: no canary has noted anything in that time; see ddb-canary(8)", home);
+		code = DDB_EXIT_NEGATIVE;
+	} else if (code == 0) {
+		code = show(&sums, end - (day - (days - 1) * AVAILABILITY_DAY_SECONDS), limit, json);
+	}
+	free(sums.v);
+	free(home);
+	return code;
+}

@@ -1,0 +1,265 @@
+/* ddb events: what has happened in a cluster. */
+#include "status/events.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "base/stop.h"
+#include "base/when.h"
+#include "cluster/home.h"
+#include "cmd.h"
+#include "json/json.h"
+
+#define LAST_DEFAULT 40
+#define FOLLOW_MS 1000
+#define WAIT_MS 3000
+#define TELL_MS 1000
+#define HOST_MAX 256
+#define PATIENCE_MS 8000                                 /* until another autoadmin is active */
+#define AGAIN_MS 200
+#define DEPTH_MAX 16
+
+/* --- lines ------------------------------------------------------------------------------------------------------------- */
+
+void events_ask(const char *home, const struct cluster *c, struct ask *asks, uint64_t after, uint64_t most)
+{
+	struct buf body = { 0 };
+
+	buf_u64(&body, after);
+	buf_u64(&body, most);
+	ask_autoadmins(home, c, asks, "events", buf_view(&body));
+	buf_fini(&body);
+}
+
+enum result events_answer(const struct ask *asks, size_t n, struct msg_admin_done *m)
+{
+	enum result r = RESULT_UNAVAILABLE;
+
+	for (size_t i = 0; i < n && r != RESULT_OK; i++)
+		if (asks[i].answered && asks[i].answer_type == MSG_admin_done && msg_get_admin_done(buf_view(&asks[i].answer), m, MSG_VERSION) &&
+		    m->result < RESULT_COUNT && m->result != RESULT_NOT_READY)
+			r = (enum result)m->result;
+	return r;
+}
+
+void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir)
+{
+	struct ask *asks = mem_new((c->autoadmin.n + 1) * sizeof *asks);
+	char host[HOST_MAX] = "", *text;
+
+	gethostname(host, sizeof host - 1);
+	text = mem_fmt("%s on %s goes on with the programs in %s", process, host, dir);
+	ask_autoadmins(home, c, asks, "event", bytes_str(text));
+	ask_all(home, c, asks, c->autoadmin.n, TELL_MS);
+	ask_free(asks, c->autoadmin.n);
+	free(text);
+}
+
+static void read_member(struct json_read *r, struct events_line *e)
+{
+	bool number = bytes_is(r->str, "number"), when = bytes_is(r->str, "time"), kind = bytes_is(r->str, "kind"), text = bytes_is(r->str, "text");
+	char *value;
+
+	json_read_next(r);
+	if (r->token != JSON_STRING && r->token != JSON_NUMBER) {
+		json_read_skip(r);
+		return;
+	}
+	value = mem_copy(r->str.p, r->str.n);
+	if (number)
+		opt_u64(value, &e->number);
+	if (when)
+		when_parse(value, 0, &e->us);
+	if (kind && e->kind == NULL)
+		e->kind = mem_str(value);
+	if (text && e->text == NULL)
+		e->text = mem_str(value);
+	free(value);
+}
+
+bool events_next(struct bytes *lines, struct events_line *e)
+{
+	const uint8_t *end = lines->n > 0 ? memchr(lines->p, '\n', lines->n) : NULL;
+	struct json_read r;
+
+	*e = (struct events_line){ .number = 0 };
+	if (end == NULL)
+		return false;
+	e->json = (struct bytes){ lines->p, (size_t)(end - lines->p) };
+	lines->n -= e->json.n + 1;
+	lines->p = end + 1;
+	json_read_init(&r, e->json, DEPTH_MAX);
+	if (json_read_next(&r) == JSON_OBJECT)
+		while (json_read_next(&r) == JSON_KEY)
+			read_member(&r, e);
+	if (!json_read_finish(&r) || e->kind == NULL || e->text == NULL)
+		e->number = 0;
+	json_read_fini(&r);
+	return true;
+}
+
+void events_line_fini(struct events_line *e)
+{
+	free(e->kind);
+	free(e->text);
+}
+
+void events_put(const struct events_line *e, struct buf *out)
+{
+	struct buf when = { 0 };
+
+	when_print(&when, e->us);
+	buf_fmt(out, "%.19sZ  %-8s ", (const char *)when.p, e->kind);
+	out_text(out, bytes_str(e->text));
+	buf_str(out, "\n");
+	buf_fini(&when);
+}
+
+/* --- the command --------------------------------------------------------------------------------------------------------- */
+
+struct job {
+	char *home;
+	struct cluster cluster;
+	struct stop stop;
+	uint64_t after, since_us, most;
+	bool json, follow;
+};
+
+static void add(struct job *j, struct bytes lines, struct buf *out)
+{
+	struct events_line e;
+
+	while (events_next(&lines, &e)) {
+		if (e.number > j->after)
+			j->after = e.number;
+		if (e.number > 0 && e.us >= j->since_us && j->json) {
+			buf_bytes(out, e.json);
+			buf_str(out, "\n");
+		} else if (e.number > 0 && e.us >= j->since_us) {
+			events_put(&e, out);
+		}
+		events_line_fini(&e);
+	}
+}
+
+/* Prints what is new.  RESULT_OK, or why there is no answer. */
+static enum result look(struct job *j, int *code)
+{
+	size_t n = j->cluster.autoadmin.n;
+	struct msg_admin_done m = { .more = 1 };
+	enum result r = RESULT_OK;
+
+	while (r == RESULT_OK && *code == 0 && m.more && !stop_asked(&j->stop)) {
+		struct ask *asks = mem_new((n + 1) * sizeof *asks);
+		struct buf out = { 0 };
+
+		events_ask(j->home, &j->cluster, asks, j->after, j->most);
+		ask_all(j->home, &j->cluster, asks, n, WAIT_MS);
+		r = events_answer(asks, n, &m);
+		if (r == RESULT_OK) {
+			add(j, m.body, &out);
+			*code = out_write(buf_view(&out));
+			j->most = 0;                     /* what comes from now on is all wanted */
+		}
+		buf_fini(&out);
+		ask_free(asks, n);
+	}
+	return r;
+}
+
+static void rest(struct job *j, int ms)
+{
+	struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
+
+	poll(fds, 2, ms);
+	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) {       /* whoever read it has gone */
+		signal(SIGPIPE, SIG_DFL);
+		raise(SIGPIPE);
+	}
+}
+
+static int run(struct job *j)
+{
+	uint64_t end_ms = clock_ms() + PATIENCE_MS;
+	bool silent = false;
+	int code = 0;
+	enum result r = look(j, &code);
+
+	while (r == RESULT_UNAVAILABLE && clock_ms() < end_ms && !stop_asked(&j->stop)) {
+		rest(j, AGAIN_MS);
+		r = look(j, &code);
+	}
+	if (stop_asked(&j->stop))
+		return code;
+	if (r == RESULT_NOT_SUPPORTED) {
+		log_err("the cluster runs an earlier version, which notes no events");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	if (r != RESULT_OK) {
+		log_err("the control plane does not answer; `ddb status` says what is down");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	while (j->follow && code == 0 && !stop_asked(&j->stop)) {
+		rest(j, FOLLOW_MS);
+		if (stop_asked(&j->stop))
+			break;
+		r = look(j, &code);
+		if (r != RESULT_OK && !silent)
+			log_warn("the control plane does not answer; going on when it does");
+		silent = r != RESULT_OK;
+	}
+	return code;
+}
+
+/* A time, or how long ago: 2h. */
+static bool read_since(const char *text, uint64_t *us)
+{
+	uint64_t now = clock_wall_us(), ms;
+
+	if (when_parse(text, now, us))
+		return true;
+	if (!opt_ms(text, &ms) || ms > now / 1000)
+		return false;
+	*us = now - ms * 1000;
+	return true;
+}
+
+int events_run(int argc, char **argv)
+{
+	struct job j = { .most = LAST_DEFAULT, .stop.fd = -1 };
+	const char *wanted = NULL, *since = NULL;
+	const struct opt opts[] = {
+		OPT_U64('n', "last", "N", "only the last N (40)", &j.most, 1, 10000),
+		OPT_STR('s', "since", "TIME", "all since then: 2026-12-23T16:00:00Z, or 2h", &since),
+		OPT_FLAG('f', "follow", "go on with what happens from now on", &j.follow),
+		OPT_FLAG('j', "json", "an object a line", &j.json),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb events", NULL, "show what has happened in a cluster, and when", opts, 0, 0, false };
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	if (since != NULL && !read_since(since, &j.since_us))
+		opt_fail(&usage, "--since %s: write 2026-12-23T16:00:00Z, or 2h", since);
+	if (since != NULL && j.most == LAST_DEFAULT)
+		j.most = 0;
+	code = home_open(wanted, &j.home, &j.cluster);
+	if (code == 0)
+		code = stop_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+	if (code == 0)
+		code = run(&j);
+	stop_close(&j.stop);
+	cluster_fini(&j.cluster);
+	free(j.home);
+	stop_leave(&j.stop);
+	return code;
+}

@@ -1,0 +1,217 @@
+/* ddb limits: what tables and their global indexes may use a second, and what of it is used at this moment. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "cli/grid.h"
+#include "cluster/home.h"
+#include "cluster/place.h"
+#include "cmd.h"
+#include "data/bucket.h"
+#include "data/index.h"
+#include "json/json.h"
+
+struct job {
+	char *home;
+	struct cluster cluster;
+	struct link *link;
+	struct buf answer;                               /* of ddb-gac */
+	struct bytes limits;                             /* in it: a list of `limit`; empty: nothing is known */
+	struct libscols_table *grid;                     /* NULL: JSON */
+	struct buf out;
+	bool known;                                      /* ddb-gac has answered */
+	size_t lines;
+};
+
+/* --- questions */
+
+static void ask_gac(struct job *j)
+{
+	struct msg_limits m;
+
+	for (size_t i = 0; i < j->cluster.gac.n && !j->known; i++) {
+		buf_clear(&j->answer);
+		j->known = link_reaches(j->link, j->cluster.gac.v[i]) &&
+		           link_ask(j->link, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
+		           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
+	}
+	if (j->known)
+		j->limits = m.limits;
+	else if (j->cluster.gac.n > 0)
+		log_warn("ddb-gac does not answer: tables are held to their throughput by each router alone, or not at all (--no-throttle, --any-key)");
+	else
+		log_warn("this home was made by an earlier version, and its tables are not held to their throughput; `ddb up --throttle` changes that");
+}
+
+/* What ddb-gac knows of it.  A limit that it does not know was not used for minutes. */
+static struct msg_limit find(const struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
+{
+	struct msg_limit unused = { .left = (uint64_t)bucket_full(bucket_rate(units), 0).level }, m;
+	struct bytes rest = j->limits, part;
+
+	while (msg_list_next(&rest, &part))
+		if (msg_get_limit(part, &m, MSG_VERSION) && m.table == t->id && m.index == (x != NULL ? x->id : 0) && (m.write != 0) == write)
+			return m;
+	return unused;
+}
+
+/* --- one line a limit */
+
+static char *text_of(struct bytes v)
+{
+	return mem_copy(v.p, v.n);
+}
+
+static void put_json(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units, const struct msg_limit *m)
+{
+	struct json_write w = { .b = &j->out };
+
+	json_write_object(&w);
+	json_write_name(&w, "table"), json_write_string(&w, t->name);
+	if (x != NULL)
+		json_write_name(&w, "index"), json_write_string(&w, x->name);
+	json_write_name(&w, "kind"), json_write_str(&w, write ? "write" : "read");
+	json_write_name(&w, "provisioned"), json_write_u64(&w, units);
+	if (j->known) {
+		json_write_name(&w, "used"), json_write_double(&w, (double)m->used / BUCKET_RATE_UNIT, 1);
+		json_write_name(&w, "burst"), json_write_u64(&w, m->left / BUCKET_UNIT);
+		json_write_name(&w, "refused"), json_write_u64(&w, m->refused);
+	}
+	json_write_object_end(&w);
+	buf_str(&j->out, "\n");
+}
+
+/* units 0: the definition has no limit, but routers may have been given one for every table on demand. */
+static void put(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
+{
+	struct msg_limit m = find(j, t, x, write, units);
+	struct libscols_line *line;
+
+	if (units == 0)
+		units = m.units;
+	if (units == 0)
+		return;
+	j->lines++;
+	if (j->grid == NULL) {
+		put_json(j, t, x, write, units, &m);
+		return;
+	}
+	line = scols_table_new_line(j->grid, NULL);
+	scols_line_refer_data(line, 0, text_of(t->name));
+	scols_line_refer_data(line, 1, x != NULL ? text_of(x->name) : mem_str(""));
+	scols_line_refer_data(line, 2, mem_str(write ? "write" : "read"));
+	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)units));
+	scols_line_refer_data(line, 4, j->known ? mem_fmt("%.1f", (double)m.used / BUCKET_RATE_UNIT) : mem_str("-"));
+	scols_line_refer_data(line, 5, j->known ? mem_fmt("%llu", (unsigned long long)(m.left / BUCKET_UNIT)) : mem_str("-"));
+	scols_line_refer_data(line, 6, j->known ? mem_fmt("%llu", (unsigned long long)m.refused) : mem_str("-"));
+}
+
+static void put_indexes(struct job *j, const struct table *t)
+{
+	struct index_set s;
+
+	if (!index_set_init(&s, t->definition))
+		return;
+	for (const struct index *x = s.v; x < s.v + s.n; x++)
+		if (!x->local) {
+			put(j, t, x, false, t->billing == TABLE_PROVISIONED ? x->read_units : x->max_read);
+			put(j, t, x, true, t->billing == TABLE_PROVISIONED ? x->write_units : x->max_write);
+		}
+	index_set_fini(&s);
+}
+
+static int show(struct job *j, const char *name, bool wanted)
+{
+	bool provisioned;
+	struct place place;
+	enum result r = place_find(j->link, &j->cluster, name, &place);
+
+	if (r == RESULT_NO_TABLE && !wanted)             /* it was deleted since it was listed */
+		return 0;
+	if (r != RESULT_OK) {
+		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", name);
+		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+	}
+	provisioned = place.table.billing == TABLE_PROVISIONED;
+	put(j, &place.table, NULL, false, provisioned ? place.table.read_units : place.table.max_read);
+	put(j, &place.table, NULL, true, provisioned ? place.table.write_units : place.table.max_write);
+	put_indexes(j, &place.table);
+	if (wanted && j->lines == 0)
+		log_info("%s is on demand, and has no limits", name);
+	place_fini(&place);
+	return 0;
+}
+
+static int show_all(struct job *j)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m = { .more = 1 };
+	char *after = mem_str("");
+	int code = 0;
+
+	while (code == 0 && m.more) {
+		if (place_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) != RESULT_OK) {
+			log_err("the control plane does not answer");
+			code = DDB_EXIT_UNAVAILABLE;
+		}
+		for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE); code == 0 && !c.bad && !cur_done(&c);) {
+			free(after);
+			after = text_of(cur_lenbytes(&c));
+			code = show(j, after, false);
+		}
+	}
+	free(after);
+	buf_fini(&answer);
+	return code;
+}
+
+static int run(struct job *j, const char *table, bool json)
+{
+	static const char *const titles[] = { "TABLE", "INDEX", "KIND", "PROVISIONED", "USED", "BURST", "REFUSED" };
+	int code;
+
+	ask_gac(j);
+	j->grid = json ? NULL : grid_new();
+	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
+		scols_table_new_column(j->grid, titles[i], 0, i >= 3 ? SCOLS_FL_RIGHT : 0);
+	code = table != NULL ? show(j, table, true) : show_all(j);
+	if (!json)
+		grid_put(j->grid, &j->out);
+	if (code == 0)
+		code = json ? out_write(buf_view(&j->out)) : out_coloured(buf_view(&j->out));
+	buf_fini(&j->out);
+	buf_fini(&j->answer);
+	return code;
+}
+
+int limits_run(int argc, char **argv)
+{
+	struct job j = { NULL };
+	const char *home = NULL;
+	bool json = false;
+	const struct opt opts[] = {
+		OPT_FLAG('j', "json", "an object a line", &json),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb limits", "[TABLE]", "show the provisioned throughput of tables, and how much of it is used", opts, 0, 1,
+	                                 false };
+	int i = opt_parse(&usage, argc, argv), code;
+
+	if (i < argc && !table_name_ok(bytes_str(argv[i])))
+		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
+	code = home_open(home, &j.home, &j.cluster);
+	if (code == 0) {
+		j.link = link_open(j.home, &j.cluster);
+		code = place_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json) :
+		       home_say_away(j.home);
+		link_close(j.link);
+	}
+	cluster_fini(&j.cluster);
+	free(j.home);
+	return code;
+}

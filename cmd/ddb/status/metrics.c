@@ -1,0 +1,48 @@
+/* ddb metrics: the metrics of all processes of a cluster. */
+#include <stdlib.h>
+
+#include "base/exit.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "cluster/collect.h"
+#include "cluster/home.h"
+#include "cmd.h"
+
+#define WAIT_MS 3000
+
+static int print_all(const char *home, const struct cluster *cluster)
+{
+	struct collect *c = collect_new();
+	struct buf out = { 0 };
+	size_t n, answered = collect_ask(c, home, cluster, WAIT_MS, &n);
+	int code;
+
+	collect_print(c, &out);
+	code = out_write(buf_view(&out));
+	if (code == DDB_EXIT_DONE && answered < n)
+		code = answered == 0 ? home_say_away(home) : DDB_EXIT_NEGATIVE;
+	buf_fini(&out);
+	collect_free(c);
+	return code;
+}
+
+int metrics_run(int argc, char **argv)
+{
+	const char *wanted = NULL;
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb metrics", NULL, "print what every process counts, as Prometheus reads it", opts, 0, 0, false };
+	struct cluster cluster;
+	char *home;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	code = home_open(wanted, &home, &cluster);
+	if (code == 0)
+		code = print_all(home, &cluster);
+	cluster_fini(&cluster);
+	free(home);
+	return code;
+}

@@ -1,0 +1,290 @@
+#include "status/status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/samples.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "base/room.h"
+#include "cluster/ask.h"
+#include "cluster/home.h"
+#include "cmd.h"
+#include "json/json.h"
+#include "net/net_addr.h"
+#include "proto/result.h"
+
+#define WAIT_MS 3000
+
+static char *version_of(struct bytes metrics)
+{
+	struct sample s;
+
+	while (samples_next(&metrics, &s))
+		if (bytes_is(s.name, "ddb_build_info")) {
+			struct bytes version = samples_label(&s, "version");
+
+			return mem_copy(version.p, version.n);
+		}
+	return NULL;
+}
+
+void status_read_process(struct status_process *p, struct bytes metrics)
+{
+	p->cpu_s = samples_value(metrics, "process_cpu_seconds_total");
+	p->rss_bytes = samples_value(metrics, "process_resident_memory_bytes");
+	p->start_s = samples_value(metrics, "process_start_time_seconds");
+	p->any_key = samples_value(metrics, "ddb_router_any_key") != 0;
+	p->disk_full = samples_value(metrics, "ddb_node_disk_full") != 0;
+	p->disk_free_bytes = samples_value(metrics, "ddb_node_disk_free_bytes");
+	p->clock_far = samples_value(metrics, "ddb_node_clock_far") != 0;
+	p->clock_ahead_s = samples_value(metrics, "ddb_node_clock_ahead_seconds");
+	p->clock_spread_s = samples_value(metrics, "ddb_node_clock_spread_seconds");
+	p->version = version_of(metrics);
+}
+
+/* Is no object of the list marked as not up?  r->token is the list. */
+static bool is_all_up(struct json_read *r)
+{
+	bool all = true;
+
+	if (r->token != JSON_ARRAY)
+		return json_read_skip(r);
+	while (json_read_next(r) == JSON_OBJECT) {
+		while (json_read_next(r) == JSON_KEY) {
+			bool up = bytes_is(r->str, "up");
+
+			json_read_next(r);
+			all &= !(up && r->token == JSON_FALSE);
+			json_read_skip(r);
+		}
+	}
+	return all && r->token == JSON_ARRAY_END;
+}
+
+static bool read_report(struct status *s, struct bytes report)
+{
+	struct json_read r;
+	bool good;
+
+	json_read_init(&r, report, STATUS_DEPTH_MAX);
+	good = json_read_next(&r) == JSON_OBJECT;
+	while (good && json_read_next(&r) == JSON_KEY) {
+		bool nodes = bytes_is(r.str, "nodes"), active = bytes_is(r.str, "active");
+
+		json_read_next(&r);
+		if (active)
+			s->active = r.token == JSON_TRUE;
+		if (nodes)
+			s->all_up = is_all_up(&r);
+		else
+			json_read_skip(&r);
+	}
+	good = good && json_read_finish(&r);
+	json_read_fini(&r);
+	return good;
+}
+
+void status_read_answer(struct status *s, bool answered, struct bytes answer)
+{
+	struct msg_admin_done m;
+
+	if (!answered || !msg_get_admin_done(answer, &m, MSG_VERSION)) {
+		buf_str(&s->why, "the control plane does not answer");
+		return;
+	}
+	if (m.result != RESULT_OK) {
+		buf_fmt(&s->why, "the control plane: %s%s%.*s", result_info(m.result)->name, m.text.n > 0 ? ": " : "",
+		        (int)m.text.n, (const char *)m.text.p);
+		return;
+	}
+	if (read_report(s, m.body))
+		buf_bytes(&s->report, m.body);
+	else
+		buf_str(&s->why, "the control plane's report is not JSON");
+}
+
+/* The process that listens at a socket; 0 if there is none. */
+static pid_t listener(const char *text)
+{
+	struct ucred who = { 0 };
+	socklen_t n = sizeof who;
+	struct net_addr addr;
+	int fd;
+
+	if (net_addr_init(&addr, text) != 0)
+		return 0;
+	fd = addr.path != NULL ? net_addr_connect(&addr) : -1;
+	if (fd >= 0) {
+		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &n);
+		close(fd);
+	}
+	net_addr_fini(&addr);
+	return who.pid;
+}
+
+/* The active autoadmin's report is the one that counts; the others know no tables. */
+static void read_reports(struct status *s, const struct ask *asks, size_t n)
+{
+	if (n == 0)
+		status_read_answer(s, false, BYTES_NONE);
+	for (size_t i = 0; i < n && !s->active; i++) {
+		if (i > 0 && !asks[i].answered)
+			continue;
+		buf_clear(&s->report);
+		buf_clear(&s->why);
+		status_read_answer(s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
+	}
+}
+
+static void gather(struct status *s)
+{
+	size_t admins = s->cluster.autoadmin.n, n;
+	struct ask *asks = ask_everyone(s->home, &s->cluster, MSG_metrics, &n);
+
+	s->processes = mem_new(n * sizeof *s->processes);
+	s->processes_n = n;
+	/*
+	 * Ask all processes for metrics, and each autoadmin for its report, at the same time, so that there is only one timeout if
+	 * some hang.
+	 */
+	asks = mem_resize(asks, (n + admins) * sizeof *asks);
+	ask_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
+	ask_all(s->home, &s->cluster, asks, n + admins, WAIT_MS);
+	for (size_t i = 0; i < n; i++) {
+		struct msg_metrics_text m;
+
+		s->processes[i].name = mem_str(asks[i].name);
+		s->processes[i].host = strncmp(asks[i].addr, "tls:", 4) == 0 ? mem_str(asks[i].addr) : NULL;
+		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
+		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
+			s->processes[i].hangs = listener(asks[i].addr);
+			continue;
+		}
+		s->processes[i].up = true;
+		s->up++;
+		status_read_process(&s->processes[i], m.text);
+	}
+	read_reports(s, asks + n, admins);
+	ask_free(asks, n + admins);
+	status_find_troubles(s);
+}
+
+static bool all_answer(const struct status *s)
+{
+	return s->up == s->processes_n && s->all_up;
+}
+
+static void say_troubles(const struct status *s)
+{
+	for (size_t i = 0; i < s->troubles_n; i++)
+		log_warn("%s", s->troubles[i].text);
+}
+
+/* What is wrong, and what to do. */
+static void explain(const struct status *s)
+{
+	struct room room;
+
+	for (size_t i = 0; i < s->processes_n; i++) {
+		const struct status_process *p = &s->processes[i];
+
+		if (p->hangs != 0)
+			log_warn("%s does not answer; `kill -9 %d` has it started anew", p->name, (int)p->hangs);
+		else if (!p->up && p->host != NULL)
+			log_warn("%s does not answer at %s", p->name, p->host);
+		else if (!p->up)
+			log_warn("%s is down; why is in %s/log, or on the terminal of `ddb up`", p->name, s->home);
+	}
+	home_say_lost(s->home, &s->cluster);
+	say_troubles(s);
+	if (!all_answer(s) && room_of(s->home, &room) && room_is_full(&room))
+		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
+			 (unsigned long long)(room.free >> 20), s->home);
+	if (s->why.n > 0)
+		log_warn("%.*s", (int)s->why.n, (const char *)s->why.p);
+}
+
+static int verdict(const struct status *s)
+{
+	if (s->up == 0)
+		return DDB_EXIT_UNAVAILABLE;
+	return all_answer(s) && s->troubles_n == 0 ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+}
+
+static int show(struct status *s, bool json)
+{
+	struct buf out = { 0 };
+	int pidfd = home_running(s->home, &s->supervisor), code;
+
+	if (pidfd >= 0)
+		close(pidfd);
+	s->endpoint = home_endpoint(s->home);
+	gather(s);
+	if (json) {
+		status_show_json(s, &out);
+	} else if (s->up == 0 && s->supervisor == 0) {
+		home_say_away(s->home);
+	} else {
+		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
+	}
+	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
+	if (!json && out.n > 0)
+		explain(s);
+	buf_fini(&out);
+	return code != 0 ? code : verdict(s);
+}
+
+int status_run(int argc, char **argv)
+{
+	const char *wanted = NULL;
+	bool json = false, quiet = false;
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_FLAG('j', "json", "one JSON object", &json),
+		OPT_FLAG('q', "quiet", "print no tables: the exit status says whether all is well", &quiet),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb status", NULL, "show the processes and tables of a cluster", opts, 0, 0, false };
+	struct status s = { 0 };
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	if (json && quiet)
+		opt_fail(&usage, "--json and --quiet do not go together");
+	s.home = home_find(wanted);
+	if (s.home == NULL)
+		return DDB_EXIT_USAGE;
+	code = cluster_load(s.home, &s.cluster);
+	if (code == 0 && quiet) {
+		gather(&s);
+		if (all_answer(&s))
+			say_troubles(&s);
+		code = verdict(&s);
+	} else if (code == 0) {
+		code = show(&s, json);
+	} else if (code == 1 && quiet) {
+		code = DDB_EXIT_USAGE;
+	} else {
+		code = code == 1 ? home_say_away(s.home) : DDB_EXIT_USAGE;
+	}
+	for (size_t i = 0; i < s.processes_n; i++) {
+		free(s.processes[i].name);
+		free(s.processes[i].host);
+		free(s.processes[i].version);
+	}
+	free(s.processes);
+	status_free_troubles(&s);
+	free(s.endpoint);
+	buf_fini(&s.report);
+	buf_fini(&s.why);
+	cluster_fini(&s.cluster);
+	free(s.home);
+	return code;
+}

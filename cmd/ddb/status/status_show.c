@@ -1,0 +1,359 @@
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/out.h"
+#include "cli/grid.h"
+#include "json/json.h"
+#include "status/status.h"
+
+#define COLUMNS_MAX 32
+#define CELL_MAX 4096
+
+static bool takes_any_key(const struct status *s)
+{
+	for (size_t i = 0; i < s->processes_n; i++)
+		if (s->processes[i].any_key)
+			return true;
+	return false;
+}
+
+/* --- for machines */
+
+void status_show_json(const struct status *s, struct buf *out)
+{
+	struct json_write w = { .b = out };
+
+	json_write_object(&w);
+	json_write_name(&w, "home");
+	json_write_str(&w, s->home);
+	json_write_name(&w, "endpoint");
+	if (s->endpoint != NULL)
+		json_write_str(&w, s->endpoint);
+	else
+		json_write_null(&w);
+	json_write_name(&w, "any_key");
+	json_write_bool(&w, takes_any_key(s));
+	json_write_name(&w, "supervisor");
+	if (s->supervisor != 0)
+		json_write_u64(&w, (uint64_t)s->supervisor);
+	else
+		json_write_null(&w);
+	json_write_name(&w, "processes");
+	json_write_array(&w);
+	for (size_t i = 0; i < s->processes_n; i++) {
+		const struct status_process *p = &s->processes[i];
+
+		json_write_object(&w);
+		json_write_name(&w, "name");
+		json_write_str(&w, p->name);
+		json_write_name(&w, "up");
+		json_write_bool(&w, p->up);
+		if (p->up) {
+			json_write_name(&w, "cpu_seconds");
+			json_write_double(&w, p->cpu_s, 3);
+			json_write_name(&w, "resident_bytes");
+			json_write_u64(&w, (uint64_t)p->rss_bytes);
+			json_write_name(&w, "started");
+			json_write_double(&w, p->start_s, 2);
+			if (p->version != NULL)
+				json_write_name(&w, "version"), json_write_str(&w, p->version);
+		}
+		json_write_object_end(&w);
+	}
+	json_write_array_end(&w);
+	json_write_name(&w, "troubles");
+	json_write_array(&w);
+	for (size_t i = 0; i < s->troubles_n; i++) {
+		json_write_object(&w);
+		json_write_name(&w, "kind"), json_write_str(&w, s->troubles[i].kind);
+		json_write_name(&w, "text"), json_write_str(&w, s->troubles[i].text);
+		json_write_object_end(&w);
+	}
+	json_write_array_end(&w);
+	json_write_name(&w, "cluster");
+	if (s->report.n > 0)
+		json_write_raw(&w, buf_view(&s->report));
+	else
+		json_write_null(&w);
+	json_write_object_end(&w);
+	buf_str(out, "\n");
+}
+
+/* --- for people */
+
+static char *age(double seconds)
+{
+	if (seconds < 100)
+		return mem_fmt("%.0fs", seconds < 0 ? 0 : seconds);
+	if (seconds < 6000)
+		return mem_fmt("%.0fm", seconds / 60);
+	if (seconds < 48 * 3600)
+		return mem_fmt("%.0fh", seconds / 3600);
+	return mem_fmt("%.0fd", seconds / 86400);
+}
+
+/* A line between the tables. */
+static void say(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void say(struct buf *out, const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	out_text(out, bytes_str(text));
+	buf_str(out, "\n");
+	free(text);
+}
+
+static void cell(struct libscols_line *line, size_t column, char *text)
+{
+	scols_line_refer_data(line, column, text);       /* takes ownership */
+}
+
+static void show_processes(const struct status *s, double now_s, struct buf *out)
+{
+	struct libscols_table *t = grid_new();
+
+	scols_table_new_column(t, "PROCESS", 0, 0);
+	scols_table_new_column(t, "STATE", 0, 0);
+	scols_table_new_column(t, "CPU", 0, SCOLS_FL_RIGHT);
+	scols_table_new_column(t, "MEMORY", 0, SCOLS_FL_RIGHT);
+	scols_table_new_column(t, "AGE", 0, SCOLS_FL_RIGHT);
+	scols_table_new_column(t, "VERSION", 0, 0);
+	for (size_t i = 0; i < s->processes_n; i++) {
+		const struct status_process *p = &s->processes[i];
+		struct libscols_line *line = scols_table_new_line(t, NULL);
+
+		cell(line, 0, mem_str(p->name));
+		cell(line, 1, mem_str(p->up ? "up" : p->hangs != 0 ? "hangs" : "down"));
+		scols_line_set_color(line, p->up ? NULL : "red");
+		if (!p->up)
+			continue;
+		cell(line, 2, mem_fmt("%.1fs", p->cpu_s));
+		cell(line, 3, mem_fmt("%.1fM", p->rss_bytes / (1 << 20)));
+		if (p->start_s > 0)
+			cell(line, 4, age(now_s - p->start_s));
+		if (p->version != NULL)
+			cell(line, 5, mem_str(p->version));
+	}
+	grid_put(t, out);
+}
+
+struct columns {
+	struct libscols_table *t;
+	struct bytes names[COLUMNS_MAX];
+	size_t n;
+};
+
+/* The column of a member; the first object that has the member adds the column. */
+static size_t column(struct columns *c, struct bytes name, bool number)
+{
+	char *title;
+	size_t i;
+
+	for (i = 0; i < c->n; i++)
+		if (bytes_eq(c->names[i], name))
+			return i;
+	if (i == COLUMNS_MAX)
+		return i;
+	c->names[c->n++] = bytes_copy(name);
+	title = mem_copy(name.p, name.n);
+	for (char *p = title; *p != '\0'; p++)
+		*p = *p == '_' ? ' ' : *p >= 'a' && *p <= 'z' ? (char)(*p - 32) : *p;
+	scols_table_new_column(c->t, title, 0, number ? SCOLS_FL_RIGHT : 0);
+	free(title);
+	return i;
+}
+
+/* --- counting what is deep inside */
+
+struct counts {
+	size_t items;                                    /* of the list itself */
+	size_t replicas, up, leaders, logs;              /* objects in it, at any depth, that have a role */
+};
+
+static void count(struct json_read *r, struct counts *c)
+{
+	bool up = false, role = false, leader = false, log = false;
+
+	if (r->token == JSON_ARRAY) {
+		while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR)
+			count(r, c);
+	} else if (r->token == JSON_OBJECT) {
+		while (json_read_next(r) == JSON_KEY) {
+			bool is_up = bytes_is(r->str, "up"), is_role = bytes_is(r->str, "role");
+
+			json_read_next(r);
+			up |= is_up && r->token == JSON_TRUE;
+			role |= is_role && r->token == JSON_STRING;
+			leader |= is_role && r->token == JSON_STRING && bytes_is(r->str, "leader");
+			log |= is_role && r->token == JSON_STRING && bytes_is(r->str, "log");
+			count(r, c);
+		}
+		c->replicas += role;
+		c->up += role && up;
+		c->leaders += role && up && leader;
+		c->logs += log;
+	}
+}
+
+static struct counts count_list(struct bytes raw)
+{
+	struct counts c = { 0 };
+	struct json_read r;
+
+	json_read_init(&r, raw, STATUS_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_ARRAY) {
+		while (json_read_next(&r) != JSON_ARRAY_END && r.token != JSON_ERROR) {
+			c.items++;
+			count(&r, &c);
+		}
+	}
+	json_read_fini(&r);
+	return c;
+}
+
+/* --- any report as tables */
+
+static char *scalar(const struct json_read *r)
+{
+	switch (r->token) {
+	case JSON_STRING:
+	case JSON_NUMBER:
+		return r->str.n <= CELL_MAX ? mem_copy(r->str.p, r->str.n) : mem_str("...");
+	case JSON_TRUE:
+		return mem_str("yes");
+	case JSON_FALSE:
+		return mem_str("no");
+	default:
+		return mem_str("-");
+	}
+}
+
+struct row {
+	char *texts[COLUMNS_MAX];
+};
+
+static void put(struct columns *c, struct row *row, struct bytes name, bool number, char *text)
+{
+	size_t i = column(c, name, number);
+
+	if (i < COLUMNS_MAX && row->texts[i] == NULL)
+		row->texts[i] = text;
+	else
+		free(text);
+}
+
+/* Show the object at r->token as a row.  For a list in it, show the number of its elements. */
+static void show_row(struct columns *c, struct json_read *r)
+{
+	struct libscols_line *line;
+	struct row row = { { NULL } };
+
+	while (json_read_next(r) == JSON_KEY) {
+		struct bytes name = bytes_copy(r->str), raw;
+
+		json_read_next(r);
+		if (r->token == JSON_ARRAY && json_read_raw(r, &raw)) {
+			struct counts n = count_list(raw);
+
+			put(c, &row, name, true, mem_fmt("%zu", n.items));
+			put(c, &row, BYTES_LIT("leaders"), true, mem_fmt("%zu", n.leaders));
+			put(c, &row, BYTES_LIT("replicas_up"), true, mem_fmt("%zu/%zu", n.up, n.replicas));
+			if (n.logs > 0)
+				put(c, &row, BYTES_LIT("log_replicas"), true, mem_fmt("%zu", n.logs));
+		} else if (r->token == JSON_OBJECT) {
+			json_read_skip(r);
+		} else {
+			put(c, &row, name, r->token == JSON_NUMBER, scalar(r));
+		}
+		free((void *)(uintptr_t)name.p);
+	}
+	line = scols_table_new_line(c->t, NULL);
+	for (size_t i = 0; i < c->n; i++)
+		if (row.texts[i] != NULL)
+			cell(line, i, row.texts[i]);
+}
+
+/* r->token is the array. */
+static void show_list(struct json_read *r, const char *title, struct buf *out)
+{
+	struct columns c = { .t = grid_new() };
+	size_t rows = 0;
+
+	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR) {
+		if (r->token == JSON_OBJECT) {
+			show_row(&c, r);
+			rows++;
+		} else {
+			json_read_skip(r);
+		}
+	}
+	buf_str(out, "\n");
+	say(out, "%s%s", title, rows == 0 ? ": none" : "");
+	grid_put(c.t, out);
+	for (size_t i = 0; i < c.n; i++)
+		free((void *)(uintptr_t)c.names[i].p);
+}
+
+/* Members that the table leaves out; if something is wrong, a message says it. */
+static bool is_inner(const char *name)
+{
+	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0;
+}
+
+/* r->token is the object. */
+static void show_object(struct json_read *r, const char *title, struct buf *out)
+{
+	while (json_read_next(r) == JSON_KEY) {
+		char *name = mem_fmt("%s%s%.*s", title, title[0] != '\0' ? " " : "", (int)r->str.n, (const char *)r->str.p);
+
+		switch (json_read_next(r)) {
+		case JSON_ARRAY:
+			if (is_inner(name))
+				json_read_skip(r);
+			else
+				show_list(r, name, out);
+			break;
+		case JSON_OBJECT:
+			show_object(r, name, out);
+			break;
+		default: {
+			char *text = scalar(r);
+
+			if (title[0] == '\0' && !is_inner(name))
+				say(out, "%s: %s", name, text);
+			free(text);
+		}
+		}
+		free(name);
+	}
+}
+
+static void show_report(struct bytes report, struct buf *out)
+{
+	struct json_read r;
+
+	json_read_init(&r, report, STATUS_DEPTH_MAX);
+	buf_str(out, "\n");
+	if (json_read_next(&r) == JSON_OBJECT)
+		show_object(&r, "", out);
+	json_read_fini(&r);
+}
+
+void status_show_text(const struct status *s, double now_s, struct buf *out)
+{
+	if (s->endpoint != NULL)
+		say(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "", s->home);
+	else
+		say(out, "not ready, home %s", s->home);
+	buf_str(out, "\n");
+	show_processes(s, now_s, out);
+	if (s->report.n > 0)
+		show_report(buf_view(&s->report), out);
+}

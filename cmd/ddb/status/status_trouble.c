@@ -1,0 +1,98 @@
+/* What is wrong although the processes answer. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "cluster/trouble.h"
+#include "json/json.h"
+#include "status/status.h"
+
+void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	s->troubles = mem_resize(s->troubles, (s->troubles_n + 1) * sizeof *s->troubles);
+	s->troubles[s->troubles_n++] = (struct status_trouble){ mem_str(kind), text };
+}
+
+/* r->token is an object of the report's list. */
+static void read_one(struct status *s, struct json_read *r, const char *here)
+{
+	char *kind = NULL, *source = NULL, *text = NULL;
+
+	while (json_read_next(r) == JSON_KEY) {
+		char **to = bytes_is(r->str, "kind") ? &kind : bytes_is(r->str, "source") ? &source : bytes_is(r->str, "text") ? &text : NULL;
+
+		if (json_read_next(r) == JSON_STRING && to != NULL && *to == NULL)
+			*to = mem_copy(r->str.p, r->str.n);
+		json_read_skip(r);
+	}
+	/* The findings of this home are counted anew, because the report lags behind a run that has just ended. */
+	if (kind != NULL && source != NULL && text != NULL && (strcmp(kind, "scrub") != 0 || strcmp(source, here) != 0))
+		status_trouble(s, kind, "%s", text);
+	free(kind);
+	free(source);
+	free(text);
+}
+
+static void read_report(struct status *s)
+{
+	char *here = trouble_source(s->home);
+	struct json_read r;
+
+	json_read_init(&r, buf_view(&s->report), STATUS_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_KEY) {
+		bool wanted = bytes_is(r.str, "troubles");
+
+		if (json_read_next(&r) != JSON_ARRAY || !wanted)
+			json_read_skip(&r);
+		else
+			while (json_read_next(&r) == JSON_OBJECT)
+				read_one(s, &r, here);
+	}
+	json_read_fini(&r);
+	free(here);
+}
+
+static void find_clocks(struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->clock_far)
+			status_trouble(s, "clock", "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the time that counts, "
+			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts", p->name, p->clock_ahead_s,
+			               p->clock_spread_s);
+}
+
+void status_find_troubles(struct status *s)
+{
+	char *findings = trouble_of_scrub(s->home);
+
+	if (s->report.n > 0 && !s->active)
+		status_trouble(s, "control", "no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
+	for (size_t i = 0; i < s->processes_n; i++)
+		if (s->processes[i].disk_full)
+			status_trouble(s, "disk", "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
+			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
+	find_clocks(s);
+	if (s->report.n > 0)
+		read_report(s);
+	if (findings != NULL)
+		status_trouble(s, "scrub", "%s", findings);
+	free(findings);
+}
+
+void status_free_troubles(struct status *s)
+{
+	for (size_t i = 0; i < s->troubles_n; i++) {
+		free(s->troubles[i].kind);
+		free(s->troubles[i].text);
+	}
+	free(s->troubles);
+}

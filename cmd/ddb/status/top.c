@@ -1,0 +1,221 @@
+/* ddb top: what a cluster does at this moment, again and again. */
+#include "status/top.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "base/stop.h"
+#include "cluster/home.h"
+#include "cmd.h"
+
+#define WAIT_MS 1000                                     /* for processes that hang */
+#define FIRST_MS 500                                     /* a screen is empty for no longer */
+#define LINES_DEFAULT 24
+#define CTRL_C 3
+
+/* What a terminal takes for orders: another screen, without a cursor, that cuts long lines; and back. */
+#define SCREEN_OPEN "\033[?1049h\033[?25l\033[?7l"
+#define SCREEN_CLOSE "\033[?7h\033[?25h\033[?1049l"
+#define HOME "\033[H"
+#define LINE_END "\033[K\n"
+#define REST_CLEAR "\033[J"
+
+struct screen {
+	bool on;                                         /* standard output is a terminal, and shows one report in place of the other */
+	bool keys;                                       /* so is standard input */
+	int resized;                                     /* readable when the window has another size; -1: not known */
+	struct termios before;
+};
+
+struct job {
+	struct top_look *look;
+	struct top top;
+	struct screen screen;
+	struct stop stop;
+	uint64_t interval_ms, reports;                   /* reports 0: no end */
+	bool json, left;                                 /* left: somebody has pressed q */
+};
+
+/* --- the terminal */
+
+/* Ctrl-C is a key then, like q, so the screen is put back before the program ends. */
+static int screen_open(struct screen *s)
+{
+	struct termios t;
+	sigset_t resize;
+
+	s->on = true;
+	sigemptyset(&resize);
+	sigaddset(&resize, SIGWINCH);
+	sigprocmask(SIG_BLOCK, &resize, NULL);           /* the process ends with the screen */
+	s->resized = signalfd(-1, &resize, SFD_NONBLOCK | SFD_CLOEXEC);
+	s->keys = tcgetattr(STDIN_FILENO, &s->before) == 0;
+	if (s->keys) {
+		t = s->before;
+		t.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
+		t.c_cc[VMIN] = 0;
+		t.c_cc[VTIME] = 0;
+		tcsetattr(STDIN_FILENO, TCSANOW, &t);
+	}
+	return out_coloured(BYTES_LIT(SCREEN_OPEN));
+}
+
+static void screen_close(const struct screen *s)
+{
+	if (!s->on)
+		return;
+	if (s->resized >= 0)
+		close(s->resized);
+	out_coloured(BYTES_LIT(SCREEN_CLOSE));
+	if (s->keys)
+		tcsetattr(STDIN_FILENO, TCSANOW, &s->before);
+}
+
+static size_t screen_lines(void)
+{
+	struct winsize w;
+
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_row > 0 ? w.ws_row : LINES_DEFAULT;
+}
+
+/* The lines of text over those that are there, in one write, so that nothing flickers.  No newline after the last: the screen would move. */
+static int screen_show(struct bytes text, size_t lines)
+{
+	struct buf out = { 0 };
+	int code;
+
+	buf_str(&out, HOME);
+	for (size_t n = 0; text.n > 0 && n < lines; n++) {
+		const uint8_t *end = memchr(text.p, '\n', text.n);
+		size_t len = end != NULL ? (size_t)(end - text.p) : text.n, used = len + (end != NULL);
+
+		buf_str(&out, n > 0 ? LINE_END : "");
+		buf_put(&out, text.p, len);
+		text.p += used;
+		text.n -= used;
+	}
+	buf_str(&out, REST_CLEAR);
+	code = out_coloured(buf_view(&out));
+	buf_fini(&out);
+	return code;
+}
+
+/* --- reports */
+
+static int show(const struct job *j)
+{
+	size_t lines = j->screen.on ? screen_lines() : 0;
+	struct buf out = { 0 };
+	int code;
+
+	if (j->json)
+		top_show_json(&j->top, &out);
+	else
+		top_show_text(&j->top, lines, &out);
+	if (!j->json && !j->screen.on && j->reports != 1)
+		buf_str(&out, "\n");                     /* between one and the next */
+	code = j->json ? out_write(buf_view(&out)) : j->screen.on ? screen_show(buf_view(&out), lines) : out_coloured(buf_view(&out));
+	buf_fini(&out);
+	return code;
+}
+
+/* Until so late; sooner if the program is to end. */
+static int rest(struct job *j, uint64_t until_ms)
+{
+	int code = 0;
+
+	while (code == 0 && !j->left && !stop_asked(&j->stop)) {
+		struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO },
+		                        { .fd = j->screen.keys ? STDIN_FILENO : -1, .events = POLLIN }, { .fd = j->screen.resized, .events = POLLIN } };
+		uint64_t now_ms = clock_ms();
+		struct signalfd_siginfo info;
+		char key;
+
+		if (now_ms >= until_ms)
+			break;
+		if (poll(fds, 4, (int)(until_ms - now_ms)) < 0 && errno != EINTR)
+			break;
+		if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) {       /* whoever read it has gone */
+			signal(SIGPIPE, SIG_DFL);
+			raise(SIGPIPE);
+			break;
+		}
+		if (fds[2].revents != 0)
+			j->left = read(STDIN_FILENO, &key, 1) != 1 || key == 'q' || key == 'Q' || key == CTRL_C;
+		if (fds[3].revents != 0 && read(j->screen.resized, &info, sizeof info) > 0 && j->top.answers > 0)
+			code = show(j);
+	}
+	return code;
+}
+
+static int run(struct job *j, const char *home)
+{
+	uint64_t next_ms = clock_ms(), shown = 0;
+	int code = 0;
+
+	top_look(j->look, WAIT_MS, &j->top);             /* rates need two looks */
+	if (j->top.answers == 0)
+		return home_say_away(home);
+	if (!j->json && isatty(STDOUT_FILENO) && j->reports == 0)
+		code = screen_open(&j->screen);
+	while (code == 0 && !j->left && !stop_asked(&j->stop)) {
+		next_ms += j->screen.on && shown == 0 && j->interval_ms > FIRST_MS ? FIRST_MS : j->interval_ms;
+		if (next_ms < clock_ms())
+			next_ms = clock_ms();
+		code = rest(j, next_ms);
+		if (code != 0 || j->left || stop_asked(&j->stop))
+			break;
+		top_fini(&j->top);
+		top_look(j->look, WAIT_MS, &j->top);
+		code = show(j);
+		if (++shown == j->reports)
+			break;
+	}
+	screen_close(&j->screen);
+	return code == 0 && j->top.answers == 0 ? DDB_EXIT_UNAVAILABLE : code;
+}
+
+int top_run(int argc, char **argv)
+{
+	struct job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
+	const char *wanted = NULL;
+	const struct opt opts[] = {
+		OPT_MS(0, "interval", "TIME", "between two reports (2s)", &j.interval_ms, 100, 3600000),
+		OPT_U64('n', "reports", "N", "end after so many, and leave them on the screen", &j.reports, 1, 1000000000),
+		OPT_FLAG('j', "json", "an object a line", &j.json),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb top", NULL, "show what a cluster does at this moment: busy tables, partitions and nodes", opts, 0, 0,
+	                                 false };
+	struct cluster cluster;
+	char *home;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	code = home_open(wanted, &home, &cluster);
+	if (code == 0)
+		code = stop_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+	if (code == 0) {
+		j.look = top_look_open(home, &cluster);
+		code = run(&j, home);
+		top_fini(&j.top);
+		top_look_close(j.look);
+	}
+	stop_close(&j.stop);
+	cluster_fini(&cluster);
+	free(home);
+	stop_leave(&j.stop);
+	return code;
+}

@@ -1,0 +1,315 @@
+/* What the processes count, as rates. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/samples.h"
+#include "admin/spots.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "cluster/place.h"
+#include "status/events.h"
+#include "status/top.h"
+
+struct times {                                           /* of a process, since it was started */
+	struct samples_times sync, behind, answer;
+};
+
+struct top_look {
+	const char *home;
+	const struct cluster *cluster;
+	struct link *link;
+	struct asker *asker;
+	struct samples *samples;
+	struct times *now, *before;                      /* of the processes, in the order of ask_everyone */
+	size_t processes;
+	uint64_t last_us;
+};
+
+struct looking {
+	struct top_look *l;
+	struct top *out;
+	double seconds;                                  /* since the last look; 0: this is the first */
+	size_t tables_cap;
+	const char *process;
+	struct times *times;
+	struct top_node *node;                           /* that the process is, or NULL */
+};
+
+struct top_look *top_look_open(const char *home, const struct cluster *c)
+{
+	struct top_look *l = mem_new(sizeof *l);
+
+	l->home = home;
+	l->cluster = c;
+	l->link = link_open(home, c);
+	l->asker = ask_open(home, c, ASKER_KEEP);
+	l->samples = samples_new();
+	return l;
+}
+
+void top_look_close(struct top_look *l)
+{
+	link_close(l->link);
+	ask_close(l->asker);
+	samples_free(l->samples);
+	free(l->now);
+	free(l->before);
+	free(l);
+}
+
+/* --- one process */
+
+static struct top_table *table_of(struct looking *k, struct bytes name)
+{
+	struct top *t = k->out;
+
+	/* A router has all lines of a table together, so the last one is tried first. */
+	for (size_t i = t->tables; i-- > 0;)
+		if (bytes_is(name, t->table[i].name))
+			return &t->table[i];
+	if (t->tables == k->tables_cap) {
+		k->tables_cap = k->tables_cap > 0 ? 2 * k->tables_cap : 16;
+		t->table = mem_resize(t->table, k->tables_cap * sizeof *t->table);
+	}
+	t->table[t->tables] = (struct top_table){ .name = mem_copy(name.p, name.n) };
+	return &t->table[t->tables++];
+}
+
+static void read_table(struct looking *k, const struct sample *s, double gain)
+{
+	struct bytes status = samples_label(s, "status");
+	struct top_table *t;
+
+	if (gain <= 0)
+		return;
+	t = table_of(k, samples_label(s, "table"));
+	if (status.n == 0) {
+		t->ms += gain * 1000;                    /* of all requests, until finish */
+		return;
+	}
+	t->requests += gain;
+	t->refused += bytes_is(status, "4xx") ? gain : 0;
+	t->throttled += bytes_is(status, "throttled") ? gain : 0;
+	t->failed += bytes_is(status, "5xx") ? gain : 0;
+	k->out->throttled += bytes_is(status, "throttled") ? gain : 0;
+}
+
+static void read_node(struct looking *k, const struct sample *s, double gain)
+{
+	struct top_node *n = k->node;
+
+	if (bytes_is(s->name, "ddb_node_requests_total"))
+		n->requests += gain;
+	else if (bytes_is(s->name, "ddb_node_refused_total"))
+		n->refused += gain;
+	else if (bytes_is(s->name, "process_cpu_seconds_total"))
+		n->cpu += gain;
+	else if (bytes_is(s->name, "ddb_node_groups_led"))
+		n->leads = s->value;
+	else if (bytes_is(s->name, "ddb_node_disk_free_bytes"))
+		n->free_bytes = s->value;
+	else if (bytes_is(s->name, "ddb_log_sync_seconds_bucket"))
+		samples_times_add(&k->times->sync, s);
+	else if (bytes_is(s->name, "ddb_node_apply_lag_seconds_bucket"))
+		samples_times_add(&k->times->behind, s);
+}
+
+static void read_process(struct looking *k, struct bytes text)
+{
+	struct sample s;
+
+	while (samples_next(&text, &s)) {
+		double gain = samples_gain(k->l->samples, k->process, &s);
+
+		if (k->node != NULL) {
+			read_node(k, &s, gain);
+		} else if (bytes_is(s.name, "ddb_table_requests_total") || bytes_is(s.name, "ddb_table_request_seconds_total")) {
+			read_table(k, &s, gain);
+		} else if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
+			samples_times_add(&k->times->answer, &s);
+		} else if (bytes_is(s.name, "ddb_requests_total")) {
+			k->out->requests += gain;
+			k->out->failed += bytes_is(samples_label(&s, "status"), "5xx") ? gain : 0;
+		}
+	}
+}
+
+/* --- all of them */
+
+static void list_nodes(struct looking *k)
+{
+	const struct cluster *c = k->l->cluster;
+	struct top *t = k->out;
+
+	t->node = mem_new((c->nodes_n + 1) * sizeof *t->node);
+	for (; t->nodes < c->nodes_n; t->nodes++) {
+		t->node[t->nodes].name = mem_str(c->nodes[t->nodes].name);
+		t->node[t->nodes].zone = mem_str(c->nodes[t->nodes].zone);
+	}
+}
+
+static struct top_node *node_of(struct top *t, const char *process)
+{
+	for (size_t i = 0; strncmp(process, "node-", 5) == 0 && i < t->nodes; i++)
+		if (strcmp(t->node[i].name, process + 5) == 0)
+			return &t->node[i];
+	return NULL;
+}
+
+static void ask_processes(struct looking *k, unsigned wait_ms)
+{
+	struct top_look *l = k->l;
+	struct top *t = k->out;
+	size_t n, admins = l->cluster->autoadmin.n;
+	struct ask *asks = ask_everyone(l->home, l->cluster, MSG_metrics, &n);
+	struct msg_metrics_text m;
+	struct msg_admin_done events;
+
+	asks = mem_resize(asks, (n + admins) * sizeof *asks);
+	events_ask(l->home, l->cluster, asks + n, 0, TOP_EVENTS);
+	ask_again(l->asker, asks, n + admins, wait_ms);
+	t->us = clock_wall_us();
+	k->seconds = l->last_us > 0 && t->us > l->last_us ? (double)(t->us - l->last_us) / 1e6 : 0;
+	l->last_us = t->us;
+	free(l->before);
+	/* Of another number of processes nobody knows which is which. */
+	l->before = l->processes == n && l->now != NULL ? l->now : mem_new((n + 1) * sizeof *l->before);
+	if (l->before != l->now)
+		free(l->now);
+	l->now = mem_new((n + 1) * sizeof *l->now);
+	l->processes = n;
+	samples_turn(l->samples);
+	for (size_t i = 0; i < n; i++) {
+		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
+		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
+			buf_fmt(&t->away, " %s", asks[i].name);
+			continue;
+		}
+		t->answers++;
+		k->process = asks[i].name;
+		k->times = &l->now[i];
+		k->node = node_of(t, asks[i].name);
+		read_process(k, m.text);
+		if (k->node != NULL) {
+			k->node->up = true;
+			k->node->sync_ms = samples_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);
+			k->node->behind_ms = samples_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
+		}
+	}
+	if (events_answer(asks + n, admins, &events) == RESULT_OK)
+		buf_bytes(&t->events, events.body);
+	ask_free(asks, n + admins);
+}
+
+/* 99 % of the requests to all routers. */
+static double answer_ms(const struct top_look *l)
+{
+	struct samples_times now = { 0 }, before = { 0 };
+
+	for (size_t i = 0; i < l->processes; i++)
+		for (size_t s = 0; s < SAMPLES_STEPS; s++) {
+			now.step[s] += l->now[i].answer.step[s];
+			before.step[s] += l->before[i].answer.step[s];
+		}
+	return samples_times_at(&now, &before, 0.99);
+}
+
+static int by_requests(const void *a, const void *b)
+{
+	double x = ((const struct top_table *)a)->requests, y = ((const struct top_table *)b)->requests;
+
+	return (x < y) - (x > y);
+}
+
+static int by_node_requests(const void *a, const void *b)
+{
+	double x = ((const struct top_node *)a)->requests, y = ((const struct top_node *)b)->requests;
+
+	return (x < y) - (x > y);
+}
+
+static int by_part_requests(const void *a, const void *b)
+{
+	const struct top_part *x = a, *y = b;
+
+	return (x->reads + x->writes < y->reads + y->writes) - (x->reads + x->writes > y->reads + y->writes);
+}
+
+/* Counts become rates. */
+static void finish(struct looking *k)
+{
+	struct top *t = k->out;
+	double by = k->seconds > 0 ? 1 / k->seconds : 0;
+
+	t->requests *= by;
+	t->throttled *= by;
+	t->failed *= by;
+	t->ms = k->seconds > 0 ? answer_ms(k->l) : 0;
+	for (struct top_node *n = t->node; n < t->node + t->nodes; n++) {
+		n->requests *= by;
+		n->refused *= by;
+		n->cpu *= by;
+	}
+	for (struct top_table *x = t->table; x < t->table + t->tables; x++) {
+		x->ms = x->requests > 0 ? x->ms / x->requests : 0;
+		x->requests *= by;
+		x->refused *= by;
+		x->throttled *= by;
+		x->failed *= by;
+	}
+	qsort(t->node, t->nodes, sizeof *t->node, by_node_requests);
+	if (t->tables > 0)
+		qsort(t->table, t->tables, sizeof *t->table, by_requests);
+}
+
+/* --- partitions of the busiest tables */
+
+static void ask_parts(struct looking *k, const struct top_table *x, unsigned wait_ms)
+{
+	struct top *t = k->out;
+	struct place place = { 0 };
+	struct spots s = { NULL };
+
+	if (place_find(k->l->link, k->l->cluster, x->name, &place) != RESULT_OK)
+		return;
+	if (spots_ask(&s, k->l->asker, k->l->home, k->l->cluster, place.table.id, wait_ms) && s.groups > 0)
+		t->part = mem_resize(t->part, (t->parts + s.groups) * sizeof *t->part);
+	for (size_t i = 0; i < s.groups; i++)
+		t->part[t->parts++] = (struct top_part){ .table = x->name, .group = s.group[i].group, .reads = (double)s.group[i].reads / 1000,
+		                                         .writes = (double)s.group[i].writes / 1000 };
+	spots_fini(&s);
+	place_fini(&place);
+}
+
+void top_look(struct top_look *l, unsigned wait_ms, struct top *out)
+{
+	struct looking k = { .l = l, .out = out };
+
+	*out = (struct top){ 0 };
+	list_nodes(&k);
+	ask_processes(&k, wait_ms);
+	finish(&k);
+	for (size_t i = 0, asked = 0; i < out->tables && asked < TOP_HOT_TABLES; i++)
+		if (table_name_ok(bytes_str(out->table[i].name))) {      /* not those that are counted together */
+			ask_parts(&k, &out->table[i], wait_ms);
+			asked++;
+		}
+	if (out->parts > 0)
+		qsort(out->part, out->parts, sizeof *out->part, by_part_requests);
+}
+
+void top_fini(struct top *t)
+{
+	for (size_t i = 0; i < t->nodes; i++) {
+		free(t->node[i].name);
+		free(t->node[i].zone);
+	}
+	for (size_t i = 0; i < t->tables; i++)
+		free(t->table[i].name);
+	free(t->node);
+	free(t->table);
+	free(t->part);
+	buf_fini(&t->away);
+	buf_fini(&t->events);
+	*t = (struct top){ 0 };
+}

@@ -1,0 +1,384 @@
+#include "up/up.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "admin/programs.h"
+#include "aws/cred.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "client/client.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "cmd.h"
+
+#define DETACHED_WAIT_MS 60000
+
+/* --- the background */
+
+/* In the process that the user called: wait until the other one is ready or has failed. */
+static int await(int fd, pid_t pid)
+{
+	unsigned char code;
+	ssize_t n;
+	int status;
+
+	do {
+		n = read(fd, &code, 1);
+	} while (n < 0 && errno == EINTR);
+	if (n == 1)
+		return code;
+	/* The other process closed the pipe without an exit code: it has ended, or is about to. */
+	if (waitpid(pid, &status, 0) == pid && WIFEXITED(status) && WEXITSTATUS(status) != 0)
+		return WEXITSTATUS(status);
+	log_err("the supervisor ended before the cluster was ready");
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+/* Returns -1 in the new process, which goes on, and an exit code in the first one. */
+static int go_background(struct up *u)
+{
+	int fds[2];
+	pid_t pid;
+
+	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
+		log_err("going into the background: %m");
+		return DDB_EXIT_IO;
+	}
+	if (pid > 0) {
+		close(fds[1]);
+		return await(fds[0], pid);
+	}
+	close(fds[0]);
+	u->tell = fds[1];
+	setsid();
+	return -1;
+}
+
+static void leave_terminal(struct up *u)
+{
+	int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	unsigned char code = 0;
+
+	fflush(stdout);
+	dup2(null, STDIN_FILENO);
+	close(null);
+	up_child_log(u, "ddb");
+	log_open("ddb");
+	if (chdir("/") != 0)
+		log_warn("/: %m");
+	if (write(u->tell, &code, 1) != 1)
+		log_warn("whoever started us has gone");
+	close(u->tell);
+	u->tell = -1;
+}
+
+static void describe_service(const struct up *u, struct buf *out)
+{
+	const char *me = program_invocation_name;
+	char *option = home_option(u->home), *endpoint = home_endpoint(u->home);
+
+	buf_fmt(out, "DynamoDB at %s, ", endpoint);
+	if (u->guard.any_key)
+		buf_str(out, "any key and region");
+	else
+		buf_fmt(out, "region %s", u->cluster.region != NULL ? u->cluster.region : cred_region());
+	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster), up_home_replicas(&u->cluster) == 1 ? "" : "s",
+		(double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
+	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
+	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
+	free(endpoint);
+	free(option);
+}
+
+void up_announce(struct up *u)
+{
+	struct buf b = { 0 };
+	char *option;
+
+	if (u->router && home_set_port(u->home, u->at.port) != 0) {
+		up_run_give_up(u, DDB_EXIT_IO);
+		return;
+	}
+	option = home_option(u->home);
+	if (u->greet != NULL)
+		u->greet(u, u->greet_arg, &b);
+	if (u->router)
+		describe_service(u, &b);
+	else
+		buf_fmt(&b, "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n", u->home);
+	if (u->detach)
+		buf_fmt(&b, "  stop it  %s down%s\n", program_invocation_name, option);
+	else
+		buf_str(&b, "  stop it  ^C\n");
+	out_write(buf_view(&b));
+	buf_fini(&b);
+	free(option);
+	log_ready(-1);
+	if (u->detach)
+		leave_terminal(u);
+}
+
+/* --- wiring */
+
+static char *bin_dir(void)
+{
+	char *path = realpath("/proc/self/exe", NULL), *dir;
+
+	if (path == NULL) {
+		log_err("/proc/self/exe: %m");
+		return NULL;
+	}
+	dir = mem_str(dirname(path));
+	free(path);
+	return dir;
+}
+
+struct up_child *up_add_node(struct up *u, const char *node)
+{
+	char *name = mem_fmt("node-%s", node);
+	struct up_child *c = up_child_add(u, UP_NODE, name, "ddb-node");
+
+	up_child_arg(c, "--node");
+	up_child_arg(c, node);
+	up_child_time(c, "--sweep", u->sweep_ms);
+	up_child_bytes(c, "--collection-size", u->collection_bytes);
+	up_child_arg(c, "--log-level");
+	up_child_arg(c, u->log_level);
+	free(name);
+	return c;
+}
+
+static void add_autoadmin(struct up *u)
+{
+	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "autoadmin", "ddb-autoadmin");
+
+	up_child_time(c, "--replace-after", u->replace_ms);
+	up_child_bytes(c, "--split-bytes", u->split_bytes);
+	up_child_time(c, "--split-hot", u->split_hot_ms);
+	up_child_time(c, "--table-wait", u->table_wait_ms);
+	if (u->one_partition)
+		up_child_arg(c, "--one-partition");
+	up_child_figures(c, &u->figures);
+}
+
+static void add_archive(struct up *u)
+{
+	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "archive", "ddb-archive");
+	char *at = endpoint_text(u->at.host, u->at.port), *url = mem_fmt("http://%s", at);
+
+	setenv(CLUSTER_ROUTER, url, 1);                  /* the agent starts before the home has a port */
+	free(url);
+	free(at);
+	up_child_command(c, "agent");
+	up_child_bytes(c, "--archive-bytes", u->archive_bytes);
+	up_child_bytes(c, "--jobs", u->archive_jobs);
+}
+
+static bool throttles(const struct up *u)
+{
+	return u->cluster.gac.n > 0 && !u->no_throttle && !u->guard.any_key;
+}
+
+static void add_router(struct up *u)
+{
+	char *listen = endpoint_text(u->at.host, u->at.port);
+	struct up_child *c = up_child_add(u, UP_ROUTER, "router", "ddb-router");
+
+	up_child_arg(c, "--listen");
+	up_child_arg(c, listen);
+	up_child_time(c, "--ttl-change", u->ttl_change_ms);
+	up_child_time(c, "--drain-wait", u->drain_wait_ms);
+	up_child_guard(c, &u->guard);
+	up_child_figures(c, &u->figures);
+	if (u->no_throttle)
+		up_child_arg(c, "--no-throttle");
+	free(listen);
+}
+
+static void add_children(struct up *u)
+{
+	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children);    /* nodes may come later */
+	if (up_hosts_here(u, &u->cluster.memds))
+		up_child_add(u, UP_MEMDS, "memds", "ddb-memds");
+	if (up_hosts_here(u, &u->cluster.autoadmin))
+		add_autoadmin(u);
+	/* Routers ask the archive of their own host.  A directory there would have what one of them was asked for, and no other. */
+	if (u->router && (!u->hosts || u->cluster.archive.url != NULL))
+		add_archive(u);
+	if (throttles(u) && up_hosts_here(u, &u->cluster.gac))
+		up_child_add(u, UP_AUTOADMIN, "gac", "ddb-gac");
+	if (u->router)
+		add_router(u);
+	for (size_t i = 0; i < u->children_n; i++) {
+		up_child_arg(&u->children[i], "--log-level");
+		up_child_arg(&u->children[i], u->log_level);
+	}
+	for (size_t i = 0; i < u->cluster.nodes_n; i++)
+		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
+			up_add_node(u, u->cluster.nodes[i].name);
+}
+
+static int run_children(struct up *u)
+{
+	int code;
+
+	if (pipe2(u->life, O_CLOEXEC) != 0 || uv_loop_init(&u->loop) != 0) {
+		log_err("pipe: %m");
+		return DDB_EXIT_IO;
+	}
+	add_children(u);
+	code = up_run_loop(u);
+	home_set_port(u->home, 0);
+	for (size_t i = 0; i < u->children_n; i++)
+		up_child_fini(&u->children[i]);
+	free(u->children);
+	return code;
+}
+
+/* Prepare the home and run the cluster, in the process that stays. */
+static int serve(struct up *u)
+{
+	int code = u->ephemeral ? up_home_ephemeral(u) : 0;
+
+	if (code == 0)
+		code = home_make(u->home);
+	if (code == 0)
+		u->lock = home_lock(u->home, &code);
+	if (u->lock >= 0) {
+		/* A supervisor that was killed may have left the port file. */
+		code = home_set_port(u->home, 0) == 0 ? 0 : DDB_EXIT_IO;
+		if (code == 0)
+			code = up_home_prepare(u);
+		if (code == 0 && programs_begin(u->home) != 0)
+			code = DDB_EXIT_IO;
+		if (code == 0 && u->router)
+			code = up_listen_reserve(u);
+		if (code == 0)
+			code = run_children(u);
+		if (u->ephemeral && home_remove(u->home) != 0 && code == 0)
+			code = DDB_EXIT_IO;
+		home_unlock(u->lock);
+	}
+	return code;
+}
+
+void up_init(struct up *u)
+{
+	*u = (struct up){ .lock = -1, .reserved = -1, .tell = -1, .born_ms = uv_hrtime() / 1000000, .region = cred_region(), .sweep_ms = UP_UNSAID,
+		.ttl_change_ms = UP_UNSAID, .archive_bytes = UP_UNSAID, .archive_jobs = UP_UNSAID, .split_bytes = UP_UNSAID, .split_hot_ms = UP_UNSAID,
+		.collection_bytes = UP_UNSAID, .replace_ms = UP_UNSAID, .table_wait_ms = UP_UNSAID, .scrub_ms = 7 * 86400000u };
+}
+
+int up_start(struct up *u, const char *home)
+{
+	int code;
+
+	/* A log file gets more detail than a terminal. */
+	if (u->log_level == NULL)
+		u->log_level = u->detach ? "info" : "warn";
+	if (u->detach && u->wait_ms == 0)
+		u->wait_ms = DETACHED_WAIT_MS;
+	umask(077);
+	signal(SIGPIPE, SIG_IGN);
+	u->bin = bin_dir();
+	if (!u->ephemeral)
+		u->home = home_find(home);
+	if (u->bin == NULL || (u->home == NULL && !u->ephemeral))
+		return DDB_EXIT_USAGE;
+	if (u->detach) {
+		/* Close inherited descriptors, which would otherwise stay open as long as the cluster runs. */
+		close_range(STDERR_FILENO + 1, ~0u, 0);
+		code = go_background(u);
+		if (code >= 0)
+			return code;
+	}
+	code = serve(u);
+	if (u->tell >= 0) {
+		unsigned char said = (unsigned char)code;
+
+		if (write(u->tell, &said, 1) != 1)
+			log_warn("whoever started us has gone");
+	}
+	cluster_fini(&u->cluster);
+	free(u->home);
+	free(u->bin);
+	return code;
+}
+
+int up_run(int argc, char **argv)
+{
+	static const char *const replica_choices[] = { "1", "3", NULL };
+	const char *home = NULL, *listen = NULL;
+	uint64_t port = UP_UNSAID;
+	struct up u;
+	int replicas = -1, level = -1;
+	struct buf why = { 0 };
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_U64('p', "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &port, 0, 65535),
+		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all", &listen),
+		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
+		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
+		OPT_CHOICE(0, "replicas", "1|3", "nodes that hold each item, each in a zone (first start only; 3)", &replicas,
+		           replica_choices),
+		OPT_STR(0, "region", "NAME", "region of the cluster (first start only; AWS_REGION, us-east-1)", &u.region),
+		OPT_STR(0, "credentials", "FILE", "keys that clients sign with, in the format of ~/.aws/credentials",
+		        &u.credentials),
+		OPT_FLAG(0, "new-cluster", "of several hosts: none of them has ever served (first start only)", &u.new_cluster),
+		GUARD_OPTS(u.guard),
+		OPT_FLAG(0, "no-throttle", "let tables have more than their throughput; --any-key does, too", &u.no_throttle),
+		OPT_FLAG(0, "throttle", "hold them to it from now on, in a home of an earlier version", &u.throttle),
+		FIGURES_OPTS(u.figures),
+		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u.wait_ms, 100, 86400000),
+		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)", &u.sweep_ms,
+		       10, 86400000),
+		OPT_MS(0, "table-wait", "TIME", "the answer to a change of a table waits so long for the table to be ready (1s)",
+		       &u.table_wait_ms, 0, 8000),
+		OPT_MS(0, "drain-wait", "TIME", "at the end, let load balancers know for this long before requests are refused (0)",
+		       &u.drain_wait_ms, 0, 30000),
+		OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &u.ttl_change_ms,
+		       0, 86400000),
+		OPT_MS(0, "scrub", "TIME", "verify all data once in that time, a little every now and then; 0: do not (7d)", &u.scrub_ms, 0,
+			UINT64_MAX / 4),
+		OPT_U64(0, "archive-jobs", "N", "run so many backups, restores, exports and imports of each kind at once (2)", &u.archive_jobs, 1, 500),
+		OPT_SIZE(0, "archive-bytes", "BYTES", "keep no more than this for restores; their window becomes shorter then", &u.archive_bytes,
+			 1u << 20, 1ull << 50),
+		OPT_SIZE(0, "collection-size", "BYTES", "most that the items of one partition key may have, if the table has local indexes (10G)",
+			 &u.collection_bytes, 1024, 1ull << 50),
+		OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew on others of its zone when it is down for so long", &u.replace_ms,
+		       1000, 30 * 86400000ull),
+		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &u.split_bytes, 0, 1ull << 50),
+		OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &u.split_hot_ms, 0, 86400000),
+		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level, daemon_log_levels),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb up", NULL, "run a cluster of three zones on this machine", opts, 0, 0, false };
+
+	up_init(&u);
+	opt_parse(&usage, argc, argv);
+	log_open("ddb");                                 /* a daemon now */
+	if (u.ephemeral && home != NULL)
+		opt_fail(&usage, "--ephemeral makes a home of its own; --home does not go with it");
+	if (u.throttle && (u.no_throttle || u.guard.any_key))
+		opt_fail(&usage, "--throttle does not go with --no-throttle or --any-key");
+	if (!up_listen_choose(&u, listen, port, &why))
+		opt_fail(&usage, "%.*s", (int)why.n, (const char *)why.p);
+	if (level >= 0)
+		u.log_level = daemon_log_levels[level];
+	if (replicas >= 0)
+		u.replicas = replicas == 0 ? 1 : 3;
+	return up_start(&u, home);
+}

@@ -1,0 +1,74 @@
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/ask.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "status/status.h"
+#include "up/up.h"
+
+#define ASK_MS 3000
+
+static size_t count_here(const struct up *u, const struct cluster_addrs *a)
+{
+	size_t here = 0;
+
+	for (size_t i = 0; i < a->n; i++)
+		here += daemon_is_here(u->home, a->v[i]);
+	return here;
+}
+
+bool up_hosts_here(const struct up *u, const struct cluster_addrs *a)
+{
+	return a->n == 0 || count_here(u, a) > 0;
+}
+
+int up_hosts_find(struct up *u)
+{
+	const struct cluster_addrs *kinds[] = { &u->cluster.memds, &u->cluster.autoadmin, &u->cluster.router, &u->cluster.gac };
+	size_t here = 0;
+
+	for (size_t i = 0; i < u->cluster.nodes_n; i++)
+		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		here += count_here(u, kinds[i]);
+	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
+	u->router = up_hosts_here(u, &u->cluster.router);
+	if (here > 0)
+		return 0;
+	log_err("%s/cluster: none of its addresses belongs to this host; see ddb-cluster(7)", u->home);
+	return DDB_EXIT_USAGE;
+}
+
+/* Does the cluster serve, with the nodes of other hosts? */
+static bool is_active(const struct up *u)
+{
+	size_t n = u->cluster.autoadmin.n;
+	struct ask *asks = mem_new((n + 1) * sizeof *asks);
+	struct status s = { 0 };
+
+	ask_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
+	ask_all(u->home, &u->cluster, asks, n, ASK_MS);
+	for (size_t i = 0; i < n && !s.active; i++)
+		status_read_answer(&s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
+	ask_free(asks, n);
+	buf_fini(&s.report);
+	buf_fini(&s.why);
+	return s.active;
+}
+
+int up_hosts_first_life(struct up *u, bool new_cluster)
+{
+	bool served = home_has(u->home, "started");
+
+	if (new_cluster && served) {
+		log_err("--new-cluster: the cluster of %s has served already", u->home);
+		return DDB_EXIT_USAGE;
+	}
+	u->first_life = !served && (new_cluster || !u->hosts);
+	if (u->first_life && u->hosts && is_active(u)) {
+		log_info("the cluster serves already; what runs here joins it");
+		u->first_life = false;
+	}
+	return 0;
+}

@@ -1,0 +1,209 @@
+/* ddb local: `ddb up` with the arguments of DynamoDB Local.  Source: "DynamoDB local usage notes" in DynamoDB's Developer Guide. */
+#include <dirent.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "cmd.h"
+#include "up/up.h"
+
+#define HOME_NAME "ddb-local"                            /* in the directory of -dbPath; contrib/container/enter knows it, too */
+#define TABLE_WAIT_MS 8000                               /* the most: programs use a table as soon as CreateTable is answered */
+
+struct local {
+	const char *db_path, *cors, *jar;
+	uint64_t port;
+	bool in_memory, optimize, unused;
+};
+
+/* --- arguments */
+
+/* How many words java would take for itself, beginning with this one. */
+static int for_java(const char *word)
+{
+	static const struct { const char *pattern; int words; } options[] = {
+		{ "-D?*", 1 }, { "-X?*", 1 }, { "-server", 1 }, { "--add-opens=*", 1 }, { "--add-opens", 2 }, { "--enable-native-access=*", 1 },
+		{ "--enable-native-access", 2 },
+	};
+
+	for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+		if (fnmatch(options[i].pattern, word, 0) == 0)
+			return options[i].words;
+	return 0;
+}
+
+static bool wants_value(const struct opt *opts, const char *word)
+{
+	for (const struct opt *o = opts; o->type != OPT_TYPE_END; o++)
+		if (strncmp(word, "--", 2) == 0 && strcmp(word + 2, o->name) == 0)
+			return o->type != OPT_TYPE_FLAG;
+	return false;
+}
+
+/* Copy argv to words as opt reads it: without java's options, and with two dashes before each name.  Returns how many, each to be freed. */
+static int respell(const struct opt *opts, int argc, char **argv, char **words)
+{
+	bool value = false;
+	int n = 0;
+
+	for (int i = 0; i < argc; i++) {
+		const char *word = argv[i];
+		bool one_dash = !value && word[0] == '-' && strlen(word) > 2 && word[1] != '-';
+
+		if (!value && for_java(word) > 0) {
+			i += for_java(word) - 1;
+			continue;
+		}
+		words[n] = mem_fmt("%s%s", one_dash ? "-" : "", word);
+		value = !value && wants_value(opts, words[n]);
+		n++;
+	}
+	return n;
+}
+
+/* g owns the origin afterwards. */
+static void allow_origin(const struct opt_usage *usage, struct guard *g, const char *scheme, const char *given)
+{
+	size_t n = strlen(given);
+	char *origin = mem_fmt("%s%.*s", scheme, (int)(given[n - 1] == '/' ? n - 1 : n), given);
+
+	if (!guard_is_origin(origin))
+		opt_fail(usage, "-cors %s: not of the form [http[s]://]HOST[:PORT], and not a lone *", given);
+	if (g->origins.n == OPT_LIST_MAX)
+		opt_fail(usage, "-cors: more than %d origins; a host without a scheme counts twice", OPT_LIST_MAX);
+	g->origins.v[g->origins.n++] = origin;
+}
+
+static void allow_origins(const struct opt_usage *usage, struct guard *g, const char *list)
+{
+	char *copy = mem_str(list), *rest = NULL;
+
+	for (char *given = strtok_r(copy, ", ", &rest); given != NULL; given = strtok_r(NULL, ", ", &rest)) {
+		if (strcmp(given, "*") == 0) {
+			g->any_origin = true;
+		} else if (strstr(given, "://") != NULL) {
+			allow_origin(usage, g, "", given);
+		} else {
+			allow_origin(usage, g, "http://", given);
+			allow_origin(usage, g, "https://", given);
+		}
+	}
+	free(copy);
+}
+
+static void check(const struct opt_usage *usage, const struct local *l)
+{
+	if (l->in_memory && l->db_path != NULL)
+		opt_fail(usage, "-inMemory keeps no data; -dbPath does not go with it");
+	if (l->optimize && l->db_path == NULL)
+		opt_fail(usage, "-optimizeDbBeforeStartup needs -dbPath");
+	if (l->db_path != NULL && l->db_path[0] == '\0')
+		opt_fail(usage, "-dbPath is empty; give a directory");
+}
+
+/* --- the start */
+
+/* DynamoDB Local calls its files shared-local-instance.db and KEY_REGION.db. */
+static int is_their_file(const struct dirent *e)
+{
+	return strcmp(e->d_name, "shared-local-instance.db") == 0 || fnmatch("?*_?*.db", e->d_name, 0) == 0;
+}
+
+/* Whoever has had tables in dir must hear why they are not there. */
+static void say_their_files(const char *dir)
+{
+	struct dirent **files;
+	int n = scandir(dir, &files, is_their_file, alphasort);
+
+	if (n < 0)
+		return;                                  /* the directory is new, or making the home in it says what is wrong */
+	for (int i = 0; i < n; i++) {
+		log_warn("%s/%s looks like a file of DynamoDB Local: ddb leaves it as it is, and does not serve its tables; "
+		         "ddb-local(1) says how to copy them", dir, files[i]->d_name);
+		free(files[i]);
+	}
+	free(files);
+}
+
+/* Scripts and Testcontainers wait for one of these lines in the output. */
+static void greet(const struct up *u, const void *arg, struct buf *out)
+{
+	const struct local *l = arg;
+
+	buf_str(out, "Initializing DynamoDB Local with the following configuration:\n");
+	buf_fmt(out, "Port:\t%d\n", u->at.port);
+	buf_fmt(out, "InMemory:\t%s\n", l->in_memory ? "true" : "false");
+	buf_fmt(out, "DbPath:\t%s\n", l->db_path != NULL ? l->db_path : "null");
+	buf_str(out, "SharedDb:\ttrue\n");
+	buf_fmt(out, "CorsParams:\t%s\n\n", l->cors != NULL ? l->cors : "null");
+}
+
+static int start(const struct opt_usage *usage, const struct local *l, struct up *u)
+{
+	const char *dir = l->db_path != NULL ? l->db_path : ".";
+	struct buf why = { 0 };
+	char *home;
+	int code;
+
+	u->guard.any_key = u->guard.like_local = true;
+	u->ephemeral = l->in_memory;
+	u->greet = greet;
+	u->greet_arg = l;
+	u->replicas = 1;
+	u->one_partition = true;
+	u->split_bytes = u->split_hot_ms = u->ttl_change_ms = 0;
+	u->table_wait_ms = TABLE_WAIT_MS;
+	u->at = (struct endpoint){ .port = (int)l->port };
+	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
+	if (!guard_check(&u->guard, &u->at, &why))
+		opt_fail(usage, "%.*s", (int)why.n, (const char *)why.p);
+	log_open("ddb");                                 /* a daemon now */
+	if (u->guard.any_origin)
+		log_warn("-cors *: every web page that is open in a browser can read and drop all tables");
+	if (!l->in_memory)
+		say_their_files(dir);
+	home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
+	code = up_start(u, home);
+	free(home);
+	return code;
+}
+
+int up_local_run(int argc, char **argv)
+{
+	struct local l = { .port = UP_PORT };
+	struct up u;
+	const struct opt opts[] = {
+		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0, 65535),
+		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NAME " (the current directory)", &l.db_path),
+		OPT_FLAG(0, "inMemory", "use a temporary home, and remove it at the end", &l.in_memory),
+		OPT_STR(0, "cors", "LIST", "let web pages of these origins send requests, beside those of this machine", &l.cors),
+		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
+		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes", &l.unused),
+		OPT_FLAG(0, "disableTelemetry", "no effect: there is none", &l.unused),
+		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
+		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
+		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
+		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
+		OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones", &u.guard.names),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb local", NULL, "stand in for DynamoDB Local; options take one dash or two", opts, 0, 0, false };
+	char **words = mem_new(((size_t)argc + 1) * sizeof *words);
+	int n = respell(opts, argc, argv, words), code;
+
+	up_init(&u);
+	opt_parse(&usage, n, words);
+	check(&usage, &l);
+	if (l.cors != NULL)
+		allow_origins(&usage, &u.guard, l.cors);
+	code = start(&usage, &l, &u);
+	for (size_t i = 0; i < u.guard.origins.n; i++)
+		free((char *)u.guard.origins.v[i]);
+	for (int i = 0; i < n; i++)
+		free(words[i]);
+	free(words);
+	return code;
+}

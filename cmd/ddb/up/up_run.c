@@ -1,0 +1,363 @@
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "client/client.h"
+#include "client/client_http.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "up/up.h"
+
+#define PROBE_MS 5                                       /* between questions whether the cluster serves */
+#define PROBE_ANSWER_MS 2000
+#define PATIENCE_MS 10000                                /* how often the wait for a slow start is explained */
+#define HEALTHY "healthy"
+
+/* --- does it serve? */
+
+static bool is_healthy(struct client_http *h)
+{
+	struct httpmsg_header host = { BYTES_LIT("Host"), BYTES_LIT("localhost") };
+	struct client_http_request r = { "GET", "/", &host, 1, BYTES_NONE, clock_ms() + PROBE_ANSWER_MS };
+	struct client_http_answer a = { 0 };
+	bool ok = client_http_do(h, &r, &a) == CLIENT_HTTP_ANSWERED && a.status == 200 &&
+	          bytes_starts(buf_view(&a.body), BYTES_LIT(HEALTHY));
+
+	buf_fini(&a.body);
+	return ok;
+}
+
+/* Runs in a child process, because it blocks, and because signing takes memory that the supervisor would keep. */
+static void probe(const struct up *u)
+{
+	const char *host = endpoint_local(u->at.host);
+	char *at = endpoint_text(host, u->at.port), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", u->at.port);
+	struct client_opts o = { .home = u->home, .endpoint = url, .timeout_ms = PROBE_ANSWER_MS };
+	struct client_http *h = client_http_new(host, port);
+	struct timespec instant = { 0, PROBE_MS * 1000000 };
+	struct client_answer a = { 0 };
+	struct client *c;
+	int code;
+
+	while (!u->guard.like_local && !is_healthy(h))   /* DynamoDB Local has no such answer */
+		nanosleep(&instant, NULL);
+	code = client_open(&o, &c);
+	if (code != 0)
+		_exit(code);
+	client_once(c);
+	/* ListTables is answered from the catalogue, so an answer means that the catalogue works. */
+	while (client_call(c, "ListTables", BYTES_LIT("{\"Limit\":1}"), &a) != 200) {
+		if (client_exit(&a) != DDB_EXIT_UNAVAILABLE)
+			_exit(client_fail(c, &a));
+		nanosleep(&instant, NULL);
+	}
+	_exit(0);
+}
+
+static void start_probe(struct up *u)
+{
+	sigset_t all, before;
+	pid_t parent = getpid();
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &before);
+	u->probe = fork();
+	if (u->probe == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		if (getppid() != parent)
+			_exit(DDB_EXIT_UNAVAILABLE);
+		for (int i = 1; i < NSIG; i++)
+			signal(i, i == SIGPIPE ? SIG_IGN : SIG_DFL);
+		setpgid(0, 0);
+		sigprocmask(SIG_SETMASK, &before, NULL);
+		probe(u);
+	}
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	if (u->probe < 0) {
+		log_err("fork: %m");
+		up_run_give_up(u, DDB_EXIT_IO);
+	}
+}
+
+static bool are_ready(const struct up *u, enum up_phase phase)
+{
+	for (size_t i = 0; i < u->children_n; i++)
+		if (u->children[i].phase == phase && !u->children[i].ready && !u->children[i].removed)
+			return false;
+	return true;
+}
+
+/* Only now, not when the nodes are ready: without a catalogue a wiped node could not get a new incarnation. */
+static void serves(struct up *u)
+{
+	if (!home_has(u->home, "started") && up_home_started(u) != 0) {
+		up_run_give_up(u, DDB_EXIT_IO);
+		return;
+	}
+	u->ready = true;
+	uv_timer_stop(&u->patience);
+	up_announce(u);
+}
+
+void up_run_child_ready(struct up_child *c)
+{
+	struct up *u = c->up;
+
+	if (u->stopping || u->ready || u->probe > 0)
+		return;
+	for (enum up_phase p = UP_ROUTER; p < UP_PHASES; p++)
+		if (!are_ready(u, p))
+			return;
+	if (u->router)
+		start_probe(u);
+	else
+		serves(u);
+}
+
+static void probe_ended(struct up *u, int status)
+{
+	u->probe = 0;
+	if (u->stopping || u->ready)
+		return;
+	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+		up_run_give_up(u, WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE);
+		return;
+	}
+	serves(u);
+}
+
+/* --- stopping */
+
+static bool is_phase_over(const struct up *u)
+{
+	for (size_t i = 0; i < u->children_n; i++)
+		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
+			return false;
+	return true;
+}
+
+static void signal_all(struct up *u, enum up_phase from, enum up_phase to, int number)
+{
+	for (size_t i = 0; i < u->children_n; i++)
+		if (u->children[i].phase >= from && u->children[i].phase <= to)
+			up_child_signal(&u->children[i], number);
+}
+
+static void on_stuck(uv_timer_t *t)
+{
+	struct up *u = t->data;
+
+	for (size_t i = 0; i < u->children_n; i++)
+		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
+			log_warn("%s does not leave; killing it", u->children[i].name);
+	signal_all(u, u->phase, u->phase, SIGKILL);
+}
+
+static void begin_phase(struct up *u, enum up_phase phase)
+{
+	uint64_t wait_ms = UP_STOP_MS_MAX + (phase == UP_ROUTER ? u->drain_wait_ms : 0);
+
+	u->phase = phase;
+	signal_all(u, phase, phase, SIGTERM);
+	uv_timer_start(&u->patience, on_stuck, wait_ms, UP_STOP_MS_MAX);
+}
+
+static void go_on_stopping(struct up *u)
+{
+	while (is_phase_over(u)) {
+		if (u->phase + 1 == UP_PHASES) {
+			uv_stop(&u->loop);
+			return;
+		}
+		begin_phase(u, u->phase + 1);
+	}
+}
+
+static void stop(struct up *u)
+{
+	u->stopping = true;
+	for (size_t i = 0; i < u->children_n; i++)
+		uv_timer_stop(&u->children[i].again);
+	if (u->probe > 0)
+		kill(u->probe, SIGKILL);
+	up_scrub_end(u);
+	begin_phase(u, UP_ROUTER);
+	go_on_stopping(u);
+}
+
+void up_run_give_up(struct up *u, int code)
+{
+	if (u->stopping)
+		return;
+	u->code = code;
+	stop(u);
+}
+
+/* --- nodes come and go */
+
+static void follow_node(struct up *u, const char *node)
+{
+	char *name = mem_fmt("node-%s", node);
+	size_t i = 0;
+
+	while (i < u->children_n && strcmp(u->children[i].name, name) != 0)
+		i++;
+	free(name);
+	if (i == u->children_n) {
+		log_info("node %s is new", node);
+		up_child_start(up_add_node(u, node));
+	} else if (u->children[i].removed) {
+		u->children[i].removed = false;
+		if (u->children[i].pid == 0)
+			up_child_start(&u->children[i]);
+	}
+}
+
+static bool is_gone(const struct up *u, const struct up_child *c)
+{
+	return c->phase == UP_NODE && cluster_node(&u->cluster, c->name + strlen("node-")) == NULL;
+}
+
+/* The file is replaced as a whole (cluster_save).  If it cannot be read, all stays as it is. */
+static void follow_cluster(struct up *u)
+{
+	struct cluster now;
+
+	if (u->stopping || cluster_load(u->home, &now) != 0)
+		return;
+	if (memcmp(now.id, u->cluster.id, sizeof now.id) != 0) {
+		log_err("%s/cluster is that of another cluster now; it counts from the next start on", u->home);
+		cluster_fini(&now);
+		return;
+	}
+	cluster_fini(&u->cluster);
+	u->cluster = now;
+	for (size_t i = 0; i < u->cluster.nodes_n; i++)
+		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
+			follow_node(u, u->cluster.nodes[i].name);
+	for (size_t i = 0; i < u->children_n; i++) {
+		struct up_child *c = &u->children[i];
+
+		if (c->removed || !is_gone(u, c))
+			continue;
+		log_info("%s is no longer in the cluster file", c->name);
+		c->removed = true;
+		uv_timer_stop(&c->again);
+		up_child_signal(c, SIGTERM);
+	}
+}
+
+static void on_change(uv_fs_event_t *e, const char *name, int events, int status)
+{
+	(void)events;
+	if (status == 0 && name != NULL && strcmp(name, "cluster") == 0)
+		follow_cluster(e->data);
+}
+
+/* --- events */
+
+static void on_stop(uv_signal_t *s, int number)
+{
+	struct up *u = s->data;
+
+	switch (++u->signals_n) {
+	case 1:
+		if (u->stopping)
+			break;
+		log_info("stopping: %s", number == SIGTERM ? "SIGTERM" : number == SIGINT ? "SIGINT" : "SIGHUP");
+		stop(u);
+		break;
+	case 2:
+		/* A second SIGTERM tells a daemon not to wait for open requests (daemon.h). */
+		log_info("stopping at once");
+		signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGTERM);
+		break;
+	default:
+		signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGKILL);
+	}
+}
+
+static void on_child(uv_signal_t *s, int number)
+{
+	struct up *u = s->data;
+	int status;
+	pid_t pid;
+
+	(void)number;
+	/* Wait for each by its pid, because the process may have other children. */
+	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
+		probe_ended(u, status);
+	up_scrub_look(u);
+	for (size_t i = 0; i < u->children_n; i++) {
+		struct up_child *c = &u->children[i];
+
+		pid = c->pid > 0 ? waitpid(c->pid, &status, WNOHANG) : 0;
+		if (pid > 0)
+			up_child_ended(c, status);
+	}
+	if (u->stopping)
+		go_on_stopping(u);
+}
+
+static void on_patience(uv_timer_t *t)
+{
+	struct up *u = t->data;
+	struct buf who = { 0 };
+
+	for (size_t i = 0; i < u->children_n; i++)
+		if (!u->children[i].ready)
+			buf_fmt(&who, "%s%s", who.n > 0 ? ", " : "", u->children[i].name);
+	if (who.n == 0)
+		buf_str(&who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
+	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000), (int)who.n,
+	         (const char *)who.p);
+	buf_fini(&who);
+	if (home_say_lost(u->home, &u->cluster)) {
+		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
+	} else if (u->wait_ms > 0 && clock_ms() - u->start_ms >= u->wait_ms) {
+		log_err("giving up; the logs are in %s/log", u->home);
+		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
+	}
+}
+
+static void watch(struct up *u)
+{
+	static const int numbers[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP };
+
+	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+		uv_signal_init(&u->loop, &u->signals[i]);
+		u->signals[i].data = u;
+		if (numbers[i] != SIGHUP || !u->detach)
+			uv_signal_start(&u->signals[i], numbers[i] == SIGCHLD ? on_child : on_stop, numbers[i]);
+	}
+	uv_fs_event_init(&u->loop, &u->changes);
+	u->changes.data = u;
+	if (uv_fs_event_start(&u->changes, on_change, u->home, 0) != 0)
+		log_warn("%s cannot be watched: nodes that are added start with the next `ddb up`", u->home);
+	uv_timer_init(&u->loop, &u->patience);
+	u->patience.data = u;
+	uv_timer_start(&u->patience, on_patience, u->wait_ms > 0 && u->wait_ms < PATIENCE_MS ? u->wait_ms : PATIENCE_MS,
+	               PATIENCE_MS);
+}
+
+int up_run_loop(struct up *u)
+{
+	u->start_ms = clock_ms();
+	watch(u);
+	up_scrub_begin(u);
+	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
+		up_child_start(&u->children[i]);
+	uv_run(&u->loop, UV_RUN_DEFAULT);
+	return u->code;
+}

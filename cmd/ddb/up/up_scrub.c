@@ -1,0 +1,96 @@
+/* Has ddb-scrub verify a little of the data, again and again, so that all of it is verified once in scrub_ms. */
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "up/up.h"
+
+#define TURNS 168                                /* in that time: an hour, if it is a week */
+#define TURN_MS_MIN 1000
+#define INTERVAL_MS_MIN 1000                     /* of ddb-scrub */
+
+/* In the new process; does not return. */
+static void become(const struct up *u, pid_t parent)
+{
+	char *program = mem_fmt("%s/ddb-scrub", u->bin), *interval = mem_fmt("%llums", (unsigned long long)(u->scrub_ms > INTERVAL_MS_MIN ? u->scrub_ms : INTERVAL_MS_MIN));
+	char *args[] = { (char *)"ddb-scrub", (char *)"run", (char *)"--quiet", (char *)"--home", u->home, (char *)"--target-interval", interval, NULL };
+	sigset_t none;
+
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		_exit(DDB_EXIT_UNAVAILABLE);
+	setpgid(0, 0);
+	if (u->detach)
+		up_child_log(u, "scrub");
+	close_range(STDERR_FILENO + 1, ~0u, 0);
+	for (int i = 1; i < NSIG; i++)
+		signal(i, SIG_DFL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	execv(program, args);
+	log_err("%s: %m", program);
+	_exit(DDB_EXIT_USAGE);
+}
+
+static void on_turn(uv_timer_t *t)
+{
+	struct up *u = t->data;
+	sigset_t all, before;
+	pid_t parent = getpid();
+
+	if (u->scrub > 0 || !u->ready || u->stopping)
+		return;
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &before);         /* as in up_child_start */
+	u->scrub = fork();
+	if (u->scrub == 0)
+		become(u, parent);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	if (u->scrub < 0) {
+		log_err("fork: %m");
+		u->scrub = 0;
+	}
+}
+
+void up_scrub_begin(struct up *u)
+{
+	uint64_t turn_ms = u->scrub_ms / TURNS > TURN_MS_MIN ? u->scrub_ms / TURNS : TURN_MS_MIN;
+
+	uv_timer_init(&u->loop, &u->scrub_timer);
+	u->scrub_timer.data = u;
+	/* One host of the cluster is enough. */
+	if (u->scrub_ms > 0 && u->cluster.nodes_n > 0 && daemon_is_here(u->home, u->cluster.nodes[0].addr))
+		uv_timer_start(&u->scrub_timer, on_turn, turn_ms, turn_ms);
+}
+
+void up_scrub_look(struct up *u)
+{
+	int status;
+
+	if (u->scrub <= 0 || waitpid(u->scrub, &status, WNOHANG) != u->scrub)
+		return;
+	u->scrub = 0;
+	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE) {
+		char *option = home_option(u->home);
+
+		log_err("some data is damaged, or differs between nodes: ddb-scrub findings%s", option);
+		free(option);
+	}
+}
+
+/* What it has verified is noted, so it may end at any moment. */
+void up_scrub_end(struct up *u)
+{
+	if (u->scrub <= 0)
+		return;
+	kill(u->scrub, SIGKILL);
+	waitpid(u->scrub, NULL, 0);
+	u->scrub = 0;
+}

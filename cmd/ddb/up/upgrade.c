@@ -1,0 +1,186 @@
+/*
+ * ddb upgrade: the end of an upgrade.  Until then the version before can read everything, and programs may go back to it; from then on formats
+ * of the new level may be written (common/proto/level.h).
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/levels.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/out.h"
+#include "cli/grid.h"
+#include "cluster/home.h"
+#include "cluster/place.h"
+#include "cmd.h"
+#include "item/item_build.h"
+#include "json/json.h"
+
+struct job {
+	char *home;
+	struct cluster cluster;
+	struct link *link;
+	struct levels levels;
+	bool json;
+};
+
+/* --- check */
+
+static int show_json(const struct job *j)
+{
+	struct buf out = { 0 };
+	struct json_write w = { .b = &out };
+	int code;
+
+	json_write_object(&w);
+	json_write_name(&w, "level"), json_write_u64(&w, j->levels.cluster);
+	json_write_name(&w, "possible"), json_write_u64(&w, LEVEL_LAST);
+	json_write_name(&w, "safe"), json_write_bool(&w, levels_can(&j->levels, LEVEL_LAST));
+	json_write_name(&w, "processes");
+	json_write_array(&w);
+	for (size_t i = 0; i < j->levels.n; i++) {
+		json_write_object(&w);
+		json_write_name(&w, "name"), json_write_str(&w, j->levels.process[i].name);
+		json_write_name(&w, "level");
+		if (j->levels.process[i].level > 0)
+			json_write_u64(&w, j->levels.process[i].level);
+		else
+			json_write_null(&w);
+		json_write_object_end(&w);
+	}
+	json_write_array_end(&w);
+	json_write_object_end(&w);
+	buf_str(&out, "\n");
+	code = out_write(buf_view(&out));
+	buf_fini(&out);
+	return code;
+}
+
+static int show(const struct job *j)
+{
+	struct libscols_table *t = grid_new();
+	struct buf out = { 0 };
+	int code;
+
+	scols_table_new_column(t, "PROCESS", 0, 0);
+	scols_table_new_column(t, "CAN DO LEVEL", 0, SCOLS_FL_RIGHT);
+	for (size_t i = 0; i < j->levels.n; i++) {
+		const struct levels_process *p = &j->levels.process[i];
+		struct libscols_line *line = scols_table_new_line(t, NULL);
+
+		scols_line_refer_data(line, 0, mem_str(p->name));
+		scols_line_refer_data(line, 1, p->level > 0 ? mem_fmt("%u", p->level) : mem_str("away"));
+	}
+	grid_put(t, &out);
+	if (j->levels.cluster >= LEVEL_LAST)
+		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
+	else if (levels_can(&j->levels, LEVEL_LAST))
+		buf_fmt(&out, "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way back.\n", j->levels.cluster, LEVEL_LAST);
+	else
+		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster, LEVEL_LAST);
+	code = out_coloured(buf_view(&out));
+	buf_fini(&out);
+	return code;
+}
+
+static int check(const struct job *j)
+{
+	int code = j->json ? show_json(j) : show(j);
+
+	return code != 0 ? code : levels_can(&j->levels, LEVEL_LAST) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+}
+
+/* --- finish */
+
+static int refuse(const struct job *j)
+{
+	for (size_t i = 0; i < j->levels.n; i++) {
+		const struct levels_process *p = &j->levels.process[i];
+
+		if (p->level == 0)
+			log_err("%s does not answer: start it, or take it out of the cluster", p->name);
+		else if (p->level < LEVEL_LAST)
+			log_err("%s can do level %u only: give it this version of ddb", p->name, p->level);
+	}
+	return DDB_EXIT_NEGATIVE;
+}
+
+/* Nodes note the level in the files of their hosts; this host may have none. */
+static int note(struct job *j)
+{
+	int lock = cluster_lock(j->home, &j->cluster), code = 0;
+
+	if (lock < 0)
+		return DDB_EXIT_IO;
+	if (j->cluster.level < LEVEL_LAST) {
+		j->cluster.level = LEVEL_LAST;
+		code = cluster_save(j->home, &j->cluster) == 0 ? 0 : DDB_EXIT_IO;
+	}
+	close(lock);
+	return code;
+}
+
+static int finish(struct job *j)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m = { 0 };
+	struct item_build b;
+	enum result r;
+	int code = 0;
+
+	if (!levels_can(&j->levels, LEVEL_LAST))
+		return refuse(j);
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, LEVEL_LAST);
+	item_build_close(&b);
+	r = place_admin(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	if (r != RESULT_OK) {
+		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
+		code = r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+	}
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return code != 0 ? code : note(j);
+}
+
+static int run(struct job *j, bool finishes)
+{
+	int code;
+
+	j->link = link_open(j->home, &j->cluster);
+	code = levels_ask(j->link, &j->cluster, &j->levels);
+	if (code == 0)
+		code = finishes ? finish(j) : check(j);
+	levels_fini(&j->levels);
+	link_close(j->link);
+	return code;
+}
+
+int upgrade_run(int argc, char **argv)
+{
+	struct job j = { NULL };
+	const char *home = NULL;
+	const struct opt opts[] = {
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_FLAG('j', "json", "check: an object", &j.json),
+		OPT_END
+	};
+	const struct opt_usage usage = { "ddb upgrade", "check | finish", "say whether all processes are upgraded, and let them use new formats", opts, 1, 1, false };
+	int i = opt_parse(&usage, argc, argv), code;
+	bool finishes = strcmp(argv[i], "finish") == 0;
+
+	if (!finishes && strcmp(argv[i], "check") != 0)
+		opt_fail(&usage, "check or finish");
+	if (finishes && j.json)
+		opt_fail(&usage, "--json is for check");
+	code = home_open(home, &j.home, &j.cluster);
+	if (code == 0)
+		code = run(&j, finishes);
+	cluster_fini(&j.cluster);
+	free(j.home);
+	return code;
+}

@@ -1,0 +1,462 @@
+#include "aws/cred.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/text.h"
+
+struct cred {
+	char *path;                                      /* NULL: of cred_of */
+	bool own;
+	struct buf text;                                 /* what the keys are views of */
+	struct cred_key *keys;
+	size_t n;
+	struct stat seen;                                /* the file as it was read */
+};
+
+static int fail(char *error, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+static int fail(char *error, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(error, CRED_ERROR_MAX, fmt, ap);
+	va_end(ap);
+	return -1;
+}
+
+/* Keys, secrets and tokens are printable and without blanks: anything else is a damaged file. */
+static bool plain(struct bytes v, size_t max)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (v.p[i] <= 0x20 || v.p[i] >= 0x7f)
+			return false;
+	return v.n > 0 && v.n <= max;
+}
+
+/* --- parsing ------------------------------------------------------------------------------------------------------ */
+
+struct parse {
+	const char *path;
+	char *error;
+	struct cred_key *keys;
+	size_t n;
+	bool section;                                    /* inside one: keys[n] is being filled */
+};
+
+static int section_end(struct parse *p)
+{
+	struct cred_key *k = &p->keys[p->n];
+
+	if (!p->section || (k->id.n == 0 && k->secret.n == 0)) {
+		p->section = false;
+		return 0;
+	}
+	if (k->id.n == 0 || k->secret.n == 0)
+		return fail(p->error, "%s: [%.*s] has no %s", p->path, (int)k->profile.n, (const char *)k->profile.p,
+		            k->id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
+	for (const struct cred_key *other = p->keys; other < k; other++)
+		if (bytes_eq(other->id, k->id) && !(bytes_eq(other->secret, k->secret) && bytes_eq(other->token, k->token)))
+			return fail(p->error, "%s: [%.*s] has the key id of [%.*s], but another secret or token", p->path,
+			            (int)k->profile.n, (const char *)k->profile.p, (int)other->profile.n, (const char *)other->profile.p);
+	p->section = false;
+	p->n++;
+	return 0;
+}
+
+static int section_start(struct parse *p, const struct profile_lines *l)
+{
+	if (!l->whole || l->name.n == 0 || l->name.n > CRED_ID_BYTES_MAX)
+		return fail(p->error, "%s:%u: not a [profile] line", p->path, l->number);
+	if (section_end(p) != 0)
+		return -1;
+	for (size_t i = 0; i < p->n; i++)
+		if (bytes_eq(p->keys[i].profile, l->name))
+			return fail(p->error, "%s:%u: a second [%.*s]", p->path, l->number, (int)l->name.n, (const char *)l->name.p);
+	if (p->n == CRED_KEYS_MAX)
+		return fail(p->error, "%s:%u: more than %d keys", p->path, l->number, CRED_KEYS_MAX);
+	p->keys[p->n] = (struct cred_key){ .profile = l->name };
+	p->section = true;
+	return 0;
+}
+
+/* Why a value cannot be a part of a key, or NULL. */
+static const char *flaw_of(struct bytes v, size_t max)
+{
+	struct bytes word = { v.p, 0 }, rest;
+
+	if (plain(v, max))
+		return NULL;
+	while (word.n < v.n && v.p[word.n] != ' ' && v.p[word.n] != '\t')
+		word.n++;
+	rest = text_trim((struct bytes){ v.p + word.n, v.n - word.n });
+	if (rest.n > 0 && (rest.p[0] == '#' || rest.p[0] == ';'))
+		return "has a comment behind it, which AWS's tools take for a part of it; give the comment a line of its own";
+	return rest.n > 0 ? "has blanks in it" : v.n > max ? "is too long" : "has a character that is not printable ASCII";
+}
+
+static int setting(struct parse *p, const struct profile_lines *l)
+{
+	struct cred_key *k = &p->keys[p->n];
+	struct bytes *into;
+	const char *flaw;
+	size_t max;
+
+	if (!l->whole)
+		return fail(p->error, "%s:%u: neither [profile], name = value nor a # comment", p->path, l->number);
+	if (!p->section)
+		return fail(p->error, "%s:%u: a setting before the first profile; write [default] above it", p->path, l->number);
+	if (profile_is(l, "aws_access_key_id")) {
+		into = &k->id;
+		max = CRED_ID_BYTES_MAX;
+	} else if (profile_is(l, "aws_secret_access_key")) {
+		into = &k->secret;
+		max = CRED_SECRET_BYTES_MAX;
+	} else if (profile_is(l, "aws_session_token")) {
+		into = &k->token;
+		max = CRED_TOKEN_BYTES_MAX;
+	} else {
+		return 0;
+	}
+	if (into->n > 0)
+		return fail(p->error, "%s:%u: a second %.*s", p->path, l->number, (int)l->name.n, (const char *)l->name.p);
+	flaw = l->value.n > 0 ? flaw_of(l->value, max) : NULL;
+	if (flaw != NULL)
+		return fail(p->error, "%s:%u: %.*s %s", p->path, l->number, (int)l->name.n, (const char *)l->name.p, flaw);
+	*into = l->value;
+	return 0;
+}
+
+/* Fills keys and n of c from c->text. */
+static int parse(struct cred *c, char *error)
+{
+	struct parse p = { c->path, error, mem_new((CRED_KEYS_MAX + 1) * sizeof *p.keys), 0, false };
+	int rc = 0;
+
+	text_decode(&c->text);
+	for (struct profile_lines l = profile_lines(buf_view(&c->text)); rc == 0 && profile_next(&l);)
+		if (l.kind != PROFILE_NESTED)
+			rc = l.kind == PROFILE_SECTION ? section_start(&p, &l) : setting(&p, &l);
+	if (rc == 0)
+		rc = section_end(&p);
+	if (rc == 0 && p.n == 0)
+		rc = fail(error, "%s: no key in it", c->path);
+	if (rc != 0) {
+		free(p.keys);
+		return -1;
+	}
+	c->keys = p.keys;
+	c->n = p.n;
+	return 0;
+}
+
+static int read_file(struct cred *c, char *error)
+{
+	int fd = open(c->path, O_RDONLY | O_CLOEXEC), rc = -1;
+
+	if (fd < 0 || fstat(fd, &c->seen) != 0) {
+		fail(error, "%s: %s", c->path, strerror(errno));
+		goto out;
+	}
+	if (!S_ISREG(c->seen.st_mode) || (uint64_t)c->seen.st_size > CRED_FILE_BYTES_MAX) {
+		fail(error, "%s: not a file, or larger than 1 MB", c->path);
+		goto out;
+	}
+	if (c->own && (c->seen.st_uid != geteuid() || (c->seen.st_mode & 077) != 0)) {
+		fail(error, "%s: must be owned by this user and have mode 0600, not %04o", c->path,
+		     c->seen.st_mode & 07777);
+		goto out;
+	}
+	for (;;) {
+		uint8_t *p = buf_room(&c->text, 4096);
+		ssize_t n;
+
+		if (p == NULL) {
+			fail(error, "%s: larger than 1 MB", c->path);
+			goto out;
+		}
+		n = read(fd, p, 4096);
+		if (n < 0) {
+			fail(error, "%s: %s", c->path, strerror(errno));
+			goto out;
+		}
+		if (n == 0)
+			break;
+		c->text.n += (size_t)n;
+	}
+	rc = 0;
+out:
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+/* --- sets --------------------------------------------------------------------------------------------------------- */
+
+void cred_free(struct cred *c)
+{
+	if (c == NULL)
+		return;
+	text_forget(&c->text);
+	free(c->keys);
+	free(c->path);
+	free(c);
+}
+
+struct cred *cred_open(const char *path, bool own, char *error)
+{
+	struct cred *c = mem_new(sizeof *c);
+
+	c->path = mem_str(path);
+	c->own = own;
+	buf_init(&c->text, CRED_FILE_BYTES_MAX + 4096);
+	if (read_file(c, error) != 0 || parse(c, error) != 0) {
+		cred_free(c);
+		return NULL;
+	}
+	return c;
+}
+
+int cred_reload(struct cred *c, char *error)
+{
+	struct cred *fresh, old;
+	struct stat st;
+
+	if (c->path == NULL)
+		return 0;
+	if (stat(c->path, &st) != 0)
+		return fail(error, "%s: %s", c->path, strerror(errno));
+	if (st.st_mtim.tv_sec == c->seen.st_mtim.tv_sec && st.st_mtim.tv_nsec == c->seen.st_mtim.tv_nsec &&
+	    st.st_ino == c->seen.st_ino && st.st_size == c->seen.st_size && st.st_mode == c->seen.st_mode)
+		return 0;
+	fresh = cred_open(c->path, c->own, error);
+	if (fresh == NULL) {
+		c->seen = st;                            /* so that the same error is reported only once */
+		return -1;
+	}
+	old = *c;
+	*c = *fresh;
+	*fresh = old;
+	cred_free(fresh);
+	return 1;
+}
+
+const struct cred_key *cred_first(const struct cred *c)
+{
+	return c->n > 0 ? &c->keys[0] : NULL;
+}
+
+const struct cred_key *cred_find(const struct cred *c, struct bytes id)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (bytes_eq(c->keys[i].id, id))
+			return &c->keys[i];
+	return NULL;
+}
+
+const struct cred_key *cred_profile(const struct cred *c, const char *profile)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (bytes_is(c->keys[i].profile, profile))
+			return &c->keys[i];
+	return NULL;
+}
+
+size_t cred_count(const struct cred *c)
+{
+	return c->n;
+}
+
+/* --- creating ----------------------------------------------------------------------------------------------------- */
+
+/* n characters of the alphabet, each equally likely. */
+static int random_text(char *out, size_t n, const char *alphabet)
+{
+	size_t letters = strlen(alphabet);
+
+	for (size_t i = 0; i < n;) {
+		uint8_t c;
+
+		if (getrandom(&c, 1, 0) != 1)
+			return -1;
+		if (c < 256 / letters * letters)
+			out[i++] = alphabet[c % letters];
+	}
+	out[n] = '\0';
+	return 0;
+}
+
+static int write_fresh(int fd)
+{
+	char id[17], secret[41], *text;
+	size_t n;
+	ssize_t w;
+
+	if (random_text(id, 16, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != 0 ||
+	    random_text(secret, 40, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789") != 0)
+		return -1;
+	text = mem_fmt("[default]\naws_access_key_id = AKIA%s\naws_secret_access_key = %s\n", id, secret);
+	n = strlen(text);
+	w = write(fd, text, n);
+	explicit_bzero(secret, sizeof secret);
+	explicit_bzero(text, n);
+	free(text);
+	if (w >= 0 && (size_t)w != n)
+		errno = ENOSPC;
+	return w == (ssize_t)n ? fsync(fd) : -1;
+}
+
+/* The name is durable only when the directory is. */
+static int sync_dir(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char *dir = slash == NULL ? mem_str(".") : mem_copy(path, slash == path ? 1 : (size_t)(slash - path));
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
+
+	if (fd >= 0)
+		close(fd);
+	free(dir);
+	return rc;
+}
+
+int cred_create(const char *path, char *error)
+{
+	char *temporary;
+	int fd, rc = -1;
+	bool linked;
+
+	if (access(path, F_OK) == 0)
+		return 0;
+	temporary = mem_fmt("%s.XXXXXX", path);
+	fd = mkostemp(temporary, O_CLOEXEC);             /* mode 0600 */
+	if (fd < 0) {
+		fail(error, "%s: %s", temporary, strerror(errno));
+		free(temporary);
+		return -1;
+	}
+	/* link, not rename: whoever created the file meanwhile has keys in use. */
+	linked = write_fresh(fd) == 0 && link(temporary, path) == 0;
+	if (!linked && errno != EEXIST)
+		fail(error, "%s: %s", path, strerror(errno));
+	else if (sync_dir(path) != 0)
+		fail(error, "%s: directory: %s", path, strerror(errno));
+	else
+		rc = linked;
+	close(fd);
+	unlink(temporary);
+	free(temporary);
+	return rc;
+}
+
+/* --- the client's side -------------------------------------------------------------------------------------------- */
+
+static struct bytes take(struct cur *c, struct bytes like)
+{
+	return like.n > 0 ? cur_bytes(c, like.n) : BYTES_NONE;
+}
+
+struct cred *cred_of(struct cred_key key)
+{
+	struct cred *c;
+	struct cur text;
+
+	if (!plain(key.id, CRED_ID_BYTES_MAX) || !plain(key.secret, CRED_SECRET_BYTES_MAX) ||
+	    (key.token.n > 0 && !plain(key.token, CRED_TOKEN_BYTES_MAX)))
+		return NULL;
+	c = mem_new(sizeof *c);
+	buf_room(&c->text, key.profile.n + key.id.n + key.secret.n + key.token.n);       /* so that growing leaves no copy behind */
+	buf_bytes(&c->text, key.profile);
+	buf_bytes(&c->text, key.id);
+	buf_bytes(&c->text, key.secret);
+	buf_bytes(&c->text, key.token);
+	text = cur_of(buf_view(&c->text));
+	c->keys = mem_new(sizeof *c->keys);
+	c->n = 1;
+	c->keys->profile = take(&text, key.profile);
+	c->keys->id = take(&text, key.id);
+	c->keys->secret = take(&text, key.secret);
+	c->keys->token = take(&text, key.token);
+	return c;
+}
+
+static struct cred *from_env(char *error)
+{
+	const char *id = profile_env("AWS_ACCESS_KEY_ID"), *secret = profile_env("AWS_SECRET_ACCESS_KEY");
+	const char *token = profile_env("AWS_SESSION_TOKEN");
+	struct cred *c;
+
+	if (id == NULL || secret == NULL) {
+		fail(error, "%s is set, but %s is not", id != NULL ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY",
+		     id != NULL ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID");
+		return NULL;
+	}
+	c = cred_of((struct cred_key){ BYTES_LIT("environment"), bytes_str(id), bytes_str(secret), token != NULL ? bytes_str(token) : BYTES_NONE });
+	if (c == NULL)
+		fail(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY or AWS_SESSION_TOKEN is too long or has blanks");
+	return c;
+}
+
+static struct cred *from_text(struct bytes text, const char *path, const char *kind, const char *name, char *error)
+{
+	struct cred_key k = { bytes_str(name), profile_find(text, kind, name, "aws_access_key_id"),
+		profile_find(text, kind, name, "aws_secret_access_key"), profile_find(text, kind, name, "aws_session_token") };
+	struct cred *c = cred_of(k);
+
+	if (k.id.n == 0 && k.secret.n == 0)
+		fail(error, "%s: no profile [%.100s] with a key in it", path, name);
+	else if (k.id.n == 0 || k.secret.n == 0)
+		fail(error, "%s: [%.100s] has no %s", path, name, k.id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
+	else if (c == NULL)
+		fail(error, "%s: the key, the secret or the token of [%.100s] is too long or has blanks in it", path, name);
+	return c;
+}
+
+struct cred *cred_from(enum profile_file file, const char *profile, char *error)
+{
+	char *path = profile_path(file);
+	struct buf text = { 0 };
+	struct cred *c = NULL;
+
+	if (path == NULL)
+		fail(error, "no credentials: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE and HOME are all unset");
+	else if (profile_read(file, &text) != 0)
+		fail(error, "%s: %s", path, strerror(errno));
+	else
+		c = from_text(buf_view(&text), path, file == PROFILE_CONFIG ? "profile" : "", profile_name(profile), error);
+	text_forget(&text);
+	free(path);
+	return c;
+}
+
+bool cred_is_in_env(const char *profile)
+{
+	return profile == NULL && (profile_env("AWS_ACCESS_KEY_ID") != NULL || profile_env("AWS_SECRET_ACCESS_KEY") != NULL);
+}
+
+struct cred *cred_client(const char *profile, char *error)
+{
+	return cred_is_in_env(profile) ? from_env(error) : cred_from(PROFILE_CREDENTIALS, profile, error);
+}
+
+char *cred_client_region(const char *profile)
+{
+	char *region = profile_env("AWS_REGION") == NULL ? profile_env_or("AWS_DEFAULT_REGION", profile, "region") : NULL;
+
+	return region != NULL ? region : mem_str(cred_region());
+}
+
+const char *cred_region(void)
+{
+	if (profile_env("AWS_REGION") != NULL)
+		return profile_env("AWS_REGION");
+	return profile_env("AWS_DEFAULT_REGION") != NULL ? profile_env("AWS_DEFAULT_REGION") : "us-east-1";
+}

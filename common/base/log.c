@@ -1,0 +1,263 @@
+#include "base/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/escape.h"
+
+#define ERASE "\r\033[K"
+
+/* Every thread of every module logs, so this is the process's and not a parameter of each function. */
+static const char *log_program = "ddb";
+static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
+static _Atomic int log_most = LOG_LEVEL_INFO;
+static _Atomic bool log_passing;                 /* the terminal's last line tells of progress */
+static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
+
+/* An inherited JOURNAL_STREAM says nothing of a stderr that has been redirected since. */
+static bool is_journal(int fd)
+{
+	const char *s = getenv("JOURNAL_STREAM");
+	unsigned long long dev, ino;
+	struct stat st;
+
+	return s != NULL && sscanf(s, "%llu:%llu", &dev, &ino) == 2 && fstat(fd, &st) == 0 && st.st_dev == dev &&
+	       st.st_ino == ino;
+}
+
+/*
+ * A new file or socket gets the lowest free descriptor.  If that were a standard stream's, messages for people would go
+ * into the file.  /dev/null is opened for the wrong direction, so that using the missing stream is still an error.
+ */
+static void take_standard(void)
+{
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) != fd)
+			abort();
+}
+
+void log_open(const char *program)
+{
+	take_standard();
+	log_program = program;
+	log_style = isatty(STDERR_FILENO) ? STYLE_PLAIN : is_journal(STDERR_FILENO) ? STYLE_JOURNAL : STYLE_FILE;
+}
+
+void log_open_tool(const char *program)
+{
+	take_standard();
+	log_program = program;
+	log_style = STYLE_PLAIN;
+}
+
+void log_limit(enum log_level most)
+{
+	atomic_store_explicit(&log_most, (int)most, memory_order_relaxed);
+}
+
+bool log_wants(enum log_level level)
+{
+	return (int)level <= atomic_load_explicit(&log_most, memory_order_relaxed);
+}
+
+static const char *level_name(enum log_level level)
+{
+	switch (level) {
+	case LOG_LEVEL_ERR:
+		return "err";
+	case LOG_LEVEL_WARN:
+		return "warn";
+	case LOG_LEVEL_INFO:
+		return "info";
+	case LOG_LEVEL_DEBUG:
+		return "debug";
+	}
+	return "?";
+}
+
+static size_t put_prefix(char *out, size_t cap, enum log_level level)
+{
+	uint64_t us = clock_wall_us();
+	time_t sec = (time_t)(us / 1000000);
+	char when[32];
+	struct tm tm;
+	int n = 0;
+
+	switch (log_style) {
+	case STYLE_PLAIN:
+		n = snprintf(out, cap, "%.64s: ", log_program);
+		break;
+	case STYLE_JOURNAL:
+		n = snprintf(out, cap, "<%d>", (int)level);
+		break;
+	case STYLE_FILE:
+		strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r(&sec, &tm));
+		n = snprintf(out, cap, "%s.%06uZ %.64s[%d] %s: ", when, (unsigned)(us % 1000000), log_program,
+			     (int)getpid(), level_name(level));
+		break;
+	}
+	return (size_t)n;
+}
+
+static size_t put_erase(char *out)
+{
+	size_t n = atomic_exchange(&log_passing, false) ? sizeof ERASE - 1 : 0;
+
+	memcpy(out, ERASE, n);
+	return n;
+}
+
+/* Appends text of n bytes, escaped so that it stays one line and moves no cursor. */
+static size_t put_text(char *out, size_t cap, const char *text, size_t n)
+{
+	struct bytes rest = { (const uint8_t *)text, n };
+	size_t o = 0;
+
+	while (rest.n > 0) {
+		char one[ESCAPE_CHAR_MAX];
+		size_t len = escape_next(&rest, one);
+
+		if (o + len + 3 > cap) {
+			memcpy(out + o, "...", 3);
+			return o + 3;
+		}
+		memcpy(out + o, one, len);
+		o += len;
+	}
+	return o;
+}
+
+static void say(enum log_level level, const char *fmt, va_list ap)
+{
+	char text[LOG_LINE_BYTES_MAX], line[LOG_LINE_BYTES_MAX + 200];
+	int keep = errno, n;
+	size_t len;
+
+	if (!log_wants(level))
+		return;
+	n = vsnprintf(text, sizeof text, fmt, ap);
+	if (n < 0)
+		n = snprintf(text, sizeof text, "(bad format) %s", fmt);
+	len = (size_t)n < sizeof text ? (size_t)n : sizeof text - 1;
+	if ((size_t)n >= sizeof text)
+		while (len > 0 && ((uint8_t)text[len] & 0xc0) == 0x80)
+			len--;
+	if (level == LOG_LEVEL_ERR) {
+		memcpy(log_error, text, len);
+		log_error[len] = '\0';
+	}
+	n = (int)put_erase(line);
+	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
+	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
+	line[len++] = '\n';
+	if (write(STDERR_FILENO, line, len) < 0) {
+		/* There is nobody left to tell. */
+	}
+	errno = keep;
+}
+
+void log_err(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	say(LOG_LEVEL_ERR, fmt, ap);
+	va_end(ap);
+}
+
+const char *log_last_error(void)
+{
+	return log_error;
+}
+
+void log_warn(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	say(LOG_LEVEL_WARN, fmt, ap);
+	va_end(ap);
+}
+
+void log_info(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	say(LOG_LEVEL_INFO, fmt, ap);
+	va_end(ap);
+}
+
+void log_debug(const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	say(LOG_LEVEL_DEBUG, fmt, ap);
+	va_end(ap);
+}
+
+void log_progress(const char *fmt, ...)
+{
+	char text[LOG_LINE_BYTES_MAX], line[sizeof text + sizeof ERASE];
+	size_t len, n;
+	va_list ap;
+
+	if (!isatty(STDERR_FILENO))
+		return;
+	len = put_erase(line);
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	n = put_text(line + len, sizeof text, text, strlen(text));
+	if (write(STDERR_FILENO, line, len + n) < 0) {
+		/* As above. */
+	}
+	log_passing = n > 0;
+}
+
+void log_notify(const char *state)
+{
+	const char *path = getenv("NOTIFY_SOCKET");
+	struct sockaddr_un to = { .sun_family = AF_UNIX };
+	size_t n = path != NULL ? strlen(path) : 0;
+	int fd;
+
+	if (n < 2 || n >= sizeof to.sun_path || (path[0] != '/' && path[0] != '@'))
+		return;
+	memcpy(to.sun_path, path, n);
+	if (path[0] == '@')
+		to.sun_path[0] = '\0';                   /* an abstract name */
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0) {
+		log_warn("NOTIFY_SOCKET: socket: %m");
+		return;
+	}
+	if (sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&to,
+		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
+		log_warn("NOTIFY_SOCKET: %s: %m", path);
+	close(fd);
+}
+
+void log_ready(int ready_fd)
+{
+	if (ready_fd >= 0) {
+		if (write(ready_fd, "\n", 1) < 0 && errno != EPIPE)
+			log_warn("--ready-fd %d: %m", ready_fd);
+		close(ready_fd);
+	}
+	log_notify("READY=1");
+}

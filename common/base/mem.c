@@ -1,0 +1,84 @@
+#include "base/mem.h"
+
+#include <malloc.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#define CACHED_BYTES_MAX 1024
+
+static void *or_die(void *p)
+{
+	if (p == NULL) {
+		fputs("out of memory\n", stderr);
+		_Exit(9);
+	}
+	return p;
+}
+
+/* glibc's calloc does not use the thread's cache of small pieces.  With memset here, the compiler would make a calloc of both calls. */
+void *mem_new(size_t n)
+{
+	void *p;
+
+	if (n > CACHED_BYTES_MAX)
+		return or_die(calloc(1, n));
+	p = or_die(malloc(n > 0 ? n : 1));
+	explicit_bzero(p, n);
+	return p;
+}
+
+/* With pages of 4 KB the processor would spend most of its time on looking up where they are. */
+void *mem_huge(size_t n)
+{
+	void *p = or_die(aligned_alloc(MEM_HUGE, n));
+
+	madvise(p, n, MADV_HUGEPAGE);                    /* if the kernel has none, others will do */
+	return p;
+}
+
+void *mem_resize(void *p, size_t n)
+{
+	return or_die(realloc(p, n > 0 ? n : 1));
+}
+
+void *mem_copy(const void *p, size_t n)
+{
+	char *q = or_die(malloc(n + 1));
+
+	if (n > 0)
+		memcpy(q, p, n);
+	q[n] = '\0';
+	return q;
+}
+
+char *mem_str(const char *s)
+{
+	return mem_copy(s, strlen(s));
+}
+
+char *mem_vfmt(const char *fmt, va_list ap)
+{
+	char *s;
+
+	return or_die(vasprintf(&s, fmt, ap) >= 0 ? s : NULL);
+}
+
+char *mem_fmt(const char *fmt, ...)
+{
+	va_list ap;
+	char *s;
+
+	va_start(ap, fmt);
+	s = mem_vfmt(fmt, ap);
+	va_end(ap);
+	return s;
+}
+
+void mem_keep(size_t n)
+{
+	mallopt(M_MMAP_THRESHOLD, 32 << 20);             /* a larger piece goes back at once */
+	mallopt(M_TRIM_THRESHOLD, (int)n);
+}

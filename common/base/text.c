@@ -1,0 +1,71 @@
+#include "base/text.h"
+
+#include <iconv.h>
+#include <string.h>
+
+static void from_utf16(struct buf *text)
+{
+	iconv_t converter = iconv_open("UTF-8", "UTF-16");
+	size_t left = text->n, most = text->n / 2 * 3, room = most;
+	struct buf plain = { 0 };
+	char *in = (char *)text->p, *out;
+
+	if (converter == (iconv_t)-1)
+		return;
+	out = (char *)buf_room(&plain, most);
+	if (out != NULL && iconv(converter, &in, &left, &out, &room) != (size_t)-1) {
+		plain.n = most - room;
+		text_forget(text);
+		*text = plain;
+	} else {
+		text_forget(&plain);
+	}
+	iconv_close(converter);
+}
+
+void text_decode(struct buf *text)
+{
+	struct bytes v = buf_view(text);
+
+	if (bytes_starts(v, BYTES_LIT("\xef\xbb\xbf")))
+		buf_drop(text, 3);
+	else if (bytes_starts(v, BYTES_LIT("\xff\xfe")) || bytes_starts(v, BYTES_LIT("\xfe\xff")))
+		from_utf16(text);
+}
+
+struct bytes text_line(struct bytes *rest)
+{
+	struct bytes line = { rest->p, 0 };
+	size_t used;
+
+	while (line.n < rest->n && line.p[line.n] != '\n' && line.p[line.n] != '\r')
+		line.n++;
+	used = line.n;
+	if (used < rest->n && rest->p[used] == '\r')
+		used++;
+	if (used < rest->n && rest->p[used] == '\n')
+		used++;
+	*rest = (struct bytes){ rest->p + used, rest->n - used };
+	return line;
+}
+
+static bool is_blank(uint8_t c)
+{
+	return c == ' ' || c == '\t';
+}
+
+struct bytes text_trim(struct bytes v)
+{
+	while (v.n > 0 && is_blank(v.p[0]))
+		v = (struct bytes){ v.p + 1, v.n - 1 };
+	while (v.n > 0 && is_blank(v.p[v.n - 1]))
+		v.n--;
+	return v;
+}
+
+void text_forget(struct buf *text)
+{
+	if (text->p != NULL)
+		explicit_bzero(text->p, text->cap);
+	buf_fini(text);
+}

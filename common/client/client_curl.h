@@ -1,0 +1,18 @@
+/*
+ * client_curl: what client_http does, over https.  It uses libcurl, which is loaded when it is first needed.
+ * Certificates are checked; AWS_CA_BUNDLE names others than the system's.  Proxies are as curl's environment says.
+ */
+#ifndef COMMON_CLIENT_CURL_H
+#define COMMON_CLIENT_CURL_H
+
+#include "client/client_http.h"
+
+struct client_curl;
+
+struct client_curl *client_curl_new(const char *url);    /* NULL after saying why */
+void client_curl_free(struct client_curl *c);
+/* Ignores r->path.  *tls: the failure has to do with certificates. */
+enum client_http_end client_curl_do(struct client_curl *c, const struct client_http_request *r,
+                                    struct client_http_answer *a, bool *tls);
+
+#endif

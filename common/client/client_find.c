@@ -1,0 +1,212 @@
+#include "client/client_find.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "aws/sigv4.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/home.h"
+
+static const char *env(const char *name)
+{
+	const char *v = getenv(name);
+
+	return v != NULL && v[0] != '\0' ? v : NULL;
+}
+
+static bool is_host(const char *p, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:", p[i]) == NULL)
+			return false;
+	return n > 0;
+}
+
+/* What may stand in a path (RFC 3986, section 3.3). */
+static bool is_path(const char *p)
+{
+	return strspn(p, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,;=:@%/") == strlen(p);
+}
+
+bool client_find_url(const char *url, struct client_place *p)
+{
+	const char *host, *end, *colon, *stop;
+	uint64_t port;
+	bool https = strncasecmp(url, "https://", 8) == 0;
+
+	if (strlen(url) > CLIENT_URL_MAX || (!https && strncasecmp(url, "http://", 7) != 0))
+		return false;
+	host = url + (https ? 8 : 7);
+	end = host + strcspn(host, "/");
+	if (!is_path(end))
+		return false;
+	stop = host[0] == '[' ? memchr(host, ']', (size_t)(end - host)) : memchr(host, ':', (size_t)(end - host));
+	if (host[0] == '[') {
+		if (stop == NULL || !is_host(host + 1, (size_t)(stop - host - 1)))
+			return false;
+		colon = stop + 1;
+		p->host = mem_copy(host + 1, (size_t)(stop - host - 1));
+	} else {
+		colon = stop != NULL ? stop : end;
+		if (!is_host(host, (size_t)(colon - host)))
+			return false;
+		p->host = mem_copy(host, (size_t)(colon - host));
+	}
+	p->port = colon < end && colon[0] == ':' ? mem_copy(colon + 1, (size_t)(end - colon - 1)) : mem_str(https ? "443" : "80");
+	if ((colon < end && colon[0] != ':') || !opt_u64(p->port, &port) || port == 0 || port > 65535)
+		return false;
+	p->https = https;
+	p->authority = mem_copy(host, (size_t)(end - host));
+	p->path = mem_str(end[0] != '\0' ? end : "/");
+	p->url = strcmp(p->path, "/") == 0 ? mem_copy(url, (size_t)(end - url)) : mem_str(url);
+	return true;
+}
+
+static int take_url(struct client_place *p, const char *url, const char *from)
+{
+	if (client_find_url(url, p))
+		return 0;
+	log_err("%s: \"%s\" is not of the form http://host:port or https://host, with or without a path", from, url);
+	return DDB_EXIT_USAGE;
+}
+
+/* Use the home's region, unless the user has named one. */
+static int take_region(struct client_place *p, const char *home)
+{
+	struct cluster cluster;
+	int rc = p->region == NULL ? cluster_load(home, &cluster) : 1;
+
+	if (rc < 0)
+		return DDB_EXIT_USAGE;
+	if (rc == 0 && cluster.region != NULL)
+		p->region = mem_str(cluster.region);
+	if (rc == 0)
+		cluster_fini(&cluster);
+	return 0;
+}
+
+/* Use the router and the region of a home. */
+static int take_home(struct client_place *p, char *home)
+{
+	char *url = home_exists(home) ? home_endpoint(home) : NULL;
+
+	p->home = home;
+	if (url == NULL)
+		return home_say_away(home);
+	client_find_url(url, p);
+	free(url);
+	return take_region(p, home);
+}
+
+/* Check the region's characters, because it goes into host names and headers. */
+static bool check_region(const struct client_place *p)
+{
+	static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+	size_t n = strlen(p->region);
+
+	if (n > 0 && n <= SIGV4_SCOPE_BYTES_MAX && strspn(p->region, safe) == n)
+		return true;
+	log_err("region \"%s\": letters, digits and - only", p->region);
+	return false;
+}
+
+static int find_endpoint(const struct client_opts *o, struct client_place *p)
+{
+	const char *url = o->endpoint;
+	char *home;
+
+	if (url != NULL)
+		return take_url(p, url, "--endpoint");
+	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL_DYNAMODB")) != NULL)
+		return take_url(p, url, "AWS_ENDPOINT_URL_DYNAMODB");
+	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL")) != NULL)
+		return take_url(p, url, "AWS_ENDPOINT_URL");
+	home = home_find(o->home);
+	if (home == NULL)
+		return DDB_EXIT_USAGE;
+	/* A user who named a home does not want AWS, even if there is no cluster in the home. */
+	if (o->home != NULL || env("DDB_HOME") != NULL || home_exists(home))
+		return take_home(p, home);
+	free(home);
+	if (p->region == NULL)
+		p->region = cred_client_region(o->profile);
+	if (!check_region(p))
+		return DDB_EXIT_USAGE;
+	p->https = true;
+	p->host = mem_fmt("dynamodb.%s.amazonaws.com%s", p->region, strncmp(p->region, "cn-", 3) == 0 ? ".cn" : "");
+	p->port = mem_str("443");
+	p->authority = mem_str(p->host);
+	p->url = mem_fmt("https://%s", p->host);
+	p->path = mem_str("/");
+	return 0;
+}
+
+static struct cred *home_cred(const char *home, char *error)
+{
+	char *path = mem_fmt("%s/credentials", home);
+	struct cred *c = cred_open(path, true, error);
+
+	free(path);
+	return c;
+}
+
+static int find_key(const struct client_opts *o, struct client_place *p)
+{
+	char error[CRED_ERROR_MAX], unused[CRED_ERROR_MAX], *home = NULL;
+	int code = 0;
+
+	if (o->profile == NULL && (p->home != NULL || o->home != NULL)) {
+		home = p->home != NULL ? mem_str(p->home) : home_find(o->home);
+		if (home != NULL)
+			p->cred = home_cred(home, error);
+	} else {
+		p->cred = cred_client(o->profile, error);
+		home = p->cred == NULL && o->profile == NULL && env("AWS_PROFILE") == NULL ? home_find(NULL) : NULL;
+		/* A signature does not reveal the key, so it may be used for another server. */
+		if (home != NULL && home_exists(home))
+			p->cred = home_cred(home, unused);
+	}
+	/* The key of a home is valid for the region of its cluster only. */
+	if (p->cred != NULL && home != NULL)
+		code = take_region(p, home);
+	free(home);
+	if (p->cred != NULL)
+		return code;
+	log_err("%s", error);
+	if (p->https && o->endpoint == NULL && o->home == NULL && o->profile == NULL)
+		log_err("there is no cluster in ~/.ddb either; `ddb up` makes one");
+	return DDB_EXIT_REFUSED;
+}
+
+int client_find(const struct client_opts *o, struct client_place *p)
+{
+	int code;
+
+	*p = (struct client_place){ 0 };
+	if (o->region != NULL)
+		p->region = mem_str(o->region);
+	code = find_endpoint(o, p);
+	if (code == 0)
+		code = find_key(o, p);
+	if (p->region == NULL)
+		p->region = cred_client_region(o->profile);
+	return code == 0 && !check_region(p) ? DDB_EXIT_USAGE : code;
+}
+
+void client_find_fini(struct client_place *p)
+{
+	free(p->url);
+	free(p->path);
+	free(p->host);
+	free(p->port);
+	free(p->authority);
+	free(p->home);
+	free(p->region);
+	cred_free(p->cred);
+	*p = (struct client_place){ 0 };
+}

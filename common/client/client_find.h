@@ -1,0 +1,27 @@
+/*
+ * client_find: finds endpoint, access key and region, by the rules in client.h.
+ */
+#ifndef COMMON_CLIENT_FIND_H
+#define COMMON_CLIENT_FIND_H
+
+#include "client/client.h"
+
+struct client_place {
+	char *url;                                       /* scheme://host[:port], and the path if there is one */
+	char *path;                                      /* "/" without one */
+	char *host, *port;                               /* host without brackets */
+	char *authority;                                 /* the Host header: host[:port] as in the URL */
+	bool https;
+	char *home;                                      /* if the router was found through its home, else NULL */
+	char *region;
+	struct cred *cred;
+};
+
+/* 0, or an exit code after saying why; fini in either case. */
+int client_find(const struct client_opts *o, struct client_place *p);
+void client_find_fini(struct client_place *p);
+
+/* Take an http or https URL without user or query apart.  False: it is not one. */
+bool client_find_url(const char *url, struct client_place *p);
+
+#endif

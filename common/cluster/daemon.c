@@ -1,0 +1,275 @@
+#include "cluster/daemon.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "net/net_addr.h"
+
+#define CLOSING_TURNS_MAX 1000
+
+const char *const daemon_log_levels[] = { "err", "warn", "info", "debug", NULL };
+
+static int find_home(struct daemon *d)
+{
+	const char *wanted = d->home_wanted != NULL ? d->home_wanted : getenv("DDB_HOME");
+	char path[PATH_MAX];
+
+	if (wanted == NULL || wanted[0] == '\0') {
+		log_err("no home: give --home or set DDB_HOME");
+		return DDB_EXIT_USAGE;
+	}
+	if (realpath(wanted, path) == NULL) {
+		log_err("%s: %m", wanted);
+		return DDB_EXIT_USAGE;
+	}
+	d->home = mem_str(path);
+	switch (cluster_load(d->home, &d->cluster)) {
+	case 0:
+		return 0;
+	case 1:
+		log_err("%s: no cluster here (there is no file `cluster`)", d->home);
+	}
+	return DDB_EXIT_USAGE;
+}
+
+/* With fewer than DAEMON_FILES_MIN descriptors the daemon would start, and then fail at its first work. */
+static bool may_open_enough(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		return true;
+	if (files.rlim_cur < files.rlim_max) {
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+	if (files.rlim_max >= DAEMON_FILES_MIN)
+		return true;
+	log_err("%llu files may be open at once, %d are needed: see `ulimit -n`", (unsigned long long)files.rlim_max, DAEMON_FILES_MIN);
+	return false;
+}
+
+static void on_patience(uv_timer_t *t)
+{
+	struct daemon *d = t->data;
+
+	log_warn("leaving without having finished");
+	daemon_end(d, DDB_EXIT_INCOMPLETE);
+}
+
+static void leave(struct daemon *d, const char *why)
+{
+	if (d->draining) {
+		daemon_end(d, DDB_EXIT_INCOMPLETE);
+		return;
+	}
+	d->draining = true;
+	log_info("leaving: %s", why);
+	log_notify("STOPPING=1");
+	uv_timer_start(&d->patience, on_patience, DAEMON_DRAIN_MS_MAX, 0);
+	if (d->drain != NULL)
+		d->drain(d->arg);
+	else
+		daemon_end(d, DDB_EXIT_DONE);
+}
+
+static void on_signal(uv_signal_t *s, int number)
+{
+	leave(s->data, number == SIGTERM ? "SIGTERM" : "SIGINT");
+}
+
+/* The parent never writes to the pipe, so the pipe becomes readable only when the parent is gone. */
+static void on_life(uv_poll_t *p, int status, int events)
+{
+	struct daemon *d = p->data;
+	char t[16];
+	ssize_t n = status == 0 ? read((int)d->life_fd, t, sizeof t) : 0;
+
+	(void)events;
+	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
+		return;
+	uv_poll_stop(p);
+	leave(d, "the parent has gone");
+}
+
+static int watch(struct daemon *d)
+{
+	int fd = (int)d->life_fd;
+
+	uv_signal_init(&d->loop, &d->term);
+	uv_signal_init(&d->loop, &d->intr);
+	uv_timer_init(&d->loop, &d->patience);
+	d->term.data = d->intr.data = d->patience.data = d->life.data = d;
+	uv_signal_start(&d->term, on_signal, SIGTERM);
+	uv_signal_start(&d->intr, on_signal, SIGINT);
+	if (d->life_fd == DAEMON_FD_NONE)
+		return 0;
+	if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK) != 0 ||
+	    uv_poll_init(&d->loop, &d->life, fd) != 0) {
+		log_err("--life-fd %d: not a descriptor that can be watched", fd);
+		return DDB_EXIT_USAGE;
+	}
+	d->has_life = true;
+	d->life.data = d;
+	uv_poll_start(&d->life, UV_READABLE | UV_DISCONNECT, on_life);
+	return 0;
+}
+
+int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name)
+{
+	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
+	struct net_identity id = { .role = role, .name = name != NULL ? name : program };
+	char *tls;
+	int code;
+
+	log_open(program);
+	log_limit(levels[d->log_level]);
+	umask(077);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	if (fault_arm(getenv("DDB_FAULT")) != 0)
+		return DDB_EXIT_USAGE;
+	code = find_home(d);
+	if (code != 0)
+		return code;
+	if (!may_open_enough())
+		return DDB_EXIT_USAGE;
+	if (uv_loop_init(&d->loop) != 0) {
+		log_err("cannot make an event loop: %m");
+		return DDB_EXIT_IO;
+	}
+	d->open = true;
+	code = watch(d);
+	if (code != 0)
+		return code;
+	memcpy(id.cluster, d->cluster.id, sizeof id.cluster);
+	tls = cluster_tls(d->home);
+	id.tls = tls;
+	d->net = net_new(&d->loop, &id);
+	free(tls);
+	return 0;
+}
+
+void daemon_ready(struct daemon *d)
+{
+	log_ready(d->ready_fd == DAEMON_FD_NONE ? -1 : (int)d->ready_fd);
+}
+
+int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg)
+{
+	d->drain = drain;
+	d->arg = arg;
+	while (!d->ended)
+		uv_run(&d->loop, UV_RUN_DEFAULT);
+	return d->code;
+}
+
+void daemon_linger(struct daemon *d, uint64_t ms)
+{
+	uv_timer_start(&d->patience, on_patience, DAEMON_DRAIN_MS_MAX + ms, 0);
+}
+
+void daemon_end(struct daemon *d, int code)
+{
+	if (!d->ended) {
+		d->ended = true;
+		d->code = code;
+	}
+	uv_stop(&d->loop);
+}
+
+void daemon_close(struct daemon *d)
+{
+	if (d->open) {
+		net_free(d->net);
+		uv_close((uv_handle_t *)&d->term, NULL);
+		uv_close((uv_handle_t *)&d->intr, NULL);
+		uv_close((uv_handle_t *)&d->patience, NULL);
+		if (d->has_life)
+			uv_close((uv_handle_t *)&d->life, NULL);
+		/* A handle that was not closed must not keep the process from exiting. */
+		for (int i = 0; i < CLOSING_TURNS_MAX && uv_run(&d->loop, UV_RUN_NOWAIT) != 0; i++)
+			;
+		if (uv_loop_close(&d->loop) != 0)
+			log_debug("left with handles open");
+	}
+	d->net = NULL;
+	d->open = false;
+	cluster_fini(&d->cluster);
+	free(d->home);
+	d->home = NULL;
+}
+
+char *daemon_addr(const struct daemon *d, const char *addr)
+{
+	return cluster_addr(d->home, addr);
+}
+
+bool daemon_is_here(const char *home, const char *addr)
+{
+	char *whole = cluster_addr(home, addr);
+	struct net_addr a;
+	bool here = net_addr_init(&a, whole) == 0 && net_addr_is_here(&a);
+
+	net_addr_fini(&a);
+	free(whole);
+	return here;
+}
+
+static size_t own(const struct daemon *d, const struct cluster_addrs *a)
+{
+	if (a->n > 1)
+		for (size_t i = 0; i < a->n; i++)
+			if (daemon_is_here(d->home, a->v[i]))
+				return i;
+	return 0;
+}
+
+const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
+{
+	return a->n > 0 ? a->v[own(d, a)] : NULL;
+}
+
+struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+{
+	struct net_peer *p = NULL;
+	size_t first = own(d, a);
+
+	for (size_t i = 0; i < a->n; i++) {
+		char *addr = daemon_addr(d, a->v[(first + i) % a->n]);
+
+		if (p == NULL)
+			p = net_dial(d->net, addr, NULL, NULL);
+		else
+			net_also(p, addr);
+		free(addr);
+	}
+	net_expect(p, role);
+	return p;
+}
+
+bool daemon_spans_hosts(const char *home, const struct cluster *c)
+{
+	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->router, &c->gac };
+
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (!daemon_is_here(home, c->nodes[i].addr))
+			return true;
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		for (size_t k = 0; k < kinds[i]->n; k++)
+			if (!daemon_is_here(home, kinds[i]->v[k]))
+				return true;
+	return false;
+}

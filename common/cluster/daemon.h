@@ -1,0 +1,97 @@
+/*
+ * daemon: what the main of every daemon shares.
+ *
+ *	static struct daemon d = DAEMON_INIT;
+ *	static const struct opt opts[] = { DAEMON_OPTS(d), ..., OPT_END };
+ *	...
+ *	opt_parse(&usage, argc, argv);
+ *	code = daemon_open(&d, "ddb-memds", NET_MEMDS, NULL);      // cluster file, limits, signals, loop, net
+ *	if (code == 0) {
+ *		... net_listen(d.net, ...), whatever the program is ...
+ *		daemon_ready(&d);
+ *		code = daemon_run(&d, drain, arg);
+ *	}
+ *	daemon_close(&d);
+ *	return code;
+ *
+ * SIGTERM, SIGINT, and the closing of what --life-fd names (a pipe that the parent holds) call drain once, from the
+ * loop.  The program then finishes what it has begun and calls daemon_end; after DAEMON_DRAIN_MS_MAX, or at a second
+ * signal, it is ended anyway.  SIGPIPE and SIGHUP are ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
+ * Does not: fork, change directory, write files, start threads.
+ */
+#ifndef COMMON_DAEMON_H
+#define COMMON_DAEMON_H
+
+#include <uv.h>
+
+#include "base/opt.h"
+#include "cluster/cluster.h"
+#include "net/net.h"
+
+#define DAEMON_DRAIN_MS_MAX 10000
+#define DAEMON_FILES_MIN 128                             /* descriptors that a daemon insists on */
+#define DAEMON_FD_NONE UINT64_MAX
+
+struct daemon {
+	/* options */
+	const char *home_wanted;
+	uint64_t ready_fd, life_fd;
+	int log_level;                                   /* index: err, warn, info, debug */
+	/* from daemon_open on */
+	char *home;                                      /* absolute */
+	struct cluster cluster;
+	uv_loop_t loop;
+	struct net *net;
+	/* private */
+	bool open, draining, ended;
+	int code;
+	void (*drain)(void *arg);
+	void *arg;
+	uv_signal_t term, intr;
+	uv_poll_t life;
+	bool has_life;
+	uv_timer_t patience;
+};
+
+#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 }
+
+#define DAEMON_OPTS(d)                                                                                                 \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted),                            \
+	OPT_U64(0, "ready-fd", "FD", "write a newline there when serving", &(d).ready_fd, 0, 1 << 20),                 \
+	OPT_U64(0, "life-fd", "FD", "leave when this descriptor closes", &(d).life_fd, 0, 1 << 20),                    \
+	OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
+
+extern const char *const daemon_log_levels[];
+
+/*
+ *   program  for logs, kept; main has called log_open with it already if it wants to log before
+ *   name     of this process among its kind, as "node-a"; NULL: program
+ * Returns 0, or an exit code after saying why; daemon_close is to be called in either case.
+ */
+int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name);
+void daemon_ready(struct daemon *d);
+/* Runs the loop until daemon_end.  Returns the exit code given there. */
+int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);
+/* For a drain that waits for so long before it does anything: DAEMON_DRAIN_MS_MAX begins only then. */
+void daemon_linger(struct daemon *d, uint64_t ms);
+void daemon_end(struct daemon *d, int code);             /* the first code counts; any time after daemon_open */
+/*
+ * Closes the net (net_free) and the loop.  Before that, other users of the loop call uv_close for their handles.  Memory
+ * that their callbacks use must still be there.
+ */
+void daemon_close(struct daemon *d);
+
+/* An address of the cluster file, made absolute; to be freed. */
+char *daemon_addr(const struct daemon *d, const char *addr);
+/* Can a process of this host listen at this address of the home's cluster file?  False after saying why, if its name is not known. */
+bool daemon_is_here(const char *home, const char *addr);
+bool daemon_spans_hosts(const char *home, const struct cluster *c);      /* is one of its addresses not here? */
+/* Of the addresses of a kind of process the first at which this host can listen, else the first; NULL if there is none. */
+const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
+/*
+ * Connect to one of several processes that do the same: to this host's own, or, while that cannot be reached, to the others in turn.  NULL if
+ * there is no address, or after saying what is wrong with one.
+ */
+struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);
+
+#endif

@@ -1,0 +1,392 @@
+#include "cluster/home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/endpoint.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/room.h"
+#include "cli/quote.h"
+#include "cluster/daemon.h"
+
+#define OPEN_DIRS_MAX 16
+#define LOCK_TRIES_MAX 20
+#define ROOM_MB_MIN 64                                   /* for a segment of each node's log, and some more */
+
+/* The pid in the file at fd, or 0. */
+static pid_t read_pid(int fd)
+{
+	char text[32];
+	ssize_t n = pread(fd, text, sizeof text - 1, 0);
+	long pid;
+
+	if (n <= 0)
+		return 0;
+	text[n] = '\0';
+	pid = strtol(text, NULL, 10);
+	return pid > 0 && pid <= INT_MAX ? (pid_t)pid : 0;
+}
+
+char *home_find(const char *wanted)
+{
+	const char *user = getenv("HOME");
+	char cwd[PATH_MAX];
+
+	if (wanted == NULL || wanted[0] == '\0')
+		wanted = getenv("DDB_HOME");
+	if (wanted == NULL || wanted[0] == '\0') {
+		if (user == NULL || user[0] != '/') {
+			log_err("no home: give --home, or set DDB_HOME or HOME");
+			return NULL;
+		}
+		return mem_fmt("%s/.ddb", strcmp(user, "/") == 0 ? "" : user);
+	}
+	if (wanted[0] == '/')
+		return mem_str(wanted);
+	if (getcwd(cwd, sizeof cwd) == NULL) {
+		log_err("the current directory: %m");
+		return NULL;
+	}
+	return mem_fmt("%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, wanted);
+}
+
+char *home_option(const char *home)
+{
+	const char *set = getenv("DDB_HOME"), *user = getenv("HOME");
+	char *usual = mem_fmt("%s/.ddb", user == NULL || strcmp(user, "/") == 0 ? "" : user);
+	bool found = (set == NULL || set[0] == '\0') && strcmp(usual, home) == 0;
+	struct buf b = { 0 };
+
+	free(usual);
+	if (!found) {
+		buf_str(&b, " --home ");
+		quote_sh(&b, home);
+	}
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
+static int make_dir(const char *path)
+{
+	struct stat st;
+
+	if (mkdir(path, 0700) == 0)
+		return 0;
+	if (errno == EEXIST && stat(path, &st) == 0) {
+		if (S_ISDIR(st.st_mode))
+			return 0;
+		errno = ENOTDIR;
+	}
+	return -1;
+}
+
+static int make_parents(char *path)
+{
+	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		struct stat st;
+		int rc;
+
+		*slash = '\0';
+		/* If the directory exists, it does not matter that its parent cannot be written. */
+		rc = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : make_dir(path);
+		if (rc != 0)
+			return -1;
+		*slash = '/';
+	}
+	return make_dir(path);
+}
+
+int home_make(const char *home)
+{
+	static const char *const inside[] = { "run", "log" };
+	char *path = mem_str(home);
+	int rc = make_parents(path);
+
+	for (size_t i = 0; rc == 0 && i < sizeof inside / sizeof *inside; i++) {
+		free(path);
+		path = mem_fmt("%s/%s", home, inside[i]);
+		rc = make_dir(path);
+	}
+	if (rc != 0)
+		log_err("cannot make the home %s: %s: %m", home, path);
+	free(path);
+	return rc == 0 ? 0 : DDB_EXIT_IO;
+}
+
+int home_lock(const char *home, int *code)
+{
+	char *path = mem_fmt("%s/ddb.pid", home), *option = home_option(home), text[32];
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), n;
+	pid_t other;
+
+	*code = DDB_EXIT_IO;
+	if (fd < 0) {
+		log_err("the home cannot be written: %s: %m", path);
+		goto out;
+	}
+	/* Try again for a while: home_running holds a shared lock for an instant. */
+	for (int i = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; i++) {
+		struct timespec instant = { 0, 5000000 };
+
+		if (errno != EWOULDBLOCK)
+			goto bad;
+		if (i == LOCK_TRIES_MAX) {
+			other = read_pid(fd);
+			*code = DDB_EXIT_BUSY;
+			if (other > 0)
+				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other, option);
+			else
+				log_err("%s is in use by another process", home);
+			close(fd);
+			fd = -1;
+			goto out;
+		}
+		nanosleep(&instant, NULL);
+	}
+	n = snprintf(text, sizeof text, "%d\n", (int)getpid());
+	if (ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)n, 0) == n)
+		goto out;
+bad:
+	log_err("%s: %m", path);
+	close(fd);
+	fd = -1;
+out:
+	free(option);
+	free(path);
+	return fd;
+}
+
+void home_unlock(int fd)
+{
+	/* Do not remove the file: another process may have it open and wait for the lock. */
+	if (ftruncate(fd, 0) != 0)
+		log_warn("ddb.pid: %m");
+	close(fd);
+}
+
+int home_running(const char *home, pid_t *pid)
+{
+	char *path = mem_fmt("%s/ddb.pid", home);
+	int fd = open(path, O_RDONLY | O_CLOEXEC), pidfd = -1;
+
+	*pid = 0;
+	free(path);
+	if (fd < 0)
+		return -1;
+	/* Open the pidfd before looking at the lock: if the lock is still held then, the pidfd belongs to its holder. */
+	*pid = read_pid(fd);
+	if (*pid > 0)
+		pidfd = (int)syscall(SYS_pidfd_open, *pid, 0);
+	if (pidfd >= 0 && (flock(fd, LOCK_SH | LOCK_NB) == 0 || read_pid(fd) != *pid)) {
+		close(pidfd);
+		pidfd = -1;
+	}
+	if (pidfd < 0)
+		*pid = 0;
+	close(fd);
+	return pidfd;
+}
+
+bool home_exists(const char *home)
+{
+	char *path = mem_fmt("%s/cluster", home);
+	bool there = access(path, F_OK) == 0;
+
+	free(path);
+	return there;
+}
+
+int home_say_away(const char *home)
+{
+	char *option = home_option(home);
+	int code = DDB_EXIT_UNAVAILABLE, fd;
+	pid_t pid;
+
+	fd = home_running(home, &pid);
+	if (fd >= 0) {
+		close(fd);
+		log_err("the cluster of %s is not ready yet", home);
+	} else if (home_exists(home)) {
+		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);
+	} else {
+		if (errno == ENOENT)
+			log_err("%s: no cluster here; `ddb up%s` makes one", home, option);
+		else
+			log_err("%s: %m", home);
+		code = DDB_EXIT_USAGE;
+	}
+	free(option);
+	return code;
+}
+
+int home_open(const char *wanted, char **home, struct cluster *c)
+{
+	int code;
+
+	*c = (struct cluster){ 0 };
+	*home = home_find(wanted);
+	if (*home == NULL)
+		return DDB_EXIT_USAGE;
+	code = cluster_load(*home, c);
+	return code == 1 ? home_say_away(*home) : code != 0 ? DDB_EXIT_USAGE : 0;
+}
+
+/* The line in a file of the home, without its end; false if there is none. */
+static bool read_line(const char *home, const char *name, char *line, size_t size)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd >= 0 ? read(fd, line, size - 1) : -1;
+
+	free(path);
+	if (fd >= 0)
+		close(fd);
+	line[n > 0 ? n : 0] = '\0';
+	line[strcspn(line, "\n")] = '\0';
+	return line[0] != '\0';
+}
+
+/* line NULL removes the file. */
+static int write_line(const char *home, const char *name, const char *line)
+{
+	char *path = mem_fmt("%s/%s", home, name), *temp = mem_fmt("%s.new", path);
+	int fd = -1, rc = -1;
+
+	if (line == NULL) {
+		rc = unlink(path) == 0 || errno == ENOENT ? 0 : -1;
+	} else {
+		/* Write another file and rename it, so that no reader finds the file empty. */
+		fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+		if (fd >= 0 && dprintf(fd, "%s\n", line) > 0 && rename(temp, path) == 0)
+			rc = 0;
+	}
+	if (rc != 0)
+		log_err("%s: %m", path);
+	if (fd >= 0)
+		close(fd);
+	free(temp);
+	free(path);
+	return rc;
+}
+
+char *home_endpoint(const char *home)
+{
+	char port[16], host[ENDPOINT_HOST_BYTES], *at, *url;
+	uint64_t number;
+
+	if (!read_line(home, "port", port, sizeof port) || !opt_u64(port, &number) || number == 0 || number > 65535)
+		return NULL;
+	at = endpoint_text(read_line(home, "host", host, sizeof host) ? host : "127.0.0.1", (int)number);
+	url = mem_fmt("http://%s", at);
+	free(at);
+	return url;
+}
+
+int home_set_port(const char *home, int port)
+{
+	char line[16];
+
+	snprintf(line, sizeof line, "%d", port);
+	return write_line(home, "port", port != 0 ? line : NULL);
+}
+
+int home_set_host(const char *home, const char *host)
+{
+	return write_line(home, "host", strcmp(host, "127.0.0.1") != 0 ? host : NULL);
+}
+
+bool home_has(const char *home, const char *name)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool has = access(path, F_OK) == 0 || errno != ENOENT;
+
+	free(path);
+	return has;
+}
+
+static bool has_lost(const char *home, const struct cluster_node *n)
+{
+	char *identity = mem_fmt("node-%s/identity", n->name), *mark = mem_fmt("node-%s/" HOME_NEW, n->name);
+	bool lost = !home_has(home, identity) && !home_has(home, mark);
+
+	free(identity);
+	free(mark);
+	return lost && daemon_is_here(home, n->addr);
+}
+
+/* Is this the first node of its zone, and have all nodes of the zone lost their identity? */
+static bool is_zone_lost(const char *home, const struct cluster *c, size_t first, bool *counts)
+{
+	bool lost = true;
+
+	*counts = true;
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (strcmp(c->nodes[i].zone, c->nodes[first].zone) == 0) {
+			*counts = *counts && i >= first;
+			lost = lost && has_lost(home, &c->nodes[i]);
+		}
+	return *counts && lost;
+}
+
+bool home_say_lost(const char *home, const struct cluster *c)
+{
+	size_t lost = 0, zones = 0, quorum;
+	struct buf who = { 0 };
+
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		bool counts;
+
+		lost += is_zone_lost(home, c, i, &counts);
+		zones += counts;
+		if (has_lost(home, &c->nodes[i]))
+			buf_fmt(&who, "%snode-%s", who.n > 0 ? ", " : "", c->nodes[i].name);
+	}
+	quorum = zones / 2 + 1;
+	if (zones - lost >= quorum || !home_has(home, "started")) {
+		buf_fini(&who);
+		return false;
+	}
+	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, so the cluster cannot "
+	        "serve", (int)who.n, (const char *)who.p, quorum, zones);
+	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)", home);
+	buf_fini(&who);
+	return true;
+}
+
+long home_room(const char *home)
+{
+	struct room r;
+
+	if (!room_of(home, &r))
+		return -1;
+	return room_is_full(&r) || r.free >> 20 < ROOM_MB_MIN ? (long)(r.free >> 20) : -1;
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st;
+	(void)type;
+	(void)at;
+	if (remove(path) == 0 || errno == ENOENT)
+		return 0;
+	log_err("%s: cannot remove: %m", path);
+	return -1;
+}
+
+int home_remove(const char *home)
+{
+	return nftw(home, remove_one, OPEN_DIRS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ? 0 : -1;
+}

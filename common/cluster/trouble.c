@@ -1,0 +1,100 @@
+#include "cluster/trouble.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "proto/result.h"
+
+#define ASK_MS 5000
+#define FINDING ".json"                          /* the end of its file's name (cmd/ddb-scrub/finding.h) */
+
+char *trouble_source(const char *home)
+{
+	char host[HOST_NAME_MAX + 1] = "", *real = realpath(home, NULL), *source;
+
+	gethostname(host, sizeof host - 1);
+	source = mem_fmt("%s:%s", host, real != NULL ? real : home);
+	free(real);
+	return source;
+}
+
+char *trouble_of_scrub(const char *home)
+{
+	char *path = mem_fmt("%s/scrub/findings", home), *source, *text;
+	DIR *d = opendir(path);
+	struct dirent *e;
+	size_t n = 0;
+
+	free(path);
+	if (d == NULL)
+		return NULL;
+	while ((e = readdir(d)) != NULL) {
+		const char *dot = strrchr(e->d_name, '.');
+
+		n += dot != NULL && strcmp(dot, FINDING) == 0;
+	}
+	closedir(d);
+	if (n == 0)
+		return NULL;
+	source = trouble_source(home);
+	text = mem_fmt("the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes; see `ddb-scrub findings`", n,
+	               n == 1 ? "" : "s", source);
+	free(source);
+	return text;
+}
+
+static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct trouble *t = arg;
+	struct msg_admin_done m;
+
+	t->asking = false;
+	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, net_peer_version(t->autoadmin)))
+		return;
+	if (m.result == RESULT_NOT_READY)
+		net_elsewhere(t->autoadmin);
+	else if (t->ending)
+		t->known = false;
+}
+
+/* Paths and the answers of servers may be of any length and any encoding, and events are JSON. */
+static void put_text(struct buf *b, const char *text)
+{
+	size_t n = strnlen(text, TROUBLE_TEXT_MAX);
+	uint8_t *copy = mem_copy(text, n);
+	bool utf8 = bytes_utf8((struct bytes){ copy, n });
+
+	for (size_t i = 0; i < n; i++)
+		if (copy[i] < ' ' || (copy[i] > '~' && !utf8))
+			copy[i] = '?';
+	buf_lenbytes(b, (struct bytes){ copy, n });
+	free(copy);
+}
+
+void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
+{
+	struct buf body = { 0 }, *b;
+	char *source;
+
+	if (t->asking || (text == NULL && !t->known))
+		return;
+	b = net_request(autoadmin, MSG_admin, clock_ms() + ASK_MS, on_told, t);
+	if (b == NULL)
+		return;
+	t->autoadmin = autoadmin;
+	t->asking = t->known = true;
+	t->ending = text == NULL;
+	source = trouble_source(t->home);
+	put_text(&body, t->kind);
+	put_text(&body, source);
+	put_text(&body, text != NULL ? text : "");
+	msg_put_admin(b, &(struct msg_admin){ .verb = BYTES_LIT("trouble"), .body = buf_view(&body) }, net_peer_version(autoadmin));
+	net_requested(autoadmin);
+	buf_fini(&body);
+	free(source);
+}

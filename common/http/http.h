@@ -1,0 +1,86 @@
+/*
+ * http: an HTTP/1.1 server on one libuv loop.
+ * Keep-alive and pipelining with answers in order; Expect: 100-continue; optional TLS; limits, timeouts and backpressure
+ * for everything that a client can do.  common/http/httpmsg.h parses requests.
+ * Does not: authenticate, route, unpack bodies by itself (httpmsg_unpack), start threads.
+ */
+#ifndef COMMON_HTTP_H
+#define COMMON_HTTP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+#include "http/guard.h"
+#include "http/httpmsg.h"
+
+#define HTTP_CONNECTIONS_DEFAULT 4096                    /* lowered to what the descriptor limit allows */
+/*
+ * A request that is sent just when the server closes its connection is lost.  So clients should close first: the pools of
+ * AWS's SDKs for Java and .NET, and of Go, close what was unused for 60 to 90 seconds.
+ */
+#define HTTP_IDLE_MS_DEFAULT 120000
+#define HTTP_PIPELINE_MAX 16                             /* requests of one connection that wait for their answer */
+#define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)             /* unsent answers of a connection above which it is not read */
+#define HTTP_BODIES_BYTES_MAX ((size_t)512 << 20)        /* request bodies held at once; above it large ones get 503 */
+#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)         /* BatchGetItem: 16 MB at most, as JSON a little more */
+#define HTTP_PACK_BYTES_MIN 4096                         /* larger answers are packed for those who ask */
+#define HTTP_RATE_BYTES_MIN 16384                        /* a second: slower bodies, up or down, are cut off */
+
+struct http_server;
+struct http_req;
+
+struct http_options {
+	const char *host;                                /* numeric, or localhost, which is [::1] as well; NULL is 127.0.0.1 */
+	int port;                                        /* 0 lets the system choose: http_port tells */
+	const char *path;                                /* a Unix socket instead of host and port */
+	const char *tls_cert, *tls_key;                  /* PEM files; both or neither */
+	const char *tls_password;                        /* file whose first line decrypts the key; NULL: it is not encrypted */
+	unsigned connections_max;                        /* 0 is HTTP_CONNECTIONS_DEFAULT */
+	const struct guard *guard;                       /* kept; whose pages may read answers; NULL: all */
+	unsigned head_ms, body_ms;                       /* 0 is 10 s, 30 s */
+	unsigned idle_ms;                                /* 0 is HTTP_IDLE_MS_DEFAULT */
+};
+
+struct http_counts {
+	uint64_t accepted, full, requests, refused, timeouts, bytes_in, bytes_out;
+	size_t unsent_bytes;                             /* of answers that are still in memory */
+	unsigned connections;
+};
+
+/*
+ * Listen.  Returns NULL after logging what is wrong.
+ *   handler  called once a request, whole and well-formed, in the order of arrival on its connection.  It answers with
+ *            http_answer, at once or later, exactly once
+ */
+struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
+                                void (*handler)(struct http_req *req, void *arg), void *arg);
+int http_port(const struct http_server *s);              /* the bound port; 0 for a Unix socket */
+const struct http_counts *http_counts(const struct http_server *s);
+
+/* Read certificate and key again (SIGHUP).  0, or -1 after logging what is wrong: the old ones stay. */
+int http_reload_tls(struct http_server *s);
+
+/*
+ * Stop accepting, answer what is in hand, close; then done(arg).  Requests that have not come whole are dropped.
+ * done comes when every connection is closed and every request answered; it may call http_free.
+ */
+void http_drain(struct http_server *s, void (*done)(void *arg), void *arg);
+void http_free(struct http_server *s);
+
+/* The request, valid until it is answered.  Not const: httpmsg_unpack. */
+struct httpmsg *http_msg(struct http_req *req);
+bool http_gone(const struct http_req *req);              /* the client left; an answer would be dropped */
+void http_last(struct http_req *req);                    /* only in the handler: the connection closes after this request's answer */
+
+/*
+ * Answer.  Everything given is copied; body.n <= HTTP_ANSWER_BYTES_MAX.  Adds Date, Content-Length, Connection,
+ * x-amzn-RequestId, x-amz-crc32 (of the body as sent) and what browsers need (cors.h), and packs a large body as the
+ * client takes it.
+ *   type  Content-Type, or NULL for none
+ */
+void http_answer(struct http_req *req, int status, const char *type, struct bytes body);
+
+#endif

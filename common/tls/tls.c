@@ -1,0 +1,452 @@
+#include "tls/tls.h"
+
+#include <assert.h>
+#include <openssl/bio.h>
+#include <openssl/crypto.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+
+#define CIPHER_BYTES_MAX ((size_t)1 << 30)               /* more than http.c ever gathers */
+#define CHAIN_BYTES_MAX 16384                            /* that a stranger may send as its certificate */
+#define RECORD_BYTES 16384
+#define KEY_RECORDS_MAX (1u << 23)                       /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
+#define SOON_S (30 * 86400)                              /* a certificate that ends within this time is warned of */
+
+struct tls_ctx {
+	SSL_CTX *ssl;
+	char *cert, *key, *password;                     /* files; password may be NULL */
+	char *authority;                                 /* file; NULL: a server for HTTPS */
+	struct stat seen[2];                             /* cert and authority, at the last look */
+};
+
+struct tls {
+	SSL *ssl;
+	BIO *in, *out;                                   /* owned by ssl */
+	struct buf cipher;
+	uint64_t records;                                /* sent under the present key, about */
+	char why[160];
+};
+
+static const char *reason(void)
+{
+	unsigned long e = ERR_peek_last_error();
+	const char *text = e != 0 ? ERR_reason_error_string(e) : NULL;
+
+	ERR_clear_error();
+	return text != NULL ? text : "unknown error";
+}
+
+/* HTTP/2 is not spoken here: a client that offers only that gets no answer to its offer. */
+static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_n, const unsigned char *in,
+                           unsigned in_n, void *arg)
+{
+	static const unsigned char ours[] = "\x08http/1.1";
+	int rc = SSL_select_next_proto((unsigned char **)out, out_n, ours, sizeof ours - 1, in, in_n);
+
+	(void)ssl;
+	(void)arg;
+	return rc == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+/* Of an encrypted key. */
+struct password {
+	char text[PEM_BUFSIZE];                          /* as long as OpenSSL takes them */
+	size_t n;
+	bool asked;
+};
+
+/* OpenSSL's own way is to ask on the terminal, where nobody may be. */
+static int on_password(char *out, int size, int writing, void *arg)
+{
+	struct password *p = arg;
+
+	(void)writing;
+	p->asked = true;
+	if (p->n == 0 || p->n > (size_t)size)
+		return -1;
+	memcpy(out, p->text, p->n);
+	return (int)p->n;
+}
+
+/* The first line of the file.  False after saying what is wrong. */
+static bool read_password(const char *path, struct password *p)
+{
+	FILE *f = fopen(path, "re");
+	bool ok = f != NULL && fgets(p->text, sizeof p->text, f) != NULL;
+
+	if (f == NULL || ferror(f))
+		log_err("%s: %m", path);
+	else if (!ok)
+		log_err("%s: there is no password in it", path);
+	if (f != NULL)
+		fclose(f);
+	p->n = ok ? strcspn(p->text, "\r\n") : 0;
+	return ok;
+}
+
+static bool load_key(SSL_CTX *ssl, const char *key, struct password *p)
+{
+	if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ssl) == 1)
+		return true;
+	if (p->asked && p->n == 0)
+		log_err("%s: the key is encrypted: name a file with its password (--tls-password), or decrypt it (openssl pkey)", key);
+	else if (p->asked)
+		log_err("%s: the password does not decrypt the key", key);
+	else
+		log_err("%s: %s", key, reason());
+	ERR_clear_error();
+	return false;
+}
+
+static SSL_CTX *load_https(const char *cert, const char *key, const char *password)
+{
+	SSL_CTX *ssl = SSL_CTX_new(TLS_server_method());
+	struct password p = { .n = 0 };
+	bool ok;
+
+	assert(ssl != NULL);
+	SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION);
+	SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
+	SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+	SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
+	SSL_CTX_set_default_passwd_cb(ssl, on_password);
+	SSL_CTX_set_default_passwd_cb_userdata(ssl, &p);
+	ok = password == NULL || read_password(password, &p);
+	if (ok && SSL_CTX_use_certificate_chain_file(ssl, cert) != 1) {
+		log_err("%s: %s", cert, reason());
+		ok = false;
+	}
+	ok = ok && load_key(ssl, key, &p);
+	SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
+	OPENSSL_cleanse(&p, sizeof p);
+	if (ok)
+		return ssl;
+	SSL_CTX_free(ssl);
+	return NULL;
+}
+
+/* --- between processes -------------------------------------------------------------------------------------------- */
+
+static void say_date(const ASN1_TIME *t, char *out, size_t n)
+{
+	struct tm tm;
+
+	if (ASN1_TIME_to_tm(t, &tm) != 1 || strftime(out, n, "%Y-%m-%d %H:%M UTC", &tm) == 0)
+		snprintf(out, n, "an unknown time");
+}
+
+/* OpenSSL asks for each certificate of the chain.  What is wrong is noted in words, and its verdict stays. */
+static int on_verdict(int ok, X509_STORE_CTX *s)
+{
+	SSL *ssl = X509_STORE_CTX_get_ex_data(s, SSL_get_ex_data_X509_STORE_CTX_idx());
+	struct tls *t = SSL_get_app_data(ssl);
+	const X509 *x = X509_STORE_CTX_get_current_cert(s);
+	int error = X509_STORE_CTX_get_error(s);
+	char date[40];
+
+	if (ok)
+		return ok;
+	switch (error) {
+	case X509_V_ERR_CERT_HAS_EXPIRED:
+		say_date(X509_get0_notAfter(x), date, sizeof date);
+		snprintf(t->why, sizeof t->why, "its certificate expired at %s", date);
+		break;
+	case X509_V_ERR_CERT_NOT_YET_VALID:
+		say_date(X509_get0_notBefore(x), date, sizeof date);
+		snprintf(t->why, sizeof t->why, "its certificate is not valid before %s: is a clock wrong?", date);
+		break;
+	case X509_V_ERR_HOSTNAME_MISMATCH:
+	case X509_V_ERR_IP_ADDRESS_MISMATCH:
+		snprintf(t->why, sizeof t->why, "its certificate is for another host");
+		break;
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+		snprintf(t->why, sizeof t->why, "its certificate is of another cluster: this one's authority has not issued it");
+		break;
+	default:
+		snprintf(t->why, sizeof t->why, "its certificate: %s", X509_verify_cert_error_string(error));
+	}
+	return ok;
+}
+
+static SSL_CTX *load_mutual(const char *authority, const char *own)
+{
+	SSL_CTX *ssl = SSL_CTX_new(TLS_method());
+	struct password none = { .n = 0 };
+	const char *wrong = NULL;
+
+	assert(ssl != NULL);
+	SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION);
+	SSL_CTX_set_num_tickets(ssl, 0);
+	SSL_CTX_set_max_cert_list(ssl, CHAIN_BYTES_MAX);
+	SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verdict);
+	SSL_CTX_set_default_passwd_cb(ssl, on_password);
+	SSL_CTX_set_default_passwd_cb_userdata(ssl, &none);
+	if (SSL_CTX_load_verify_locations(ssl, authority, NULL) != 1)
+		wrong = authority;
+	else if (SSL_CTX_use_certificate_chain_file(ssl, own) != 1 || SSL_CTX_use_PrivateKey_file(ssl, own, SSL_FILETYPE_PEM) != 1 ||
+	         SSL_CTX_check_private_key(ssl) != 1)
+		wrong = own;
+	SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
+	if (wrong == NULL)
+		return ssl;
+	if (access(wrong, R_OK) != 0)
+		log_err("%s: %m; `ddb cert host` makes it (ddb-cert(1))", wrong);
+	else
+		log_err("%s: %s", wrong, reason());
+	ERR_clear_error();
+	SSL_CTX_free(ssl);
+	return NULL;
+}
+
+/* --- contexts ----------------------------------------------------------------------------------------------------- */
+
+int64_t tls_ctx_end(const struct tls_ctx *c)
+{
+	struct tm tm;
+
+	return ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(c->ssl)), &tm) == 1 ? (int64_t)timegm(&tm) : 0;
+}
+
+static void look(struct tls_ctx *c, struct stat seen[2])
+{
+	const char *const files[] = { c->cert, c->authority };
+
+	memset(seen, 0, 2 * sizeof *seen);
+	for (size_t i = 0; i < 2; i++)
+		if (files[i] != NULL && stat(files[i], &seen[i]) != 0)
+			memset(&seen[i], 0, sizeof seen[i]);
+}
+
+int tls_ctx_reload(struct tls_ctx *c)
+{
+	SSL_CTX *ssl = c->authority != NULL ? load_mutual(c->authority, c->cert) : load_https(c->cert, c->key, c->password);
+	int64_t left;
+
+	if (ssl == NULL)
+		return -1;
+	SSL_CTX_free(c->ssl);                            /* connections hold it by reference */
+	c->ssl = ssl;
+	left = tls_ctx_end(c) - (int64_t)time(NULL);
+	if (c->authority != NULL && left < SOON_S)
+		log_warn("%s: the certificate %s; `ddb cert host` renews it", c->cert,
+		         left < 0 ? "has expired, nobody will accept it" : "ends within 30 days");
+	return 0;
+}
+
+static struct tls_ctx *new_ctx(const char *cert, const char *key, const char *password, const char *authority)
+{
+	struct tls_ctx *c = mem_new(sizeof *c);
+
+	c->cert = mem_str(cert);
+	c->key = key != NULL ? mem_str(key) : NULL;
+	c->password = password != NULL ? mem_str(password) : NULL;
+	c->authority = authority != NULL ? mem_str(authority) : NULL;
+	look(c, c->seen);
+	if (tls_ctx_reload(c) == 0)
+		return c;
+	tls_ctx_free(c);
+	return NULL;
+}
+
+struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *password)
+{
+	return new_ctx(cert, key, password, NULL);
+}
+
+struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own)
+{
+	return new_ctx(own, NULL, NULL, authority);
+}
+
+void tls_ctx_look(struct tls_ctx *c)
+{
+	struct stat now[2];
+	bool same = true;
+
+	look(c, now);
+	for (size_t i = 0; i < 2; i++)
+		same &= now[i].st_ino == c->seen[i].st_ino && now[i].st_size == c->seen[i].st_size &&
+		        now[i].st_mtim.tv_sec == c->seen[i].st_mtim.tv_sec && now[i].st_mtim.tv_nsec == c->seen[i].st_mtim.tv_nsec;
+	if (same)
+		return;
+	memcpy(c->seen, now, sizeof now);                /* a bad file is reported once */
+	if (tls_ctx_reload(c) == 0)
+		log_info("%s: has a new certificate", c->cert);
+}
+
+void tls_ctx_free(struct tls_ctx *c)
+{
+	if (c == NULL)
+		return;
+	SSL_CTX_free(c->ssl);
+	free(c->cert);
+	free(c->key);
+	free(c->password);
+	free(c->authority);
+	free(c);
+}
+
+/* --- connections -------------------------------------------------------------------------------------------------- */
+
+static struct tls *begin(struct tls_ctx *c)
+{
+	struct tls *t = mem_new(sizeof *t);
+
+	t->ssl = SSL_new(c->ssl);
+	t->in = BIO_new(BIO_s_mem());
+	t->out = BIO_new(BIO_s_mem());
+	assert(t->ssl != NULL && t->in != NULL && t->out != NULL);
+	BIO_set_mem_eof_return(t->in, -1);               /* empty means "later", not "closed" */
+	SSL_set_bio(t->ssl, t->in, t->out);
+	SSL_set_app_data(t->ssl, t);
+	buf_init(&t->cipher, CIPHER_BYTES_MAX);
+	return t;
+}
+
+struct tls *tls_new(struct tls_ctx *c)
+{
+	struct tls *t = begin(c);
+
+	SSL_set_accept_state(t->ssl);
+	return t;
+}
+
+struct tls *tls_dial(struct tls_ctx *c, const char *host)
+{
+	struct tls *t = begin(c);
+	X509_VERIFY_PARAM *p = SSL_get0_param(t->ssl);
+
+	X509_VERIFY_PARAM_set_hostflags(p, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS);
+	if (X509_VERIFY_PARAM_set1_ip_asc(p, host) != 1)         /* not an address, so a name */
+		assert(X509_VERIFY_PARAM_set1_host(p, host, 0) == 1);
+	ERR_clear_error();
+	SSL_set_connect_state(t->ssl);
+	return t;
+}
+
+void tls_free(struct tls *t)
+{
+	if (t == NULL)
+		return;
+	SSL_free(t->ssl);
+	buf_fini(&t->cipher);
+	free(t);
+}
+
+void tls_feed(struct tls *t, struct bytes cipher)
+{
+	int n = BIO_write(t->in, cipher.p, (int)cipher.n);
+
+	assert(n == (int)cipher.n);
+}
+
+/* The other side's verdict comes as an alert (RFC 8446, 6.2); everything else is a mistake in its bytes. */
+static const char *say(unsigned long e)
+{
+	switch (ERR_GET_REASON(e)) {
+	case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_EXPIRED:
+		return "it refuses this side's certificate, which has expired";
+	case SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_CA:
+		return "it refuses this side's certificate, which is of another cluster";
+	case SSL_AD_REASON_OFFSET + SSL_AD_BAD_CERTIFICATE:
+		return "it refuses this side's certificate, which is for another host or not valid yet";
+	case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_REQUIRED:
+		return "it wants a certificate";
+	case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+		return "it has no certificate";
+	}
+	return NULL;
+}
+
+static void note(struct tls *t)
+{
+	unsigned long e = ERR_peek_last_error();
+	const char *text = say(e);
+
+	if (t->why[0] != '\0')
+		return;
+	if (text == NULL)
+		text = e != 0 ? ERR_reason_error_string(e) : NULL;
+	snprintf(t->why, sizeof t->why, "%s%s", say(e) != NULL ? "" : "TLS: ", text != NULL ? text : "broken");
+}
+
+int tls_read(struct tls *t, uint8_t *p, size_t n)
+{
+	int got = SSL_read(t->ssl, p, (int)n), why;
+
+	if (got > 0)
+		return got;
+	why = SSL_get_error(t->ssl, got);
+	if (why != SSL_ERROR_ZERO_RETURN && why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE)
+		note(t);
+	ERR_clear_error();
+	if (why == SSL_ERROR_ZERO_RETURN)
+		return TLS_CLOSED;
+	return why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE ? 0 : TLS_BROKEN;
+}
+
+const char *tls_why(const struct tls *t)
+{
+	return t->why;
+}
+
+bool tls_is_open(const struct tls *t)
+{
+	return SSL_is_init_finished(t->ssl);
+}
+
+struct x509_st *tls_peer(const struct tls *t)
+{
+	return SSL_get0_peer_certificate(t->ssl);
+}
+
+int tls_write(struct tls *t, struct bytes plain)
+{
+	if (plain.n == 0)
+		return 0;
+	t->records += plain.n / RECORD_BYTES + 1;
+	if (t->records > KEY_RECORDS_MAX && SSL_version(t->ssl) == TLS1_3_VERSION) {
+		SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
+		t->records = 0;
+	}
+	if (SSL_write(t->ssl, plain.p, (int)plain.n) == (int)plain.n)
+		return 0;
+	note(t);
+	ERR_clear_error();
+	return -1;
+}
+
+void tls_close(struct tls *t)
+{
+	if (SSL_is_init_finished(t->ssl))
+		SSL_shutdown(t->ssl);
+	ERR_clear_error();
+}
+
+struct buf *tls_out(struct tls *t)
+{
+	size_t n = BIO_ctrl_pending(t->out);
+
+	if (n > 0) {
+		uint8_t *p = buf_room(&t->cipher, n);
+
+		assert(p != NULL && BIO_read(t->out, p, (int)n) == (int)n);
+		t->cipher.n += n;
+	}
+	return &t->cipher;
+}

@@ -1,3 +1,0 @@
-#include "version.h"
-
-const char version_text[] = DDB_VERSION;
