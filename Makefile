@@ -10,7 +10,7 @@
 # Sources are found by themselves, in a folder and two levels below it:
 #   common/                in every program
 #   cmd/PROGRAM/           bin/PROGRAM, if there is a main.c; it sees its own headers and those of common/
-#   t/unit/*.c             a test each, with common/ linked in
+#   t/unit/                a test for each file, with common/ linked in; the folders mirror common/ and cmd/
 #   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
 #   t/tools/*.c t/bench/*.c   a program each, the same way
 #   t/sim/*.c t/crash/*.c t/kill/*.c  one program each: build/.../t/sim/sim, build/.../t/crash/crash, build/.../t/kill/kill
@@ -97,9 +97,10 @@ objects = $(patsubst %.c,$(build)/%.o,$(wildcard $(1)))
 sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 
 # A program's sources see its own headers, tests those of every program.
-see = $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
+see = $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders))) $(if $(filter t/unit/%,$(1)),-It/unit)
 
-tests := $(wildcard t/unit/*.c t/fuzz/*.c t/tools/*.c t/bench/*.c)
+test_files = $(foreach d,t/* t/unit/* t/unit/*/* t/unit/*/*/*,$(wildcard $(d)/$(1)))
+tests := $(filter t/unit/%,$(call test_files,*.c)) $(wildcard t/fuzz/*.c t/tools/*.c t/bench/*.c)
 units := $(patsubst %.c,$(build)/%,$(filter t/unit/%,$(tests)))
 fuzz  := $(patsubst %.c,$(build)/%,$(filter-out t/fuzz/driver.c,$(filter t/fuzz/%,$(tests))))
 tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
@@ -233,11 +234,11 @@ $(foreach p,$(programs),$(eval $(call program,$(p))))
 # Which tests need which program: those that name its folder, or include a header of the tests that does, at most two away.
 empty :=
 space := $(empty) $(empty)
-includes = \#include "([a-z/]*/)?($(subst $(space),|,$(strip - $(1))))"
+includes = \#include "([a-z_/-]*/)?($(subst $(space),|,$(strip - $(1))))"
 naming = $(shell grep -lE '$(1)' $(2) /dev/null)
 define uses
-reach := $$(notdir $$(call naming,cmd/$(1)/,t/*/*.h))
-reach += $$(notdir $$(call naming,$$(call includes,$$(reach)),t/*/*.h))
+reach := $$(notdir $$(call naming,cmd/$(1)/,$$(call test_files,*.h)))
+reach += $$(notdir $$(call naming,$$(call includes,$$(reach)),$$(call test_files,*.h)))
 $$(patsubst %.c,$$(build)/%,$$(call naming,cmd/$(1)/|$$(call includes,$$(reach)),$$(tests))): $$(build)/lib$(1:ddb-%=%).a
 endef
 $(foreach p,$(folders),$(eval $(call uses,$(p))))
@@ -258,7 +259,7 @@ $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -Werror
 endif
 
 # Another reader of JSON, to compare ours with.
-$(build)/t/unit/json $(build)/t/fuzz/json: libs += -ljansson
+$(build)/t/unit/common/json/json $(build)/t/fuzz/json: libs += -ljansson
 
 # Whoever calls a fuzz target declares it.
 $(fuzz:=.o): warnings += -Wno-missing-prototypes
@@ -278,10 +279,10 @@ $(build)/t/sim/sim: $(call objects,t/sim/*.c) $(build)/libnode.a $(build)/libcom
 # Its checkers of histories are linked into unit tests as well.
 $(build)/t/kill/kill: $(call objects,t/kill/*.c) $(build)/libddb.a $(build)/libcommon.a
 	$(link)
-$(build)/t/unit/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
-$(build)/t/unit/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
+$(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
+$(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
 # Nodes without a disk.
-$(addprefix $(build)/t/unit/,store_mem archive_log scrub ttl restart wait tx tx_times index_stream backfill change scan fresh history split log_replica slow compare caps index_caps): \
+$(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/service/%),$(units)): \
 	$(call objects,t/sim/store_mem.c t/sim/store_mem_read.c t/sim/rowtree.c)
 
 # The node's system calls are watched.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # load and put take items in the forms in which people have them, and say where they stopped.
-# The server (t/fakes/endpoint) answers from a script and writes down what it was asked.  t/unit/ddb_input.c has the forms in detail.
+# The server (t/fakes/endpoint) answers from a script and writes down what it was asked.  t/unit/ddb/data/ddb_input.c has the forms in detail.
 load helpers
 
 TABLE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}}'

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "t/unit/import_fixture.h"
+#include "t/unit/ddb-archive/import/import_fixture.h"
 #include "cmd/ddb-archive/repo/s3_xml.h"
 #include "cmd/ddb/data/core/data_input.h"
 #include "base/log.h"

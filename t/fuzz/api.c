@@ -1,6 +1,6 @@
 /* Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation. */
 #include "cmd/ddb-router/api/api.h"
-#include "t/unit/api_fixture.h"
+#include "t/unit/ddb-router/api_fixture.h"
 
 static const char *const ops[] = {
 	"PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem", "BatchWriteItem", "CreateTable", "DescribeTable",

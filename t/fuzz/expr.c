@@ -9,7 +9,7 @@
 
 #include "expr/expr.h"
 #include "expr/expr_eval.h"
-#include "t/unit/expr_notation.h"
+#include "t/unit/common/expr/expr_notation.h"
 
 #define SECONDS_MAX 2.0                         /* of one input, with sanitizers on a busy machine */
 #define PROGRAM_MAX ((size_t)128 << 10)         /* 4 KB of text and the small values below */

@@ -8,7 +8,7 @@
 
 #include "expr/expr.h"
 #include "expr/expr_eval.h"
-#include "t/unit/expr_notation.h"
+#include "t/unit/common/expr/expr_notation.h"
 
 #define SECONDS_MAX 2.0
 

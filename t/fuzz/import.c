@@ -3,7 +3,7 @@
  * An item at the very end is read, or something is refused.  A window of a few bytes stands for files of many megabytes:
  * it may cost items, with a word, but never makes others.
  */
-#include "t/unit/import_fixture.h"
+#include "t/unit/ddb-archive/import/import_fixture.h"
 #include "cmd/ddb-archive/import/import_file.h"
 #include "storable.h"
 

@@ -2,7 +2,7 @@
  * json: accepts exactly what jansson accepts, but for the size of numbers, the depth, a NUL byte, which jansson loses
  * behind a number, and \u0000 in a key; what it reads can be written.
  */
-#include "t/unit/jansson_judge.h"
+#include "t/unit/common/json/jansson_judge.h"
 
 #include <assert.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* msg: whatever decodes, encodes to the same bytes; everything prints.  Input: u8 index of the type, message. */
 #include <assert.h>
 
-#include "t/unit/msg_fill.h"
+#include "t/unit/common/proto/msg_fill.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

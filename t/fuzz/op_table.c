@@ -3,7 +3,7 @@
  * accepted is a definition that indexes can be read from (index.h), once autoadmin has numbered them; this file is autoadmin.
  */
 #include "cmd/ddb-router/op/table/op_index.h"
-#include "t/unit/op_table_admin.h"
+#include "t/unit/ddb-router/op/table/op_table_admin.h"
 
 #define PART(c, list) list[cur_u8(c) % (sizeof list / sizeof list[0])]
 

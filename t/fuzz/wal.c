@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "t/unit/wal_fake.h"
+#include "t/unit/ddb-node/log/wal_fake.h"
 
 #define SLOTS_MAX 4096
 

@@ -63,7 +63,7 @@ def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
 
 
 def all_units(family: str, variant: str, depth: Depth) -> Plan:
-    return units(family, variant, [path.stem for path in files("t/unit/*.c")], depth)
+    return units(family, variant, [str(path.relative_to("t/unit").with_suffix("")) for path in files("t/unit/**/*.c")], depth)
 
 
 def tsan(depth: Depth) -> Plan:

@@ -1,7 +1,7 @@
-/* objects REPOSITORY: print all objects of an archive, as t/unit/archive_text.h says.  Exits 1 if one cannot be read. */
+/* objects REPOSITORY: print all objects of an archive, as t/unit/ddb-archive/archive_text.h says.  Exits 1 if one cannot be read. */
 #include <stdio.h>
 
-#include "t/unit/archive_text.h"
+#include "t/unit/ddb-archive/archive_text.h"
 
 int main(int argc, char **argv)
 {

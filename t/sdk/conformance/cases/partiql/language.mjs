@@ -1,5 +1,5 @@
 // PartiQL's language: functions, literals, the forms of statements, and limits.  Limits that the service does not document are our own,
-// and marked unconfirmed.  t/unit/partiql.c has more refusals.
+// and marked unconfirmed.  t/unit/ddb-router/partiql/partiql.c has more refusals.
 import { L, N, OPV, S, SS, failed, keys, ve } from "../../tables.mjs";
 
 const TableName = "partiql-language", t = `"${TableName}"`, W = "Statement wasn't well formed, can't be processed: ";

@@ -1,0 +1,126 @@
+/* An archive that the first version wrote (t/golden/make-archive): it is read as it was then, and its tables can be restored. */
+#include "t/unit/ddb-archive/archive_bench.h"
+#include "t/unit/ddb-archive/archive_text.h"
+#include "cmd/ddb-archive/verify/check.h"
+#include "golden.h"
+
+#define GOLDEN "t/golden/archive-v1.txt"
+
+static uint64_t time_between;                    /* the first line of the file */
+
+static void unhex(const char *text, struct buf *out)
+{
+	unsigned byte;
+
+	for (buf_clear(out); sscanf(text, "%2x", &byte) == 1; text += 2)
+		buf_u8(out, (uint8_t)byte);
+}
+
+/* Put the objects of the file into the repository, by the fourth line of each. */
+static void load(void)
+{
+	FILE *f = fopen(GOLDEN, "r");
+	char *line = NULL, *name = NULL;
+	struct buf raw = { 0 };
+	unsigned of_object = 0;
+	size_t room = 0;
+
+	if (f == NULL || getline(&line, &room, f) < 0)
+		abort();
+	time_between = strtoull(line, NULL, 10);
+	while (getline(&line, &room, f) > 0) {
+		line[strcspn(line, "\n")] = '\0';
+		if (line[0] != '\t') {
+			free(name);
+			name = mem_str(line);
+			of_object = 0;
+		} else if (++of_object == 3) {
+			unhex(line + 1, &raw);
+			CHECK_INT(repo_put(bench.repo, name, buf_view(&raw)), REPO_OK);
+			memcpy(bench.id, name, sizeof bench.id - 1);
+		}
+	}
+	free(name);
+	free(line);
+	fclose(f);
+	buf_fini(&raw);
+}
+
+TEST(heads_and_data_are_read_as_they_were)
+{
+	struct buf text = { 0 };
+
+	bench_open();
+	load();
+	buf_fmt(&text, "%" PRIu64 "\n", time_between);
+	CHECK(archive_text(bench.repo, &text));
+	CHECK(golden_same(GOLDEN, &text));
+	buf_fini(&text);
+	bench_close();
+}
+
+static int count_item(void *arg, struct bytes item)
+{
+	struct value song, year;
+	struct num n;
+	uint64_t u = 0;
+
+	CHECK(item_get(item, BYTES_LIT("song"), &song) && item_get(item, BYTES_LIT("year"), &year) && item_value_num(year, &n) && num_to_u64(&n, &u));
+	buf_fmt(arg, "%.*s %" PRIu64 "\n", (int)song.body.n, (const char *)song.body.p, u);
+	return 0;
+}
+
+/* Do the items of all partitions hold each of these lines, and nothing else? */
+static void check_items(const struct past *p, uint64_t time, const char *const *lines, size_t n)
+{
+	struct buf b = { 0 };
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < p->groups; i++)
+		CHECK_INT(past_items(&bench, p, i, time, count_item, &b), 0);
+	buf_u8(&b, 0);
+	for (size_t i = 0; i < n; i++) {
+		CHECK(strstr((char *)b.p, lines[i]) != NULL);
+		bytes += strlen(lines[i]);
+	}
+	CHECK_INT(b.n - 1, bytes);
+	buf_fini(&b);
+}
+
+TEST(tables_are_restored)
+{
+	static const char *const between[] = { "Air 1732\n", "Fugue 1708\n" }, *const last[] = { "Air 1732\n", "Mars 1914\n", "Badinerie 1738\n" };
+	struct past p;
+
+	bench_open();
+	load();
+	CHECK_INT(past_find(&bench, "music", &p), 0);
+	CHECK(bytes_is(p.table.name, "music") && p.table.key.n == 2);
+	check_items(&p, time_between, between, 2);
+	check_items(&p, p.reach, last, 3);
+	past_fini(&p);
+	bench_close();
+}
+
+static int check_one(void *arg, struct inventory *i)
+{
+	struct cron cron = { .stop.fd = -1, .lock = -1 };
+	struct check c = { .a = &bench, .cron = &cron };
+	int code = check_table(&c, i);
+
+	*(uint64_t *)arg += 1 + 1000 * c.findings;
+	return code;
+}
+
+TEST(verify_finds_nothing_wrong_with_it)
+{
+	uint64_t tables = 0;
+
+	bench_open();
+	load();
+	CHECK_INT(inventory_each(&bench, NULL, 0, check_one, &tables), 0);
+	CHECK_INT(tables, 1);
+	bench_close();
+}
+
+CHECK_MAIN(X(heads_and_data_are_read_as_they_were) X(tables_are_restored) X(verify_finds_nothing_wrong_with_it))

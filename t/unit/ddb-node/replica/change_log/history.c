@@ -1,0 +1,412 @@
+/* history: what readers of a stream get, after everything that may happen to a node. */
+#include "t/unit/ddb-node/node_world.h"
+
+#define LABEL 1700000000123u
+#define DAY_US 86400000000u
+
+struct read {
+	struct msg_changes_page page;
+	struct msg_change v[512];
+	size_t n;
+};
+
+static struct read *ask(uint32_t id, const struct msg_changes *q)
+{
+	static struct read r;
+	struct peer *p = up(id);
+	struct bytes rest, part;
+	struct buf b = { 0 };
+
+	msg_put_changes(&b, q, MSG_VERSION);
+	w.type = 0;
+	node_request(p->n, 1, 1, MSG_changes, buf_view(&b), w.now);
+	turn(p);
+	CHECK(w.type == MSG_changes_page && msg_get_changes_page(buf_view(&w.answer), &r.page, MSG_VERSION));
+	for (rest = r.page.changes, r.n = 0; r.n < 512 && msg_list_next(&rest, &part); r.n++)
+		CHECK(msg_get_change(part, &r.v[r.n], MSG_VERSION));
+	buf_fini(&b);
+	return &r;
+}
+
+static struct read *all(uint32_t id, uint64_t label)
+{
+	return ask(id, &(struct msg_changes){ .group = BASE, .table = TABLE, .stream = label });
+}
+
+/* From now on the group has a stream with this label; ended: it has none any more. */
+static void set_stream(uint64_t version, uint64_t label, bool ended)
+{
+	struct system_key key = system_row_indexes();
+	struct item_build *b = &w.build;
+	struct peer *p = leader(BASE);
+	struct change c;
+	uint64_t slot;
+
+	item_build_reset(b);
+	item_build_item(b);
+	put_key_part(b, "pk");
+	item_build_name(b, BYTES_LIT("AttributeDefinitions")), item_build_open(b, ITEM_L);
+	put_type(b, "pk"), item_build_close(b);
+	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, version);
+	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, label);
+	if (ended)
+		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
+	item_build_close(b);
+	assert(item_build_ok(b));
+	change_begin(&c, p->n, turn_find(p->n, BASE));
+	change_row(&c, system_row_view(&key), item_build_view(b));
+	assert(change_propose(&c, 0, &slot) == RESULT_OK);
+	change_fini(&c);
+	turn(p);
+	run(10 * STEP_US);
+}
+
+static const char *text_of(struct bytes item)
+{
+	static char text[2][64];
+	static unsigned at;
+	struct value v;
+
+	at ^= 1;
+	snprintf(text[at], sizeof text[at], "-");
+	if (item.n > 0 && item_get(item, BYTES_LIT("a"), &v))
+		snprintf(text[at], sizeof text[at], "%.*s", (int)v.body.n, (const char *)v.body.p);
+	return text[at];
+}
+
+static void check_change(const struct msg_change *c, enum msg_change_kind kind, const char *old, const char *new)
+{
+	CHECK_INT(c->kind, kind);
+	CHECK_STR(text_of(c->old), old);
+	CHECK_STR(text_of(c->new), new);
+}
+
+static void put_numbers(unsigned from, unsigned to)
+{
+	char key[16], value[16];
+
+	for (unsigned i = from; i < to; i++) {
+		snprintf(key, sizeof key, "k%u", i % 5);
+		snprintf(value, sizeof value, "%u", i);
+		put(key, value, NULL);
+	}
+}
+
+/* The changes of put_numbers(0, to), from `from` on, each once and in order. */
+static void check_numbers(const struct read *r, unsigned from, unsigned to)
+{
+	CHECK_INT(r->n, to - from);
+	for (unsigned i = 0; i < r->n && i < to - from; i++) {
+		char old[16], new[16];
+
+		snprintf(new, sizeof new, "%u", from + i);
+		snprintf(old, sizeof old, "%u", from + i - 5);
+		check_change(&r->v[i], from + i < 5 ? MSG_CHANGE_INSERT : MSG_CHANGE_MODIFY, from + i < 5 ? "-" : old, new);
+		CHECK(i == 0 || r->v[i].time > r->v[i - 1].time);
+	}
+}
+
+TEST(a_change_has_the_item_before_and_after)
+{
+	struct read *r;
+
+	start(1);
+	put("x", "before", NULL);
+	set_stream(1, LABEL, false);
+	put("x", "one", NULL);
+	put("y", "two", NULL);
+	put("x", NULL, NULL);
+	run(20 * STEP_US);
+	r = all(1, LABEL);
+	CHECK_INT(r->n, 3);
+	check_change(&r->v[0], MSG_CHANGE_MODIFY, "before", "one");
+	check_change(&r->v[1], MSG_CHANGE_INSERT, "-", "two");
+	check_change(&r->v[2], MSG_CHANGE_REMOVE, "one", "-");
+	CHECK(!r->page.more && !r->page.ended && r->page.next_time >= r->v[2].time && r->page.oldest_time < r->v[0].time);
+	stop();
+}
+
+TEST(what_changes_nothing_leaves_no_record)
+{
+	start(1);
+	set_stream(1, LABEL, false);
+	put("x", "one", NULL);
+	put("x", "one", NULL);
+	put("z", NULL, NULL);
+	run(20 * STEP_US);
+	CHECK_INT(all(1, LABEL)->n, 1);
+	stop();
+}
+
+/* All in one batch: the old image of a change is the new one of the change before. */
+TEST(changes_of_one_item_follow_each_other)
+{
+	start(1);
+	w.opt.replica.apply_delay_us = 1000000;
+	node_down(1);
+	boot(&w.peer[0]);
+	set_stream(1, LABEL, false);
+	run(2000000);
+	put_numbers(0, 20);
+	run(2000000);
+	check_numbers(all(1, LABEL), 0, 20);
+	stop();
+}
+
+TEST(pages_continue_where_the_last_one_ended)
+{
+	struct msg_changes q = { .group = BASE, .table = TABLE, .stream = LABEL, .limit = 3 };
+	unsigned seen = 0;
+	struct read *r;
+
+	start(1);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 10);
+	run(20 * STEP_US);
+	do {
+		r = ask(1, &q);
+		check_numbers(r, seen, seen + (seen < 9 ? 3 : 1));
+		seen += (unsigned)r->n;
+		q.after_time = r->page.next_time;
+		q.after_n = r->page.next_n;
+	} while (r->page.more && seen < 10);
+	CHECK_INT(seen, 10);
+	CHECK_INT(ask(1, &q)->n, 0);
+	put_numbers(10, 12);
+	run(20 * STEP_US);
+	q.limit = 0;
+	check_numbers(ask(1, &q), 10, 12);
+	q.after_time = UINT64_MAX;
+	r = ask(1, &q);
+	CHECK(r->n == 0 && r->page.next_time > 0 && r->page.next_time < UINT64_MAX);
+	q.after_time = r->page.next_time;
+	q.after_n = r->page.next_n;
+	put_numbers(12, 13);
+	run(20 * STEP_US);
+	check_numbers(ask(1, &q), 12, 13);
+	stop();
+}
+
+TEST(all_replicas_have_the_same_changes)
+{
+	struct buf one = { 0 };
+
+	start(3);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 30);
+	node_down(leader(BASE)->id);
+	put_numbers(30, 60);
+	for (uint32_t id = 1; id <= 3; id++)
+		if (up(id) == NULL)
+			boot(&w.peer[id - 1]);
+	run(2000000);
+	for (uint32_t id = 1; id <= 3; id++) {
+		struct read *r = all(id, LABEL);
+
+		check_numbers(r, 0, 60);
+		CHECK(id == 1 || bytes_eq(buf_view(&one), r->page.changes));
+		buf_clear(&one);
+		buf_bytes(&one, r->page.changes);
+	}
+	buf_fini(&one);
+	stop();
+}
+
+/* The group loses half of the keys before the last changes are taken into its history. */
+TEST(changes_before_a_split_have_the_item_before)
+{
+	struct buf ops = { 0 }, write = { 0 }, split = { 0 };
+	struct peer *p;
+
+	start(3);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 5);
+	p = leader(BASE);
+	for (unsigned i = 5; i < 10; i++) {
+		char key[16], value[16];
+
+		snprintf(key, sizeof key, "k%u", i % 5);
+		snprintf(value, sizeof value, "%u", i);
+		add_item(&ops, key, value, NULL, 0);
+	}
+	msg_put_write(&write, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
+	msg_put_group_split(&split, &(struct msg_group_split){ 1, BASE, 40, HALF }, MSG_VERSION);
+	node_request(p->n, 1, 1, MSG_write, buf_view(&write), w.now);
+	node_request(p->n, 1, 2, MSG_group_split, buf_view(&split), w.now);
+	turn(p);
+	run(200 * STEP_US);
+	for (uint32_t id = 1; id <= 3; id++) {
+		const struct read *r = all(id, LABEL);
+
+		CHECK(turn_find(up(id)->n, 40) != NULL);
+		CHECK_INT(r->n, 10);
+		for (unsigned i = 5; i < r->n; i++) {
+			char old[16], new[16];
+
+			snprintf(old, sizeof old, "%u", i - 5);
+			snprintf(new, sizeof new, "%u", i);
+			check_change(&r->v[i], MSG_CHANGE_MODIFY, old, new);
+		}
+	}
+	buf_fini(&ops);
+	buf_fini(&write);
+	buf_fini(&split);
+	stop();
+}
+
+static unsigned some(void *arg, uint64_t group, unsigned n)
+{
+	(void)group;
+	return (unsigned)(fake_random(arg) % (n + 1));
+}
+
+/* The store loses what was applied last, and the same entries are applied again. */
+TEST(a_power_cut_neither_loses_nor_doubles_changes)
+{
+	start(1);
+	set_stream(1, LABEL, false);
+	for (unsigned i = 0; i < 40; i++) {
+		struct peer *p = up(1);
+
+		put_numbers(5 * i, 5 * i + 5);
+		if (i % 3 == 0)
+			run(3 * STEP_US);
+		node_free(p->n);
+		p->n = NULL;
+		fake_crash(&p->disk, 0);
+		store_mem_crash(p->store, some, &p->disk);
+		boot(p);
+	}
+	run(2000000);
+	check_numbers(all(1, LABEL), 0, 200);
+	stop();
+}
+
+/* Its store is damaged, so it gets all rows from another replica, and then what they were before. */
+TEST(a_replica_that_was_healed_gets_the_whole_history)
+{
+	struct buf one = { 0 };
+	struct read *r;
+
+	start(3);
+	w.opt.replica.collect_bytes = 0;
+	w.opt.replica.snapshot_bytes = 300;
+	for (uint32_t id = 1; id <= 3; id++) {
+		node_down(id);
+		boot(&w.peer[id - 1]);
+	}
+	set_stream(1, LABEL, false);
+	put_numbers(0, 50);
+	set_stream(2, LABEL, true);
+	set_stream(3, LABEL + 5, false);
+	put_numbers(50, 60);
+	run(5000000);
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, BASE, 0, 256));
+	boot(&w.peer[2]);
+	put_numbers(60, 70);
+	for (unsigned i = 0; i < 1000 && (!group_has_rows(turn_find(up(3)->n, BASE)) || all(3, LABEL)->n < 50); i++)
+		run(STEP_US);
+	CHECK(replica_metrics(up(3)->n)->snapshots_got.v > 0);
+	run(1000000);
+	check_numbers(all(3, LABEL), 0, 50);
+	r = all(3, LABEL + 5);
+	check_numbers(r, 50, 70);
+	buf_bytes(&one, r->page.changes);
+	r = all(1, LABEL + 5);
+	CHECK(bytes_eq(buf_view(&one), r->page.changes));
+	buf_clear(&one);
+	buf_u64(&one, r->page.oldest_time);
+	buf_u64(&one, all(1, LABEL)->page.oldest_time);
+	CHECK_INT(load_u64(one.p), all(3, LABEL + 5)->page.oldest_time);
+	CHECK_INT(load_u64(one.p + 8), all(3, LABEL)->page.oldest_time);
+	CHECK(all(3, LABEL)->page.ended && !turn_find(up(3)->n, BASE)->history.v[0].is_short);
+	buf_fini(&one);
+	stop();
+}
+
+TEST(a_stream_ends_and_another_one_begins)
+{
+	struct read *r;
+
+	start(1);
+	set_stream(1, LABEL, false);
+	put("x", "one", NULL);
+	set_stream(2, LABEL, true);
+	put("x", "unseen", NULL);
+	set_stream(3, LABEL + 5, false);
+	put("x", "three", NULL);
+	run(20 * STEP_US);
+	r = all(1, LABEL);
+	CHECK(r->n == 1 && r->page.ended);
+	check_change(&r->v[0], MSG_CHANGE_INSERT, "-", "one");
+	r = all(1, LABEL + 5);
+	CHECK(r->n == 1 && !r->page.ended);
+	check_change(&r->v[0], MSG_CHANGE_MODIFY, "unseen", "three");
+	CHECK_INT(all(1, LABEL + 6)->page.result, RESULT_NOT_READY);
+	node_down(1);
+	boot(&w.peer[0]);
+	leader(BASE);
+	CHECK(all(1, LABEL)->n == 1 && all(1, LABEL)->page.ended && !all(1, LABEL + 5)->page.ended);
+	stop();
+}
+
+TEST(changes_go_after_a_day)
+{
+	uint64_t begun;
+	struct read *r;
+
+	start(1);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 10);
+	run(20 * STEP_US);
+	begun = all(1, LABEL)->page.oldest_time;
+	w.wall_off += DAY_US / 2;
+	put_numbers(10, 20);
+	run(20 * STEP_US);
+	check_numbers(all(1, LABEL), 0, 20);
+	w.wall_off += DAY_US / 2 + 1000000;
+	run(11000000);
+	r = all(1, LABEL);
+	check_numbers(r, 10, 20);
+	CHECK(r->page.oldest_time > begun && r->page.oldest_time < r->v[0].time);
+	w.wall_off += DAY_US;
+	run(11000000);
+	CHECK_INT(all(1, LABEL)->n, 0);
+	CHECK_INT(replica_history_bytes(up(1)->n), 0);
+	put_numbers(20, 21);
+	run(20 * STEP_US);
+	check_numbers(all(1, LABEL), 20, 21);
+	stop();
+}
+
+TEST(histories_take_no_more_than_they_may)
+{
+	struct read *r;
+
+	start(1);
+	w.opt.replica.stream_bytes = 2000;
+	node_down(1);
+	boot(&w.peer[0]);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 200);
+	run(11000000);
+	CHECK(replica_history_bytes(up(1)->n) <= 2000);
+	r = all(1, LABEL);
+	CHECK(r->n > 5 && r->n < 50 && r->page.oldest_time < r->v[0].time);
+	check_numbers(r, 200 - (unsigned)r->n, 200);
+	CHECK(replica_metrics(up(1)->n)->history_cut.v > 0);
+	stop();
+}
+
+CHECK_MAIN(X(a_change_has_the_item_before_and_after)
+X(what_changes_nothing_leaves_no_record)
+X(changes_of_one_item_follow_each_other)
+X(pages_continue_where_the_last_one_ended)
+X(all_replicas_have_the_same_changes)
+X(changes_before_a_split_have_the_item_before)
+X(a_power_cut_neither_loses_nor_doubles_changes)
+X(a_replica_that_was_healed_gets_the_whole_history)
+X(a_stream_ends_and_another_one_begins)
+X(changes_go_after_a_day)
+X(histories_take_no_more_than_they_may))

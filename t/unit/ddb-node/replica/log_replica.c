@@ -1,0 +1,279 @@
+/* log_replica: a replica that has only the recent log stands for one that is away, and may be the only one left that has the newest entries. */
+#include "t/unit/ddb-node/node_world.h"
+
+#define AWAY 3u                                  /* the member for which the log replica stands */
+#define HELPER 4u
+#define CHILD 40u                                /* made by a split */
+#define RUNS 100
+
+static uint32_t cut_off;                         /* what it sends, and what is sent to it, is lost; 0: nobody is */
+
+static enum fate past_the_cut(const struct packet *p)
+{
+	return p->from == cut_off || p->to == cut_off ? LOSE : DELIVER;
+}
+
+static struct group *group_at(uint32_t id)
+{
+	return turn_find(up(id)->n, BASE);
+}
+
+/* Members 1, 2 and the third one, with only a log or with rows. */
+static void put_members(struct buf *out, uint32_t third, uint8_t role)
+{
+	struct entry_member m[3] = { { 1, PX_STORAGE }, { 2, PX_STORAGE }, { third, role } };
+
+	entry_put_config(out, 0, m, 3);
+}
+
+static void command(uint32_t id, unsigned type, struct buf *b)
+{
+	struct msg_done done;
+
+	w.type = 0;
+	node_request(up(id)->n, 1, 1, type, buf_view(b), w.now);
+	turn(up(id));
+	CHECK(w.type == MSG_done && msg_get_done(buf_view(&w.answer), &done, MSG_VERSION) && done.result == RESULT_OK);
+	buf_fini(b);
+}
+
+static void make_log_replica(void)
+{
+	struct buf b = { 0 }, config = { 0 };
+
+	put_members(&config, AWAY, PX_STORAGE);
+	msg_put_group_log(&b, &(struct msg_group_log){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = HELPER,
+						       .config = buf_view(&config) }, MSG_VERSION);
+	command(HELPER, MSG_group_log, &b);
+	buf_fini(&config);
+}
+
+static void set_third(uint32_t third, uint8_t role)
+{
+	struct peer *p = leader(BASE);
+	struct buf b = { 0 }, config = { 0 };
+
+	put_members(&config, third, role);
+	msg_put_group_config(&b, &(struct msg_group_config){ .group = BASE, .expect_slot = turn_find(p->n, BASE)->config.slot,
+							     .config = buf_view(&config) }, MSG_VERSION);
+	command(p->id, MSG_group_config, &b);
+	buf_fini(&config);
+	run(400 * STEP_US);
+}
+
+static void put_number(unsigned i)
+{
+	char key[16];
+
+	snprintf(key, sizeof key, "k%u", i);
+	put(key, "v", NULL);
+}
+
+static bool has_number(unsigned i)
+{
+	struct peer *p = leader(BASE);
+	struct buf b = { 0 }, k = { 0 };
+	struct msg_got got;
+	char key[16];
+
+	snprintf(key, sizeof key, "k%u", i);
+	key_begin(&k, w.hasher, (struct value){ .tag = ITEM_S, .body = bytes_str(key) });
+	msg_put_get(&b, &(struct msg_get){ .group = BASE, .table = TABLE, .schema = 1, .consistent = 1, .key = buf_view(&k) }, MSG_VERSION);
+	w.type = 0;
+	node_request(p->n, 1, 1, MSG_get, buf_view(&b), w.now);
+	for (unsigned n = 0; n < 100 && w.type == 0; n++)
+		run(STEP_US);
+	buf_fini(&b);
+	buf_fini(&k);
+	return w.type == MSG_got && msg_get_got(buf_view(&w.answer), &got, MSG_VERSION) && got.result == RESULT_OK && got.found;
+}
+
+/* Four nodes; the log replica has taken the place of node 3, which is down, after `before` writes. */
+static void start_without_one(unsigned seed, unsigned before)
+{
+	cut_off = 0;
+	start_with(4, 3);
+	w.fate = past_the_cut;
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		w.peer[id - 1].disk.random += 1000 * seed;
+	for (unsigned i = 0; i < before; i++)
+		put_number(i);
+	node_down(AWAY);
+	make_log_replica();
+	set_third(HELPER, PX_LOG);
+	CHECK(group_is_member(group_at(1), HELPER));
+}
+
+/* Node 2 misses the last writes, and the leader, which has them, dies for good. */
+static void lose_all_but_the_log(unsigned seed, unsigned before, unsigned missed)
+{
+	start_without_one(seed, before);
+	cut_off = 2;
+	for (unsigned i = 0; i < missed; i++)
+		put_number(before + i);
+	node_down(1);
+	cut_off = 0;
+	CHECK_INT(leader(BASE)->id, 2);
+	for (unsigned i = 0; i < before + missed; i++)
+		if (!has_number(i)) {
+			printf("# run %u: write %u of %u is lost; node 2 had missed the last %u\n", seed, i + 1, before + missed, missed);
+			CHECK(false);
+			break;
+		}
+	stop();
+}
+
+TEST(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader)
+{
+	for (unsigned seed = 1; seed <= RUNS; seed++)
+		lose_all_but_the_log(seed, seed % 7, 1 + seed * 5 % 31);
+}
+
+TEST(it_gets_only_what_is_new)
+{
+	start_without_one(1, 200);
+	CHECK(group_at(HELPER)->log.base > 200);
+	for (unsigned i = 200; i < 220; i++)
+		put_number(i);
+	CHECK(glog_top(&group_at(HELPER)->log) >= 220);
+	stop();
+}
+
+TEST(it_keeps_its_log_when_it_restarts)
+{
+	start_without_one(1, 3);
+	cut_off = 2;
+	for (unsigned i = 3; i < 20; i++)
+		put_number(i);
+	node_down(1);
+	node_down(HELPER);
+	cut_off = 0;
+	boot(&w.peer[HELPER - 1]);
+	CHECK(!group_has_rows(group_at(HELPER)));
+	CHECK_INT(leader(BASE)->id, 2);
+	for (unsigned i = 0; i < 20; i++)
+		CHECK(has_number(i));
+	stop();
+}
+
+TEST(it_never_leads)
+{
+	start_without_one(1, 3);
+	node_down(1);
+	node_down(2);
+	run(2000 * STEP_US);
+	CHECK(!group_is_leader(group_at(HELPER)));
+	stop();
+}
+
+TEST(the_one_that_was_away_takes_its_place_again)
+{
+	start_without_one(1, 3);
+	for (unsigned i = 3; i < 20; i++)
+		put_number(i);
+	boot(&w.peer[AWAY - 1]);
+	set_third(AWAY, PX_STORAGE);
+	CHECK(!group_is_member(group_at(1), HELPER));
+	CHECK_INT(group_at(AWAY)->meta.applied, group_at(1)->meta.applied);
+	node_down(HELPER);
+	node_down(1);
+	for (unsigned i = 0; i < 20; i++)
+		CHECK(has_number(i));
+	stop();
+}
+
+static enum result split(void)
+{
+	struct peer *p = leader(BASE);
+	struct msg_group_parted m;
+	struct buf b = { 0 };
+
+	msg_put_group_split(&b, &(struct msg_group_split){ .group = BASE, .child = CHILD }, MSG_VERSION);
+	w.type = 0;
+	node_request(p->n, 1, 1, MSG_group_split, buf_view(&b), w.now);
+	turn(p);
+	for (unsigned i = 0; i < 200 && w.type == 0; i++)
+		run(STEP_US);
+	buf_fini(&b);
+	CHECK(w.type == MSG_group_parted && msg_get_group_parted(buf_view(&w.answer), &m, MSG_VERSION));
+	return (enum result)m.result;
+}
+
+TEST(a_partition_is_split_when_all_members_have_rows_again)
+{
+	start_without_one(1, 20);
+	CHECK_INT(split(), RESULT_NOT_READY);
+	boot(&w.peer[AWAY - 1]);
+	set_third(AWAY, PX_STORAGE);
+	CHECK_INT(split(), RESULT_OK);
+	run(400 * STEP_US);
+	for (uint32_t id = 1; id <= 3; id++)
+		CHECK(turn_find(up(id)->n, CHILD) != NULL);
+	stop();
+}
+
+/* A log replica may begin before a split that some storage replica does not know to be chosen. */
+TEST(one_that_sees_a_split_makes_no_replica_of_the_new_partition)
+{
+	cut_off = 0;
+	start_with(4, 3);
+	w.fate = past_the_cut;
+	for (unsigned i = 0; i < 20; i++)
+		put_number(i);
+	cut_off = 2;
+	CHECK_INT(split(), RESULT_OK);
+	make_log_replica();
+	set_third(HELPER, PX_LOG);
+	CHECK(group_at(HELPER)->high.n > 0 && turn_find(up(HELPER)->n, CHILD) == NULL);
+	cut_off = 0;
+	node_down(AWAY);
+	node_down(HELPER);
+	boot(&w.peer[HELPER - 1]);
+	run(400 * STEP_US);
+	CHECK(turn_find(up(HELPER)->n, CHILD) == NULL && !group_has_rows(group_at(HELPER)));
+	set_third(HELPER, PX_STORAGE);
+	for (unsigned i = 0; i < 10 && !group_has_rows(group_at(HELPER)); i++)
+		run(400 * STEP_US);
+	CHECK(group_has_rows(group_at(HELPER)));
+	CHECK(group_at(HELPER)->high.n > 0 && bytes_eq(group_at(HELPER)->high, group_at(1)->high));
+	stop();
+}
+
+TEST(it_becomes_a_storage_replica_when_nobody_comes_back)
+{
+	start_without_one(1, 30);
+	set_third(HELPER, PX_STORAGE);
+	for (unsigned i = 0; i < 10 && !group_has_rows(group_at(HELPER)); i++)
+		run(400 * STEP_US);
+	CHECK(group_has_rows(group_at(HELPER)));
+	node_down(1);
+	for (unsigned i = 0; i < 30; i++)
+		CHECK(has_number(i));
+	stop();
+}
+
+static enum fate no_acknowledgements(const struct packet *p)
+{
+	struct msg_px m;
+
+	return p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.type == PX_ACCEPTED ? LOSE : DELIVER;
+}
+
+TEST(a_member_that_restarts_remembers_that_it_was_proposed)
+{
+	start_with(4, 3);
+	put_number(0);
+	make_log_replica();
+	w.fate = no_acknowledgements;
+	set_third(HELPER, PX_LOG);
+	CHECK_INT(group_at(2)->px.nconfig, 2);
+	node_down(2);
+	boot(&w.peer[1]);
+	CHECK(group_at(2)->px.nconfig == 2 && px_is_member(&group_at(2)->px.config[1], HELPER));
+	stop();
+}
+
+CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
+	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
+	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
+	X(a_partition_is_split_when_all_members_have_rows_again) X(one_that_sees_a_split_makes_no_replica_of_the_new_partition))
