@@ -166,7 +166,7 @@ arguments_of() { # NAME
 }
 
 @test "up: --any-key beyond this machine also wants --open-to-network" {
-	# An address that no machine has: should this start, it would serve nobody.  t/unit/common/http/guard.c has 0.0.0.0 and its like.
+	# An address that no machine has: should this start, it would serve nobody.  t/unit/common/http/origin_check.c has 0.0.0.0 and its like.
 	run -2 ddb up --any-key --listen 192.0.2.1:0
 	assert_output --partial "--open-to-network"
 	assert_file_not_exists "$DDB_HOME"

@@ -15,7 +15,7 @@
 #define SYSTEM_READ_MS 10000                     /* DeleteTable waits for such a backup, and has half a minute */
 
 /* Archive what the table was given until it was asked for, and note the time that was reached. */
-static int fulfil(struct archive *a, struct record *r)
+static int fulfil(struct archive *a, struct job_state *r)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char name[TABLE_NAME_MAX + 1];
@@ -40,12 +40,12 @@ static int fulfil(struct archive *a, struct record *r)
 }
 
 /* A backup that cannot be made is not CREATING for ever. */
-static int conclude(struct archive *a, const char *id, struct record *r)
+static int conclude(struct archive *a, const char *id, struct job_state *r)
 {
 	int code = fulfil(a, r);
 
 	for (unsigned i = 1; i < MEND_TRIES && code == DDB_EXIT_IO; i++) {
-		link_rest(a->link, i * MEND_AGAIN_MS);
+		rpc_rest(a->link, i * MEND_AGAIN_MS);
 		code = fulfil(a, r);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
@@ -53,11 +53,11 @@ static int conclude(struct archive *a, const char *id, struct record *r)
 	return code == 0 ? backup_regain(a, id) : code;
 }
 
-static int ask(struct archive *a, const char *table, const char *name, char id[RECORD_ID_MAX])
+static int ask(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	enum result r = place_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
+	enum result r = locate_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
 	int code;
 
 	if (r == RESULT_OK) {
@@ -83,11 +83,11 @@ int cmd_backup(int argc, char **argv)
 	};
 	const struct opt_usage usage = { "ddb-archive backup", "TABLE", "keep a table as it is now, and print the backup's id", opts, 0, 1, false };
 	int i = opt_parse(&usage, argc, argv), code;
-	struct record r = { .lock = -1 };
-	char id[RECORD_ID_MAX + 1], mark[RECORD_ID_MAX] = "";
+	struct job_state r = { .lock = -1 };
+	char id[JOB_STATE_ID_MAX + 1], mark[JOB_STATE_ID_MAX] = "";
 	struct archive a;
 
-	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !record_is_id(wanted)))
+	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !job_state_is_id(wanted)))
 		opt_fail(&usage, "give a table, or the id of a backup with --record");
 	snprintf(id, sizeof id, "%s", wanted != NULL ? wanted : "");
 	code = archive_open(&a, &o);
@@ -96,12 +96,12 @@ int cmd_backup(int argc, char **argv)
 	if (code == 0 && wanted == NULL)
 		code = ask(&a, argv[i], name != NULL ? name : argv[i], id);
 	if (code == 0)
-		code = record_open(&a, BACKUP_KIND, id, &r);
+		code = job_state_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)
 		code = give_up != NULL ? backup_lose(&a, id, give_up) : conclude(&a, id, &r);
 	if (code == 0 && wanted == NULL)
 		code = out_write(bytes_str(strcat(id, "\n")));
-	record_close(&r);
+	job_state_close(&r);
 	archive_close(&a);
 	return code;
 }

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "data/key.h"
 #include "data/table.h"
@@ -51,7 +51,7 @@ static void put_row(struct cat *c, const struct entry *e, uint64_t group, uint64
 			return;
 		item = item_build_view(&c->key);
 	}
-	when_print(&c->out, e->timestamp);
+	timestamp_print(&c->out, e->timestamp);
 	buf_fmt(&c->out, " %" PRIu64 " %" PRIu64 " %s ", group, slot, put ? "put" : (row->flags & ENTRY_ROW_EXPIRED) != 0 ? "expire" : "delete");
 	item_json_item(&w, item, false);
 	buf_str(&c->out, "\n");
@@ -140,7 +140,7 @@ static int one(void *arg, struct inventory *i)
 
 static void read_when(const struct opt_usage *usage, const char *option, const char *text, uint64_t now, uint64_t *out)
 {
-	if (text != NULL && !when_parse(text, now, out))
+	if (text != NULL && !timestamp_parse(text, now, out))
 		opt_fail(usage, "%s %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option, text);
 }
 

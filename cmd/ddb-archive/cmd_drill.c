@@ -4,17 +4,17 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "base/dice.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/when.h"
+#include "base/prng.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 #include "run/cron.h"
-#include "verify/reference.h"
+#include "verify/naive_restore.h"
 
 struct drill {
 	struct archive a;
@@ -32,7 +32,7 @@ static int take(void *arg, struct inventory *i)
 {
 	struct drill *d = arg;
 
-	if (i->floor == 0 || i->reach < i->floor || dice_roll(&d->dice) % ++d->tables != 0)
+	if (i->floor == 0 || i->reach < i->floor || prng_roll(&d->dice) % ++d->tables != 0)
 		return 0;
 	if (d->table == NULL)
 		d->table = mem_new(sizeof *d->table);
@@ -46,22 +46,22 @@ static int add(void *arg, struct bytes item)
 {
 	struct drill *d = arg;
 
-	reference_add(&d->restored, item);
+	naive_restore_add(&d->restored, item);
 	cron_show(&d->cron, "drill: %" PRIu64 " items", d->restored.items);
 	return cron_over(&d->cron) ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-static int compare(struct drill *d, const struct inventory *i, const struct past *p)
+static int compare(struct drill *d, const struct inventory *i, const struct pitr *p)
 {
 	struct tally wanted;
 	struct buf when = { 0 };
 	int code = 0;
 
 	for (size_t g = 0; g < p->groups && code == 0; g++)
-		code = past_items(&d->a, p, g, d->time, add, d);
+		code = pitr_items(&d->a, p, g, d->time, add, d);
 	if (code == 0)
-		code = reference_tally(&d->a, i, p, d->time, &wanted);
-	when_print(&when, d->time);
+		code = naive_restore_tally(&d->a, i, p, d->time, &wanted);
+	timestamp_print(&when, d->time);
 	if (code == 0 && memcmp(&wanted, &d->restored, sizeof wanted) != 0) {
 		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64 "%s (--seed %" PRIu64 ")", i->name, (int)when.n,
 			(const char *)when.p, d->restored.items, wanted.items, wanted.items == d->restored.items ? " others" : "", d->seed);
@@ -78,20 +78,20 @@ static int compare(struct drill *d, const struct inventory *i, const struct past
 static int run(struct drill *d, char *const *tables, size_t n)
 {
 	int code = inventory_each(&d->a, tables, n, take, d);
-	struct past p = { .groups = 0 };
+	struct pitr p = { .groups = 0 };
 	struct inventory i = { .table = 0 };
 
 	if (code != 0 || d->table == NULL)
 		return code;                             /* nothing is archived, so nothing can be wrong */
-	d->time = d->floor + dice_roll(&d->dice) % (d->reach - d->floor + 1);
+	d->time = d->floor + prng_roll(&d->dice) % (d->reach - d->floor + 1);
 	code = inventory_read(&d->a, *d->table, &i);
 	if (code == 0)
 		code = inventory_times(&d->a, &i);
 	if (code == 0)
-		code = past_table(&d->a, *d->table, &p);
+		code = pitr_table(&d->a, *d->table, &p);
 	if (code == 0)
 		code = compare(d, &i, &p);
-	past_fini(&p);
+	pitr_fini(&p);
 	inventory_fini(&i);
 	return code;
 }
@@ -113,7 +113,7 @@ int cmd_drill(int argc, char **argv)
 	if (getrandom(&d.seed, 4, 0) != 4)
 		abort();
 	i = opt_parse(&usage, argc, argv);
-	d.dice = dice_seed(d.seed);
+	d.dice = prng_seed(d.seed);
 	code = archive_open(&d.a, &o);
 	if (code == 0)
 		code = cron_begin(&d.cron, &d.a, "drill", CRON_READ, &when);

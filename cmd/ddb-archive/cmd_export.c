@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "data/table.h"
 #include "export/export.h"
@@ -32,7 +32,7 @@ static bool put_time(struct item_build *b, const char *name, const char *text, u
 
 	if (text == NULL)
 		return true;
-	if (!when_parse(text, now, &time)) {
+	if (!timestamp_parse(text, now, &time)) {
 		log_err("%s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
 		return false;
 	}
@@ -66,7 +66,7 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 		code = DDB_EXIT_USAGE;
 	item_build_close(&b);
 	if (code == 0)
-		code = record_ask(a, EXPORT_KIND, id, &b);
+		code = job_state_ask(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
 	return code;
@@ -80,7 +80,7 @@ static int tell(struct archive *a, const char *id)
 	int code;
 
 	item_build_init(&b);
-	code = record_get(a, EXPORT_KIND, id, &b);
+	code = job_state_get(a, EXPORT_KIND, id, &b);
 	if (code == 0) {
 		out_text(&line, object_bytes(item_build_view(&b), "Manifest"));
 		buf_u8(&line, '\n');
@@ -111,30 +111,30 @@ int cmd_export(int argc, char **argv)
 	const struct opt_usage usage = { "ddb-archive export", "[TABLE]", "write a table to a bucket, in the files that DynamoDB writes", opts, 0, 1,
 		false };
 	int i = opt_parse(&usage, argc, argv), code;
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	struct archive a;
-	struct record r = { .lock = -1 };
+	struct job_state r = { .lock = -1 };
 
-	if (wanted != NULL && !record_is_id(wanted))
-		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, RECORD_ID_MAX - 1);
+	if (wanted != NULL && !job_state_is_id(wanted))
+		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, JOB_STATE_ID_MAX - 1);
 	if (wanted == NULL && (i == argc || q.bucket == NULL))
 		opt_fail(&usage, "a table and --bucket are needed");
 	if (q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix)))
 		opt_fail(&usage, "--prefix must be UTF-8");
 	q.table = argv[i];
-	record_id(id);
+	job_state_id(id);
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
-	if (code == 0 && i < argc && q.bucket != NULL && !record_is_there(&a, EXPORT_KIND, id))
+	if (code == 0 && i < argc && q.bucket != NULL && !job_state_is_there(&a, EXPORT_KIND, id))
 		code = ask(&a, &q, id);
 	if (code == 0)
-		code = record_open(&a, EXPORT_KIND, id, &r);
+		code = job_state_open(&a, EXPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done ? record_told(&r) : give_up != NULL ? record_give_up(&r, give_up) : export_run(&r, &o);
+		code = r.is_done ? job_state_told(&r) : give_up != NULL ? job_state_give_up(&r, give_up) : export_run(&r, &o);
 	if (code == 0 && i < argc)                       /* not for the agent, which has no use for it */
 		code = tell(&a, id);
-	record_close(&r);
+	job_state_close(&r);
 	archive_close(&a);
 	return code;
 }

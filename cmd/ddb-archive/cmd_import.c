@@ -13,7 +13,7 @@
 #include "data/table.h"
 #include "format/object.h"
 #include "import/import.h"
-#include "restore/remake.h"
+#include "restore/restore.h"
 
 #define DEFINITION_BYTES_MAX (1u << 20)
 #define DELIMITERS ",;:|\t "                     /* those of the API */
@@ -97,7 +97,7 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 		item_build_name(&b, BYTES_LIT("FilesNeeded")), item_build_bool(&b, true);
 		object_put_u64(&b, "Started", clock_wall_us() / 1000);
 		item_build_close(&b);
-		code = record_ask(a, IMPORT_KIND, id, &b);
+		code = job_state_ask(a, IMPORT_KIND, id, &b);
 	}
 	item_build_fini(&definition);
 	item_build_fini(&b);
@@ -127,14 +127,14 @@ int cmd_import(int argc, char **argv)
 	const struct opt_usage usage = { "ddb-archive import", NULL, "make a table from files in a bucket", opts, 0, 0, false };
 	bool whole;
 	int code;
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	struct archive a;
-	struct record r = { .lock = -1 };
+	struct job_state r = { .lock = -1 };
 
 	opt_parse(&usage, argc, argv);
 	whole = q.bucket != NULL && q.definition != NULL;
-	if (wanted != NULL && !record_is_id(wanted))
-		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, RECORD_ID_MAX - 1);
+	if (wanted != NULL && !job_state_is_id(wanted))
+		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, JOB_STATE_ID_MAX - 1);
 	if (wanted == NULL && !whole)
 		opt_fail(&usage, "--bucket and --table are needed");
 	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) || (q.headers != NULL && !bytes_utf8(bytes_str(q.headers))))
@@ -143,17 +143,17 @@ int cmd_import(int argc, char **argv)
 		q.delimiter = "\t";
 	if (q.delimiter != NULL && (strlen(q.delimiter) != 1 || strchr(DELIMITERS, q.delimiter[0]) == NULL))
 		opt_fail(&usage, "--delimiter %s: one of , ; : | a blank, or tab", q.delimiter);
-	record_id(id);
+	job_state_id(id);
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
-	if (code == 0 && whole && !record_is_there(&a, IMPORT_KIND, id))
+	if (code == 0 && whole && !job_state_is_there(&a, IMPORT_KIND, id))
 		code = ask(&a, &q, id);
 	if (code == 0)
-		code = record_open(&a, IMPORT_KIND, id, &r);
+		code = job_state_open(&a, IMPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done ? record_told(&r) : give_up != NULL ? remake_give_up_import(&r, give_up) : import_run(&r, &o);
-	record_close(&r);
+		code = r.is_done ? job_state_told(&r) : give_up != NULL ? restore_give_up_import(&r, give_up) : import_run(&r, &o);
+	job_state_close(&r);
 	archive_close(&a);
 	return code;
 }

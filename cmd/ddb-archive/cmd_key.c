@@ -7,7 +7,7 @@
 #include "base/out.h"
 #include "cmd.h"
 #include "format/archive.h"
-#include "repo/seal.h"
+#include "repo/encrypt.h"
 
 /* The repository must be one that can be used before there is a key. */
 static int make_key(const struct archive_options *o, char **path)
@@ -21,7 +21,7 @@ static int make_key(const struct archive_options *o, char **path)
 	code = archive_open(&a, &without);
 	if (code == 0) {
 		*path = o->key_file != NULL ? mem_str(o->key_file) : mem_fmt("%s/" ARCHIVE_KEY, a.home);
-		if (seal_add_key(*path, &why) != 0) {
+		if (encrypt_add_key(*path, &why) != 0) {
 			if (why.n > 0)
 				log_err("%.*s", (int)why.n, (const char *)why.p);
 			code = DDB_EXIT_IO;

@@ -19,9 +19,9 @@
 #include "data/table.h"
 #include "format/backup.h"
 #include "format/inventory.h"
-#include "format/keep.h"
 #include "format/object.h"
-#include "format/reach.h"
+#include "format/retention.h"
+#include "format/watermark.h"
 #include "run/cron.h"
 #include "run/live.h"
 #include "run/purge.h"
@@ -40,7 +40,7 @@ struct prune {
 	uint64_t left;                           /* how many objects may still be deleted */
 	/* of one table: */
 	struct inventory *i;
-	struct keep keep;
+	struct retention keep;
 	uint64_t limit, floor;
 	char **name;                             /* to be deleted, in this order */
 	size_t names;
@@ -104,15 +104,15 @@ static int keep_parent(struct prune *p, const struct inventory_group *g, uint64_
 	if (code == 0)
 		code = end_of(p, parent, s != NULL ? s->slot : 1, l.time, &next);
 	if (code == 0)
-		keep_add(&p->keep, parent->group, s != NULL ? begin_of(parent, s) : 1, next);
+		retention_add(&p->keep, parent->group, s != NULL ? begin_of(parent, s) : 1, next);
 	return code;
 }
 
 /* What a restore of the backup needs. */
-static int keep_backup(struct prune *p, const struct inventory_group *g, const struct keep_backup *b)
+static int retention_backup(struct prune *p, const struct inventory_group *g, const struct retention_backup *b)
 {
 	const struct inventory_snapshot *s = inventory_at(g, b->time);
-	const struct keep_range *range = s != NULL ? keep_of(&p->keep, g->group, s->slot) : NULL;
+	const struct retention_range *range = s != NULL ? retention_of(&p->keep, g->group, s->slot) : NULL;
 	struct lineage l;
 	uint64_t next;
 	int code;
@@ -122,27 +122,27 @@ static int keep_backup(struct prune *p, const struct inventory_group *g, const s
 	if (range != NULL && range->next == 0)
 		return 0;
 	code = end_of(p, g, s != NULL ? s->slot : 1, b->finished, &next);
-	keep_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 1, next);
+	retention_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 1, next);
 	return code == 0 && s == NULL ? keep_parent(p, g, b->time) : code;
 }
 
 /* ends: the table is gone, and so is all that was in it as of the limit. */
-static int keep_group(struct prune *p, const struct inventory_group *g, const struct keep_backup *backup, size_t backups, bool ends)
+static int keep_group(struct prune *p, const struct inventory_group *g, const struct retention_backup *backup, size_t backups, bool ends)
 {
 	const struct inventory_snapshot *s = inventory_at(g, p->limit);
 	int code = 0;
 
 	if (!ends) {
-		keep_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 0, 0);
+		retention_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 0, 0);
 		if (s != NULL && s->time > p->floor)
 			p->floor = s->time;
 		if (s == NULL)
 			code = keep_parent(p, g, p->limit);
 	}
 	for (size_t k = 0; k < backups && code == 0; k++)
-		code = keep_backup(p, g, &backup[k]);
-	if (!keep_any(&p->keep, g->group))
-		keep_add(&p->keep, g->group, UINT64_MAX, 0);     /* nothing */
+		code = retention_backup(p, g, &backup[k]);
+	if (!retention_any(&p->keep, g->group))
+		retention_add(&p->keep, g->group, UINT64_MAX, 0);     /* nothing */
 	return code;
 }
 
@@ -178,11 +178,11 @@ static void choose(struct prune *p, const struct inventory_group *g)
 
 	for (size_t k = 0; k < g->segments || s < g->snapshots;) {
 		if (s < g->snapshots && (k == g->segments || g->snapshot[s].slot <= g->segment[k].first)) {
-			if (keep_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_left_over(p, g, s))
+			if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_left_over(p, g, s))
 				drop_snapshot(p, g, &g->snapshot[s]);
 			s++;
 		} else {
-			if (keep_of(&p->keep, g->group, g->segment[k].first) == NULL)
+			if (retention_of(&p->keep, g->group, g->segment[k].first) == NULL)
 				drop(p, inventory_segment_name(&p->a, p->i->table, g->group, g->segment[k].first), g->segment[k].bytes);
 			k++;
 		}
@@ -248,7 +248,7 @@ static int note(struct prune *p)
 {
 	char *dir = archive_table(&p->a, p->i->table), *floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->floor);
 	char *old_floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->i->floor), *old = mem_fmt("%s/pruned/%016" PRIx64, dir, p->i->pruned);
-	int code = keep_save(&p->a, p->i->table, p->now, &p->keep);
+	int code = retention_save(&p->a, p->i->table, p->now, &p->keep);
 	struct item_build head;
 	struct buf raw = { 0 };
 	enum repo_result r;
@@ -384,11 +384,11 @@ static uint64_t period(const struct prune *p, uint64_t *created)
 static int one(void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
-	struct keep_backup *backup = NULL;
+	struct retention_backup *backup = NULL;
 	uint64_t created, within, end;
 	bool ends;
 	size_t backups;
-	int code = keep_backups(&p->a, i->table, &backup, &backups);
+	int code = retention_backups(&p->a, i->table, &backup, &backups);
 
 	p->i = i;
 	within = period(p, &created);
@@ -418,7 +418,7 @@ static int one(void *arg, struct inventory *i)
 	free(p->name);
 	p->name = NULL;
 	p->names = 0;
-	keep_fini(&p->keep);
+	retention_fini(&p->keep);
 	free(backup);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
 	return code == DDB_EXIT_NEGATIVE ? 0 : code;     /* the other tables are pruned all the same */
@@ -481,10 +481,10 @@ static int shrink(struct prune *p, char **table, size_t tables, uint64_t most)
 /* A clock that is weeks ahead would delete all the past.  While the cluster runs, the tables that it archives tell the nodes' time. */
 static int find_present(struct prune *p)
 {
-	struct reach *all;
+	struct watermark *all;
 	uint64_t end = 0;
 	size_t n;
-	int code = reach_get(&p->a, &all, &n);
+	int code = watermark_get(&p->a, &all, &n);
 
 	for (size_t i = 0; i < n; i++)
 		end = all[i].followed && all[i].time > end ? all[i].time : end;
@@ -522,7 +522,7 @@ int cmd_prune(int argc, char **argv)
 	if (code == 0)
 		code = find_present(&p);
 	if (code == 0 && !p.dry)
-		code = record_list(&p.a, BACKUP_KIND, drop_system_backup, &p);
+		code = job_state_list(&p.a, BACKUP_KIND, drop_system_backup, &p);
 	if (code == 0)
 		code = inventory_each(&p.a, argv + i, (size_t)(argc - i), one, &p);
 	if (code == 0 && max_bytes > 0 && !p.dry)

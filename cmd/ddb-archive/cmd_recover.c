@@ -7,19 +7,19 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "format/backup.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
-#include "format/keep.h"
 #include "format/object.h"
-#include "format/reach.h"
-#include "restore/remake.h"
+#include "format/retention.h"
+#include "format/watermark.h"
+#include "restore/restore.h"
 #include "restore/salvage.h"
 #include "run/live.h"
 #include "run/report.h"
-#include "verify/check.h"
+#include "verify/verify.h"
 
 struct recover {
 	struct archive old;                      /* this cluster, with the lost one's id */
@@ -51,12 +51,12 @@ static struct salvage *find(struct recover *r, uint64_t id)
 /* Of a table that was dropped long ago, prune has left only what its backups need. */
 static bool has_only_backups(struct archive *a, const struct inventory *i)
 {
-	struct keep keep = { .n = 0 };
-	bool only = i->pruned > 0 && keep_load(a, i->table, i->pruned, &keep) == 0;
+	struct retention keep = { .n = 0 };
+	bool only = i->pruned > 0 && retention_load(a, i->table, i->pruned, &keep) == 0;
 
 	for (size_t g = 0; g < i->groups && only; g++)
-		only = keep_any(&keep, i->group[g].group) && keep_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
-	keep_fini(&keep);
+		only = retention_any(&keep, i->group[g].group) && retention_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
+	retention_fini(&keep);
 	return only;
 }
 
@@ -70,7 +70,7 @@ static int add_table(void *arg, struct inventory *i)
 		recovery = t.recovery;
 		table_fini(&t);
 	}
-	if (!ended && check_tail(&r->old, i) > 0) {
+	if (!ended && verify_tail(&r->old, i) > 0) {
 		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is listed", i->name);
 		r->incomplete = true;
 	}
@@ -127,9 +127,9 @@ static bool add_backup(void *arg, const char *id)
 static int read_followed(struct recover *r)
 {
 	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
-	struct reach *reach;
+	struct watermark *reach;
 	size_t n;
-	int code = reach_get(&r->old, &reach, &n);
+	int code = watermark_get(&r->old, &reach, &n);
 
 	for (size_t i = 0; i < n; i++) {
 		struct salvage *s = find(r, reach[i].table);
@@ -157,7 +157,7 @@ static int read_archive(struct recover *r)
 	int code = inventory_each(&r->old, r->names, r->names_n, add_table, r);
 
 	if (code == 0)
-		code = record_list(&r->old, BACKUP_KIND, add_backup, r);
+		code = job_state_list(&r->old, BACKUP_KIND, add_backup, r);
 	if (code == 0)
 		code = read_followed(r);
 	if (code == 0 && r->tables == 0) {
@@ -171,12 +171,12 @@ static int read_archive(struct recover *r)
 
 static int remake(struct recover *r, const struct salvage *s)
 {
-	struct past p;
-	int code = past_table(&r->old, s->id, &p);
+	struct pitr p;
+	int code = pitr_table(&r->old, s->id, &p);
 
 	if (code == 0)
-		code = remake_table(&r->old, &p, s->time, s->as, !s->earlier);
-	past_fini(&p);
+		code = restore_table(&r->old, &p, s->time, s->as, !s->earlier);
+	pitr_fini(&p);
 	return code;
 }
 
@@ -233,7 +233,7 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 	size_t later = 0;
 
 	if (wish->time > common && !wish->apart) {
-		when_print(&end, common);
+		timestamp_print(&end, common);
 		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it can be had", (int)end.n,
 			(const char *)end.p);
 		buf_fini(&end);
@@ -280,7 +280,7 @@ int cmd_recover(int argc, char **argv)
 
 	if (cluster != NULL && (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
-	if (when != NULL && !when_parse(when, clock_wall_us(), &wish.time))
+	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &wish.time))
 		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
 	if (when != NULL && wish.time == 0)
 		wish.time = 1;                           /* 0 would be the latest */

@@ -3,20 +3,20 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "format/inventory.h"
 #include "import/import.h"
 #include "json/item_json.h"
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 #include "push/push.h"
-#include "restore/remake.h"
+#include "restore/restore.h"
 
 #define OUT_BYTES (256u << 10)
 
 struct restore {
 	struct archive a;
-	struct past past;
+	struct pitr past;
 	uint64_t time;
 	struct json_write json;
 	struct buf out;
@@ -44,7 +44,7 @@ static int print_items(struct restore *r)
 	int code = 0;
 
 	for (size_t i = 0; i < r->past.groups && code == 0; i++)
-		code = past_items(&r->a, &r->past, i, r->time, print_item, r);
+		code = pitr_items(&r->a, &r->past, i, r->time, print_item, r);
 	if (code == 0)
 		code = out_write(buf_view(&r->out));
 	buf_fini(&r->out);
@@ -54,18 +54,18 @@ static int print_items(struct restore *r)
 /* What keeps clients out of a table: a restore, or an import.  give_up: NULL, or why it is to fail. */
 static int go_on(struct archive *a, const struct archive_options *o, const char *table, const char *give_up)
 {
-	char id[RECORD_ID_MAX];
-	struct record r;
+	char id[JOB_STATE_ID_MAX];
+	struct job_state r;
 	int code;
 
 	if (!import_of(a, table, id))
-		return give_up != NULL ? remake_give_up(a, table, give_up) : remake_fill(a, table);
-	code = record_open(a, IMPORT_KIND, id, &r);
+		return give_up != NULL ? restore_give_up(a, table, give_up) : restore_fill(a, table);
+	code = job_state_open(a, IMPORT_KIND, id, &r);
 	if (code == 0 && r.is_done)
-		code = remake_end_import(&r);
+		code = restore_end_import(&r);
 	else if (code == 0)
-		code = give_up != NULL ? remake_give_up_import(&r, give_up) : import_run(&r, o);
-	record_close(&r);
+		code = give_up != NULL ? restore_give_up_import(&r, give_up) : import_run(&r, o);
+	job_state_close(&r);
 	return code;
 }
 
@@ -95,7 +95,7 @@ static int find_table(struct restore *r, char *name, uint64_t reach)
 
 	if (code != 0)
 		return code;
-	code = past_table(&r->a, c.table, &r->past);
+	code = pitr_table(&r->a, c.table, &r->past);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: its definition in the archive is damaged", name);
 	if (reach > 0 && c.table == c.last)
@@ -112,7 +112,7 @@ static int choose_time(struct restore *r, const char *text)
 		r->time = r->past.reach;
 	if (r->time <= r->past.reach)
 		return 0;
-	when_print(&end, r->past.reach);
+	timestamp_print(&end, r->past.reach);
 	log_err("--to-time %s: the archive ends at %.*s", text, (int)end.n, (const char *)end.p);
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
@@ -120,10 +120,10 @@ static int choose_time(struct restore *r, const char *text)
 
 static int make_table(struct restore *r, const char *name, bool quiet)
 {
-	int code = remake_table(&r->a, &r->past, r->time, name, false);
+	int code = restore_table(&r->a, &r->past, r->time, name, false);
 	struct buf time = { 0 };
 
-	when_print(&time, r->time);
+	timestamp_print(&time, r->time);
 	log_limit(quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
 		log_info("table %s is restored from table %.*s, as of %.*s", name, (int)r->past.table.name.n, (const char *)r->past.table.name.p,
@@ -156,7 +156,7 @@ int cmd_restore(int argc, char **argv)
 		opt_fail(&usage, "give either --as or --print");
 	if (as != NULL && !table_name_ok(bytes_str(as)))
 		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
-	if (text != NULL && !when_parse(text, clock_wall_us(), &r.time))
+	if (text != NULL && !timestamp_parse(text, clock_wall_us(), &r.time))
 		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
 	if (text != NULL && r.time == 0)
 		r.time = 1;                              /* 0 would be the latest */
@@ -164,7 +164,7 @@ int cmd_restore(int argc, char **argv)
 	if (fill) {
 		if (code == 0)
 			code = go_on(&r.a, &o, argv[i], give_up);
-		past_fini(&r.past);
+		pitr_fini(&r.past);
 		archive_close(&r.a);
 		return code;
 	}
@@ -176,7 +176,7 @@ int cmd_restore(int argc, char **argv)
 		code = choose_time(&r, text);
 	if (code == 0)
 		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
-	past_fini(&r.past);
+	pitr_fini(&r.past);
 	archive_close(&r.a);
 	return code;
 }

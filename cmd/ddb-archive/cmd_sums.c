@@ -8,9 +8,9 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cmd.h"
+#include "data/digest.h"
 #include "data/key.h"
-#include "data/sums.h"
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 #include "push/push.h"
 
 #define OUT_BYTES (256u << 10)
@@ -19,12 +19,12 @@
 
 struct summing {
 	struct archive a;
-	struct past past;
+	struct pitr past;
 	struct key_hasher *keys;
-	struct sums_hasher *sums;
-	struct sums_range range;
-	struct sums_bucket bucket[SUMS_BUCKETS];
-	uint64_t wanted;                         /* the bucket whose items are printed; SUMS_BUCKETS: none */
+	struct digest_hasher *sums;
+	struct digest_range range;
+	struct digest_bucket bucket[DIGEST_BUCKETS];
+	uint64_t wanted;                         /* the bucket whose items are printed; DIGEST_BUCKETS: none */
 	struct buf key, out;
 };
 
@@ -48,8 +48,8 @@ static int take(void *arg, struct bytes item)
 		log_err("an item without a key");
 		return DDB_EXIT_NEGATIVE;
 	}
-	number = sums_bucket_of(s->range, buf_view(&s->key));
-	sums_add_item(s->sums, &s->bucket[number], buf_view(&s->key), item);
+	number = digest_bucket_of(s->range, buf_view(&s->key));
+	digest_add_item(s->sums, &s->bucket[number], buf_view(&s->key), item);
 	if (number != s->wanted)
 		return 0;
 	buf_hex(&s->out, buf_view(&s->key));
@@ -61,8 +61,8 @@ static int take(void *arg, struct bytes item)
 
 static int print(struct summing *s)
 {
-	for (unsigned i = 0; i < SUMS_BUCKETS && s->wanted == SUMS_BUCKETS; i++) {
-		const struct sums_bucket *b = &s->bucket[i];
+	for (unsigned i = 0; i < DIGEST_BUCKETS && s->wanted == DIGEST_BUCKETS; i++) {
+		const struct digest_bucket *b = &s->bucket[i];
 
 		if (b->items > 0)
 			buf_fmt(&s->out, "%u %" PRIu64 " %" PRIu64 " %016" PRIx64 " %016" PRIx64 "\n", i, b->items, b->bytes, b->low, b->high);
@@ -76,7 +76,7 @@ static int bring_up_to(struct archive *a, const char *table, uint64_t time)
 	uint64_t reach = push_now(a, table);
 
 	for (int i = 1; i < PUSHES_MAX && reach < time; i++) {
-		link_rest(a->link, AGAIN_MS);
+		rpc_rest(a->link, AGAIN_MS);
 		reach = push_now(a, table);
 	}
 	if (reach >= time)
@@ -89,17 +89,17 @@ static int sum(struct summing *s, const char *table, uint64_t partition, uint64_
 {
 	uint64_t begins;
 	size_t i = 0;
-	int code = past_find(&s->a, table, &s->past);
+	int code = pitr_find(&s->a, table, &s->past);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return DDB_EXIT_WINDOW;                  /* nobody has asked for an archive of this table */
-	past_fini(&s->past);
+	pitr_fini(&s->past);
 	if (code == 0)
 		code = bring_up_to(&s->a, table, time);
 	if (code == 0)
-		code = past_find(&s->a, table, &s->past);        /* its partitions may have been split since */
+		code = pitr_find(&s->a, table, &s->past);        /* its partitions may have been split since */
 	if (code == 0)
-		code = past_begins(&s->a, &s->past, &begins);
+		code = pitr_begins(&s->a, &s->past, &begins);
 	if (code == 0 && begins > time)
 		return DDB_EXIT_WINDOW;                  /* the table is so new that its first snapshot came later */
 	s->past.alone = true;
@@ -107,7 +107,7 @@ static int sum(struct summing *s, const char *table, uint64_t partition, uint64_
 		i++;
 	if (code == 0 && i == s->past.groups)
 		return DDB_EXIT_WINDOW;
-	return code == 0 ? past_items(&s->a, &s->past, i, time, take, s) : code;
+	return code == 0 ? pitr_items(&s->a, &s->past, i, time, take, s) : code;
 }
 
 static bool get_key(const char *hex, uint8_t out[8], struct bytes *key)
@@ -133,29 +133,29 @@ int cmd_sums(int argc, char **argv)
 		OPT_STR(0, "low", "KEY", "where it begins, in hexadecimal", &low),
 		OPT_STR(0, "high", "KEY", "where it ends", &high),
 		OPT_U64(0, "time", "N", "as of then, in microseconds since 1970", &time, 1, UINT64_MAX),
-		OPT_U64(0, "bucket", "N", "print the keys and items of one bucket, in hexadecimal", &s->wanted, 0, SUMS_BUCKETS - 1),
+		OPT_U64(0, "bucket", "N", "print the keys and items of one bucket, in hexadecimal", &s->wanted, 0, DIGEST_BUCKETS - 1),
 		OPT_END
 	};
 	const struct opt_usage usage = { "ddb-archive sums", "TABLE", "print what the items of a partition add up to", opts, 1, 1, false };
 	int i, code;
 
-	s->wanted = SUMS_BUCKETS;
+	s->wanted = DIGEST_BUCKETS;
 	i = opt_parse(&usage, argc, argv);
 	if (partition == 0 || time == 0)
 		opt_fail(&usage, "give --partition and --time");
 	if (!get_key(low, first, &from) || !get_key(high, last, &until))
 		opt_fail(&usage, "--low and --high are hexadecimal");
-	s->range = sums_range(from, until);
+	s->range = digest_range(from, until);
 	s->keys = key_hasher_new();
-	s->sums = sums_hasher_new();
+	s->sums = digest_hasher_new();
 	code = archive_open(&s->a, &o);
 	if (code == 0)
 		code = sum(s, argv[i], partition, time);
 	if (code == 0)
 		code = print(s);
 	key_hasher_free(s->keys);
-	sums_hasher_free(s->sums);
-	past_fini(&s->past);
+	digest_hasher_free(s->sums);
+	pitr_fini(&s->past);
 	archive_close(&s->a);
 	buf_fini(&s->key);
 	buf_fini(&s->out);

@@ -12,7 +12,7 @@
 #include "format/clusters.h"
 #include "run/cron.h"
 #include "run/mark.h"
-#include "verify/check.h"
+#include "verify/verify.h"
 
 #define STATE "verify-state"
 
@@ -50,24 +50,24 @@ static int save(const struct state *s)
 
 static int one(void *arg, struct inventory *i)
 {
-	struct check *c = arg;
+	struct verify *c = arg;
 	char *dir = archive_table(c->a, i->table);
 	bool done = c->from != NULL && strncmp(dir, c->from, strlen(dir)) < 0;
 
 	free(dir);
-	return done ? 0 : check_table(c, i);
+	return done ? 0 : verify_table(c, i);
 }
 
-static int run(struct check *c, struct state *s, bool sums, char *const *tables, size_t n)
+static int run(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
 {
 	int code;
 
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = sums ? check_sums(c) : inventory_each(c->a, tables, n, one, c);
+	code = sums ? verify_digest(c) : inventory_each(c->a, tables, n, one, c);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
-	s->turn += code == 0 && c->how == CHECK_SAMPLE;
+	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
 	snprintf(s->from, sizeof s->from, "%s", code == DDB_EXIT_INCOMPLETE ? c->at : "");
 	if (code == DDB_EXIT_INCOMPLETE)
 		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run goes on with %s", c->objects, c->bytes >> 20, c->at);
@@ -79,7 +79,7 @@ static int run(struct check *c, struct state *s, bool sums, char *const *tables,
 /* What is not there at all leaves no other trace. */
 static bool has_vanished(const struct archive *a)
 {
-	char id[RECORD_ID_MAX], *text;
+	char id[JOB_STATE_ID_MAX], *text;
 	uint64_t lost_at = mark_lost_at(a);
 
 	if (lost_at == 0)
@@ -91,7 +91,7 @@ static bool has_vanished(const struct archive *a)
 }
 
 /* "1/30" */
-static bool read_sample(const char *text, struct check *c)
+static bool read_sample(const char *text, struct verify *c)
 {
 	int used = 0;
 
@@ -120,7 +120,7 @@ int cmd_verify(int argc, char **argv)
 	struct state state = { .turn = 0 };
 	struct cron cron = { .lock = -1 };
 	struct archive a;
-	struct check c = { .a = &a, .cron = &cron, .how = quick ? CHECK_NAMES : sample != NULL ? CHECK_SAMPLE : CHECK_ALL };
+	struct verify c = { .a = &a, .cron = &cron, .how = quick ? VERIFY_NAMES : sample != NULL ? VERIFY_SAMPLE : VERIFY_ALL };
 
 	if (quick + full + sums + (sample != NULL) > 1)
 		opt_fail(&usage, "give one of --quick, --sample, --full and --checksums");

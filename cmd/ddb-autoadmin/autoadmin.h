@@ -28,9 +28,9 @@
 #include "data/index.h"
 #include "data/table.h"
 #include "item/item_build.h"
-#include "proto/figures.h"
 #include "proto/paxos.h"
 #include "proto/result.h"
+#include "proto/throughput_limits.h"
 
 #define AA_NODES_MAX CLUSTER_NODES_MAX
 #define AA_INCARNATION_MAX 0xffffffu             /* of a ballot, 24 bits name its replica */
@@ -326,7 +326,7 @@ struct aa {
 	struct aa_failure *failures;             /* uthash by name, oldest first */
 	struct aa_split *splits;                 /* oldest first, as are: */
 	struct aa_split *refused;                /* those that a leader has refused, until whoever asked for them has heard it */
-	struct figures figures;
+	struct throughput_limits figures;
 	uint64_t split_bytes;                    /* larger partitions are split; 0: none is */
 	uint64_t sizes_at;                       /* when to look for such next */
 	uint64_t split_hot_ms;                   /* partitions that are hot for so long are split; 0: none is */
@@ -393,7 +393,7 @@ struct place_node {
  * Partitions a new table starts with, as the service: 1000 write and 3000 read units each; 4 on demand, but 1 where there are many
  * partitions (`all`) already: each costs memory, files and an election.
  */
-size_t place_partitions(const struct table *t, const struct figures *f, size_t all);
+size_t place_partitions(const struct table *t, const struct throughput_limits *f, size_t all);
 /* Bounds of partition i of n: the hash space cut evenly; the first low and the last high are empty. */
 void place_range(size_t i, size_t n, struct buf *low, struct buf *high);
 size_t place_zones(const struct place_node *nodes, size_t n);        /* how many there are */

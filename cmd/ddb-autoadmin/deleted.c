@@ -8,8 +8,8 @@
 
 #include "autoadmin.h"
 #include "base/clock.h"
-#include "data/define.h"
-#include "proto/level.h"
+#include "data/attr.h"
+#include "proto/format_level.h"
 
 #define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)    /* of all deleted tables; the oldest go early, so that new tables always have room */
 #define FULL_MS 20000                            /* the space of the items is back by then; if writes are still refused, the streams go */
@@ -19,13 +19,13 @@ struct bytes deleted_name(struct bytes definition)
 {
 	struct bytes name;
 
-	return define_s(definition, "DeletedTable", &name) ? name : BYTES_NONE;
+	return attr_s(definition, "DeletedTable", &name) ? name : BYTES_NONE;
 }
 
 bool deleted_may(struct aa *a, const struct aa_table *t)
 {
 	return !t->deleted && !t->t.restoring && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000 &&
-	       level_may(a, LEVEL_DELETED_STREAMS);
+	       level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, struct table *rest)

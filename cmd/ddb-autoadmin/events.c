@@ -11,8 +11,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "base/version.h"
-#include "base/when.h"
 #include "json/json.h"
 
 #define WRITE_MS 500
@@ -171,7 +171,7 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 	struct json_write j = { .b = line };
 	struct buf text = { 0 }, when = { 0 };
 
-	when_print(&when, w->us);
+	timestamp_print(&when, w->us);
 	buf_str(&text, w->before);
 	put_named(w, &text);
 	buf_str(&text, w->behind);

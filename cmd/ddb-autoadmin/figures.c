@@ -1,5 +1,5 @@
 /*
- * The figures that were given for accounts (common/proto/figures.h): how much may be provisioned for a table, and for all of them.  Those that
+ * The figures that were given for accounts (common/proto/throughput_limits.h): how much may be provisioned for a table, and for all of them.  Those that
  * have more already keep it.
  */
 #include <inttypes.h>

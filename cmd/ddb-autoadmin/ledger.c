@@ -36,7 +36,7 @@ void ledger_make(struct aa *a, uint64_t conn, uint64_t rid)
 	struct item_build b;
 	struct buf request = { 0 };
 
-	if (!level_may(a, LEVEL_COMMIT_TIMES) && a->rising) {    /* so that the first transaction has a commit timestamp, too */
+	if (!level_may(a, FORMAT_LEVEL_COMMIT_TIMES) && a->rising) {    /* so that the first transaction has a commit timestamp, too */
 		tables_answer(a, conn, rid, RESULT_IN_USE, "the level is being raised", BYTES_NONE, false);
 		return;
 	}

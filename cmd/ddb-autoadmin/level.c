@@ -1,5 +1,5 @@
 /*
- * The cluster's level (common/proto/level.h): which formats may be written.  `ddb upgrade finish` raises it, once every node can read them.  The
+ * The cluster's level (common/proto/format_level.h): which formats may be written.  `ddb upgrade finish` raises it, once every node can read them.  The
  * nodes are told, and note it in their hosts' cluster files: from then on earlier versions of ddb refuse to start there.
  * A new cluster is at level 1, too.  But there is no upgrade that somebody could finish: the level rises by itself when a format of the version
  * that made the cluster is needed.
@@ -25,7 +25,7 @@ static void put_row(struct aa *a, struct cat_write *w, unsigned level, unsigned 
 
 void level_first(struct aa *a, struct cat_write *w)
 {
-	a->born = LEVEL_LAST;
+	a->born = FORMAT_LEVEL_LAST;
 	put_row(a, w, a->level, a->born);
 }
 
@@ -59,8 +59,8 @@ static bool build(struct aa *a, void *arg, struct cat_write *w)
 {
 	struct raising *r = arg;
 
-	if (r->level > LEVEL_LAST)
-		return refuse(a, r, RESULT_IN_USE, mem_fmt("autoadmin can do level %u only", LEVEL_LAST));
+	if (r->level > FORMAT_LEVEL_LAST)
+		return refuse(a, r, RESULT_IN_USE, mem_fmt("autoadmin can do level %u only", FORMAT_LEVEL_LAST));
 	for (size_t i = 0; i < a->nnodes; i++) {
 		const struct aa_node *n = a->node[i];
 
@@ -125,7 +125,7 @@ static bool build_own(struct aa *a, void *arg, struct cat_write *w)
 
 unsigned level_reach(const struct aa *a)
 {
-	unsigned level = a->born < LEVEL_LAST ? a->born : LEVEL_LAST;
+	unsigned level = a->born < FORMAT_LEVEL_LAST ? a->born : FORMAT_LEVEL_LAST;
 
 	for (size_t i = 0; i < a->nnodes; i++)
 		if (nodes_up(a->node[i]) && net_peer_version(a->node[i]->peer) < level)
@@ -169,7 +169,7 @@ void level_tell(struct aa *a, struct aa_node *n)
 {
 	struct buf *b;
 
-	if (a->level <= LEVEL_FIRST || n->told_level == a->level || net_peer_version(n->peer) < a->level)
+	if (a->level <= FORMAT_LEVEL_FIRST || n->told_level == a->level || net_peer_version(n->peer) < a->level)
 		return;
 	b = net_request(n->peer, MSG_level, clock_ms() + TELL_MS, on_told, n);
 	if (b == NULL)

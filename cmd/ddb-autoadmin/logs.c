@@ -90,7 +90,7 @@ static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const 
 {
 	struct aa_node *n = helper(a, s, at);
 
-	if (n == NULL || !level_may(a, LEVEL_LOG_REPLICAS)) {
+	if (n == NULL || !level_may(a, FORMAT_LEVEL_LOG_REPLICAS)) {
 		turn->changing += n != NULL && a->rising;
 		return;
 	}
@@ -100,7 +100,7 @@ static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const 
 		return;
 	}
 	n->load++;                                       /* until moves.c counts anew: others go elsewhere */
-	if (clock_ms() < p->log_at + ASK_MS || n->noted_level < LEVEL_LOG_REPLICAS)
+	if (clock_ms() < p->log_at + ASK_MS || n->noted_level < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
 	p->log_at = clock_ms();
 	groups_join_log(a, n, p, t);
@@ -208,7 +208,7 @@ void logs_tick(struct aa *a)
 
 	a->logs_away = away;
 	if (lease_active(a) && a->nnodes > CATALOGUE_REPLICAS)
-		level_may(a, LEVEL_LOG_REPLICAS);        /* asked before a node is away, for then every moment counts */
+		level_may(a, FORMAT_LEVEL_LOG_REPLICAS);        /* asked before a node is away, for then every moment counts */
 	if (!lease_active(a) || !all_known(a) || (!away && a->logs == 0 && a->logs_epoch == a->epoch) || (clock_ms() < a->logs_at && !news))
 		return;
 	look(a, &turn, &a->catalogue, NULL);

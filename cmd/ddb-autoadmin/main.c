@@ -14,7 +14,7 @@ static struct aa aa = { .d = &d };
 static const char *listen_addr;
 static uint64_t lease_ms = 6000, await_ms = 1000, replace_ms, split_bytes = AA_SPLIT_BYTES, split_hot_ms = AA_SPLIT_HOT_MS;
 static uint64_t stream_ms = AA_STREAM_MS;
-static struct figures figures;
+static struct throughput_limits figures;
 static uv_timer_t tick;
 
 static const struct opt opts[] = {
@@ -27,7 +27,7 @@ static const struct opt opts[] = {
 	OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &split_hot_ms, 0, 86400000),
 	OPT_FLAG(0, "one-partition", "new tables have one partition, whatever their throughput", &aa.one_partition),
 	OPT_MS(0, "stream", "TIME", "the stream of a deleted table can be read for so long (24h)", &stream_ms, 0, AA_STREAM_MS),
-	FIGURES_OPTS(figures),
+	THROUGHPUT_LIMITS_OPTS(figures),
 	OPT_END
 };
 static const struct opt_usage usage = { "ddb-autoadmin", NULL, "create, place and heal tables", opts, 0, 0, false };
@@ -125,7 +125,7 @@ static int serve(struct aa *a)
 	a->split_hot_ms = split_hot_ms;
 	a->stream_ms = stream_ms;
 	a->figures = figures;
-	a->level = a->born = LEVEL_FIRST;
+	a->level = a->born = FORMAT_LEVEL_FIRST;
 	LIST_INIT(&a->calls);
 	TAILQ_INIT(&a->awaits);
 	a->jobs_end = &a->jobs;

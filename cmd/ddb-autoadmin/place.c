@@ -16,10 +16,10 @@ static uint64_t needed(uint64_t units, uint64_t of_partition)
 	return units / of_partition + (units % of_partition > 0);
 }
 
-size_t place_partitions(const struct table *t, const struct figures *f, size_t all)
+size_t place_partitions(const struct table *t, const struct throughput_limits *f, size_t all)
 {
-	uint64_t n = most(needed(most(t->write_units, t->warm_write), figures_partition(f, true)),
-	                  needed(most(t->read_units, t->warm_read), figures_partition(f, false)));
+	uint64_t n = most(needed(most(t->write_units, t->warm_write), throughput_limits_partition(f, true)),
+	                  needed(most(t->read_units, t->warm_read), throughput_limits_partition(f, false)));
 
 	n = most(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
 	return n < AA_PARTITIONS_MAX ? (size_t)n : AA_PARTITIONS_MAX;

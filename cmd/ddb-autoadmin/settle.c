@@ -146,8 +146,8 @@ static void settle(struct aa *a, struct aa_table *t, unsigned *sent)
 
 	if (!t->checked)
 		check_table(a, t);
-	if (a->level < LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level)
-		level_may(a, LEVEL_SHARD_MS);            /* in a new cluster the level follows its first stream */
+	if (a->level < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level)
+		level_may(a, FORMAT_LEVEL_SHARD_MS);            /* in a new cluster the level follows its first stream */
 	for (size_t i = 0; i < t->nparts; i++) {
 		if (*sent < GROUPS_COMMANDS_MAX)
 			*sent += groups_settle(a, &t->part[i], t);

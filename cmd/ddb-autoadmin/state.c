@@ -623,5 +623,5 @@ void state_clear(struct aa *a)
 	hot_clear(a);
 	events_clear(a);
 	a->counters = (struct aa_counters){ 0 };
-	a->level = a->born = LEVEL_FIRST;
+	a->level = a->born = FORMAT_LEVEL_FIRST;
 }

@@ -14,7 +14,7 @@
 #include "autoadmin.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "data/lineage.h"
 
 struct stream {
@@ -36,7 +36,7 @@ static struct stream enabled(struct bytes definition)
 	    !item_get(definition, BYTES_LIT("LatestStreamLabel"), &label) || label.tag != ITEM_S || label.body.n >= sizeof text - 1)
 		return s;
 	snprintf(text, sizeof text, "%.*sZ", (int)label.body.n, (const char *)label.body.p);
-	if (!when_parse(text, 0, &us))
+	if (!timestamp_parse(text, 0, &us))
 		return s;
 	s.label = us / 1000;
 	if (item_get(spec.body, BYTES_LIT("StreamViewType"), &view) && view.tag == ITEM_S)
@@ -106,7 +106,7 @@ bool tables_stream_is_due(struct bytes definition)
 
 unsigned tables_stream_level(struct bytes definition)
 {
-	return newest(definition).ids_in_ms ? LEVEL_SHARD_MS : LEVEL_FIRST;
+	return newest(definition).ids_in_ms ? FORMAT_LEVEL_SHARD_MS : FORMAT_LEVEL_FIRST;
 }
 
 /* Labels are by a router's clock, and splits by the groups'.  Whatever ours shows, a stream ends after both. */
@@ -152,7 +152,7 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
 	}
 	if (now.label > 0 && !found) {
 		now.first_split = count_splits(old) + 1;
-		now.ids_in_ms = level >= LEVEL_SHARD_MS;
+		now.ids_in_ms = level >= FORMAT_LEVEL_SHARD_MS;
 		put(b, &now);
 		changed = true;
 	}

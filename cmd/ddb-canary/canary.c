@@ -10,7 +10,7 @@
 
 #include "acked.h"
 #include "base/clock.h"
-#include "base/cond.h"
+#include "base/condvar.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "cluster/canaries.h"
@@ -69,7 +69,7 @@ bool canary_wait(struct canary *c, uint64_t due)
 
 	pthread_mutex_lock(&c->lock);
 	while (!c->stop && (now = clock_us()) < due)
-		cond_wait_us(&c->changed, &c->lock, due - now);
+		condvar_wait_us(&c->changed, &c->lock, due - now);
 	stop = c->stop;
 	pthread_mutex_unlock(&c->lock);
 	return !stop;
@@ -159,7 +159,7 @@ int canary_start(struct canary *c, const struct canary_options *o)
 	*c = (struct canary){ .o = *o, .acked = -1, .tally = { .zone = o->zone, .allowed = 1 - o->objective / 100 }, .alarm = { .command = o->alarm, .zone = o->zone } };
 	c->tally.begin = clock_wall_us() / 1000000 / AVAILABILITY_SECONDS * AVAILABILITY_SECONDS;
 	pthread_mutex_init(&c->lock, NULL);
-	cond_init(&c->changed);
+	condvar_init(&c->changed);
 	probe_init(&c->probe, o->table, o->zone);
 	code = make_table(c);
 	if (code == 0 && o->ledger) {

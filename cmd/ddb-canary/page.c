@@ -117,7 +117,7 @@ void page_answer(struct http_req *req, void *arg)
 		put_json(v, &out);
 	} else if (bytes_eq(m->path, BYTES_LIT("/metrics"))) {
 		type = "text/plain; version=0.0.4";
-		gather_read(p->gather, &out);
+		scrape_read(p->gather, &out);
 	} else {
 		status = 404;
 	}

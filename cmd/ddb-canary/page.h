@@ -6,15 +6,15 @@
 #define CANARY_PAGE_H
 
 #include "canary.h"
-#include "gather.h"
 #include "http/http.h"
 #include "past.h"
+#include "scrape.h"
 
 #define PAGE_NOW_SECONDS 10
 
 struct page {
 	struct canary *canary;
-	struct gather *gather;
+	struct scrape *gather;
 	const struct cluster *cluster;
 	struct past past;                                /* as in the files */
 	uint64_t read_at;                                /* seconds since 1970 */

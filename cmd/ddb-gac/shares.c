@@ -4,7 +4,7 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 
 #define SMOOTH_MS 1000                                   /* demand is that of about so long */
 #define NAME_MAX_N 255
@@ -26,7 +26,7 @@ struct limit {
 	struct key key;
 	struct bytes name, index_name;                   /* owned */
 	uint64_t version, units;
-	struct bucket bucket;                            /* without the tokens that are given */
+	struct token_bucket bucket;                            /* without the tokens that are given */
 	struct holder *holder;                           /* owned */
 	size_t holders;
 	uint64_t refused;
@@ -77,7 +77,7 @@ static struct limit *limit_of(struct shares *s, const struct msg_use *use, uint6
 	l->units = use->units;
 	l->name = bytes_copy((struct bytes){ use->name.p, use->name.n < NAME_MAX_N ? use->name.n : NAME_MAX_N });
 	l->index_name = bytes_copy((struct bytes){ use->index_name.p, use->index_name.n < NAME_MAX_N ? use->index_name.n : NAME_MAX_N });
-	l->bucket = bucket_full(bucket_rate(use->units), now_ms);
+	l->bucket = token_bucket_full(token_bucket_rate(use->units), now_ms);
 	HASH_ADD(hh, s->limits, key, sizeof l->key, l);
 	return l;
 }
@@ -149,7 +149,7 @@ static struct holder *add_holder(struct limit *l, uint64_t router, uint64_t left
 
 static void take_back(struct limit *l, struct holder *h, const struct msg_use *use)
 {
-	bucket_charge(&l->bucket, bounded(use->used) - h->given);
+	token_bucket_charge(&l->bucket, bounded(use->used) - h->given);
 	h->given = 0;
 }
 
@@ -159,8 +159,8 @@ static void measure(struct holder *h, const struct msg_use *use, uint64_t now_ms
 	uint64_t ms = now_ms - h->asked_ms;
 	double span = ms > SMOOTH_MS ? (double)ms : SMOOTH_MS, rest = ms < SMOOTH_MS ? 1 - (double)ms / SMOOTH_MS : 0;
 
-	h->wanted = h->wanted * rest + (double)use->wanted / BUCKET_UNIT * 1000 / span;
-	h->used = h->used * rest + (double)use->used / BUCKET_UNIT * 1000 / span;
+	h->wanted = h->wanted * rest + (double)use->wanted / TOKEN_BUCKET_UNIT * 1000 / span;
+	h->used = h->used * rest + (double)use->used / TOKEN_BUCKET_UNIT * 1000 / span;
 	h->asked_ms = now_ms;
 }
 
@@ -187,14 +187,14 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 	double part;
 
 	if (l == NULL)
-		return (struct msg_share){ .tokens = use->left, .rate = bucket_rate(use->units), .left = use->left };
+		return (struct msg_share){ .tokens = use->left, .rate = token_bucket_rate(use->units), .left = use->left };
 	/* The limit of a table on demand may be an option, which has no version. */
 	if (use->version > l->version || (use->version == l->version && use->units != l->units)) {
 		l->version = use->version;
 		l->units = use->units;
-		bucket_change(&l->bucket, bucket_rate(use->units), now_ms);
+		token_bucket_change(&l->bucket, token_bucket_rate(use->units), now_ms);
 	}
-	bucket_fill(&l->bucket, now_ms);
+	token_bucket_fill(&l->bucket, now_ms);
 	l->refused += use->refused;
 	h = holder_of(l, router, now_ms);
 	if (h == NULL)
@@ -219,8 +219,8 @@ void shares_sweep(struct shares *s, uint64_t now_ms)
 
 	HASH_ITER(hh, s->limits, l, next) {
 		holder_of(l, 0, now_ms);
-		bucket_fill(&l->bucket, now_ms);
-		if (l->holders == 0 && l->bucket.level >= bucket_full(l->bucket.rate, now_ms).level)
+		token_bucket_fill(&l->bucket, now_ms);
+		if (l->holders == 0 && l->bucket.level >= token_bucket_full(l->bucket.rate, now_ms).level)
 			forget(s, l);
 	}
 }
@@ -238,10 +238,10 @@ void shares_print(struct shares *s, uint64_t now_ms, struct buf *list)
 		double used = 0;
 
 		holder_of(l, 0, now_ms);
-		bucket_fill(&l->bucket, now_ms);
+		token_bucket_fill(&l->bucket, now_ms);
 		for (size_t i = 0; i < l->holders; i++)
 			used += l->holder[i].used;
-		m.used = (uint64_t)(used * BUCKET_RATE_UNIT);
+		m.used = (uint64_t)(used * TOKEN_BUCKET_RATE_UNIT);
 		m.left = (uint64_t)left_of(l);
 		m.routers = (uint32_t)l->holders;
 		MSG_LIST_PUT(list, limit, &m, MSG_VERSION);

@@ -1,17 +1,17 @@
 /* ddb-memds: the routing map, in memory.  See ddb-memds(8). */
 #include <stdlib.h>
 
-#include "agree.h"
+#include "anti_entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "bootstrap.h"
 #include "cluster/daemon.h"
-#include "fill.h"
 #include "memds.h"
 
 static struct daemon d = DAEMON_INIT;
 static struct memds memds;
-static struct fill *fill;
-static struct agree *agree;
+static struct bootstrap *fill;
+static struct anti_entropy *agree;
 static const char *listen_addr;
 
 static const struct opt opts[] = {
@@ -27,8 +27,8 @@ static const struct opt_usage usage = {
 static void drain(void *arg)
 {
 	(void)arg;
-	fill_stop(fill);
-	agree_stop(agree);
+	bootstrap_stop(fill);
+	anti_entropy_stop(agree);
 	daemon_end(&d, DDB_EXIT_DONE);
 }
 
@@ -44,8 +44,8 @@ static int serve(void)
 	absolute = daemon_addr(&d, addr);
 	s = net_listen(d.net, absolute, memds_handle, &memds);
 	if (s != NULL) {
-		fill = fill_start(&d, &memds, absolute);
-		agree = agree_start(&d, &memds, absolute);
+		fill = bootstrap_start(&d, &memds, absolute);
+		agree = anti_entropy_start(&d, &memds, absolute);
 	}
 	free(absolute);
 	if (s == NULL)
@@ -66,8 +66,8 @@ int main(int argc, char **argv)
 		code = serve();
 	}
 	daemon_close(&d);
-	fill_free(fill);
-	agree_free(agree);
+	bootstrap_free(fill);
+	anti_entropy_free(agree);
 	memds_fini(&memds);
 	return code;
 }

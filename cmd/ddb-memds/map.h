@@ -11,8 +11,8 @@
  * Bounds: MAP_TABLES_MAX, MAP_GROUPS_MAX.  Groups that nodes have reported and autoadmin has not are orphans; the last
  * MAP_ORPHANS_MAX of them are kept.
  */
-#ifndef COMMON_MAP_H
-#define COMMON_MAP_H
+#ifndef MEMDS_MAP_H
+#define MEMDS_MAP_H
 
 #include "proto/msg.h"
 

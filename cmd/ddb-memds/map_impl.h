@@ -10,8 +10,8 @@
  *   00 "nodes"         u64 version, list of node
  * Names have no bytes below 20 (hex).  Whoever changes what is in the entries changes MAP_FORMAT.
  */
-#ifndef COMMON_MAP_IMPL_H
-#define COMMON_MAP_IMPL_H
+#ifndef MEMDS_MAP_IMPL_H
+#define MEMDS_MAP_IMPL_H
 
 #include <sys/queue.h>
 #include <uthash.h>

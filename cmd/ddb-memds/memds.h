@@ -5,8 +5,8 @@
  * (map_read; fill.h), and compares it with its own later (map_compare; agree.h).  A connection that sends a message of another role is dropped.
  * Does not: listen, keep anything on disk.
  */
-#ifndef MEMDS_H
-#define MEMDS_H
+#ifndef MEMDS_MEMDS_H
+#define MEMDS_MEMDS_H
 
 #include "base/metrics.h"
 #include "map.h"

@@ -14,8 +14,8 @@
  * Time: whenever a fourth of the inner nodes is new, all are put in order, which takes 0.2 s for a million.
  * Does not: take snapshots (who reads does so between two changes); hold against somebody who looks for entries with the same hash.
  */
-#ifndef COMMON_PERKLE_H
-#define COMMON_PERKLE_H
+#ifndef MEMDS_PERKLE_H
+#define MEMDS_PERKLE_H
 
 #include "base/bytes.h"
 

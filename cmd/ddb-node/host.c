@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "batching.h"
 #include "data/catalogue.h"
-#include "disk/lsm/store_runs.h"
+#include "disk/lsm/lsm.h"
 #include "disk/reserve.h"
 #include "disk/wal/wal_disk.h"
 #include "item/item.h"
@@ -47,12 +47,12 @@ struct host {
 	struct reserve reserve;
 	uint64_t room_at;                        /* when to look at it again */
 	bool disk_full;
-	uint64_t tidy_at, shrinks;               /* when to give back space next; collect_shrinks, as of the last time */
+	uint64_t tidy_at, shrinks;               /* when to give back space next; log_trim_shrinks, as of the last time */
 	struct {
 		uint64_t from, idle_us;          /* when it was looked at last, and for how long the loop had waited until then */
 	} rest;
 	struct batching batching;
-	struct store_runs *stores;
+	struct lsm *stores;
 	struct net_server *server;
 	char *addr;                              /* ours, absolute */
 	struct other other[CLUSTER_NODES_MAX];
@@ -259,10 +259,10 @@ static void look_at_room(struct host *h, uint64_t now)
 	if (now < h->room_at)
 		return;
 	h->room_at = now + ROOM_EVERY_US;
-	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + store_runs_owed(h->stores)));
+	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_owed(h->stores)));
 	metrics_set(&h->metrics.disk_full, h->disk_full);
 	if (h->disk_full)
-		store_runs_flush(h->stores);             /* then nothing is owed any more */
+		lsm_flush(h->stores);             /* then nothing is owed any more */
 	if (h->disk_full && !was)
 		log_warn("the disk is full, writes are refused: %llu MB are left", (unsigned long long)(h->reserve.room.free >> 20));
 	else if (was && !h->disk_full)
@@ -272,7 +272,7 @@ static void look_at_room(struct host *h, uint64_t now)
 /* After a start the runs are yet to be searched for the rows of dropped groups. */
 static void note_merging(struct host *h)
 {
-	metrics_set(&h->metrics.merging, h->tidy_at == 0 || store_runs_is_merging(h->stores));
+	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_merging(h->stores));
 }
 
 /* Gives back the space of dropped groups. */
@@ -281,11 +281,11 @@ static void tidy(struct host *h, uint64_t now)
 	if (now < h->tidy_at)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
-	store_runs_tidy(h->stores, h->disk_full);
+	lsm_tidy(h->stores, h->disk_full);
 	note_merging(h);
-	if (h->shrinks != collect_shrinks(h->node))
+	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
-	h->shrinks = collect_shrinks(h->node);
+	h->shrinks = log_trim_shrinks(h->node);
 }
 
 static void look_at_rest(struct host *h, uint64_t now)
@@ -329,7 +329,7 @@ static void on_store(uv_async_t *a)
 {
 	struct host *h = a->data;
 
-	store_runs_poll(h->stores);
+	lsm_poll(h->stores);
 }
 
 static void wake_wal(void *arg)
@@ -442,7 +442,7 @@ static void take_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 	enum result r = RESULT_INVALID;
 	struct buf *b;
 
-	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= LEVEL_LAST)
+	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= FORMAT_LEVEL_LAST)
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : note_level(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
@@ -510,8 +510,8 @@ static unsigned runs_max(void)
 {
 	struct rlimit files;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= FILES_OURS + STORE_RUNS_FILES)
-		return STORE_RUNS_FILES / 2;
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= FILES_OURS + LSM_FILES)
+		return LSM_FILES / 2;
 	return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
 }
 
@@ -527,12 +527,12 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 
 	reserve_open(&h->reserve, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
-	h->stores = store_runs_open(&(struct store_runs_options){ .dir = store, .past_bytes = stream_bytes, .open_max = runs_max(),
+	h->stores = lsm_open(&(struct lsm_options){ .dir = store, .past_bytes = stream_bytes, .open_max = runs_max(),
 	                              .flush_bytes = flush_bytes(h->incarnation), .notify = wake_store, .failed = failed, .arg = h });
 	free(wal);
 	free(store);
 	if (h->stores != NULL)
-		store_runs_events(h->stores, &(struct store_events){ .arg = h, .applied = on_applied,
+		lsm_events(h->stores, &(struct store_events){ .arg = h, .applied = on_applied,
 				    .checkpointed = on_checkpointed, .installed = on_installed, .progress = on_progress });
 	return h->disk != NULL && h->stores != NULL;
 }
@@ -623,7 +623,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	options.service.level = h->d->cluster.level;
 	h->overdue_us = options.replica.lease_us / 2;
 	io = wal_disk_io(h->disk);
-	store = store_runs_store(h->stores);
+	store = lsm_store(h->stores);
 	h->node = node_new(&h->env, &options, &io, &wal, &store, clock_us(), &lost);
 	if (lost) {
 		identity_give_up(id);
@@ -695,7 +695,7 @@ void host_free(struct host *h)
 		free(h->other[i].addr);
 	free(h->addr);
 	if (h->stores != NULL)
-		store_runs_close(h->stores);
+		lsm_close(h->stores);
 	uv_close((uv_handle_t *)&h->wal_done, NULL);
 	uv_close((uv_handle_t *)&h->store_done, NULL);
 	uv_close((uv_handle_t *)&h->turn, NULL);

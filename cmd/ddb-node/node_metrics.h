@@ -2,8 +2,8 @@
  * node_metrics: what a node tells of itself to whoever asks for its metrics.
  * Does not: count.  The modules do that, and whoever owns this sets the gauges.
  */
-#ifndef NODE_METRICS_H
-#define NODE_METRICS_H
+#ifndef NODE_NODE_METRICS_H
+#define NODE_NODE_METRICS_H
 
 #include "base/metrics.h"
 #include "disk/reserve.h"

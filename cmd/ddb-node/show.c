@@ -8,7 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "disk/lsm/store_runs.h"
+#include "disk/lsm/lsm.h"
 #include "disk/run/run.h"
 #include "item/item.h"
 #include "json/item_json.h"
@@ -83,14 +83,14 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 
 static int show_store(const char *dir)
 {
-	struct store_runs *runs = store_runs_open(&(struct store_runs_options){ .dir = dir, .look = true, .notify = notify, .failed = failed });
+	struct lsm *runs = lsm_open(&(struct lsm_options){ .dir = dir, .look = true, .notify = notify, .failed = failed });
 	struct show s = { .code = 0 };
 
 	if (runs == NULL)
 		return DDB_EXIT_IO;
-	s.store = store_runs_store(runs);
+	s.store = lsm_store(runs);
 	s.store.ops->scan_all(s.store.ctx, show_group, &s);
-	store_runs_close(runs);
+	lsm_close(runs);
 	return s.code;
 }
 

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "route/heat.h"
+#include "route/hot_keys.h"
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
 static bool parse(const char *where, struct http_options *o, struct endpoint *e)
@@ -52,12 +52,12 @@ bool listen_ok(const char *where)
 	return parse(where, &o, &e);
 }
 
-bool listen_guard_ok(const char *where, const struct guard *g, struct buf *why)
+bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf *why)
 {
 	struct http_options o = { 0 };
 	struct endpoint e;
 
-	return parse(where, &o, &e) && guard_check(g, o.path != NULL ? NULL : &e, why);
+	return parse(where, &o, &e) && origin_check_check(g, o.path != NULL ? NULL : &e, why);
 }
 
 struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o, void (*handler)(struct http_req *req, void *arg),
@@ -98,7 +98,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	b = net_answer(r->net, net_conn_id(c), rid, MSG_heat);
 	if (b == NULL)
 		return;
-	heat_print(r->heat, m.table, clock_ms(), &keys, &groups);
+	hot_keys_print(r->heat, m.table, clock_ms(), &keys, &groups);
 	msg_put_heat(b, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, net_conn_version(c));
 	net_answered(r->net, net_conn_id(c));
 	buf_fini(&keys);

@@ -3,8 +3,8 @@
 #define ROUTER_LISTEN_H
 
 #include "cluster/daemon.h"
-#include "http/guard.h"
 #include "http/http.h"
+#include "http/origin_check.h"
 #include "route/router.h"
 
 struct listen_options {
@@ -12,14 +12,14 @@ struct listen_options {
 	const char *port_file;                   /* the bound port is written there, whole or not at all */
 	const char *tls_cert, *tls_key, *tls_password;
 	unsigned connections;
-	const struct guard *guard;
+	const struct origin_check *guard;
 };
 
 /* NULL after saying why. */
 struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o, void (*handler)(struct http_req *req, void *arg),
                                 void *arg);
 bool listen_ok(const char *where);               /* can the router listen at this address? */
-bool listen_guard_ok(const char *where, const struct guard *g, struct buf *why);         /* guard_check for it; where is ok */
+bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf *why);         /* origin_check_check for it; where is ok */
 /* daemon_dial; NULL after saying why. */
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what);
 /*

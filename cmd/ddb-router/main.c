@@ -12,7 +12,7 @@
 #include "op/stream/op_stream_queue.h"
 #include "op/stream/op_stream_tail.h"
 #include "ready.h"
-#include "route/heat.h"
+#include "route/hot_keys.h"
 #include "throttle/throttle.h"
 
 #define RELOAD_MS 2000                           /* how often the credentials are looked at, and tails of streams */
@@ -30,10 +30,10 @@ static const struct opt opts[] = {
 	OPT_STR(0, "port-file", "FILE", "write the bound port there (HOME/port)", &port_file),
 	OPT_STR(0, "credentials", "FILE", "access keys, in AWS's format (HOME/credentials)", &credentials),
 	OPT_STR(0, "region", "NAME", "region that requests must name (the cluster's)", &region),
-	GUARD_OPTS(router.guard),
-	GUARD_LOCAL_OPTS(router.guard),
+	ORIGIN_CHECK_OPTS(router.guard),
+	ORIGIN_CHECK_LOCAL_OPTS(router.guard),
 	OPT_FLAG(0, "no-throttle", "let tables have more than their throughput", &no_throttle),
-	FIGURES_OPTS(router.figures),
+	THROUGHPUT_LIMITS_OPTS(router.figures),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
 	OPT_STR(0, "tls-key", "FILE", "its private key, PEM", &tls_key),
 	OPT_STR(0, "tls-password", "FILE", "the first line decrypts the private key", &tls_password),
@@ -213,7 +213,7 @@ static int serve(void)
 	net_on_metrics(d.net, print_metrics, NULL);
 	uv_check_init(&d.loop, &input_read);
 	uv_check_start(&input_read, on_input_read);      /* after the server's: libuv runs the handle first that was started last */
-	router.heat = heat_new();
+	router.heat = hot_keys_new();
 	router.tails = op_stream_tails_new();
 	router.readers = op_stream_queue_new(&d.loop, http_counts(server));
 	listen_control(&d, &router);
@@ -251,7 +251,7 @@ int main(int argc, char **argv)
 	api_free(router.api);
 	ready_free(ready);
 	throttle_free(router.throttle);
-	heat_free(router.heat);
+	hot_keys_free(router.heat);
 	op_stream_tails_free(router.tails);
 	op_stream_queue_free(router.readers);
 	return code;

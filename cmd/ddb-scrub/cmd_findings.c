@@ -4,7 +4,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "finding.h"
 #include "item/item.h"
@@ -81,9 +81,9 @@ static void explain_one(void *arg, struct bytes item, bool open)
 
 	finding_line(out, item);
 	buf_str(out, open ? ".\n\nfound  " : ".\nA later run found it to be right again.\n\nfound  ");
-	when_print(out, finding_number(item, "first_us"));
+	timestamp_print(out, finding_number(item, "first_us"));
 	buf_str(out, "\nagain  ");
-	when_print(out, finding_number(item, "last_us"));
+	timestamp_print(out, finding_number(item, "last_us"));
 	buf_str(out, "\n\n");
 	for (size_t i = 0; i < sizeof meanings / sizeof *meanings; i++)
 		if (bytes_is(finding_text(item, "verdict"), judge_name(meanings[i].verdict)))

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "json/json.h"
 #include "report.h"
@@ -18,7 +18,7 @@
 static void put_time(struct buf *out, uint64_t ms)
 {
 	if (ms > 0)
-		when_print(out, ms * 1000);
+		timestamp_print(out, ms * 1000);
 	else
 		buf_str(out, "-");
 }

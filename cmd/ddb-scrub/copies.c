@@ -20,11 +20,11 @@
 static void place_catalogue(struct copies *c)
 {
 	const struct cluster *l = &c->s->cluster;
-	struct place_part *p = mem_new(sizeof *p);
+	struct location_part *p = mem_new(sizeof *p);
 
-	c->place = (struct place){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA }, .part = p, .parts = 1 };
+	c->place = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA }, .part = p, .parts = 1 };
 	p->group = CATALOGUE_GROUP;
-	for (size_t i = 0; i < l->nodes_n && p->replicas < PLACE_REPLICAS_MAX; i++)
+	for (size_t i = 0; i < l->nodes_n && p->replicas < LOCATE_REPLICAS_MAX; i++)
 		p->replica[p->replicas++] = mem_str(l->nodes[i].addr);
 }
 
@@ -36,14 +36,14 @@ int copies_open(struct copies *c, struct scrub *s, const char *table, struct byt
 	if (strcmp(table, COPIES_CATALOGUE) == 0)
 		place_catalogue(c);
 	else
-		r = place_find(s->link, &s->cluster, table, &c->place);
+		r = locate_table(s->link, &s->cluster, table, &c->place);
 	if (r == RESULT_NO_TABLE)
 		return DDB_EXIT_NEGATIVE;
 	if (r != RESULT_OK) {
 		log_err("table %s: the cluster does not answer", table);
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	c->part = place_of(&c->place, low);
+	c->part = locate_key(&c->place, low);
 	return 0;
 }
 
@@ -56,7 +56,7 @@ void copies_close(struct copies *c)
 			MSG_VERSION);
 	for (size_t i = 0; i < c->n; i++) {
 		if (c->slot > 0 && !c->copy[i].away)
-			link_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
+			rpc_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
 		buf_fini(&c->copy[i].next);
 	}
 	buf_fini(&q);
@@ -64,7 +64,7 @@ void copies_close(struct copies *c)
 	free(c->sum);
 	free((void *)c->low.p);
 	free((void *)c->high.p);
-	place_fini(&c->place);
+	locate_fini(&c->place);
 	*c = (struct copies){ .s = NULL };
 }
 
@@ -84,7 +84,7 @@ static bool take_barrier(struct copies *c, struct bytes answer)
 	free((void *)c->high.p);
 	c->low = bytes_copy(p.low);
 	c->high = bytes_copy(p.high);
-	c->range = sums_range(p.low, p.high);
+	c->range = digest_range(p.low, p.high);
 	c->members = 0;
 	for (rest = p.members; msg_list_next(&rest, &one);)
 		c->members++;
@@ -114,7 +114,7 @@ int copies_barrier(struct copies *c)
 
 	msg_put_barrier(&q, &(struct msg_barrier){ c->part->group, c->place.table.id }, MSG_VERSION);
 	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++)         /* a barrier too many does no harm */
-		r = place_ask(c->s->link, c->part, MSG_barrier, buf_view(&q), &answer);
+		r = locate_ask(c->s->link, c->part, MSG_barrier, buf_view(&q), &answer);
 	if (r == RESULT_OK && !take_barrier(c, buf_view(&answer)))
 		r = RESULT_INTERNAL;
 	if (r != RESULT_OK)
@@ -142,8 +142,8 @@ static void add_buckets(struct asked *a, struct bytes list)
 	struct msg_bucket b;
 	struct bytes part;
 
-	while (msg_list_next(&list, &part) && msg_get_bucket(part, &b, MSG_VERSION) && b.number < SUMS_BUCKETS) {
-		sums_add(&sum->bucket[b.number], &(struct sums_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
+	while (msg_list_next(&list, &part) && msg_get_bucket(part, &b, MSG_VERSION) && b.number < DIGEST_BUCKETS) {
+		digest_add(&sum->bucket[b.number], &(struct digest_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
 		a->bytes += b.bytes;
 	}
 }
@@ -174,7 +174,7 @@ static void on_part(void *arg, struct bytes body)
 		a->each(a->arg, row.key, row.value);
 }
 
-static void ask(struct asked *a, struct bytes to, enum sums_rows rows)
+static void ask(struct asked *a, struct bytes to, enum digest_rows rows)
 {
 	const struct copies *c = a->c;
 	const struct copy *copy = &c->copy[a->i];
@@ -182,7 +182,7 @@ static void ask(struct asked *a, struct bytes to, enum sums_rows rows)
 
 	msg_put_sums_read(&q, &(struct msg_sums_read){ .group = c->part->group, .table = c->place.table.id, .slot = c->slot,
 		.from = buf_view(&copy->next), .to = to, .rows = (uint8_t)rows }, MSG_VERSION);
-	link_send(c->s->link, copy->addr, MSG_sums_read, buf_view(&q), on_part, a);
+	rpc_send(c->s->link, copy->addr, MSG_sums_read, buf_view(&q), on_part, a);
 	buf_fini(&q);
 }
 
@@ -220,7 +220,7 @@ static void rest(struct copies *c, uint64_t began_us, uint64_t bytes)
 		rest_us = due > took ? due - took : 0;
 	}
 	if (rest_us > 0)
-		link_rest(c->s->link, (rest_us + 999) / 1000);
+		rpc_rest(c->s->link, (rest_us + 999) / 1000);
 }
 
 int copies_sum(struct copies *c)
@@ -239,9 +239,9 @@ int copies_sum(struct copies *c)
 		for (size_t i = 0; i < c->n; i++) {
 			asked[i] = (struct asked){ .c = c, .i = i };
 			if (!c->copy[i].done && !c->copy[i].away && !c->copy[i].damaged)
-				ask(&asked[i], BYTES_NONE, SUMS_NO_ROWS);
+				ask(&asked[i], BYTES_NONE, DIGEST_NO_ROWS);
 		}
-		link_wait(c->s->link, 0);
+		rpc_wait(c->s->link, 0);
 		for (size_t i = 0; i < c->n; i++) {
 			if (c->copy[i].done || c->copy[i].away || c->copy[i].damaged)
 				continue;
@@ -251,7 +251,7 @@ int copies_sum(struct copies *c)
 		}
 		c->bytes += bytes;
 		if (more && wait)
-			link_rest(c->s->link, AGAIN_MS);
+			rpc_rest(c->s->link, AGAIN_MS);
 		else
 			rest(c, began_us, bytes);
 	}
@@ -269,12 +269,12 @@ void copies_keep(struct copies *c)
 		MSG_VERSION);
 	for (size_t i = 0; i < c->n; i++)
 		if (!c->copy[i].away)
-			link_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
+			rpc_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
 	buf_fini(&q);
 	buf_fini(&answer);
 }
 
-bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to, enum sums_rows rows,
+bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to, enum digest_rows rows,
 	void (*each)(void *arg, struct bytes key, struct bytes value), void *arg)
 {
 	struct asked a = { .c = c, .i = i, .each = each, .arg = arg };
@@ -286,7 +286,7 @@ bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to,
 	buf_bytes(&copy->next, from);
 	do {
 		ask(&a, to, rows);
-		link_wait(c->s->link, 0);
+		rpc_wait(c->s->link, 0);
 	} while (a.result == RESULT_OK && copy->next.n > 0);
 	return a.result == RESULT_OK;
 }

@@ -9,7 +9,7 @@
 #ifndef SCRUB_COPIES_H
 #define SCRUB_COPIES_H
 
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "judge.h"
 #include "scrub.h"
 
@@ -26,10 +26,10 @@ struct copy {
 
 struct copies {
 	struct scrub *s;
-	struct place place;
-	struct place_part *part;                 /* in place */
+	struct location place;
+	struct location_part *part;                 /* in place */
 	struct bytes low, high;                  /* as of the barrier; owned */
-	struct sums_range range;
+	struct digest_range range;
 	uint64_t slot, time;                     /* of the barrier */
 	uint64_t bytes;                          /* of all copies that were read */
 	size_t n, members;                       /* members: how many replicas there should be */
@@ -46,7 +46,7 @@ int copies_sum(struct copies *c);                /* DDB_EXIT_INCOMPLETE: the run
 void copies_keep(struct copies *c);              /* they forget them after 30 s, if nobody asks */
 
 /* Rows of one replica with from <= key < to: each is called with the key and what sums.h says of `rows`.  False: not all could be read. */
-bool copies_rows(struct copies *c, size_t copy, struct bytes from, struct bytes to, enum sums_rows rows,
+bool copies_rows(struct copies *c, size_t copy, struct bytes from, struct bytes to, enum digest_rows rows,
 	void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);
 
 #endif

@@ -19,16 +19,16 @@ static void add(struct list *l, enum judge_verdict verdict, size_t copy, unsigne
 }
 
 /* How many copies, and the archive, say the same as copy i. */
-static size_t votes(const struct judge_copy *copy, size_t copies, const struct sums_bucket *reference, unsigned bucket, size_t i)
+static size_t votes(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, unsigned bucket, size_t i)
 {
-	size_t n = reference != NULL && sums_same_items(&copy[i].bucket[bucket], &reference[bucket]);
+	size_t n = reference != NULL && digest_same_items(&copy[i].bucket[bucket], &reference[bucket]);
 
 	for (size_t k = 0; k < copies; k++)
-		n += copy[k].read && sums_same(&copy[k].bucket[bucket], &copy[i].bucket[bucket]);
+		n += copy[k].read && digest_same(&copy[k].bucket[bucket], &copy[i].bucket[bucket]);
 	return n;
 }
 
-static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct sums_bucket *reference, unsigned bucket, struct list *l)
+static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, unsigned bucket, struct list *l)
 {
 	size_t best = copies, most = 0, read = 0;
 	bool tie = false;
@@ -41,7 +41,7 @@ static void judge_bucket(const struct judge_copy *copy, size_t copies, const str
 			best = i;
 			most = n;
 			tie = false;
-		} else if (n > 0 && n == most && !sums_same(&copy[i].bucket[bucket], &copy[best].bucket[bucket])) {
+		} else if (n > 0 && n == most && !digest_same(&copy[i].bucket[bucket], &copy[best].bucket[bucket])) {
 			tie = true;
 		}
 	}
@@ -52,25 +52,25 @@ static void judge_bucket(const struct judge_copy *copy, size_t copies, const str
 		return;
 	}
 	for (size_t i = 0; i < copies; i++)
-		if (copy[i].read && !sums_same(&copy[i].bucket[bucket], &copy[best].bucket[bucket]))
+		if (copy[i].read && !digest_same(&copy[i].bucket[bucket], &copy[best].bucket[bucket]))
 			add(l, JUDGE_DIVERGED, i, bucket);
-	if (reference != NULL && !sums_same_items(&reference[bucket], &copy[best].bucket[bucket]))
+	if (reference != NULL && !digest_same_items(&reference[bucket], &copy[best].bucket[bucket]))
 		add(l, JUDGE_ARCHIVE, 0, bucket);
 }
 
-size_t judge(const struct judge_copy *copy, size_t copies, const struct sums_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX])
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX])
 {
 	struct list l = { .v = out };
 
 	for (size_t i = 0; i < copies; i++) {
-		struct sums_bucket all = { 0 };
+		struct digest_bucket all = { 0 };
 
-		for (unsigned b = 0; b < SUMS_BUCKETS; b++)
-			sums_add(&all, &copy[i].bucket[b]);
-		if (copy[i].read && copy[i].items != SUMS_UNCOUNTED && (all.items != copy[i].items || all.bytes != copy[i].bytes))
+		for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
+			digest_add(&all, &copy[i].bucket[b]);
+		if (copy[i].read && copy[i].items != DIGEST_UNCOUNTED && (all.items != copy[i].items || all.bytes != copy[i].bytes))
 			add(&l, JUDGE_COUNT, i, 0);
 	}
-	for (unsigned b = 0; b < SUMS_BUCKETS; b++)
+	for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
 		judge_bucket(copy, copies, reference, b, &l);
 	return l.n;
 }

@@ -1,12 +1,12 @@
 /*
- * judge: which copy of a partition is wrong, from the sums of all of them (common/data/sums.h).
+ * judge: which copy of a partition is wrong, from the sums of all of them (common/data/digest.h).
  * Source: ddb-scrub(8), VERDICTS.
  * Does not: ask anybody.
  */
 #ifndef SCRUB_JUDGE_H
 #define SCRUB_JUDGE_H
 
-#include "data/sums.h"
+#include "data/digest.h"
 #include "proto/paxos.h"
 
 enum judge_verdict {
@@ -22,7 +22,7 @@ const char *judge_name(enum judge_verdict v);            /* "media" */
 
 struct judge_copy {                              /* of one replica */
 	bool read;                               /* all of it; else it has no part in this */
-	struct sums_bucket bucket[SUMS_BUCKETS];
+	struct digest_bucket bucket[DIGEST_BUCKETS];
 	uint64_t items, bytes;                   /* as it has counted while it wrote them */
 };
 
@@ -35,7 +35,7 @@ struct judge_finding {
 #define JUDGE_FINDINGS_MAX 64                    /* of one partition; more would say nothing new */
 
 /* reference: the items as the archive has them, or NULL.  Returns how many findings there are. */
-size_t judge(const struct judge_copy *copy, size_t copies, const struct sums_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX]);
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX]);
 
 /* Leave only those that are in both lists; returns how many. */
 size_t judge_confirm(struct judge_finding *now, size_t n, const struct judge_finding *before, size_t nbefore);

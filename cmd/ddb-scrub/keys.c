@@ -47,11 +47,11 @@ static void rows_fini(struct rows *r)
 	*r = (struct rows){ 0 };
 }
 
-static bool read_bucket(struct copies *c, size_t copy, unsigned bucket, enum sums_rows what, struct rows *out)
+static bool read_bucket(struct copies *c, size_t copy, unsigned bucket, enum digest_rows what, struct rows *out)
 {
 	uint8_t low[8], high[8];
-	struct bytes from = sums_first_key(c->range, bucket, low);
-	struct bytes to = bucket + 1 < SUMS_BUCKETS ? sums_first_key(c->range, bucket + 1, high) : BYTES_NONE;
+	struct bytes from = digest_first_key(c->range, bucket, low);
+	struct bytes to = bucket + 1 < DIGEST_BUCKETS ? digest_first_key(c->range, bucket + 1, high) : BYTES_NONE;
 
 	return copies_rows(c, copy, from, to, what, add_row, out);
 }
@@ -105,7 +105,7 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 		json_write_name(&t->w, "slot"), json_write_u64(&t->w, head.slot);
 		json_write_name(&t->w, "time_us"), json_write_u64(&t->w, head.time_us);
 	}
-	if (sums_item(key, row, &item) && item_check(item)) {
+	if (digest_item(key, row, &item) && item_check(item)) {
 		put_item(t, item);
 		return;
 	}
@@ -126,7 +126,7 @@ static void put_values(struct copies *c, struct bytes key, struct telling *t)
 		if (c->copy[i].away || c->copy[i].damaged)
 			continue;
 		begin_value(t, "node", c->copy[i].node);
-		copies_rows(c, i, key, buf_view(&behind), SUMS_WHOLE_ROWS, put_row, t);
+		copies_rows(c, i, key, buf_view(&behind), DIGEST_WHOLE_ROWS, put_row, t);
 		json_write_object_end(&t->w);
 	}
 	buf_fini(&behind);
@@ -216,7 +216,7 @@ int keys_of_copies(struct copies *c, const char *scope, const struct judge_findi
 
 	*n = 0;
 	for (size_t i = 0; i < c->n; i++)
-		if (!c->copy[i].away && !c->copy[i].damaged && !read_bucket(c, i, f->bucket, SUMS_DIGESTS, &r[i]))
+		if (!c->copy[i].away && !c->copy[i].damaged && !read_bucket(c, i, f->bucket, DIGEST_ROW_HASHES, &r[i]))
 			code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
 		code = compare(c, scope, f, r, n);
@@ -252,7 +252,7 @@ static void check_item(void *arg, struct bytes key, struct bytes item)
 	HASH_FIND(hh, k->rows, key.p, key.n, r);
 	if (r != NULL)
 		r->seen = true;
-	if (r == NULL || !sums_item(key, r->value, &ours) || !bytes_eq(ours, item))
+	if (r == NULL || !digest_item(key, r->value, &ours) || !bytes_eq(ours, item))
 		differ(k, key, item);
 }
 
@@ -267,7 +267,7 @@ int keys_of_archive(struct copies *c, const char *scope, const struct judge_find
 	*n = 0;
 	while (i < c->n && (c->copy[i].away || c->copy[i].damaged))
 		i++;
-	if (i == c->n || !read_bucket(c, i, f->bucket, SUMS_WHOLE_ROWS, &all)) {
+	if (i == c->n || !read_bucket(c, i, f->bucket, DIGEST_WHOLE_ROWS, &all)) {
 		rows_fini(&all);
 		return DDB_EXIT_UNAVAILABLE;
 	}
@@ -275,7 +275,7 @@ int keys_of_archive(struct copies *c, const char *scope, const struct judge_find
 		HASH_ADD_KEYPTR(hh, k.rows, all.v[at]->key.p, all.v[at]->key.n, all.v[at]);
 	code = reference_items(c, f->bucket, check_item, &k);
 	for (size_t at = 0; at < all.n && code == 0; at++)
-		if (!all.v[at]->seen && sums_item(all.v[at]->key, all.v[at]->value, &item))
+		if (!all.v[at]->seen && digest_item(all.v[at]->key, all.v[at]->value, &item))
 			differ(&k, all.v[at]->key, BYTES_NONE);
 	HASH_CLEAR(hh, k.rows);
 	rows_fini(&all);

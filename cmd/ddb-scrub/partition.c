@@ -24,7 +24,7 @@ struct checking {
 	bool archive, files;
 	struct judge_finding finding[JUDGE_FINDINGS_MAX];
 	size_t n, found;
-	struct sums_bucket reference[SUMS_BUCKETS];
+	struct digest_bucket reference[DIGEST_BUCKETS];
 };
 
 static size_t away(const struct copies *c)
@@ -40,7 +40,7 @@ static size_t away(const struct copies *c)
 static int look(struct checking *k)
 {
 	struct copies *c = &k->c;
-	const struct sums_bucket *reference = NULL;
+	const struct digest_bucket *reference = NULL;
 	int code = copies_barrier(c);
 
 	if (code == 0)
@@ -78,14 +78,14 @@ static int look_at_all(struct checking *k)
 static int put_count(struct checking *k, size_t copy)
 {
 	const struct judge_copy *sum = &k->c.sum[copy];
-	struct sums_bucket all = { 0 };
+	struct digest_bucket all = { 0 };
 	struct buf values = { 0 };
 	struct finding f = { .verdict = JUDGE_COUNT, .scope = k->scope, .table = k->u->table, .partition = k->u->group, .slot = k->c.slot,
 			     .node = k->c.copy[copy].node };
 	int code;
 
-	for (unsigned b = 0; b < SUMS_BUCKETS; b++)
-		sums_add(&all, &sum->bucket[b]);
+	for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
+		digest_add(&all, &sum->bucket[b]);
 	buf_fmt(&values, "[{\"counted_items\":%" PRIu64 ",\"counted_bytes\":%" PRIu64 ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64 "}]", sum->items,
 		sum->bytes, all.items, all.bytes);
 	f.values = buf_view(&values);

@@ -12,7 +12,7 @@
 
 struct reading {
 	struct copies *c;
-	struct sums_bucket *out;
+	struct digest_bucket *out;
 	void (*each)(void *arg, struct bytes key, struct bytes item);
 	void *arg;
 	bool bad;
@@ -22,11 +22,11 @@ struct reading {
 static bool take_sum(void *arg, char *line)
 {
 	struct reading *r = arg;
-	struct sums_bucket b = { 0 };
+	struct digest_bucket b = { 0 };
 	unsigned number;
 
 	r->bad = sscanf(line, "%u %" SCNu64 " %" SCNu64 " %" SCNx64 " %" SCNx64, &number, &b.items, &b.bytes, &b.low, &b.high) != 5 ||
-		number >= SUMS_BUCKETS;
+		number >= DIGEST_BUCKETS;
 	if (!r->bad)
 		r->out[number] = b;
 	return !r->bad;
@@ -96,11 +96,11 @@ static int run(struct reading *r, int bucket)
 	return code;
 }
 
-int reference_sum(struct copies *c, struct sums_bucket out[SUMS_BUCKETS])
+int reference_sum(struct copies *c, struct digest_bucket out[DIGEST_BUCKETS])
 {
 	struct reading r = { .c = c, .out = out };
 
-	memset(out, 0, SUMS_BUCKETS * sizeof *out);
+	memset(out, 0, DIGEST_BUCKETS * sizeof *out);
 	return run(&r, -1);
 }
 

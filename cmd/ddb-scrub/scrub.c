@@ -78,14 +78,14 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 		log_err("%s: %m", s->dir);
 		return DDB_EXIT_IO;
 	}
-	s->link = link_open(s->home, &s->cluster);
+	s->link = rpc_open(s->home, &s->cluster);
 	return load_state(s);
 }
 
 void scrub_close(struct scrub *s)
 {
-	link_close(s->link);
-	stop_close(&s->stop);
+	rpc_close(s->link);
+	signals_close(&s->stop);
 	if (s->lock >= 0)
 		close(s->lock);
 	state_fini(&s->state);
@@ -109,12 +109,12 @@ int scrub_take(struct scrub *s)
 		code = DDB_EXIT_BUSY;
 	}
 	free(path);
-	return code == 0 ? stop_open(&s->stop, (const int[]){ SIGTERM, SIGINT, 0 }) : code;
+	return code == 0 ? signals_open(&s->stop, (const int[]){ SIGTERM, SIGINT, 0 }) : code;
 }
 
 bool scrub_over(struct scrub *s)
 {
-	return stop_asked(&s->stop) || (s->end_ms > 0 && clock_ms() >= s->end_ms);
+	return signals_asked(&s->stop) || (s->end_ms > 0 && clock_ms() >= s->end_ms);
 }
 
 int scrub_save(const struct scrub *s)

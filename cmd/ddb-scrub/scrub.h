@@ -3,9 +3,9 @@
 #define SCRUB_SCRUB_H
 
 #include "base/opt.h"
-#include "base/stop.h"
+#include "base/signals.h"
 #include "cluster/cluster.h"
-#include "cluster/link.h"
+#include "cluster/rpc.h"
 #include "state.h"
 
 struct scrub_options {
@@ -26,10 +26,10 @@ struct scrub {
 	char *home, *dir;                        /* dir: HOME/scrub */
 	char *bin;                               /* where ddb's programs are */
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	struct state state;
 	const char *state_name;                  /* of its file: what was compared with the archive has one of its own */
-	struct stop stop;
+	struct signals stop;
 	int lock;                                /* -1: not taken */
 	uint64_t end_ms;                         /* 0: no limit */
 	uint64_t bytes_per_s;                    /* 0: no limit */

@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "copies.h"
 #include "data/catalogue.h"
 #include "data/index.h"
@@ -49,8 +49,8 @@ static int add_indexes(struct scrub *s, struct units *u, struct bytes definition
 /* A table that is gone meanwhile is no mistake. */
 static int add_table(struct scrub *s, struct units *u, const char *name)
 {
-	struct place p;
-	enum result r = place_find(s->link, &s->cluster, name, &p);
+	struct location p;
+	enum result r = locate_table(s->link, &s->cluster, name, &p);
 	int code = 0;
 
 	if (r == RESULT_NO_TABLE)
@@ -63,7 +63,7 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 		add(u, (struct state_part){ .table = p.table.id, .low = copy(p.part[i].low), .high = copy(p.part[i].high) }, name, p.part[i].group);
 	if (name[0] != '#')
 		code = add_indexes(s, u, p.table.definition);
-	place_fini(&p);
+	locate_fini(&p);
 	return code;
 }
 
@@ -73,7 +73,7 @@ static int add_tables(struct scrub *s, struct units *u)
 	struct msg_admin_done m;
 	int code = 0;
 
-	if (place_admin(s->link, &s->cluster, "archived", BYTES_NONE, BYTES_LIT("all"), &answer, &m) != RESULT_OK) {
+	if (locate_admin(s->link, &s->cluster, "archived", BYTES_NONE, BYTES_LIT("all"), &answer, &m) != RESULT_OK) {
 		log_err("ddb-autoadmin does not answer");
 		code = DDB_EXIT_UNAVAILABLE;
 	}

@@ -36,13 +36,13 @@ static const char *kind_name(uint8_t kind)
 	return kind < sizeof names / sizeof *names ? names[kind] : "unknown";
 }
 
-static void put_json(struct buf *out, const struct seg_record *r, struct bytes body, bool damaged)
+static void put_json(struct buf *out, const struct wal_segment_record *r, struct bytes body, bool damaged)
 {
 	buf_fmt(out, "{\"position\":%" PRIu64 ",\"kind\":\"%s\",\"group\":%" PRIu64 ",\"ballot\":\"%" PRIu64 ".%" PRIu64
 	             "\",\"slot\":%" PRIu64, r->position, kind_name(r->kind), r->group, r->ballot >> 24, r->ballot & 0xffffff, r->slot);
 	if (damaged)
 		buf_str(out, ",\"damaged\":true");
-	else if (r->kind == SEG_ENTRY) {
+	else if (r->kind == WAL_SEGMENT_ENTRY) {
 		buf_str(out, ",\"entry\":");
 		entry_json(body, out);
 	} else {
@@ -53,7 +53,7 @@ static void put_json(struct buf *out, const struct seg_record *r, struct bytes b
 	buf_str(out, "}\n");
 }
 
-static bool record(void *arg, const char *file, const struct seg_record *r, struct bytes body, bool damaged)
+static bool record(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged)
 {
 	struct cat *c = arg;
 

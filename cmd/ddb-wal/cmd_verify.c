@@ -14,7 +14,7 @@ struct verify {
 	struct cmd_progress progress;
 };
 
-static bool record(void *arg, const char *file, const struct seg_record *r, struct bytes body, bool damaged)
+static bool record(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged)
 {
 	struct verify *v = arg;
 

@@ -17,7 +17,7 @@ struct file {
 	uint64_t bytes;
 	bool there, good;                        /* header read; header sound, with the number in the file's name */
 	bool recycled;                           /* header sound, but of an older use of the file */
-	struct seg_header header;
+	struct wal_segment_header header;
 };
 
 struct scanner {
@@ -114,7 +114,7 @@ static bool add_paths(struct scanner *s, char **paths, int n)
 	return true;
 }
 
-static void tell(struct scanner *s, const struct file *f, uint64_t position, const char *what, const struct seg_record *r)
+static void tell(struct scanner *s, const struct file *f, uint64_t position, const char *what, const struct wal_segment_record *r)
 {
 	struct scan_finding finding = { f->path, position, what, r };
 
@@ -161,8 +161,8 @@ static enum scan_verdict read_headers(struct scanner *s)
 {
 	for (size_t i = 0; i < s->n; i++) {
 		struct file *f = &s->files[i];
-		uint8_t raw[SEG_HEADER_BYTES];
-		enum seg_verdict v;
+		uint8_t raw[WAL_SEGMENT_HEADER_BYTES];
+		enum wal_segment_verdict v;
 		size_t got;
 		int r = read_file(f, raw, sizeof raw, &got);
 
@@ -171,14 +171,14 @@ static enum scan_verdict read_headers(struct scanner *s)
 		f->there = r == 0;
 		if (!f->there)
 			continue;
-		v = seg_header_get((struct bytes){ raw, got }, &f->header);
-		if (v == SEG_NEWER) {
+		v = wal_segment_header_get((struct bytes){ raw, got }, &f->header);
+		if (v == WAL_SEGMENT_NEWER) {
 			log_err("%s: format version %" PRIu32 " needs a reader of version %" PRIu32 "; this program reads up to %u",
-			        f->path, f->header.version, f->header.reader_version, SEG_VERSION);
+			        f->path, f->header.version, f->header.reader_version, WAL_SEGMENT_VERSION);
 			return SCAN_NEWER;
 		}
-		f->good = v == SEG_OK && (number(f->path) == f->header.sequence || number(f->path) == 0);
-		f->recycled = v == SEG_OK && !f->good && number(f->path) != 0;
+		f->good = v == WAL_SEGMENT_OK && (number(f->path) == f->header.sequence || number(f->path) == 0);
+		f->recycled = v == WAL_SEGMENT_OK && !f->good && number(f->path) != 0;
 	}
 	return SCAN_DONE;
 }
@@ -199,37 +199,37 @@ static void check_joint(struct scanner *s, const struct file *f)
 }
 
 /* One record or one finding.  False at the end of the segment, or if the scan is to stop. */
-static bool step(struct scanner *s, const struct file *f, struct seg_walk *w, uint64_t bound, uint64_t proven, bool *stop)
+static bool step(struct scanner *s, const struct file *f, struct wal_segment_walk *w, uint64_t bound, uint64_t proven, bool *stop)
 {
-	uint64_t position = seg_walk_position(w);
-	struct seg_record r;
+	uint64_t position = wal_segment_walk_position(w);
+	struct wal_segment_record r;
 	struct bytes body;
-	enum seg_verdict v;
+	enum wal_segment_verdict v;
 
 	s->end = position;
 	s->chain = w->chain;
 	s->known = w->chained;
 	if (position >= bound)
 		return false;
-	v = seg_walk_next(w, &r, &body);
-	if (v != SEG_OK && position >= proven)
+	v = wal_segment_walk_next(w, &r, &body);
+	if (v != WAL_SEGMENT_OK && position >= proven)
 		return false;
 	switch (v) {
-	case SEG_BAD_HEADER:
-	case SEG_SHORT:
+	case WAL_SEGMENT_BAD_HEADER:
+	case WAL_SEGMENT_SHORT:
 		tell(s, f, position, "a record that was synced is gone", NULL);
 		s->known = false;
-		return v == SEG_BAD_HEADER && seg_walk_skip(w);
-	case SEG_BAD_CHAIN:
+		return v == WAL_SEGMENT_BAD_HEADER && wal_segment_walk_skip(w);
+	case WAL_SEGMENT_BAD_CHAIN:
 		tell(s, f, position, "the chain is broken: what stood before is gone", &r);
 		break;
-	case SEG_BAD_BODY:
+	case WAL_SEGMENT_BAD_BODY:
 		tell(s, f, position, "the body is damaged", &r);
 		break;
 	default:
 		break;
 	}
-	if (r.kind != SEG_PAD && !s->ev->record(s->ev->arg, f->path, &r, body, v == SEG_BAD_BODY))
+	if (r.kind != WAL_SEGMENT_PAD && !s->ev->record(s->ev->arg, f->path, &r, body, v == WAL_SEGMENT_BAD_BODY))
 		*stop = true;
 	return !*stop;
 }
@@ -240,7 +240,7 @@ static enum scan_verdict scan_file(struct scanner *s, size_t i)
 	bool last = i + 1 == s->n, bounded = !last && follows(f, &s->files[i + 1]), stop = false;
 	uint64_t bound = bounded ? s->files[i + 1].header.first_position : UINT64_MAX, proven;
 	struct bytes image = { s->image, 0 };
-	struct seg_walk w;
+	struct wal_segment_walk w;
 	int r = f->there ? read_file(f, s->image, SCAN_SEGMENT_BYTES_MAX, &image.n) : 1;
 
 	if (r < 0)
@@ -251,14 +251,14 @@ static enum scan_verdict scan_file(struct scanner *s, size_t i)
 	}
 	if (!f->good) {
 		/* The last one may be prepared and never used: then no record stands in it, or only old ones. */
-		if (!last || (s->known || !f->recycled ? seg_any(image, s->known ? &s->end : NULL) : false))
+		if (!last || (s->known || !f->recycled ? wal_segment_any(image, s->known ? &s->end : NULL) : false))
 			tell(s, f, 0, "the segment's header is bad", NULL);
 		s->known = false;
 		return SCAN_DONE;
 	}
 	check_joint(s, f);
-	proven = bounded ? bound : seg_proven(image, &f->header);
-	seg_walk_init(&w, image, &f->header);
+	proven = bounded ? bound : wal_segment_proven(image, &f->header);
+	wal_segment_walk_init(&w, image, &f->header);
 	while (step(s, f, &w, bound, proven, &stop))
 		;
 	s->sequence = f->header.sequence;

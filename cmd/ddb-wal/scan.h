@@ -6,7 +6,7 @@
 #ifndef WAL_SCAN_H
 #define WAL_SCAN_H
 
-#include "proto/seg.h"
+#include "proto/wal_segment.h"
 
 #define SCAN_SEGMENT_BYTES_MAX (64u << 20)
 #define SCAN_SEGMENTS_MAX 65536
@@ -15,13 +15,13 @@ struct scan_finding {
 	const char *file;
 	uint64_t position;
 	const char *what;
-	const struct seg_record *record;         /* NULL if not even a header is left */
+	const struct wal_segment_record *record;         /* NULL if not even a header is left */
 };
 
 struct scan_events {
 	void *arg;
 	/* PAD records are left out.  False stops the scan. */
-	bool (*record)(void *arg, const char *file, const struct seg_record *r, struct bytes body, bool damaged);
+	bool (*record)(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged);
 	void (*finding)(void *arg, const struct scan_finding *f);
 	void (*progress)(void *arg, uint64_t done, uint64_t all);        /* bytes; often */
 };

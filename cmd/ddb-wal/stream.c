@@ -12,7 +12,7 @@ static void put_frame(struct buf *b, struct bytes head, struct bytes body)
 	if (b->over)
 		return;
 	p = b->p + at;
-	store_u32(p + 4, seg_body_crc((struct bytes){ p + 8, head.n + body.n }));
+	store_u32(p + 4, wal_segment_body_crc((struct bytes){ p + 8, head.n + body.n }));
 }
 
 void stream_put_head(struct buf *b)
@@ -22,7 +22,7 @@ void stream_put_head(struct buf *b)
 	buf_u32(b, STREAM_VERSION);
 }
 
-void stream_put_record(struct buf *b, const struct seg_record *r, struct bytes body)
+void stream_put_record(struct buf *b, const struct wal_segment_record *r, struct bytes body)
 {
 	uint8_t head[33];
 

@@ -9,8 +9,8 @@
  * The lines are read as profile.h says.  Other names in a section are ignored, as AWS's tools do; other lines are refused with their number.
  * Does not: log (errors come back as text), print a secret.
  */
-#ifndef COMMON_CRED_H
-#define COMMON_CRED_H
+#ifndef COMMON_AWS_CRED_H
+#define COMMON_AWS_CRED_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,8 +11,8 @@
  * refuses lines as long as a session token's unless a global of Debian's build says otherwise.
  * Does not: log, know what a setting means, keep a file in memory.
  */
-#ifndef COMMON_PROFILE_H
-#define COMMON_PROFILE_H
+#ifndef COMMON_AWS_PROFILE_H
+#define COMMON_AWS_PROFILE_H
 
 #include "base/bytes.h"
 

@@ -6,8 +6,8 @@
  * A path with empty parts, "." or ".." is signed as it is; to verify, its normal form is as good.
  * Does not: read a clock, sign in the query string, know chunk signatures.
  */
-#ifndef COMMON_SIGV4_H
-#define COMMON_SIGV4_H
+#ifndef COMMON_AWS_SIGV4_H
+#define COMMON_AWS_SIGV4_H
 
 #include <stdbool.h>
 #include <stddef.h>

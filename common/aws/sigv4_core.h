@@ -1,8 +1,8 @@
 /*
  * sigv4_core: what signing (sigv4.c) and verifying (sigv4_verify.c) share.  Private to the two.
  */
-#ifndef COMMON_SIGV4_CORE_H
-#define COMMON_SIGV4_CORE_H
+#ifndef COMMON_AWS_SIGV4_CORE_H
+#define COMMON_AWS_SIGV4_CORE_H
 
 #include "aws/sigv4.h"
 

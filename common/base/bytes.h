@@ -3,8 +3,8 @@
  * Integers are little-endian.  Lengths are varints (LEB128, at most 10 bytes, shortest form only).
  * Does not: own what a view points to, grow past a buffer's maximum.
  */
-#ifndef COMMON_BYTES_H
-#define COMMON_BYTES_H
+#ifndef COMMON_BASE_BYTES_H
+#define COMMON_BASE_BYTES_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /*
  * clock: monotonic and wall time.  Modules that decide do not call it: they get the time as an argument.
  */
-#ifndef COMMON_CLOCK_H
-#define COMMON_CLOCK_H
+#ifndef COMMON_BASE_CLOCK_H
+#define COMMON_BASE_CLOCK_H
 
 #include <stdint.h>
 

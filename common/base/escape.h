@@ -5,8 +5,8 @@
  * A byte that is no part of UTF-8 becomes \xff.
  * Does not: know what is a terminal (out.h does).
  */
-#ifndef COMMON_ESCAPE_H
-#define COMMON_ESCAPE_H
+#ifndef COMMON_BASE_ESCAPE_H
+#define COMMON_BASE_ESCAPE_H
 
 #include "base/bytes.h"
 

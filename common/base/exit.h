@@ -2,8 +2,8 @@
  * exit: the exit codes of every program, one table.
  * ddb-exit(7) says the same in more words; a test compares the two.
  */
-#ifndef COMMON_EXIT_H
-#define COMMON_EXIT_H
+#ifndef COMMON_BASE_EXIT_H
+#define COMMON_BASE_EXIT_H
 
 /* code, name, meaning */
 #define EXIT_TABLE(CODE)                                                                                               \

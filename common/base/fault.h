@@ -8,8 +8,8 @@
  * "fault NAME: what".  Any thread may hit.
  * Cost when unarmed: one predicted branch.
  */
-#ifndef COMMON_FAULT_H
-#define COMMON_FAULT_H
+#ifndef COMMON_BASE_FAULT_H
+#define COMMON_BASE_FAULT_H
 
 #include <stdbool.h>
 

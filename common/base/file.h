@@ -1,8 +1,8 @@
 /*
  * file: small files that are read and replaced as a whole.
  */
-#ifndef COMMON_FILE_H
-#define COMMON_FILE_H
+#ifndef COMMON_BASE_FILE_H
+#define COMMON_BASE_FILE_H
 
 #include "base/bytes.h"
 

@@ -7,8 +7,8 @@
  * log_open also sees to it that descriptors 0 to 2 are taken, so that no file or socket becomes a standard stream.
  * Does not: fail, block the caller on a full pipe for longer than the kernel does, keep files.
  */
-#ifndef COMMON_LOG_H
-#define COMMON_LOG_H
+#ifndef COMMON_BASE_LOG_H
+#define COMMON_BASE_LOG_H
 
 #include <stdbool.h>
 

@@ -3,8 +3,8 @@
  * Running out of memory ends the process with a message.  This holds because every size chosen by an outsider is capped
  * before it gets here.
  */
-#ifndef COMMON_MEM_H
-#define COMMON_MEM_H
+#ifndef COMMON_BASE_MEM_H
+#define COMMON_BASE_MEM_H
 
 #include <stdarg.h>
 #include <stddef.h>

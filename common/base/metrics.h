@@ -12,8 +12,8 @@
  * Rows of one name stand together; the first row's help counts.  Any thread may change or print values.
  * A zeroed value is a valid one.
  */
-#ifndef COMMON_METRICS_H
-#define COMMON_METRICS_H
+#ifndef COMMON_BASE_METRICS_H
+#define COMMON_BASE_METRICS_H
 
 #include <stdatomic.h>
 #include <stddef.h>

@@ -17,8 +17,8 @@
  * A target keeps the value it had when its option is not given: that is the default.  The last of equal options wins.
  * Does not: copy what argv holds, read the environment, accept shortened names.
  */
-#ifndef COMMON_OPT_H
-#define COMMON_OPT_H
+#ifndef COMMON_BASE_OPT_H
+#define COMMON_BASE_OPT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,8 +5,8 @@
  * Functions that write return DDB_EXIT_DONE, or DDB_EXIT_IO after saying why.  A reader that has gone ends the process,
  * quietly, as SIGPIPE does.
  */
-#ifndef COMMON_OUT_H
-#define COMMON_OUT_H
+#ifndef COMMON_BASE_OUT_H
+#define COMMON_BASE_OUT_H
 
 #include "base/bytes.h"
 

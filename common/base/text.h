@@ -2,8 +2,8 @@
  * text: small files of text that people write, as their editors save them.
  * Does not: read a file, guess an encoding that has no byte order mark.
  */
-#ifndef COMMON_TEXT_H
-#define COMMON_TEXT_H
+#ifndef COMMON_BASE_TEXT_H
+#define COMMON_BASE_TEXT_H
 
 #include "base/bytes.h"
 

@@ -1,8 +1,8 @@
 /*
  * version: which ddb this is, as "0.1.870".
  */
-#ifndef COMMON_VERSION_H
-#define COMMON_VERSION_H
+#ifndef COMMON_BASE_VERSION_H
+#define COMMON_BASE_VERSION_H
 
 extern const char version_text[];
 

@@ -17,7 +17,7 @@ uint64_t jitter_ms(const char *host, const char *home, const char *command, uint
 	return hash % (most_ms + 1);
 }
 
-void jitter_wait(const struct stop *s, const char *home, const char *command, uint64_t most_ms)
+void jitter_wait(const struct signals *s, const char *home, const char *command, uint64_t most_ms)
 {
 	char host[256] = "";
 

@@ -1,6 +1,6 @@
 /* quote: text as one word of a shell. */
-#ifndef COMMON_QUOTE_H
-#define COMMON_QUOTE_H
+#ifndef COMMON_CLI_QUOTE_H
+#define COMMON_CLI_QUOTE_H
 
 #include "base/bytes.h"
 

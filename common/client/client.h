@@ -24,8 +24,8 @@
  * three milliseconds.
  * Does not: know what is in the bodies.
  */
-#ifndef COMMON_CLIENT_H
-#define COMMON_CLIENT_H
+#ifndef COMMON_CLIENT_CLIENT_H
+#define COMMON_CLIENT_CLIENT_H
 
 #include <stdbool.h>
 #include <stdint.h>

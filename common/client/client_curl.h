@@ -2,8 +2,8 @@
  * client_curl: what client_http does, over https.  It uses libcurl, which is loaded when it is first needed.
  * Certificates are checked; AWS_CA_BUNDLE names others than the system's.  Proxies are as curl's environment says.
  */
-#ifndef COMMON_CLIENT_CURL_H
-#define COMMON_CLIENT_CURL_H
+#ifndef COMMON_CLIENT_CLIENT_CURL_H
+#define COMMON_CLIENT_CLIENT_CURL_H
 
 #include "client/client_http.h"
 

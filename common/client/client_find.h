@@ -1,8 +1,8 @@
 /*
  * client_find: finds endpoint, access key and region, by the rules in client.h.
  */
-#ifndef COMMON_CLIENT_FIND_H
-#define COMMON_CLIENT_FIND_H
+#ifndef COMMON_CLIENT_CLIENT_FIND_H
+#define COMMON_CLIENT_CLIENT_FIND_H
 
 #include "client/client.h"
 

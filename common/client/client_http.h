@@ -3,8 +3,8 @@
  * libcurl could do this, but loading it and its libraries takes longer than a whole request to a local router.
  * Does not: TLS, redirects, proxies, sign.
  */
-#ifndef COMMON_CLIENT_HTTP_H
-#define COMMON_CLIENT_HTTP_H
+#ifndef COMMON_CLIENT_CLIENT_HTTP_H
+#define COMMON_CLIENT_CLIENT_HTTP_H
 
 #include <stdint.h>
 

@@ -7,8 +7,8 @@
  * when the five minutes began, zone, operation, requests sent, failed, answered wrongly, refused, and p50 and p99 in milliseconds.
  * A request that the canary could not send is in no column: fewer than one a second says that something is not known.
  */
-#ifndef COMMON_AVAILABILITY_H
-#define COMMON_AVAILABILITY_H
+#ifndef COMMON_CLUSTER_AVAILABILITY_H
+#define COMMON_CLUSTER_AVAILABILITY_H
 
 #include <stdbool.h>
 #include <stdint.h>

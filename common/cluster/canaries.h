@@ -7,8 +7,8 @@
  *
  * seconds since 1970; requests sent, failed, and answered wrongly; and what was wrong last.
  */
-#ifndef COMMON_CANARIES_H
-#define COMMON_CANARIES_H
+#ifndef COMMON_CLUSTER_CANARIES_H
+#define COMMON_CLUSTER_CANARIES_H
 
 #include "base/bytes.h"
 #include "cluster/availability.h"

@@ -165,7 +165,7 @@ static const char *take_format(struct parse *p)
 		return "format takes one number";
 	if (p->has_format)
 		return "a second format";
-	if (format > LEVEL_LAST)
+	if (format > FORMAT_LEVEL_LAST)
 		return "made by a newer version of ddb, whose format this one cannot read";
 	p->has_format = true;
 	p->c->level = format;
@@ -391,7 +391,7 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		const struct cluster_addrs *a;
 	} lists[] = { { "memds", &c->memds }, { "autoadmin", &c->autoadmin }, { "router", &c->router }, { "gac", &c->gac } };
 
-	buf_fmt(out, "format %u\ncluster ", c->level > 0 ? c->level : LEVEL_FIRST);
+	buf_fmt(out, "format %u\ncluster ", c->level > 0 ? c->level : FORMAT_LEVEL_FIRST);
 	buf_hex(out, (struct bytes){ c->id, sizeof c->id });
 	buf_str(out, "\n");
 	if (c->region != NULL)

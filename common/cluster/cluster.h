@@ -12,11 +12,11 @@
  * exist yet when the nodes first start.
  * Does not: keep comments, resolve or connect to addresses.
  */
-#ifndef COMMON_CLUSTER_H
-#define COMMON_CLUSTER_H
+#ifndef COMMON_CLUSTER_CLUSTER_H
+#define COMMON_CLUSTER_CLUSTER_H
 
 #include "base/bytes.h"
-#include "proto/level.h"
+#include "proto/format_level.h"
 
 #define CLUSTER_NODES_MAX 1000
 #define CLUSTER_ADDRS_MAX 64                             /* of each kind */
@@ -47,7 +47,7 @@ struct cluster_archive {                                 /* where ddb-archive ke
 };
 
 struct cluster {                                         /* owns everything; zeroed is empty */
-	uint32_t level;                                  /* 0 is printed as LEVEL_FIRST */
+	uint32_t level;                                  /* 0 is printed as FORMAT_LEVEL_FIRST */
 	uint8_t id[16];
 	char *region;
 	struct cluster_node *nodes;                      /* in the order of the file */

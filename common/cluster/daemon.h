@@ -19,8 +19,8 @@
  * signal, it is ended anyway.  SIGPIPE and SIGHUP are ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
  * Does not: fork, change directory, write files, start threads.
  */
-#ifndef COMMON_DAEMON_H
-#define COMMON_DAEMON_H
+#ifndef COMMON_CLUSTER_DAEMON_H
+#define COMMON_CLUSTER_DAEMON_H
 
 #include <uv.h>
 

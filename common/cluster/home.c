@@ -13,12 +13,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/diskfree.h"
 #include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "base/room.h"
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 
@@ -368,11 +368,11 @@ bool home_say_lost(const char *home, const struct cluster *c)
 
 long home_room(const char *home)
 {
-	struct room r;
+	struct diskfree r;
 
-	if (!room_of(home, &r))
+	if (!diskfree_of(home, &r))
 		return -1;
-	return room_is_full(&r) || r.free >> 20 < ROOM_MB_MIN ? (long)(r.free >> 20) : -1;
+	return diskfree_is_full(&r) || r.free >> 20 < ROOM_MB_MIN ? (long)(r.free >> 20) : -1;
 }
 
 static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)

@@ -11,8 +11,8 @@
  *	throttle     empty; exists if tables are held to their provisioned throughput (cluster.h)
  * Does not: write the cluster file, talk to daemons.
  */
-#ifndef COMMON_HOME_H
-#define COMMON_HOME_H
+#ifndef COMMON_CLUSTER_HOME_H
+#define COMMON_CLUSTER_HOME_H
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -5,8 +5,8 @@
  *
  * The message is `admin` with the verb "trouble".  Its body has kind, source and text, each behind its length; without a text it is over.
  */
-#ifndef COMMON_TROUBLE_H
-#define COMMON_TROUBLE_H
+#ifndef COMMON_CLUSTER_TROUBLE_H
+#define COMMON_CLUSTER_TROUBLE_H
 
 #include "base/bytes.h"
 #include "net/net.h"

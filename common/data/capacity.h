@@ -1,6 +1,6 @@
 /* capacity: what requests cost, as the API counts.  In halves of a capacity unit, because an eventually consistent read may cost half of one. */
-#ifndef COMMON_CAPACITY_H
-#define COMMON_CAPACITY_H
+#ifndef COMMON_DATA_CAPACITY_H
+#define COMMON_DATA_CAPACITY_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "json/djson.h"
 
 #define UNIT_BYTES 1024
@@ -36,8 +36,8 @@ static bool read_projection(struct index *x, struct bytes map, size_t *included)
 	unsigned type;
 
 	if (!item_get(map, BYTES_LIT("Projection"), &v) || v.tag != ITEM_M ||
-	    !define_word(v.body, "ProjectionType", projections, COUNT(projections), &type) ||
-	    !define_list(v.body, "NonKeyAttributes", &names) || (item_count(names) > 0) != (type == INDEX_INCLUDE))
+	    !attr_word(v.body, "ProjectionType", projections, COUNT(projections), &type) ||
+	    !attr_list(v.body, "NonKeyAttributes", &names) || (item_count(names) > 0) != (type == INDEX_INCLUDE))
 		return false;
 	x->projection = type;
 	it = item_iter(names);
@@ -57,7 +57,7 @@ static bool read_key(struct index *x, const struct key_schema *base, struct byte
 {
 	struct key_schema *key = &x->key;
 
-	if (!define_key(map, definitions, key) || key->hash_n > INDEX_KEY_PARTS_MAX || key->n - key->hash_n > INDEX_KEY_PARTS_MAX)
+	if (!attr_key(map, definitions, key) || key->hash_n > INDEX_KEY_PARTS_MAX || key->n - key->hash_n > INDEX_KEY_PARTS_MAX)
 		return false;
 	for (size_t i = 0; i < key->n; i++)
 		if (key_repeats(key, i))
@@ -75,12 +75,12 @@ static bool read_units(struct index *x, struct bytes map)
 	struct value v;
 
 	if (item_get(map, BYTES_LIT("OnDemandThroughput"), &v) && v.tag == ITEM_M) {
-		define_u64(v.body, "MaxReadRequestUnits", UINT64_MAX, &x->max_read);
-		define_u64(v.body, "MaxWriteRequestUnits", UINT64_MAX, &x->max_write);
+		attr_u64(v.body, "MaxReadRequestUnits", UINT64_MAX, &x->max_read);
+		attr_u64(v.body, "MaxWriteRequestUnits", UINT64_MAX, &x->max_write);
 	}
 	return !item_get(map, BYTES_LIT("ProvisionedThroughput"), &v) ||
-	       (v.tag == ITEM_M && define_u64(v.body, "ReadCapacityUnits", UINT64_MAX, &x->read_units) &&
-	        define_u64(v.body, "WriteCapacityUnits", UINT64_MAX, &x->write_units));
+	       (v.tag == ITEM_M && attr_u64(v.body, "ReadCapacityUnits", UINT64_MAX, &x->read_units) &&
+	        attr_u64(v.body, "WriteCapacityUnits", UINT64_MAX, &x->write_units));
 }
 
 static bool read_global(struct index *x, struct bytes map)
@@ -88,7 +88,7 @@ static bool read_global(struct index *x, struct bytes map)
 	struct value v;
 	unsigned status;
 
-	if (!define_word(map, "IndexStatus", statuses, COUNT(statuses), &status) || !define_s(map, "Table", &x->table) ||
+	if (!attr_word(map, "IndexStatus", statuses, COUNT(statuses), &status) || !attr_s(map, "Table", &x->table) ||
 	    x->table.n == 0 || x->table.n > INDEX_NAME_MAX)
 		return false;
 	x->status = status;
@@ -106,8 +106,8 @@ static bool read_index(struct index *x, const struct key_schema *base, struct by
 {
 	uint64_t id;
 
-	if (!define_s(map, "IndexName", &x->name) || x->name.n == 0 || x->name.n > INDEX_NAME_MAX ||
-	    !define_u64(map, "Id", x->local ? LOCAL_ID_MAX : UINT32_MAX, &id) || id == 0)
+	if (!attr_s(map, "IndexName", &x->name) || x->name.n == 0 || x->name.n > INDEX_NAME_MAX ||
+	    !attr_u64(map, "Id", x->local ? LOCAL_ID_MAX : UINT32_MAX, &id) || id == 0)
 		return false;
 	x->id = (uint32_t)id;
 	return read_key(x, base, map, definitions) && read_projection(x, map, included) && (x->local || read_global(x, map));
@@ -120,7 +120,7 @@ static bool read_list(struct index_set *s, const char *name, bool local, struct 
 	struct item_iter it;
 	struct value v;
 
-	if (!define_list(s->definition, name, &list))
+	if (!attr_list(s->definition, name, &list))
 		return false;
 	it = item_iter(list);
 	while (item_next_value(&it, &v)) {
@@ -157,9 +157,9 @@ static bool read_all(struct index_set *s)
 	struct bytes definitions;
 	size_t included = 0;
 
-	if (!define_u64(s->definition, "IndexVersion", UINT64_MAX, &s->version) ||
-	    !define_list(s->definition, "AttributeDefinitions", &definitions) ||
-	    !define_key(s->definition, definitions, &s->base) ||
+	if (!attr_u64(s->definition, "IndexVersion", UINT64_MAX, &s->version) ||
+	    !attr_list(s->definition, "AttributeDefinitions", &definitions) ||
+	    !attr_key(s->definition, definitions, &s->base) ||
 	    !read_list(s, "LocalSecondaryIndexes", true, definitions, &included) ||
 	    !read_list(s, "GlobalSecondaryIndexes", false, definitions, &included))
 		return false;

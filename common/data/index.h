@@ -20,8 +20,8 @@
  * leave nothing behind.  What an update makes of an item is known, and checked, only by the leader (index_check_updated).
  * Does not: store rows, send anything.
  */
-#ifndef COMMON_INDEX_H
-#define COMMON_INDEX_H
+#ifndef COMMON_DATA_INDEX_H
+#define COMMON_DATA_INDEX_H
 
 #include "data/key.h"
 #include "item/item.h"

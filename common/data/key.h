@@ -16,8 +16,8 @@
  * promise that order.
  * Does not: read JSON, know tables.
  */
-#ifndef COMMON_KEY_H
-#define COMMON_KEY_H
+#ifndef COMMON_DATA_KEY_H
+#define COMMON_DATA_KEY_H
 
 #include "base/bytes.h"
 #include "item/item.h"

@@ -13,8 +13,8 @@
  * A missing row means X, cancelled.  So a row with C must stay while any item may still be locked.  A row with X may be deleted
  * at any time.  Whoever deletes or replaces a row with P cancels its transaction.
  */
-#ifndef COMMON_LEDGER_H
-#define COMMON_LEDGER_H
+#ifndef COMMON_DATA_LEDGER_H
+#define COMMON_DATA_LEDGER_H
 
 #define LEDGER_TABLE "#ledger"
 #define LEDGER_PK "pk"

@@ -1,6 +1,6 @@
 #include "data/lineage.h"
 
-#include "data/define.h"
+#include "data/attr.h"
 
 #define NAME "Splits"
 
@@ -8,17 +8,17 @@ struct item_iter lineage_begin(struct bytes definition)
 {
 	struct bytes list;
 
-	return item_iter(define_list(definition, NAME, &list) ? list : BYTES_NONE);
+	return item_iter(attr_list(definition, NAME, &list) ? list : BYTES_NONE);
 }
 
 bool lineage_next(struct item_iter *it, struct lineage *out)
 {
 	struct value v;
 
-	return item_next_value(it, &v) && v.tag == ITEM_M && define_u64(v.body, "Group", UINT64_MAX, &out->group) && out->group > 0 &&
-	       define_u64(v.body, "Parent", UINT64_MAX, &out->parent) && out->parent > 0 && define_u64(v.body, "Time", UINT64_MAX, &out->time) &&
-	       define_u64(v.body, "Slot", UINT64_MAX - 1, &out->slot) &&
-	       define_u64(v.body, "Token", UINT64_MAX, &out->token);
+	return item_next_value(it, &v) && v.tag == ITEM_M && attr_u64(v.body, "Group", UINT64_MAX, &out->group) && out->group > 0 &&
+	       attr_u64(v.body, "Parent", UINT64_MAX, &out->parent) && out->parent > 0 && attr_u64(v.body, "Time", UINT64_MAX, &out->time) &&
+	       attr_u64(v.body, "Slot", UINT64_MAX - 1, &out->slot) &&
+	       attr_u64(v.body, "Token", UINT64_MAX, &out->token);
 }
 
 bool lineage_of(struct bytes definition, uint64_t group, struct lineage *out)

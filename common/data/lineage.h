@@ -10,8 +10,8 @@
  *   Token   number: what `ddb split` called its request, so that a repeated one finds the split; 0: nobody asked for it
  * A partition that is in none of them was made with the table.
  */
-#ifndef COMMON_LINEAGE_H
-#define COMMON_LINEAGE_H
+#ifndef COMMON_DATA_LINEAGE_H
+#define COMMON_DATA_LINEAGE_H
 
 #include "item/item.h"
 #include "item/item_build.h"

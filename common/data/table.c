@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "data/define.h"
+#include "data/attr.h"
 
 static const char *const statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
 static const char *const billings[] = { "PROVISIONED", "PAY_PER_REQUEST" };
@@ -83,8 +83,8 @@ static bool get_pair(struct bytes item, const char *name, const char *first, uin
 	*a = *b = 0;
 	if (!item_get(item, bytes_str(name), &v))
 		return true;
-	return v.tag == ITEM_M && define_u64(v.body, first, TABLE_UNITS_MAX, a) &&
-	       define_u64(v.body, second, TABLE_UNITS_MAX, b);
+	return v.tag == ITEM_M && attr_u64(v.body, first, TABLE_UNITS_MAX, a) &&
+	       attr_u64(v.body, second, TABLE_UNITS_MAX, b);
 }
 
 /* The table of a global index has the index's key, then that of the items: attributes may be in both. */
@@ -92,7 +92,7 @@ static bool get_key(struct bytes item, bool own, struct key_schema *key)
 {
 	struct bytes definitions;
 
-	if (!define_list(item, "AttributeDefinitions", &definitions) || !define_key(item, definitions, key))
+	if (!attr_list(item, "AttributeDefinitions", &definitions) || !attr_key(item, definitions, key))
 		return false;
 	if (own)
 		return key->hash_n <= KEY_HASH_PARTS_MAX;
@@ -108,7 +108,7 @@ static bool get_ttl(struct bytes item, struct bytes *out)
 		return true;
 	if (v.tag != ITEM_M || !item_get(v.body, BYTES_LIT("Enabled"), &enabled))
 		return false;
-	return enabled.tag != ITEM_TRUE || (define_s(v.body, "AttributeName", out) && out->n >= 1 && out->n <= TABLE_TTL_MAX);
+	return enabled.tag != ITEM_TRUE || (attr_s(v.body, "AttributeName", out) && out->n >= 1 && out->n <= TABLE_TTL_MAX);
 }
 
 static bool get_archive(struct bytes item, struct table *t)
@@ -130,15 +130,15 @@ static bool get_all(struct bytes item, struct table *t)
 	uint64_t schema;
 
 	get_pair(item, "OnDemandThroughput", "MaxReadRequestUnits", &t->max_read, "MaxWriteRequestUnits", &t->max_write);
-	if (!define_u64(item, "Id", UINT64_MAX, &t->id) || !define_u64(item, "Version", UINT64_MAX, &t->version) ||
-	    !define_u64(item, "Schema", UINT32_MAX, &schema) || t->id == 0 || t->version == 0 || schema == 0)
+	if (!attr_u64(item, "Id", UINT64_MAX, &t->id) || !attr_u64(item, "Version", UINT64_MAX, &t->version) ||
+	    !attr_u64(item, "Schema", UINT32_MAX, &schema) || t->id == 0 || t->version == 0 || schema == 0)
 		return false;
 	t->schema = (uint32_t)schema;
-	if (!define_s(item, "TableName", &t->name) || !known_name_ok(t->name) || !define_s(item, "TableArn", &t->arn) ||
+	if (!attr_s(item, "TableName", &t->name) || !known_name_ok(t->name) || !attr_s(item, "TableArn", &t->arn) ||
 	    t->arn.n > TABLE_ARN_MAX)
 		return false;
-	if (!define_word(item, "TableStatus", statuses, COUNT(statuses), &status) ||
-	    !define_word(item, "BillingMode", billings, COUNT(billings), &billing))
+	if (!attr_word(item, "TableStatus", statuses, COUNT(statuses), &status) ||
+	    !attr_word(item, "BillingMode", billings, COUNT(billings), &billing))
 		return false;
 	t->status = status;
 	t->billing = billing;

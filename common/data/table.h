@@ -11,8 +11,8 @@
  * Other attributes of the item are passed through, so that those of later versions survive older processes.
  * Does not: read a clock, decide defaults, check the API's rules beyond the bounds here.
  */
-#ifndef COMMON_TABLE_H
-#define COMMON_TABLE_H
+#ifndef COMMON_DATA_TABLE_H
+#define COMMON_DATA_TABLE_H
 
 #include "data/key.h"
 #include "item/item.h"

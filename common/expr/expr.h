@@ -8,8 +8,8 @@
  * The message begins with "Invalid <parameter>: " except where the real service has it otherwise.
  * Texts and substitutions are borrowed for the call only: a program contains all it needs.
  */
-#ifndef COMMON_EXPR_H
-#define COMMON_EXPR_H
+#ifndef COMMON_EXPR_EXPR_H
+#define COMMON_EXPR_EXPR_H
 
 #include "base/bytes.h"
 #include "data/key.h"

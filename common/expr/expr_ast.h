@@ -3,8 +3,8 @@
  * Nodes are in an array in the order in which they end in the text, so children come before their parent and a loop
  * over the array visits everything in the order of the text.  Node 0 and step 0 are not used, so 0 means none.
  */
-#ifndef COMMON_EXPR_AST_H
-#define COMMON_EXPR_AST_H
+#ifndef COMMON_EXPR_EXPR_AST_H
+#define COMMON_EXPR_EXPR_AST_H
 
 #include "base/bytes.h"
 

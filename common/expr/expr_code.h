@@ -1,8 +1,8 @@
 /*
  * expr_code: writes programs (expr_prog.h) from expressions that expr_sem found good.  The limits of a program are checked here alone.
  */
-#ifndef COMMON_EXPR_CODE_H
-#define COMMON_EXPR_CODE_H
+#ifndef COMMON_EXPR_EXPR_CODE_H
+#define COMMON_EXPR_EXPR_CODE_H
 
 #include "expr/expr_ast.h"
 #include "expr/expr_subst.h"

@@ -1,8 +1,8 @@
 /*
  * expr_compile: what the compile functions of expr.h share.
  */
-#ifndef COMMON_EXPR_COMPILE_H
-#define COMMON_EXPR_COMPILE_H
+#ifndef COMMON_EXPR_EXPR_COMPILE_H
+#define COMMON_EXPR_EXPR_COMPILE_H
 
 #include "expr/expr_ast.h"
 #include "expr/expr_subst.h"

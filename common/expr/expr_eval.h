@@ -7,8 +7,8 @@
  * The other functions are memory-safe and bounded on any bytes, checked or not.  Items are item.h binary items that
  * passed item.h's check; "no item" is BYTES_NONE.
  */
-#ifndef COMMON_EXPR_EVAL_H
-#define COMMON_EXPR_EVAL_H
+#ifndef COMMON_EXPR_EXPR_EVAL_H
+#define COMMON_EXPR_EXPR_EVAL_H
 
 #include "base/bytes.h"
 

@@ -4,8 +4,8 @@
  * are searched often get a table with the places of their elements.
  * Does not: allocate for an ordinary expression on an ordinary item.
  */
-#ifndef COMMON_EXPR_FIND_H
-#define COMMON_EXPR_FIND_H
+#ifndef COMMON_EXPR_EXPR_FIND_H
+#define COMMON_EXPR_EXPR_FIND_H
 
 #include "expr/expr_prog.h"
 

@@ -9,8 +9,8 @@
  * Anything else is a token of one character that no rule takes, as in the real service, whose messages quote it.
  * Does not: know keywords.
  */
-#ifndef COMMON_EXPR_LEX_H
-#define COMMON_EXPR_LEX_H
+#ifndef COMMON_EXPR_EXPR_LEX_H
+#define COMMON_EXPR_EXPR_LEX_H
 
 #include "base/bytes.h"
 

@@ -2,8 +2,8 @@
  * expr_operand: the part of the grammar (expr_parse.h) that conditions, updates and projections share.
  * A parser stands on a token; on a syntax error it says so once and every function returns 0 or false.
  */
-#ifndef COMMON_EXPR_OPERAND_H
-#define COMMON_EXPR_OPERAND_H
+#ifndef COMMON_EXPR_EXPR_OPERAND_H
+#define COMMON_EXPR_EXPR_OPERAND_H
 
 #include "expr/expr_ast.h"
 #include "expr/expr_lex.h"

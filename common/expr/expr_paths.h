@@ -1,8 +1,8 @@
 /*
  * expr_paths: compares the paths of a projection, or the targets of an update, with each other.
  */
-#ifndef COMMON_EXPR_PATHS_H
-#define COMMON_EXPR_PATHS_H
+#ifndef COMMON_EXPR_EXPR_PATHS_H
+#define COMMON_EXPR_EXPR_PATHS_H
 
 #include "expr/expr_ast.h"
 

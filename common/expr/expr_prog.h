@@ -25,8 +25,8 @@
  *   path      varint n, n steps, the first a name
  *   step      varint: name << 1, or index << 1 | 1
  */
-#ifndef COMMON_EXPR_PROG_H
-#define COMMON_EXPR_PROG_H
+#ifndef COMMON_EXPR_EXPR_PROG_H
+#define COMMON_EXPR_EXPR_PROG_H
 
 #include "base/bytes.h"
 #include "expr/expr.h"

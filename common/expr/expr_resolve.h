@@ -1,8 +1,8 @@
 /*
  * expr_resolve: the checks that conditions, updates and projections share (see expr_sem.h).
  */
-#ifndef COMMON_EXPR_RESOLVE_H
-#define COMMON_EXPR_RESOLVE_H
+#ifndef COMMON_EXPR_EXPR_RESOLVE_H
+#define COMMON_EXPR_EXPR_RESOLVE_H
 
 #include "expr/expr_ast.h"
 #include "expr/expr_subst.h"

@@ -4,8 +4,8 @@
  * s may be NULL: then steps and VALUE nodes have them already, as those of PartiQL have, and any word may be a name.
  * Each function returns false with a message to which the caller adds the beginning, "Invalid PARAMETER: ".
  */
-#ifndef COMMON_EXPR_SEM_H
-#define COMMON_EXPR_SEM_H
+#ifndef COMMON_EXPR_EXPR_SEM_H
+#define COMMON_EXPR_EXPR_SEM_H
 
 #include "expr/expr_ast.h"
 #include "expr/expr_subst.h"

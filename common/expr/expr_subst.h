@@ -1,8 +1,8 @@
 /*
  * expr_subst: looking up substitutions (struct expr_subst of expr.h, sealed).
  */
-#ifndef COMMON_EXPR_SUBST_H
-#define COMMON_EXPR_SUBST_H
+#ifndef COMMON_EXPR_EXPR_SUBST_H
+#define COMMON_EXPR_EXPR_SUBST_H
 
 #include "expr/expr.h"
 

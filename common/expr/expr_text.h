@@ -1,8 +1,8 @@
 /*
  * expr_text: values and foreign bytes in messages, logs and golden files.
  */
-#ifndef COMMON_EXPR_TEXT_H
-#define COMMON_EXPR_TEXT_H
+#ifndef COMMON_EXPR_EXPR_TEXT_H
+#define COMMON_EXPR_EXPR_TEXT_H
 
 #include "item/item.h"
 

@@ -2,8 +2,8 @@
  * reserved: the words that DynamoDB does not take as attribute names in expressions.
  * Source: Amazon DynamoDB Developer Guide, "Reserved words in DynamoDB": 573 words, some of them misspelt there too.
  */
-#ifndef COMMON_RESERVED_H
-#define COMMON_RESERVED_H
+#ifndef COMMON_EXPR_RESERVED_H
+#define COMMON_EXPR_RESERVED_H
 
 #include "base/bytes.h"
 

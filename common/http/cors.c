@@ -5,12 +5,12 @@ bool cors_preflight(const struct httpmsg *m)
 	return bytes_is(m->method, "OPTIONS") && httpmsg_header(m, "origin", NULL).n > 0;
 }
 
-size_t cors_headers(const struct httpmsg *m, const struct guard *g, struct httpmsg_header h[CORS_HEADERS_MAX])
+size_t cors_headers(const struct httpmsg *m, const struct origin_check *g, struct httpmsg_header h[CORS_HEADERS_MAX])
 {
 	struct bytes origin = httpmsg_header(m, "origin", NULL), method, headers;
 	size_t n = 0;
 
-	if (origin.n == 0 || (g != NULL && !guard_origin_ok(g, origin)))
+	if (origin.n == 0 || (g != NULL && !origin_check_origin_ok(g, origin)))
 		return 0;
 	h[n++] = (struct httpmsg_header){ BYTES_LIT("Access-Control-Allow-Origin"), BYTES_LIT("*") };
 	/*

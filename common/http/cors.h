@@ -2,13 +2,13 @@
  * cors: the headers that a browser needs before a page of another origin may read an answer.
  * Source: the Fetch standard, "CORS protocol"; the headers that the real service sends.
  */
-#ifndef COMMON_CORS_H
-#define COMMON_CORS_H
+#ifndef COMMON_HTTP_CORS_H
+#define COMMON_HTTP_CORS_H
 
 #include <stdbool.h>
 
-#include "http/guard.h"
 #include "http/httpmsg.h"
+#include "http/origin_check.h"
 
 #define CORS_HEADERS_MAX 5
 
@@ -19,6 +19,6 @@ bool cors_preflight(const struct httpmsg *m);
  * are m's.
  *   g  NULL: no origin is refused
  */
-size_t cors_headers(const struct httpmsg *m, const struct guard *g, struct httpmsg_header h[CORS_HEADERS_MAX]);
+size_t cors_headers(const struct httpmsg *m, const struct origin_check *g, struct httpmsg_header h[CORS_HEADERS_MAX]);
 
 #endif

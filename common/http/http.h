@@ -4,8 +4,8 @@
  * for everything that a client can do.  common/http/httpmsg.h parses requests.
  * Does not: authenticate, route, unpack bodies by itself (httpmsg_unpack), start threads.
  */
-#ifndef COMMON_HTTP_H
-#define COMMON_HTTP_H
+#ifndef COMMON_HTTP_HTTP_H
+#define COMMON_HTTP_HTTP_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,8 +13,8 @@
 #include <uv.h>
 
 #include "base/bytes.h"
-#include "http/guard.h"
 #include "http/httpmsg.h"
+#include "http/origin_check.h"
 
 #define HTTP_CONNECTIONS_DEFAULT 4096                    /* lowered to what the descriptor limit allows */
 /*
@@ -39,7 +39,7 @@ struct http_options {
 	const char *tls_cert, *tls_key;                  /* PEM files; both or neither */
 	const char *tls_password;                        /* file whose first line decrypts the key; NULL: it is not encrypted */
 	unsigned connections_max;                        /* 0 is HTTP_CONNECTIONS_DEFAULT */
-	const struct guard *guard;                       /* kept; whose pages may read answers; NULL: all */
+	const struct origin_check *guard;                       /* kept; whose pages may read answers; NULL: all */
 	unsigned head_ms, body_ms;                       /* 0 is 10 s, 30 s */
 	unsigned idle_ms;                                /* 0 is HTTP_IDLE_MS_DEFAULT */
 };

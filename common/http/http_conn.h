@@ -8,8 +8,8 @@
  * slice by slice in later turns.
  * Every connection is on exactly one list of the server, which says what it waits for; each list is in the order of since_ms.
  */
-#ifndef COMMON_HTTP_CONN_H
-#define COMMON_HTTP_CONN_H
+#ifndef COMMON_HTTP_HTTP_CONN_H
+#define COMMON_HTTP_HTTP_CONN_H
 
 #include <sys/queue.h>
 #include <zlib.h>
@@ -105,7 +105,7 @@ struct http_server {
 	void (*done)(void *arg);
 	void *done_arg;
 	struct tls_ctx *tls;
-	const struct guard *guard;
+	const struct origin_check *guard;
 	struct http_conn_list waits[HTTP_CONN_WAITS];
 	STAILQ_HEAD(, http_conn) dirty;
 	struct http_conn_reqs spare;

@@ -4,8 +4,8 @@
  * any two servers, could read differently is refused: the rules are listed in httpmsg.c.
  * Does not: I/O, clocks, unpack a body by itself (it may be a bomb: authenticate first, then httpmsg_unpack).
  */
-#ifndef COMMON_HTTPMSG_H
-#define COMMON_HTTPMSG_H
+#ifndef COMMON_HTTP_HTTPMSG_H
+#define COMMON_HTTP_HTTPMSG_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /*
  * httpmsg_head: the head of a request, read from its complete bytes.  Private to httpmsg.c.
  */
-#ifndef COMMON_HTTPMSG_HEAD_H
-#define COMMON_HTTPMSG_HEAD_H
+#ifndef COMMON_HTTP_HTTPMSG_HEAD_H
+#define COMMON_HTTP_HTTPMSG_HEAD_H
 
 #include "http/httpmsg.h"
 

@@ -9,8 +9,8 @@
  * One exception: a quote that is never closed, and that only a few whole lines follow, is taken for a slip.  Its row ends with its line.
  * Does not: know columns, or what cells mean.
  */
-#ifndef COMMON_INPUT_CSV_H
-#define COMMON_INPUT_CSV_H
+#ifndef COMMON_INPUT_INPUT_CSV_H
+#define COMMON_INPUT_INPUT_CSV_H
 
 #include "input/input_window.h"
 

@@ -2,8 +2,8 @@
  * input_decimal: numbers in cells, with a decimal point, as 1234.5, or a decimal comma, as 1.234,5 and 1 234,5.
  * Does not: know rows or files.
  */
-#ifndef COMMON_INPUT_DECIMAL_H
-#define COMMON_INPUT_DECIMAL_H
+#ifndef COMMON_INPUT_INPUT_DECIMAL_H
+#define COMMON_INPUT_INPUT_DECIMAL_H
 
 #include "item/num.h"
 

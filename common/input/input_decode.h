@@ -5,8 +5,8 @@
  * UTF-8 is not checked here; the readers do that.
  * Does not: log, look at lines, hold more than a few blocks.
  */
-#ifndef COMMON_INPUT_DECODE_H
-#define COMMON_INPUT_DECODE_H
+#ifndef COMMON_INPUT_INPUT_DECODE_H
+#define COMMON_INPUT_INPUT_DECODE_H
 
 #include <iconv.h>
 #include <sys/types.h>

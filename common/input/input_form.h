@@ -11,8 +11,8 @@
  * has at least one member whose value is not an object, and a typed item has none.
  * Does not: read items, look at more than the object.
  */
-#ifndef COMMON_INPUT_FORM_H
-#define COMMON_INPUT_FORM_H
+#ifndef COMMON_INPUT_INPUT_FORM_H
+#define COMMON_INPUT_INPUT_FORM_H
 
 #include "json/json.h"
 

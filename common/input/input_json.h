@@ -7,8 +7,8 @@
  * Where the next item cannot be found, the input ends as FAILED: behind too many levels around items, and in too long a value.
  * Memory: one item; and up to INPUT_WINDOW_BYTES_MAX of an object that contains items, to find out what it is.
  */
-#ifndef COMMON_INPUT_JSON_H
-#define COMMON_INPUT_JSON_H
+#ifndef COMMON_INPUT_INPUT_JSON_H
+#define COMMON_INPUT_INPUT_JSON_H
 
 #include "input/input_form.h"
 #include "input/input_window.h"

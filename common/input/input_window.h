@@ -5,8 +5,8 @@
  * used.  Pointers into the rest are valid until the next input_window_more, even if that reads nothing.
  * Does not: log, know what the text means.
  */
-#ifndef COMMON_INPUT_WINDOW_H
-#define COMMON_INPUT_WINDOW_H
+#ifndef COMMON_INPUT_INPUT_WINDOW_H
+#define COMMON_INPUT_INPUT_WINDOW_H
 
 #include "input/input_decode.h"
 

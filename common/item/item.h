@@ -16,8 +16,8 @@
  * never look outside the bytes given.  Views point into the bytes given.
  * Does not: know key schemas, JSON or expressions.
  */
-#ifndef COMMON_ITEM_H
-#define COMMON_ITEM_H
+#ifndef COMMON_ITEM_ITEM_H
+#define COMMON_ITEM_ITEM_H
 
 #include "base/bytes.h"
 #include "item/num.h"

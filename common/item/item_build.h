@@ -13,8 +13,8 @@
  * Does not: check UTF-8 or the API's size limit.  The caller opens no more than ITEM_DEPTH_MAX lists and maps inside
  * one another: one too many makes the builder bad, more is an error of the program.
  */
-#ifndef COMMON_ITEM_BUILD_H
-#define COMMON_ITEM_BUILD_H
+#ifndef COMMON_ITEM_ITEM_BUILD_H
+#define COMMON_ITEM_ITEM_BUILD_H
 
 #include "item/item.h"
 

@@ -3,8 +3,8 @@
  * Semantics: paths refer to the item as it was before (so two removals from one list do not shift each other).
  * Does not: evaluate expressions; the caller gives the new values.
  */
-#ifndef COMMON_ITEM_EDIT_H
-#define COMMON_ITEM_EDIT_H
+#ifndef COMMON_ITEM_ITEM_EDIT_H
+#define COMMON_ITEM_ITEM_EDIT_H
 
 #include "item/item.h"
 

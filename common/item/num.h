@@ -5,8 +5,8 @@
  * Invariant: value = digits * 10^exponent, negated if negative; digits < 10^38 and does not end in a decimal 0;
  *            zero is { false, 0, 0 }.  So each value has exactly one struct.
  */
-#ifndef COMMON_NUM_H
-#define COMMON_NUM_H
+#ifndef COMMON_ITEM_NUM_H
+#define COMMON_ITEM_NUM_H
 
 #include <stdbool.h>
 

@@ -7,8 +7,8 @@
  * serialisation or syntax error outranks it.
  * Does not: check key schemas or the 400 KB limit.
  */
-#ifndef COMMON_DJSON_H
-#define COMMON_DJSON_H
+#ifndef COMMON_JSON_DJSON_H
+#define COMMON_JSON_DJSON_H
 
 #include "item/item.h"
 #include "item/item_build.h"

@@ -1,6 +1,6 @@
 /* djson_repeat: the list of members in the message about a string set or binary set that has one twice. */
-#ifndef COMMON_DJSON_REPEAT_H
-#define COMMON_DJSON_REPEAT_H
+#ifndef COMMON_JSON_DJSON_REPEAT_H
+#define COMMON_JSON_DJSON_REPEAT_H
 
 #include "json/djson.h"
 

@@ -4,8 +4,8 @@
  *   plain  strings, numbers, true, null; sets as arrays and binary as base64 strings, so that way loses their types
  * Does not: read (djson.h, pjson.h).
  */
-#ifndef COMMON_ITEM_JSON_H
-#define COMMON_ITEM_JSON_H
+#ifndef COMMON_JSON_ITEM_JSON_H
+#define COMMON_JSON_ITEM_JSON_H
 
 #include "item/item.h"
 #include "json/json.h"

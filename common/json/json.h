@@ -19,8 +19,8 @@
  * Convention for all functions that consume a value: r->token is the value's first token when they are called, and its
  * last when they return.  JSON_ERROR is sticky.
  */
-#ifndef COMMON_JSON_H
-#define COMMON_JSON_H
+#ifndef COMMON_JSON_JSON_H
+#define COMMON_JSON_JSON_H
 
 #include "base/bytes.h"
 

@@ -1,8 +1,8 @@
 /*
  * json_scan: the inner loop of reading and writing JSON strings, many bytes at a time.
  */
-#ifndef COMMON_JSON_SCAN_H
-#define COMMON_JSON_SCAN_H
+#ifndef COMMON_JSON_JSON_SCAN_H
+#define COMMON_JSON_JSON_SCAN_H
 
 #include <endian.h>
 #include <stdbool.h>

@@ -6,8 +6,8 @@
  * Back, sets print as arrays and binary as base64 strings, so that way loses their types: `ddb --typed` (djson.h) is
  * lossless.  Numbers print in canonical plain digits.
  */
-#ifndef COMMON_PJSON_H
-#define COMMON_PJSON_H
+#ifndef COMMON_JSON_PJSON_H
+#define COMMON_JSON_PJSON_H
 
 #include "item/item.h"
 #include "item/item_build.h"

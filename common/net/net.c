@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/dice.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "base/prng.h"
 #include "net/net_core.h"
 #include "tls/tls.h"
 
@@ -25,7 +25,7 @@
 
 uint64_t net_random(struct net *n)
 {
-	return dice_roll(&n->random);
+	return prng_roll(&n->random);
 }
 
 static void on_tick(uv_timer_t *t)

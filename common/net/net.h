@@ -14,8 +14,8 @@
  * counted, never asserted on.  A frame that outgrows NET_FRAME_BYTES_MAX is logged and not sent: an answer is then
  * missing, a request ends as NET_UNSENT.
  */
-#ifndef COMMON_NET_H
-#define COMMON_NET_H
+#ifndef COMMON_NET_NET_H
+#define COMMON_NET_NET_H
 
 #include <uv.h>
 

@@ -6,8 +6,8 @@
  * All sockets are non-blocking and close on exec.  Errors are logged here, once, naming the address.
  * Does not: retry, know frames.
  */
-#ifndef COMMON_NET_ADDR_H
-#define COMMON_NET_ADDR_H
+#ifndef COMMON_NET_NET_ADDR_H
+#define COMMON_NET_NET_ADDR_H
 
 #include <limits.h>
 #include <stdbool.h>

@@ -4,8 +4,8 @@
  *   net_link.c   one connection, accepted or dialled: greeting, dispatch of frames
  *   net_call.c   one peer that is dialled: retries, outstanding requests
  */
-#ifndef COMMON_NET_CORE_H
-#define COMMON_NET_CORE_H
+#ifndef COMMON_NET_NET_CORE_H
+#define COMMON_NET_NET_CORE_H
 
 #include "net/net.h"
 #include "net/net_addr.h"

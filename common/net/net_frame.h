@@ -7,8 +7,8 @@
  *   body
  * Does not: know connections, decode bodies.
  */
-#ifndef COMMON_NET_FRAME_H
-#define COMMON_NET_FRAME_H
+#ifndef COMMON_NET_NET_FRAME_H
+#define COMMON_NET_NET_FRAME_H
 
 #include "base/bytes.h"
 

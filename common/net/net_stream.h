@@ -7,8 +7,8 @@
  *
  * Invariant: sent <= ended <= sent + coded + out.n; all but the last two count bytes since the stream was opened.
  */
-#ifndef COMMON_NET_STREAM_H
-#define COMMON_NET_STREAM_H
+#ifndef COMMON_NET_NET_STREAM_H
+#define COMMON_NET_NET_STREAM_H
 
 #include <uv.h>
 

@@ -2,8 +2,8 @@
  * net_timer: a timer of net's wheel, for whoever sets one with every request and hardly ever needs it.  It costs less than one of libuv, and
  * fires up to NET_WHEEL_STEP_MS late.
  */
-#ifndef COMMON_NET_TIMER_H
-#define COMMON_NET_TIMER_H
+#ifndef COMMON_NET_NET_TIMER_H
+#define COMMON_NET_NET_TIMER_H
 
 #include "net/net_wheel.h"
 

@@ -4,8 +4,8 @@
  * firing cost O(1).
  * Does not: read a clock, own its timers.
  */
-#ifndef COMMON_NET_WHEEL_H
-#define COMMON_NET_WHEEL_H
+#ifndef COMMON_NET_NET_WHEEL_H
+#define COMMON_NET_NET_WHEEL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /*
  * entry: the content of a slot in a group's log, byte for byte the same on every replica (DESIGN, D6).
- * On disk it is the body of a record, which also has the ballot and checksums: common/proto/seg.h.
+ * On disk it is the body of a record, which also has the ballot and checksums: common/proto/wal_segment.h.
  *
  * Bytes: u8 format version (1 or 2), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a group's log),
  * u64 origin (ballot of the leader that proposed it first), then
@@ -16,13 +16,13 @@
  * If a replica has an entry of another origin in that slot, the leader has lost the slot, and the entry behind it was never chosen.
  * The other types are reserved, so that their numbers are never used for something else; a reader refuses them.
  */
-#ifndef COMMON_ENTRY_H
-#define COMMON_ENTRY_H
+#ifndef COMMON_PROTO_ENTRY_H
+#define COMMON_PROTO_ENTRY_H
 
 #include "base/bytes.h"
 
 #define ENTRY_VERSION 1
-#define ENTRY_VERSION_COMMIT 2           /* needs LEVEL_COMMIT_TIMES */
+#define ENTRY_VERSION_COMMIT 2           /* needs FORMAT_LEVEL_COMMIT_TIMES */
 #define ENTRY_OPS_MAX 100                /* changes of items that one entry makes */
 #define ENTRY_INDEX_ROWS_MAX 10          /* of an item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */

@@ -1,6 +1,6 @@
 /* hot: what people are told of a partition that uses nearly all that it may, and is not split. */
-#ifndef COMMON_HOT_H
-#define COMMON_HOT_H
+#ifndef COMMON_PROTO_HOT_H
+#define COMMON_PROTO_HOT_H
 
 #include "proto/msg.h"
 

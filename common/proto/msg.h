@@ -7,8 +7,8 @@
  *   bool msg_get_NAME(struct bytes, struct msg_NAME *, unsigned version);          strict; later fields are zero
  * Does not: limit the lengths inside (NET_FRAME_BYTES_MAX limits the whole frame), check what the fields mean.
  */
-#ifndef COMMON_MSG_H
-#define COMMON_MSG_H
+#ifndef COMMON_PROTO_MSG_H
+#define COMMON_PROTO_MSG_H
 
 #include "base/bytes.h"
 

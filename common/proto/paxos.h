@@ -2,8 +2,8 @@
  * paxos: constants of replication groups that several programs use: roles of members, the form of ballots, limits.
  * The protocol itself is in cmd/ddb-node/paxos.
  */
-#ifndef COMMON_PAXOS_H
-#define COMMON_PAXOS_H
+#ifndef COMMON_PROTO_PAXOS_H
+#define COMMON_PROTO_PAXOS_H
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* result: every outcome of a request inside the cluster, and what the API makes of it (table: result.def). */
-#ifndef COMMON_RESULT_H
-#define COMMON_RESULT_H
+#ifndef COMMON_PROTO_RESULT_H
+#define COMMON_PROTO_RESULT_H
 
 #include <stdint.h>
 

@@ -8,8 +8,8 @@
  * file with both is replaced as a whole.
  * Does not: read or write files, check signatures (tls.h does).
  */
-#ifndef COMMON_CERT_H
-#define COMMON_CERT_H
+#ifndef COMMON_TLS_CERT_H
+#define COMMON_TLS_CERT_H
 
 #include "base/bytes.h"
 

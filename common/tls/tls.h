@@ -5,8 +5,8 @@
  *     whoever dials checks that the other one's names the host
  * Does not: I/O on sockets; renegotiate; resume sessions between processes, so that certificates are always checked.
  */
-#ifndef COMMON_TLS_H
-#define COMMON_TLS_H
+#ifndef COMMON_TLS_TLS_H
+#define COMMON_TLS_TLS_H
 
 #include <stddef.h>
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "cmd/ddb-memds/perkle.h"
 
@@ -50,7 +50,7 @@ int main(int argc, char **argv)
 	uint8_t key[KEY_BYTES + 1], value[20] = { 0 }, *keys = mem_new(KEYS * KEY_BYTES);
 	struct perkle *p = perkle_new();
 	struct perkle_entry e;
-	uint64_t dice = dice_seed(1), start = cpu_us();
+	uint64_t dice = prng_seed(1), start = cpu_us();
 
 	for (uint64_t i = 0; i < partitions; i++) {
 		size_t n = make_key(key, i / OF_A_TABLE, i % OF_A_TABLE * (UINT64_MAX / OF_A_TABLE));
@@ -62,7 +62,7 @@ int main(int argc, char **argv)
 	printf("%-24s %8.2f bytes a partition\n", "memory", (double)perkle_bytes(p) / (double)(partitions > 0 ? partitions : 1));
 
 	for (size_t i = 0; i < KEYS; i++) {
-		make_key(key, dice_below(&dice, tables), dice_roll(&dice));
+		make_key(key, prng_below(&dice, tables), prng_roll(&dice));
 		memcpy(keys + i * KEY_BYTES, key, KEY_BYTES);
 	}
 	start = cpu_us();

@@ -7,7 +7,7 @@
  * Loads N keys (random order), then overwrites `rows` of them at random in batches, then gets `rows` at random.
  * --readers gets while it applies.  One line each: microseconds of CPU of the whole process, and of time, a row.
  */
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 
 #include <assert.h>
 #include <getopt.h>
@@ -29,7 +29,7 @@
 
 struct bench {
 	int wake;
-	struct store_runs *s;
+	struct lsm *s;
 	struct store store;
 	uint64_t applied, checkpoints, slot, queued;
 	uint64_t keys, rows, size, batch;
@@ -150,7 +150,7 @@ static void turn(struct bench *b, int wait_ms)
 	uint64_t n;
 
 	if (poll(&p, 1, wait_ms) == 1 && read(b->wake, &n, sizeof n) == sizeof n)
-		store_runs_poll(b->s);
+		lsm_poll(b->s);
 }
 
 static void get_one(struct bench *b, uint64_t i, struct buf *row)
@@ -245,7 +245,7 @@ int main(int argc, char **argv)
 	struct bench b = { .keys = 20000, .rows = 20000, .size = 1024, .batch = 100 };
 	struct store_events e = { &b, on_applied, on_checkpointed, on_installed, on_progress };
 	char made[] = "/tmp/store-bench-XXXXXX";
-	struct store_runs_options o = { .notify = notify, .failed = failed, .arg = &b };
+	struct lsm_options o = { .notify = notify, .failed = failed, .arg = &b };
 	int opt;
 
 	while ((opt = getopt_long(argc, argv, "", longs, NULL)) != -1)
@@ -264,16 +264,16 @@ int main(int argc, char **argv)
 	if (o.dir == NULL)
 		o.dir = mkdtemp(made);
 	b.wake = eventfd(0, EFD_CLOEXEC);
-	b.s = store_runs_open(&o);
+	b.s = lsm_open(&o);
 	if (b.s == NULL)
 		return 9;
-	store_runs_events(b.s, &e);
-	b.store = store_runs_store(b.s);
+	lsm_events(b.s, &e);
+	b.store = lsm_store(b.s);
 	write_rows(&b, b.keys, true);
 	write_rows(&b, b.rows, false);
 	read_rows(&b);
 	memory();
-	store_runs_close(b.s);
+	lsm_close(b.s);
 	if (o.dir == made) {
 		char command[64];
 

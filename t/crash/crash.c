@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "requests.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -53,7 +53,7 @@ static uint64_t dice(void *arg)
 {
 	struct crash *c = arg;
 
-	return dice_roll(&c->random);
+	return prng_roll(&c->random);
 }
 
 static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *ftw)
@@ -290,7 +290,7 @@ int main(int argc, char **argv)
 		log_err("%s: mkdtemp: %m", c.work);
 		return 9;
 	}
-	c.random = dice_seed(c.seed);
+	c.random = prng_seed(c.seed);
 	c.now = 1000000;
 	c.home = mem_fmt("%s/home", c.work);
 	c.state = mem_fmt("%s/state", c.work);

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "expr/expr.h"
 #include "item/item.h"
 #include "item/item_build.h"
@@ -70,7 +70,7 @@ struct requests *requests_new(uint64_t seed)
 	struct expr_subst subst = { 0 };
 	struct buf err = { 0 };
 
-	l->random = dice_seed(seed);
+	l->random = prng_seed(seed);
 	l->hasher = key_hasher_new();
 	assert(expr_subst_seal(&subst, &err));
 	assert(expr_compile_condition(BYTES_LIT("attribute_not_exists(id)"), &subst, &l->absent, &err));
@@ -99,7 +99,7 @@ struct requests_counts requests_counts(const struct requests *l)
 
 static uint64_t dice(struct requests *l, uint64_t n)
 {
-	return dice_below(&l->random, n);
+	return prng_below(&l->random, n);
 }
 
 static struct bytes key_name(int k, char out[16])

@@ -7,14 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 
 #define SELF 1u
 
 uint64_t rig_random(struct rig *h)
 {
-	return dice_roll(&h->random);
+	return prng_roll(&h->random);
 }
 
 static void wake(void *arg)
@@ -94,13 +94,13 @@ static bool open_wal(struct rig *h, const char *dir)
 static bool open_store(struct rig *h, const char *dir)
 {
 	char *path = mem_fmt("%s/store", dir);
-	struct store_runs_options o = { .dir = path, .flush_bytes = 3 << 10, .wake_us = 20000, .notify = wake, .failed = failed,
+	struct lsm_options o = { .dir = path, .flush_bytes = 3 << 10, .wake_us = 20000, .notify = wake, .failed = failed,
 		.arg = h };
 
 	/* Sometimes rows rest until old log is to be deleted. */
 	if (rig_random(h) % 3 == 0)
 		o.flush_bytes = 1 << 20;
-	h->store = store_runs_open(&o);
+	h->store = lsm_open(&o);
 	free(path);
 	return h->store != NULL;
 }
@@ -126,14 +126,14 @@ bool rig_open(struct rig *h, const char *dir)
 	o.replica.apply_rows = 64;
 	o.replica.stream_bytes = 4 << 20;        /* a history gets a chapter after a few rounds */
 	io = wal_disk_io(h->disk);
-	store = store_runs_store(h->store);
+	store = lsm_store(h->store);
 	h->lost = false;
 	h->node = node_new(&env, &o, &io, &log, &store, h->now, &h->lost);
 	if (h->node == NULL || h->lost)
 		return false;
 	events = node_store_events(h->node);
 	events.progress = on_progress;
-	store_runs_events(h->store, &events);
+	lsm_events(h->store, &events);
 	return true;
 }
 
@@ -142,7 +142,7 @@ void rig_close(struct rig *h)
 	/* The threads finish what they were given; they use the node's memory. */
 	wal_disk_close(h->disk);
 	node_free(h->node);
-	store_runs_close(h->store);
+	lsm_close(h->store);
 	close(h->wake[0]);
 	close(h->wake[1]);
 	h->disk = NULL;
@@ -163,7 +163,7 @@ void rig_turn(struct rig *h, bool wait)
 	h->now += 1000 + rig_random(h) % 20000;
 	wal_disk_poll(h->disk, replica_wal(h->node));
 	node_written(h->node, h->now);
-	store_runs_poll(h->store);
+	lsm_poll(h->store);
 	node_tick(h->node, h->now);
 	node_flush(h->node, h->now);
 }

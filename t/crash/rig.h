@@ -5,14 +5,14 @@
 #ifndef CRASH_RIG_H
 #define CRASH_RIG_H
 
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
 #include "cmd/ddb-node/node.h"
 
 struct rig {
 	struct node *node;
 	struct wal_disk *disk;
-	struct store_runs *store;
+	struct lsm *store;
 	int wake[2];
 	uint64_t now, random;
 	void (*answered)(void *arg, uint64_t rid, unsigned type, struct bytes body);

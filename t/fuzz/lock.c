@@ -1,5 +1,5 @@
 /* fuzz: any bytes as a lock; what is accepted comes out the same when it is encoded again. */
-#include "data/lock.h"
+#include "data/tx_lock.h"
 
 #include <assert.h>
 
@@ -9,11 +9,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	struct bytes raw = { data, n };
 	struct buf again = { 0 };
-	struct lock l;
+	struct tx_lock l;
 
-	if (!lock_get(raw, &l))
+	if (!tx_lock_get(raw, &l))
 		return 0;
-	lock_put(&again, &l);
+	tx_lock_put(&again, &l);
 	assert(bytes_eq(raw, buf_view(&again)));
 	buf_fini(&again);
 	return 0;

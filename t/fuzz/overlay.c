@@ -65,7 +65,7 @@ static void put(struct overlay *o, struct model *m, uint8_t key, uint64_t slot, 
 {
 	const struct plain *top = newest(m, key, OVERLAY_NEWEST);
 	struct plain p = { key, slot, timestamp, image % 4 == 0, image };
-	struct counted *entry;
+	struct refbuf *entry;
 	uint8_t bytes[256];
 
 	if (top != NULL && top->slot > slot)
@@ -77,10 +77,10 @@ static void put(struct overlay *o, struct model *m, uint8_t key, uint64_t slot, 
 	else
 		return;
 	memset(bytes, image, sizeof bytes);
-	entry = counted_new((struct bytes){ bytes, image });
+	entry = refbuf_new((struct bytes){ bytes, image });
 	overlay_put(o, key_bytes(key),
-	            &(struct overlay_version){ p.slot, timestamp, p.deleted, counted_view(entry), { entry->bytes, image / 2 }, entry });
-	counted_drop(entry);
+	            &(struct overlay_version){ p.slot, timestamp, p.deleted, refbuf_view(entry), { entry->bytes, image / 2 }, entry });
+	refbuf_drop(entry);
 }
 
 static void get(const struct overlay *o, const struct model *m, uint8_t key, uint64_t upto)

@@ -36,7 +36,7 @@ static void judge(const struct grammar *g, struct bytes item)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	struct grammar g = { .dice = dice_seed(bytes_fnv(BYTES_FNV, (struct bytes){ data, n })), .table = "t" };
+	struct grammar g = { .dice = prng_seed(bytes_fnv(BYTES_FNV, (struct bytes){ data, n })), .table = "t" };
 	struct item_build item;
 
 	item_build_init(&item);

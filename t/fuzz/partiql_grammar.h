@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "cmd/ddb-router/partiql/partiql.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "expr/expr_prog.h"
 
 #define GRAMMAR_HASHES 6                         /* the usual keys: 'p0' .. and 0 .. */
@@ -43,7 +43,7 @@ struct grammar {
 
 static size_t below(struct grammar *g, size_t n)
 {
-	return (size_t)dice_below(&g->dice, n);
+	return (size_t)prng_below(&g->dice, n);
 }
 
 static bool chance(struct grammar *g, unsigned percent)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 
 #define ENTRIES_MAX 1500
 #define KEY_MAX 40
@@ -182,9 +182,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		step(p, &m, data + i);
 	for (size_t i = 0; i < n && n <= 8; i++)
 		dice = dice << 8 | data[i];
-	dice = dice_seed(dice);
+	dice = prng_seed(dice);
 	for (size_t left = n == 0 && !has_begun ? 200000 : n <= 8 ? 2000 : 0; left > 0; left--) {
-		uint64_t roll = dice_roll(&dice);
+		uint64_t roll = prng_roll(&dice);
 
 		step(p, &m, (const uint8_t[]){ (uint8_t)(roll >> 56), (uint8_t)(roll >> 48), (uint8_t)(roll >> 40), (uint8_t)(roll >> 32) });
 	}

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/when.h"
+#include "base/timestamp.h"
 
 static bool is_plain(struct bytes v)
 {
@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		if (s3_grant_read((struct bytes){ data, n }, form, "fuzz", &g, error)) {
 			const struct cred_key *k = cred_first(g.cred);
 
-			assert(k->id.n > 0 && k->secret.n > 0 && is_plain(k->id) && is_plain(k->token) && g.expires_us <= WHEN_MAX);
+			assert(k->id.n > 0 && k->secret.n > 0 && is_plain(k->id) && is_plain(k->token) && g.expires_us <= TIMESTAMP_MAX);
 			cred_free(g.cred);
 		} else {
 			assert(g.cred == NULL && error[0] != '\0');

@@ -79,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 				size_t length = data[i] % 8 == 3 ? (size_t)data[i + 1] * 64 : data[i + 1];
 
 				m.slots++;
-				m.at[m.slots] = wal_append(w, SEG_ENTRY, 1, 1, m.slots, (struct bytes){ body, length });
+				m.at[m.slots] = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, m.slots, (struct bytes){ body, length });
 			}
 			break;
 		case 4:

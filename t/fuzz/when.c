@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "base/mem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -14,11 +14,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 
 	if (n > 0)
 		memcpy(text, data, n);
-	if (when_parse(text, 1798041600000000u, &us)) {
-		assert(us <= WHEN_MAX);
-		when_print(&b, us);
+	if (timestamp_parse(text, 1798041600000000u, &us)) {
+		assert(us <= TIMESTAMP_MAX);
+		timestamp_print(&b, us);
 		buf_u8(&b, 0);
-		assert(when_parse((char *)b.p, 0, &again) && again == us);
+		assert(timestamp_parse((char *)b.p, 0, &again) && again == us);
 	}
 	buf_fini(&b);
 	free(text);

@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "procs.h"
@@ -51,7 +51,7 @@ void nemesis_plan(uint64_t seed, bool transactions, unsigned partitions, struct 
 		NEMESIS_ROUTER,
 		NEMESIS_LEADER, NEMESIS_NODES_TWO, NEMESIS_AUTOADMIN, NEMESIS_LEADER, NEMESIS_WIPE, NEMESIS_LEADER,
 		NEMESIS_ALL, NEMESIS_SUPERVISOR };
-	uint64_t s = dice_seed(seed);
+	uint64_t s = prng_seed(seed);
 
 	for (size_t i = 0; i < n; i++) {
 		struct nemesis_step *step = &steps[i];
@@ -61,14 +61,14 @@ void nemesis_plan(uint64_t seed, bool transactions, unsigned partitions, struct 
 			step->kind = NEMESIS_ROUTER;
 		if (transactions && step->kind == NEMESIS_SUPERVISOR)
 			step->kind = NEMESIS_LEADER;
-		step->partition = (unsigned)dice_below(&s, partitions);
-		step->node = (unsigned)dice_below(&s, NEMESIS_NODES);
-		step->delay_ms = DELAY_MS_MIN + (unsigned)dice_below(&s, DELAY_MS_MAX - DELAY_MS_MIN);
-		if (dice_below(&s, PAUSE_EVERY) == 0)
-			step->pause_ms = PAUSE_MS_MIN + (unsigned)dice_below(&s, PAUSE_MS_MAX - PAUSE_MS_MIN);
+		step->partition = (unsigned)prng_below(&s, partitions);
+		step->node = (unsigned)prng_below(&s, NEMESIS_NODES);
+		step->delay_ms = DELAY_MS_MIN + (unsigned)prng_below(&s, DELAY_MS_MAX - DELAY_MS_MIN);
+		if (prng_below(&s, PAUSE_EVERY) == 0)
+			step->pause_ms = PAUSE_MS_MIN + (unsigned)prng_below(&s, PAUSE_MS_MAX - PAUSE_MS_MIN);
 	}
 	for (size_t i = n; i > 1; i--) {
-		size_t j = dice_below(&s, i);
+		size_t j = prng_below(&s, i);
 		enum nemesis_kind k = steps[j].kind;
 
 		steps[j].kind = steps[i - 1].kind;

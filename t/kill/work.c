@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "data/key.h"
 #include "base/mem.h"
 #include "work_impl.h"
@@ -58,7 +58,7 @@ struct work {
 
 static uint64_t dice(struct work *w)
 {
-	return dice_roll(&w->random) >> 11;
+	return prng_roll(&w->random) >> 11;
 }
 
 static unsigned tables_of(const struct work *w)
@@ -113,7 +113,7 @@ struct work *work_new(uint64_t seed, const char *table, enum work_load load)
 	w->load = load;
 	w->transactions = load == WORK_TRANSACTIONS;
 	w->lists_n = w->transactions ? WORK_LISTS_MAX : WORK_LISTS;
-	w->random = dice_seed(seed);
+	w->random = prng_seed(seed);
 	w->hasher = key_hasher_new();
 	json_read_init(&w->json, BYTES_NONE, DEPTH_MAX);
 	begin(w, w->reg, WORK_REGISTERS, WORK_TABLE_PARTITIONS, 'r');

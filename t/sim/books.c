@@ -210,10 +210,10 @@ static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slo
 	struct bank_state next = nothing;
 	struct bank_tx *t;
 	struct bank_op *op;
-	struct lock l;
+	struct tx_lock l;
 	uint32_t id = 0;
 
-	if (!lock_get(row->lock, &l) || !read_digits((struct bytes){ l.txid.p + 8, 8 }, &id))
+	if (!tx_lock_get(row->lock, &l) || !read_digits((struct bytes){ l.txid.p + 8, 8 }, &id))
 		wrong(s, g, slot, 0, "a lock that nobody made");
 	t = tx_of(s, g, slot, id, false);
 	op = op_on(t, group, key);
@@ -227,12 +227,12 @@ static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slo
 		wrong(s, g, slot, id, "locks a key and changes it");
 	if (!books_holds(op, old))
 		wrong(s, g, slot, id, "its condition does not hold");
-	if (l.kind == LOCK_CHECK)
+	if (l.kind == TX_LOCK_CHECK)
 		next = *old;
-	if (l.kind == LOCK_PUT && !books_read(l.image, &next))
+	if (l.kind == TX_LOCK_PUT && !books_read(l.image, &next))
 		wrong(s, g, slot, id, "an item that nobody wrote");
 	k->next = outcome(op, id, old);
-	if (!books_same(&next, &k->next) || (l.kind == LOCK_CHECK) != (op->kind == BANK_CHECK))
+	if (!books_same(&next, &k->next) || (l.kind == TX_LOCK_CHECK) != (op->kind == BANK_CHECK))
 		wrong(s, g, slot, id, "would not do what it was asked for");
 	k->holder = id;
 	k->held_slot = slot;

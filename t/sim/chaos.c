@@ -69,8 +69,8 @@ void chaos_roll(struct sim *s)
 	o->service.ttl_rows = (uint32_t)(1 + world_lot(s, 2) % SIM_KEYS);
 	if (world_lot(s, 342) % 4 == 0)
 		o->replica.overlay_bytes_max = (32 + world_lot(s, 343) % 64) << 10;
-	s->segment_bytes = (4 + world_below(s, 24)) * 4 * SEG_BLOCK;
-	s->first_bytes = world_chance(s, 500) ? 2 * SEG_BLOCK : 4 * SEG_BLOCK;
+	s->segment_bytes = (4 + world_below(s, 24)) * 4 * WAL_SEGMENT_BLOCK;
+	s->first_bytes = world_chance(s, 500) ? 2 * WAL_SEGMENT_BLOCK : 4 * WAL_SEGMENT_BLOCK;
 	s->checkpoint_every = world_chance(s, 500) ? 0 : 1 + up_to(s, 20);
 	o->service.lock_us = 100 * MS + world_below(s, world_chance(s, 500) ? 300 * MS : 2 * SEC);
 	s->k.tellers = world_chance(s, 300) ? 0 : 1 + up_to(s, BANK_TELLERS_MAX - 1);

@@ -141,7 +141,7 @@ static void submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t 
 	struct machine *m = d->m;
 	struct disk_file *f = find(d, seq);
 
-	assert(!d->job.there && f != NULL && off + n <= f->n && off % SEG_BLOCK == 0 && n % SEG_BLOCK == 0);
+	assert(!d->job.there && f != NULL && off + n <= f->n && off % WAL_SEGMENT_BLOCK == 0 && n % WAL_SEGMENT_BLOCK == 0);
 	d->job.there = true;
 	d->job.seq = seq;
 	d->job.off = off;
@@ -328,11 +328,11 @@ enum disk_flip disk_flip(struct disk *d, bool headers)
 	at = total - 1 - world_below(s, world_chance(s, 300) || total < RECENT_BYTES ? total : RECENT_BYTES);
 	for (struct disk_file *f = next_file(d, NULL); f != NULL; f = next_file(d, f)) {
 		if (at < proven(d, f)) {
-			if (at < SEG_HEADER_BYTES && !headers)
+			if (at < WAL_SEGMENT_HEADER_BYTES && !headers)
 				return DISK_FLIP_NONE;
 			f->p[at] ^= (uint8_t)(1u << world_below(s, 8));
 			world_say(s, "machine %u: a bit flips in segment %llu at %zu", d->m->index, U(f->seq), at);
-			return at < SEG_HEADER_BYTES ? DISK_FLIP_HEADER : DISK_FLIP_RECORD;
+			return at < WAL_SEGMENT_HEADER_BYTES ? DISK_FLIP_HEADER : DISK_FLIP_RECORD;
 		}
 		at -= proven(d, f);
 	}

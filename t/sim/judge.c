@@ -3,7 +3,7 @@
 
 #include "data/capacity.h"
 #include "sim.h"
-#include "data/sums.h"
+#include "data/digest.h"
 
 #define WRONG(m, g, fmt, ...)                                                                                          \
 	world_fail((m)->s, "machine %u, group %llu: " fmt, (m)->index, U((g)->id), __VA_ARGS__)
@@ -60,7 +60,7 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 static bool same_as_chosen(const struct model_group *model, uint64_t slot, const struct glog_slot *at)
 {
 	return slot <= model->n && at->entry != NULL &&
-	       model_entry_hash(counted_view(at->entry)) == model->slot[slot].entry;
+	       model_entry_hash(refbuf_view(at->entry)) == model->slot[slot].entry;
 }
 
 /*
@@ -160,7 +160,7 @@ static void chosen(struct machine *m, struct group *g, struct model_group *model
 		model_chosen(m->s, model, slot, raw);
 		model->slot[slot].ballot = at != NULL ? at->ballot : 0;
 	} else if (at != NULL && at->entry != NULL &&
-		   model_entry_hash(counted_view(at->entry)) != model->slot[slot].entry) {
+		   model_entry_hash(refbuf_view(at->entry)) != model->slot[slot].entry) {
 		WRONG(m, g, "another value for slot %llu, which is chosen", U(slot));
 	}
 	buf_fini(&scratch);
@@ -287,16 +287,16 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 static void check_held(struct machine *m, struct group *g, unsigned i)
 {
 	struct model_slot *at = &m->s->group[i].slot[g->hold.meta.applied];
-	struct sums_hasher *h = sums_hasher_new();
-	struct store_cursor *c = hold_look(m->node, g, BYTES_NONE);
-	struct sums_bucket sum = { 0 };
+	struct digest_hasher *h = digest_hasher_new();
+	struct store_cursor *c = barrier_look(m->node, g, BYTES_NONE);
+	struct digest_bucket sum = { 0 };
 	struct bytes key, row;
 	uint64_t hash;
 
-	while (hold_next(m->node, c, &key, &row))
-		sums_add_row(h, &sum, key, row, NULL);
-	hold_end(m->node, c);
-	sums_hasher_free(h);
+	while (barrier_next(m->node, c, &key, &row))
+		digest_add_row(h, &sum, key, row, NULL);
+	barrier_end(m->node, c);
+	digest_hasher_free(h);
 	hash = world_hash(1, &sum, sizeof sum) | 1;
 	m->s->count.held += at->held != 0;
 	if (at->held != 0 && at->held != hash)

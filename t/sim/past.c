@@ -9,7 +9,7 @@
 #include <uthash.h>
 
 #include "cmd/ddb-node/store/system_row.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "base/mem.h"
 #include "sim.h"
 
@@ -99,7 +99,7 @@ void past_entry(struct sim *s, const struct model_group *of, const struct entry 
 
 	while (g != NULL && entry_row_next(&rest, &row)) {
 		if (system_row_kind(row.key, &ignored) == SYSTEM_ROW_INDEXES && g->stream == 0) {
-			define_u64(row.image, "Stream", UINT64_MAX, &g->stream);
+			attr_u64(row.image, "Stream", UINT64_MAX, &g->stream);
 			g->begun = e->timestamp;
 		}
 		if (!derive_is_item(row.key))
@@ -124,15 +124,15 @@ static void wrong(const struct sim *s, const struct machine *m, const struct gro
 static void compare(struct sim *s, struct machine *m, struct group *g)
 {
 	const struct past_group *want = &s->past->group[g->id - 1];
-	struct history_query q = { .stream = want->stream, .limit = 7 };
-	struct history_page page = { .more = true };
+	struct change_log_query q = { .stream = want->stream, .limit = 7 };
+	struct change_log_page page = { .more = true };
 	size_t at = 0;
 
 	while (page.more) {
 		struct bytes rest, part;
 		struct msg_change c;
 
-		if (!history_read(m->node, g, &q, &page))
+		if (!change_log_read(m->node, g, &q, &page))
 			wrong(s, m, g, want->begun, "has not begun");
 		while (q.after_time == 0 && at < want->n && want->v[at].time <= page.oldest)
 			at++;

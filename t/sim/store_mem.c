@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/ddb-node/store/history_id.h"
+#include "cmd/ddb-node/store/change_log_id.h"
 #include "base/mem.h"
 
 enum job_kind { APPLY, CHECKPOINT, INSTALL_BEGIN, INSTALL_ROWS, INSTALL_END, INSTALL_ABORT, DROP, FAILED };
@@ -510,7 +510,7 @@ void store_mem_fail_next(struct store_mem *m)
  */
 static unsigned history_kept(const struct store_mem *m, const struct group *g)
 {
-	struct group *of = store_mem_find(m, history_id_group(g->group));
+	struct group *of = store_mem_find(m, change_log_id_group(g->group));
 	uint64_t last_kept = of != NULL && of->n > 0 ? store_mem_last(of)->number : 0;
 	unsigned kept = 0;
 
@@ -534,7 +534,7 @@ void store_mem_crash(struct store_mem *m, unsigned (*keep)(void *arg, uint64_t g
 		catch_up(g);
 		want(m, g, false);
 		if (keep != NULL && g->n > 1) {
-			unsigned kept = history_id_group(g->group) > 0 ? history_kept(m, g) : keep(arg, g->group, g->n - 1);
+			unsigned kept = change_log_id_group(g->group) > 0 ? history_kept(m, g) : keep(arg, g->group, g->n - 1);
 
 			assert(kept <= g->n - 1);
 			keep_states(g, 0, kept + 1);

@@ -9,7 +9,7 @@
  * the newest transactions, in order, and never a part of one.  States share their nodes (a treap copied along the
  * path that changes), so that keeping one, a snapshot and a crash cost next to nothing.  An installation or a drop
  * that was carried out is durable at once.
- * Histories (history_id.h) and the group that they are of lose what came last, as if they were one.
+ * Histories (change_log_id.h) and the group that they are of lose what came last, as if they were one.
  * Does not: read a clock, roll dice, call the simulator back but for events.
  */
 #ifndef SIM_STORE_MEM_H

@@ -10,7 +10,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "data/key.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -90,7 +90,7 @@ static void look(void *arg, uint64_t group, const struct store_meta *meta)
 int main(int argc, char **argv)
 {
 	struct store_events events = { NULL, on_applied, on_slot, on_meta, on_progress };
-	struct store_runs *s;
+	struct lsm *s;
 	uint64_t group;
 
 	log_open_tool("plant_row");
@@ -101,15 +101,15 @@ int main(int argc, char **argv)
 	old = argv[2];
 	new = argv[3];
 	wake = eventfd(0, EFD_CLOEXEC);
-	s = store_runs_open(&(struct store_runs_options){ .dir = argv[1], .notify = on_notify, .failed = on_failed });
+	s = lsm_open(&(struct lsm_options){ .dir = argv[1], .notify = on_notify, .failed = on_failed });
 	if (s == NULL)
 		return 9;
-	store_runs_events(s, &events);
-	store = store_runs_store(s);
+	lsm_events(s, &events);
+	store = lsm_store(s);
 	store.ops->scan_all(store.ctx, look, NULL);
 	if (planted == NULL) {
 		fprintf(stderr, "plant_row: nothing has the text %s\n", old);
-		store_runs_close(s);
+		lsm_close(s);
 		return 1;
 	}
 	group = planted->group;
@@ -118,9 +118,9 @@ int main(int argc, char **argv)
 		uint64_t n;
 
 		assert(read(wake, &n, sizeof n) == sizeof n);
-		store_runs_poll(s);
+		lsm_poll(s);
 	}
-	store_runs_close(s);
+	lsm_close(s);
 	printf("%llu\n", (unsigned long long)group);
 	return 0;
 }

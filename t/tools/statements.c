@@ -174,7 +174,7 @@ static void execute_several(struct job *j, bool batch)
 	bool reads = chance(g, 45), full = chance(g, 2);
 	size_t n = full ? near(g, batch ? OP_PARTIQL_BATCH_MAX : OP_PARTIQL_TX_MAX) : 1 + below(g, batch ? 10 : GRAMMAR_SORTS);
 	enum grammar_use use = full && chance(g, 10) ? GRAMMAR_HEAVY : GRAMMAR_MEMBER;
-	uint64_t dice = dice_seed(dice_roll(&g->dice));
+	uint64_t dice = prng_seed(prng_roll(&g->dice));
 
 	n = n > OP_PARTIQL_TX_MAX + 1 ? OP_PARTIQL_TX_MAX : n;
 	begin(j);
@@ -239,7 +239,7 @@ static int run(struct job *j, const struct client_opts *o, uint64_t statements, 
 	if (code != 0)
 		return code;
 	snprintf(j->table, sizeof j->table, "statements-%" PRIu64, j->seed);
-	j->g = (struct grammar){ .dice = dice_seed(j->seed), .table = j->table };
+	j->g = (struct grammar){ .dice = prng_seed(j->seed), .table = j->table };
 	client_once(j->client);
 	if (create(j)) {
 		while (j->tally->statements < statements && !j->tally->failed && clock_ms() < end_ms)

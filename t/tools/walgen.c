@@ -63,7 +63,7 @@ int main(int argc, char **argv)
 		buf_clear(&b);
 		entry_put_write(&b, 1000000 + slot, 1);
 		entry_put_row(&b, &row);
-		wal_append(w, SEG_ENTRY, slot % 10 == 0 ? 6 : 5, 3u << 24 | 2, slot, buf_view(&b));
+		wal_append(w, WAL_SEGMENT_ENTRY, slot % 10 == 0 ? 6 : 5, 3u << 24 | 2, slot, buf_view(&b));
 		if (slot % 7 != 0)
 			continue;
 		for (wal_flush(w); !wal_idle(w); wal_disk_poll(d, w))

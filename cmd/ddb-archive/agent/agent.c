@@ -48,7 +48,7 @@ void agent_fail(const struct asker *q, int code)
 
 /* --- records ------------------------------------------------------------------------------------------------------ */
 
-const char *agent_id_of(struct bytes arn, const char *kind, char id[RECORD_ID_MAX])
+const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX])
 {
 	char *mark = mem_fmt("/%s/", kind);
 	size_t n = 0, m = strlen(mark);
@@ -56,16 +56,16 @@ const char *agent_id_of(struct bytes arn, const char *kind, char id[RECORD_ID_MA
 
 	while (n < arn.n && arn.p[arn.n - n - 1] != '/')
 		n++;
-	is = n > 0 && n < RECORD_ID_MAX && arn.n >= n + m && memcmp(arn.p + arn.n - n - m, mark, m) == 0;
+	is = n > 0 && n < JOB_STATE_ID_MAX && arn.n >= n + m && memcmp(arn.p + arn.n - n - m, mark, m) == 0;
 	free(mark);
 	if (!is)
 		return NULL;
-	snprintf(id, RECORD_ID_MAX, "%.*s", (int)n, (const char *)arn.p + arn.n - n);
-	return record_is_id(id) ? id : NULL;
+	snprintf(id, JOB_STATE_ID_MAX, "%.*s", (int)n, (const char *)arn.p + arn.n - n);
+	return job_state_is_id(id) ? id : NULL;
 }
 
 struct ids {
-	char (*v)[RECORD_ID_MAX];
+	char (*v)[JOB_STATE_ID_MAX];
 	size_t n, cap;
 };
 
@@ -77,18 +77,18 @@ static bool add_id(void *arg, const char *id)
 		l->cap = l->cap > 0 ? 2 * l->cap : 64;
 		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
 	}
-	snprintf(l->v[l->n++], RECORD_ID_MAX, "%s", id);
+	snprintf(l->v[l->n++], JOB_STATE_ID_MAX, "%s", id);
 	return true;
 }
 
 void agent_list(const struct asker *q, const struct agent_list *l)
 {
 	uint32_t limit = l->limit > 0 && l->limit < LIST_MAX ? l->limit : LIST_MAX, n = 0;
-	char after[RECORD_ID_MAX] = "";
+	char after[JOB_STATE_ID_MAX] = "";
 	struct buf list = { 0 };
 	struct ids ids = { 0 };
 	bool more = false;
-	int code = record_list(&q->g->a, l->kind, add_id, &ids);
+	int code = job_state_list(&q->g->a, l->kind, add_id, &ids);
 
 	if (l->after.n > 0)
 		agent_id_of(l->after, l->kind, after);

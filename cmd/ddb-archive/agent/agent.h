@@ -66,8 +66,8 @@
  * Refusals: LIMIT if too many jobs of the kind are in progress; NO_BACKUP, BACKUP_IN_USE, NO_RECOVERY, RESTORE_TIME, TABLE_EXISTS, EXPORT_CONFLICT
  * and the like, with the API's text.
  */
-#ifndef ARCHIVE_AGENT_H
-#define ARCHIVE_AGENT_H
+#ifndef ARCHIVE_AGENT_AGENT_H
+#define ARCHIVE_AGENT_AGENT_H
 
 #include "cluster/cluster.h"
 

@@ -6,8 +6,8 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "format/backup.h"
-#include "format/define.h"
 #include "format/object.h"
+#include "format/restore_schema.h"
 
 /* --- tables that are archived all the time ------------------------------------------------------------------------ */
 
@@ -31,30 +31,30 @@ void agent_know_table(struct agent *g, uint64_t table, struct bytes name)
 }
 
 /* By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier table may have had. */
-static int find_table(struct agent *g, struct bytes name, uint64_t id, struct past *out)
+static int find_table(struct agent *g, struct bytes name, uint64_t id, struct pitr *out)
 {
 	struct agent_table *k;
 	char *text;
 	int code;
 
 	if (id > 0)
-		return past_table(&g->a, id, out);
+		return pitr_table(&g->a, id, out);
 	HASH_FIND(hh, g->tables, name.p, name.n, k);
 	if (k != NULL)
-		return past_table(&g->a, k->table, out);
+		return pitr_table(&g->a, k->table, out);
 	text = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
-	code = past_find(&g->a, text, out);
+	code = pitr_find(&g->a, text, out);
 	free(text);
 	return code;
 }
 
 static int try_writing(struct archive *a)
 {
-	char id[RECORD_ID_MAX], *name;
+	char id[JOB_STATE_ID_MAX], *name;
 	enum repo_result r;
 	int code;
 
-	record_id(id);
+	job_state_id(id);
 	name = mem_fmt("probe/%s", id);
 	r = repo_put(a->repo, name, BYTES_LIT("probe"));
 	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
@@ -68,7 +68,7 @@ void agent_window(const struct asker *q, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, first = object_bytes(body, "First");
 	struct agent *g = q->g;
-	struct past p;
+	struct pitr p;
 	uint64_t begins;
 	int code = bytes_is(first, "probe") ? try_writing(&g->a) : 0;
 
@@ -84,13 +84,13 @@ void agent_window(const struct asker *q, const struct msg_admin *m)
 	}
 	item_build_reset(&g->build);
 	item_build_item(&g->build);
-	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && past_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
+	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
 		object_put_u64(&g->build, "Earliest", begins);
 		object_put_u64(&g->build, "Latest", p.reach);
 	}
 	item_build_close(&g->build);
 	agent_answer_built(q);
-	past_fini(&p);
+	pitr_fini(&p);
 }
 
 /* --- backups ------------------------------------------------------------------------------------------------------ */
@@ -99,7 +99,7 @@ static void create(const struct asker *q, struct bytes body)
 {
 	struct bytes definition = object_bytes(body, "Definition"), name = object_bytes(body, "BackupName");
 	bool last = bytes_is(object_bytes(body, "Type"), "SYSTEM");
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	int code;
 
 	if (!item_check(definition) || name.n == 0) {
@@ -123,7 +123,7 @@ static void create(const struct asker *q, struct bytes body)
 static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 {
 	struct agent *g = q->g;
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build) : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn))
@@ -137,7 +137,7 @@ static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 
 static void delete(const struct asker *q, struct bytes arn)
 {
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	int code;
 
 	if (!find_backup(q, arn, true))
@@ -191,7 +191,7 @@ static void created(const struct asker *q, const struct msg_admin_done *m, const
 }
 
 /* Where a restore takes the table from: a backup, or a table as of some time.  False: it is refused. */
-static bool find_source(const struct asker *q, struct bytes body, struct past *p, uint64_t *time)
+static bool find_source(const struct asker *q, struct bytes body, struct pitr *p, uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
 	struct agent *g = q->g;
@@ -211,7 +211,7 @@ static bool find_source(const struct asker *q, struct bytes body, struct past *p
 			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
 			return false;
 		}
-		code = past_table(&g->a, object_u64(is, "Table"), p);
+		code = pitr_table(&g->a, object_u64(is, "Table"), p);
 	} else {
 		*time = object_u64(body, "Time");
 		code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
@@ -227,7 +227,7 @@ static bool find_source(const struct asker *q, struct bytes body, struct past *p
 		return true;                             /* what it needs is kept, however old it is */
 	if (*time == 0)
 		*time = p->reach;
-	if (past_begins(&g->a, p, &begins) != 0 || *time < begins || *time > p->reach) {
+	if (pitr_begins(&g->a, p, &begins) != 0 || *time < begins || *time > p->reach) {
 		agent_answer(q, RESULT_RESTORE_TIME, BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE, false);
 		return false;
 	}
@@ -237,7 +237,7 @@ static bool find_source(const struct asker *q, struct bytes body, struct past *p
 void agent_restore(const struct asker *q, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, definition = object_bytes(body, "Definition");
-	struct past p = { .groups = 0 };
+	struct pitr p = { .groups = 0 };
 	struct agent *g = q->g;
 	uint64_t time;
 
@@ -246,8 +246,8 @@ void agent_restore(const struct asker *q, const struct msg_admin *m)
 		return;
 	}
 	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
-		define_restore(&g->build, definition, &(struct define_source){ &p.table, object_bytes(body, "Backup"), time, NULL });
+		restore_schema_restore(&g->build, definition, &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"), time, NULL });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), created, "");
 	}
-	past_fini(&p);
+	pitr_fini(&p);
 }

@@ -6,8 +6,8 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "data/table.h"
-#include "format/define.h"
 #include "format/object.h"
+#include "format/restore_schema.h"
 
 #define TOKEN_MS (8 * 3600000u)                  /* for so long a client token names what was asked for with it */
 
@@ -29,7 +29,7 @@ struct twin {
 	struct agent *g;
 	const struct kind *kind;
 	struct bytes asked;                      /* with a ClientToken */
-	char id[RECORD_ID_MAX];                  /* of the one that was asked for with the same token */
+	char id[JOB_STATE_ID_MAX];                  /* of the one that was asked for with the same token */
 	bool same;                               /* and in the same words */
 };
 
@@ -51,7 +51,7 @@ static bool look(void *arg, const char *id)
 	struct twin *t = arg;
 	struct bytes is;
 
-	if (record_get(&t->g->a, t->kind->name, id, &t->g->build) != 0)
+	if (job_state_get(&t->g->a, t->kind->name, id, &t->g->build) != 0)
 		return true;
 	is = item_build_view(&t->g->build);
 	if (!bytes_eq(object_bytes(is, "ClientToken"), object_bytes(t->asked, "ClientToken")) ||
@@ -64,7 +64,7 @@ static bool look(void *arg, const char *id)
 
 /* --- creating ----------------------------------------------------------------------------------------------------- */
 
-static int ask(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked, char id[RECORD_ID_MAX])
+static int ask(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked, char id[JOB_STATE_ID_MAX])
 {
 	struct item_iter it = item_iter(asked);
 	struct item_build b;
@@ -73,7 +73,7 @@ static int ask(struct agent *g, const struct kind *k, struct bytes table, struct
 	struct value v;
 	int code;
 
-	record_id(id);
+	job_state_id(id);
 	table_arn(&arn, g->a.cluster.region, "000000000000", table);
 	buf_fmt(&arn, "/%s/%s", k->name, id);
 	item_build_init(&b);
@@ -84,7 +84,7 @@ static int ask(struct agent *g, const struct kind *k, struct bytes table, struct
 	item_build_name(&b, BYTES_LIT("TableName")), item_build_s(&b, table);
 	object_put_u64(&b, "Started", clock_wall_us() / 1000);
 	item_build_close(&b);
-	code = record_ask(&g->a, k->name, id, &b);
+	code = job_state_ask(&g->a, k->name, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
 	return code;
@@ -92,7 +92,7 @@ static int ask(struct agent *g, const struct kind *k, struct bytes table, struct
 
 static void show(const struct asker *q, const struct kind *k, const char *id)
 {
-	int code = record_get(&q->g->a, k->name, id, &q->g->build);
+	int code = job_state_get(&q->g->a, k->name, id, &q->g->build);
 
 	if (code == 0)
 		agent_answer_built(q);
@@ -114,7 +114,7 @@ static void table_made(const struct asker *q, const struct msg_admin_done *m, co
 		start(q, &imports, id, table);
 		return;
 	}
-	record_delete(&q->g->a, imports.name, id);
+	job_state_delete(&q->g->a, imports.name, id);
 	agent_answer(q, (enum result)m->result, m->text, BYTES_NONE, false);
 }
 
@@ -122,13 +122,13 @@ static void table_made(const struct asker *q, const struct msg_admin_done *m, co
 static void begin(const struct asker *q, const struct kind *k, struct bytes table, struct bytes asked)
 {
 	struct agent *g = q->g;
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	int code = ask(g, k, table, asked, id);
 
 	if (code != 0) {
 		agent_fail(q, code);
 	} else if (k == &imports && item_check(object_bytes(asked, "Definition"))) {
-		define_import(&g->build, object_bytes(asked, "Definition"), id);
+		restore_schema_import(&g->build, object_bytes(asked, "Definition"), id);
 		agent_create(q, JOB_IMPORT, item_build_view(&g->build), table_made, id);
 	} else {
 		start(q, k, id, table);
@@ -138,7 +138,7 @@ static void begin(const struct asker *q, const struct kind *k, struct bytes tabl
 static void create(const struct asker *q, const struct kind *k, struct bytes table, struct bytes asked)
 {
 	struct twin t = { .g = q->g, .kind = k, .asked = asked };
-	int code = object_bytes(asked, "ClientToken").n > 0 ? record_list(&q->g->a, k->name, look, &t) : 0;
+	int code = object_bytes(asked, "ClientToken").n > 0 ? job_state_list(&q->g->a, k->name, look, &t) : 0;
 
 	if (code != 0)
 		agent_fail(q, code);
@@ -156,8 +156,8 @@ static void create(const struct asker *q, const struct kind *k, struct bytes tab
 static void get(const struct asker *q, const struct kind *k, struct bytes arn)
 {
 	struct agent *g = q->g;
-	char id[RECORD_ID_MAX];
-	int code = agent_id_of(arn, k->name, id) != NULL ? record_get(&g->a, k->name, id, &g->build) : DDB_EXIT_NEGATIVE;
+	char id[JOB_STATE_ID_MAX];
+	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build) : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn))
 		agent_answer_built(q);
@@ -176,7 +176,7 @@ static bool is_wanted(struct agent *g, const char *id, void *arg)
 {
 	const struct wanted *w = arg;
 
-	return record_get(&g->a, w->kind->name, id, &g->build) == 0 &&
+	return job_state_get(&g->a, w->kind->name, id, &g->build) == 0 &&
 	       (w->table.n == 0 || bytes_eq(object_bytes(item_build_view(&g->build), "TableName"), w->table));
 }
 

@@ -6,16 +6,16 @@
  *   agent_backup.c  backups, restores and their window of time
  *   agent_file.c    exports and imports
  */
-#ifndef ARCHIVE_AGENT_IMPL_H
-#define ARCHIVE_AGENT_IMPL_H
+#ifndef ARCHIVE_AGENT_AGENT_IMPL_H
+#define ARCHIVE_AGENT_AGENT_IMPL_H
 
 #include <uthash.h>
 
 #include "agent/agent.h"
 #include "cluster/daemon.h"
 #include "format/archive.h"
-#include "format/record.h"
-#include "pitr/past.h"
+#include "format/job_state.h"
+#include "pitr/pitr.h"
 #include "proto/result.h"
 #include "run/job.h"
 
@@ -56,7 +56,7 @@ void agent_answer_built(const struct asker *q);          /* what is in g->build 
 void agent_fail(const struct asker *q, int code);        /* an exit code of the archive's functions, which have said why */
 
 /* ARN is that of a record if it ends with /KIND/ID. */
-const char *agent_id_of(struct bytes arn, const char *kind, char id[RECORD_ID_MAX]);     /* NULL: it is none */
+const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]);     /* NULL: it is none */
 
 /*
  * Answer with a list of records.

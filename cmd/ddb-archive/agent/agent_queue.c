@@ -58,7 +58,7 @@ static bool go_on_backup(void *arg, const char *id)
 /* Builds the record. */
 static bool is_in_progress(struct agent *g, const char *kind, const char *id)
 {
-	return record_get(&g->a, kind, id, &g->build) == 0 && bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
+	return job_state_get(&g->a, kind, id, &g->build) == 0 && bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
 }
 
 static bool go_on_export(void *arg, const char *id)
@@ -81,9 +81,9 @@ static bool go_on_import(void *arg, const char *id)
 
 void agent_go_on(struct agent *g)
 {
-	record_list(&g->a, BACKUP_KIND, go_on_backup, g);
-	record_list(&g->a, EXPORT_KIND, go_on_export, g);
-	record_list(&g->a, IMPORT_KIND, go_on_import, g);
+	job_state_list(&g->a, BACKUP_KIND, go_on_backup, g);
+	job_state_list(&g->a, EXPORT_KIND, go_on_export, g);
+	job_state_list(&g->a, IMPORT_KIND, go_on_import, g);
 }
 
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
@@ -92,7 +92,7 @@ struct creation {
 	struct asker q;
 	enum job_queue queue;
 	void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table);
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	struct bytes table;                      /* owned */
 };
 

@@ -9,7 +9,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "export/export_changes.h"
 #include "export/export_file.h"
 #include "export/export_ion.h"
@@ -17,13 +17,13 @@
 #include "format/inventory.h"
 #include "format/object.h"
 #include "json/item_json.h"
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 #include "push/push.h"
 
 struct export {
-	struct record *r;
-	struct bucket bucket;
-	struct past past;
+	struct job_state *r;
+	struct export_target bucket;
+	struct pitr past;
 	char *root, *dir;                        /* PREFIX/AWSDynamoDB, and that of this export in it */
 	const char *id;
 	bool ion, changes, old_images;
@@ -63,15 +63,15 @@ static int fix_times(struct export *e, const char *table)
 	int code;
 
 	if (e->r->steps > 0) {
-		code = record_steps(e->r, take_times, e);
-		return code == 0 ? past_version(e->r->a, e->version, &e->past) : code;
+		code = job_state_steps(e->r, take_times, e);
+		return code == 0 ? pitr_version(e->r->a, e->version, &e->past) : code;
 	}
 	e->from = object_u64(e->r->asked, "From");
 	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
 	if (e->time == 0)
 		e->time = e->past.reach;
 	if (e->time > e->past.reach || e->from > e->time)
-		return record_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "table %s: the archive does not reach the time that is asked for",
+		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "table %s: the archive does not reach the time that is asked for",
 			table);
 	item_build_init(&b);
 	item_build_item(&b);
@@ -79,7 +79,7 @@ static int fix_times(struct export *e, const char *table)
 	object_put_u64(&b, "Time", e->time);
 	object_put_u64(&b, "Version", e->past.table.version);
 	item_build_close(&b);
-	code = record_step(e->r, &b);
+	code = job_state_step(e->r, &b);
 	item_build_fini(&b);
 	return code;
 }
@@ -188,7 +188,7 @@ static int export_part(struct export *e, size_t i)
 	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
 	if (code == 0)
 		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e) :
-			past_items(e->r->a, &e->past, i, e->time, add_item, e);
+			pitr_items(e->r->a, &e->past, i, e->time, add_item, e);
 	if (code == 0)
 		code = export_file_end(&e->file);
 	export_file_fini(&e->file);
@@ -199,7 +199,7 @@ static int export_part(struct export *e, size_t i)
 	object_put_u64(&b, "Ended", clock_wall_us() / 1000);
 	item_build_close(&b);
 	if (code == 0)
-		code = record_step(e->r, &b);
+		code = job_state_step(e->r, &b);
 	item_build_fini(&b);
 	free(stem);
 	return code;
@@ -246,7 +246,7 @@ static void put_time(struct json_write *w, const char *name, uint64_t us)
 {
 	struct buf text = { 0 };
 
-	when_print(&text, us);
+	timestamp_print(&text, us);
 	text.n -= 4;                                     /* microseconds, and the Z */
 	buf_u8(&text, 'Z');
 	json_write_name(w, name), json_write_string(w, buf_view(&text));
@@ -328,7 +328,7 @@ static int put_manifests(struct export *e)
 	int code;
 
 	e->items = e->bytes = 0;
-	code = record_steps(e->r, add_step, e);
+	code = job_state_steps(e->r, add_step, e);
 	if (code == 0)
 		code = put_manifest(e, "manifest-files", buf_view(&e->files));
 	if (code == 0) {
@@ -353,7 +353,7 @@ static int open_bucket(struct export *e, const struct archive_options *o)
 	e->root = mem_fmt("%.*s%sAWSDynamoDB", (int)prefix.n, (const char *)prefix.p, prefix.n > 0 ? "/" : "");
 	e->dir = mem_fmt("%s/%s", e->root, e->id);
 	started = mem_fmt("%s/_started", e->dir);
-	code = bucket_open(e->r, o, started, true, &e->bucket);
+	code = export_target_open(e->r, o, started, true, &e->bucket);
 	if (code == 0)
 		code = export_file_put(e->r, e->bucket.repo, started, BYTES_NONE);
 	free(started);
@@ -387,15 +387,15 @@ static int take_source(void *arg, struct inventory *i)
 static int find_source(struct export *e, char *table, uint64_t *reach)
 {
 	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
-	int code = past_find(e->r->a, table, &e->past);
+	int code = pitr_find(e->r->a, table, &e->past);
 
 	if (code != 0 || s.uuid.n == 0 || bytes_eq(object_bytes(e->past.table.definition, "TableId"), s.uuid))
 		return code;
-	past_fini(&e->past);
-	e->past = (struct past){ .groups = 0 };
+	pitr_fini(&e->past);
+	e->past = (struct pitr){ .groups = 0 };
 	*reach = 0;
 	code = inventory_each(e->r->a, &table, 1, take_source, &s);
-	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : past_table(e->r->a, s.table, &e->past);
+	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->past);
 }
 
 static int run(struct export *e, const struct archive_options *o, char *table)
@@ -404,11 +404,11 @@ static int run(struct export *e, const struct archive_options *o, char *table)
 	int code = find_source(e, table, &reach);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		return record_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name", table);
+		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name", table);
 	if (reach > 0)
 		e->past.reach = reach;
 	if (code == 0 && !read_filter(e))
-		code = record_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter", "table %s: the filter is of another version of ddb", table);
+		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter", "table %s: the filter is of another version of ddb", table);
 	if (code == 0)
 		code = fix_times(e, table);
 	if (code == 0)
@@ -419,7 +419,7 @@ static int run(struct export *e, const struct archive_options *o, char *table)
 	return code == 0 ? put_manifests(e) : code;
 }
 
-int export_run(struct record *r, const struct archive_options *o)
+int export_run(struct job_state *r, const struct archive_options *o)
 {
 	struct bytes name = object_bytes(r->asked, "TableName");
 	struct export e = { .r = r, .id = strrchr(r->dir, '/') + 1 };
@@ -442,11 +442,11 @@ int export_run(struct record *r, const struct archive_options *o)
 		item_build_name(&end, BYTES_LIT("Manifest")), item_build_s(&end, bytes_str(manifest));
 		free(manifest);
 	}
-	code = record_done(r, code, &end);
+	code = job_state_done(r, code, &end);
 	item_build_fini(&end);
 	item_build_fini(&e.build);
-	bucket_close(&e.bucket);
-	past_fini(&e.past);
+	export_target_close(&e.bucket);
+	pitr_fini(&e.past);
 	buf_fini(&e.files);
 	buf_fini(&e.projected);
 	free(e.root);

@@ -7,14 +7,14 @@
  * All comes from the archive; the cluster is asked for nothing but the log that is not archived yet.
  * Fault point: export.part.
  */
-#ifndef ARCHIVE_EXPORT_H
-#define ARCHIVE_EXPORT_H
+#ifndef ARCHIVE_EXPORT_EXPORT_H
+#define ARCHIVE_EXPORT_EXPORT_H
 
-#include "format/record.h"
+#include "format/job_state.h"
 
 #define EXPORT_KIND "export"
 
 /* Do what the record asks for, or the rest of it.  0, or an exit code after saying why. */
-int export_run(struct record *r, const struct archive_options *o);
+int export_run(struct job_state *r, const struct archive_options *o);
 
 #endif

@@ -20,9 +20,9 @@ struct part {
 };
 
 struct changes {
-	const struct past *p;
+	const struct pitr *p;
 	struct key_hasher *hasher;
-	struct newest *changed;                  /* when each was last written */
+	struct last_version *changed;                  /* when each was last written */
 	struct buf key;
 	const char *dir;                         /* for temporary files, which have no name */
 	bool later;                              /* the items that come now are as of the later time */
@@ -75,7 +75,7 @@ static int add_item(void *arg, struct bytes item)
 		log_err("an item of the archive has no key of its table");
 		return DDB_EXIT_NEGATIVE;
 	}
-	time = newest_of(c->changed, buf_view(&c->key));
+	time = last_version_of(c->changed, buf_view(&c->key));
 	if (time == 0)
 		return 0;
 	p = part_of(c, buf_view(&c->key));
@@ -180,21 +180,21 @@ static int compare_all(struct changes *c, int (*each)(void *arg, const struct ex
 	return code;
 }
 
-int export_changes_read(struct archive *a, const struct past *p, size_t group, uint64_t from, uint64_t until,
+int export_changes_read(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
 	int (*each)(void *arg, const struct export_change *change), void *arg)
 {
 	struct changes *c = mem_new(sizeof *c);
 	int code;
 
-	*c = (struct changes){ .p = p, .hasher = key_hasher_new(), .changed = newest_new(), .dir = a->home };
+	*c = (struct changes){ .p = p, .hasher = key_hasher_new(), .changed = last_version_new(), .dir = a->home };
 	for (size_t i = 0; i < PARTS; i++)
 		c->part[i].fd = -1;
-	code = past_changed(a, p, group, from, until, c->changed);
+	code = pitr_changed(a, p, group, from, until, c->changed);
 	if (code == 0)
-		code = past_items(a, p, group, from, add_item, c);
+		code = pitr_items(a, p, group, from, add_item, c);
 	c->later = true;
 	if (code == 0)
-		code = past_items(a, p, group, until, add_item, c);
+		code = pitr_items(a, p, group, until, add_item, c);
 	if (code == 0)
 		code = compare_all(c, each, arg);
 	for (size_t i = 0; i < PARTS; i++) {
@@ -202,7 +202,7 @@ int export_changes_read(struct archive *a, const struct past *p, size_t group, u
 		if (c->part[i].fd >= 0)
 			close(c->part[i].fd);
 	}
-	newest_free(c->changed);
+	last_version_free(c->changed);
 	key_hasher_free(c->hasher);
 	buf_fini(&c->key);
 	free(c);

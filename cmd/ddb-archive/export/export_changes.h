@@ -3,10 +3,10 @@
  * The items that were written meanwhile are read as they were at either time, and divided by their keys into many parts.  A part that grows
  * goes to a temporary file.  In the end each part is sorted in memory, which brings the two versions of an item together.
  */
-#ifndef ARCHIVE_EXPORT_CHANGES_H
-#define ARCHIVE_EXPORT_CHANGES_H
+#ifndef ARCHIVE_EXPORT_EXPORT_CHANGES_H
+#define ARCHIVE_EXPORT_EXPORT_CHANGES_H
 
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 
 struct export_change {
 	struct bytes old, new;                   /* no bytes: there was no item */
@@ -14,7 +14,7 @@ struct export_change {
 };
 
 /* Each item that differs, once, in no order.  each returns 0, or an exit code that ends this; so does this, after saying why. */
-int export_changes_read(struct archive *a, const struct past *p, size_t group, uint64_t from, uint64_t until,
+int export_changes_read(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
 	int (*each)(void *arg, const struct export_change *change), void *arg);
 
 #endif

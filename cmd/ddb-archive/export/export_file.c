@@ -23,11 +23,11 @@ void export_file_md5(struct bytes data, uint8_t out[16])
 	memcpy(out, sum, 16);
 }
 
-int export_file_put(struct record *r, struct repo *bucket, const char *name, struct bytes data)
+int export_file_put(struct job_state *r, struct repo *bucket, const char *name, struct bytes data)
 {
 	enum repo_result result = repo_put(bucket, name, data);
 
-	return result == REPO_OK ? 0 : bucket_failed(r, bucket, result);
+	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
 }
 
 struct leftover {
@@ -44,7 +44,7 @@ static bool delete(void *arg, const char *name, uint64_t bytes)
 	return l->result == REPO_OK;
 }
 
-int export_file_begin(struct export_file *f, struct record *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list)
+int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list)
 {
 	struct leftover l = { bucket, REPO_OK };
 	enum repo_result result;
@@ -54,7 +54,7 @@ int export_file_begin(struct export_file *f, struct record *r, struct repo *buck
 	result = repo_list(bucket, f->stem, NULL, delete, &l);
 	if (result == REPO_OK)
 		result = l.result;
-	return result == REPO_OK ? 0 : bucket_failed(r, bucket, result);
+	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
 }
 
 static void zip(struct bytes text, struct buf *out)

@@ -7,13 +7,13 @@
  *	export_file_end(&f)
  * There is at least one file, be it without a line.
  */
-#ifndef ARCHIVE_EXPORT_FILE_H
-#define ARCHIVE_EXPORT_FILE_H
+#ifndef ARCHIVE_EXPORT_EXPORT_FILE_H
+#define ARCHIVE_EXPORT_EXPORT_FILE_H
 
-#include "format/bucket.h"
+#include "format/export_target.h"
 
 struct export_file {
-	struct record *record;
+	struct job_state *record;
 	struct repo *bucket;
 	struct item_build *list;                 /* gets a map for each file: Key, Items, and Md5 */
 	char *stem;                              /* names are STEM-NUMBER.json.gz */
@@ -23,12 +23,12 @@ struct export_file {
 };
 
 /* list: an open L.  What a process that was killed has left under these names is deleted.  0, or an exit code after saying why, as all are. */
-int export_file_begin(struct export_file *f, struct record *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list);
+int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list);
 int export_file_line(struct export_file *f);
 int export_file_end(struct export_file *f);
 void export_file_fini(struct export_file *f);
 
 void export_file_md5(struct bytes data, uint8_t out[16]);
-int export_file_put(struct record *r, struct repo *bucket, const char *name, struct bytes data);
+int export_file_put(struct job_state *r, struct repo *bucket, const char *name, struct bytes data);
 
 #endif

@@ -2,8 +2,8 @@
  * export_ion: items as Amazon Ion text.
  * Source: Amazon DynamoDB Developer Guide, "DynamoDB table export output format"; the Ion specification.
  */
-#ifndef ARCHIVE_EXPORT_ION_H
-#define ARCHIVE_EXPORT_ION_H
+#ifndef ARCHIVE_EXPORT_EXPORT_ION_H
+#define ARCHIVE_EXPORT_EXPORT_ION_H
 
 #include "item/item.h"
 

@@ -104,13 +104,13 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	a->router = home_endpoint(a->home);
 	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
 		a->router = mem_str(getenv(CLUSTER_ROUTER));
-	a->link = link_open(a->home, &a->cluster);
+	a->link = rpc_open(a->home, &a->cluster);
 	return open_repo(a, o);
 }
 
 void archive_close(struct archive *a)
 {
-	link_close(a->link);
+	rpc_close(a->link);
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
 	free(a->dir);

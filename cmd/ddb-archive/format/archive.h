@@ -13,12 +13,12 @@
  *	key/KEY                                     what is written is encrypted with that key
  * CLUSTER has 32 hexadecimal digits, the others 16, but for NUMBER.
  */
-#ifndef ARCHIVE_ARCHIVE_H
-#define ARCHIVE_ARCHIVE_H
+#ifndef ARCHIVE_FORMAT_ARCHIVE_H
+#define ARCHIVE_FORMAT_ARCHIVE_H
 
 #include "base/opt.h"
 #include "cluster/cluster.h"
-#include "cluster/link.h"
+#include "cluster/rpc.h"
 #include "repo/repo.h"
 
 struct archive_options {
@@ -48,7 +48,7 @@ struct archive {
 	char *home;
 	char *router;                            /* its URL; NULL: none is running */
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	struct repo *repo;
 	char *dir;                               /* the repository, if that is a directory; else NULL */
 	uint64_t repo_hash;                      /* of its URL; tells what the home keeps about several repositories apart */

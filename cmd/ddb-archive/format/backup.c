@@ -16,13 +16,13 @@ static void copy(struct item_build *b, struct bytes from, const char *name, cons
 	}
 }
 
-int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type, char id[RECORD_ID_MAX])
+int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type, char id[JOB_STATE_ID_MAX])
 {
 	struct buf arn = { 0 };
 	struct item_build b;
 	int code;
 
-	record_id(id);
+	job_state_id(id);
 	buf_bytes(&arn, object_bytes(definition, "TableArn"));
 	buf_fmt(&arn, "/" BACKUP_KIND "/%s", id);
 	item_build_init(&b);
@@ -37,13 +37,13 @@ int backup_ask(struct archive *a, struct bytes name, struct bytes definition, co
 	copy(&b, definition, "TableSizeBytes", "Bytes");
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, definition);
 	item_build_close(&b);
-	code = record_ask(a, BACKUP_KIND, id, &b);
+	code = job_state_ask(a, BACKUP_KIND, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
 	return code;
 }
 
-int backup_done(struct record *r, uint64_t time, uint64_t finished)
+int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
 {
 	struct item_build more;
 	int code;
@@ -52,7 +52,7 @@ int backup_done(struct record *r, uint64_t time, uint64_t finished)
 	item_build_item(&more);
 	object_put_u64(&more, "Time", time);
 	object_put_u64(&more, "Finished", finished);
-	code = record_done(r, 0, &more);
+	code = job_state_done(r, 0, &more);
 	item_build_fini(&more);
 	return code;
 }
@@ -67,19 +67,19 @@ int backup_lose(struct archive *a, const char *id, const char *why)
 	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
 	item_build_close(&b);
 	log_warn("backup %s cannot be restored: %s", id, why);
-	code = record_is_there(a, LOST_KIND, id) ? 0 : record_ask(a, LOST_KIND, id, &b);
+	code = job_state_is_there(a, LOST_KIND, id) ? 0 : job_state_ask(a, LOST_KIND, id, &b);
 	item_build_fini(&b);
 	return code;
 }
 
 int backup_regain(struct archive *a, const char *id)
 {
-	return record_delete(a, LOST_KIND, id);
+	return job_state_delete(a, LOST_KIND, id);
 }
 
 int backup_delete(struct archive *a, const char *id)
 {
-	int code = record_delete(a, BACKUP_KIND, id);
+	int code = job_state_delete(a, BACKUP_KIND, id);
 
 	return code == 0 ? backup_regain(a, id) : code;
 }
@@ -115,8 +115,8 @@ int backup_get(struct archive *a, const char *id, bool deleted, struct item_buil
 
 	item_build_init(&b);
 	item_build_init(&mark);
-	code = record_get(a, BACKUP_KIND, id, &b);
-	if (code == 0 && record_get(a, LOST_KIND, id, &mark) == 0)
+	code = job_state_get(a, BACKUP_KIND, id, &b);
+	if (code == 0 && job_state_get(a, LOST_KIND, id, &mark) == 0)
 		lost = backup_why_lost(item_build_view(&mark));
 	if (code == 0)
 		describe(out, item_build_view(&b), lost, deleted);

@@ -7,8 +7,8 @@
  * can the archive restore what comes then.
  * The log of a partition that came from a split begins with the cut; what was before is in that of its parent (lineage.h).
  */
-#ifndef ARCHIVE_CHAIN_H
-#define ARCHIVE_CHAIN_H
+#ifndef ARCHIVE_FORMAT_CHAIN_H
+#define ARCHIVE_FORMAT_CHAIN_H
 
 #include "format/archive.h"
 #include "format/object.h"

@@ -1,6 +1,6 @@
 /* clusters: whose archives a repository has. */
-#ifndef ARCHIVE_CLUSTERS_H
-#define ARCHIVE_CLUSTERS_H
+#ifndef ARCHIVE_FORMAT_CLUSTERS_H
+#define ARCHIVE_FORMAT_CLUSTERS_H
 
 #include "format/archive.h"
 

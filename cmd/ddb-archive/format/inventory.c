@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 #include "format/chain.h"
-#include "format/reach.h"
+#include "format/watermark.h"
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
@@ -359,13 +359,13 @@ static bool is_wanted(const char *name, char *const *names, size_t n, bool *foun
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i), void *arg)
 {
 	bool *found = mem_new(n + 1);
-	struct reach *reach = NULL;
+	struct watermark *reach = NULL;
 	uint64_t *table;
 	size_t tables, reaches = 0;
 	int code = inventory_tables(a, &table, &tables);
 
 	if (code == 0)
-		code = reach_get(a, &reach, &reaches);
+		code = watermark_get(a, &reach, &reaches);
 
 	for (size_t t = 0; t < tables && code == 0; t++) {
 		struct inventory i = { .table = table[t] };

@@ -1,8 +1,8 @@
 /*
  * inventory: what objects the archive has of a table.  Names and sizes tell most of it; only inventory_times reads objects.
  */
-#ifndef ARCHIVE_INVENTORY_H
-#define ARCHIVE_INVENTORY_H
+#ifndef ARCHIVE_FORMAT_INVENTORY_H
+#define ARCHIVE_FORMAT_INVENTORY_H
 
 #include "format/archive.h"
 

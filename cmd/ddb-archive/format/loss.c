@@ -3,10 +3,10 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "base/when.h"
-#include "cluster/place.h"
+#include "base/timestamp.h"
+#include "cluster/locate.h"
+#include "format/job_state.h"
 #include "format/object.h"
-#include "format/record.h"
 
 #define KIND "loss"
 
@@ -17,23 +17,23 @@ static void tell(struct archive *a, struct bytes name, const struct loss *l)
 	struct msg_admin_done m;
 
 	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ", (int)name.n, (const char *)name.p, l->group);
-	when_print(&text, l->from);
+	timestamp_print(&text, l->from);
 	buf_str(&text, " to ");
-	when_print(&text, l->to);
+	timestamp_print(&text, l->to);
 	buf_str(&text, " are lost; a new snapshot restores later ones");
 	log_warn("%.*s", (int)text.n, (const char *)text.p);
-	place_admin(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
+	locate_admin(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
 	buf_fini(&text);
 	buf_fini(&answer);
 }
 
 int loss_note(struct archive *a, struct bytes table_name, const struct loss *l)
 {
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 	struct item_build b;
 	int code;
 
-	record_id(id);
+	job_state_id(id);
 	item_build_init(&b);
 	item_build_item(&b);
 	object_put_u64(&b, "Table", l->table);
@@ -42,7 +42,7 @@ int loss_note(struct archive *a, struct bytes table_name, const struct loss *l)
 	object_put_u64(&b, "To", l->to);
 	item_build_name(&b, BYTES_LIT("Why")), item_build_b(&b, l->why);
 	item_build_close(&b);
-	code = record_ask(a, KIND, id, &b);
+	code = job_state_ask(a, KIND, id, &b);
 	item_build_fini(&b);
 	tell(a, table_name, l);
 	return code;
@@ -62,7 +62,7 @@ static bool take(void *arg, const char *id)
 	struct listing *l = arg;
 	struct bytes is;
 
-	l->code = record_get(l->a, KIND, id, &l->one);
+	l->code = job_state_get(l->a, KIND, id, &l->one);
 	if (l->code != 0)
 		return false;
 	is = item_build_view(&l->one);
@@ -78,7 +78,7 @@ int loss_each(struct archive *a, uint64_t table, int (*each)(void *arg, const st
 	int code;
 
 	item_build_init(&l.one);
-	code = record_list(a, KIND, take, &l);
+	code = job_state_list(a, KIND, take, &l);
 	item_build_fini(&l.one);
 	return code != 0 ? code : l.code;
 }

@@ -1,6 +1,6 @@
 /* loss: records (record.h) of the times to which a partition cannot be restored, because an object was damaged or missing. */
-#ifndef ARCHIVE_LOSS_H
-#define ARCHIVE_LOSS_H
+#ifndef ARCHIVE_FORMAT_LOSS_H
+#define ARCHIVE_FORMAT_LOSS_H
 
 #include "format/archive.h"
 

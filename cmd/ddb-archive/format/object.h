@@ -3,8 +3,8 @@
  * Format: ddb-archive(5).
  * Does not: know what heads and data say.
  */
-#ifndef ARCHIVE_OBJECT_H
-#define ARCHIVE_OBJECT_H
+#ifndef ARCHIVE_FORMAT_OBJECT_H
+#define ARCHIVE_FORMAT_OBJECT_H
 
 #include "item/item_build.h"
 

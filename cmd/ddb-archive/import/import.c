@@ -11,14 +11,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/index.h"
-#include "format/bucket.h"
-#include "format/define.h"
+#include "format/export_target.h"
 #include "format/object.h"
+#include "format/restore_schema.h"
 #include "import/import_file.h"
 #include "import/import_manifest.h"
-#include "pitr/newest.h"
-#include "restore/fill.h"
-#include "restore/remake.h"
+#include "pitr/last_version.h"
+#include "restore/bulk_load.h"
+#include "restore/restore.h"
 
 #define PART_BYTES ((size_t)8 << 20)             /* of a file, fetched at a time */
 #define PIECE_BYTES ((size_t)8 << 20)
@@ -39,13 +39,13 @@ struct download {                                /* of a source */
 };
 
 struct import {
-	struct record *r;
-	struct bucket bucket;
+	struct job_state *r;
+	struct export_target bucket;
 	struct source *source;
 	size_t sources;
 	struct import_format format;
 	char *encoding, *table;
-	struct place to;
+	struct location to;
 	struct index_set indexes;
 	struct key_hasher *hasher;
 	struct item_build item;
@@ -53,7 +53,7 @@ struct import {
 
 	/* the piece at hand: keys and items, each with its length in front */
 	struct buf piece;
-	struct newest *newest;
+	struct last_version *newest;
 	uint64_t number;
 
 	/* as steps have it */
@@ -84,7 +84,7 @@ static bool add_source(void *arg, const char *name, uint64_t bytes)
 {
 	struct import *m = arg;
 
-	if (bytes > 0 && !is_manifest(name) && !bucket_is_archives(&m->bucket, name)) {
+	if (bytes > 0 && !is_manifest(name) && !export_target_is_archives(&m->bucket, name)) {
 		m->source = mem_resize(m->source, (m->sources + 1) * sizeof *m->source);
 		m->source[m->sources++] = (struct source){ mem_str(name), bytes };
 	}
@@ -95,16 +95,16 @@ static int find_sources(struct import *m, const struct archive_options *o)
 {
 	struct bytes wanted = object_bytes(m->r->asked, "Prefix");
 	char *prefix = mem_copy(wanted.p, wanted.n);
-	int code = bucket_open(m->r, o, prefix, false, &m->bucket);
+	int code = export_target_open(m->r, o, prefix, false, &m->bucket);
 	enum repo_result listed;
 	struct value needed;
 
 	if (code == 0) {
 		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
 		if (listed != REPO_OK)
-			code = bucket_failed(m->r, m->bucket.repo, listed);
+			code = export_target_failed(m->r, m->bucket.repo, listed);
 		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))    /* the API makes an empty table */
-			code = record_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey", "the bucket has no files whose names begin with \"%s\"", prefix);
+			code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey", "the bucket has no files whose names begin with \"%s\"", prefix);
 		else if (m->r->steps == 0)
 			code = import_manifest_check(m->r, &m->bucket, prefix);
 	}
@@ -144,14 +144,14 @@ static const char *id_of(const struct import *m)
 
 static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer, struct msg_admin_done *done)
 {
-	return place_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table), body != NULL ? item_build_view(body) : BYTES_NONE, answer,
+	return locate_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table), body != NULL ? item_build_view(body) : BYTES_NONE, answer,
 		done);
 }
 
 /* Is the table there, and only for this import? */
 static bool is_ours(struct import *m)
 {
-	char id[RECORD_ID_MAX];
+	char id[JOB_STATE_ID_MAX];
 
 	return import_of(m->r->a, m->table, id) && strcmp(id, id_of(m)) == 0;
 }
@@ -165,16 +165,16 @@ static int make_table(struct import *m)
 	int code = 0;
 
 	item_build_init(&b);
-	define_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
+	restore_schema_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
 	result = ask_admin(m, "create", &b, &answer, &done);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
 		code = DDB_EXIT_UNAVAILABLE;
 	else if (result != RESULT_OK && !(result == RESULT_IN_USE && is_ours(m)))
-		code = record_fail(m->r, DDB_EXIT_NEGATIVE, result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
+		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
 			"table %s cannot be created: %.*s", m->table, (int)done.text.n, (const char *)done.text.p);
 	item_build_fini(&b);
 	buf_fini(&answer);
-	if (code == 0 && place_find(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
+	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == DDB_EXIT_UNAVAILABLE)
 		log_err("table %s: the cluster does not answer", m->table);
@@ -213,7 +213,7 @@ static int take_step(struct import *m)
 {
 	struct buf raw = { 0 };
 	struct bytes head, first;
-	int code = record_last(m->r, &raw, &head);
+	int code = job_state_last(m->r, &raw, &head);
 
 	if (code == 0) {
 		m->file = object_u64(head, "Files");
@@ -246,7 +246,7 @@ static int put_step(struct import *m)
 	if (m->first != NULL)
 		item_build_name(&b, BYTES_LIT("First")), item_build_s(&b, bytes_str(m->first));
 	item_build_close(&b);
-	code = record_step(m->r, &b);
+	code = job_state_step(m->r, &b);
 	item_build_fini(&b);
 	return code;
 }
@@ -255,19 +255,19 @@ static int put_step(struct import *m)
 
 static int write_piece(struct import *m)
 {
-	struct fill *f = fill_begin(m->r->a->link, &m->to);
+	struct bulk_load *f = bulk_load_begin(m->r->a->link, &m->to);
 	struct cur c = cur_of(buf_view(&m->piece));
 	int code = 0, ended;
 
 	for (uint64_t i = 1; !cur_done(&c) && code == 0; i++) {
 		struct bytes key = cur_lenbytes(&c), item = cur_lenbytes(&c);
 
-		if (newest_of(m->newest, key) == i)
-			code = fill_item(f, item);
+		if (last_version_of(m->newest, key) == i)
+			code = bulk_load_item(f, item);
 	}
-	ended = fill_end(f);
-	newest_free(m->newest);
-	m->newest = newest_new();
+	ended = bulk_load_end(f);
+	last_version_free(m->newest);
+	m->newest = last_version_new();
 	m->number = 0;
 	buf_clear(&m->piece);
 	code = code != 0 ? code : ended;
@@ -320,7 +320,7 @@ static int take_item(struct import *m)
 	struct bytes item = item_build_view(&m->item);
 
 	fault_hit("import.item");
-	newest_note(m->newest, buf_view(&m->key), ++m->number);
+	last_version_note(m->newest, buf_view(&m->key), ++m->number);
 	buf_lenbytes(&m->piece, buf_view(&m->key));
 	buf_lenbytes(&m->piece, item);
 	return m->piece.n >= PIECE_BYTES ? write_piece(m) : 0;
@@ -336,7 +336,7 @@ static int read_file(struct import *m, const struct source *s)
 	int code = 0;
 
 	if (!import_file_open(&f, &m->format, download, &d))
-		code = record_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s", m->encoding);
+		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s", m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
 		if (seen++ < skip)
 			continue;                        /* an earlier process has dealt with it */
@@ -350,7 +350,7 @@ static int read_file(struct import *m, const struct source *s)
 			code = take_item(m);
 	}
 	if (code == 0 && r == IMPORT_FILE_FAILED && d.result != REPO_OK) {
-		code = bucket_failed(m->r, m->bucket.repo, d.result);
+		code = export_target_failed(m->r, m->bucket.repo, d.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
 		refuse(m, s->name, f.line, f.message);   /* the rest of the file */
@@ -367,7 +367,7 @@ static int read_all(struct import *m)
 {
 	int code = 0;
 
-	m->newest = newest_new();
+	m->newest = last_version_new();
 	for (; m->file < m->sources && code == 0; m->file += code == 0) {
 		code = read_file(m, &m->source[m->file]);
 		if (code == 0) {
@@ -380,17 +380,17 @@ static int read_all(struct import *m)
 	return code == 0 ? write_piece(m) : code;
 }
 
-bool import_of(struct archive *a, const char *table, char id[RECORD_ID_MAX])
+bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	struct value restore;
 	struct bytes is = BYTES_NONE;
 
-	if (place_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) == RESULT_OK &&
+	if (locate_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) == RESULT_OK &&
 	    item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
 		is = object_bytes(restore.body, "Import");
-	if (is.n >= RECORD_ID_MAX)
+	if (is.n >= JOB_STATE_ID_MAX)
 		is.n = 0;
 	memcpy(id, is.n > 0 ? (const char *)is.p : "", is.n);
 	id[is.n] = '\0';
@@ -423,7 +423,7 @@ static int run(struct import *m, const struct archive_options *o)
 	if (code != 0 || m->over)
 		return code;
 	code = find_sources(m, o);
-	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && remake_end_import(m->r) != 0)   /* the agent has made the table ahead */
+	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && restore_end_import(m->r) != 0)   /* the agent has made the table ahead */
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
 		code = make_table(m);
@@ -431,13 +431,13 @@ static int run(struct import *m, const struct archive_options *o)
 		return code;
 	if (!index_set_init(&m->indexes, m->to.table.definition) ||
 	    !item_get(m->to.table.definition, BYTES_LIT("AttributeDefinitions"), &types))
-		return record_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition makes no sense", m->table);
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition makes no sense", m->table);
 	m->format.types = types.body;
 	m->format.key = &m->to.table.key;
 	return read_all(m);
 }
 
-int import_run(struct record *r, const struct archive_options *o)
+int import_run(struct job_state *r, const struct archive_options *o)
 {
 	struct import m = { .r = r, .hasher = key_hasher_new() };
 	struct item_build end;
@@ -446,9 +446,9 @@ int import_run(struct record *r, const struct archive_options *o)
 	item_build_init(&m.item);
 	item_build_init(&end);
 	item_build_item(&end);
-	code = read_request(&m) ? run(&m, o) : record_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
+	code = read_request(&m) ? run(&m, o) : job_state_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
 	if (code == 0 && m.errors > 0)
-		code = record_fail(r, DDB_EXIT_LINES, "ItemValidationError", "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors,
+		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError", "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors,
 			m.read, m.first);
 	if (code != DDB_EXIT_UNAVAILABLE) {
 		opened = open_table(&m, &end);
@@ -458,15 +458,15 @@ int import_run(struct record *r, const struct archive_options *o)
 	object_put_u64(&end, "Items", m.read - m.errors);
 	object_put_u64(&end, "Errors", m.errors);
 	object_put_u64(&end, "Bytes", m.bytes);
-	code = record_done(r, code, &end);
+	code = job_state_done(r, code, &end);
 	for (size_t i = 0; i < m.sources; i++)
 		free(m.source[i].name);
 	free(m.source);
-	bucket_close(&m.bucket);
+	export_target_close(&m.bucket);
 	index_set_fini(&m.indexes);
-	place_fini(&m.to);
+	locate_fini(&m.to);
 	key_hasher_free(m.hasher);
-	newest_free(m.newest);
+	last_version_free(m.newest);
 	item_build_fini(&m.item);
 	item_build_fini(&end);
 	buf_fini(&m.key);

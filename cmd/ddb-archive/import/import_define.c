@@ -1,8 +1,8 @@
 /* The definition of the table that an import makes, from a description in JSON. */
 #include "data/index.h"
 #include "data/table.h"
-#include "format/define.h"
 #include "format/object.h"
+#include "format/restore_schema.h"
 #include "import/import.h"
 #include "json/pjson.h"
 
@@ -104,7 +104,7 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 	}
 	if (fine) {
 		build(&full, asked, false);
-		define_like(b, item_build_view(&full), object_bytes(asked, "TableName"), false);
+		restore_schema_like(b, item_build_view(&full), object_bytes(asked, "TableName"), false);
 	}
 	table_fini(&t);
 	json_read_fini(&r);

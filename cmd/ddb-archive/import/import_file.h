@@ -9,8 +9,8 @@
  * Each item has passed item_refusal.  Nothing of a file is left out without a result REFUSED or FAILED.
  * Does not: know buckets, check keys, hold more than one item and what is being read.
  */
-#ifndef ARCHIVE_IMPORT_FILE_H
-#define ARCHIVE_IMPORT_FILE_H
+#ifndef ARCHIVE_IMPORT_IMPORT_FILE_H
+#define ARCHIVE_IMPORT_IMPORT_FILE_H
 
 #include "data/key.h"
 #include "import/import_ion.h"

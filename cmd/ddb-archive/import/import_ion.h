@@ -6,8 +6,8 @@
  * Strings and comments are passed over as a whole, so their lines never become items.
  * Does not: read files, know Ion's binary form.
  */
-#ifndef ARCHIVE_IMPORT_ION_H
-#define ARCHIVE_IMPORT_ION_H
+#ifndef ARCHIVE_IMPORT_IMPORT_ION_H
+#define ARCHIVE_IMPORT_IMPORT_ION_H
 
 #include "item/item_build.h"
 

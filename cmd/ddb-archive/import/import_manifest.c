@@ -23,8 +23,8 @@ struct listed {
 };
 
 struct checking {
-	struct record *r;
-	const struct bucket *bucket;
+	struct job_state *r;
+	const struct export_target *bucket;
 	const char *prefix;
 	char *dir;                               /* of the export at hand, with its slash; NULL: none yet */
 	struct listed *file;                     /* those with the prefix, by name */
@@ -34,7 +34,7 @@ struct checking {
 
 static int differs(const struct checking *c, const char *name, const char *how)
 {
-	return record_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch", "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
+	return job_state_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch", "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
 		"files as they are", name, how, c->dir);
 }
 
@@ -58,10 +58,10 @@ static bool read_md5(struct bytes text, uint8_t md5[MD5_BYTES])
 static int fetch(const struct checking *c, const char *suffix, struct buf *out)
 {
 	char *name = mem_fmt("%s" MANIFEST ".%s", c->dir, suffix);
-	enum repo_result r = bucket_is_archives(c->bucket, name) ? REPO_ABSENT : repo_get(c->bucket->repo, name, out);
+	enum repo_result r = export_target_is_archives(c->bucket, name) ? REPO_ABSENT : repo_get(c->bucket->repo, name, out);
 
 	free(name);
-	return r == REPO_UNAVAILABLE ? bucket_failed(c->r, c->bucket->repo, r) : 0;
+	return r == REPO_UNAVAILABLE ? export_target_failed(c->r, c->bucket->repo, r) : 0;
 }
 
 static int check_manifest(const struct checking *c, struct bytes manifest)
@@ -161,7 +161,7 @@ static int check_file(const struct checking *c, const struct listed *f, uint64_t
 	EVP_MD_CTX_free(md);
 	buf_fini(&part);
 	if (r != REPO_OK)
-		return bucket_failed(c->r, c->bucket->repo, r);
+		return export_target_failed(c->r, c->bucket->repo, r);
 	return memcmp(is, f->md5, MD5_BYTES) == 0 ? 0 : differs(c, f->name, "does not have the MD5 that its manifest lists");
 }
 
@@ -187,7 +187,7 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 	struct listed *f;
 	size_t n;
 
-	if (!is_data(name, &n) || bucket_is_archives(c->bucket, name))
+	if (!is_data(name, &n) || export_target_is_archives(c->bucket, name))
 		return true;
 	if (c->dir == NULL || !bytes_is((struct bytes){ (const uint8_t *)name, n }, c->dir)) {
 		end_export(c);
@@ -203,13 +203,13 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 	return c->code == 0;
 }
 
-int import_manifest_check(struct record *r, const struct bucket *b, const char *prefix)
+int import_manifest_check(struct job_state *r, const struct export_target *b, const char *prefix)
 {
 	struct checking c = { .r = r, .bucket = b, .prefix = prefix };
 	enum repo_result listed = repo_list(b->repo, prefix, NULL, check_one, &c);
 
 	if (c.code == 0 && listed != REPO_OK)
-		c.code = bucket_failed(r, b->repo, listed);
+		c.code = export_target_failed(r, b->repo, listed);
 	end_export(&c);
 	free(c.file);
 	return c.code;

@@ -5,20 +5,20 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "data/lock.h"
-#include "pitr/newest.h"
+#include "data/tx_lock.h"
+#include "pitr/last_version.h"
 
 struct held {                                    /* a locked item */
 	UT_hash_handle hh;
 	struct bytes key, old, image;            /* owned.  image: as it is after a commit; empty: deleted */
-	uint8_t txid[LOCK_TXID_N];
+	uint8_t txid[TX_LOCK_TXID_N];
 };
 
 struct committed {
 	uint64_t time;
 	struct held *held;                       /* by key */
-	struct newest *images;                   /* enum committed_image by key */
-	struct newest *found;                    /* txids */
+	struct last_version *images;                   /* enum committed_image by key */
+	struct last_version *found;                    /* txids */
 	bool by_txid;
 };
 
@@ -56,10 +56,10 @@ uint64_t committed_time(const struct committed *c)
 void committed_begin(struct committed *c, uint64_t time)
 {
 	committed_end(c);
-	newest_free(c->images);
-	newest_free(c->found);
-	c->images = newest_new();
-	c->found = newest_new();
+	last_version_free(c->images);
+	last_version_free(c->found);
+	c->images = last_version_new();
+	c->found = last_version_new();
 	c->time = time;
 }
 
@@ -68,17 +68,17 @@ void committed_free(struct committed *c)
 	if (c == NULL)
 		return;
 	committed_end(c);
-	newest_free(c->images);
-	newest_free(c->found);
+	last_version_free(c->images);
+	last_version_free(c->found);
 	free(c);
 }
 
 static void hold(struct committed *c, const struct entry_row *row)
 {
 	struct held *h;
-	struct lock l;
+	struct tx_lock l;
 
-	if (!lock_get(row->lock, &l) || l.kind == LOCK_CHECK)
+	if (!tx_lock_get(row->lock, &l) || l.kind == TX_LOCK_CHECK)
 		return;
 	h = mem_new(sizeof *h);
 	h->key = bytes_copy(row->key);
@@ -95,9 +95,9 @@ static void finish(struct committed *c, const struct held *h, const struct entry
 	bool committed = e->commit > 0 ? e->commit <= c->time : changed && !later;
 
 	if (committed && c->by_txid)
-		newest_note(c->found, (struct bytes){ h->txid, sizeof h->txid }, 1);
+		last_version_note(c->found, (struct bytes){ h->txid, sizeof h->txid }, 1);
 	if (later && (e->commit > 0 || !changed))
-		newest_note(c->images, h->key, committed ? COMMITTED_NEW : COMMITTED_OLD);
+		last_version_note(c->images, h->key, committed ? COMMITTED_NEW : COMMITTED_OLD);
 }
 
 void committed_row(struct committed *c, const struct entry *e, const struct entry_row *row)
@@ -122,10 +122,10 @@ bool committed_waits(const struct committed *c)
 
 enum committed_image committed_image(struct committed *c, struct bytes key)
 {
-	return (enum committed_image)newest_of(c->images, key);
+	return (enum committed_image)last_version_of(c->images, key);
 }
 
 bool committed_has(struct committed *c, struct bytes txid)
 {
-	return newest_of(c->found, txid) > 0;
+	return last_version_of(c->found, txid) > 0;
 }

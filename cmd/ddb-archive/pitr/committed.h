@@ -4,11 +4,11 @@
  * A transaction first locks its items.  Once it is committed, each partition puts the new images in the place of the old ones by itself
  * (DESIGN, Transactions).  So at some moments one item is new, and another one still has its old image and a lock with the new one.
  * The entry that ends such a lock has the transaction's commit timestamp.  That alone decides, so all partitions of all tables agree.
- * Entries from before LEVEL_COMMIT_TIMES have none.  Then a transaction counts as committed if one of its items is new.
+ * Entries from before FORMAT_LEVEL_COMMIT_TIMES have none.  Then a transaction counts as committed if one of its items is new.
  * Does not: read the ledger, which is not archived.
  */
-#ifndef ARCHIVE_COMMITTED_H
-#define ARCHIVE_COMMITTED_H
+#ifndef ARCHIVE_PITR_COMMITTED_H
+#define ARCHIVE_PITR_COMMITTED_H
 
 #include "proto/entry.h"
 

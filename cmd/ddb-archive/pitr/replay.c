@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "data/key.h"
 #include "format/chain.h"
-#include "format/keep.h"
-#include "format/reach.h"
+#include "format/retention.h"
+#include "format/watermark.h"
 
 bool replay_has(const struct replay *r, struct bytes key)
 {
@@ -98,11 +98,11 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 /* Is there a backup as of that time?  Then the archive was complete up to it. */
 static bool is_backup(const struct replay *r)
 {
-	struct keep_backup *backup;
+	struct retention_backup *backup;
 	bool found = false;
 	size_t n;
 
-	if (keep_backups(r->a, r->table, &backup, &n) == 0)
+	if (retention_backups(r->a, r->table, &backup, &n) == 0)
 		for (size_t i = 0; i < n; i++)
 			found |= backup[i].time == r->time;
 	free(backup);
@@ -118,7 +118,7 @@ static bool has_all(const struct replay *r)
 static void gap(struct replay *r, uint64_t of, uint64_t known)
 {
 	r->over = r->until <= known || r->seen == r->parted || has_all(r) ||
-		(r->newest && (known > 0 || keep_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
+		(r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
@@ -254,7 +254,7 @@ static void look_at_end(struct replay *r, uint64_t of, const char *group, uint64
 {
 	uint64_t told;
 
-	r->code = reach_next(r->a, r->table, of, &told);
+	r->code = watermark_next(r->a, r->table, of, &told);
 	if (r->code != 0 || told <= r->next)
 		return;
 	take_segments(r, group, r->next);

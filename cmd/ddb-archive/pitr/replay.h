@@ -3,8 +3,8 @@
  * Segments may overlap, if several processes wrote them; each entry counts once.
  * If the partition came from a split after the slot, this is the log of the one that had its keys before, and then its own.
  */
-#ifndef ARCHIVE_REPLAY_H
-#define ARCHIVE_REPLAY_H
+#ifndef ARCHIVE_PITR_REPLAY_H
+#define ARCHIVE_PITR_REPLAY_H
 
 #include "format/archive.h"
 #include "proto/entry.h"

@@ -14,8 +14,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/stop.h"
-#include "format/reach.h"
+#include "base/signals.h"
+#include "format/watermark.h"
 #include "push/push.h"
 #include "run/health.h"
 #include "run/job.h"
@@ -72,7 +72,7 @@ static bool read_list(struct archive *a, struct followed **all)
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	struct followed *f, *next;
-	bool ok = place_admin(a->link, &a->cluster, "archived", BYTES_NONE, a->everything ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
+	bool ok = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE, a->everything ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;
@@ -101,10 +101,10 @@ static bool read_list(struct archive *a, struct followed **all)
 /* --- up to which time each table is complete ---------------------------------------------------------------------- */
 
 struct reached {
-	struct reach *v;                         /* also of tables that were followed once */
+	struct watermark *v;                         /* also of tables that were followed once */
 	size_t n;
-	uint64_t last;                           /* of reach_put */
-	char mark[RECORD_ID_MAX];                /* of the archive that all this is about */
+	uint64_t last;                           /* of watermark_put */
+	char mark[JOB_STATE_ID_MAX];                /* of the archive that all this is about */
 };
 
 static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t slots)
@@ -115,7 +115,7 @@ static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t sl
 		i++;
 	if (i == all->n) {
 		all->v = mem_resize(all->v, ++all->n * sizeof *all->v);
-		all->v[i] = (struct reach){ .table = table };
+		all->v[i] = (struct watermark){ .table = table };
 	}
 	if (time >= all->v[i].time) {
 		all->v[i].time = time;
@@ -139,7 +139,7 @@ static void tell(struct archive *a, const struct followed *tables, struct reache
 		if (f->reach > 0)
 			note(all, f->table, f->reach, f->slots);
 	if (all->n > 0)
-		reach_put(a, all->v, all->n, &all->last);
+		watermark_put(a, all->v, all->n, &all->last);
 }
 
 /* What is known of one archive says nothing of another in its place.  False: that one cannot be read. */
@@ -151,7 +151,7 @@ static bool check_mark(struct archive *a, struct followed *tables, struct reache
 	mark_keep(a, now.mark);
 	if (strcmp(now.mark, all->mark) == 0)
 		return true;
-	if (reach_get(a, &now.v, &now.n) != 0)
+	if (watermark_get(a, &now.v, &now.n) != 0)
 		return false;
 	for (struct followed *f = tables; f != NULL; f = f->hh.next) {
 		end_push(f);
@@ -165,7 +165,7 @@ static bool check_mark(struct archive *a, struct followed *tables, struct reache
 /* --- pushing ------------------------------------------------------------------------------------------------------ */
 
 /* `ddb-archive push TABLE` takes the snapshots that are due. */
-static void start_snapshot(struct followed *f, char *const *options, const struct stop *stop)
+static void start_snapshot(struct followed *f, char *const *options, const struct signals *stop)
 {
 	char *args[ARGS_MAX], push[] = "push", operands[] = "--";
 	size_t n = 0;
@@ -212,7 +212,7 @@ static uint64_t newest_of_all(const struct followed *all)
 	return time;
 }
 
-static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options, const struct stop *stop)
+static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options, const struct signals *stop)
 {
 	int code = 0;
 
@@ -249,11 +249,11 @@ static void tell_agent(const struct followed *f)
 }
 
 /* Until the next round is due, or a snapshot has ended. */
-static void rest(struct followed *all, uint64_t until, struct stop *stop)
+static void rest(struct followed *all, uint64_t until, struct signals *stop)
 {
 	uint64_t now;
 
-	while (!stop_asked(stop) && (now = clock_ms()) < until) {
+	while (!signals_asked(stop) && (now = clock_ms()) < until) {
 		uint64_t ms = until - now;
 		bool over = false;
 
@@ -270,23 +270,23 @@ static void rest(struct followed *all, uint64_t until, struct stop *stop)
 int follow_run(struct archive *a, char *const *options)
 {
 	static const int signals[] = { SIGTERM, SIGINT, 0 };
-	struct stop stop;
+	struct signals stop;
 	int code;
 	struct followed *all = NULL, *f, *next;
 	struct reached reached = { .n = 0 };
 
 	job_lead();
-	code = stop_open(&stop, signals);
+	code = signals_open(&stop, signals);
 	if (code != 0)
 		return code;
-	if (reach_get(a, &reached.v, &reached.n) != 0)
+	if (watermark_get(a, &reached.v, &reached.n) != 0)
 		return DDB_EXIT_UNAVAILABLE;
-	while (!stop_asked(&stop)) {
+	while (!signals_asked(&stop)) {
 		uint64_t until = clock_ms() + EVERY_MS, newest = newest_of_all(all);
 		bool known = check_mark(a, all, &reached);
 
 		if (known && read_list(a, &all))
-			for (f = all; f != NULL && !stop_asked(&stop); f = f->hh.next)
+			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options, &stop);
 		if (known)
 			tell(a, all, &reached);
@@ -300,6 +300,6 @@ int follow_run(struct archive *a, char *const *options)
 		forget(&all, f);
 	}
 	free(reached.v);
-	stop_close(&stop);
+	signals_close(&stop);
 	return DDB_EXIT_DONE;
 }

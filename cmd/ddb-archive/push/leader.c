@@ -7,7 +7,7 @@ enum result leader_advance(const struct leader *l, uint64_t time, uint64_t *newe
 	enum result r;
 
 	msg_put_log_advance(&q, &(struct msg_log_advance){ l->part->group, l->table, time }, MSG_VERSION);
-	r = place_ask(l->link, l->part, MSG_log_advance, buf_view(&q), &answer);
+	r = locate_ask(l->link, l->part, MSG_log_advance, buf_view(&q), &answer);
 	if (r == RESULT_OK && !msg_get_barrier_done(buf_view(&answer), &m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	*newest = m.time;
@@ -23,7 +23,7 @@ enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *tim
 	enum result r;
 
 	msg_put_log_read(&q, &(struct msg_log_read){ .group = l->part->group, .table = l->table, .from = keep, .consistent = 1 }, MSG_VERSION);
-	r = place_ask(l->link, l->part, MSG_log_read, buf_view(&q), &answer);
+	r = locate_ask(l->link, l->part, MSG_log_read, buf_view(&q), &answer);
 	if (r == RESULT_OK && !msg_get_log_part(buf_view(&answer), &m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	if (r == RESULT_OK && leader_is_split(l->part, m.partition))
@@ -34,7 +34,7 @@ enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *tim
 	return r;
 }
 
-bool leader_is_split(const struct place_part *p, struct bytes partition)
+bool leader_is_split(const struct location_part *p, struct bytes partition)
 {
 	struct msg_partition m;
 

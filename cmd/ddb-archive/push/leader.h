@@ -2,17 +2,17 @@
  * leader: asks the leader of a partition about the times of its log.
  * All times are those of entries, in microseconds since 1970.  Does not: read a wall clock, say why a request failed.
  */
-#ifndef ARCHIVE_LEADER_H
-#define ARCHIVE_LEADER_H
+#ifndef ARCHIVE_PUSH_LEADER_H
+#define ARCHIVE_PUSH_LEADER_H
 
-#include "cluster/place.h"
+#include "cluster/locate.h"
 
 #define LEADER_LOCK_MS 60000                     /* a lock that stays for so long waits for a ledger that does not answer */
 
 struct leader {
-	struct link *link;
+	struct rpc *link;
 	uint64_t table;
-	struct place_part *part;
+	struct location_part *part;
 };
 
 /*
@@ -27,7 +27,7 @@ enum result leader_advance(const struct leader *l, uint64_t time, uint64_t *newe
 enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *time);
 
 /* Does the partition, as a node tells it, have fewer keys than p? */
-bool leader_is_split(const struct place_part *p, struct bytes partition);
+bool leader_is_split(const struct location_part *p, struct bytes partition);
 /* A result in words.  RESULT_CONFLICT stands for a lock that has outlasted LEADER_LOCK_MS. */
 const char *leader_why(enum result r);
 

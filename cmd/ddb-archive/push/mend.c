@@ -12,7 +12,7 @@
 #include "format/backup.h"
 #include "format/inventory.h"
 #include "format/loss.h"
-#include "pitr/past.h"
+#include "pitr/pitr.h"
 
 #define SETTLE_US 5000000u                       /* for so long after a snapshot, a restore prefers the one before (past.c) */
 #define DAMAGE_READS 2                           /* an object that prune has just deleted is not needed the next time */
@@ -34,34 +34,34 @@ static bool is_damage(int code)
 }
 
 /* One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0 is never. */
-static int read_part(struct archive *a, const struct past *past, size_t i, uint64_t time, uint64_t until_ms)
+static int read_part(struct archive *a, const struct pitr *past, size_t i, uint64_t time, uint64_t until_ms)
 {
 	for (unsigned damaged = 0, failed = 0;;) {
-		int code = past_items(a, past, i, time, pass_over, &until_ms);
+		int code = pitr_items(a, past, i, time, pass_over, &until_ms);
 
 		if (code == DDB_EXIT_INCOMPLETE && damaged + failed > 0)
 			return DDB_EXIT_IO;
 		if (is_damage(code) ? ++damaged == DAMAGE_READS : code != DDB_EXIT_IO || ++failed == MEND_TRIES)
 			return code;
-		link_rest(a->link, failed * MEND_AGAIN_MS);
+		rpc_rest(a->link, failed * MEND_AGAIN_MS);
 	}
 }
 
 static int read_table(struct archive *a, uint64_t table, uint64_t time)
 {
-	struct past past;
-	int code = past_table(a, table, &past);
+	struct pitr past;
+	int code = pitr_table(a, table, &past);
 
 	for (unsigned i = 1; i < MEND_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
-		past_fini(&past);
-		link_rest(a->link, i * MEND_AGAIN_MS);
-		code = past_table(a, table, &past);
+		pitr_fini(&past);
+		rpc_rest(a->link, i * MEND_AGAIN_MS);
+		code = pitr_table(a, table, &past);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %" PRIu64 ": its definition in the archive is damaged or missing", table);
 	for (size_t i = 0; i < past.groups && code == 0; i++)
 		code = read_part(a, &past, i, time, 0);
-	past_fini(&past);
+	pitr_fini(&past);
 	return code;
 }
 
@@ -185,8 +185,8 @@ static void add_damage(struct mend *m, struct damage d)
 static int find_damage(struct mend *m, uint64_t read_ms)
 {
 	uint64_t until_ms = read_ms > 0 ? clock_ms() + read_ms : 0;
-	struct past past;
-	int code = past_table(m->a, m->p->place.table.id, &past);
+	struct pitr past;
+	int code = pitr_table(m->a, m->p->place.table.id, &past);
 
 	for (size_t i = 0; i < past.groups && code == 0; i++) {
 		code = read_part(m->a, &past, i, m->time, until_ms);
@@ -195,7 +195,7 @@ static int find_damage(struct mend *m, uint64_t read_ms)
 		add_damage(m, (struct damage){ .group = past.group[i], .why = mem_str(log_last_error()), .lost = is_damage(code) });
 		code = 0;
 	}
-	past_fini(&past);
+	pitr_fini(&past);
 	return code == DDB_EXIT_INCOMPLETE ? 0 : code;
 }
 
@@ -212,7 +212,7 @@ static int settle(struct mend *m)
 	if (code != 0)
 		return code;
 	least = push_newest(m->p) + SETTLE_US + 1;
-	link_rest(m->a->link, SETTLE_US / 1000);
+	rpc_rest(m->a->link, SETTLE_US / 1000);
 	m->time = 0;
 	code = push_settle(m->a, m->p, &m->time);
 	if (code != 0 || m->time >= least)
@@ -323,7 +323,7 @@ int mend_backups(struct archive *a, uint64_t table, bool unreadable, size_t *los
 	int code;
 
 	item_build_init(&b.one);
-	code = record_list(a, BACKUP_KIND, try_backup, &b);
+	code = job_state_list(a, BACKUP_KIND, try_backup, &b);
 	item_build_fini(&b.one);
 	*lost = b.lost;
 	return code != 0 ? code : b.code;

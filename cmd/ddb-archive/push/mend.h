@@ -7,8 +7,8 @@
  * new snapshot, but no time and no backup.
  * Does not: delete or replace a damaged object, which somebody may still replace by a copy.
  */
-#ifndef ARCHIVE_MEND_H
-#define ARCHIVE_MEND_H
+#ifndef ARCHIVE_PUSH_MEND_H
+#define ARCHIVE_PUSH_MEND_H
 
 #include "push/push.h"
 

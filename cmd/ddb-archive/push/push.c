@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/lineage.h"
-#include "format/reach.h"
+#include "format/watermark.h"
 #include "push/leader.h"
 #include "push/push_part.h"
 #include "push/snapshot.h"
@@ -21,7 +21,7 @@
 #define SPLIT_MS 30000                           /* in which memds learns of a split */
 #define LAG_US 10000000u                         /* so much a partition may be behind until the next push_run */
 
-static void put_partitions(const struct place *p, struct item_build *b)
+static void put_partitions(const struct location *p, struct item_build *b)
 {
 	item_build_name(b, BYTES_LIT("Partitions")), item_build_open(b, ITEM_L);
 	for (size_t i = 0; i < p->parts; i++) {
@@ -224,7 +224,7 @@ static int begin(struct archive *a, struct push *p)
 
 int push_begin(struct archive *a, const char *table, struct push *p)
 {
-	enum result r = place_find(a->link, &a->cluster, table, &p->place);
+	enum result r = locate_table(a->link, &a->cluster, table, &p->place);
 
 	p->chain = NULL;
 	p->version = p->reach = p->confirmed = p->told = p->floor = 0;
@@ -240,16 +240,16 @@ static int look_again(struct archive *a, struct push *p)
 	char *name = mem_fmt("%.*s", (int)p->place.table.name.n, (const char *)p->place.table.name.p);
 	struct chain *old = p->chain;
 	size_t n = p->place.parts;
-	struct place now;
-	enum result r = place_find(a->link, &a->cluster, name, &now);
+	struct location now;
+	enum result r = locate_table(a->link, &a->cluster, name, &now);
 	int code = r == RESULT_OK ? 0 : r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 
 	if (code == 0 && now.table.id != p->place.table.id) {
-		place_fini(&now);
+		locate_fini(&now);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0) {
-		place_fini(&p->place);
+		locate_fini(&p->place);
 		p->place = now;
 		code = load_chains(a, p, old, n);
 		free(old);
@@ -334,7 +334,7 @@ int push_run(struct archive *a, struct push *p)
 				(int)p->place.table.name.n, (const char *)p->place.table.name.p);
 			return DDB_EXIT_UNAVAILABLE;
 		}
-		link_rest(a->link, AGAIN_MS_MAX);
+		rpc_rest(a->link, AGAIN_MS_MAX);
 	}
 	return code;
 }
@@ -366,7 +366,7 @@ void push_unlock(int lock)
 
 void push_end(struct push *p)
 {
-	place_fini(&p->place);
+	locate_fini(&p->place);
 	free(p->chain);
 	p->chain = NULL;
 }
@@ -399,7 +399,7 @@ static int run_until(struct archive *a, struct push *p, bool any)
 			log_err("table %.*s: %s", (int)p->place.table.name.n, (const char *)p->place.table.name.p, leader_why(RESULT_CONFLICT));
 			return DDB_EXIT_UNAVAILABLE;
 		}
-		link_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
+		rpc_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
 	}
 }
 
@@ -409,7 +409,7 @@ static int choose_time(struct archive *a, struct push *p, uint64_t *time)
 	int code = run_until(a, p, true);
 
 	if (code == 0)
-		code = reach_of(a, p->place.table.id, time);
+		code = watermark_of(a, p->place.table.id, time);
 	*time = p->reach > *time ? p->reach : *time;
 	*time = push_newest(p) > *time ? push_newest(p) : *time;
 	return code;
@@ -435,7 +435,7 @@ uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t
 {
 	char *name = mem_fmt("%.*s", (int)table.n, (const char *)table.p);
 	struct push p = { .reach = 0 };
-	bool done = place_is_reached(a->link, &a->cluster) && place_find(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
+	bool done = locate_is_reached(a->link, &a->cluster) && locate_table(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
 		(id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
 
 	push_end(&p);

@@ -1,12 +1,12 @@
 /* push: brings the archive of a table up to date. */
-#ifndef ARCHIVE_PUSH_H
-#define ARCHIVE_PUSH_H
+#ifndef ARCHIVE_PUSH_PUSH_H
+#define ARCHIVE_PUSH_PUSH_H
 
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "format/chain.h"
 
 struct push {                                    /* of one table; it may be pushed again and again */
-	struct place place;
+	struct location place;
 	struct chain *chain;                     /* one a partition */
 	uint64_t version;                        /* of the definition that is archived */
 	uint64_t reach;                          /* all partitions are archived up to this time, in microseconds since 1970 */

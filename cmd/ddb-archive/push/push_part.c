@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "format/reach.h"
+#include "format/watermark.h"
 #include "proto/entry.h"
 #include "push/leader.h"
 #include "push/snapshot.h"
@@ -40,7 +40,7 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 
 	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = bytes,
 		.consistent = 1 }, MSG_VERSION);
-	r = place_ask(o->a->link, o->at, MSG_log_read, buf_view(&q), answer);
+	r = locate_ask(o->a->link, o->at, MSG_log_read, buf_view(&q), answer);
 	if (r == RESULT_OK && !msg_get_log_part(buf_view(answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
@@ -55,7 +55,7 @@ static bool ask_others(const struct push_part *o, uint64_t from, struct bytes qu
 		bool told;
 
 		buf_clear(answer);
-		told = link_ask(o->a->link, o->at->replica[i], MSG_log_read, question, answer) &&
+		told = rpc_ask(o->a->link, o->at->replica[i], MSG_log_read, question, answer) &&
 			msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
 		if (told && m->first == from && m->entries.n > 0)
 			return true;
@@ -77,7 +77,7 @@ static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf 
 	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = READ_BYTES },
 		MSG_VERSION);
 	while (!(found = ask_others(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
-		link_rest(o->a->link, AGAIN_MS);
+		rpc_rest(o->a->link, AGAIN_MS);
 	buf_fini(&q);
 	return found;
 }
@@ -94,8 +94,8 @@ static void keep_logs(const struct push_part *o)
 
 	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = o->c->next }, MSG_VERSION);
 	for (size_t i = 1; i < o->at->replicas; i++)
-		link_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
-	link_wait(o->a->link, 0);
+		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
+	rpc_wait(o->a->link, 0);
 	buf_fini(&q);
 }
 
@@ -163,7 +163,7 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 static int lose(const struct push_part *o, uint64_t slot)
 {
 	uint64_t reach;
-	int code = reach_of(o->a, o->p->place.table.id, &reach);
+	int code = watermark_of(o->a, o->p->place.table.id, &reach);
 
 	return code == 0 ? chain_lose(o->a, o->c, slot, reach > o->p->reach ? reach : o->p->reach) : code;
 }

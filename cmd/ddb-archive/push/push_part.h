@@ -1,13 +1,13 @@
 /* push_part: brings the archive of one partition up to date. */
-#ifndef ARCHIVE_PUSH_PART_H
-#define ARCHIVE_PUSH_PART_H
+#ifndef ARCHIVE_PUSH_PUSH_PART_H
+#define ARCHIVE_PUSH_PUSH_PART_H
 
 #include "push/push.h"
 
 struct push_part {
 	struct archive *a;
 	struct push *p;                          /* its table */
-	struct place_part *at;
+	struct location_part *at;
 	struct chain *c;
 };
 

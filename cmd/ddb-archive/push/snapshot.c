@@ -15,8 +15,8 @@
 
 struct taking {
 	struct archive *a;
-	const struct place *p;
-	struct place_part *part;
+	const struct location *p;
+	struct location_part *part;
 	uint64_t slot, previous;                 /* previous: the slot of the snapshot before; 0: none */
 	uint8_t before[OBJECT_SUM_BYTES];        /* of the chain when this began, as is: */
 	uint64_t number;
@@ -89,11 +89,11 @@ static enum result read_page(struct taking *t, struct msg_page *m)
 
 	msg_put_scan(&q, &(struct msg_scan){ .group = t->part->group, .table = t->p->table.id, .schema = t->p->table.schema, .consistent = 1,
 		.from = buf_view(&t->last), .to = t->part->high, .from_exclusive = t->last.n > 0, .bytes_max = PAGE_BYTES }, MSG_VERSION_MIN);
-	r = place_ask(t->a->link, t->part, MSG_scan, buf_view(&q), &t->answer);
+	r = locate_ask(t->a->link, t->part, MSG_scan, buf_view(&q), &t->answer);
 	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
 	buf_fini(&q);
-	link_rest(t->a->link, (clock_us() - began) / 1000);
+	rpc_rest(t->a->link, (clock_us() - began) / 1000);
 	return r;
 }
 
@@ -131,7 +131,7 @@ static enum result read_time(struct taking *t, uint64_t *time)
 	enum result r = leader_advance(&l, 0, &newest);
 
 	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
-		link_rest(t->a->link, i);
+		rpc_rest(t->a->link, i);
 		if (i == STALLED_TRIES)                  /* the next leader may have an earlier time */
 			r = leader_advance(&l, newest, time);
 		if (r == RESULT_OK)
@@ -168,7 +168,7 @@ static int end(struct taking *t, uint64_t *time)
 	return code == SNAPSHOT_TAKEN ? 0 : code;        /* the other process found the same items */
 }
 
-int snapshot_take(struct archive *a, const struct place *p, struct place_part *part, struct chain *c, int (*between)(void *arg), void *arg)
+int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c, int (*between)(void *arg), void *arg)
 {
 	struct taking t = { .a = a, .p = p, .part = part, .slot = c->next, .between = between, .arg = arg };
 	char *group = archive_group(a, p->table.id, part->group);

@@ -72,7 +72,7 @@ static enum repo_result read_keys(struct repo *r)
 {
 	struct repo_keys *k = &r->keys;
 	struct buf why = { 0 };
-	struct seal *seal;
+	struct encrypt_keys *seal;
 	struct stat st = { .st_size = 0 };
 	uint64_t ns;
 
@@ -81,13 +81,13 @@ static enum repo_result read_keys(struct repo *r)
 	ns = (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
 	if (k->seal != NULL && k->file == st.st_ino && k->changed_ns == ns)
 		return REPO_OK;
-	seal = seal_open(k->path, &why);
+	seal = encrypt_open(k->path, &why);
 	if (seal == NULL)
 		repo_fail(r, REPO_REFUSED, "%.*s", (int)why.n, (const char *)why.p);
 	buf_fini(&why);
 	if (seal == NULL)
 		return REPO_REFUSED;
-	seal_close(k->seal);
+	encrypt_close(k->seal);
 	k->seal = seal;
 	k->file = st.st_ino;
 	k->changed_ns = ns;
@@ -106,7 +106,7 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 				return NULL;
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
-			r->turns = o->turns != NULL ? turns_new(o->turns) : NULL;
+			r->turns = o->turns != NULL ? write_lock_new(o->turns) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL, .optional = o->key_optional,
 				.careful = o->careful };
 			if (read_keys(r) == REPO_OK)
@@ -124,9 +124,9 @@ void repo_close(struct repo *r)
 {
 	if (r == NULL)
 		return;
-	seal_close(r->keys.seal);
+	encrypt_close(r->keys.seal);
 	free(r->keys.path);
-	turns_free(r->turns);
+	write_lock_free(r->turns);
 	r->kind->close(r);
 }
 
@@ -145,16 +145,16 @@ static enum repo_result bad_name(struct repo *r, const char *name)
 	return repo_fail(r, REPO_FAILED, "%.100s: no object can have this name", name);
 }
 
-static enum repo_result opened(struct repo *r, const char *name, enum seal_result result, struct bytes raw)
+static enum repo_result opened(struct repo *r, const char *name, enum encrypt_result result, struct bytes raw)
 {
-	char id[SEAL_ID_DIGITS + 1];
+	char id[ENCRYPT_ID_DIGITS + 1];
 
 	switch (result) {
-	case SEAL_NO_KEY:
-		seal_id_of(raw, id);
+	case ENCRYPT_NO_KEY:
+		encrypt_id_of(raw, id);
 		return repo_fail(r, REPO_SEALED, r->keys.seal != NULL ? "%s is encrypted with the key %s, which the key file does not have" :
 			"%s is encrypted with the key %s, and there is no key file", name, id);
-	case SEAL_DAMAGED:
+	case ENCRYPT_DAMAGED:
 		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 	default:
 		return REPO_OK;
@@ -165,13 +165,13 @@ static enum repo_result opened(struct repo *r, const char *name, enum seal_resul
 static enum repo_result get_sealed(struct repo *r, const char *name, size_t n, struct buf *out)
 {
 	enum repo_result result;
-	enum seal_result taken;
+	enum encrypt_result taken;
 	struct buf raw = { 0 };
 
 	result = r->kind->get(r, name, 0, n, &raw);
 	if (result == REPO_OK) {
-		taken = n > 0 ? seal_peek(r->keys.seal, buf_view(&raw), out) : seal_take(r->keys.seal, name, buf_view(&raw), out);
-		if (taken == SEAL_NONE)
+		taken = n > 0 ? encrypt_peek(r->keys.seal, buf_view(&raw), out) : encrypt_take(r->keys.seal, name, buf_view(&raw), out);
+		if (taken == ENCRYPT_NONE)
 			buf_bytes(out, buf_view(&raw));
 		result = opened(r, name, taken, buf_view(&raw));
 	}
@@ -197,7 +197,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	} else {
 		result = r->kind->get(r, name, from, n, out);
 		if (result == REPO_OK && from == 0)
-			result = opened(r, name, seal_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
+			result = opened(r, name, encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
 				(struct bytes){ out->p + before, out->n - before });
 	}
 	if (result == REPO_OK && n > 0 && r->keys.seal == NULL && out->n - before != n)
@@ -227,12 +227,12 @@ enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *o
 
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
 {
-	return n + (r->keys.seal != NULL ? SEAL_BYTES : 0);
+	return n + (r->keys.seal != NULL ? ENCRYPT_BYTES : 0);
 }
 
 const char *repo_key(const struct repo *r)
 {
-	return r->keys.seal != NULL ? seal_id(r->keys.seal) : NULL;
+	return r->keys.seal != NULL ? encrypt_id(r->keys.seal) : NULL;
 }
 
 static bool take_any(void *arg, const char *name, uint64_t bytes)
@@ -292,12 +292,12 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 		return repo_fail(r, REPO_FAILED, "%s: %zu bytes are more than an object may have", name, data.n);
 	result = REPO_ABSENT;
 	if (r->keys.seal != NULL) {
-		seal_make(r->keys.seal, name, data, &sealed);
+		encrypt_make(r->keys.seal, name, data, &sealed);
 		stored = buf_view(&sealed);
 	}
 	/* An object that is in the way, but absent when it is read, was deleted in between. */
 	for (int i = 0; i < PUT_TRIES_MAX && result == REPO_ABSENT; i++) {
-		result = r->turns != NULL ? turns_put(r->turns, r, name, stored) : r->kind->put(r, name, stored);
+		result = r->turns != NULL ? write_lock_put(r->turns, r, name, stored) : r->kind->put(r, name, stored);
 		if (result == REPO_EXISTS)
 			result = compare(r, name, data);
 	}
@@ -370,7 +370,7 @@ static bool probe_each(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-static enum repo_result probe_rules(struct repo *r, const char *name, const struct turns *turns)
+static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *turns)
 {
 	struct bytes first = BYTES_LIT("first"), second = BYTES_LIT("second");
 	struct probe p = { name, repo_stored_bytes(r, first.n), 0 };
@@ -380,7 +380,7 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 		return result;
 	result = repo_put(r, name, second);
 	if (result == REPO_OK)
-		return repo_fail(r, REPO_FAILED, turns != NULL && turns_are_taken(turns) ?
+		return repo_fail(r, REPO_FAILED, turns != NULL && write_lock_are_taken(turns) ?
 			"an object that exists can be overwritten: only writers with the same home, who take turns, are safe from each other" :
 			"an object that exists can be overwritten: two writers could destroy each other's archive");
 	if (result != REPO_EXISTS)
@@ -399,7 +399,7 @@ enum repo_result repo_probe(struct repo *r)
 {
 	uint64_t random = 0;
 	struct buf gone = { 0 };
-	struct turns *turns = r->turns;
+	struct write_lock *turns = r->turns;
 	enum repo_result result, deleted;
 	char *name, why[REPO_WHY_BYTES_MAX];
 

@@ -12,8 +12,8 @@
  * With a key file objects are encrypted (seal.h); those that are not are read all the same.
  * Does not: know what the objects hold, log.
  */
-#ifndef ARCHIVE_REPO_H
-#define ARCHIVE_REPO_H
+#ifndef ARCHIVE_REPO_REPO_H
+#define ARCHIVE_REPO_REPO_H
 
 #include <stdbool.h>
 #include <stddef.h>

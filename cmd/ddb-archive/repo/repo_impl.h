@@ -1,10 +1,10 @@
 /* repo_impl: what repo.c and the kinds of repositories share. */
-#ifndef ARCHIVE_REPO_IMPL_H
-#define ARCHIVE_REPO_IMPL_H
+#ifndef ARCHIVE_REPO_REPO_IMPL_H
+#define ARCHIVE_REPO_REPO_IMPL_H
 
+#include "repo/encrypt.h"
 #include "repo/repo.h"
-#include "repo/seal.h"
-#include "repo/turns.h"
+#include "repo/write_lock.h"
 
 #define REPO_WHY_BYTES_MAX 1024
 
@@ -16,9 +16,9 @@ struct repo {
 	uint64_t kept;                           /* repo_kept */
 	char kept_why[REPO_WHY_BYTES_MAX];
 	bool any_name;                           /* repo_options */
-	struct turns *turns;                     /* repo.c's own; NULL: the other side keeps to the rules */
+	struct write_lock *turns;                     /* repo.c's own; NULL: the other side keeps to the rules */
 	struct repo_keys {                       /* repo.c's own */
-		struct seal *seal;               /* NULL: there is no key */
+		struct encrypt_keys *seal;               /* NULL: there is no key */
 		char *path;                      /* NULL: there never will be */
 		bool optional;
 		uint64_t file, changed_ns;       /* which file was read, and when it had changed */

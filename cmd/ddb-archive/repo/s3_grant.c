@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "json/json.h"
 #include "repo/s3_xml.h"
 
@@ -51,13 +51,13 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 		take(arg, bytes_str(name), bytes_str(text));
 }
 
-/* RFC 3339.  when_parse also takes "now" and "2h ago", which are no such times. */
+/* RFC 3339.  timestamp_parse also takes "now" and "2h ago", which are no such times. */
 static bool read_time(struct buf *text, uint64_t *us)
 {
 	if (text->n == 0)
 		return true;
 	buf_u8(text, 0);
-	return text->p[0] >= '0' && text->p[0] <= '9' && strchr((const char *)text->p, '-') != NULL && when_parse((const char *)text->p, 0, us);
+	return text->p[0] >= '0' && text->p[0] <= '9' && strchr((const char *)text->p, '-') != NULL && timestamp_parse((const char *)text->p, 0, us);
 }
 
 bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from, struct s3_grant *out, char *error)

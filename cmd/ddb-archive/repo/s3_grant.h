@@ -3,8 +3,8 @@
  * Sources: AWS SDKs and Tools Reference Guide, "Process credential provider"; STS API Reference, AssumeRoleWithWebIdentity.
  * Does not: do I/O, put a part of the text into an error, since that may be a secret.
  */
-#ifndef ARCHIVE_S3_GRANT_H
-#define ARCHIVE_S3_GRANT_H
+#ifndef ARCHIVE_REPO_S3_GRANT_H
+#define ARCHIVE_REPO_S3_GRANT_H
 
 #include "aws/cred.h"
 

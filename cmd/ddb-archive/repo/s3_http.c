@@ -12,8 +12,8 @@
 #include "aws/profile.h"
 #include "aws/sigv4.h"
 #include "base/clock.h"
-#include "base/dice.h"
 #include "base/mem.h"
+#include "base/prng.h"
 #include "repo/s3_key.h"
 #include "repo/s3_place.h"
 #include "repo/s3_xml.h"
@@ -87,7 +87,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	buf_init(&h->error, ERROR_BYTES_MAX);
 	if (getrandom(&seed, sizeof seed, 0) != sizeof seed)
 		seed = clock_us();
-	h->dice = dice_seed(seed);
+	h->dice = prng_seed(seed);
 	return h;
 bad:
 	s3_http_free(h);
@@ -510,7 +510,7 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 			end_ms = now + h->retry_ms;
 		if (now >= end_ms)
 			break;
-		pause_ms(dice_below(&h->dice, most_ms < end_ms - now ? most_ms : end_ms - now) + 1);
+		pause_ms(prng_below(&h->dice, most_ms < end_ms - now ? most_ms : end_ms - now) + 1);
 		most_ms = 2 * most_ms < PAUSE_MS_MAX ? 2 * most_ms : PAUSE_MS_MAX;
 	}
 	return result;

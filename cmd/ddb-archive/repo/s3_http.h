@@ -5,8 +5,8 @@
  * wrong; there is a newer key (s3_key.h); the answer names another region (s3_place.h).
  * Does not: go where a Location header points, know what 2xx answers mean.
  */
-#ifndef ARCHIVE_S3_HTTP_H
-#define ARCHIVE_S3_HTTP_H
+#ifndef ARCHIVE_REPO_S3_HTTP_H
+#define ARCHIVE_REPO_S3_HTTP_H
 
 #include "base/bytes.h"
 #include "repo/repo.h"

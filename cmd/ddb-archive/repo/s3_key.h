@@ -6,8 +6,8 @@
  * A key that expires is renewed ten minutes before, or after half its life if that is later.  Files are read again every minute.
  * While no new key can be had, the old one is used: the server knows best whether that has expired.
  */
-#ifndef ARCHIVE_S3_KEY_H
-#define ARCHIVE_S3_KEY_H
+#ifndef ARCHIVE_REPO_S3_KEY_H
+#define ARCHIVE_REPO_S3_KEY_H
 
 #include "aws/cred.h"
 #include "repo/repo.h"

@@ -3,8 +3,8 @@
  * What the options leave open is looked for as AWS's tools do.  Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
  * Does not: contact anybody.
  */
-#ifndef ARCHIVE_S3_PLACE_H
-#define ARCHIVE_S3_PLACE_H
+#ifndef ARCHIVE_REPO_S3_PLACE_H
+#define ARCHIVE_REPO_S3_PLACE_H
 
 #include "repo/repo.h"
 

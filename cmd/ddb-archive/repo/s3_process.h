@@ -2,8 +2,8 @@
  * s3_process: runs a profile's credential_process, and reads the key that it prints.
  * The shell runs the command, without input and with our standard error.  It is killed, with its children, when its time is over.
  */
-#ifndef ARCHIVE_S3_PROCESS_H
-#define ARCHIVE_S3_PROCESS_H
+#ifndef ARCHIVE_REPO_S3_PROCESS_H
+#define ARCHIVE_REPO_S3_PROCESS_H
 
 #include "repo/repo.h"
 #include "repo/s3_grant.h"

@@ -4,8 +4,8 @@
  * Source: AWS SDKs and Tools Reference Guide, "Standardized credential providers".
  * Does not: follow redirects, try again, use a proxy except for STS.
  */
-#ifndef ARCHIVE_S3_ROLE_H
-#define ARCHIVE_S3_ROLE_H
+#ifndef ARCHIVE_REPO_S3_ROLE_H
+#define ARCHIVE_REPO_S3_ROLE_H
 
 #include "repo/repo.h"
 #include "repo/s3_grant.h"

@@ -3,8 +3,8 @@
  * Source: Amazon S3 API Reference, ListObjectVersions and DeleteObject.
  * Whatever is not REPO_OK has its reason in s3_http_why.
  */
-#ifndef ARCHIVE_S3_VERSIONS_H
-#define ARCHIVE_S3_VERSIONS_H
+#ifndef ARCHIVE_REPO_S3_VERSIONS_H
+#define ARCHIVE_REPO_S3_VERSIONS_H
 
 #include "repo/s3_http.h"
 

@@ -2,8 +2,8 @@
  * s3_xml: the values in S3's answers, which are XML.
  * Does not: take documents with a DTD, know what the elements mean.
  */
-#ifndef ARCHIVE_S3_XML_H
-#define ARCHIVE_S3_XML_H
+#ifndef ARCHIVE_REPO_S3_XML_H
+#define ARCHIVE_REPO_S3_XML_H
 
 #include <stdbool.h>
 

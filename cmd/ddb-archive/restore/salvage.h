@@ -5,8 +5,8 @@
  * latest time that its archive has.  Of tables that had one name, the last keeps it, and the others get their id behind it.
  * Does not: read or make anything.
  */
-#ifndef ARCHIVE_SALVAGE_H
-#define ARCHIVE_SALVAGE_H
+#ifndef ARCHIVE_RESTORE_SALVAGE_H
+#define ARCHIVE_RESTORE_SALVAGE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -75,10 +75,10 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 
 	*c = (struct cron){ .command = command, .lock = -1, .shows = isatty(STDERR_FILENO) != 0 };
 	c->dir = mem_copy(path, strlen(path) - strlen("/lock"));
-	code = stop_open(&c->stop, (const int[]){ SIGTERM, 0 });
+	code = signals_open(&c->stop, (const int[]){ SIGTERM, 0 });
 	if (code == 0)
 		jitter_wait(&c->stop, a->home, command, o->jitter_ms);
-	if (code == 0 && stop_asked(&c->stop))
+	if (code == 0 && signals_asked(&c->stop))
 		code = DDB_EXIT_INCOMPLETE;
 	if (code == 0)
 		code = lock(c, path, use);
@@ -89,7 +89,7 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 
 bool cron_over(struct cron *c)
 {
-	return stop_asked(&c->stop) || (c->end_ms > 0 && clock_ms() >= c->end_ms);
+	return signals_asked(&c->stop) || (c->end_ms > 0 && clock_ms() >= c->end_ms);
 }
 
 void cron_show(struct cron *c, const char *fmt, ...)
@@ -151,7 +151,7 @@ int cron_end(struct cron *c, int code)
 		log_progress("%s", "");
 	if (code != DDB_EXIT_BUSY)
 		note(c, code);
-	stop_close(&c->stop);
+	signals_close(&c->stop);
 	if (c->lock >= 0)
 		close(c->lock);
 	free(c->dir);

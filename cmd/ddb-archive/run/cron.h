@@ -11,10 +11,10 @@
  *	ran TIME     when that ended, in microseconds since 1970
  *	done TIME    when a run last ended with 0; 0: never
  */
-#ifndef ARCHIVE_CRON_H
-#define ARCHIVE_CRON_H
+#ifndef ARCHIVE_RUN_CRON_H
+#define ARCHIVE_RUN_CRON_H
 
-#include "base/stop.h"
+#include "base/signals.h"
 #include "format/archive.h"
 
 #define CRON_DIR "archive-state"                 /* in the home */
@@ -37,7 +37,7 @@ enum cron_use {
 struct cron {
 	char *dir;                               /* HOME/archive-state; NULL: cron_begin was not called */
 	const char *command;
-	struct stop stop;
+	struct signals stop;
 	int lock;
 	bool shows;                              /* progress: standard error is a terminal */
 	uint64_t end_ms, shown_ms;

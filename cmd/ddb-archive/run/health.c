@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/diskfree.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/room.h"
 #include "cluster/trouble.h"
 #include "run/cron.h"
 #include "run/mark.h"
@@ -76,8 +76,8 @@ static void take(struct health *h, const struct note *n, uint64_t now)
 static bool looks_unwritable(const char *dir)
 {
 	char *inside = mem_fmt("%s/.", dir);
-	struct room room;
-	bool bad = access(inside, W_OK) != 0 ? errno != ENOENT : room_of(dir, &room) && room.free < ROOM_BYTES_MIN;
+	struct diskfree room;
+	bool bad = access(inside, W_OK) != 0 ? errno != ENOENT : diskfree_of(dir, &room) && room.free < ROOM_BYTES_MIN;
 
 	free(inside);
 	return bad;
@@ -101,7 +101,7 @@ static void tell(struct health *h, uint64_t now)
 /* A bucket is always followed, and the follower looks.  A snapshot that was under way may lack its first parts, so the tables are mended. */
 static void look_for_loss(struct health *h)
 {
-	char id[RECORD_ID_MAX], *text;
+	char id[JOB_STATE_ID_MAX], *text;
 	uint64_t before = h->lost_at;
 
 	if (h->a->dir != NULL)

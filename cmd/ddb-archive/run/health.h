@@ -6,8 +6,8 @@
  * If the probe works at once, the failure concerns only some objects.  It then counts until none has come for HEALTH_QUIET_MS.
  * An archive that has vanished is a trouble for as long as its notice is there (mark.h).
  */
-#ifndef ARCHIVE_HEALTH_H
-#define ARCHIVE_HEALTH_H
+#ifndef ARCHIVE_RUN_HEALTH_H
+#define ARCHIVE_RUN_HEALTH_H
 
 #include <uv.h>
 

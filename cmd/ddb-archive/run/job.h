@@ -8,8 +8,8 @@
  * "--give-up WHY" in place of its next attempt, and then only writes down its failure.
  * Does not: store the queues.  The agent fills them again from the records and the catalogue.
  */
-#ifndef ARCHIVE_JOB_H
-#define ARCHIVE_JOB_H
+#ifndef ARCHIVE_RUN_JOB_H
+#define ARCHIVE_RUN_JOB_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,7 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 
 bool live_is_up(struct archive *a)
 {
@@ -13,7 +13,7 @@ bool live_is_up(struct archive *a)
 	bool up;
 
 	log_limit(LOG_LEVEL_ERR);                        /* that it is down is no mistake */
-	up = place_admin_is_reached(a->link, &a->cluster);
+	up = locate_admin_is_reached(a->link, &a->cluster);
 	log_limit(most);
 	return up;
 }
@@ -22,7 +22,7 @@ int live_archived(struct archive *a, int (*each)(void *arg, const char *name, ui
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
-	enum result r = place_admin(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
+	enum result r = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
 	int code = 0;
 
 	if (r != RESULT_OK) {
@@ -53,7 +53,7 @@ enum live_there live_table(struct archive *a, const char *name, uint64_t id)
 
 	if (!live_is_up(a))
 		return LIVE_UNKNOWN;
-	r = place_admin(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
+	r = locate_admin(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
 	if (r == RESULT_NO_TABLE) {
 		there = LIVE_GONE;
 	} else if (r == RESULT_OK && table_init(&t, m.body)) {

@@ -1,8 +1,8 @@
 /*
  * live: what the running cluster says of its tables: which are archived all the time, and whether one is still there.
  */
-#ifndef ARCHIVE_LIVE_H
-#define ARCHIVE_LIVE_H
+#ifndef ARCHIVE_RUN_LIVE_H
+#define ARCHIVE_RUN_LIVE_H
 
 #include "format/archive.h"
 

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "run/cron.h"
 
 #define KIND "mark"
@@ -36,7 +36,7 @@ char *mark_notice(const struct archive *a, uint64_t lost_at)
 	char *path = path_of(a, NOTICE), *text;
 	struct buf when = { 0 };
 
-	when_print(&when, lost_at);
+	timestamp_print(&when, lost_at);
 	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: the backups that it had are lost, and so are the earlier times of "
 		"all tables; archiving goes on in its place; put the old one back or make new backups, and then delete %s", (int)when.n,
 		(const char *)when.p, path);
@@ -57,43 +57,43 @@ static void give_notice(const struct archive *a, const char *path)
 	free(notice);
 }
 
-bool mark_check(const struct archive *a, char id[RECORD_ID_MAX])
+bool mark_check(const struct archive *a, char id[JOB_STATE_ID_MAX])
 {
-	char *path = path_of(a, KIND), kept[RECORD_ID_MAX] = "";
+	char *path = path_of(a, KIND), kept[JOB_STATE_ID_MAX] = "";
 	enum repo_result r = REPO_ABSENT;
 	struct buf text = { 0 };
 
 	if (file_read(path, &text) == 0 && text.n > 0)
 		snprintf(kept, sizeof kept, "%.*s", (int)text.n, (const char *)text.p);
-	if (record_is_id(kept) && (r = record_look(a, KIND, kept)) == REPO_ABSENT)
+	if (job_state_is_id(kept) && (r = job_state_look(a, KIND, kept)) == REPO_ABSENT)
 		give_notice(a, path);
 	if (r == REPO_OK || r == REPO_ABSENT)
-		snprintf(id, RECORD_ID_MAX, "%s", r == REPO_OK ? kept : "");
+		snprintf(id, JOB_STATE_ID_MAX, "%s", r == REPO_OK ? kept : "");
 	buf_fini(&text);
 	free(path);
 	return r == REPO_OK || r == REPO_ABSENT;
 }
 
-void mark_keep(struct archive *a, char id[RECORD_ID_MAX])
+void mark_keep(struct archive *a, char id[JOB_STATE_ID_MAX])
 {
-	char made[RECORD_ID_MAX], *path;
+	char made[JOB_STATE_ID_MAX], *path;
 	struct item_build empty;
 
 	if (!mark_check(a, id) || id[0] != '\0')
 		return;
 	free(cron_file(a, KIND));                        /* makes the directory */
 	path = path_of(a, KIND);
-	record_id(made);
+	job_state_id(made);
 	item_build_init(&empty);
 	item_build_item(&empty);
 	item_build_close(&empty);
-	if (record_ask(a, KIND, made, &empty) == 0) {
+	if (job_state_ask(a, KIND, made, &empty) == 0) {
 		if (repo_key(a->repo) != NULL)
 			repo_note_key(a->repo);          /* an archive that begins anew lacks that, too */
 		if (file_replace(path, bytes_str(made), false) == 0)
-			snprintf(id, RECORD_ID_MAX, "%s", made);
+			snprintf(id, JOB_STATE_ID_MAX, "%s", made);
 		else
-			record_delete(a, KIND, made);
+			job_state_delete(a, KIND, made);
 	}
 	item_build_fini(&empty);
 	free(path);

@@ -8,14 +8,14 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "format/keep.h"
+#include "format/retention.h"
 
 struct purge {
 	struct archive *a;
 	struct cron *cron;
 	uint64_t *left;
 	const struct inventory *i;               /* NULL: the objects are those of CLUSTER/reach */
-	struct keep keep;
+	struct retention keep;
 	uint64_t newest;                         /* of CLUSTER/reach */
 	size_t skip;                             /* the prefix */
 	int code;
@@ -33,7 +33,7 @@ static bool is_pruned(const struct purge *p, const char *name)
 	if (sscanf(name, "g/%16" SCNx64 "/log/%16" SCNx64, &group, &number) != 2 &&
 	    sscanf(name, "g/%16" SCNx64 "/snap/%16" SCNx64, &group, &number) != 2)
 		return false;
-	return keep_any(&p->keep, group) && keep_of(&p->keep, group, number) == NULL;
+	return retention_any(&p->keep, group) && retention_of(&p->keep, group, number) == NULL;
 }
 
 /* A bucket that keeps one version by its rules will keep the later ones, too. */
@@ -70,11 +70,11 @@ int purge_table(struct archive *a, struct cron *cron, const struct inventory *i,
 {
 	char *dir = archive_table(a, i->table), *prefix = mem_fmt("%s/", dir);
 	struct purge p = { .a = a, .cron = cron, .left = left, .i = i };
-	int code = a->everything && i->pruned > 0 ? keep_load(a, i->table, i->pruned, &p.keep) : 0;
+	int code = a->everything && i->pruned > 0 ? retention_load(a, i->table, i->pruned, &p.keep) : 0;
 
 	if (code == 0 || code == DDB_EXIT_NEGATIVE)      /* without its note nothing is known to be pruned, and prune may write a new one */
 		code = purge(&p, prefix);
-	keep_fini(&p.keep);
+	retention_fini(&p.keep);
 	free(prefix);
 	free(dir);
 	return code;

@@ -2,8 +2,8 @@
  * purge: frees what a versioned bucket still has of objects that were deleted on purpose, by an earlier version or by a process that was killed.
  * The versions of all other objects stay: they may be the only way back from somebody's mistake.
  */
-#ifndef ARCHIVE_PURGE_H
-#define ARCHIVE_PURGE_H
+#ifndef ARCHIVE_RUN_PURGE_H
+#define ARCHIVE_RUN_PURGE_H
 
 #include "format/inventory.h"
 #include "run/cron.h"

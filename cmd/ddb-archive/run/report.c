@@ -6,8 +6,8 @@
 
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
-#include "cli/grid.h"
+#include "base/timestamp.h"
+#include "cli/term_table.h"
 #include "json/json.h"
 
 void report_bytes(struct buf *out, uint64_t bytes)
@@ -28,7 +28,7 @@ void report_bytes(struct buf *out, uint64_t bytes)
 
 void report_begin(struct report *r, bool json)
 {
-	*r = (struct report){ .json = json, .grid = json ? NULL : grid_new() };
+	*r = (struct report){ .json = json, .grid = json ? NULL : term_table_new() };
 }
 
 static int put_json(struct report *r, const struct report_value *v, size_t n)
@@ -44,7 +44,7 @@ static int put_json(struct report *r, const struct report_value *v, size_t n)
 		if (v[i].none || (v[i].form == REPORT_TIME && v[i].number == 0))
 			json_write_null(&w);
 		else if (v[i].form == REPORT_TIME)
-			when_print(&time, v[i].number), json_write_string(&w, buf_view(&time));
+			timestamp_print(&time, v[i].number), json_write_string(&w, buf_view(&time));
 		else if (v[i].form == REPORT_TEXT)
 			json_write_str(&w, v[i].text);
 		else
@@ -67,7 +67,7 @@ static char *cell(const struct report_value *v)
 	if (v->none || (v->form == REPORT_TIME && v->number == 0))
 		buf_str(&b, "-");
 	else if (v->form == REPORT_TIME)
-		when_print(&b, v->number), b.n -= sizeof ".000000Z" - 1, buf_str(&b, "Z");
+		timestamp_print(&b, v->number), b.n -= sizeof ".000000Z" - 1, buf_str(&b, "Z");
 	else if (v->form == REPORT_BYTES)
 		report_bytes(&b, v->number);
 	else if (v->form == REPORT_TEXT)
@@ -116,7 +116,7 @@ int report_end(struct report *r)
 		scols_sort_table(r->grid, first);
 	}
 	if (!r->json) {
-		grid_put(r->grid, &r->out);
+		term_table_put(r->grid, &r->out);
 		code = out_coloured(buf_view(&r->out));
 	}
 	buf_fini(&r->out);

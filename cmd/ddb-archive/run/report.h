@@ -2,8 +2,8 @@
  * report: rows of named values, as a table for people, or as JSON with one object a line.
  * The names of the first row are the columns; all rows have the same.
  */
-#ifndef ARCHIVE_REPORT_H
-#define ARCHIVE_REPORT_H
+#ifndef ARCHIVE_RUN_REPORT_H
+#define ARCHIVE_RUN_REPORT_H
 
 #include "base/bytes.h"
 

@@ -38,7 +38,7 @@ bool reserve_spend(void)
 
 bool reserve_check(struct reserve *r, uint64_t owed)
 {
-	if (!room_of(r->dir, &r->room))
+	if (!diskfree_of(r->dir, &r->room))
 		return false;                            /* whoever writes will say why */
 	if (!r->never && r->room.free >= r->room.floor + 2 * size(r) && access(path, F_OK) != 0)
 		take(r);

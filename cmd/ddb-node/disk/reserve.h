@@ -5,16 +5,16 @@
  * A process has one.
  * Does not: fail.  Without the file, what is left on the disk has to do.
  */
-#ifndef DISK_RESERVE_H
-#define DISK_RESERVE_H
+#ifndef NODE_DISK_RESERVE_H
+#define NODE_DISK_RESERVE_H
 
-#include "base/room.h"
+#include "base/diskfree.h"
 
 struct reserve {
 	const char *dir;                         /* the caller's */
 	bool never;                              /* this file system cannot */
 	bool full;
-	struct room room;                        /* at the last check */
+	struct diskfree room;                        /* at the last check */
 };
 
 void reserve_open(struct reserve *r, const char *dir);   /* before anything else needs the disk */

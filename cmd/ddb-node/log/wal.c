@@ -48,7 +48,7 @@ struct wal {
 
 static size_t batch_bytes_max(const struct wal *w)
 {
-	uint64_t room = w->options.segment_bytes - SEG_HEADER_BYTES;
+	uint64_t room = w->options.segment_bytes - WAL_SEGMENT_HEADER_BYTES;
 
 	return room < WAL_BATCH_BYTES_MAX ? room : WAL_BATCH_BYTES_MAX;
 }
@@ -66,7 +66,7 @@ static void start_segment(struct wal *w, uint64_t seq, uint64_t bytes, uint64_t 
 	}
 	w->segments[w->n++] = (struct wal_segment){ seq, first, w->options.random(w->options.random_arg) };
 	w->bytes = bytes;
-	w->used = SEG_HEADER_BYTES;
+	w->used = WAL_SEGMENT_HEADER_BYTES;
 	w->born = false;
 }
 
@@ -76,8 +76,8 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	struct wal_found found;
 	struct wal *w;
 
-	assert(options->first_bytes % SEG_BLOCK == 0 && options->first_bytes >= 2 * SEG_BLOCK);
-	assert(options->segment_bytes % SEG_BLOCK == 0 && options->segment_bytes >= 4 * SEG_BLOCK
+	assert(options->first_bytes % WAL_SEGMENT_BLOCK == 0 && options->first_bytes >= 2 * WAL_SEGMENT_BLOCK);
+	assert(options->segment_bytes % WAL_SEGMENT_BLOCK == 0 && options->segment_bytes >= 4 * WAL_SEGMENT_BLOCK
 	       && options->segment_bytes >= options->first_bytes && options->segment_bytes <= WAL_SEGMENT_BYTES_MAX);
 	wal_recover(io, options, visit, arg, &found);
 	*verdict = found.verdict;
@@ -89,7 +89,7 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	TAILQ_INIT(&w->batches);
 	w->io = *io;
 	w->options = *options;
-	w->header = mem_new(SEG_HEADER_BYTES);
+	w->header = mem_new(WAL_SEGMENT_HEADER_BYTES);
 	w->segments = found.segments;
 	w->n = found.n;
 	w->room = found.n;
@@ -131,28 +131,28 @@ void wal_free(struct wal *w)
 
 static void put_record(struct batch *b, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body)
 {
-	struct seg_record r = {
-		.kind = kind, .flags = b->bytes.n == 0 ? SEG_FIRST : 0, .body_bytes = (uint32_t)body.n,
-		.body_crc = seg_body_crc(body), .position = b->first + b->bytes.n,
+	struct wal_segment_record r = {
+		.kind = kind, .flags = b->bytes.n == 0 ? WAL_SEGMENT_FIRST : 0, .body_bytes = (uint32_t)body.n,
+		.body_crc = wal_segment_body_crc(body), .position = b->first + b->bytes.n,
 		.group = group, .ballot = ballot, .slot = slot,
 	};
-	size_t n = seg_record_bytes(body.n);
+	size_t n = wal_segment_record_bytes(body.n);
 	uint8_t *p = buf_room(&b->bytes, n);
 
 	assert(p != NULL);
 	memset(p + n - 8, 0, 8);
-	seg_record_put(p, &r, 0);
+	wal_segment_record_put(p, &r, 0);
 	if (body.n > 0)
-		memcpy(p + SEG_RECORD_BYTES, body.p, body.n);
+		memcpy(p + WAL_SEGMENT_RECORD_BYTES, body.p, body.n);
 	b->bytes.n += n;
 }
 
 /* The size of the PAD record that fills n bytes up to whole blocks. */
 static size_t padding(size_t n)
 {
-	size_t left = (SEG_BLOCK - n % SEG_BLOCK) % SEG_BLOCK;
+	size_t left = (WAL_SEGMENT_BLOCK - n % WAL_SEGMENT_BLOCK) % WAL_SEGMENT_BLOCK;
 
-	return left > 0 && left < SEG_RECORD_BYTES ? left + SEG_BLOCK : left;
+	return left > 0 && left < WAL_SEGMENT_RECORD_BYTES ? left + WAL_SEGMENT_BLOCK : left;
 }
 
 static size_t padded(size_t n)
@@ -163,14 +163,14 @@ static size_t padded(size_t n)
 /* Pads b to whole blocks: the next batch then never rewrites a block that was acknowledged. */
 static void close_batch(struct wal *w, struct batch *b)
 {
-	static const uint8_t zeros[SEG_BLOCK];                 /* the most is SEG_BLOCK + 64, header included */
+	static const uint8_t zeros[WAL_SEGMENT_BLOCK];                 /* the most is WAL_SEGMENT_BLOCK + 64, header included */
 	size_t left = padding(b->bytes.n);
 
 	if (left > 0) {
-		put_record(b, SEG_PAD, 0, 0, 0, (struct bytes){ zeros, left - SEG_RECORD_BYTES });
+		put_record(b, WAL_SEGMENT_PAD, 0, 0, 0, (struct bytes){ zeros, left - WAL_SEGMENT_RECORD_BYTES });
 		w->waiting += left;
 	}
-	assert(b->bytes.n % SEG_BLOCK == 0 && b->bytes.n <= batch_bytes_max(w));
+	assert(b->bytes.n % WAL_SEGMENT_BLOCK == 0 && b->bytes.n <= batch_bytes_max(w));
 	b->closed = true;
 	w->end = b->first + b->bytes.n;
 }
@@ -195,11 +195,11 @@ static struct batch *open_batch(struct wal *w, size_t need)
 
 uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body)
 {
-	size_t need = seg_record_bytes(body.n);
+	size_t need = wal_segment_record_bytes(body.n);
 	struct batch *b;
 	uint64_t position;
 
-	assert(!w->lost && kind > SEG_PAD && kind <= SEG_NODE);
+	assert(!w->lost && kind > WAL_SEGMENT_PAD && kind <= WAL_SEGMENT_NODE);
 	assert(padded(need) <= batch_bytes_max(w));
 	b = open_batch(w, need);
 	position = b->first + b->bytes.n;
@@ -217,31 +217,31 @@ static void seal(struct wal *w, struct batch *b)
 	for (size_t off = 0; off < b->bytes.n;) {
 		uint8_t *p = b->bytes.p + off;
 		uint64_t none = 0, position = b->first + off;
-		struct seg_record r;
-		enum seg_verdict v = seg_record_get((struct bytes){ p, b->bytes.n - off }, &none, &position, &r);
+		struct wal_segment_record r;
+		enum wal_segment_verdict v = wal_segment_record_get((struct bytes){ p, b->bytes.n - off }, &none, &position, &r);
 
-		assert(v == SEG_OK);
+		assert(v == WAL_SEGMENT_OK);
 		r.salt = salt;
 		r.durable = w->durable;
-		seg_record_put(p, &r, w->chain);
+		wal_segment_record_put(p, &r, w->chain);
 		w->chain = r.chain;
-		off += seg_record_bytes(r.body_bytes);
+		off += wal_segment_record_bytes(r.body_bytes);
 	}
 }
 
 static void submit_header(struct wal *w)
 {
 	const struct wal_segment *s = active(w);
-	struct seg_header h = {
-		.version = SEG_VERSION, .reader_version = SEG_VERSION, .node = w->options.node,
+	struct wal_segment_header h = {
+		.version = WAL_SEGMENT_VERSION, .reader_version = WAL_SEGMENT_VERSION, .node = w->options.node,
 		.incarnation = w->options.incarnation, .sequence = s->seq, .first_position = s->first, .salt = s->salt,
 		.chain = w->chain,
 	};
 
 	memcpy(h.cluster, w->options.cluster, sizeof h.cluster);
-	seg_header_put(w->header, &h);
+	wal_segment_header_put(w->header, &h);
 	w->flight = FLIGHT_HEADER;
-	w->io.submit(w->io.ctx, s->seq, 0, w->header, SEG_HEADER_BYTES, 0);
+	w->io.submit(w->io.ctx, s->seq, 0, w->header, WAL_SEGMENT_HEADER_BYTES, 0);
 }
 
 static void advance(struct wal *w)
@@ -354,14 +354,14 @@ static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64
 	struct batch *b;
 
 	TAILQ_FOREACH(b, &w->batches, link) {
-		struct seg_record r;
+		struct wal_segment_record r;
 
 		if (position < b->first || position >= b->first + b->bytes.n)
 			continue;
-		if (seg_record_get((struct bytes){ b->bytes.p + (position - b->first), b->bytes.n - (position - b->first) }, NULL,
-		                   &position, &r) != SEG_OK || r.group != group || r.slot != slot)
+		if (wal_segment_record_get((struct bytes){ b->bytes.p + (position - b->first), b->bytes.n - (position - b->first) }, NULL,
+		                   &position, &r) != WAL_SEGMENT_OK || r.group != group || r.slot != slot)
 			return false;
-		buf_put(out, b->bytes.p + (position - b->first) + SEG_RECORD_BYTES, r.body_bytes);
+		buf_put(out, b->bytes.p + (position - b->first) + WAL_SEGMENT_RECORD_BYTES, r.body_bytes);
 		return !out->over;
 	}
 	return false;
@@ -369,9 +369,9 @@ static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64
 
 bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, struct buf *out)
 {
-	uint8_t raw[SEG_RECORD_BYTES];
+	uint8_t raw[WAL_SEGMENT_RECORD_BYTES];
 	const struct wal_segment *s = NULL;
-	struct seg_record r;
+	struct wal_segment_record r;
 	uint64_t off;
 	uint8_t *p;
 
@@ -388,15 +388,15 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
 	}
 	if (s == NULL)
 		return false;
-	off = SEG_HEADER_BYTES + (position - s->first);
+	off = WAL_SEGMENT_HEADER_BYTES + (position - s->first);
 	if (w->io.read(w->io.ctx, s->seq, off, raw, sizeof raw) != (long)sizeof raw)
 		return false;
-	if (seg_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, &r) != SEG_OK || r.group != group
+	if (wal_segment_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, &r) != WAL_SEGMENT_OK || r.group != group
 	    || r.slot != slot)
 		return false;
 	p = buf_room(out, r.body_bytes);
-	if (p == NULL || w->io.read(w->io.ctx, s->seq, off + SEG_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes
-	    || seg_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
+	if (p == NULL || w->io.read(w->io.ctx, s->seq, off + WAL_SEGMENT_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes
+	    || wal_segment_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
 		return false;
 	out->n += r.body_bytes;
 	return true;

@@ -1,18 +1,18 @@
 /*
  * wal: the write-ahead log of a node, shared by all its groups: batching, segments, recovery, collection.
- * Source: DESIGN, D1; ddb-wal(5).  The bytes are common/proto/seg.h's, also used by ddb-wal.
+ * Source: DESIGN, D1; ddb-wal(5).  The bytes are common/proto/wal_segment.h's, also used by ddb-wal.
  * Does not: know what a group is, start threads, wait.  It works over struct wal_io: a real directory with a writer thread
  * (wal_disk.c), or the simulator's disk.
  *
  * A position is a byte offset in the whole log, never reused; position p is durable once wal_durable() > p.  Batches are padded
- * to SEG_BLOCK, so that a later write never rewrites an acknowledged block.  One batch is in flight at a time; what is
+ * to WAL_SEGMENT_BLOCK, so that a later write never rewrites an acknowledged block.  One batch is in flight at a time; what is
  * appended meanwhile, and while the disk rests after it, makes up the next one (group commit).
  */
-#ifndef LOG_WAL_H
-#define LOG_WAL_H
+#ifndef NODE_LOG_WAL_H
+#define NODE_LOG_WAL_H
 
 #include "base/bytes.h"
-#include "proto/seg.h"
+#include "proto/wal_segment.h"
 
 #define WAL_BATCH_BYTES_MAX (8u << 20)   /* handed to the disk at once */
 #define WAL_WAITING_BYTES_MAX (32u << 20) /* appended and not yet handed to it */
@@ -44,8 +44,8 @@ struct wal_io {
 };
 
 struct wal_options {
-	uint64_t first_bytes;        /* size of the first segment (small: a fresh home starts at once), multiple of SEG_BLOCK */
-	uint64_t segment_bytes;      /* size of the others; no record can be larger than it less two SEG_BLOCK */
+	uint64_t first_bytes;        /* size of the first segment (small: a fresh home starts at once), multiple of WAL_SEGMENT_BLOCK */
+	uint64_t segment_bytes;      /* size of the others; no record can be larger than it less two WAL_SEGMENT_BLOCK */
 	uint8_t cluster[16];
 	uint32_t node, incarnation;
 	uint64_t (*random)(void *arg);
@@ -53,7 +53,7 @@ struct wal_options {
 };
 
 struct wal_record {
-	uint8_t kind;                /* enum seg_kind */
+	uint8_t kind;                /* enum wal_segment_kind */
 	uint64_t group, ballot, slot;
 	uint64_t position;
 	struct bytes body;           /* valid during the call */

@@ -17,7 +17,7 @@ struct recovery {
 	void *arg;
 	struct wal_found *out;
 	uint64_t *seqs;
-	struct seg_header *headers;      /* of seqs */
+	struct wal_segment_header *headers;      /* of seqs */
 	size_t n, born;                  /* files; those of them with a header of their own: all, or all but the last */
 	uint8_t *image;
 	size_t image_room;
@@ -35,7 +35,7 @@ static bool lost(struct recovery *r, uint64_t seq, uint64_t position, const char
 	return false;
 }
 
-static bool foreign(struct recovery *r, uint64_t seq, const struct seg_header *h)
+static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_header *h)
 {
 	const struct wal_options *o = r->options;
 
@@ -75,23 +75,23 @@ static bool read_headers(struct recovery *r)
 	r->headers = mem_new((r->n + 1) * sizeof *r->headers);
 	r->born = r->n;
 	for (size_t i = 0; i < r->n; i++) {
-		uint8_t raw[SEG_HEADER_BYTES];
+		uint8_t raw[WAL_SEGMENT_HEADER_BYTES];
 		long got = r->io->read(r->io->ctx, r->seqs[i], 0, raw, sizeof raw);
-		enum seg_verdict v;
+		enum wal_segment_verdict v;
 
 		if (got < 0) {
 			give_up(r, WAL_FAILED);
 			return false;
 		}
-		v = seg_header_get((struct bytes){ raw, (size_t)got }, &r->headers[i]);
-		if (v == SEG_NEWER) {
+		v = wal_segment_header_get((struct bytes){ raw, (size_t)got }, &r->headers[i]);
+		if (v == WAL_SEGMENT_NEWER) {
 			log_err("log segment %" PRIu64 ": format version %" PRIu32 " needs a reader of version %" PRIu32
 			        "; this program reads up to %u",
-			        r->seqs[i], r->headers[i].version, r->headers[i].reader_version, SEG_VERSION);
+			        r->seqs[i], r->headers[i].version, r->headers[i].reader_version, WAL_SEGMENT_VERSION);
 			give_up(r, WAL_FAILED);
 			return false;
 		}
-		if (v == SEG_OK && r->headers[i].sequence == r->seqs[i]) {
+		if (v == WAL_SEGMENT_OK && r->headers[i].sequence == r->seqs[i]) {
 			if (foreign(r, r->seqs[i], &r->headers[i]))
 				return false;
 		} else if (i + 1 < r->n)
@@ -125,11 +125,11 @@ static bool load(struct recovery *r, uint64_t seq, struct bytes *image)
 	return true;
 }
 
-static void show(struct recovery *r, const struct seg_record *record, struct bytes body, bool damaged)
+static void show(struct recovery *r, const struct wal_segment_record *record, struct bytes body, bool damaged)
 {
 	struct wal_record give = { record->kind, record->group, record->ballot, record->slot, record->position, body, damaged };
 
-	if (record->kind == SEG_PAD)
+	if (record->kind == WAL_SEGMENT_PAD)
 		return;
 	if (damaged) {
 		log_err("log record at position %" PRIu64 " (group %" PRIu64 ", slot %" PRIu64 "): the body is damaged",
@@ -140,13 +140,13 @@ static void show(struct recovery *r, const struct seg_record *record, struct byt
 }
 
 /* The log ends where no sound record follows.  Log it if there were other bytes. */
-static void tail(const struct seg_walk *at, enum seg_verdict v, uint64_t seq)
+static void tail(const struct wal_segment_walk *at, enum wal_segment_verdict v, uint64_t seq)
 {
-	struct seg_walk w = *at;
+	struct wal_segment_walk w = *at;
 
-	if (v == SEG_BAD_BODY || w.off % SEG_BLOCK != 0 || seg_walk_skip(&w))
+	if (v == WAL_SEGMENT_BAD_BODY || w.off % WAL_SEGMENT_BLOCK != 0 || wal_segment_walk_skip(&w))
 		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged: left behind", seq,
-		         seg_walk_position(at));
+		         wal_segment_walk_position(at));
 }
 
 static bool read_segment(struct recovery *r, size_t i)
@@ -154,28 +154,28 @@ static bool read_segment(struct recovery *r, size_t i)
 	bool last = i + 1 == r->born;
 	uint64_t seq = r->seqs[i], bound = last ? UINT64_MAX : r->headers[i + 1].first_position, proven;
 	struct bytes image;
-	struct seg_walk w;
+	struct wal_segment_walk w;
 
 	if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
 		return lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before");
 	if (!load(r, seq, &image))
 		return false;
-	proven = last ? seg_proven(image, &r->headers[i]) : bound;
-	seg_walk_init(&w, image, &r->headers[i]);
+	proven = last ? wal_segment_proven(image, &r->headers[i]) : bound;
+	wal_segment_walk_init(&w, image, &r->headers[i]);
 	for (;;) {
-		struct seg_walk at = w;
-		uint64_t position = seg_walk_position(&w);
-		struct seg_record record;
+		struct wal_segment_walk at = w;
+		uint64_t position = wal_segment_walk_position(&w);
+		struct wal_segment_record record;
 		struct bytes body = BYTES_NONE;
-		enum seg_verdict v;
+		enum wal_segment_verdict v;
 
 		r->out->end = position;
 		r->out->chain = w.chain;
 		if (position >= bound)
 			break;
-		v = seg_walk_next(&w, &record, &body);
-		if (v == SEG_OK || (v == SEG_BAD_BODY && position < proven)) {
-			show(r, &record, body, v == SEG_BAD_BODY);
+		v = wal_segment_walk_next(&w, &record, &body);
+		if (v == WAL_SEGMENT_OK || (v == WAL_SEGMENT_BAD_BODY && position < proven)) {
+			show(r, &record, body, v == WAL_SEGMENT_BAD_BODY);
 			continue;
 		}
 		if (position < proven)
@@ -194,7 +194,7 @@ static bool check_unborn(struct recovery *r)
 
 	if (!load(r, seq, &image))
 		return false;
-	if (seg_any(image, r->born > 0 ? &r->out->end : NULL))
+	if (wal_segment_any(image, r->born > 0 ? &r->out->end : NULL))
 		return lost(r, seq, r->out->end, "the segment's header is bad");
 	return true;
 }
@@ -210,7 +210,7 @@ void wal_recover(const struct wal_io *io, const struct wal_options *options,
 	if (good) {
 		out->segments = mem_new((r.n + 1) * sizeof *out->segments);
 		for (size_t i = 0; good && i < r.born; i++) {
-			const struct seg_header *h = &r.headers[i];
+			const struct wal_segment_header *h = &r.headers[i];
 
 			out->segments[out->n++] = (struct wal_segment){ h->sequence, h->first_position, h->salt };
 			good = read_segment(&r, i);

@@ -2,8 +2,8 @@
  * wal_recover: read a whole log and find where it ends; a part of wal (the rules are in ddb-wal(5), RECOVERY).
  * Does not: write.
  */
-#ifndef LOG_WAL_RECOVER_H
-#define LOG_WAL_RECOVER_H
+#ifndef NODE_LOG_WAL_RECOVER_H
+#define NODE_LOG_WAL_RECOVER_H
 
 #include "log/wal.h"
 

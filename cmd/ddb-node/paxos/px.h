@@ -22,8 +22,8 @@
  *   promised, committed and the token never go down
  *   at most one configuration is above committed
  */
-#ifndef PAXOS_PX_H
-#define PAXOS_PX_H
+#ifndef NODE_PAXOS_PX_H
+#define NODE_PAXOS_PX_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* px_impl: what the files of px share.  Private to them. */
-#ifndef PAXOS_PX_IMPL_H
-#define PAXOS_PX_IMPL_H
+#ifndef NODE_PAXOS_PX_IMPL_H
+#define NODE_PAXOS_PX_IMPL_H
 
 #include "paxos/px.h"
 

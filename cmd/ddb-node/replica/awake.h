@@ -3,8 +3,8 @@
  * An event that changes a group wakes it (turn_changed); a lease that runs out wakes all.  Then a tick concerns AWAKE_TICK_MAX of them, and
  * the next one goes on: or heartbeats would wait for thousands of groups.
  */
-#ifndef REPLICA_AWAKE_H
-#define REPLICA_AWAKE_H
+#ifndef NODE_REPLICA_AWAKE_H
+#define NODE_REPLICA_AWAKE_H
 
 #include <stdbool.h>
 

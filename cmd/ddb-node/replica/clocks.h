@@ -6,8 +6,8 @@
  * changes nothing that is known of the others, and the very next reading shows it.
  * Does not: send, read a clock, set one.  All times are microseconds; now is monotonic, wall is this node's wall clock.
  */
-#ifndef REPLICA_CLOCKS_H
-#define REPLICA_CLOCKS_H
+#ifndef NODE_REPLICA_CLOCKS_H
+#define NODE_REPLICA_CLOCKS_H
 
 #include "proto/msg.h"
 

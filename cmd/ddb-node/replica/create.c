@@ -63,7 +63,7 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 	g->submitted.config = *c;
 	g->px.promised = promised;
 	group_describe(g, &b);
-	g->state_position = group_append(n, g, SEG_GROUP, promised, 0, buf_view(&b));
+	g->state_position = group_append(n, g, WAL_SEGMENT_GROUP, promised, 0, buf_view(&b));
 	buf_fini(&b);
 	drop_returned(n, m->group);
 	n->creating++;

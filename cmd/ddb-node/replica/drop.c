@@ -20,9 +20,9 @@ uint64_t drop_group(struct node *n, struct group *g)
 	struct dropped *d = mem_new(sizeof *d);
 
 	d->group = g->id;
-	collect_dropped(n, g);
-	history_drop(n, g);
-	group_append(n, g, SEG_DROPPED, 0, 0, BYTES_NONE);
+	log_trim_dropped(n, g);
+	change_log_drop(n, g);
+	group_append(n, g, WAL_SEGMENT_DROPPED, 0, 0, BYTES_NONE);
 	d->end = g->last_end;
 	group_free(n, g);
 	STAILQ_INSERT_TAIL(&n->dropped, d, next);
@@ -55,7 +55,7 @@ void drop_items(struct node *n, struct group *g)
 	if (g->history.emptied && g->meta.rows == 0)
 		return;
 	g->history.emptied = true;
-	collect_dropped(n, g);
+	log_trim_dropped(n, g);
 	n->store.ops->empty(n->store.ctx, g->id);
 	group_recount(n, g);
 }

@@ -120,7 +120,7 @@ void fresh_note(struct node *n)
 		fresh_forget(g);
 		/* Not by group_append: no message has to wait for this record. */
 		if (!g->rowless)
-			wal_append(n->wal, SEG_CHOSEN, g->id, 0, g->chosen, BYTES_NONE);
+			wal_append(n->wal, WAL_SEGMENT_CHOSEN, g->id, 0, g->chosen, BYTES_NONE);
 	}
 }
 

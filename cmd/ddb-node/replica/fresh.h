@@ -6,8 +6,8 @@
  * so messages that come late prove nothing.
  * Does not: ask for groups that nobody reads.
  */
-#ifndef REPLICA_FRESH_H
-#define REPLICA_FRESH_H
+#ifndef NODE_REPLICA_FRESH_H
+#define NODE_REPLICA_FRESH_H
 
 #include <stdbool.h>
 

@@ -23,7 +23,7 @@ static void uncache(struct glog *l, struct glog_slot *s)
 	if (s->entry == NULL)
 		return;
 	l->cached -= s->bytes;
-	counted_drop(s->entry);
+	refbuf_drop(s->entry);
 	s->entry = NULL;
 }
 
@@ -80,7 +80,7 @@ static void grow(struct glog *l, size_t n)
 	l->head = 0;
 }
 
-void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct counted *entry, uint32_t bytes)
+void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct refbuf *entry, uint32_t bytes)
 {
 	struct glog_slot *s;
 

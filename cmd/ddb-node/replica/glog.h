@@ -2,15 +2,15 @@
  * glog: where the entries of one group's slots are: ballot and log position of each, and the bytes of the recent ones.
  * Does not: do I/O; who needs bytes that are not cached reads them from the log by position.
  */
-#ifndef REPLICA_GLOG_H
-#define REPLICA_GLOG_H
+#ifndef NODE_REPLICA_GLOG_H
+#define NODE_REPLICA_GLOG_H
 
-#include "replica/rows/counted.h"
+#include "replica/rows/refbuf.h"
 
 struct glog_slot {
 	uint64_t ballot;             /* 0: nothing accepted here */
 	uint64_t position;
-	struct counted *entry;       /* held; NULL: only in the log */
+	struct refbuf *entry;       /* held; NULL: only in the log */
 	uint32_t bytes;
 	bool damaged;                /* its record was found corrupt */
 };
@@ -30,7 +30,7 @@ struct glog_slot *glog_at(const struct glog *l, uint64_t slot);  /* NULL outside
 /* About how many bytes the entries first .. last have; counts no further than `enough`.  For buffers that should not grow entry by entry. */
 size_t glog_bytes(const struct glog *l, uint64_t first, uint64_t last, size_t enough);
 /* Slot >= base.  Takes over the reference to entry (may be NULL), replacing what was there. */
-void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct counted *entry, uint32_t bytes);
+void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct refbuf *entry, uint32_t bytes);
 void glog_forget(struct glog *l, uint64_t upto);         /* drop cached bytes of slots <= upto */
 void glog_trim(struct glog *l, uint64_t base);           /* slots below base are gone */
 void glog_lower(struct glog *l, uint64_t base);          /* slots from base on may be set; base <= the present one */

@@ -29,7 +29,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 static void drop_staged(struct group *g)
 {
 	for (size_t i = 0; g->staged != NULL && i < PX_WINDOW; i++)
-		counted_drop(g->staged[i].entry);
+		refbuf_drop(g->staged[i].entry);
 	free(g->staged);
 	g->staged = NULL;
 }
@@ -38,8 +38,8 @@ void group_free(struct node *n, struct group *g)
 {
 	wait_fail(n, g);
 	snap_fini(n, g);
-	gather_free(g);
-	hold_release(n, g);
+	repair_free(g);
+	barrier_release(n, g);
 	heartbeat_forget(n, g);
 	fresh_forget(g);
 	n->events.closed(n, g);
@@ -54,7 +54,7 @@ void group_free(struct node *n, struct group *g)
 	free(g->start);
 	drop_staged(g);
 	apply_forget(g);
-	history_fini(n, g);
+	change_log_fini(n, g);
 	glog_fini(&g->log);
 	overlay_free(g->overlay);
 	lock_table_fini(&g->locks);
@@ -135,8 +135,8 @@ static void stage(struct group *g, uint64_t slot, struct bytes entry, bool fresh
 	if (g->staged == NULL)
 		g->staged = mem_new(PX_WINDOW * sizeof *g->staged);
 	s = &g->staged[slot % PX_WINDOW];
-	counted_drop(s->entry);
-	*s = (struct staged){ slot, counted_new(entry), fresh };
+	refbuf_drop(s->entry);
+	*s = (struct staged){ slot, refbuf_new(entry), fresh };
 }
 
 static void stage_noop(struct group *g, uint64_t slot, uint64_t timestamp)
@@ -151,11 +151,11 @@ static void stage_noop(struct group *g, uint64_t slot, uint64_t timestamp)
 /* --- px's actions ------------------------------------------------------------------------------------------------- */
 
 /* Takes over the reference to raw. */
-static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t ballot, struct counted *raw)
+static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t ballot, struct refbuf *raw)
 {
-	uint64_t position = group_append(n, g, SEG_ENTRY, ballot, slot, counted_view(raw));
+	uint64_t position = group_append(n, g, WAL_SEGMENT_ENTRY, ballot, slot, refbuf_view(raw));
 	struct entry e;
-	bool ok = entry_get(counted_view(raw), &e);
+	bool ok = entry_get(refbuf_view(raw), &e);
 
 	assert(ok);
 	glog_set(&g->log, slot, ballot, position, raw, raw->n);
@@ -210,7 +210,7 @@ static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t
 	bool ok, orphan;
 
 	assert(s != NULL && s->entry != NULL && s->slot == slot);
-	ok = entry_get(counted_view(s->entry), &e);
+	ok = entry_get(refbuf_view(s->entry), &e);
 	assert(ok);
 	orphan = !s->fresh && e.before != before && e.type != ENTRY_CONFIG;
 	if (orphan || (s->fresh && e.type == ENTRY_NOOP))
@@ -225,7 +225,7 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
 {
 	for (uint64_t slot = a->first; slot <= a->last; slot++) {
 		if (in != NULL && in->m.type == PX_ACCEPT)
-			log_entry(n, g, slot, a->ballot, counted_new(in->entry[slot - in->m.first]));
+			log_entry(n, g, slot, a->ballot, refbuf_new(in->entry[slot - in->m.first]));
 		else
 			persist_own(n, g, slot, a->ballot);
 	}
@@ -237,7 +237,7 @@ static void learn(struct node *n, struct group *g, const struct px_action *a, co
 {
 	assert(in != NULL && in->m.type == PX_PROMISE);
 	for (uint64_t slot = a->first; slot <= a->last; slot++)
-		log_entry(n, g, slot, in->ballots[slot - in->m.first], counted_new(in->entry[slot - in->m.first]));
+		log_entry(n, g, slot, in->ballots[slot - in->m.first], refbuf_new(in->entry[slot - in->m.first]));
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
@@ -285,7 +285,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 {
 	switch (a->type) {
 	case PX_DO_PERSIST_PROMISE:
-		group_append(n, g, SEG_PROMISE, a->ballot, 0, BYTES_NONE);
+		group_append(n, g, WAL_SEGMENT_PROMISE, a->ballot, 0, BYTES_NONE);
 		turn_expect(n, g->id, a->token, g->last_end);
 		break;
 	case PX_DO_PERSIST_ENTRIES:

@@ -150,7 +150,7 @@ void log_replica_want(struct node *n, struct bytes body)
 	 */
 	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) && px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
 	if (m.begun)
-		collect_checkpoint(n, g);                /* so that it may delete more the next time */
+		log_trim_checkpoint(n, g);                /* so that it may delete more the next time */
 	if (m.begun)
 		tell(n, g, m.from, false);
 	else if (leads)
@@ -228,7 +228,7 @@ static void begin(struct node *n, struct group *g, uint64_t slot, const struct p
 	struct buf b = { 0 };
 
 	group_describe(g, &b);
-	group_append(n, g, SEG_INSTALLED, g->px.promised, slot, buf_view(&b));
+	group_append(n, g, WAL_SEGMENT_INSTALLED, g->px.promised, slot, buf_view(&b));
 	buf_fini(&b);
 	g->log_only->begin = slot;
 	g->log_only->config = *c;

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
-#include "store/history_id.h"
+#include "store/change_log_id.h"
 
 struct applied {                                 /* a store found at start */
 	UT_hash_handle hh;
@@ -145,9 +145,9 @@ static void described(struct recovery *r, const struct wal_record *rec)
 		f->g->config = c;
 	f->g->state_position = rec->position;
 	f->damaged = false;
-	f->installed = rec->kind == SEG_INSTALLED;
+	f->installed = rec->kind == WAL_SEGMENT_INSTALLED;
 	f->log_only = d.log_only != 0;
-	if (rec->kind == SEG_INSTALLED)
+	if (rec->kind == WAL_SEGMENT_INSTALLED)
 		replaced(r, f, rec->slot, d.log_only == 1);
 }
 
@@ -156,7 +156,7 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 	struct group *g = f->g;
 	struct applied *a;
 	struct entry e;
-	struct counted *copy = NULL;
+	struct refbuf *copy = NULL;
 
 	if (rec->ballot > f->promised)
 		f->promised = rec->ballot;
@@ -180,7 +180,7 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 		return;
 	}
 	if (a == NULL || rec->slot > a->meta.applied)
-		copy = counted_new(rec->body);
+		copy = refbuf_new(rec->body);
 	glog_set(&g->log, rec->slot, rec->ballot, rec->position, copy, (uint32_t)rec->body.n);
 	if (e.timestamp > g->clock)
 		g->clock = e.timestamp;
@@ -225,32 +225,32 @@ static void visit(void *arg, const struct wal_record *rec)
 	struct recovery *r = arg;
 	struct found *f = find(r, rec->group);
 
-	if (f == NULL && (rec->kind == SEG_ENTRY || rec->kind == SEG_PROMISE || rec->kind == SEG_CHOSEN))
+	if (f == NULL && (rec->kind == WAL_SEGMENT_ENTRY || rec->kind == WAL_SEGMENT_PROMISE || rec->kind == WAL_SEGMENT_CHOSEN))
 		f = meet(r, rec->group);
-	if (rec->kind != SEG_NODE && rec->kind != SEG_PAD)
+	if (rec->kind != WAL_SEGMENT_NODE && rec->kind != WAL_SEGMENT_PAD)
 		r->clean = false;                        /* a clean mark counts only as the last record */
 	switch (rec->kind) {
-	case SEG_GROUP:
-	case SEG_STATE:
-	case SEG_INSTALLED:
+	case WAL_SEGMENT_GROUP:
+	case WAL_SEGMENT_STATE:
+	case WAL_SEGMENT_INSTALLED:
 		described(r, rec);
 		break;
-	case SEG_ENTRY:
+	case WAL_SEGMENT_ENTRY:
 		accepted(r, f, rec);
 		break;
-	case SEG_PROMISE:
+	case WAL_SEGMENT_PROMISE:
 		if (rec->ballot > f->promised)
 			f->promised = rec->ballot;
 		break;
-	case SEG_CHOSEN:
+	case WAL_SEGMENT_CHOSEN:
 		if (rec->slot > f->committed)
 			f->committed = rec->slot;
 		break;
-	case SEG_DROPPED:
+	case WAL_SEGMENT_DROPPED:
 		if (f != NULL)
 			forget(r, f);
 		break;
-	case SEG_NODE:
+	case WAL_SEGMENT_NODE:
 		node_record(r, rec);
 		break;
 	}
@@ -555,11 +555,11 @@ static void clear(struct recovery *r)
 		free(f);
 	}
 	HASH_ITER(hh, r->applied, a, anext) {
-		uint64_t of = history_id_group(a->group);
+		uint64_t of = change_log_id_group(a->group);
 		struct group *g = turn_find(r->n, of > 0 ? of : a->group);
 
 		if (g != NULL && of > 0)
-			history_found(r->n, g, a->group, &a->meta);
+			change_log_found(r->n, g, a->group, &a->meta);
 		else if (g == NULL)
 			r->n->store.ops->drop(r->n->store.ctx, a->group);  /* the group was dropped just before the stop */
 		HASH_DEL(r->applied, a);

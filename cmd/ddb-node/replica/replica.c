@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "replica/replica_impl.h"
-#include "store/history_id.h"
+#include "store/change_log_id.h"
 
 #define TICK_US 20000u
 #define REST_US_MAX 500000u                      /* of the log, when the stores are as far behind as they may be */
@@ -91,11 +91,11 @@ struct wal *replica_wal(struct node *n)
 static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 {
 	struct node *n = arg;
-	uint64_t of = history_id_group(group);
+	uint64_t of = change_log_id_group(group);
 	struct group *g = turn_find(n, of > 0 ? of : group);
 
 	if (g != NULL && of > 0)
-		history_copied(g, history_id_chapter(group));
+		change_log_copied(g, change_log_id_segment(group));
 	else if (g != NULL)
 		apply_done(n, g, meta);
 }
@@ -202,16 +202,16 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		snap_got(n, body);
 		return true;
 	case MSG_rows_want:
-		gather_want(n, body);
+		repair_want(n, body);
 		return true;
 	case MSG_rows_left:
-		gather_left(n, body);
+		repair_left(n, body);
 		return true;
 	case MSG_history_want:
-		history_want(n, body);
+		change_log_want(n, body);
 		return true;
 	case MSG_history_part:
-		history_part(n, body);
+		change_log_part(n, body);
 		return true;
 	}
 	return false;
@@ -233,7 +233,7 @@ void replica_written(struct node *n)
 	snap_durable(n);
 	log_replica_durable(n);
 	turn_release(n);
-	collect_durable(n);
+	log_trim_durable(n);
 }
 
 /*
@@ -288,7 +288,7 @@ void replica_tick_group(struct node *n, struct group *g)
 bool replica_rests(const struct node *n, const struct group *g)
 {
 	return g->ready && !g->changed && !snap_is_due(n, g) && !log_replica_waits(g) && STAILQ_EMPTY(&g->writes) && STAILQ_EMPTY(&g->checks) &&
-	       !px_wants_tick(&g->px, n->now) && !px_wants_flush(&g->px) && apply_rests(g) && !collect_is_ahead(g) &&
+	       !px_wants_tick(&g->px, n->now) && !px_wants_flush(&g->px) && apply_rests(g) && !log_trim_is_ahead(g) &&
 	       (g->px.state == PX_LEADER || g->px.covered != 0);
 }
 
@@ -327,11 +327,11 @@ void replica_tick(struct node *n, bool round)
 		survey(n);
 		snap_tick(n);
 		log_replica_tick(n);
-		hold_tick(n);
-		history_tick(n);
-		history_copy_tick(n);
+		barrier_tick(n);
+		change_log_tick(n);
+		change_log_copy_tick(n);
 	}
-	collect_tick(n);
+	log_trim_tick(n);
 	if (n->stopping > 0)
 		stop_tick(n);
 }
@@ -415,7 +415,7 @@ void replica_record(struct node *n, bool clean)
 		.epoch = n->epoch, .clean = clean, .boot_id = bytes_str(n->opt.boot_id), .granted_until = heartbeat_granted_until(n),
 		.left = buf_view(&left),
 	}, n->nleft > 0 ? 2 : 1);
-	wal_append(n->wal, SEG_NODE, 0, 0, 0, buf_view(&b));
+	wal_append(n->wal, WAL_SEGMENT_NODE, 0, 0, 0, buf_view(&b));
 	buf_fini(&left);
 	buf_fini(&b);
 }

@@ -6,8 +6,8 @@
  * struct group is one of them.  Everything happens on one loop; node.h says in which order.
  * Does not: know what a request or a row means, do I/O, read a clock.
  */
-#ifndef REPLICA_REPLICA_H
-#define REPLICA_REPLICA_H
+#ifndef NODE_REPLICA_REPLICA_H
+#define NODE_REPLICA_REPLICA_H
 
 #include "base/metrics.h"
 #include "log/wal.h"
@@ -15,10 +15,10 @@
 #include "proto/paxos.h"
 #include "proto/result.h"
 #include "replica/awake.h"
-#include "replica/change_log/history.h"
+#include "replica/barrier.h"
+#include "replica/change_log/change_log.h"
 #include "replica/clocks.h"
 #include "replica/fresh.h"
-#include "replica/hold.h"
 #include "replica/rows/image.h"
 #include "replica/rows/lock_table.h"
 #include "replica/rows/merge.h"
@@ -127,7 +127,7 @@ const struct clocks *replica_clocks(const struct node *n);       /* how its wall
 size_t replica_leads(const struct node *n);              /* groups */
 size_t replica_thin(const struct node *n);               /* groups for which group_is_thin */
 uint64_t replica_log_bytes(const struct node *n);
-uint64_t collect_shrinks(const struct node *n);          /* grows when groups were dropped, and their log: the disk should get its space back */
+uint64_t log_trim_shrinks(const struct node *n);          /* grows when groups were dropped, and their log: the disk should get its space back */
 bool replica_log_full(const struct node *n);             /* nothing may be appended for now */
 struct group *replica_next(const struct node *n, const struct group *g);         /* all groups in turn: g = NULL for the first */
 size_t replica_count(const struct node *n);

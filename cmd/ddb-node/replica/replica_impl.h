@@ -1,13 +1,13 @@
 /* replica_impl: what the files of this folder share; nobody else includes it but tests, which look inside. */
-#ifndef REPLICA_REPLICA_IMPL_H
-#define REPLICA_REPLICA_IMPL_H
+#ifndef NODE_REPLICA_REPLICA_IMPL_H
+#define NODE_REPLICA_REPLICA_IMPL_H
 
 #include <sys/queue.h>
 #include <uthash.h>
 
 #include "paxos/px.h"
 #include "proto/msg.h"
-#include "replica/change_log/history_impl.h"
+#include "replica/change_log/change_log_impl.h"
 #include "replica/glog.h"
 #include "replica/replica.h"
 #include "replica/rows/overlay.h"
@@ -22,7 +22,7 @@
 /* A value for a slot that is not in the log yet: proposed, inherited, or a no-op. */
 struct staged {
 	uint64_t slot;
-	struct counted *entry;                   /* the only reference */
+	struct refbuf *entry;                   /* the only reference */
 	bool fresh;                              /* ours: not inherited from another leader */
 };
 
@@ -50,7 +50,7 @@ struct install {
 };
 
 /* The state at a barrier (hold.c). */
-struct hold {
+struct barrier {
 	struct store_cursor *rows;               /* NULL: none is kept */
 	struct store_meta meta;
 	uint64_t until;
@@ -162,17 +162,17 @@ struct group {
 	uint64_t barrier;                        /* which ends with a barrier at this slot; 0: it does not */
 	bool parting;                            /* or with a split, */
 	uint64_t parting_to;                     /* which gives rows to this group; 0: to none here */
-	struct hold hold;
+	struct barrier hold;
 	TAILQ_ENTRY(group) held_next;            /* if it keeps one */
 	uint64_t apply_since;                    /* when the oldest entry behind `submitted` was chosen; 0 = none */
 	uint64_t hurried;                        /* a reader waits for the store to have this slot */
 	uint64_t applying_since;                 /* the same, of the batch in flight */
 	uint64_t checkpointed;                   /* survives a power cut up to here */
 	bool checkpointing;
-	struct history history;
+	struct change_log history;
 	uint64_t archive_from, archive_until;    /* an archive needs the log from that slot on; until then it is kept */
 	struct install install;
-	struct gather *gather;                   /* owned; NULL: no rows are being put together (gather.c) */
+	struct repair *gather;                   /* owned; NULL: no rows are being put together (gather.c) */
 	struct split split;
 
 	struct waiters writes, checks;           /* requests: for their slot to be chosen; for a slot and then the lease */
@@ -282,7 +282,7 @@ struct node {
 	uint64_t collect_keep, collect_after;    /* collection waits for state records; 0 = none */
 	uint64_t dropped_bytes;                  /* of groups, since the log was last made to shrink */
 	uint64_t shrink_at;                      /* when that was */
-	uint64_t shrink_upto, shrinks;           /* the log before this position goes, however short it is; collect_shrinks */
+	uint64_t shrink_upto, shrinks;           /* the log before this position goes, however short it is; log_trim_shrinks */
 	struct snap_outs snaps;
 	TAILQ_HEAD(, group) held;                /* groups that keep the state at a barrier, the newest last */
 	size_t nheld;
@@ -331,7 +331,7 @@ uint64_t wire_origin(struct bytes raw);                                         
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low, struct bytes high);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in);      /* carries out n->actions */
-void group_describe(const struct group *g, struct buf *out);                    /* group_desc, for SEG_GROUP and SEG_STATE */
+void group_describe(const struct group *g, struct buf *out);                    /* group_desc, for WAL_SEGMENT_GROUP and WAL_SEGMENT_STATE */
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
@@ -340,7 +340,7 @@ bool group_could_lead(const struct node *n, const struct group *g, const struct 
 
 /* --- rows.c */
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to);     /* the entries of these slots into the overlay */
-void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct counted *raw);   /* e points into raw */
+void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct refbuf *raw);   /* e points into raw */
 void rows_load_locks(struct node *n, struct group *g);                          /* of what the store has */
 void rows_retract(struct node *n, struct group *g);                             /* all that is not chosen */
 
@@ -420,15 +420,15 @@ uint64_t fresh_due(const struct node *n);                                       
 void fresh_forget(struct group *g);                                             /* it goes */
 
 /* --- hold.c */
-void hold_take(struct node *n, struct group *g, uint64_t slot);                 /* the store has just applied the barrier there */
-void hold_tick(struct node *n);
+void barrier_take(struct node *n, struct group *g, uint64_t slot);                 /* the store has just applied the barrier there */
+void barrier_tick(struct node *n);
 
 /* --- collect.c */
-void collect_tick(struct node *n);
-bool collect_is_ahead(const struct group *g);                                   /* it needs a checkpoint soon, and is awake until it has one */
-void collect_checkpoint(struct node *n, struct group *g);                       /* ask the store for one, if it lacks something */
-void collect_dropped(struct node *n, const struct group *g);                    /* its entries are of no use any more */
-void collect_durable(struct node *n);
+void log_trim_tick(struct node *n);
+bool log_trim_is_ahead(const struct group *g);                                   /* it needs a checkpoint soon, and is awake until it has one */
+void log_trim_checkpoint(struct node *n, struct group *g);                       /* ask the store for one, if it lacks something */
+void log_trim_dropped(struct node *n, const struct group *g);                    /* its entries are of no use any more */
+void log_trim_durable(struct node *n);
 
 /* --- heartbeat.c */
 bool heartbeat_lapsed(struct node *n);                                          /* a lease has run out since the last tick */
@@ -445,10 +445,10 @@ void heartbeat_members(struct node *n, const struct px_config *c);              
 uint64_t heartbeat_granted_until(const struct node *n);
 
 /* --- gather.c */
-bool gather_tick(struct node *n, struct group *g);                              /* true: it has read rows */
-void gather_want(struct node *n, struct bytes body);
-void gather_left(struct node *n, struct bytes body);
-void gather_free(struct group *g);
+bool repair_tick(struct node *n, struct group *g);                              /* true: it has read rows */
+void repair_want(struct node *n, struct bytes body);
+void repair_left(struct node *n, struct bytes body);
+void repair_free(struct group *g);
 
 /* --- snap.c */
 void snap_start(struct node *n, struct group *g, uint32_t replica);

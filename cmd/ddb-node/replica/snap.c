@@ -254,7 +254,7 @@ static void announce(struct node *n, struct group *g, const struct store_meta *m
 	struct buf b = { 0 };
 
 	group_describe(g, &b);
-	group_append(n, g, SEG_INSTALLED, g->px.promised, meta->applied, buf_view(&b));
+	group_append(n, g, WAL_SEGMENT_INSTALLED, g->px.promised, meta->applied, buf_view(&b));
 	buf_fini(&b);
 	g->install.complete = true;
 	g->install.meta = *meta;
@@ -269,7 +269,7 @@ void snap_durable(struct node *n)
 			continue;
 		g->install.end = 0;
 		n->installs--;
-		history_drop(n, g);                      /* before: what is left out between the old rows and the new ones must not be hidden */
+		change_log_drop(n, g);                      /* before: what is left out between the old rows and the new ones must not be hidden */
 		n->store.ops->install_end(n->store.ctx, g->id, &g->install.meta);
 	}
 }
@@ -317,7 +317,7 @@ void snap_rows(struct node *n, struct bytes body)
 static void regain_rows(struct node *n, struct group *g)
 {
 	g->rowless = false;
-	gather_free(g);
+	repair_free(g);
 	log_replica_free(n, g);
 	px_collected(&g->px, g->log.base);
 	g->px.role = recover_role(g, n->self);
@@ -369,10 +369,10 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
-	history_is_settled(n, g);                        /* copying begins now, also if no item is ever written again */
+	change_log_is_settled(n, g);                        /* copying begins now, also if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);
-	g->state_position = group_append(n, g, SEG_STATE, g->px.promised, g->chosen, buf_view(&b));
+	g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
 	buf_fini(&b);
 	turn_changed(n, g);
 }
@@ -418,7 +418,7 @@ void snap_tick(struct node *n)
 		if (g->ready && snap_is_due(n, g))
 			ask_for_rows(n, g);
 		if (g->ready && parts < GATHER_PARTS)
-			parts += gather_tick(n, g);
+			parts += repair_tick(n, g);
 	}
 }
 

@@ -252,7 +252,7 @@ static void make_child(struct node *n, struct group *g, uint64_t slot, const str
 	c->split.parent = g->id;
 	c->split.unborn = true;
 	group_describe(c, &b);
-	c->state_position = group_append(n, c, SEG_GROUP, e->origin, 0, buf_view(&b));
+	c->state_position = group_append(n, c, WAL_SEGMENT_GROUP, e->origin, 0, buf_view(&b));
 	buf_fini(&b);
 	n->creating++;
 	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id, (unsigned long long)g->id,
@@ -313,7 +313,7 @@ static void part(struct node *n, struct group *g, uint64_t slot, const struct en
 			make_child(n, g, slot, e);
 		narrow(g, e->low);
 		group_describe(g, &b);
-		g->state_position = group_append(n, g, SEG_STATE, g->px.promised, g->chosen, buf_view(&b));
+		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
 		buf_fini(&b);
 	}
 	g->split.end = wal_end(n->wal);
@@ -380,7 +380,7 @@ static void take_locks(struct node *n, struct group *c, const struct lock_table_
 
 	TAILQ_FOREACH(k, keys, next)
 		if (group_in_range(c, (struct bytes){ k->key, k->n }))
-			lock_table_add(&c->locks, (struct bytes){ k->key, k->n }, (struct bytes){ k->txid, LOCK_TXID_N }, n->now);
+			lock_table_add(&c->locks, (struct bytes){ k->key, k->n }, (struct bytes){ k->txid, TX_LOCK_TXID_N }, n->now);
 }
 
 static void leave_locks(struct group *g, struct lock_table_keys *keys)
@@ -413,7 +413,7 @@ static void bear(struct node *n, struct group *g, struct group *c)
 	c->split.unborn = false;
 	c->split.born = n->now;
 	split_hurry(n);
-	history_begin(n, c);
+	change_log_begin(n, c);
 	n->events.store_changed(n, c);
 	create_durable(n);
 }

@@ -2,8 +2,8 @@
  * split: a group gives its keys from some key on to a new group on the same nodes.
  * Source: DESIGN, Splits.
  */
-#ifndef REPLICA_SPLIT_H
-#define REPLICA_SPLIT_H
+#ifndef NODE_REPLICA_SPLIT_H
+#define NODE_REPLICA_SPLIT_H
 
 #include "base/bytes.h"
 #include "proto/result.h"

@@ -3,8 +3,8 @@
  * the log is durable.
  * Source: DESIGN, D1: a message names the record that must be on the disk before it leaves.
  */
-#ifndef REPLICA_TURN_H
-#define REPLICA_TURN_H
+#ifndef NODE_REPLICA_TURN_H
+#define NODE_REPLICA_TURN_H
 
 #include "base/bytes.h"
 

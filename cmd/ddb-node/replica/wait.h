@@ -2,8 +2,8 @@
  * wait: requests that wait for a slot to be chosen, or for the lease; and refusals.
  * Source: DESIGN, D4 and D5.  A request that waits for too long, or whose leader steps down, is answered with what is then known.
  */
-#ifndef REPLICA_WAIT_H
-#define REPLICA_WAIT_H
+#ifndef NODE_REPLICA_WAIT_H
+#define NODE_REPLICA_WAIT_H
 
 #include "base/bytes.h"
 #include "proto/result.h"

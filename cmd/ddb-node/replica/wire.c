@@ -101,7 +101,7 @@ bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scra
 	if (s == NULL || s->damaged)
 		return false;
 	if (s->entry != NULL) {
-		*out = counted_view(s->entry);
+		*out = refbuf_view(s->entry);
 		return true;
 	}
 	buf_clear(scratch);

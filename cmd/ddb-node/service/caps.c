@@ -49,29 +49,29 @@ void caps_lead(struct node *n, struct group *g)
 	if (!group_is_leader(g) || c->ballot == group_ballot(g))
 		return;
 	for (size_t i = 0; i < sizeof c->bucket / sizeof *c->bucket; i++) {
-		c->bucket[i] = (struct bucket){ 0 };
+		c->bucket[i] = (struct token_bucket){ 0 };
 		c->kept[i] = 0;
 	}
 	c->ballot = group_ballot(g);
 	c->led_ms = turn_now(n) / 1000;
 }
 
-static struct bucket first(const struct group *g, const struct caps *c, uint64_t rate, uint64_t now_ms)
+static struct token_bucket first(const struct group *g, const struct caps *c, uint64_t rate, uint64_t now_ms)
 {
-	struct bucket b = bucket_full(rate, now_ms);
+	struct token_bucket b = token_bucket_full(rate, now_ms);
 
 	if (!group_is_leader(g) || PX_BALLOT_ROUND(c->ballot) == 1)
 		return b;
 	b.level = (int64_t)(rate * TAKEN_OVER_MS);
 	b.from_ms = c->led_ms;
-	bucket_fill(&b, now_ms);
+	token_bucket_fill(&b, now_ms);
 	return b;
 }
 
-static struct bucket *bucket_of(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap)
+static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap)
 {
-	struct bucket *b = &service_group(g)->caps.bucket[kind];
-	uint64_t now_ms = turn_now(n) / 1000, rate = bucket_rate(cap) / (group_is_leader(g) ? 1 : REPLICAS);
+	struct token_bucket *b = &service_group(g)->caps.bucket[kind];
+	uint64_t now_ms = turn_now(n) / 1000, rate = token_bucket_rate(cap) / (group_is_leader(g) ? 1 : REPLICAS);
 
 	caps_lead(n, g);
 	if (!service_group(g)->caps.begun)
@@ -79,15 +79,15 @@ static struct bucket *bucket_of(struct node *n, struct group *g, enum caps_kind 
 	if (b->rate == 0)
 		*b = first(g, &service_group(g)->caps, rate, now_ms);
 	else if (b->rate != rate) {
-		bucket_change(b, rate, now_ms);
+		token_bucket_change(b, rate, now_ms);
 		service_group(g)->caps.kept[kind] = 0;
 	} else
-		bucket_fill(b, now_ms);
+		token_bucket_fill(b, now_ms);
 	return b;
 }
 
 /* What was saved and is not for now. */
-static int64_t kept(struct node *n, struct group *g, enum caps_kind kind, const struct bucket *b)
+static int64_t kept(struct node *n, struct group *g, enum caps_kind kind, const struct token_bucket *b)
 {
 	int64_t *kept = &service_group(g)->caps.kept[kind], beyond = b->level - (int64_t)(b->rate * BUSY_MS);
 
@@ -100,7 +100,7 @@ static int64_t kept(struct node *n, struct group *g, enum caps_kind kind, const 
 
 bool caps_allow(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap)
 {
-	const struct bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
+	const struct token_bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
 
 	if (b == NULL || b->level > kept(n, g, kind, b))
 		return true;
@@ -111,12 +111,12 @@ bool caps_allow(struct node *n, struct group *g, enum caps_kind kind, uint32_t c
 void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap, uint64_t halves, struct bytes key)
 {
 	struct caps *c = &service_group(g)->caps;
-	struct bucket *b;
+	struct token_bucket *b;
 
 	if (cap == 0)
 		return;
 	b = bucket_of(n, g, kind, cap);
-	bucket_charge(b, (int64_t)(halves * (BUCKET_UNIT / 2)));
+	token_bucket_charge(b, (int64_t)(halves * (TOKEN_BUCKET_UNIT / 2)));
 	if (c->load == NULL) {
 		c->load = load_new(group_id(g));
 		c->group = g;
@@ -127,7 +127,7 @@ void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t 
 
 uint64_t caps_wait_ms(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap)
 {
-	const struct bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
+	const struct token_bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
 	int64_t lacks = b != NULL ? kept(n, g, kind, b) - b->level : -1;
 
 	return lacks < 0 ? 0 : (uint64_t)lacks / b->rate + 1;

@@ -11,14 +11,14 @@
  * Replicas that do not lead see only eventually consistent reads, a third of them each, and allow a third.
  * Where caps are used, it is noted for which keys (load.h), so that ddb-autoadmin can split hot partitions.
  */
-#ifndef SERVICE_CAPS_H
-#define SERVICE_CAPS_H
+#ifndef NODE_SERVICE_CAPS_H
+#define NODE_SERVICE_CAPS_H
 
 #include <sys/queue.h>
 
 #include "base/bytes.h"
-#include "data/bucket.h"
 #include "data/index.h"
+#include "data/token_bucket.h"
 #include "service/load.h"
 
 enum caps_kind { CAPS_READ = LOAD_READ, CAPS_WRITE = LOAD_WRITE };
@@ -31,7 +31,7 @@ LIST_HEAD(caps_list, caps);
 struct caps {
 	bool begun;
 	uint64_t ballot, led_ms;                 /* the leadership that the buckets are of, and when it began */
-	struct bucket bucket[2];                 /* by caps_kind; rate 0: not used yet */
+	struct token_bucket bucket[2];                 /* by caps_kind; rate 0: not used yet */
 	int64_t kept[2];                         /* the same: so much of the level is not for a busy node */
 	struct load *load;                       /* owned; NULL: nothing was used of late */
 	LIST_ENTRY(caps) loaded;                 /* if it has one */

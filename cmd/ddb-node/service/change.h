@@ -12,8 +12,8 @@
  * proposed for the group until change_propose.
  * Does not: read rows, evaluate conditions, know whether there is room (replica_room).
  */
-#ifndef SERVICE_CHANGE_H
-#define SERVICE_CHANGE_H
+#ifndef NODE_SERVICE_CHANGE_H
+#define NODE_SERVICE_CHANGE_H
 
 #include "data/index.h"
 #include "service/service_impl.h"

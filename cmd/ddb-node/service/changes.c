@@ -4,7 +4,7 @@
 #define BYTES_MAX (1u << 20)                     /* of one answer: other requests wait meanwhile */
 #define CHANGES_MAX 10000u
 
-static void send_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, const struct history_page *p)
+static void send_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, const struct change_log_page *p)
 {
 	struct buf out = { 0 }, partition = { 0 };
 
@@ -44,7 +44,7 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 }
 
 /* What a replica has of a stream is right, however old it is.  Only "there is nothing new" must come from a fresh one. */
-static bool is_news(const struct msg_changes *m, const struct history_page *p)
+static bool is_news(const struct msg_changes *m, const struct change_log_page *p)
 {
 	return p->changes.n > 0 || p->ended || p->next_time > m->after_time;
 }
@@ -62,7 +62,7 @@ static uint32_t at_most(uint32_t wanted, uint32_t max)
 
 void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
-	struct history_page page = { 0 };
+	struct change_log_page page = { 0 };
 	struct msg_changes m;
 	struct group *g;
 
@@ -77,7 +77,7 @@ void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 	else if (m.after_time == UINT64_MAX)
 		send_newest(n, g, conn, rid);
-	else if (!history_read(n, g, &(struct history_query){ m.stream, m.after_time, m.after_n, at_most(m.limit, CHANGES_MAX),
+	else if (!change_log_read(n, g, &(struct change_log_query){ m.stream, m.after_time, m.after_n, at_most(m.limit, CHANGES_MAX),
 							       at_most(m.bytes_max, BYTES_MAX) }, &page))
 		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
 	else if (is_news(&m, &page) || is_fresh(n, g))

@@ -296,7 +296,7 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		hand_over(n, conn, rid, body);
 		break;
 	case MSG_group_split:
-		parting_request(n, conn, rid, body);
+		split_request_request(n, conn, rid, body);
 		break;
 	case MSG_group_ttl:
 		expire(n, conn, rid, body);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/dice.h"
 #include "base/mem.h"
-#include "data/bucket.h"
+#include "base/prng.h"
+#include "data/token_bucket.h"
 
 #define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN)  /* of a request, so that a few large ones are not all that is known */
 #define WARM (LOAD_HOT / 2)                      /* per cent of the cap, from which on keys are kept: most partitions never need the memory */
@@ -34,7 +34,7 @@ struct load *load_new(uint64_t seed)
 {
 	struct load *l = mem_new(sizeof *l);
 
-	l->dice = dice_seed(seed);
+	l->dice = prng_seed(seed);
 	return l;
 }
 
@@ -108,13 +108,13 @@ static void keep(struct load *l, struct bytes key, uint64_t times)
 
 void load_add(struct load *l, enum load_kind kind, struct bytes key, uint64_t halves, uint64_t rate, uint64_t now_ms)
 {
-	uint64_t us = halves * (BUCKET_UNIT / 2) * BUCKET_RATE_UNIT / rate, samples;
+	uint64_t us = halves * (TOKEN_BUCKET_UNIT / 2) * TOKEN_BUCKET_RATE_UNIT / rate, samples;
 
 	pass(l, now_ms);
 	l->used[kind].now += us;
 	if (key.n < KEY_HASH_N || (l->key == NULL && percent(l, now_ms) < WARM))
 		return;
-	samples = us / LOAD_STEP_US + (dice_below(&l->dice, LOAD_STEP_US) < us % LOAD_STEP_US);
+	samples = us / LOAD_STEP_US + (prng_below(&l->dice, LOAD_STEP_US) < us % LOAD_STEP_US);
 	if (samples > 0)
 		keep(l, key, samples < SAMPLES_MAX ? samples : SAMPLES_MAX);
 }

@@ -9,8 +9,8 @@
  * Source: ATC'22 paper, section 4.4.
  * Does not: read a clock.
  */
-#ifndef SERVICE_LOAD_H
-#define SERVICE_LOAD_H
+#ifndef NODE_SERVICE_LOAD_H
+#define NODE_SERVICE_LOAD_H
 
 #include "data/key.h"
 #include "proto/msg.h"

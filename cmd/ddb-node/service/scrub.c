@@ -48,48 +48,48 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 /* --- sums --------------------------------------------------------------------------------------------------------- */
 
 struct summing {
-	struct sums_hasher *hasher;
+	struct digest_hasher *hasher;
 	const struct msg_sums_read *m;
-	struct sums_range range;
-	unsigned number;                         /* of the bucket in hand; SUMS_BUCKETS: none yet */
-	struct sums_bucket bucket;
+	struct digest_range range;
+	unsigned number;                         /* of the bucket in hand; DIGEST_BUCKETS: none yet */
+	struct digest_bucket bucket;
 	struct buf buckets, rows, next;
 };
 
 static void end_bucket(struct summing *s)
 {
-	const struct sums_bucket *b = &s->bucket;
+	const struct digest_bucket *b = &s->bucket;
 
 	if (b->rows > 0)
 		MSG_LIST_PUT(&s->buckets, bucket, (&(struct msg_bucket){ (uint16_t)s->number, b->items, b->bytes, b->low, b->high, b->rows,
 			b->all }), MSG_VERSION);
-	s->bucket = (struct sums_bucket){ 0 };
+	s->bucket = (struct digest_bucket){ 0 };
 }
 
 static void take(struct summing *s, struct bytes key, struct bytes row)
 {
-	unsigned number = sums_bucket_of(s->range, key);
-	uint8_t digest[SUMS_DIGEST_BYTES];
+	unsigned number = digest_bucket_of(s->range, key);
+	uint8_t digest[DIGEST_BYTES];
 
 	if (number != s->number)
 		end_bucket(s);
 	s->number = number;
-	sums_add_row(s->hasher, &s->bucket, key, row, digest);
-	if (s->m->rows == SUMS_DIGESTS)
+	digest_add_row(s->hasher, &s->bucket, key, row, digest);
+	if (s->m->rows == DIGEST_ROW_HASHES)
 		MSG_LIST_PUT(&s->rows, row, (&(struct msg_row){ key, { digest, sizeof digest } }), MSG_VERSION);
-	else if (s->m->rows == SUMS_WHOLE_ROWS)
+	else if (s->m->rows == DIGEST_WHOLE_ROWS)
 		MSG_LIST_PUT(&s->rows, row, (&(struct msg_row){ key, row }), MSG_VERSION);
 }
 
 /* False: the rows are damaged. */
 static bool read_some(struct node *n, struct group *g, struct summing *s)
 {
-	struct store_cursor *c = hold_look(n, g, s->m->from);
+	struct store_cursor *c = barrier_look(n, g, s->m->from);
 	struct bytes key, row;
 	unsigned rows = 0;
 	size_t bytes = 0;
 
-	while (hold_next(n, c, &key, &row) && (s->m->to.n == 0 || bytes_cmp(key, s->m->to) < 0)) {
+	while (barrier_next(n, c, &key, &row) && (s->m->to.n == 0 || bytes_cmp(key, s->m->to) < 0)) {
 		if (rows++ == ROWS_MAX || bytes >= BYTES_MAX) {
 			buf_bytes(&s->next, key);
 			break;
@@ -98,19 +98,19 @@ static bool read_some(struct node *n, struct group *g, struct summing *s)
 		take(s, key, row);
 	}
 	end_bucket(s);
-	return hold_end(n, c);
+	return barrier_end(n, c);
 }
 
 static void answer(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m, const struct store_meta *meta)
 {
 	struct service *service = service_of(n);
-	struct summing s = { .m = m, .range = sums_range(group_low(g), group_high(g)), .number = SUMS_BUCKETS };
+	struct summing s = { .m = m, .range = digest_range(group_low(g), group_high(g)), .number = DIGEST_BUCKETS };
 	struct msg_sums_part part = { .result = RESULT_OK, .hash = { meta->hash.b, sizeof meta->hash.b },
-				      .items = meta->estimated ? SUMS_UNCOUNTED : meta->rows, .bytes = meta->estimated ? SUMS_UNCOUNTED : meta->bytes };
+				      .items = meta->estimated ? DIGEST_UNCOUNTED : meta->rows, .bytes = meta->estimated ? DIGEST_UNCOUNTED : meta->bytes };
 	struct buf out = { 0 };
 
 	if (service->sums == NULL)
-		service->sums = sums_hasher_new();
+		service->sums = digest_hasher_new();
 	s.hasher = service->sums;
 	if (read_some(n, g, &s)) {
 		part.next = buf_view(&s.next);
@@ -134,7 +134,7 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 	bool applied;
 
-	if (!msg_get_sums_read(body, &m, MSG_VERSION) || m.rows > SUMS_WHOLE_ROWS) {
+	if (!msg_get_sums_read(body, &m, MSG_VERSION) || m.rows > DIGEST_WHOLE_ROWS) {
 		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, "malformed request");
 		return;
 	}
@@ -143,13 +143,13 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_NO_GROUP, NULL);
 		return;
 	}
-	meta = hold_find(n, g, m.slot, &applied);
+	meta = barrier_find(n, g, m.slot, &applied);
 	if (meta == NULL)
 		wait_refuse(n, NULL, conn, rid, MSG_sums_part, applied ? RESULT_CONFLICT : RESULT_NOT_READY, NULL);
 	else if (!m.release)
 		answer(n, g, conn, rid, &m, meta);
 	if (meta != NULL && m.release) {
-		hold_release(n, g);
+		barrier_release(n, g);
 		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_OK, NULL);
 	}
 }

@@ -11,7 +11,7 @@
 void service_options_default(struct service_options *o)
 {
 	*o = (struct service_options){
-		.level = LEVEL_LAST,
+		.level = FORMAT_LEVEL_LAST,
 		.lock_us = 2000000, .ttl_pass_us = 10000000, .ttl_rows = 64, .ttl_bytes = 256u << 10,
 		.index_batch_us = 10000, .index_batch_rows = 16, .index_lag_max_us = 10000000,
 		.collection_bytes = 10ull << 30,
@@ -33,9 +33,9 @@ void service_free(struct service *s)
 {
 	if (s == NULL)
 		return;
-	parting_fini(s);
+	split_request_fini(s);
 	key_hasher_free(s->hasher);
-	sums_hasher_free(s->sums);
+	digest_hasher_free(s->sums);
 	free(s);
 }
 
@@ -214,7 +214,7 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
-	if (!split_is_recent(n) || !parting_parks(n, conn, rid, type, body))
+	if (!split_is_recent(n) || !split_request_parks(n, conn, rid, type, body))
 		service_carry_out(n, conn, rid, type, body);
 }
 
@@ -283,7 +283,7 @@ bool service_waits(const struct node *n)
 void service_flush(struct node *n)
 {
 	if (service_of(n)->nparked > 0)
-		parting_flush(n);
+		split_request_flush(n);
 }
 
 void service_flush_group(struct node *n, struct group *g)

@@ -3,11 +3,11 @@
  * Source: DESIGN, Transactions, Indexes and D14.
  * Does not: replicate or store anything (replica/), do I/O, read a clock.
  */
-#ifndef SERVICE_SERVICE_H
-#define SERVICE_SERVICE_H
+#ifndef NODE_SERVICE_SERVICE_H
+#define NODE_SERVICE_SERVICE_H
 
 #include "base/metrics.h"
-#include "proto/level.h"
+#include "proto/format_level.h"
 #include "replica/replica.h"
 
 struct service_options {

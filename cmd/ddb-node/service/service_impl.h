@@ -1,12 +1,12 @@
 /* service_impl: what the files of this folder share; nobody else includes it but tests, which look inside. */
-#ifndef SERVICE_SERVICE_IMPL_H
-#define SERVICE_SERVICE_IMPL_H
+#ifndef NODE_SERVICE_SERVICE_IMPL_H
+#define NODE_SERVICE_SERVICE_IMPL_H
 
 #include <sys/queue.h>
 
+#include "data/digest.h"
 #include "data/index.h"
 #include "data/key.h"
-#include "data/sums.h"
 #include "proto/msg.h"
 #include "service/caps.h"
 #include "service/index/backfill.h"
@@ -24,7 +24,7 @@ struct service {                                 /* of a node */
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;
-	struct sums_hasher *sums;                /* NULL: nobody has asked for sums yet */
+	struct digest_hasher *sums;                /* NULL: nobody has asked for sums yet */
 };
 
 struct service_group {                           /* what the service keeps of a group */
@@ -116,11 +116,11 @@ void tx_told(struct node *n, struct bytes body);
 void tx_tick(struct node *n, struct group *g);                                  /* ask about what has been held for too long */
 
 /* --- parting.c */
-void parting_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);        /* MSG_group_split */
-/* Does the request wait until the split is over?  Then it is carried out by parting_flush. */
-bool parting_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
-void parting_flush(struct node *n);
-void parting_fini(struct service *s);
+void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);        /* MSG_group_split */
+/* Does the request wait until the split is over?  Then it is carried out by split_request_flush. */
+bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+void split_request_flush(struct node *n);
+void split_request_fini(struct service *s);
 
 /* --- control.c */
 void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);

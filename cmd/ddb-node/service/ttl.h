@@ -1,6 +1,6 @@
 /* ttl: deletes items whose time to live is over.  Source: DESIGN, D14. */
-#ifndef SERVICE_TTL_H
-#define SERVICE_TTL_H
+#ifndef NODE_SERVICE_TTL_H
+#define NODE_SERVICE_TTL_H
 
 #include "base/bytes.h"
 

@@ -27,7 +27,7 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 	own = good && im.locked && bytes_eq(im.lock.txid, f->txid);
 	if (own) {
 		image = old = im.found ? im.item : BYTES_NONE;
-		if (f->commit && im.lock.kind != LOCK_CHECK)
+		if (f->commit && im.lock.kind != TX_LOCK_CHECK)
 			image = im.lock.image;
 		change_item(&f->change, &(struct change_item){ .key = key, .old = old, .new = image });
 	}
@@ -51,7 +51,7 @@ void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, 
 	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit, .time = commit ? time : 0 };
 	change_begin(&f->change, n, g);
 	f->change.apart = true;
-	f->change.commit = service_of(n)->opt.level >= LEVEL_COMMIT_TIMES ? f->time : 0;
+	f->change.commit = service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? f->time : 0;
 }
 
 void tx_finishing_fini(struct tx_finishing *f)
@@ -87,7 +87,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 	bool any;
 
-	if (!SERVICE_GET(tx_finish, body, &m) || m.txid.n != LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
+	if (!SERVICE_GET(tx_finish, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
 		wait_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
 		return;
 	}

@@ -1,6 +1,6 @@
 /* tx_impl: what the files of tx share.  Private to them. */
-#ifndef SERVICE_TX_IMPL_H
-#define SERVICE_TX_IMPL_H
+#ifndef NODE_SERVICE_TX_IMPL_H
+#define NODE_SERVICE_TX_IMPL_H
 
 #include "service/change.h"
 

@@ -45,14 +45,14 @@ static bool refuse(struct preparing *p, enum result r, struct bytes text)
 
 static void make_lock(struct preparing *p, struct part *t)
 {
-	struct lock l = { .txid = p->m.txid, .ledger_group = p->m.ledger_group, .ledger_key = p->m.ledger_key,
-			  .timestamp = p->m.timestamp, .kind = LOCK_CHECK, .exists = t->old.found, .image = t->effect.image };
+	struct tx_lock l = { .txid = p->m.txid, .ledger_group = p->m.ledger_group, .ledger_key = p->m.ledger_key,
+			  .timestamp = p->m.timestamp, .kind = TX_LOCK_CHECK, .exists = t->old.found, .image = t->effect.image };
 
 	if (t->op.kind == MSG_OP_DELETE)
-		l.kind = LOCK_DELETE;
+		l.kind = TX_LOCK_DELETE;
 	else if (l.image.n > 0)                  /* an update of a missing item may leave it missing */
-		l.kind = LOCK_PUT;
-	lock_put(&t->lock, &l);
+		l.kind = TX_LOCK_PUT;
+	tx_lock_put(&t->lock, &l);
 }
 
 /*
@@ -275,8 +275,8 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct preparing p = { .n = n, .result = RESULT_OK };
 
-	if (!SERVICE_GET(tx_prepare, body, &p.m) || p.m.txid.n != LOCK_TXID_N || p.m.ledger_key.n == 0 ||
-	    p.m.ledger_key.n > LOCK_LEDGER_KEY_MAX || p.m.timestamp > SERVICE_TIME_US_MAX) {
+	if (!SERVICE_GET(tx_prepare, body, &p.m) || p.m.txid.n != TX_LOCK_TXID_N || p.m.ledger_key.n == 0 ||
+	    p.m.ledger_key.n > TX_LOCK_LEDGER_KEY_MAX || p.m.timestamp > SERVICE_TIME_US_MAX) {
 		wait_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
 		return;
 	}

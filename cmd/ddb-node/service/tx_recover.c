@@ -2,7 +2,7 @@
  * decides.  Source: as tx.c. */
 #include <string.h>
 
-#include "data/define.h"
+#include "data/attr.h"
 #include "data/ledger.h"
 #include "item/item.h"
 #include "item/item_edit.h"
@@ -10,7 +10,7 @@
 
 #define ASKS_MAX 64u                             /* transactions that a group asks about in one tick */
 
-static void ask(struct node *n, const struct lock *l)
+static void ask(struct node *n, const struct tx_lock *l)
 {
 	struct buf b = { 0 };
 
@@ -22,7 +22,7 @@ static void ask(struct node *n, const struct lock *l)
 /* The keys of a transaction mostly follow one another.  One question is enough for all of them. */
 void tx_tick(struct node *n, struct group *g)
 {
-	uint8_t last[LOCK_TXID_N] = { 0 };
+	uint8_t last[TX_LOCK_TXID_N] = { 0 };
 	unsigned looked = 0;
 	struct lock_table_key *k;
 
@@ -36,7 +36,7 @@ void tx_tick(struct node *n, struct group *g)
 			continue;
 		}
 		if (!group_in_range(g, key)) {           /* until a split is applied; then another group has it */
-			lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, LOCK_TXID_N }, turn_now(n));
+			lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N }, turn_now(n));
 			continue;
 		}
 		looked++;
@@ -50,7 +50,7 @@ void tx_tick(struct node *n, struct group *g)
 			if (ok)
 				lock_table_free(group_locks(g), k);
 			else
-				lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, LOCK_TXID_N }, turn_now(n));
+				lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N }, turn_now(n));
 		}
 		buf_fini(&im.row);
 	}
@@ -101,9 +101,9 @@ static void tell(struct node *n, const struct msg_tx_ask *m, uint8_t state, stru
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
 	struct buf b = { 0 };
 
-	if (state != MSG_TX_COMMITTED || !define_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
+	if (state != MSG_TX_COMMITTED || !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
 		told.time = 0;
-	msg_put_tx_told(&b, &told, service_of(n)->opt.level >= LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
+	msg_put_tx_told(&b, &told, service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
 	turn_send(n, m->from, MSG_tx_told, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -145,7 +145,7 @@ static void told_group(struct node *n, struct group *g, const struct msg_tx_told
 
 	tx_finishing_init(&f, n, g, m->txid, m->state == MSG_TX_COMMITTED, m->time);
 	TAILQ_FOREACH(k, &group_locks(g)->asked, next)
-		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, m->txid.p, LOCK_TXID_N) == 0)
+		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, m->txid.p, TX_LOCK_TXID_N) == 0)
 			ok = tx_finish_one(&f, (struct bytes){ k->key, k->n });
 	if (change_any(&f.change) && tx_finish_propose(&f) == RESULT_OK)
 		metrics_add(&service_of(n)->metrics.tx_recovered, 1);
@@ -156,7 +156,7 @@ void tx_told(struct node *n, struct bytes body)
 {
 	struct msg_tx_told m;
 
-	if (!SERVICE_GET(tx_told, body, &m) || m.txid.n != LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX ||
+	if (!SERVICE_GET(tx_told, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX ||
 	    (m.state != MSG_TX_CANCELLED && m.state != MSG_TX_COMMITTED)) {
 		replica_bad_message(n);
 		return;

@@ -8,8 +8,8 @@
  *	if (block_open(raw, run, number, &block))
  *	        while (block_next(&block.rows, &key, &row)) ...
  */
-#ifndef STORE_BLOCK_H
-#define STORE_BLOCK_H
+#ifndef NODE_STORE_BLOCK_H
+#define NODE_STORE_BLOCK_H
 
 #include "base/bytes.h"
 

@@ -4,8 +4,8 @@
  * Linear hashing (Litwin, 1980): each entry that comes adds a bucket, and one older bucket gives half of its entries to that one.  So no entry
  * waits until all others have moved.  Entries belong to the caller, and stay where they are until hashed_fini.
  */
-#ifndef STORE_HASHED_H
-#define STORE_HASHED_H
+#ifndef NODE_STORE_HASHED_H
+#define NODE_STORE_HASHED_H
 
 #include <stddef.h>
 #include <stdint.h>

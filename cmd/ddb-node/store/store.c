@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "data/lock.h"
+#include "data/tx_lock.h"
 #include "item/item.h"
 #include "store/system_row.h"
 
@@ -11,7 +11,7 @@ struct store_worth store_row_worth(struct bytes key, struct bytes row)
 	struct store_worth w = { .local = key_local(key) };
 	struct cur c = cur_of(row);
 	struct item_head head;
-	struct lock lock;
+	struct tx_lock lock;
 	bool item;
 
 	if (row.n == 0 || system_row_is(key))
@@ -20,7 +20,7 @@ struct store_worth store_row_worth(struct bytes key, struct bytes row)
 	w.bytes = row.n;
 	if (!item_head_get(&c, &head))
 		return w;
-	item = head.lock.n == 0 || !lock_get(head.lock, &lock) || lock.exists;
+	item = head.lock.n == 0 || !tx_lock_get(head.lock, &lock) || lock.exists;
 	w.rows = item;
 	w.bytes = item ? item_size(cur_rest(&c)) : 0;
 	w.locked = head.lock.n > 0;

@@ -8,11 +8,11 @@
  * implementation's `failed` callback is called on the loop and does not return, so that no caller sees a wrong
  * "absent".
  *
- * A power cut may lose the newest batches of a group, and then also what came later in its history (history_id.h); of that it loses nothing
+ * A power cut may lose the newest batches of a group, and then also what came later in its history (change_log_id.h); of that it loses nothing
  * that was submitted before a batch of the group that it spares.
  */
-#ifndef STORE_STORE_H
-#define STORE_STORE_H
+#ifndef NODE_STORE_STORE_H
+#define NODE_STORE_STORE_H
 
 #include "base/bytes.h"
 #include "proto/entry.h"

@@ -11,8 +11,8 @@
  *
  * Keys of items are longer (key.h), so no group has these keys in its range.
  */
-#ifndef STORE_SYSTEM_ROW_H
-#define STORE_SYSTEM_ROW_H
+#ifndef NODE_STORE_SYSTEM_ROW_H
+#define NODE_STORE_SYSTEM_ROW_H
 
 #include "data/key.h"
 

@@ -5,8 +5,8 @@
  * have their JSON types and meet their constraints.  It ends, now or later, in exactly one api_end, api_refuse, api_fail or api_error.
  * Order in which mistakes are reported: shape, names, expressions, table, item.
  */
-#ifndef ROUTER_API_H
-#define ROUTER_API_H
+#ifndef ROUTER_API_API_H
+#define ROUTER_API_API_H
 
 #include "cluster/cluster.h"
 #include "data/capacity.h"

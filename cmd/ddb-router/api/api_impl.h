@@ -1,6 +1,6 @@
 /* api_impl: what the files api_*.c and auth.c share among themselves. */
-#ifndef ROUTER_API_IMPL_H
-#define ROUTER_API_IMPL_H
+#ifndef ROUTER_API_API_IMPL_H
+#define ROUTER_API_API_IMPL_H
 
 #include "api/api.h"
 #include "api/traffic.h"

@@ -43,7 +43,7 @@ static bool passes_like_local(struct api *a, struct http_req *http)
 
 bool auth_guard(struct api *a, struct http_req *http)
 {
-	const struct guard *g = &a->r->guard;
+	const struct origin_check *g = &a->r->guard;
 	struct bytes host, origin;
 
 	if (!g->any_key)
@@ -51,7 +51,7 @@ bool auth_guard(struct api *a, struct http_req *http)
 	host = httpmsg_header(http_msg(http), "host", NULL);
 	origin = httpmsg_header(http_msg(http), "origin", NULL);
 	/* Health checks of load balancers speak HTTP/1.0 and name no host; browsers always do. */
-	if (host.n > 0 && !guard_name_ok(g, host))
+	if (host.n > 0 && !origin_check_name_ok(g, host))
 		return refuse(a, http, "Not served under the name", host,
 		              ": with --any-key this server answers to addresses, names without a dot, names under .localhost, .internal, .svc "
 		              "and .cluster.local, and what --host-name gives");
@@ -59,7 +59,7 @@ bool auth_guard(struct api *a, struct http_req *http)
 	 * It is not enough to make the answer unreadable for the page: the browser may remember, from an earlier server at this
 	 * port, that every page may send requests.
 	 */
-	if (origin.n > 0 && !guard_origin_ok(g, origin))
+	if (origin.n > 0 && !origin_check_origin_ok(g, origin))
 		return refuse(a, http, "Not served to pages of", origin,
 		              ": with --any-key only those of this machine and of what --origin (in ddb local, -cors) gives are");
 	return !g->like_local || passes_like_local(a, http);

@@ -9,8 +9,8 @@
  * Does not: know ConditionalOperator's spelling, AttributesToGet (a projection of names), or who may be mixed with whom
  * (api_expr.c).
  */
-#ifndef ROUTER_LEGACY_H
-#define ROUTER_LEGACY_H
+#ifndef ROUTER_API_LEGACY_H
+#define ROUTER_API_LEGACY_H
 
 #include "api/api.h"
 

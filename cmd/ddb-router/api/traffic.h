@@ -5,8 +5,8 @@
  * loses its counters when another one needs them.  Each request does the same small work, however many tables there are.
  * Does not: read a clock, know whether a table exists.
  */
-#ifndef ROUTER_TRAFFIC_H
-#define ROUTER_TRAFFIC_H
+#ifndef ROUTER_API_TRAFFIC_H
+#define ROUTER_API_TRAFFIC_H
 
 #include "base/bytes.h"
 

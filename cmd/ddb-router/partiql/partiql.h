@@ -11,8 +11,8 @@
  *   partiql_plan.c   the reads that answer a SELECT, and the key that a write names
  *   partiql_project.c  the columns of a SELECT
  */
-#ifndef ROUTER_PARTIQL_H
-#define ROUTER_PARTIQL_H
+#ifndef ROUTER_PARTIQL_PARTIQL_H
+#define ROUTER_PARTIQL_PARTIQL_H
 
 #include "expr/expr.h"
 #include "expr/expr_ast.h"

@@ -1,6 +1,6 @@
 /* partiql_impl: what the files of the parser share. */
-#ifndef ROUTER_PARTIQL_IMPL_H
-#define ROUTER_PARTIQL_IMPL_H
+#ifndef ROUTER_PARTIQL_PARTIQL_IMPL_H
+#define ROUTER_PARTIQL_PARTIQL_IMPL_H
 
 #include "partiql/partiql.h"
 #include "partiql/partiql_lex.h"

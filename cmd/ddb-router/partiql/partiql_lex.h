@@ -2,8 +2,8 @@
  * partiql_lex: a statement's text as tokens.  Comments are -- to the end of the line, and between slashes and stars.
  * Does not: decode what is quoted, know the grammar.
  */
-#ifndef ROUTER_PARTIQL_LEX_H
-#define ROUTER_PARTIQL_LEX_H
+#ifndef ROUTER_PARTIQL_PARTIQL_LEX_H
+#define ROUTER_PARTIQL_PARTIQL_LEX_H
 
 #include "base/bytes.h"
 

@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "net/net_timer.h"
 #include "proto/msg.h"
-#include "route/heat.h"
+#include "route/hot_keys.h"
 #include "route/pause.h"
 #include "route/router.h"
 
@@ -289,9 +289,9 @@ static void count(const struct call *c, const struct route_part *p)
 	if (c->attempts > 1 || c->round.n > 0)
 		return;
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
-		heat_add(c->r->heat, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
+		hot_keys_add(c->r->heat, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
 	else if (c->q.type == MSG_scan)
-		heat_add(c->r->heat, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
+		hot_keys_add(c->r->heat, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
 }
 
 static void parted(void *call)

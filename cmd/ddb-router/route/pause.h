@@ -2,8 +2,8 @@
  * pause: calls a function once, after some time.  What waits in ddb-router for another attempt waits here.
  * Does not: cancel.  Whoever pauses is there until the call.
  */
-#ifndef ROUTER_PAUSE_H
-#define ROUTER_PAUSE_H
+#ifndef ROUTER_ROUTE_PAUSE_H
+#define ROUTER_ROUTE_PAUSE_H
 
 #include <uv.h>
 

@@ -2,8 +2,8 @@
  * router: the state of ddb-router, its cache of the routing map, and its calls to storage nodes.
  * DESIGN, Map, says what each file is for.
  */
-#ifndef ROUTER_ROUTER_H
-#define ROUTER_ROUTER_H
+#ifndef ROUTER_ROUTE_ROUTER_H
+#define ROUTER_ROUTE_ROUTER_H
 
 #include <uthash.h>
 #include <uv.h>
@@ -11,11 +11,11 @@
 #include "base/metrics.h"
 #include "data/index.h"
 #include "data/table.h"
-#include "http/guard.h"
 #include "http/http.h"
+#include "http/origin_check.h"
 #include "net/net.h"
-#include "proto/figures.h"
 #include "proto/result.h"
+#include "proto/throughput_limits.h"
 
 #define ROUTER_MEMBERS_MAX 7
 #define ROUTER_NODES_MAX 256
@@ -24,7 +24,7 @@
 #define ROUTER_DEADLINE_MS 10000                 /* of a user's request, retries included */
 #define ROUTER_HELD_BYTES_MAX ((size_t)256 << 20)        /* of items that wait for the rest of their answer, all requests together */
 
-struct heat;
+struct hot_keys;
 struct op_stream_queue;
 struct op_stream_tails;
 struct throttle;
@@ -53,8 +53,8 @@ struct router {
 	uint32_t turn;                           /* round robin over replicas */
 	struct key_hasher *hasher;
 	const char *region;
-	struct guard guard;                      /* --any-key, and what goes with it */
-	struct figures figures;
+	struct origin_check guard;                      /* --any-key, and what goes with it */
+	struct throughput_limits figures;
 	uint64_t ttl_change_ms;                  /* the time to live of a table changes at most this often */
 	size_t held_bytes;                       /* against ROUTER_HELD_BYTES_MAX */
 	unsigned tx_behind;                      /* answered transactions whose row in the ledger is not marked as done yet */
@@ -62,7 +62,7 @@ struct router {
 	uint64_t ledger_us, ledger_at_us;        /* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
 	struct router_metrics metrics;
 	struct throttle *throttle;               /* holds tables to their provisioned throughput; NULL: nobody does */
-	struct heat *heat;                       /* NULL: nobody counts */
+	struct hot_keys *heat;                       /* NULL: nobody counts */
 	struct op_stream_tails *tails;           /* of streams; NULL: none are kept */
 	struct op_stream_queue *readers;         /* of streams; NULL: they are not limited */
 	struct api *api;                         /* api.c's own */

@@ -5,10 +5,10 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 
 #define DEMAND_MS 10000                                  /* demand is that of about so long */
-#define FULL_MS ((BUCKET_BURST_S + BUCKET_DEBT_S) * 1000)        /* until any bucket is full */
+#define FULL_MS ((TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000)        /* until any bucket is full */
 
 struct key {
 	uint64_t table;
@@ -25,7 +25,7 @@ struct limit {
 	struct key key;
 	uint64_t version, units;
 	struct bytes name, index_name;                   /* owned */
-	struct bucket bucket;
+	struct token_bucket bucket;
 	int64_t given;                                   /* tokens, by the last answer */
 	int64_t left;                                    /* of the whole limit, by the last answer; -1: there never was one */
 	bool alone;                                      /* the last question had no answer, or there was none yet */
@@ -94,22 +94,22 @@ static struct limit *meet(struct quota *l, const struct quota_of *of, uint64_t n
 		x->units = of->units;
 		x->name = bytes_copy(of->name);
 		x->index_name = bytes_copy(of->index_name);
-		x->bucket = bucket_full(bucket_rate(of->units), now_ms);
+		x->bucket = token_bucket_full(token_bucket_rate(of->units), now_ms);
 		x->left = -1;
 		x->alone = true;
 		HASH_ADD(hh, l->all, key, sizeof x->key, x);
 	} else if (x->version < of->version) {
-		double times = (double)bucket_rate(of->units) / (double)bucket_rate(x->units);
+		double times = (double)token_bucket_rate(of->units) / (double)token_bucket_rate(x->units);
 
 		/* The same part of the new limit, until ddb-gac says more. */
-		bucket_change(&x->bucket, (uint64_t)((double)x->bucket.rate * times), now_ms);
+		token_bucket_change(&x->bucket, (uint64_t)((double)x->bucket.rate * times), now_ms);
 		x->share = (uint64_t)((double)x->share * times);
 		x->version = of->version;
 		x->units = of->units;
 	}
 	x->used_ms = now_ms;
 	x->resting = false;
-	bucket_fill(&x->bucket, now_ms);
+	token_bucket_fill(&x->bucket, now_ms);
 	return x;
 }
 
@@ -128,7 +128,7 @@ void quota_charge(struct quota *l, const struct quota_of *of, int64_t cost, uint
 {
 	struct limit *x = meet(l, of, now_ms);
 
-	bucket_charge(&x->bucket, cost);
+	token_bucket_charge(&x->bucket, cost);
 	x->since.used += cost;
 	x->since.wanted += cost;
 }
@@ -160,7 +160,7 @@ static void measure(struct limit *x, uint64_t now_ms)
 	if (ms == 0)
 		return;
 	x->demand_ms = x->demand_ms + ms < DEMAND_MS ? x->demand_ms + ms : ms < DEMAND_MS ? DEMAND_MS : ms;
-	x->demand += ((double)positive(x->since.wanted) / BUCKET_UNIT * 1000 / (double)ms - x->demand) * (double)ms / (double)x->demand_ms;
+	x->demand += ((double)positive(x->since.wanted) / TOKEN_BUCKET_UNIT * 1000 / (double)ms - x->demand) * (double)ms / (double)x->demand_ms;
 }
 
 static void put_use(struct limit *x, struct buf *uses)
@@ -183,7 +183,7 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 	HASH_ITER(hh, l->all, x, next) {
 		bool idle = now_ms - x->used_ms >= QUOTA_IDLE_MS;
 
-		bucket_fill(&x->bucket, now_ms);
+		token_bucket_fill(&x->bucket, now_ms);
 		if (x->alone && now_ms - x->used_ms >= FULL_MS) {
 			forget(l, x);                    /* nobody answers, and a limit never met is full, too */
 			continue;
@@ -202,7 +202,7 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 /* Remember what is left: the next ddb-gac may know nothing of it. */
 static void rest(struct limit *x, int64_t left, uint64_t now_ms)
 {
-	x->bucket = bucket_full(bucket_rate(x->units), now_ms);
+	x->bucket = token_bucket_full(token_bucket_rate(x->units), now_ms);
 	if (left < x->bucket.level)
 		x->bucket.level = left;
 	x->left = -1;
@@ -228,7 +228,7 @@ static void take_share(struct limit *x, const struct msg_share *m, uint64_t now_
 	x->share = m->rate;
 	x->demand_then = x->demand;
 	x->given = (int64_t)(m->tokens < INT64_MAX / 2 ? m->tokens : INT64_MAX / 2);
-	x->bucket = (struct bucket){ .rate = m->rate, .level = x->given - x->since.used, .from_ms = now_ms + QUOTA_TOKENS_MS };
+	x->bucket = (struct token_bucket){ .rate = m->rate, .level = x->given - x->since.used, .from_ms = now_ms + QUOTA_TOKENS_MS };
 }
 
 bool quota_told(struct quota *l, struct bytes shares, uint64_t now_ms)
@@ -259,7 +259,7 @@ bool quota_told(struct quota *l, struct bytes shares, uint64_t now_ms)
 static uint64_t rate_alone(const struct limit *x)
 {
 	double more = x->demand - x->demand_then;
-	uint64_t whole = bucket_rate(x->units), rate = x->share + (uint64_t)(more > 0 ? more * BUCKET_RATE_UNIT : 0);
+	uint64_t whole = token_bucket_rate(x->units), rate = x->share + (uint64_t)(more > 0 ? more * TOKEN_BUCKET_RATE_UNIT : 0);
 
 	if (more < x->demand_then / 2 || more < (double)x->units / 10)
 		return x->share;
@@ -276,7 +276,7 @@ void quota_lost(struct quota *l, uint64_t now_ms)
 		if (x->bucket.from_ms > now_ms)          /* from now on it lives on its rate */
 			x->bucket.from_ms = now_ms;
 		if (x->has_share)
-			bucket_change(&x->bucket, rate_alone(x), now_ms);
+			token_bucket_change(&x->bucket, rate_alone(x), now_ms);
 	}
 	l->nasked = 0;
 }

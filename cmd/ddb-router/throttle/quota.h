@@ -8,8 +8,8 @@
  * Source: ATC'22 paper, section 4.3.
  * Does not: read a clock, send anything, know tables.
  */
-#ifndef ROUTER_QUOTA_H
-#define ROUTER_QUOTA_H
+#ifndef ROUTER_THROTTLE_QUOTA_H
+#define ROUTER_THROTTLE_QUOTA_H
 
 #include "proto/msg.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 #include "throttle/quota.h"
 
 #define ASK_MS 500                                       /* a ddb-gac that does not answer by then is none */
@@ -166,7 +166,7 @@ bool throttle_holds(const struct router *r, const struct route_table *t)
 
 static int64_t cost_of(uint64_t halves)
 {
-	return (int64_t)(halves * (BUCKET_UNIT / 2));
+	return (int64_t)(halves * (TOKEN_BUCKET_UNIT / 2));
 }
 
 static bool is_left(struct throttle *h, const struct quota_of *of, uint64_t halves, uint64_t now_ms)
@@ -288,7 +288,7 @@ struct bytes throttle_say(struct api_req *q, const struct route_table *t, const 
 uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x, const struct route_table *rows,
                       enum throttle_kind kind)
 {
-	uint64_t cap = figures_partition(&r->figures, kind == THROTTLE_WRITE), part;
+	uint64_t cap = throughput_limits_partition(&r->figures, kind == THROTTLE_WRITE), part;
 	enum api_limit limit;
 
 	if (r->throttle == NULL || t->table.billing != TABLE_PROVISIONED)

@@ -9,8 +9,8 @@
  * A single partition of a table with provisioned throughput is held to throttle_cap by its leader.
  * Does not: answer requests, decide who gets what (quota.h, and ddb-gac).
  */
-#ifndef ROUTER_THROTTLE_H
-#define ROUTER_THROTTLE_H
+#ifndef ROUTER_THROTTLE_THROTTLE_H
+#define ROUTER_THROTTLE_THROTTLE_H
 
 #include "api/api.h"
 

@@ -2,8 +2,8 @@
  * children: the processes that the `ddb up` of a home runs, as /proc has them.
  * Does not: know whether they serve.
  */
-#ifndef DDB_CHILDREN_H
-#define DDB_CHILDREN_H
+#ifndef DDB_ADMIN_CHILDREN_H
+#define DDB_ADMIN_CHILDREN_H
 
 #include <stdbool.h>
 #include <stddef.h>

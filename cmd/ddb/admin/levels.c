@@ -41,7 +41,7 @@ static unsigned number(const struct json_read *r)
 }
 
 /* What autoadmin says of a node is asked for again at the node's address, if this home knows it: an autoadmin of level 1 does not say it. */
-static void read_node(struct json_read *r, struct link *l, const struct cluster *c, struct levels *out)
+static void read_node(struct json_read *r, struct rpc *l, const struct cluster *c, struct levels *out)
 {
 	const struct cluster_node *known;
 	unsigned level = 0;
@@ -60,11 +60,11 @@ static void read_node(struct json_read *r, struct link *l, const struct cluster 
 	if (name == NULL)
 		return;
 	known = cluster_node(c, name);
-	add(out, mem_fmt("node %s", name), known != NULL ? link_level(l, known->addr) : level);
+	add(out, mem_fmt("node %s", name), known != NULL ? rpc_level(l, known->addr) : level);
 	free(name);
 }
 
-static void read_report(struct bytes report, struct link *l, const struct cluster *c, struct levels *out)
+static void read_report(struct bytes report, struct rpc *l, const struct cluster *c, struct levels *out)
 {
 	struct json_read r;
 
@@ -85,7 +85,7 @@ static void read_report(struct bytes report, struct link *l, const struct cluste
 	json_read_fini(&r);
 }
 
-int levels_ask(struct link *l, const struct cluster *c, struct levels *out)
+int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 {
 	/* ddb-gac keeps nothing, and does not run everywhere. */
 	const struct { const char *kind; const struct cluster_addrs *a; } others[] = {
@@ -94,7 +94,7 @@ int levels_ask(struct link *l, const struct cluster *c, struct levels *out)
 	struct buf report = { 0 };
 	int code = report_ask(l, c, &report);
 
-	*out = (struct levels){ .cluster = LEVEL_FIRST };
+	*out = (struct levels){ .cluster = FORMAT_LEVEL_FIRST };
 	if (code == 0)
 		read_report(buf_view(&report), l, c, out);
 	buf_fini(&report);
@@ -102,6 +102,6 @@ int levels_ask(struct link *l, const struct cluster *c, struct levels *out)
 		return code;
 	for (size_t k = 0; k < sizeof others / sizeof *others; k++)
 		for (size_t i = 0; i < others[k].a->n; i++)
-			add(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]), link_level(l, others[k].a->v[i]));
+			add(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]), rpc_level(l, others[k].a->v[i]));
 	return 0;
 }

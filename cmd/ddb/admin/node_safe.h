@@ -2,8 +2,8 @@
  * node_safe: may a node stop?  Not while a partition would be left without a quorum.
  * Does not: ask anybody.
  */
-#ifndef DDB_NODE_SAFE_H
-#define DDB_NODE_SAFE_H
+#ifndef DDB_ADMIN_NODE_SAFE_H
+#define DDB_ADMIN_NODE_SAFE_H
 
 #include "base/bytes.h"
 

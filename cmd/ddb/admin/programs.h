@@ -2,8 +2,8 @@
  * programs: the file HOME/programs, which says where the programs of the home's processes are: `ddb deploy` writes it, and `ddb up` follows it
  * whenever it starts a process.  A line each: the process's name, a blank, a directory.  The programs of the others are those of `ddb up`.
  */
-#ifndef DDB_PROGRAMS_H
-#define DDB_PROGRAMS_H
+#ifndef DDB_ADMIN_PROGRAMS_H
+#define DDB_ADMIN_PROGRAMS_H
 
 #include <stdbool.h>
 

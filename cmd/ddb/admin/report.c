@@ -29,14 +29,14 @@ static bool is_active(struct bytes report)
 	return active;
 }
 
-static bool ask(struct link *l, const char *addr, struct buf *out)
+static bool ask(struct rpc *l, const char *addr, struct buf *out)
 {
 	struct buf question = { 0 }, answer = { 0 };
 	struct msg_admin_done m;
 	bool good;
 
 	msg_put_admin(&question, &(struct msg_admin){ .verb = BYTES_LIT("status") }, MSG_VERSION);
-	good = link_ask(l, addr, MSG_admin, buf_view(&question), &answer) && msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION) &&
+	good = rpc_ask(l, addr, MSG_admin, buf_view(&question), &answer) && msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION) &&
 	       is_active(m.body);
 	if (good)
 		buf_bytes(out, m.body);
@@ -45,7 +45,7 @@ static bool ask(struct link *l, const char *addr, struct buf *out)
 	return good;
 }
 
-int report_ask(struct link *l, const struct cluster *c, struct buf *out)
+int report_ask(struct rpc *l, const struct cluster *c, struct buf *out)
 {
 	uint64_t end = clock_ms() + PATIENCE_MS;
 
@@ -53,7 +53,7 @@ int report_ask(struct link *l, const struct cluster *c, struct buf *out)
 		for (size_t i = 0; i < c->autoadmin.n; i++)
 			if (ask(l, c->autoadmin.v[i], out))
 				return 0;
-		link_rest(l, AGAIN_MS);
+		rpc_rest(l, AGAIN_MS);
 	} while (clock_ms() < end);
 	log_err("no autoadmin is active: ask again when `ddb status` shows that the cluster works");
 	return DDB_EXIT_UNAVAILABLE;

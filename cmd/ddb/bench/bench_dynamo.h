@@ -3,8 +3,8 @@
  * An item is {KEY: {"S": "user000000000042"}, "g1": {"S": "user000000000042"}, .., "v": {"S": "..."}}.  The
  * keys of indexes never change, so a write changes one row of each index.  Updates set v alone.
  */
-#ifndef DDB_BENCH_DYNAMO_H
-#define DDB_BENCH_DYNAMO_H
+#ifndef DDB_BENCH_BENCH_DYNAMO_H
+#define DDB_BENCH_BENCH_DYNAMO_H
 
 #include "aws/cred.h"
 #include "bench/bench_engine.h"

@@ -7,8 +7,8 @@
  * One thread, one epoll; the calling thread blocks until the end.  SIGINT and SIGTERM end the run early.
  * Does not: know what the requests say (the dialect does), TLS.
  */
-#ifndef DDB_BENCH_ENGINE_H
-#define DDB_BENCH_ENGINE_H
+#ifndef DDB_BENCH_BENCH_ENGINE_H
+#define DDB_BENCH_BENCH_ENGINE_H
 
 #include <stdbool.h>
 #include <stdint.h>

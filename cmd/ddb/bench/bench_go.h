@@ -2,8 +2,8 @@
  * bench_go: a whole run of a load generator (load, measure, report), and its options.
  * `ddb bench` and t/bench/etcdload.c use it; they differ in the dialect only.
  */
-#ifndef DDB_BENCH_GO_H
-#define DDB_BENCH_GO_H
+#ifndef DDB_BENCH_BENCH_GO_H
+#define DDB_BENCH_BENCH_GO_H
 
 #include "base/opt.h"
 #include "bench/bench_engine.h"

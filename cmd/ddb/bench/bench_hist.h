@@ -3,8 +3,8 @@
  * The histograms of metrics.h have steps of 1/16, which are too coarse to compare two runs.
  * Does not: lock; one thread only.
  */
-#ifndef DDB_BENCH_HIST_H
-#define DDB_BENCH_HIST_H
+#ifndef DDB_BENCH_BENCH_HIST_H
+#define DDB_BENCH_BENCH_HIST_H
 
 #include <stdint.h>
 

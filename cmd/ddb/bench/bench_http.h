@@ -3,8 +3,8 @@
  * generator needs, and refuses an answer that it does not understand.
  * Does not: I/O; content codings; answers that end where the connection does.
  */
-#ifndef DDB_BENCH_HTTP_H
-#define DDB_BENCH_HTTP_H
+#ifndef DDB_BENCH_BENCH_HTTP_H
+#define DDB_BENCH_BENCH_HTTP_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,8 +5,8 @@
  * The same seed gives the same requests in the same order.  Items do not depend on the seed.
  * Does not: I/O, read a clock.
  */
-#ifndef DDB_BENCH_PLAN_H
-#define DDB_BENCH_PLAN_H
+#ifndef DDB_BENCH_BENCH_PLAN_H
+#define DDB_BENCH_BENCH_PLAN_H
 
 #include <stdbool.h>
 #include <stdint.h>

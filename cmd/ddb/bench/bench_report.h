@@ -1,6 +1,6 @@
 /* bench_report: what a run measured, for people and for programs.  The members of the JSON are in ddb-bench(1). */
-#ifndef DDB_BENCH_REPORT_H
-#define DDB_BENCH_REPORT_H
+#ifndef DDB_BENCH_BENCH_REPORT_H
+#define DDB_BENCH_BENCH_REPORT_H
 
 #include "bench/bench_go.h"
 

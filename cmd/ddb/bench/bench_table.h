@@ -1,6 +1,6 @@
 /* bench_table: checks or makes the table that a load generator uses. */
-#ifndef DDB_BENCH_TABLE_H
-#define DDB_BENCH_TABLE_H
+#ifndef DDB_BENCH_BENCH_TABLE_H
+#define DDB_BENCH_BENCH_TABLE_H
 
 #include "client/client.h"
 

@@ -25,7 +25,7 @@
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
-#include "cluster/link.h"
+#include "cluster/rpc.h"
 #include "cmd.h"
 #include "deploy/deploy_note.h"
 #include "deploy/deploy_watch.h"
@@ -37,7 +37,7 @@
 struct job {
 	char *home, *dir;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	pid_t supervisor;
 	struct deploy_watch *watch;
 	uint64_t watch_ms, wait_ms;
@@ -117,7 +117,7 @@ static int wait_safe(struct job *j, const char *node)
 		unsafe = code == 0 ? node_safe(buf_view(&report), node, &why) : 0;
 		buf_fini(&report);
 		if (unsafe > 0)
-			link_rest(j->link, AGAIN_MS);
+			rpc_rest(j->link, AGAIN_MS);
 	} while (unsafe > 0 && clock_ms() < end);
 	if (unsafe > 0) {
 		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s", (int)why.n, (const char *)why.p);
@@ -162,8 +162,8 @@ static pid_t wait_up(struct job *j, const char *name)
 	uint64_t end = clock_ms() + j->wait_ms;
 	pid_t pid;
 
-	while (((pid = pid_there(j, name)) == 0 || (addr != NULL && !link_reaches(j->link, addr))) && clock_ms() < end)
-		link_rest(j->link, AGAIN_MS);
+	while (((pid = pid_there(j, name)) == 0 || (addr != NULL && !rpc_reaches(j->link, addr))) && clock_ms() < end)
+		rpc_rest(j->link, AGAIN_MS);
 	return clock_ms() < end ? pid : 0;
 }
 
@@ -349,11 +349,11 @@ static int run(struct job *j)
 	}
 	if (!can_run(j))
 		return DDB_EXIT_USAGE;
-	j->link = link_open(j->home, &j->cluster);
+	j->link = rpc_open(j->home, &j->cluster);
 	j->watch = deploy_watch_open(j->home, &j->cluster, j->link, j->watch_ms);
 	code = deploy(j);
 	deploy_watch_close(j->watch);
-	link_close(j->link);
+	rpc_close(j->link);
 	return code;
 }
 

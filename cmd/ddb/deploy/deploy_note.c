@@ -23,7 +23,7 @@ void deploy_note_fini(struct deploy_note *n)
 	free(n->to);
 	free(n->from);
 	free(n->watching);
-	speeds_fini(&n->before);
+	latency_fini(&n->before);
 	*n = (struct deploy_note){ NULL };
 }
 

@@ -8,14 +8,14 @@
  *	speed OP REQUESTS MS         and how long 99 % of an operation's took
  *	watching PROCESS             it was replaced last, and might have to go back
  */
-#ifndef DDB_DEPLOY_NOTE_H
-#define DDB_DEPLOY_NOTE_H
+#ifndef DDB_DEPLOY_DEPLOY_NOTE_H
+#define DDB_DEPLOY_DEPLOY_NOTE_H
 
-#include "admin/speeds.h"
+#include "admin/latency.h"
 
 struct deploy_note {
 	char *to, *from, *watching;                      /* watching: NULL if there is none */
-	struct speeds before;
+	struct latency before;
 };
 
 /* False: none was interrupted within the last hour, or one that wanted other programs.  Then there is nothing to free. */

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cluster/ask.h"
 #include "cluster/canaries.h"
+#include "cluster/rpc_fanout.h"
 
 #define LOOK_MS 1000
 #define FAILED_MIN 3                                     /* requests; fewer say nothing */
@@ -16,12 +16,12 @@
 struct deploy_watch {
 	const char *home;
 	const struct cluster *cluster;
-	struct link *link;
+	struct rpc *link;
 	uint64_t ms;
 	struct canaries step;                            /* what canaries had seen when the step began */
 };
 
-struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c, struct link *l, uint64_t ms)
+struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c, struct rpc *l, uint64_t ms)
 {
 	struct deploy_watch *w = mem_new(sizeof *w);
 
@@ -59,42 +59,42 @@ static struct canaries_one told_since(const struct deploy_watch *w, const struct
 }
 
 /* What the routers count. */
-static struct speeds_look *look(const struct deploy_watch *w)
+static struct latency_look *look(const struct deploy_watch *w)
 {
-	struct speeds_look *l = speeds_look_new();
+	struct latency_look *l = latency_look_new();
 	size_t n;
-	struct ask *asks = ask_routers(w->home, w->cluster, MSG_metrics, &n);
+	struct rpc_fanout *asks = rpc_fanout_routers(w->home, w->cluster, MSG_metrics, &n);
 	struct msg_metrics_text m;
 
-	ask_all(w->home, w->cluster, asks, n, LOOK_MS);
+	rpc_fanout_all(w->home, w->cluster, asks, n, LOOK_MS);
 	for (size_t i = 0; i < n; i++)
 		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text && msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
-			speeds_look_add(l, asks[i].name, m.text);
-	ask_free(asks, n);
+			latency_look_add(l, asks[i].name, m.text);
+	rpc_fanout_free(asks, n);
 	return l;
 }
 
-static void since(const struct deploy_watch *w, const struct speeds_look *then, struct speeds *out)
+static void since(const struct deploy_watch *w, const struct latency_look *then, struct latency *out)
 {
-	struct speeds_look *now = look(w);
+	struct latency_look *now = look(w);
 
-	speeds_between(then, now, out);
-	speeds_look_free(now);
+	latency_between(then, now, out);
+	latency_look_free(now);
 }
 
 /* --- before */
 
-void deploy_watch_before(const struct deploy_watch *w, struct speeds *out)
+void deploy_watch_before(const struct deploy_watch *w, struct latency *out)
 {
-	struct speeds_look *then;
+	struct latency_look *then;
 
-	*out = (struct speeds){ .n = 0 };
+	*out = (struct latency){ .n = 0 };
 	if (w->ms == 0)
 		return;
 	then = look(w);
-	link_rest(w->link, w->ms / 2);
+	rpc_rest(w->link, w->ms / 2);
 	since(w, then, out);
-	speeds_look_free(then);
+	latency_look_free(then);
 }
 
 void deploy_watch_step(struct deploy_watch *w)
@@ -108,14 +108,14 @@ void deploy_watch_step(struct deploy_watch *w)
 struct watching {
 	struct deploy_watch *w;
 	const char *process;
-	const struct speeds *before;
+	const struct latency *before;
 	bool (*lives)(void *arg);
 	void *arg;
-	struct speeds_look *begin;
+	struct latency_look *begin;
 };
 
 /* More than one in a thousand, and not only because they have failed before. */
-static bool too_many_fail(const struct watching *g, const struct speeds *s)
+static bool too_many_fail(const struct watching *g, const struct latency *s)
 {
 	double usual = g->before->requests > 0 ? g->before->failed / g->before->requests : 0;
 
@@ -125,7 +125,7 @@ static bool too_many_fail(const struct watching *g, const struct speeds *s)
 static bool is_well(struct watching *g)
 {
 	struct canaries_one seen = told_since(g->w, &g->w->step);
-	struct speeds s;
+	struct latency s;
 	bool good = false;
 
 	since(g->w, g->begin, &s);
@@ -137,7 +137,7 @@ static bool is_well(struct watching *g)
 		log_err("%s: of %.0f requests since its start %.0f failed", g->process, s.requests, s.failed);
 	else
 		good = true;
-	speeds_fini(&s);
+	latency_fini(&s);
 	return good;
 }
 
@@ -149,17 +149,17 @@ static bool stays_well(struct watching *g, uint64_t ms)
 		now = clock_ms();
 		if (now >= end)
 			return true;
-		link_rest(g->w->link, end - now < LOOK_MS ? end - now : LOOK_MS);
+		rpc_rest(g->w->link, end - now < LOOK_MS ? end - now : LOOK_MS);
 	}
 	return false;
 }
 
-static void say(const struct watching *g, enum speeds_verdict v, const struct speeds *s, struct bytes why)
+static void say(const struct watching *g, enum latency_verdict v, const struct latency *s, struct bytes why)
 {
 	struct buf line = { 0 };
 
 	buf_fmt(&line, "%s: %.0f requests, %.0f failed; ", g->process, s->requests, s->failed);
-	if (v == SPEEDS_UNKNOWN)
+	if (v == LATENCY_UNKNOWN)
 		buf_str(&line, "too few of a kind to say whether they take longer than before");
 	else
 		buf_bytes(&line, why);
@@ -172,20 +172,20 @@ enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };         /* SUSPECT: it is well,
 
 static enum half second_half(struct watching *g, struct buf *why)
 {
-	struct speeds_look *then = look(g->w);
+	struct latency_look *then = look(g->w);
 	struct canaries canaries;
 	struct canaries_one seen;
 	enum half half = HALF_BAD;
-	enum speeds_verdict v;
-	struct speeds s;
+	enum latency_verdict v;
+	struct latency s;
 
 	read_canaries(g->w, &canaries);
 	if (stays_well(g, g->w->ms - g->w->ms / 2)) {
 		since(g->w, then, &s);
 		seen = told_since(g->w, &canaries);
 		buf_clear(why);
-		v = speeds_compare(g->before, &s, why);
-		half = v == SPEEDS_SLOWER ? HALF_SUSPECT : HALF_GOOD;
+		v = latency_compare(g->before, &s, why);
+		half = v == LATENCY_SLOWER ? HALF_SUSPECT : HALF_GOOD;
 		if (seen.failed >= FAILED_MIN && (double)seen.failed > CANARY_SHARE * (double)seen.sent) {
 			half = HALF_SUSPECT;
 			buf_clear(why);
@@ -193,14 +193,14 @@ static enum half second_half(struct watching *g, struct buf *why)
 		}
 		if (half == HALF_GOOD)
 			say(g, v, &s, buf_view(why));
-		speeds_fini(&s);
+		latency_fini(&s);
 	}
 	canaries_fini(&canaries);
-	speeds_look_free(then);
+	latency_look_free(then);
 	return half;
 }
 
-bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct speeds *before, bool (*lives)(void *arg), void *arg)
+bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct latency *before, bool (*lives)(void *arg), void *arg)
 {
 	struct watching g = { .w = w, .process = process, .before = before, .lives = lives, .arg = arg, .begin = look(w) };
 	enum half half = stays_well(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
@@ -212,7 +212,7 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
 		half = second_half(&g, &why);
 	if (half == HALF_SUSPECT)
 		log_err("%s: since its start %.*s", process, (int)why.n, (const char *)why.p);
-	speeds_look_free(g.begin);
+	latency_look_free(g.begin);
 	buf_fini(&why);
 	return half == HALF_GOOD;
 }

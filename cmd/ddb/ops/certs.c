@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cluster/home.h"
 #include "cmd.h"
 #include "json/json.h"
@@ -347,7 +347,7 @@ static int list(const char *home, bool json)
 {
 	static const char *const columns[] = { "FILE", "ENDS", "HOST", "PROCESSES" };
 	struct buf out = { 0 };
-	struct listing l = { .t = json ? NULL : grid_new(), .json = { .b = &out } };
+	struct listing l = { .t = json ? NULL : term_table_new(), .json = { .b = &out } };
 	int code;
 
 	if (!home_has(home, "tls/ca.pem") && !home_has(home, "tls/host.pem")) {
@@ -365,7 +365,7 @@ static int list(const char *home, bool json)
 		json_write_array_end(&l.json);
 		buf_str(&out, "\n");
 	} else {
-		grid_put(l.t, &out);
+		term_table_put(l.t, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	buf_fini(&out);

@@ -14,9 +14,9 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cluster/home.h"
-#include "cluster/link.h"
+#include "cluster/rpc.h"
 #include "cmd.h"
 #include "item/item_build.h"
 #include "json/json.h"
@@ -32,7 +32,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	const char *name, *zone, *addr;                  /* of the node */
 	bool cancel, lost, no_wait, json;
 	size_t turn;                                     /* the autoadmin that is asked */
@@ -60,7 +60,7 @@ static enum result ask(struct job *j, const char *verb, struct bytes body, struc
 		struct buf answer = { 0 };
 		struct msg_admin_done m;
 		bool good = j->cluster.autoadmin.n > 0 &&
-			    link_ask(j->link, j->cluster.autoadmin.v[j->turn % j->cluster.autoadmin.n], MSG_admin, buf_view(&question), &answer) &&
+			    rpc_ask(j->link, j->cluster.autoadmin.v[j->turn % j->cluster.autoadmin.n], MSG_admin, buf_view(&question), &answer) &&
 			    msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION);
 
 		r = good ? (enum result)m.result : RESULT_UNAVAILABLE;
@@ -71,7 +71,7 @@ static enum result ask(struct job *j, const char *verb, struct bytes body, struc
 		buf_fini(&answer);
 		if ((good && r != RESULT_NOT_READY) || clock_ms() >= end)
 			break;
-		link_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, AGAIN_MS);
 	}
 	buf_fini(&question);
 	return r;
@@ -190,7 +190,7 @@ static int look(struct job *j, struct report **v, size_t *n)
 	while ((code = read_nodes(j, v, n, &active)) == 0 && !active && clock_ms() < end) {
 		free_reports(*v, *n);
 		j->turn++;
-		link_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, AGAIN_MS);
 	}
 	if (code == 0 && !active) {
 		log_err("no autoadmin is active");
@@ -270,7 +270,7 @@ static int take_from_file(struct job *j)
 static int list(struct job *j)
 {
 	static const char *const titles[] = { "NODE", "ZONE", "STATE", "WANTED", "REPLICAS", "LEADS", "TO MOVE" };
-	struct libscols_table *t = j->json ? NULL : grid_new();
+	struct libscols_table *t = j->json ? NULL : term_table_new();
 	struct report *v;
 	struct buf out = { 0 };
 	size_t n;
@@ -307,7 +307,7 @@ static int list(struct job *j)
 		scols_line_refer_data(line, 6, mem_fmt("%llu", (unsigned long long)r->to_move));
 	}
 	if (t != NULL)
-		grid_put(t, &out);
+		term_table_put(t, &out);
 	if (code == 0)
 		code = j->json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	free_reports(v, n);
@@ -370,7 +370,7 @@ static int add(struct job *j)
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000, j->home, j->name);
 			code = DDB_EXIT_INCOMPLETE;
 		}
-		link_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, AGAIN_MS);
 	}
 	item_build_fini(&b);
 	buf_fini(&answer);
@@ -389,7 +389,7 @@ static int drain(struct job *j)
 	while (code == 0 && !j->cancel && !j->no_wait && (code = look_at(j, &up, &left)) == 0 && left > 0) {
 		if (terminal)
 			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)left);
-		link_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, AGAIN_MS);
 	}
 	buf_fini(&answer);
 	return code;
@@ -422,7 +422,7 @@ static int remove_node(struct job *j)
 	else
 		code = take_from_file(j);
 	while (code == 0 && addr != NULL && !j->no_wait && is_there(j, addr) && clock_ms() < end)
-		link_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, AGAIN_MS);
 	buf_fini(&text);
 	buf_fini(&answer);
 	free(addr);
@@ -433,7 +433,7 @@ static int remove_node(struct job *j)
 static bool is_reached(struct job *j)
 {
 	for (j->turn = 0; j->turn < j->cluster.autoadmin.n; j->turn++)
-		if (link_reaches(j->link, j->cluster.autoadmin.v[j->turn]))
+		if (rpc_reaches(j->link, j->cluster.autoadmin.v[j->turn]))
 			return true;
 	return false;
 }
@@ -442,7 +442,7 @@ static int run(struct job *j, const char *what)
 {
 	int code;
 
-	j->link = link_open(j->home, &j->cluster);
+	j->link = rpc_open(j->home, &j->cluster);
 	if (!is_reached(j))
 		code = home_say_away(j->home);
 	else if (strcmp(what, "list") == 0)
@@ -453,7 +453,7 @@ static int run(struct job *j, const char *what)
 		code = add(j);
 	else
 		code = strcmp(what, "drain") == 0 ? drain(j) : remove_node(j);
-	link_close(j->link);
+	rpc_close(j->link);
 	return code;
 }
 

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cluster/home.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "cmd.h"
 #include "data/core/data.h"
 #include "data/key.h"
@@ -17,7 +17,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	const char *table, *at;                          /* at: a partition key; NULL: autoadmin and the leader choose */
 	uint64_t token;                                  /* so that a question whose answer was lost can be repeated */
 	bool no_wait;
@@ -58,9 +58,9 @@ static int read_key(const struct job *j, struct buf *key)
 {
 	struct data d = DATA_INIT;                       /* only to read the value as `ddb get` does */
 	struct key_hasher *h;
-	struct place place;
+	struct location place;
 	struct value v;
-	enum result r = place_find(j->link, &j->cluster, j->table, &place);
+	enum result r = locate_table(j->link, &j->cluster, j->table, &place);
 	int code;
 
 	if (r != RESULT_OK)
@@ -78,7 +78,7 @@ static int read_key(const struct job *j, struct buf *key)
 		key_hasher_free(h);
 	}
 	item_build_fini(&d.build);
-	place_fini(&place);
+	locate_fini(&place);
 	return code;
 }
 
@@ -102,7 +102,7 @@ static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
 	if (*group == 0 && key.n > 0)
 		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
 	item_build_close(&b);
-	r = place_admin(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
+	r = locate_admin(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK)
 		code = fail(j, r, m.text);
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
@@ -124,7 +124,7 @@ static int run(struct job *j)
 
 	while (code == 0 && more && (group == 0 || !j->no_wait)) {
 		if (group != 0)
-			link_rest(j->link, LOOK_MS);
+			rpc_rest(j->link, LOOK_MS);
 		code = ask(j, &group, buf_view(&key), &more);
 	}
 	log_progress("%s", "");
@@ -153,9 +153,9 @@ int split_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = link_open(j.home, &j.cluster);
-		code = place_is_reached(j.link, &j.cluster) ? run(&j) : home_say_away(j.home);
-		link_close(j.link);
+		j.link = rpc_open(j.home, &j.cluster);
+		code = locate_is_reached(j.link, &j.cluster) ? run(&j) : home_say_away(j.home);
+		rpc_close(j.link);
 	}
 	cluster_fini(&j.cluster);
 	free(j.home);

@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "base/when.h"
-#include "cli/grid.h"
+#include "base/timestamp.h"
+#include "cli/term_table.h"
 #include "cluster/availability.h"
 #include "cluster/home.h"
 #include "cmd.h"
@@ -74,7 +74,7 @@ static void put_json(struct buf *out, const struct availability *a, double known
 static struct libscols_table *titles(void)
 {
 	static const char *const title[] = { "ZONE", "OPERATION", "REQUESTS", "FAILED", "WRONG", "AVAILABLE", "KNOWN", "P99" };
-	struct libscols_table *grid = grid_new();
+	struct libscols_table *grid = term_table_new();
 
 	for (size_t i = 0; i < sizeof title / sizeof *title; i++)
 		scols_table_new_column(grid, title[i], 0, i >= 2 ? SCOLS_FL_RIGHT : 0);
@@ -115,7 +115,7 @@ static int show(const struct sums *s, uint64_t seconds, double below, bool json)
 			put_line(grid, a, known < 100 ? known : 100);
 	}
 	if (!json)
-		grid_put(grid, &out);
+		term_table_put(grid, &out);
 	if (out.n > 0)
 		code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	buf_fini(&out);
@@ -131,7 +131,7 @@ static bool read_day(const char *text, uint64_t now, uint64_t *day)
 	if (strcmp(text, "yesterday") == 0)
 		us -= (uint64_t)AVAILABILITY_DAY_SECONDS * 1000000;
 	else if (strcmp(text, "today") != 0 && (strlen(text) + 1 != AVAILABILITY_DATE_BYTES ||
-	                                        snprintf(utc, sizeof utc, "%sT00:00Z", text) < 0 || !when_parse(utc, us, &us)))
+	                                        snprintf(utc, sizeof utc, "%sT00:00Z", text) < 0 || !timestamp_parse(utc, us, &us)))
 		return false;
 	*day = us / 1000000 - us / 1000000 % AVAILABILITY_DAY_SECONDS;
 	return true;

@@ -12,8 +12,8 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "base/stop.h"
-#include "base/when.h"
+#include "base/signals.h"
+#include "base/timestamp.h"
 #include "cluster/home.h"
 #include "cmd.h"
 #include "json/json.h"
@@ -29,17 +29,17 @@
 
 /* --- lines ------------------------------------------------------------------------------------------------------------- */
 
-void events_ask(const char *home, const struct cluster *c, struct ask *asks, uint64_t after, uint64_t most)
+void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most)
 {
 	struct buf body = { 0 };
 
 	buf_u64(&body, after);
 	buf_u64(&body, most);
-	ask_autoadmins(home, c, asks, "events", buf_view(&body));
+	rpc_fanout_autoadmins(home, c, asks, "events", buf_view(&body));
 	buf_fini(&body);
 }
 
-enum result events_answer(const struct ask *asks, size_t n, struct msg_admin_done *m)
+enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m)
 {
 	enum result r = RESULT_UNAVAILABLE;
 
@@ -52,14 +52,14 @@ enum result events_answer(const struct ask *asks, size_t n, struct msg_admin_don
 
 void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir)
 {
-	struct ask *asks = mem_new((c->autoadmin.n + 1) * sizeof *asks);
+	struct rpc_fanout *asks = mem_new((c->autoadmin.n + 1) * sizeof *asks);
 	char host[HOST_MAX] = "", *text;
 
 	gethostname(host, sizeof host - 1);
 	text = mem_fmt("%s on %s goes on with the programs in %s", process, host, dir);
-	ask_autoadmins(home, c, asks, "event", bytes_str(text));
-	ask_all(home, c, asks, c->autoadmin.n, TELL_MS);
-	ask_free(asks, c->autoadmin.n);
+	rpc_fanout_autoadmins(home, c, asks, "event", bytes_str(text));
+	rpc_fanout_all(home, c, asks, c->autoadmin.n, TELL_MS);
+	rpc_fanout_free(asks, c->autoadmin.n);
 	free(text);
 }
 
@@ -77,7 +77,7 @@ static void read_member(struct json_read *r, struct events_line *e)
 	if (number)
 		opt_u64(value, &e->number);
 	if (when)
-		when_parse(value, 0, &e->us);
+		timestamp_parse(value, 0, &e->us);
 	if (kind && e->kind == NULL)
 		e->kind = mem_str(value);
 	if (text && e->text == NULL)
@@ -116,7 +116,7 @@ void events_put(const struct events_line *e, struct buf *out)
 {
 	struct buf when = { 0 };
 
-	when_print(&when, e->us);
+	timestamp_print(&when, e->us);
 	buf_fmt(out, "%.19sZ  %-8s ", (const char *)when.p, e->kind);
 	out_text(out, bytes_str(e->text));
 	buf_str(out, "\n");
@@ -128,7 +128,7 @@ void events_put(const struct events_line *e, struct buf *out)
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct stop stop;
+	struct signals stop;
 	uint64_t after, since_us, most;
 	bool json, follow;
 };
@@ -157,12 +157,12 @@ static enum result look(struct job *j, int *code)
 	struct msg_admin_done m = { .more = 1 };
 	enum result r = RESULT_OK;
 
-	while (r == RESULT_OK && *code == 0 && m.more && !stop_asked(&j->stop)) {
-		struct ask *asks = mem_new((n + 1) * sizeof *asks);
+	while (r == RESULT_OK && *code == 0 && m.more && !signals_asked(&j->stop)) {
+		struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
 		struct buf out = { 0 };
 
 		events_ask(j->home, &j->cluster, asks, j->after, j->most);
-		ask_all(j->home, &j->cluster, asks, n, WAIT_MS);
+		rpc_fanout_all(j->home, &j->cluster, asks, n, WAIT_MS);
 		r = events_answer(asks, n, &m);
 		if (r == RESULT_OK) {
 			add(j, m.body, &out);
@@ -170,7 +170,7 @@ static enum result look(struct job *j, int *code)
 			j->most = 0;                     /* what comes from now on is all wanted */
 		}
 		buf_fini(&out);
-		ask_free(asks, n);
+		rpc_fanout_free(asks, n);
 	}
 	return r;
 }
@@ -193,11 +193,11 @@ static int run(struct job *j)
 	int code = 0;
 	enum result r = look(j, &code);
 
-	while (r == RESULT_UNAVAILABLE && clock_ms() < end_ms && !stop_asked(&j->stop)) {
+	while (r == RESULT_UNAVAILABLE && clock_ms() < end_ms && !signals_asked(&j->stop)) {
 		rest(j, AGAIN_MS);
 		r = look(j, &code);
 	}
-	if (stop_asked(&j->stop))
+	if (signals_asked(&j->stop))
 		return code;
 	if (r == RESULT_NOT_SUPPORTED) {
 		log_err("the cluster runs an earlier version, which notes no events");
@@ -207,9 +207,9 @@ static int run(struct job *j)
 		log_err("the control plane does not answer; `ddb status` says what is down");
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	while (j->follow && code == 0 && !stop_asked(&j->stop)) {
+	while (j->follow && code == 0 && !signals_asked(&j->stop)) {
 		rest(j, FOLLOW_MS);
-		if (stop_asked(&j->stop))
+		if (signals_asked(&j->stop))
 			break;
 		r = look(j, &code);
 		if (r != RESULT_OK && !silent)
@@ -224,7 +224,7 @@ static bool read_since(const char *text, uint64_t *us)
 {
 	uint64_t now = clock_wall_us(), ms;
 
-	if (when_parse(text, now, us))
+	if (timestamp_parse(text, now, us))
 		return true;
 	if (!opt_ms(text, &ms) || ms > now / 1000)
 		return false;
@@ -254,12 +254,12 @@ int events_run(int argc, char **argv)
 		j.most = 0;
 	code = home_open(wanted, &j.home, &j.cluster);
 	if (code == 0)
-		code = stop_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0)
 		code = run(&j);
-	stop_close(&j.stop);
+	signals_close(&j.stop);
 	cluster_fini(&j.cluster);
 	free(j.home);
-	stop_leave(&j.stop);
+	signals_leave(&j.stop);
 	return code;
 }

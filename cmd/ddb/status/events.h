@@ -1,18 +1,18 @@
 /*
  * events: what has happened in a cluster, as autoadmin tells it: a line of JSON each, in the order of time.
  */
-#ifndef DDB_EVENTS_H
-#define DDB_EVENTS_H
+#ifndef DDB_STATUS_EVENTS_H
+#define DDB_STATUS_EVENTS_H
 
-#include "cluster/ask.h"
+#include "cluster/rpc_fanout.h"
 #include "proto/result.h"
 
 /*
  * Fills in asks, one for each autoadmin: events behind number `after`, and of these only the newest `most`; 0: all.  events_answer finds the
  * answer of the active one: *m points into asks.
  */
-void events_ask(const char *home, const struct cluster *c, struct ask *asks, uint64_t after, uint64_t most);
-enum result events_answer(const struct ask *asks, size_t n, struct msg_admin_done *m);
+void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
+enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m);
 
 /* Have it noted that a process of this host goes on with the programs in dir.  If no autoadmin is active, nothing is noted. */
 void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir);

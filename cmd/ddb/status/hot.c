@@ -4,16 +4,16 @@
  */
 #include <stdlib.h>
 
-#include "admin/spots.h"
+#include "admin/hot_keys.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/grid.h"
-#include "cluster/ask.h"
+#include "cli/term_table.h"
 #include "cluster/home.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
+#include "cluster/rpc_fanout.h"
 #include "cmd.h"
 #include "json/json.h"
 #include "json/pjson.h"
@@ -24,11 +24,11 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	struct asker *asker;
-	struct place place;
-	struct spots spots;
-	struct ask *node;
+	struct location place;
+	struct hot_keys spots;
+	struct rpc_fanout *node;
 	size_t nodes;
 	uint64_t most;                                   /* keys to show */
 	bool json;
@@ -39,8 +39,8 @@ struct job {
 
 static void ask_the_nodes(struct job *j)
 {
-	j->node = ask_nodes(j->home, &j->cluster, MSG_hot_ask, &j->nodes);
-	ask_again(j->asker, j->node, j->nodes, WAIT_MS);
+	j->node = rpc_fanout_nodes(j->home, &j->cluster, MSG_hot_ask, &j->nodes);
+	rpc_fanout_again(j->asker, j->node, j->nodes, WAIT_MS);
 }
 
 /* What the nodes say of a partition: every replica may say something, and the one that is hottest counts.  False: it is not hot. */
@@ -51,7 +51,7 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 	struct bytes part;
 
 	*out = (struct msg_hot_group){ .group = 0 };
-	for (const struct ask *a = j->node; a < j->node + j->nodes; a++) {
+	for (const struct rpc_fanout *a = j->node; a < j->node + j->nodes; a++) {
 		if (!a->answered || a->answer_type != MSG_hot_told || !msg_get_hot_told(buf_view(&a->answer), &told, MSG_VERSION))
 			continue;                        /* it is down, or of an earlier version */
 		while (msg_list_next(&told.groups, &part))
@@ -143,7 +143,7 @@ static char *name_of(const struct job *j, const struct spot *s)
 static void put(struct job *j, const char *title, const struct spot *s, size_t n)
 {
 	const char *const titles[] = { title, s != NULL && s->key.n > 0 ? "PARTITION" : NULL, "READS", "WRITES", "SHARE" };
-	struct libscols_table *grid = grid_new();
+	struct libscols_table *grid = term_table_new();
 
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		if (titles[i] != NULL)
@@ -157,14 +157,14 @@ static void put(struct job *j, const char *title, const struct spot *s, size_t n
 			scols_line_refer_data(line, c++, mem_fmt("%llu", (unsigned long long)s[i].group));
 		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].reads / 1000));
 		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].writes / 1000));
-		scols_line_refer_data(line, c++, mem_fmt("%.0f %%", j->spots.all > 0 ? (double)spots_heat(&s[i]) * 100 / (double)j->spots.all : 0));
+		scols_line_refer_data(line, c++, mem_fmt("%.0f %%", j->spots.all > 0 ? (double)hot_keys_heat(&s[i]) * 100 / (double)j->spots.all : 0));
 	}
-	grid_put(grid, &j->out);
+	term_table_put(grid, &j->out);
 }
 
 static int run(struct job *j, const char *table)
 {
-	enum result r = place_find(j->link, &j->cluster, table, &j->place);
+	enum result r = locate_table(j->link, &j->cluster, table, &j->place);
 	bool answered;
 	size_t keys;
 
@@ -172,7 +172,7 @@ static int run(struct job *j, const char *table)
 		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", table);
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
-	answered = spots_ask(&j->spots, j->asker, j->home, &j->cluster, j->place.table.id, WAIT_MS);
+	answered = hot_keys_ask(&j->spots, j->asker, j->home, &j->cluster, j->place.table.id, WAIT_MS);
 	for (size_t i = 0; i < j->spots.asks; i++)
 		if (!j->spots.ask[i].answered)
 			log_warn("%s does not answer: its requests are missing here", j->spots.ask[i].name);
@@ -216,15 +216,15 @@ int hot_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = link_open(j.home, &j.cluster);
-		j.asker = ask_open(j.home, &j.cluster, 0);
-		code = place_is_reached(j.link, &j.cluster) ? run(&j, argv[i]) : home_say_away(j.home);
-		link_close(j.link);
-		ask_close(j.asker);
+		j.link = rpc_open(j.home, &j.cluster);
+		j.asker = rpc_fanout_open(j.home, &j.cluster, 0);
+		code = locate_is_reached(j.link, &j.cluster) ? run(&j, argv[i]) : home_say_away(j.home);
+		rpc_close(j.link);
+		rpc_fanout_close(j.asker);
 	}
-	place_fini(&j.place);
-	spots_fini(&j.spots);
-	ask_free(j.node, j.nodes);
+	locate_fini(&j.place);
+	hot_keys_fini(&j.spots);
+	rpc_fanout_free(j.node, j.nodes);
 	buf_fini(&j.out);
 	cluster_fini(&j.cluster);
 	free(j.home);

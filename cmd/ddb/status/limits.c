@@ -7,18 +7,18 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cluster/home.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "cmd.h"
-#include "data/bucket.h"
 #include "data/index.h"
+#include "data/token_bucket.h"
 #include "json/json.h"
 
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	struct buf answer;                               /* of ddb-gac */
 	struct bytes limits;                             /* in it: a list of `limit`; empty: nothing is known */
 	struct libscols_table *grid;                     /* NULL: JSON */
@@ -35,8 +35,8 @@ static void ask_gac(struct job *j)
 
 	for (size_t i = 0; i < j->cluster.gac.n && !j->known; i++) {
 		buf_clear(&j->answer);
-		j->known = link_reaches(j->link, j->cluster.gac.v[i]) &&
-		           link_ask(j->link, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
+		j->known = rpc_reaches(j->link, j->cluster.gac.v[i]) &&
+		           rpc_ask(j->link, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
 		           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
 	}
 	if (j->known)
@@ -50,7 +50,7 @@ static void ask_gac(struct job *j)
 /* What ddb-gac knows of it.  A limit that it does not know was not used for minutes. */
 static struct msg_limit find(const struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
 {
-	struct msg_limit unused = { .left = (uint64_t)bucket_full(bucket_rate(units), 0).level }, m;
+	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level }, m;
 	struct bytes rest = j->limits, part;
 
 	while (msg_list_next(&rest, &part))
@@ -77,8 +77,8 @@ static void put_json(struct job *j, const struct table *t, const struct index *x
 	json_write_name(&w, "kind"), json_write_str(&w, write ? "write" : "read");
 	json_write_name(&w, "provisioned"), json_write_u64(&w, units);
 	if (j->known) {
-		json_write_name(&w, "used"), json_write_double(&w, (double)m->used / BUCKET_RATE_UNIT, 1);
-		json_write_name(&w, "burst"), json_write_u64(&w, m->left / BUCKET_UNIT);
+		json_write_name(&w, "used"), json_write_double(&w, (double)m->used / TOKEN_BUCKET_RATE_UNIT, 1);
+		json_write_name(&w, "burst"), json_write_u64(&w, m->left / TOKEN_BUCKET_UNIT);
 		json_write_name(&w, "refused"), json_write_u64(&w, m->refused);
 	}
 	json_write_object_end(&w);
@@ -105,8 +105,8 @@ static void put(struct job *j, const struct table *t, const struct index *x, boo
 	scols_line_refer_data(line, 1, x != NULL ? text_of(x->name) : mem_str(""));
 	scols_line_refer_data(line, 2, mem_str(write ? "write" : "read"));
 	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)units));
-	scols_line_refer_data(line, 4, j->known ? mem_fmt("%.1f", (double)m.used / BUCKET_RATE_UNIT) : mem_str("-"));
-	scols_line_refer_data(line, 5, j->known ? mem_fmt("%llu", (unsigned long long)(m.left / BUCKET_UNIT)) : mem_str("-"));
+	scols_line_refer_data(line, 4, j->known ? mem_fmt("%.1f", (double)m.used / TOKEN_BUCKET_RATE_UNIT) : mem_str("-"));
+	scols_line_refer_data(line, 5, j->known ? mem_fmt("%llu", (unsigned long long)(m.left / TOKEN_BUCKET_UNIT)) : mem_str("-"));
 	scols_line_refer_data(line, 6, j->known ? mem_fmt("%llu", (unsigned long long)m.refused) : mem_str("-"));
 }
 
@@ -127,8 +127,8 @@ static void put_indexes(struct job *j, const struct table *t)
 static int show(struct job *j, const char *name, bool wanted)
 {
 	bool provisioned;
-	struct place place;
-	enum result r = place_find(j->link, &j->cluster, name, &place);
+	struct location place;
+	enum result r = locate_table(j->link, &j->cluster, name, &place);
 
 	if (r == RESULT_NO_TABLE && !wanted)             /* it was deleted since it was listed */
 		return 0;
@@ -142,7 +142,7 @@ static int show(struct job *j, const char *name, bool wanted)
 	put_indexes(j, &place.table);
 	if (wanted && j->lines == 0)
 		log_info("%s is on demand, and has no limits", name);
-	place_fini(&place);
+	locate_fini(&place);
 	return 0;
 }
 
@@ -154,7 +154,7 @@ static int show_all(struct job *j)
 	int code = 0;
 
 	while (code == 0 && m.more) {
-		if (place_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) != RESULT_OK) {
+		if (locate_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) != RESULT_OK) {
 			log_err("the control plane does not answer");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
@@ -175,12 +175,12 @@ static int run(struct job *j, const char *table, bool json)
 	int code;
 
 	ask_gac(j);
-	j->grid = json ? NULL : grid_new();
+	j->grid = json ? NULL : term_table_new();
 	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(j->grid, titles[i], 0, i >= 3 ? SCOLS_FL_RIGHT : 0);
 	code = table != NULL ? show(j, table, true) : show_all(j);
 	if (!json)
-		grid_put(j->grid, &j->out);
+		term_table_put(j->grid, &j->out);
 	if (code == 0)
 		code = json ? out_write(buf_view(&j->out)) : out_coloured(buf_view(&j->out));
 	buf_fini(&j->out);
@@ -206,10 +206,10 @@ int limits_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = link_open(j.home, &j.cluster);
-		code = place_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json) :
+		j.link = rpc_open(j.home, &j.cluster);
+		code = locate_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json) :
 		       home_say_away(j.home);
-		link_close(j.link);
+		rpc_close(j.link);
 	}
 	cluster_fini(&j.cluster);
 	free(j.home);

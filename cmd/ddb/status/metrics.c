@@ -4,25 +4,25 @@
 #include "base/exit.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cluster/collect.h"
 #include "cluster/home.h"
+#include "cluster/metrics_merge.h"
 #include "cmd.h"
 
 #define WAIT_MS 3000
 
 static int print_all(const char *home, const struct cluster *cluster)
 {
-	struct collect *c = collect_new();
+	struct metrics_merge *c = metrics_merge_new();
 	struct buf out = { 0 };
-	size_t n, answered = collect_ask(c, home, cluster, WAIT_MS, &n);
+	size_t n, answered = metrics_merge_ask(c, home, cluster, WAIT_MS, &n);
 	int code;
 
-	collect_print(c, &out);
+	metrics_merge_print(c, &out);
 	code = out_write(buf_view(&out));
 	if (code == DDB_EXIT_DONE && answered < n)
 		code = answered == 0 ? home_say_away(home) : DDB_EXIT_NEGATIVE;
 	buf_fini(&out);
-	collect_free(c);
+	metrics_merge_free(c);
 	return code;
 }
 

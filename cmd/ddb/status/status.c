@@ -5,16 +5,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/samples.h"
+#include "admin/metrics_parse.h"
 #include "base/clock.h"
+#include "base/diskfree.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "base/room.h"
-#include "cluster/ask.h"
 #include "cluster/home.h"
+#include "cluster/rpc_fanout.h"
 #include "cmd.h"
 #include "json/json.h"
 #include "net/net_addr.h"
@@ -26,9 +26,9 @@ static char *version_of(struct bytes metrics)
 {
 	struct sample s;
 
-	while (samples_next(&metrics, &s))
+	while (metrics_parse_next(&metrics, &s))
 		if (bytes_is(s.name, "ddb_build_info")) {
-			struct bytes version = samples_label(&s, "version");
+			struct bytes version = metrics_parse_label(&s, "version");
 
 			return mem_copy(version.p, version.n);
 		}
@@ -37,15 +37,15 @@ static char *version_of(struct bytes metrics)
 
 void status_read_process(struct status_process *p, struct bytes metrics)
 {
-	p->cpu_s = samples_value(metrics, "process_cpu_seconds_total");
-	p->rss_bytes = samples_value(metrics, "process_resident_memory_bytes");
-	p->start_s = samples_value(metrics, "process_start_time_seconds");
-	p->any_key = samples_value(metrics, "ddb_router_any_key") != 0;
-	p->disk_full = samples_value(metrics, "ddb_node_disk_full") != 0;
-	p->disk_free_bytes = samples_value(metrics, "ddb_node_disk_free_bytes");
-	p->clock_far = samples_value(metrics, "ddb_node_clock_far") != 0;
-	p->clock_ahead_s = samples_value(metrics, "ddb_node_clock_ahead_seconds");
-	p->clock_spread_s = samples_value(metrics, "ddb_node_clock_spread_seconds");
+	p->cpu_s = metrics_parse_value(metrics, "process_cpu_seconds_total");
+	p->rss_bytes = metrics_parse_value(metrics, "process_resident_memory_bytes");
+	p->start_s = metrics_parse_value(metrics, "process_start_time_seconds");
+	p->any_key = metrics_parse_value(metrics, "ddb_router_any_key") != 0;
+	p->disk_full = metrics_parse_value(metrics, "ddb_node_disk_full") != 0;
+	p->disk_free_bytes = metrics_parse_value(metrics, "ddb_node_disk_free_bytes");
+	p->clock_far = metrics_parse_value(metrics, "ddb_node_clock_far") != 0;
+	p->clock_ahead_s = metrics_parse_value(metrics, "ddb_node_clock_ahead_seconds");
+	p->clock_spread_s = metrics_parse_value(metrics, "ddb_node_clock_spread_seconds");
 	p->version = version_of(metrics);
 }
 
@@ -130,7 +130,7 @@ static pid_t listener(const char *text)
 }
 
 /* The active autoadmin's report is the one that counts; the others know no tables. */
-static void read_reports(struct status *s, const struct ask *asks, size_t n)
+static void read_reports(struct status *s, const struct rpc_fanout *asks, size_t n)
 {
 	if (n == 0)
 		status_read_answer(s, false, BYTES_NONE);
@@ -146,7 +146,7 @@ static void read_reports(struct status *s, const struct ask *asks, size_t n)
 static void gather(struct status *s)
 {
 	size_t admins = s->cluster.autoadmin.n, n;
-	struct ask *asks = ask_everyone(s->home, &s->cluster, MSG_metrics, &n);
+	struct rpc_fanout *asks = rpc_fanout_everyone(s->home, &s->cluster, MSG_metrics, &n);
 
 	s->processes = mem_new(n * sizeof *s->processes);
 	s->processes_n = n;
@@ -155,8 +155,8 @@ static void gather(struct status *s)
 	 * some hang.
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
-	ask_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
-	ask_all(s->home, &s->cluster, asks, n + admins, WAIT_MS);
+	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
+	rpc_fanout_all(s->home, &s->cluster, asks, n + admins, WAIT_MS);
 	for (size_t i = 0; i < n; i++) {
 		struct msg_metrics_text m;
 
@@ -172,7 +172,7 @@ static void gather(struct status *s)
 		status_read_process(&s->processes[i], m.text);
 	}
 	read_reports(s, asks + n, admins);
-	ask_free(asks, n + admins);
+	rpc_fanout_free(asks, n + admins);
 	status_find_troubles(s);
 }
 
@@ -190,7 +190,7 @@ static void say_troubles(const struct status *s)
 /* What is wrong, and what to do. */
 static void explain(const struct status *s)
 {
-	struct room room;
+	struct diskfree room;
 
 	for (size_t i = 0; i < s->processes_n; i++) {
 		const struct status_process *p = &s->processes[i];
@@ -204,7 +204,7 @@ static void explain(const struct status *s)
 	}
 	home_say_lost(s->home, &s->cluster);
 	say_troubles(s);
-	if (!all_answer(s) && room_of(s->home, &room) && room_is_full(&room))
+	if (!all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 			 (unsigned long long)(room.free >> 20), s->home);
 	if (s->why.n > 0)

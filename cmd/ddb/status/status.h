@@ -1,15 +1,15 @@
 /*
  * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong; status_show.c prints.
  */
-#ifndef DDB_STATUS_H
-#define DDB_STATUS_H
+#ifndef DDB_STATUS_STATUS_H
+#define DDB_STATUS_STATUS_H
 
 #include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/bytes.h"
-#include "cluster/ask.h"
 #include "cluster/cluster.h"
+#include "cluster/rpc_fanout.h"
 
 #define STATUS_DEPTH_MAX 64                              /* of autoadmin's JSON */
 

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "json/json.h"
 #include "status/status.h"
 
@@ -117,7 +117,7 @@ static void cell(struct libscols_line *line, size_t column, char *text)
 
 static void show_processes(const struct status *s, double now_s, struct buf *out)
 {
-	struct libscols_table *t = grid_new();
+	struct libscols_table *t = term_table_new();
 
 	scols_table_new_column(t, "PROCESS", 0, 0);
 	scols_table_new_column(t, "STATE", 0, 0);
@@ -141,7 +141,7 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 		if (p->version != NULL)
 			cell(line, 5, mem_str(p->version));
 	}
-	grid_put(t, out);
+	term_table_put(t, out);
 }
 
 struct columns {
@@ -283,7 +283,7 @@ static void show_row(struct columns *c, struct json_read *r)
 /* r->token is the array. */
 static void show_list(struct json_read *r, const char *title, struct buf *out)
 {
-	struct columns c = { .t = grid_new() };
+	struct columns c = { .t = term_table_new() };
 	size_t rows = 0;
 
 	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR) {
@@ -296,7 +296,7 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 	}
 	buf_str(out, "\n");
 	say(out, "%s%s", title, rows == 0 ? ": none" : "");
-	grid_put(c.t, out);
+	term_table_put(c.t, out);
 	for (size_t i = 0; i < c.n; i++)
 		free((void *)(uintptr_t)c.names[i].p);
 }

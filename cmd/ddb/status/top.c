@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "base/stop.h"
+#include "base/signals.h"
 #include "cluster/home.h"
 #include "cmd.h"
 
@@ -42,7 +42,7 @@ struct job {
 	struct top_look *look;
 	struct top top;
 	struct screen screen;
-	struct stop stop;
+	struct signals stop;
 	uint64_t interval_ms, reports;                   /* reports 0: no end */
 	bool json, left;                                 /* left: somebody has pressed q */
 };
@@ -135,7 +135,7 @@ static int rest(struct job *j, uint64_t until_ms)
 {
 	int code = 0;
 
-	while (code == 0 && !j->left && !stop_asked(&j->stop)) {
+	while (code == 0 && !j->left && !signals_asked(&j->stop)) {
 		struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO },
 		                        { .fd = j->screen.keys ? STDIN_FILENO : -1, .events = POLLIN }, { .fd = j->screen.resized, .events = POLLIN } };
 		uint64_t now_ms = clock_ms();
@@ -169,12 +169,12 @@ static int run(struct job *j, const char *home)
 		return home_say_away(home);
 	if (!j->json && isatty(STDOUT_FILENO) && j->reports == 0)
 		code = screen_open(&j->screen);
-	while (code == 0 && !j->left && !stop_asked(&j->stop)) {
+	while (code == 0 && !j->left && !signals_asked(&j->stop)) {
 		next_ms += j->screen.on && shown == 0 && j->interval_ms > FIRST_MS ? FIRST_MS : j->interval_ms;
 		if (next_ms < clock_ms())
 			next_ms = clock_ms();
 		code = rest(j, next_ms);
-		if (code != 0 || j->left || stop_asked(&j->stop))
+		if (code != 0 || j->left || signals_asked(&j->stop))
 			break;
 		top_fini(&j->top);
 		top_look(j->look, WAIT_MS, &j->top);
@@ -206,16 +206,16 @@ int top_run(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	code = home_open(wanted, &home, &cluster);
 	if (code == 0)
-		code = stop_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0) {
 		j.look = top_look_open(home, &cluster);
 		code = run(&j, home);
 		top_fini(&j.top);
 		top_look_close(j.look);
 	}
-	stop_close(&j.stop);
+	signals_close(&j.stop);
 	cluster_fini(&cluster);
 	free(home);
-	stop_leave(&j.stop);
+	signals_leave(&j.stop);
 	return code;
 }

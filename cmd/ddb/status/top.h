@@ -1,8 +1,8 @@
 /*
  * top: what a cluster does at this moment.  top.c: the command, and the terminal; top_look.c asks; top_show.c prints.
  */
-#ifndef DDB_TOP_H
-#define DDB_TOP_H
+#ifndef DDB_STATUS_TOP_H
+#define DDB_STATUS_TOP_H
 
 #include "cluster/cluster.h"
 

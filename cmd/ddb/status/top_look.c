@@ -2,25 +2,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/samples.h"
-#include "admin/spots.h"
+#include "admin/hot_keys.h"
+#include "admin/metrics_parse.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "status/events.h"
 #include "status/top.h"
 
 struct times {                                           /* of a process, since it was started */
-	struct samples_times sync, behind, answer;
+	struct metrics_parse_times sync, behind, answer;
 };
 
 struct top_look {
 	const char *home;
 	const struct cluster *cluster;
-	struct link *link;
+	struct rpc *link;
 	struct asker *asker;
-	struct samples *samples;
-	struct times *now, *before;                      /* of the processes, in the order of ask_everyone */
+	struct metrics_parsed *samples;
+	struct times *now, *before;                      /* of the processes, in the order of rpc_fanout_everyone */
 	size_t processes;
 	uint64_t last_us;
 };
@@ -41,17 +41,17 @@ struct top_look *top_look_open(const char *home, const struct cluster *c)
 
 	l->home = home;
 	l->cluster = c;
-	l->link = link_open(home, c);
-	l->asker = ask_open(home, c, ASKER_KEEP);
-	l->samples = samples_new();
+	l->link = rpc_open(home, c);
+	l->asker = rpc_fanout_open(home, c, ASKER_KEEP);
+	l->samples = metrics_parse_new();
 	return l;
 }
 
 void top_look_close(struct top_look *l)
 {
-	link_close(l->link);
-	ask_close(l->asker);
-	samples_free(l->samples);
+	rpc_close(l->link);
+	rpc_fanout_close(l->asker);
+	metrics_parse_free(l->samples);
 	free(l->now);
 	free(l->before);
 	free(l);
@@ -77,12 +77,12 @@ static struct top_table *table_of(struct looking *k, struct bytes name)
 
 static void read_table(struct looking *k, const struct sample *s, double gain)
 {
-	struct bytes status = samples_label(s, "status");
+	struct bytes status = metrics_parse_label(s, "status");
 	struct top_table *t;
 
 	if (gain <= 0)
 		return;
-	t = table_of(k, samples_label(s, "table"));
+	t = table_of(k, metrics_parse_label(s, "table"));
 	if (status.n == 0) {
 		t->ms += gain * 1000;                    /* of all requests, until finish */
 		return;
@@ -109,27 +109,27 @@ static void read_node(struct looking *k, const struct sample *s, double gain)
 	else if (bytes_is(s->name, "ddb_node_disk_free_bytes"))
 		n->free_bytes = s->value;
 	else if (bytes_is(s->name, "ddb_log_sync_seconds_bucket"))
-		samples_times_add(&k->times->sync, s);
+		metrics_parse_times_add(&k->times->sync, s);
 	else if (bytes_is(s->name, "ddb_node_apply_lag_seconds_bucket"))
-		samples_times_add(&k->times->behind, s);
+		metrics_parse_times_add(&k->times->behind, s);
 }
 
 static void read_process(struct looking *k, struct bytes text)
 {
 	struct sample s;
 
-	while (samples_next(&text, &s)) {
-		double gain = samples_gain(k->l->samples, k->process, &s);
+	while (metrics_parse_next(&text, &s)) {
+		double gain = metrics_parse_gain(k->l->samples, k->process, &s);
 
 		if (k->node != NULL) {
 			read_node(k, &s, gain);
 		} else if (bytes_is(s.name, "ddb_table_requests_total") || bytes_is(s.name, "ddb_table_request_seconds_total")) {
 			read_table(k, &s, gain);
 		} else if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
-			samples_times_add(&k->times->answer, &s);
+			metrics_parse_times_add(&k->times->answer, &s);
 		} else if (bytes_is(s.name, "ddb_requests_total")) {
 			k->out->requests += gain;
-			k->out->failed += bytes_is(samples_label(&s, "status"), "5xx") ? gain : 0;
+			k->out->failed += bytes_is(metrics_parse_label(&s, "status"), "5xx") ? gain : 0;
 		}
 	}
 }
@@ -161,13 +161,13 @@ static void ask_processes(struct looking *k, unsigned wait_ms)
 	struct top_look *l = k->l;
 	struct top *t = k->out;
 	size_t n, admins = l->cluster->autoadmin.n;
-	struct ask *asks = ask_everyone(l->home, l->cluster, MSG_metrics, &n);
+	struct rpc_fanout *asks = rpc_fanout_everyone(l->home, l->cluster, MSG_metrics, &n);
 	struct msg_metrics_text m;
 	struct msg_admin_done events;
 
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	events_ask(l->home, l->cluster, asks + n, 0, TOP_EVENTS);
-	ask_again(l->asker, asks, n + admins, wait_ms);
+	rpc_fanout_again(l->asker, asks, n + admins, wait_ms);
 	t->us = clock_wall_us();
 	k->seconds = l->last_us > 0 && t->us > l->last_us ? (double)(t->us - l->last_us) / 1e6 : 0;
 	l->last_us = t->us;
@@ -178,7 +178,7 @@ static void ask_processes(struct looking *k, unsigned wait_ms)
 		free(l->now);
 	l->now = mem_new((n + 1) * sizeof *l->now);
 	l->processes = n;
-	samples_turn(l->samples);
+	metrics_parse_turn(l->samples);
 	for (size_t i = 0; i < n; i++) {
 		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
 		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
@@ -192,26 +192,26 @@ static void ask_processes(struct looking *k, unsigned wait_ms)
 		read_process(k, m.text);
 		if (k->node != NULL) {
 			k->node->up = true;
-			k->node->sync_ms = samples_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);
-			k->node->behind_ms = samples_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
+			k->node->sync_ms = metrics_parse_times_at(&l->now[i].sync, &l->before[i].sync, 0.99);
+			k->node->behind_ms = metrics_parse_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
 		}
 	}
 	if (events_answer(asks + n, admins, &events) == RESULT_OK)
 		buf_bytes(&t->events, events.body);
-	ask_free(asks, n + admins);
+	rpc_fanout_free(asks, n + admins);
 }
 
 /* 99 % of the requests to all routers. */
 static double answer_ms(const struct top_look *l)
 {
-	struct samples_times now = { 0 }, before = { 0 };
+	struct metrics_parse_times now = { 0 }, before = { 0 };
 
 	for (size_t i = 0; i < l->processes; i++)
-		for (size_t s = 0; s < SAMPLES_STEPS; s++) {
+		for (size_t s = 0; s < METRICS_PARSE_STEPS; s++) {
 			now.step[s] += l->now[i].answer.step[s];
 			before.step[s] += l->before[i].answer.step[s];
 		}
-	return samples_times_at(&now, &before, 0.99);
+	return metrics_parse_times_at(&now, &before, 0.99);
 }
 
 static int by_requests(const void *a, const void *b)
@@ -267,18 +267,18 @@ static void finish(struct looking *k)
 static void ask_parts(struct looking *k, const struct top_table *x, unsigned wait_ms)
 {
 	struct top *t = k->out;
-	struct place place = { 0 };
-	struct spots s = { NULL };
+	struct location place = { 0 };
+	struct hot_keys s = { NULL };
 
-	if (place_find(k->l->link, k->l->cluster, x->name, &place) != RESULT_OK)
+	if (locate_table(k->l->link, k->l->cluster, x->name, &place) != RESULT_OK)
 		return;
-	if (spots_ask(&s, k->l->asker, k->l->home, k->l->cluster, place.table.id, wait_ms) && s.groups > 0)
+	if (hot_keys_ask(&s, k->l->asker, k->l->home, k->l->cluster, place.table.id, wait_ms) && s.groups > 0)
 		t->part = mem_resize(t->part, (t->parts + s.groups) * sizeof *t->part);
 	for (size_t i = 0; i < s.groups; i++)
 		t->part[t->parts++] = (struct top_part){ .table = x->name, .group = s.group[i].group, .reads = (double)s.group[i].reads / 1000,
 		                                         .writes = (double)s.group[i].writes / 1000 };
-	spots_fini(&s);
-	place_fini(&place);
+	hot_keys_fini(&s);
+	locate_fini(&place);
 }
 
 void top_look(struct top_look *l, unsigned wait_ms, struct top *out)

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/when.h"
-#include "cli/grid.h"
+#include "base/timestamp.h"
+#include "cli/term_table.h"
 #include "json/json.h"
 #include "status/events.h"
 #include "status/top.h"
@@ -15,7 +15,7 @@ static void begin(struct json_write *w, const struct top *t, const char *kind)
 	struct buf when = { 0 };
 
 	json_write_object(w);
-	when_print(&when, t->us);
+	timestamp_print(&when, t->us);
 	json_write_name(w, "time"), json_write_string(w, buf_view(&when));
 	json_write_name(w, "kind"), json_write_str(w, kind);
 	buf_fini(&when);
@@ -92,7 +92,7 @@ static char *bytes(double v)
 /* titles ends with NULL; the first `names` columns are not numbers. */
 static struct libscols_table *grid(const char *const *titles, size_t names)
 {
-	struct libscols_table *g = grid_new();
+	struct libscols_table *g = term_table_new();
 
 	for (size_t i = 0; titles[i] != NULL; i++)
 		scols_table_new_column(g, titles[i], 0, i >= names ? SCOLS_FL_RIGHT : i == 0 ? SCOLS_FL_TRUNC : 0);
@@ -116,7 +116,7 @@ static void put_tables(const struct top *t, size_t most, struct buf *out)
 		scols_line_refer_data(line, 5, rate(x->failed));
 		scols_line_set_color(line, x->failed > 0 ? "red" : NULL);
 	}
-	grid_put(g, out);
+	term_table_put(g, out);
 }
 
 static void put_parts(const struct top *t, size_t most, struct buf *out)
@@ -132,7 +132,7 @@ static void put_parts(const struct top *t, size_t most, struct buf *out)
 		scols_line_refer_data(line, 2, rate(t->part[i].reads));
 		scols_line_refer_data(line, 3, rate(t->part[i].writes));
 	}
-	grid_put(g, out);
+	term_table_put(g, out);
 }
 
 static void put_nodes(const struct top *t, size_t most, struct buf *out)
@@ -157,7 +157,7 @@ static void put_nodes(const struct top *t, size_t most, struct buf *out)
 		scols_line_refer_data(line, 7, bytes(x->free_bytes));
 		scols_line_refer_data(line, 8, mem_fmt("%.0f %%", x->cpu * 100));
 	}
-	grid_put(g, out);
+	term_table_put(g, out);
 }
 
 static size_t count_lines(struct bytes text)
@@ -189,7 +189,7 @@ static void put_head(const struct top *t, struct buf *out)
 	char *requests = rate(t->requests), *throttled = rate(t->throttled), *failed = rate(t->failed), *p99 = ms(t->ms);
 	struct buf when = { 0 };
 
-	when_print(&when, t->us);
+	timestamp_print(&when, t->us);
 	buf_fmt(out, "%.*sZ  %s requests/s, p99 %s, %s throttled, %s failed\n", 19, (const char *)when.p, requests, p99, throttled,
 	        failed);
 	if (t->away.n > 0)

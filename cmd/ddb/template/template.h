@@ -11,8 +11,8 @@
  * Each table has its own problems, so that one can be made although another cannot.
  * Does not: do I/O, log, check what the server checks.
  */
-#ifndef DDB_TEMPLATE_H
-#define DDB_TEMPLATE_H
+#ifndef DDB_TEMPLATE_TEMPLATE_H
+#define DDB_TEMPLATE_TEMPLATE_H
 
 #include "template/template_given.h"
 

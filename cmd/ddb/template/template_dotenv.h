@@ -3,8 +3,8 @@
  * A line is NAME=VALUE, perhaps behind `export`.  A value in quotes may span lines; any other ends at a #.
  * Does not: expand $NAME, or escapes.
  */
-#ifndef DDB_TEMPLATE_DOTENV_H
-#define DDB_TEMPLATE_DOTENV_H
+#ifndef DDB_TEMPLATE_TEMPLATE_DOTENV_H
+#define DDB_TEMPLATE_TEMPLATE_DOTENV_H
 
 #include "base/bytes.h"
 

@@ -3,8 +3,8 @@
  * What only a deployment knows, such as an attribute of a resource or an export of another stack, can be given as a parameter.
  * Does not: run macros, expand Fn::ForEach.
  */
-#ifndef DDB_TEMPLATE_FN_H
-#define DDB_TEMPLATE_FN_H
+#ifndef DDB_TEMPLATE_TEMPLATE_FN_H
+#define DDB_TEMPLATE_TEMPLATE_FN_H
 
 #include "template/template_given.h"
 

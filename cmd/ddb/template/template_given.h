@@ -1,6 +1,6 @@
 /* template_given: what a template takes from outside: the user's options, the environment, and other files. */
-#ifndef DDB_TEMPLATE_GIVEN_H
-#define DDB_TEMPLATE_GIVEN_H
+#ifndef DDB_TEMPLATE_TEMPLATE_GIVEN_H
+#define DDB_TEMPLATE_TEMPLATE_GIVEN_H
 
 #include "base/opt.h"
 #include "template/template_node.h"

@@ -7,8 +7,8 @@
  * Every allocation and every visit of a node is charged to one budget.  That bounds memory and time, whatever aliases and
  * references multiply.  The first error, of which a spent budget is one, is sticky: no node can be entered after it.
  */
-#ifndef DDB_TEMPLATE_NODE_H
-#define DDB_TEMPLATE_NODE_H
+#ifndef DDB_TEMPLATE_TEMPLATE_NODE_H
+#define DDB_TEMPLATE_TEMPLATE_NODE_H
 
 #include "base/bytes.h"
 

@@ -5,8 +5,8 @@
  * YAML may have anchors, merge keys and CloudFormation's short tags: !Ref x becomes {"Ref": x}, !Sub x {"Fn::Sub": x}.
  * Several documents become a list.  Markdown's fences around a text are ignored.
  */
-#ifndef DDB_TEMPLATE_PARSE_H
-#define DDB_TEMPLATE_PARSE_H
+#ifndef DDB_TEMPLATE_TEMPLATE_PARSE_H
+#define DDB_TEMPLATE_TEMPLATE_PARSE_H
 
 #include "template/template_node.h"
 

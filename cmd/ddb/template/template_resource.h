@@ -3,8 +3,8 @@
  * AWS::DynamoDB::Table; AWS::DynamoDB::GlobalTable, of which one replica is made; AWS::Serverless::SimpleTable.
  * Auto scaling becomes the units that it begins with.
  */
-#ifndef DDB_TEMPLATE_RESOURCE_H
-#define DDB_TEMPLATE_RESOURCE_H
+#ifndef DDB_TEMPLATE_TEMPLATE_RESOURCE_H
+#define DDB_TEMPLATE_TEMPLATE_RESOURCE_H
 
 #include "template/template.h"
 

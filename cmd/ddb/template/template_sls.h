@@ -4,8 +4,8 @@
  * ${Name} and ${AWS::Region} are left for Fn::Sub.
  * Does not: run JavaScript, ask AWS.
  */
-#ifndef DDB_TEMPLATE_SLS_H
-#define DDB_TEMPLATE_SLS_H
+#ifndef DDB_TEMPLATE_TEMPLATE_SLS_H
+#define DDB_TEMPLATE_TEMPLATE_SLS_H
 
 #include "template/template_given.h"
 

@@ -3,8 +3,8 @@
  * Properties have the names that they have in CreateTable.  Numbers and booleans may be texts, and texts may look like numbers:
  * the property decides.  Nulls and empty lists are left out.
  */
-#ifndef DDB_TEMPLATE_TABLE_H
-#define DDB_TEMPLATE_TABLE_H
+#ifndef DDB_TEMPLATE_TEMPLATE_TABLE_H
+#define DDB_TEMPLATE_TEMPLATE_TABLE_H
 
 #include "json/json.h"
 #include "template/template.h"

@@ -2,8 +2,8 @@
  * template_workbench: reads a table of a model of NoSQL Workbench, that is an element of its DataModel.
  * Facets are views for the designer, but each may have items of its own.
  */
-#ifndef DDB_TEMPLATE_WORKBENCH_H
-#define DDB_TEMPLATE_WORKBENCH_H
+#ifndef DDB_TEMPLATE_TEMPLATE_WORKBENCH_H
+#define DDB_TEMPLATE_TEMPLATE_WORKBENCH_H
 
 #include "template/template.h"
 

@@ -6,15 +6,15 @@
  *	up_listen.c the address and port of the router             up_scrub.c  verifies the data, again and again
  *	up_hosts.c  which processes of the cluster run here        up_local.c  `ddb local`: DynamoDB Local's arguments as options
  */
-#ifndef DDB_UP_H
-#define DDB_UP_H
+#ifndef DDB_UP_UP_H
+#define DDB_UP_UP_H
 
 #include <sys/types.h>
 #include <uv.h>
 
 #include "cluster/cluster.h"
-#include "http/guard.h"
-#include "proto/figures.h"
+#include "http/origin_check.h"
+#include "proto/throughput_limits.h"
 
 #define UP_PORT 8000                                     /* by default */
 #define UP_CHILDREN_MAX (5 + CLUSTER_NODES_MAX)
@@ -63,7 +63,7 @@ struct up {
 	bool one_partition;                              /* new tables have one */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);     /* what is printed first when the cluster is ready; may be NULL */
 	const void *greet_arg;
-	struct figures figures;                          /* 0: not given */
+	struct throughput_limits figures;                          /* 0: not given */
 	bool throttle, no_throttle;                      /* from now on in every run; not in this one */
 	const char *log_level;
 	uint64_t collection_bytes;                       /* UP_UNSAID, too */
@@ -72,7 +72,7 @@ struct up {
 	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms;             /* the same */
 	uint64_t scrub_ms;                               /* in which all data is verified; 0: it is not */
 	struct endpoint at;                              /* where the router listens; the port is known once it is reserved */
-	struct guard guard;                              /* the router's */
+	struct origin_check guard;                              /* the router's */
 	/* state */
 	int lock;                                        /* descriptor; -1: not locked */
 	int reserved;                                    /* a socket bound to the port, never listening */
@@ -134,10 +134,10 @@ int up_listen_reserve(struct up *u);
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program);
 void up_child_command(struct up_child *c, const char *command);  /* of a program that has several; comes before all arguments */
 void up_child_arg(struct up_child *c, const char *arg);  /* copied */
-void up_child_guard(struct up_child *c, const struct guard *g);
+void up_child_guard(struct up_child *c, const struct origin_check *g);
 void up_child_time(struct up_child *c, const char *option, uint64_t ms); /* does nothing if ms is UP_UNSAID */
 void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes);     /* the same */
-void up_child_figures(struct up_child *c, const struct figures *f);
+void up_child_figures(struct up_child *c, const struct throughput_limits *f);
 void up_child_start(struct up_child *c);
 void up_child_ended(struct up_child *c, int status);     /* status: from waitpid */
 void up_child_signal(struct up_child *c, int number);    /* does nothing if it does not run */

@@ -75,7 +75,7 @@ static void add_list(struct up_child *c, const char *option, const struct opt_li
 	}
 }
 
-void up_child_guard(struct up_child *c, const struct guard *g)
+void up_child_guard(struct up_child *c, const struct origin_check *g)
 {
 	if (g->any_key)
 		up_child_arg(c, "--any-key");
@@ -111,7 +111,7 @@ void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes)
 	free(text);
 }
 
-void up_child_figures(struct up_child *c, const struct figures *f)
+void up_child_figures(struct up_child *c, const struct throughput_limits *f)
 {
 	up_child_bytes(c, "--account-read-units", f->account_read > 0 ? f->account_read : UP_UNSAID);
 	up_child_bytes(c, "--account-write-units", f->account_write > 0 ? f->account_write : UP_UNSAID);

@@ -1,9 +1,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/ask.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "cluster/rpc_fanout.h"
 #include "status/status.h"
 #include "up/up.h"
 
@@ -44,14 +44,14 @@ int up_hosts_find(struct up *u)
 static bool is_active(const struct up *u)
 {
 	size_t n = u->cluster.autoadmin.n;
-	struct ask *asks = mem_new((n + 1) * sizeof *asks);
+	struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
 	struct status s = { 0 };
 
-	ask_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
-	ask_all(u->home, &u->cluster, asks, n, ASK_MS);
+	rpc_fanout_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
+	rpc_fanout_all(u->home, &u->cluster, asks, n, ASK_MS);
 	for (size_t i = 0; i < n && !s.active; i++)
 		status_read_answer(&s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
-	ask_free(asks, n);
+	rpc_fanout_free(asks, n);
 	buf_fini(&s.report);
 	buf_fini(&s.why);
 	return s.active;

@@ -65,19 +65,19 @@ static int respell(const struct opt *opts, int argc, char **argv, char **words)
 }
 
 /* g owns the origin afterwards. */
-static void allow_origin(const struct opt_usage *usage, struct guard *g, const char *scheme, const char *given)
+static void allow_origin(const struct opt_usage *usage, struct origin_check *g, const char *scheme, const char *given)
 {
 	size_t n = strlen(given);
 	char *origin = mem_fmt("%s%.*s", scheme, (int)(given[n - 1] == '/' ? n - 1 : n), given);
 
-	if (!guard_is_origin(origin))
+	if (!origin_check_is_origin(origin))
 		opt_fail(usage, "-cors %s: not of the form [http[s]://]HOST[:PORT], and not a lone *", given);
 	if (g->origins.n == OPT_LIST_MAX)
 		opt_fail(usage, "-cors: more than %d origins; a host without a scheme counts twice", OPT_LIST_MAX);
 	g->origins.v[g->origins.n++] = origin;
 }
 
-static void allow_origins(const struct opt_usage *usage, struct guard *g, const char *list)
+static void allow_origins(const struct opt_usage *usage, struct origin_check *g, const char *list)
 {
 	char *copy = mem_str(list), *rest = NULL;
 
@@ -158,7 +158,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	u->table_wait_ms = TABLE_WAIT_MS;
 	u->at = (struct endpoint){ .port = (int)l->port };
 	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
-	if (!guard_check(&u->guard, &u->at, &why))
+	if (!origin_check_check(&u->guard, &u->at, &why))
 		opt_fail(usage, "%.*s", (int)why.n, (const char *)why.p);
 	log_open("ddb");                                 /* a daemon now */
 	if (u->guard.any_origin)

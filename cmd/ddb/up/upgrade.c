@@ -1,6 +1,6 @@
 /*
  * ddb upgrade: the end of an upgrade.  Until then the version before can read everything, and programs may go back to it; from then on formats
- * of the new level may be written (common/proto/level.h).
+ * of the new level may be written (common/proto/format_level.h).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,9 +12,9 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cluster/home.h"
-#include "cluster/place.h"
+#include "cluster/locate.h"
 #include "cmd.h"
 #include "item/item_build.h"
 #include "json/json.h"
@@ -22,7 +22,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct link *link;
+	struct rpc *link;
 	struct levels levels;
 	bool json;
 };
@@ -37,8 +37,8 @@ static int show_json(const struct job *j)
 
 	json_write_object(&w);
 	json_write_name(&w, "level"), json_write_u64(&w, j->levels.cluster);
-	json_write_name(&w, "possible"), json_write_u64(&w, LEVEL_LAST);
-	json_write_name(&w, "safe"), json_write_bool(&w, levels_can(&j->levels, LEVEL_LAST));
+	json_write_name(&w, "possible"), json_write_u64(&w, FORMAT_LEVEL_LAST);
+	json_write_name(&w, "safe"), json_write_bool(&w, levels_can(&j->levels, FORMAT_LEVEL_LAST));
 	json_write_name(&w, "processes");
 	json_write_array(&w);
 	for (size_t i = 0; i < j->levels.n; i++) {
@@ -61,7 +61,7 @@ static int show_json(const struct job *j)
 
 static int show(const struct job *j)
 {
-	struct libscols_table *t = grid_new();
+	struct libscols_table *t = term_table_new();
 	struct buf out = { 0 };
 	int code;
 
@@ -74,13 +74,13 @@ static int show(const struct job *j)
 		scols_line_refer_data(line, 0, mem_str(p->name));
 		scols_line_refer_data(line, 1, p->level > 0 ? mem_fmt("%u", p->level) : mem_str("away"));
 	}
-	grid_put(t, &out);
-	if (j->levels.cluster >= LEVEL_LAST)
+	term_table_put(t, &out);
+	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
-	else if (levels_can(&j->levels, LEVEL_LAST))
-		buf_fmt(&out, "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way back.\n", j->levels.cluster, LEVEL_LAST);
+	else if (levels_can(&j->levels, FORMAT_LEVEL_LAST))
+		buf_fmt(&out, "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way back.\n", j->levels.cluster, FORMAT_LEVEL_LAST);
 	else
-		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster, LEVEL_LAST);
+		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster, FORMAT_LEVEL_LAST);
 	code = out_coloured(buf_view(&out));
 	buf_fini(&out);
 	return code;
@@ -90,7 +90,7 @@ static int check(const struct job *j)
 {
 	int code = j->json ? show_json(j) : show(j);
 
-	return code != 0 ? code : levels_can(&j->levels, LEVEL_LAST) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+	return code != 0 ? code : levels_can(&j->levels, FORMAT_LEVEL_LAST) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
 }
 
 /* --- finish */
@@ -102,7 +102,7 @@ static int refuse(const struct job *j)
 
 		if (p->level == 0)
 			log_err("%s does not answer: start it, or take it out of the cluster", p->name);
-		else if (p->level < LEVEL_LAST)
+		else if (p->level < FORMAT_LEVEL_LAST)
 			log_err("%s can do level %u only: give it this version of ddb", p->name, p->level);
 	}
 	return DDB_EXIT_NEGATIVE;
@@ -115,8 +115,8 @@ static int note(struct job *j)
 
 	if (lock < 0)
 		return DDB_EXIT_IO;
-	if (j->cluster.level < LEVEL_LAST) {
-		j->cluster.level = LEVEL_LAST;
+	if (j->cluster.level < FORMAT_LEVEL_LAST) {
+		j->cluster.level = FORMAT_LEVEL_LAST;
 		code = cluster_save(j->home, &j->cluster) == 0 ? 0 : DDB_EXIT_IO;
 	}
 	close(lock);
@@ -131,13 +131,13 @@ static int finish(struct job *j)
 	enum result r;
 	int code = 0;
 
-	if (!levels_can(&j->levels, LEVEL_LAST))
+	if (!levels_can(&j->levels, FORMAT_LEVEL_LAST))
 		return refuse(j);
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, LEVEL_LAST);
+	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, FORMAT_LEVEL_LAST);
 	item_build_close(&b);
-	r = place_admin(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	r = locate_admin(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK) {
 		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
 		code = r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
@@ -151,12 +151,12 @@ static int run(struct job *j, bool finishes)
 {
 	int code;
 
-	j->link = link_open(j->home, &j->cluster);
+	j->link = rpc_open(j->home, &j->cluster);
 	code = levels_ask(j->link, &j->cluster, &j->levels);
 	if (code == 0)
 		code = finishes ? finish(j) : check(j);
 	levels_fini(&j->levels);
-	link_close(j->link);
+	rpc_close(j->link);
 	return code;
 }
 

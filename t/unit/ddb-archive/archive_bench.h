@@ -14,7 +14,7 @@
 #include "check.h"
 #include "cmd/ddb-archive/format/chain.h"
 #include "cmd/ddb-archive/pitr/committed.h"
-#include "cmd/ddb-archive/pitr/past.h"
+#include "cmd/ddb-archive/pitr/pitr.h"
 #include "proto/entry.h"
 #include "base/file.h"
 #include "json/item_json.h"
@@ -163,10 +163,10 @@ static inline const char *items_at(uint64_t time)
 	static char text[1000];
 	uint64_t group[] = { 7, 8 };
 	struct bytes none[] = { BYTES_NONE, BYTES_NONE };
-	struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
+	struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
 		.group = group, .low = none, .high = none, .groups = 2, .committed = committed_new(true) };
 	struct buf b = { 0 };
-	int code = past_items(&bench, &p, bench_group - 7, time, print_item, &b);
+	int code = pitr_items(&bench, &p, bench_group - 7, time, print_item, &b);
 
 	committed_free(p.committed);
 	if (code != 0) {

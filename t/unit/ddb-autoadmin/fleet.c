@@ -4,12 +4,12 @@
  */
 #include <sys/stat.h>
 
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 #include "chart.h"
 #include "check.h"
 #include "cmd/ddb-gac/shares.h"
 #include "cmd/ddb-router/throttle/quota.h"
-#include "base/dice.h"
+#include "base/prng.h"
 
 #define ROUTERS 200
 #define SECONDS (28 * 60)
@@ -46,12 +46,12 @@ static struct quota_of limit(size_t second)
 static void put(size_t second)
 {
 	struct quota_of of = limit(second);
-	uint64_t dice = dice_below(&fleet.dice, 10 * ROUTERS);
+	uint64_t dice = prng_below(&fleet.dice, 10 * ROUTERS);
 	size_t router = dice < 9 * ROUTERS ? (second / 300 * 10 + dice % 10) % ROUTERS : dice % ROUTERS;
 
 	fleet.offered[second]++;
-	if (quota_allow(fleet.router[router], &of, BUCKET_UNIT, fleet.now_ms)) {
-		quota_charge(fleet.router[router], &of, BUCKET_UNIT, fleet.now_ms);
+	if (quota_allow(fleet.router[router], &of, TOKEN_BUCKET_UNIT, fleet.now_ms)) {
+		quota_charge(fleet.router[router], &of, TOKEN_BUCKET_UNIT, fleet.now_ms);
 		fleet.admitted[second]++;
 	}
 }
@@ -96,13 +96,13 @@ static double left_now(void)
 	if (msg_list_next(&rest, &part))
 		msg_get_limit(part, &m, MSG_VERSION);
 	buf_fini(&list);
-	return (double)m.left / BUCKET_UNIT;
+	return (double)m.left / TOKEN_BUCKET_UNIT;
 }
 
 static void run(void)
 {
 	fleet.now_ms = 1000000;
-	fleet.dice = dice_seed(1);
+	fleet.dice = prng_seed(1);
 	for (size_t i = 0; i < ROUTERS; i++)
 		fleet.router[i] = quota_new();
 	start_gac();

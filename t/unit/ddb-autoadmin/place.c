@@ -53,7 +53,7 @@ static size_t parts(bool on_demand, uint64_t write, uint64_t read, uint64_t warm
 	struct table t = { .billing = on_demand ? TABLE_PAY_PER_REQUEST : TABLE_PROVISIONED, .write_units = write, .read_units = read,
 			   .warm_write = warm_write, .warm_read = warm_read };
 
-	return place_partitions(&t, &(struct figures){ 0 }, 0);
+	return place_partitions(&t, &(struct throughput_limits){ 0 }, 0);
 }
 
 TEST(partitions_follow_throughput)
@@ -73,10 +73,10 @@ TEST(among_many_tables_a_new_one_is_small)
 {
 	struct table t = { .billing = TABLE_PAY_PER_REQUEST };
 
-	CHECK_INT(place_partitions(&t, &(struct figures){ 0 }, 399), 4);
-	CHECK_INT(place_partitions(&t, &(struct figures){ 0 }, 400), 1);
+	CHECK_INT(place_partitions(&t, &(struct throughput_limits){ 0 }, 399), 4);
+	CHECK_INT(place_partitions(&t, &(struct throughput_limits){ 0 }, 400), 1);
 	t.warm_write = 5000;
-	CHECK_INT(place_partitions(&t, &(struct figures){ 0 }, 5000), 5);
+	CHECK_INT(place_partitions(&t, &(struct throughput_limits){ 0 }, 5000), 5);
 }
 
 static const char *const zone_names[] = { "a", "b", "c", "d", "e" };

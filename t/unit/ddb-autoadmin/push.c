@@ -59,7 +59,7 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 	buf_fini(&e);
 }
 
-enum result place_ask(struct link *link, struct place_part *p, unsigned type, struct bytes body, struct buf *answer)
+enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
 {
 	struct leader_fake *l = &fake[p->group - 7];
 	struct msg_log_advance m;
@@ -86,21 +86,21 @@ enum result place_ask(struct link *link, struct place_part *p, unsigned type, st
 	return RESULT_OK;
 }
 
-enum result place_find(struct link *l, const struct cluster *c, const char *name, struct place *out)
+enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
-	static struct place_part parts[] = { { .group = 7, .replicas = 1 }, { .group = 8, .replicas = 1 } };
+	static struct location_part parts[] = { { .group = 7, .replicas = 1 }, { .group = 8, .replicas = 1 } };
 
 	(void)l, (void)c, (void)name;
-	*out = (struct place){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = ITEM_EMPTY }, .part = parts, .parts = 2 };
+	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = ITEM_EMPTY }, .part = parts, .parts = 2 };
 	return RESULT_OK;
 }
 
-void place_fini(struct place *p)
+void locate_fini(struct location *p)
 {
 	p->parts = 0;
 }
 
-bool place_is_reached(struct link *l, const struct cluster *c)
+bool locate_is_reached(struct rpc *l, const struct cluster *c)
 {
 	(void)l, (void)c;
 	return true;
@@ -110,7 +110,7 @@ bool place_is_reached(struct link *l, const struct cluster *c)
 static void start(struct push *p)
 {
 	bench_open();
-	bench.link = link_open(bench_dir, &bench.cluster);
+	bench.link = rpc_open(bench_dir, &bench.cluster);
 	earlier_version = false;
 	for (size_t i = 0; i < 2; i++) {
 		fake[i] = (struct leader_fake){ .wall = NOW };
@@ -125,7 +125,7 @@ static void start(struct push *p)
 static void stop(struct push *p)
 {
 	push_end(p);
-	link_close(bench.link);
+	rpc_close(bench.link);
 	bench_close();
 }
 

@@ -64,7 +64,7 @@ static void become_at(struct table *t, const char *label, unsigned level)
 
 static void become(struct table *t, const char *label)
 {
-	become_at(t, label, LEVEL_LAST);
+	become_at(t, label, FORMAT_LEVEL_LAST);
 }
 
 static uint64_t told(const struct table *t)
@@ -159,14 +159,14 @@ TEST(a_stream_keeps_the_format_of_the_level_at_which_it_began)
 
 	start();
 	t = table(1, NULL, BYTES_NONE, 0);
-	become_at(&t, LABEL, LEVEL_SHARD_MS - 1);
-	CHECK_INT(tables_stream_level(t.definition), LEVEL_FIRST);
-	become_at(&t, LABEL, LEVEL_SHARD_MS);
-	CHECK_INT(tables_stream_level(t.definition), LEVEL_FIRST);
-	become_at(&t, "2026-12-23T20:12:23.000", LEVEL_SHARD_MS);
-	CHECK_INT(tables_stream_level(t.definition), LEVEL_SHARD_MS);
-	become_at(&t, NULL, LEVEL_FIRST);
-	CHECK_INT(tables_stream_level(t.definition), LEVEL_SHARD_MS);
+	become_at(&t, LABEL, FORMAT_LEVEL_SHARD_MS - 1);
+	CHECK_INT(tables_stream_level(t.definition), FORMAT_LEVEL_FIRST);
+	become_at(&t, LABEL, FORMAT_LEVEL_SHARD_MS);
+	CHECK_INT(tables_stream_level(t.definition), FORMAT_LEVEL_FIRST);
+	become_at(&t, "2026-12-23T20:12:23.000", FORMAT_LEVEL_SHARD_MS);
+	CHECK_INT(tables_stream_level(t.definition), FORMAT_LEVEL_SHARD_MS);
+	become_at(&t, NULL, FORMAT_LEVEL_FIRST);
+	CHECK_INT(tables_stream_level(t.definition), FORMAT_LEVEL_SHARD_MS);
 	stop(&t);
 }
 
@@ -185,13 +185,13 @@ TEST(the_list_of_streams_has_the_bytes_of_its_level_also_after_an_upgrade)
 
 	start();
 	t = table(1, NULL, BYTES_NONE, 0);
-	become_at(&t, LABEL, LEVEL_SHARD_MS - 1);
+	become_at(&t, LABEL, FORMAT_LEVEL_SHARD_MS - 1);
 	add_streams(&text, "level-3", &t);
-	become_at(&t, LABEL, LEVEL_SHARD_MS);
+	become_at(&t, LABEL, FORMAT_LEVEL_SHARD_MS);
 	add_streams(&text, "upgraded", &t);
 	table_fini(&t);
 	t = table(1, NULL, BYTES_NONE, 0);
-	become_at(&t, LABEL, LEVEL_SHARD_MS);
+	become_at(&t, LABEL, FORMAT_LEVEL_SHARD_MS);
 	add_streams(&text, "level-4", &t);
 	CHECK(golden_same("t/golden/streams-v1.txt", &text));
 	buf_fini(&text);

@@ -4,10 +4,10 @@
  */
 #include "cmd/ddb-gac/shares.h"
 
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 #include "check.h"
 #include "cmd/ddb-router/throttle/quota.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 
 #define ROUTERS 8
@@ -43,7 +43,7 @@ static void fleet_init(void)
 {
 	memset(&fleet, 0, sizeof fleet);
 	fleet.now_ms = 1000000;
-	fleet.dice = dice_seed(7);
+	fleet.dice = prng_seed(7);
 	for (size_t i = 0; i < ROUTERS; i++)
 		fleet.router[i] = quota_new();
 	gac_start();
@@ -87,8 +87,8 @@ static void put(size_t router, size_t table)
 {
 	struct quota_of of = limit(table);
 
-	if (quota_allow(fleet.router[router], &of, BUCKET_UNIT, fleet.now_ms)) {
-		quota_charge(fleet.router[router], &of, BUCKET_UNIT, fleet.now_ms);
+	if (quota_allow(fleet.router[router], &of, TOKEN_BUCKET_UNIT, fleet.now_ms)) {
+		quota_charge(fleet.router[router], &of, TOKEN_BUCKET_UNIT, fleet.now_ms);
 		fleet.admitted[table]++;
 	} else {
 		fleet.refused[table]++;
@@ -110,10 +110,10 @@ static void step(double times)
 	}
 	for (size_t t = 0; t < TABLES; t++) {
 		double due = (double)fleet.units[t] * times / 1000;
-		uint64_t n = (uint64_t)due + (dice_below(&fleet.dice, 1000000) < (uint64_t)((due - (double)(uint64_t)due) * 1000000));
+		uint64_t n = (uint64_t)due + (prng_below(&fleet.dice, 1000000) < (uint64_t)((due - (double)(uint64_t)due) * 1000000));
 
 		while (n-- > 0)
-			put(dice_below(&fleet.dice, 10) > 0 ? (t + fleet.moved) % ROUTERS : dice_below(&fleet.dice, ROUTERS), t);
+			put(prng_below(&fleet.dice, 10) > 0 ? (t + fleet.moved) % ROUTERS : prng_below(&fleet.dice, ROUTERS), t);
 	}
 }
 
@@ -265,7 +265,7 @@ TEST(a_new_figure_counts_at_once)
 	of.units = fleet.units[3];
 	of.version = 2;
 	for (size_t i = 0; i < ROUTERS; i++)
-		quota_allow(fleet.router[i], &of, BUCKET_UNIT, fleet.now_ms);
+		quota_allow(fleet.router[i], &of, TOKEN_BUCKET_UNIT, fleet.now_ms);
 	run(1, 1);
 	run(20, 0.9);
 	CHECK(fleet.refused[3] * 20 < fleet.admitted[3]);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "cmd/ddb-memds/map.h"
 #include "proto/result.h"
 #include "seed.h"
@@ -247,15 +247,15 @@ TEST(a_change_in_the_middle_ends_a_comparison)
 static void some_fact(struct map *m[3], uint64_t *dice, uint64_t version, uint64_t *group, uint64_t kept[TABLES][4])
 {
 	static const char *const lows[] = { "", "g", "m", "t", "" };
-	uint64_t t = dice_below(dice, TABLES), hear = dice_below(dice, 3), kind = dice_below(dice, 10);
+	uint64_t t = prng_below(dice, TABLES), hear = prng_below(dice, 3), kind = prng_below(dice, 10);
 	char name[8] = { 'a', (char)('a' + (char)t), '\0' };
 	struct part parts[4];
 	size_t n = 0;
 
 	for (size_t i = 0; i < 4 && kind > 0; i++) {     /* a new layout; some groups stay */
-		if (i > 0 && dice_below(dice, 2) == 0)
+		if (i > 0 && prng_below(dice, 2) == 0)
 			continue;
-		if (kept[t][i] == 0 || dice_below(dice, 2) == 0)
+		if (kept[t][i] == 0 || prng_below(dice, 2) == 0)
 			kept[t][i] = ++*group;
 		parts[n] = (struct part){ kept[t][i], lows[i], "", 0, 0 };
 		if (n > 0)
@@ -277,18 +277,18 @@ static void some_fact(struct map *m[3], uint64_t *dice, uint64_t version, uint64
 TEST(whatever_one_has_heard_both_know)
 {
 	struct map *m[3] = { empty(), empty(), empty() };        /* the last one hears everything */
-	uint64_t seed = seed_get(), dice = dice_seed(seed), group = 0, kept[TABLES][4] = { 0 };
+	uint64_t seed = seed_get(), dice = prng_seed(seed), group = 0, kept[TABLES][4] = { 0 };
 
 	for (uint64_t i = 0; i < FACTS && check_failures == 0; i++) {
-		uint64_t hear = dice_below(&dice, 3), ballot = dice_below(&dice, 1000), of = 1 + dice_below(&dice, group + 1);
+		uint64_t hear = prng_below(&dice, 3), ballot = prng_below(&dice, 1000), of = 1 + prng_below(&dice, group + 1);
 
-		if (dice_below(&dice, 3) == 0)
+		if (prng_below(&dice, 3) == 0)
 			some_fact(m, &dice, 2 + i, &group, kept);
 		else
 			for (size_t k = 0; k < 3; k++)
 				if (k == 2 || hear != k)
 					push(m[k], of, ballot, (uint32_t)(ballot % 7));
-		if (dice_below(&dice, 40) != 0)
+		if (prng_below(&dice, 40) != 0)
 			continue;
 		learn(m[0], m[1]);
 		learn(m[1], m[0]);
@@ -351,7 +351,7 @@ static struct map *large(size_t *copy)
 
 TEST(a_million_partitions_take_little_memory_and_little_is_exchanged)
 {
-	uint64_t seed = seed_get(), dice = dice_seed(seed);
+	uint64_t seed = seed_get(), dice = prng_seed(seed);
 	size_t copy;
 	struct map *a = large(&copy), *b = large(&copy);
 	struct map_state s = map_state(a);
@@ -360,7 +360,7 @@ TEST(a_million_partitions_take_little_memory_and_little_is_exchanged)
 	printf("# %zu partitions: %.1f bytes each\n", s.groups, (double)s.bytes / (double)s.groups);
 	CHECK(s.groups == MANY * 1000 && s.bytes <= BYTES_MAX * s.groups);
 	for (uint64_t i = 0; i < MANY; i++)
-		push(a, 1 + dice_below(&dice, MANY * 1000), 9ull << 24 | 2, 2);
+		push(a, 1 + prng_below(&dice, MANY * 1000), 9ull << 24 | 2, 2);
 	cost = learn(b, a);
 	printf("# %zu of them differ: %zu bytes in %zu questions, %.2f %% of the map as a message, %.2f %% of its memory\n", cost.entries,
 	       cost.bytes, cost.questions, 100. * (double)cost.bytes / (double)copy, 100. * (double)cost.bytes / (double)s.bytes);

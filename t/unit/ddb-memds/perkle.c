@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
 
@@ -54,12 +54,12 @@ static void number(uint8_t key[8], uint64_t i)
 TEST(the_hash_does_not_depend_on_the_order_of_inserts)
 {
 	struct perkle *up = perkle_new(), *mixed = perkle_new();
-	uint64_t seed = seed_get(), dice = dice_seed(seed);
+	uint64_t seed = seed_get(), dice = prng_seed(seed);
 	uint32_t order[KEYS];
 	uint8_t key[8];
 
 	for (uint32_t i = 0; i < KEYS; i++) {
-		uint32_t other = (uint32_t)dice_below(&dice, i + 1);
+		uint32_t other = (uint32_t)prng_below(&dice, i + 1);
 
 		order[i] = order[other];
 		order[other] = i;

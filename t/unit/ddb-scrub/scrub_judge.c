@@ -8,7 +8,7 @@
 #define BUCKET 7
 
 static struct judge_copy copy[3];
-static struct sums_bucket reference[SUMS_BUCKETS];
+static struct digest_bucket reference[DIGEST_BUCKETS];
 static struct judge_finding out[JUDGE_FINDINGS_MAX];
 
 /* Each letter of `copies` is what a replica has in one bucket, - for one that was not read; archive: the same, 0 for no archive. */
@@ -21,11 +21,11 @@ static const char *verdict(const char *copies, char archive)
 	memset(reference, 0, sizeof reference);
 	for (size_t i = 0; i < n; i++) {
 		copy[i].read = copies[i] != '-';
-		copy[i].bucket[BUCKET] = (struct sums_bucket){ .items = 1, .bytes = 10, .low = (uint64_t)copies[i], .rows = 1, .all = (uint64_t)copies[i] };
+		copy[i].bucket[BUCKET] = (struct digest_bucket){ .items = 1, .bytes = 10, .low = (uint64_t)copies[i], .rows = 1, .all = (uint64_t)copies[i] };
 		copy[i].items = 1;
 		copy[i].bytes = 10;
 	}
-	reference[BUCKET] = (struct sums_bucket){ .items = 1, .bytes = 10, .low = (uint64_t)archive };
+	reference[BUCKET] = (struct digest_bucket){ .items = 1, .bytes = 10, .low = (uint64_t)archive };
 	found = judge(copy, n, archive != 0 ? reference : NULL, out);
 	text[0] = '\0';
 	for (size_t i = 0; i < found; i++) {
@@ -74,7 +74,7 @@ TEST(a_wrong_count_is_told_apart)
 	copy[1].items = 2;
 	CHECK_INT(judge(copy, 3, NULL, out), 1);
 	CHECK(out[0].verdict == JUDGE_COUNT && out[0].copy == 1);
-	copy[1].items = copy[1].bytes = SUMS_UNCOUNTED;
+	copy[1].items = copy[1].bytes = DIGEST_UNCOUNTED;
 	CHECK_INT(judge(copy, 3, NULL, out), 0);
 }
 

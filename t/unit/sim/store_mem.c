@@ -8,9 +8,9 @@
 
 #include "check.h"
 #include "item/item.h"
-#include "data/lock.h"
+#include "data/tx_lock.h"
 #include "base/mem.h"
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "t/sim/rowtree.h"
 
 #define G 7
@@ -280,8 +280,8 @@ static void put_locked(struct buf *out, bool exists)
 {
 	struct buf lock = { 0 };
 
-	lock_put(&lock, &(struct lock){ .txid = BYTES_LIT("0123456789abcdef"), .ledger_group = 1, .ledger_key = BYTES_LIT("l"),
-					.timestamp = 1, .kind = LOCK_DELETE, .exists = exists });
+	tx_lock_put(&lock, &(struct tx_lock){ .txid = BYTES_LIT("0123456789abcdef"), .ledger_group = 1, .ledger_key = BYTES_LIT("l"),
+					.timestamp = 1, .kind = TX_LOCK_DELETE, .exists = exists });
 	item_head_put(out, &(struct item_head){ .time_us = 1, .slot = 1, .lock = buf_view(&lock) });
 	buf_bytes(out, ITEM_EMPTY);
 	buf_fini(&lock);
@@ -319,7 +319,7 @@ static struct store_batch *random_batch(uint64_t slot)
 
 struct pair_of {
 	struct store_mem *m;
-	struct store_runs *q;
+	struct lsm *q;
 	struct store mem, sqlite;
 	struct seen mem_seen, sqlite_seen;
 };
@@ -337,7 +337,7 @@ static void settle(struct pair_of *p)
 	run(p->m);
 	while (p->sqlite_seen.applied != p->mem_seen.applied || p->sqlite_seen.installed != p->mem_seen.installed) {
 		usleep(50);
-		store_runs_poll(p->q);
+		lsm_poll(p->q);
 	}
 }
 
@@ -391,18 +391,18 @@ TEST(it_does_as_store_runs_does)
 {
 	char dir[] = "/tmp/ddb-mem-XXXXXX", command[64];
 	struct pair_of p = { .m = store_mem_new() };
-	struct store_runs_options o = { .dir = dir, .notify = wake, .failed = on_failed };
+	struct lsm_options o = { .dir = dir, .notify = wake, .failed = on_failed };
 	struct store_events e = { &p.sqlite_seen, on_applied, on_checkpointed, on_installed, on_progress };
 
 	rolled = getenv("SEED") != NULL ? strtoull(getenv("SEED"), NULL, 0) : (uint64_t)time(NULL);
 	printf("# SEED=%llu\n", (unsigned long long)rolled);
 	assert(mkdtemp(dir) != NULL);
-	p.q = store_runs_open(&o);
+	p.q = lsm_open(&o);
 	assert(p.q != NULL);
-	store_runs_events(p.q, &e);
+	lsm_events(p.q, &e);
 	listen(p.m, &p.mem_seen);
 	p.mem = store_mem_store(p.m);
-	p.sqlite = store_runs_store(p.q);
+	p.sqlite = lsm_store(p.q);
 	for (uint64_t slot = 1; slot <= 300 && check_failures == 0; slot++) {
 		uint64_t what = roll(20);
 
@@ -417,7 +417,7 @@ TEST(it_does_as_store_runs_does)
 		settle(&p);
 		compare(&p);
 	}
-	store_runs_close(p.q);
+	lsm_close(p.q);
 	store_mem_free(p.m);
 	snprintf(command, sizeof command, "rm -rf %s", dir);
 	CHECK_INT(system(command), 0);

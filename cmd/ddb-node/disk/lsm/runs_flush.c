@@ -11,11 +11,11 @@ struct runs_flush {
 	struct runs_new to;
 	uint32_t *spaces;                        /* of which there are rows */
 	size_t n, at;
-	struct resting_walk walk;                /* over spaces[at] */
+	struct memtable_walk walk;                /* over spaces[at] */
 	struct buf key;
 };
 
-static const struct resting *rows_of(const struct runs_flush *f)
+static const struct memtable *rows_of(const struct runs_flush *f)
 {
 	return f->job->frozen->rows;
 }
@@ -23,7 +23,7 @@ static const struct resting *rows_of(const struct runs_flush *f)
 static void begin_space(struct runs_flush *f)
 {
 	if (f->at < f->n)
-		f->walk = resting_seek(rows_of(f), f->spaces[f->at], BYTES_NONE, false);
+		f->walk = memtable_seek(rows_of(f), f->spaces[f->at], BYTES_NONE, false);
 }
 
 /* The rows are durable when the manifest names their run, and with them the slots of all groups up to which they go. */
@@ -43,11 +43,11 @@ static int commit(struct runs_work *w, const struct runs_job *job)
 
 int runs_flush_begin(struct runs_work *w, struct runs_job *job)
 {
-	const struct resting *rows = job->frozen->rows;
+	const struct memtable *rows = job->frozen->rows;
 	struct runs_flush *f;
 
 	assert(w->flush == NULL);
-	if (resting_count(rows) == 0) {
+	if (memtable_count(rows) == 0) {
 		if (commit(w, job) != 0)
 			return -1;
 		w->deliver(w->arg, job);
@@ -55,9 +55,9 @@ int runs_flush_begin(struct runs_work *w, struct runs_job *job)
 	}
 	f = w->flush = mem_new(sizeof *f);
 	f->job = job;
-	f->n = resting_spaces(rows, &f->spaces);
+	f->n = memtable_spaces(rows, &f->spaces);
 	begin_space(f);
-	return runs_new_begin(w, &f->to, resting_bytes(rows), resting_bytes(rows) / resting_count(rows));
+	return runs_new_begin(w, &f->to, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
 }
 
 static struct runs_job *end_flush(struct runs_work *w)
@@ -88,8 +88,8 @@ static int publish(struct runs_work *w)
 	if (runs_new_end(w, &w->flush->to, made) != 0)
 		return -1;
 	made->age = w->next.run++;
-	if (made->bytes < resting_replaced(job->frozen->rows))
-		made->bytes = resting_replaced(job->frozen->rows);
+	if (made->bytes < memtable_replaced(job->frozen->rows))
+		made->bytes = memtable_replaced(job->frozen->rows);
 	if (commit(w, job) != 0)
 		return -1;
 	w->deliver(w->arg, end_flush(w));
@@ -103,7 +103,7 @@ int runs_flush_piece(struct runs_work *w)
 	size_t bytes = 0;
 
 	while (bytes < RUNS_PIECE_BYTES && f->at < f->n) {
-		if (!resting_next(&f->walk, &key, &row)) {
+		if (!memtable_next(&f->walk, &key, &row)) {
 			f->at++;
 			begin_space(f);
 			continue;

@@ -2,11 +2,11 @@
  * runs_job: what the loop of store_runs has its thread do.  The thread does one job after the other, in the order given, and a piece of a merge
  * whenever none waits.  Done jobs come back in order.
  */
-#ifndef DISK_RUNS_JOB_H
-#define DISK_RUNS_JOB_H
+#ifndef NODE_DISK_LSM_RUNS_JOB_H
+#define NODE_DISK_LSM_RUNS_JOB_H
 
 #include "disk/lsm/runs_view.h"
-#include "store/plan.h"
+#include "store/compaction_plan.h"
 
 #define RUNS_PURGE_SPARES (6u << 20)             /* bytes of the disk that a purge leaves to the log and to flushes */
 
@@ -102,7 +102,7 @@ struct runs_thread;
 struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next, unsigned open_max, uint64_t wake_us,
 	void (*notify)(void *arg), void *arg);
 int runs_thread_start(struct runs_thread *t);
-void runs_thread_pace(struct runs_thread *t, enum plan_pace pace);       /* of merges, also of the one under way */
+void runs_thread_pace(struct runs_thread *t, enum compaction_plan_pace pace);       /* of merges, also of the one under way */
 void runs_thread_submit(struct runs_thread *t, struct runs_job *job);    /* takes ownership */
 struct runs_job *runs_thread_done(struct runs_thread *t, uint64_t *queued);     /* in order, as a list */
 void runs_thread_free(struct runs_thread *t);                            /* carries out what is queued; closes the manifest */

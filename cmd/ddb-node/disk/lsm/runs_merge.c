@@ -2,16 +2,16 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/diskfree.h"
 #include "base/mem.h"
-#include "base/room.h"
-#include "disk/lsm/merged.h"
+#include "disk/lsm/merge_iter.h"
 #include "disk/lsm/runs_work.h"
 
 #define SEEK_BYTES (16u << 10)                   /* a seek takes as long as reading so much */
 
 struct runs_merge {
 	struct runs_job *job;
-	struct merged rows;
+	struct merge_iter rows;
 	struct runs_new to;
 	uint64_t expected;                       /* bytes that are still to come, at most */
 	struct buf from;                         /* of a measuring: where it has gone on last */
@@ -24,12 +24,12 @@ static int add_sources(struct runs_merge *m)
 
 	for (size_t i = job->young; i < job->young + job->nyoung; i++) {
 		m->expected += v->young[i]->is.bytes;
-		if (merged_add_run(&m->rows, &v->young[i]) != 0)
+		if (merge_iter_add_run(&m->rows, &v->young[i]) != 0)
 			return -1;
 	}
 	for (size_t i = job->old; i < job->old + job->nold; i++)
 		m->expected += v->old[i]->is.bytes;
-	return merged_add_old(&m->rows, &v->old[job->old], job->nold);
+	return merge_iter_add_old(&m->rows, &v->old[job->old], job->nold);
 }
 
 int runs_merge_begin(struct runs_work *w, struct runs_job *job)
@@ -39,7 +39,7 @@ int runs_merge_begin(struct runs_work *w, struct runs_job *job)
 	assert(w->merge == NULL);
 	w->merge = m;
 	m->job = job;
-	merged_init(&m->rows, w->pool, job->from, job->until, false);
+	merge_iter_init(&m->rows, w->pool, job->from, job->until, false);
 	return add_sources(m);
 }
 
@@ -48,7 +48,7 @@ static struct runs_job *end_merge(struct runs_work *w)
 	struct runs_merge *m = w->merge;
 	struct runs_job *job = m->job;
 
-	merged_fini(&m->rows);
+	merge_iter_fini(&m->rows);
 	runs_new_give_up(w, &m->to);
 	buf_fini(&m->from);
 	free(m);
@@ -163,7 +163,7 @@ static int measure_piece(struct runs_work *w)
 	struct bytes key, row;
 
 	for (size_t bytes = 0; bytes < RUNS_PIECE_BYTES;) {
-		int r = merged_next(&m->rows, &key, &row);
+		int r = merge_iter_next(&m->rows, &key, &row);
 
 		if (r <= 0)
 			return r < 0 ? -1 : measured(w, run);
@@ -174,8 +174,8 @@ static int measure_piece(struct runs_work *w)
 		}
 		if (!runs_next_dead(job, key, run->high, &m->from))
 			return measured(w, run);
-		merged_fini(&m->rows);
-		merged_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
+		merge_iter_fini(&m->rows);
+		merge_iter_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
 		if (add_sources(m) != 0)
 			return -1;
 		bytes += SEEK_BYTES;
@@ -186,9 +186,9 @@ static int measure_piece(struct runs_work *w)
 /* The nodes of one disk all purge at the same time.  Each has counted on the same free space, and a write without room would end it. */
 static bool must_give_up(const struct runs_work *w)
 {
-	struct room room;
+	struct diskfree room;
 
-	return w->merge->job->purge && room_of(w->dir, &room) && room.free < RUNS_PURGE_SPARES;
+	return w->merge->job->purge && diskfree_of(w->dir, &room) && room.free < RUNS_PURGE_SPARES;
 }
 
 bool runs_merge_frees(const struct runs_work *w)
@@ -210,7 +210,7 @@ int runs_merge_piece(struct runs_work *w)
 		w->deliver(w->arg, end_merge(w));
 		return 0;
 	}
-	while (bytes < RUNS_PIECE_BYTES && (r = merged_next(&m->rows, &key, &row)) > 0) {
+	while (bytes < RUNS_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
 		bytes += key.n + row.n;
 		if (write_row(w, m, key, row) != 0)
 			return -1;

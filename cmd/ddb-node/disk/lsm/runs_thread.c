@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/cond.h"
+#include "base/condvar.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/runs_work.h"
@@ -42,7 +42,7 @@ struct runs_thread {
 	struct runs_job *wake;                   /* comes back at wake_at */
 	uint64_t wake_at;
 	uint64_t queued;
-	enum plan_pace pace;
+	enum compaction_plan_pace pace;
 	bool stop, failed;
 };
 
@@ -121,7 +121,7 @@ struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, 
 	t->queue.end = &t->queue.first;
 	t->done.end = &t->done.first;
 	pthread_mutex_init(&t->lock, NULL);
-	cond_init(&t->changed);
+	condvar_init(&t->changed);
 	return t;
 }
 
@@ -151,7 +151,7 @@ static uint64_t next_piece(const struct runs_thread *t)
 	if (t->work.merge == NULL)
 		return UINT64_MAX;
 	/* What has to keep up with new runs need not hurry when the next one is overdue: writing has stopped, and readers want the cores. */
-	if (t->pace == PLAN_GENTLY || (t->pace == PLAN_STEADILY && clock_us() > next_flush(t)))
+	if (t->pace == COMPACTION_PLAN_GENTLY || (t->pace == COMPACTION_PLAN_STEADILY && clock_us() > next_flush(t)))
 		return t->merge_at;
 	return 0;
 }
@@ -199,7 +199,7 @@ static struct runs_job *take(struct runs_thread *t)
 		if (until == UINT64_MAX)
 			pthread_cond_wait(&t->changed, &t->lock);
 		else
-			cond_wait_us(&t->changed, &t->lock, until - now);
+			condvar_wait_us(&t->changed, &t->lock, until - now);
 	}
 	return pop(&t->queue);
 }
@@ -259,14 +259,14 @@ static void *run(void *arg)
 
 		pthread_mutex_lock(&t->lock);
 		job = take(t);
-		first = t->pace == PLAN_FIRST;
+		first = t->pace == COMPACTION_PLAN_FIRST;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
 		if (over && runs_flush_finish(&t->work) == 0)
 			return NULL;
 		if (job != NULL && job->kind == RUNS_FLUSH)
 			note_flush(t);
-		owed = job != NULL && first ? job->bytes * PLAN_FIRST_SHARE : 0;
+		owed = job != NULL && first ? job->bytes * COMPACTION_PLAN_FIRST_SHARE : 0;
 		if (job != NULL)
 			r = runs_work_run(&t->work, job);
 		else
@@ -318,7 +318,7 @@ void runs_thread_submit(struct runs_thread *t, struct runs_job *job)
 	pthread_mutex_unlock(&t->lock);
 }
 
-void runs_thread_pace(struct runs_thread *t, enum plan_pace pace)
+void runs_thread_pace(struct runs_thread *t, enum compaction_plan_pace pace)
 {
 	pthread_mutex_lock(&t->lock);
 	if (pace > t->pace)

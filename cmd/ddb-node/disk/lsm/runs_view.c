@@ -21,7 +21,7 @@ struct runs_frozen *runs_frozen_new(void)
 
 	if (getrandom(&secret, sizeof secret, GRND_NONBLOCK) != sizeof secret)
 		secret = (uintptr_t)f;                   /* the system has just started */
-	f->rows = resting_new(secret);
+	f->rows = memtable_new(secret);
 	f->refs = 1;
 	return f;
 }
@@ -30,7 +30,7 @@ void runs_frozen_drop(struct runs_frozen *f)
 {
 	if (f == NULL || --f->refs > 0)
 		return;
-	resting_free(f->rows);
+	memtable_free(f->rows);
 	for (size_t i = 0; i < f->ngroups; i++)
 		share_drop(f->groups[i].share);
 	free(f->groups);
@@ -99,7 +99,7 @@ size_t runs_view_old_of(const struct runs_view *v, struct bytes key)
 bool runs_view_get_resting(const struct runs_view *v, uint32_t space, struct bytes key, struct bytes *row)
 {
 	for (size_t i = 0; i < v->nfrozen; i++)
-		if (resting_get(v->frozen[i]->rows, space, key, row))
+		if (memtable_get(v->frozen[i]->rows, space, key, row))
 			return true;
 	return false;
 }

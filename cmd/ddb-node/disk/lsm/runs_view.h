@@ -3,12 +3,12 @@
  * Who reads holds a view, so nothing that is in it goes away meanwhile.  References are counted by the loop alone; the thread reads views
  * that the loop holds for it.
  */
-#ifndef DISK_RUNS_VIEW_H
-#define DISK_RUNS_VIEW_H
+#ifndef NODE_DISK_LSM_RUNS_VIEW_H
+#define NODE_DISK_LSM_RUNS_VIEW_H
 
 #include "disk/run/manifest.h"
 #include "disk/run/run_pool.h"
-#include "store/resting.h"
+#include "store/memtable.h"
 
 struct runs_dead {                               /* rows of a run that no group has any more */
 	uint64_t bytes, file_bytes;
@@ -23,7 +23,7 @@ struct runs_file {
 };
 
 struct runs_frozen {                             /* rows at rest; once a view has them, nothing is added, and they become a run */
-	struct resting *rows;
+	struct memtable *rows;
 	unsigned refs;
 	struct manifest_group *groups;           /* all that have changed since the run before */
 	size_t ngroups;

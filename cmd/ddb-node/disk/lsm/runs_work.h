@@ -3,8 +3,8 @@
  * Every -1 has been logged; the process must then end.
  * Fault points: store.publish, store.dirsync.
  */
-#ifndef DISK_RUNS_WORK_H
-#define DISK_RUNS_WORK_H
+#ifndef NODE_DISK_LSM_RUNS_WORK_H
+#define NODE_DISK_LSM_RUNS_WORK_H
 
 #include "disk/lsm/runs_job.h"
 

@@ -5,8 +5,8 @@
  * commit on that names it.  Every -1 has been logged.
  * Fault point: store.commit.
  */
-#ifndef DISK_MANIFEST_H
-#define DISK_MANIFEST_H
+#ifndef NODE_DISK_RUN_MANIFEST_H
+#define NODE_DISK_RUN_MANIFEST_H
 
 #include "disk/run/share.h"
 #include "store/store.h"

@@ -8,8 +8,8 @@
  * A reader belongs to one thread.
  * Fault points: store.open, store.read.
  */
-#ifndef DISK_RUN_H
-#define DISK_RUN_H
+#ifndef NODE_DISK_RUN_RUN_H
+#define NODE_DISK_RUN_RUN_H
 
 #include "store/store.h"
 

@@ -2,8 +2,8 @@
  * run_fences: the block in which a key most likely lies, found in memory and read without a statement of SQLite.  Private to run.c.
  * Does not: check a block, report errors.  If the fences fail or mislead, the caller asks the run's index, and meets any damage there.
  */
-#ifndef DISK_RUN_FENCES_H
-#define DISK_RUN_FENCES_H
+#ifndef NODE_DISK_RUN_RUN_FENCES_H
+#define NODE_DISK_RUN_RUN_FENCES_H
 
 #include <sqlite3.h>
 

@@ -1,6 +1,6 @@
 /* run_format: what the writer of runs (run_write.c) and the reader (run.c) must agree on.  Private to them. */
-#ifndef DISK_RUN_FORMAT_H
-#define DISK_RUN_FORMAT_H
+#ifndef NODE_DISK_RUN_RUN_FORMAT_H
+#define NODE_DISK_RUN_RUN_FORMAT_H
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* run_pool: the runs that one thread has open: those that it used last. */
-#ifndef DISK_RUN_POOL_H
-#define DISK_RUN_POOL_H
+#ifndef NODE_DISK_RUN_RUN_POOL_H
+#define NODE_DISK_RUN_RUN_POOL_H
 
 #include "disk/run/manifest.h"
 #include "disk/run/run.h"

@@ -2,8 +2,8 @@
  * run_sums: checksums of a whole run, which stand behind its database, so that all of the file can be checked without knowing what is in
  * it.  Format: ddb-store(5).
  */
-#ifndef DISK_RUN_SUMS_H
-#define DISK_RUN_SUMS_H
+#ifndef NODE_DISK_RUN_RUN_SUMS_H
+#define NODE_DISK_RUN_RUN_SUMS_H
 
 #include <sqlite3.h>
 

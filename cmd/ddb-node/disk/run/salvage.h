@@ -1,6 +1,6 @@
 /* salvage: what is whole of a damaged run, in a run of its own. */
-#ifndef DISK_SALVAGE_H
-#define DISK_SALVAGE_H
+#ifndef NODE_DISK_RUN_SALVAGE_H
+#define NODE_DISK_RUN_SALVAGE_H
 
 #include "disk/run/manifest.h"
 

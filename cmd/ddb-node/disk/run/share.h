@@ -2,8 +2,8 @@
  * share: which rows of a space a group has, when a split has left two groups in one (ddb-store(5)).
  * It never changes.  References are counted by the loop alone.
  */
-#ifndef DISK_SHARE_H
-#define DISK_SHARE_H
+#ifndef NODE_DISK_RUN_SHARE_H
+#define NODE_DISK_RUN_SHARE_H
 
 #include "base/bytes.h"
 

@@ -1,6 +1,6 @@
 /* sql: opens SQLite's databases; blobs of its statements as struct bytes. */
-#ifndef DISK_SQL_H
-#define DISK_SQL_H
+#ifndef NODE_DISK_RUN_SQL_H
+#define NODE_DISK_RUN_SQL_H
 
 #include <assert.h>
 #include <sqlite3.h>

@@ -5,8 +5,8 @@
  * The first such access without room gets the node's reserve.
  * Like any other error of the disk, the next is told, with the file's name, and ends the process with DDB_EXIT_IO.
  */
-#ifndef DISK_STORE_MAPPED_H
-#define DISK_STORE_MAPPED_H
+#ifndef NODE_DISK_RUN_STORE_MAPPED_H
+#define NODE_DISK_RUN_STORE_MAPPED_H
 
 void store_mapped_watch(void);                           /* for the whole process; no thread that uses stores may block SIGBUS */
 

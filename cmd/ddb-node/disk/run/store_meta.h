@@ -1,6 +1,6 @@
 /* store_meta: struct store_meta as nine columns of a table: applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, locals. */
-#ifndef DISK_STORE_META_H
-#define DISK_STORE_META_H
+#ifndef NODE_DISK_RUN_STORE_META_H
+#define NODE_DISK_RUN_STORE_META_H
 
 #include <sqlite3.h>
 

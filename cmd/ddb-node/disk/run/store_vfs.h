@@ -5,8 +5,8 @@
  * of it to do before the next sync of the node's log, which every put waits for.  Here no file owes the disk more than a part.
  * Only the thread that writes ever waits for one.
  */
-#ifndef DISK_STORE_VFS_H
-#define DISK_STORE_VFS_H
+#ifndef NODE_DISK_RUN_STORE_VFS_H
+#define NODE_DISK_RUN_STORE_VFS_H
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
 /* sum: a CRC-32 over several things, one after the other. */
-#ifndef DISK_SUM_H
-#define DISK_SUM_H
+#ifndef NODE_DISK_RUN_SUM_H
+#define NODE_DISK_RUN_SUM_H
 
 #include <libdeflate.h>
 

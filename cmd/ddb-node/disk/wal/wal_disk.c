@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/cond.h"
+#include "base/condvar.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -314,7 +314,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	d->arg = arg;
 	d->dirfd = d->read_fd = d->fd = d->next.fd = -1;
 	pthread_mutex_init(&d->lock, NULL);
-	cond_init(&d->wake);
+	condvar_init(&d->wake);
 	if (open_dir(d) != 0)
 		goto bad;
 	/* Signals are the loop's. */

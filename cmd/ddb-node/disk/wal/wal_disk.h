@@ -8,8 +8,8 @@
  * other all the time is as busy at a third of the load as under all of it, and leaves the stores nothing.
  * Does not: lock the directory (the home is locked), read a clock other than for its latencies.
  */
-#ifndef DISK_WAL_DISK_H
-#define DISK_WAL_DISK_H
+#ifndef NODE_DISK_WAL_WAL_DISK_H
+#define NODE_DISK_WAL_WAL_DISK_H
 
 #include "base/metrics.h"
 #include "log/wal.h"

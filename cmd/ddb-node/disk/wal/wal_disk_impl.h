@@ -3,8 +3,8 @@
  *   wal_disk.c         opening, and the loop's side: reads, orders
  *   wal_disk_thread.c  the thread's side: it writes, syncs, and makes segments
  */
-#ifndef DISK_WAL_DISK_IMPL_H
-#define DISK_WAL_DISK_IMPL_H
+#ifndef NODE_DISK_WAL_WAL_DISK_IMPL_H
+#define NODE_DISK_WAL_WAL_DISK_IMPL_H
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/cond.h"
+#include "base/condvar.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "disk/reserve.h"
@@ -263,11 +263,11 @@ static void wait_for_order(struct wal_disk *d)
 	uint64_t now = clock_us();
 
 	if (d->prepare_seq != 0 && now < d->room_again)
-		cond_wait_us(&d->wake, &d->lock, d->room_again - now);
+		condvar_wait_us(&d->wake, &d->lock, d->room_again - now);
 	else if (d->rest_until == 0)
 		pthread_cond_wait(&d->wake, &d->lock);
 	else if (now < d->rest_until)
-		cond_wait_us(&d->wake, &d->lock, d->rest_until - now);
+		condvar_wait_us(&d->wake, &d->lock, d->rest_until - now);
 }
 
 /* The same; the rest is over, so the next batch may come. */

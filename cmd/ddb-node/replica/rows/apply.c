@@ -111,12 +111,12 @@ static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t
 
 static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
-	struct history_entry h = history_take(n, g, slot, e);
+	struct change_log_entry h = change_log_take(n, g, slot, e);
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
 	while (entry_row_next(&rest, &row)) {
-		struct store_was was = history_take_row(n, g, &h, &row);
+		struct store_was was = change_log_take_row(n, g, &h, &row);
 
 		add_row(t, slot, e, &row, was);
 	}
@@ -276,7 +276,7 @@ void apply_run(struct node *n, struct group *g)
 	g->applying = true;
 	g->barrier = t->barrier;
 	g->applying_since = t->since;
-	history_submit(n, g);                            /* first: the store must have it before the entries */
+	change_log_submit(n, g);                            /* first: the store must have it before the entries */
 	n->store.ops->apply(n->store.ctx, t->b);
 	free(t->place);
 	free(t);
@@ -291,7 +291,7 @@ void apply_forget(struct group *g)
 	free(g->batch->place);
 	free(g->batch);
 	g->batch = NULL;
-	history_forget(g);
+	change_log_forget(g);
 }
 
 void apply_done(struct node *n, struct group *g, const struct store_meta *meta)
@@ -310,6 +310,6 @@ void apply_done(struct node *n, struct group *g, const struct store_meta *meta)
 		split_applied(n, g, g->parting_to);
 	g->parting = false;
 	if (g->barrier != 0 && g->barrier == meta->applied)
-		hold_take(n, g, g->barrier);
+		barrier_take(n, g, g->barrier);
 	turn_changed(n, g);
 }

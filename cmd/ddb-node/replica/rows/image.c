@@ -17,7 +17,7 @@ bool image_of_row(struct bytes row, struct image *im)
 	im->item = cur_rest(&c);
 	if (!im->locked)
 		return true;
-	if (!lock_get(h.lock, &im->lock))
+	if (!tx_lock_get(h.lock, &im->lock))
 		return false;
 	im->found = im->lock.exists;
 	return true;
@@ -31,7 +31,7 @@ static bool of_version(const struct overlay_version *v, struct image *im)
 	im->version = v->deleted ? v->timestamp : v->slot;
 	im->time = v->timestamp;
 	im->item = v->image;
-	return !im->locked || lock_get(v->lock, &im->lock);
+	return !im->locked || tx_lock_get(v->lock, &im->lock);
 }
 
 static void none(const struct group *g, struct image *im)

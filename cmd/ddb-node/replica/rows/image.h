@@ -1,8 +1,8 @@
 /* image: what a key holds, as proposed or as chosen: from the overlay, else from the store.  Source: DESIGN, D5. */
-#ifndef REPLICA_IMAGE_H
-#define REPLICA_IMAGE_H
+#ifndef NODE_REPLICA_ROWS_IMAGE_H
+#define NODE_REPLICA_ROWS_IMAGE_H
 
-#include "data/lock.h"
+#include "data/tx_lock.h"
 
 struct node;
 struct group;
@@ -14,7 +14,7 @@ struct image {
 	uint64_t version;                        /* found and this are the same again if nothing has touched the key meanwhile */
 	uint64_t time;                           /* of the entry that wrote or deleted it, or a later one if nothing is there */
 	struct bytes item;                       /* points into the overlay or into row, as does: */
-	struct lock lock;
+	struct tx_lock lock;
 	struct buf row;                          /* the caller frees it */
 };
 

@@ -58,18 +58,18 @@ void lock_table_add(struct lock_table *h, struct bytes key, struct bytes txid, u
 {
 	struct lock_table_key *k = find(h, key);
 
-	assert(txid.n == LOCK_TXID_N);
+	assert(txid.n == TX_LOCK_TXID_N);
 	if (k == NULL) {
 		k = mem_new(sizeof *k + key.n);
 		k->n = key.n;
 		memcpy(k->key, key.p, key.n);
 		HASH_ADD_KEYPTR(hh, h->keys, k->key, k->n, k);
-	} else if (k->released == 0 && memcmp(k->txid, txid.p, LOCK_TXID_N) == 0) {
+	} else if (k->released == 0 && memcmp(k->txid, txid.p, TX_LOCK_TXID_N) == 0) {
 		return;
 	} else {
 		leave(h, k);
 	}
-	memcpy(k->txid, txid.p, LOCK_TXID_N);
+	memcpy(k->txid, txid.p, TX_LOCK_TXID_N);
 	refresh(h, k, now);
 }
 
@@ -114,9 +114,9 @@ struct lock_table_key *lock_table_due(const struct lock_table *h, uint64_t now, 
 
 void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes txid, uint64_t now)
 {
-	assert(k->released == 0 && txid.n == LOCK_TXID_N);
+	assert(k->released == 0 && txid.n == TX_LOCK_TXID_N);
 	leave(h, k);
-	memcpy(k->txid, txid.p, LOCK_TXID_N);
+	memcpy(k->txid, txid.p, TX_LOCK_TXID_N);
 	k->since = now;
 	k->asked = true;
 	TAILQ_INSERT_TAIL(&h->asked, k, next);

@@ -6,14 +6,14 @@
  * States of a key: fresh, until its ledger is asked about it; asked; released, once an entry has freed it, until that is chosen.
  * Does not: read rows, send anything.
  */
-#ifndef REPLICA_LOCK_TABLE_H
-#define REPLICA_LOCK_TABLE_H
+#ifndef NODE_REPLICA_ROWS_LOCK_TABLE_H
+#define NODE_REPLICA_ROWS_LOCK_TABLE_H
 
 #include <sys/queue.h>
 #include <uthash.h>
 
 #include "base/bytes.h"
-#include "data/lock.h"
+#include "data/tx_lock.h"
 
 struct lock_table_key {
 	UT_hash_handle hh;
@@ -21,7 +21,7 @@ struct lock_table_key {
 	uint64_t since;                  /* fresh: when it was added.  asked: when its ledger was last asked */
 	uint64_t released;               /* the slot that frees it; 0 = none */
 	bool asked;
-	uint8_t txid[LOCK_TXID_N];
+	uint8_t txid[TX_LOCK_TXID_N];
 	size_t n;
 	uint8_t key[];
 };

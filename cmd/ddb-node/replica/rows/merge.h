@@ -10,8 +10,8 @@
  * Rows without an item are skipped.  Neither overlay nor store may change while it is open.
  * Does not: know where the group's range ends, tell items from other rows.
  */
-#ifndef REPLICA_MERGE_H
-#define REPLICA_MERGE_H
+#ifndef NODE_REPLICA_ROWS_MERGE_H
+#define NODE_REPLICA_ROWS_MERGE_H
 
 #include "replica/rows/overlay.h"
 #include "store/store.h"

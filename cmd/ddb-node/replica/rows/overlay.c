@@ -167,7 +167,7 @@ static void unlink_version(struct overlay *o, struct version *v)
 	*(v->after != NULL ? &v->after->before : &o->last) = v->before;
 	o->held -= size_of(v);
 	o->versions--;
-	counted_drop(v->is.within);
+	refbuf_drop(v->is.within);
 	free(v);
 }
 
@@ -202,7 +202,7 @@ void overlay_put(struct overlay *o, struct bytes key, const struct overlay_versi
 	struct version *v = mem_resize(NULL, sizeof *v);
 
 	*v = (struct version){ .key = k, .is = *from };
-	counted_hold(from->within);
+	refbuf_hold(from->within);
 	assert(k->newest == NULL || k->newest->is.slot <= v->is.slot);
 	if (k->newest != NULL && k->newest->is.slot == v->is.slot)
 		unlink_version(o, k->newest);

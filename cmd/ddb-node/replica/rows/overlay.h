@@ -5,10 +5,10 @@
  *
  * Versions of a key are ordered by slot.  One slot may write several keys, each once.
  */
-#ifndef REPLICA_OVERLAY_H
-#define REPLICA_OVERLAY_H
+#ifndef NODE_REPLICA_ROWS_OVERLAY_H
+#define NODE_REPLICA_ROWS_OVERLAY_H
 
-#include "replica/rows/counted.h"
+#include "replica/rows/refbuf.h"
 
 #define OVERLAY_NEWEST UINT64_MAX
 
@@ -18,8 +18,8 @@ struct overlay_version {
 	uint64_t slot, timestamp;
 	bool deleted;                /* the item is missing */
 	struct bytes image;          /* binary item; valid until the version is dropped, as is: */
-	struct bytes lock;           /* the lock on the item, there or not (common/data/lock.h); empty for none */
-	struct counted *within;      /* what image and lock point into; NULL: they outlive the overlay */
+	struct bytes lock;           /* the lock on the item, there or not (common/data/tx_lock.h); empty for none */
+	struct refbuf *within;      /* what image and lock point into; NULL: they outlive the overlay */
 };
 
 struct overlay *overlay_new(void);

@@ -9,24 +9,24 @@
 /* An entry at slot locks a key, or frees it. */
 static void note_lock(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row)
 {
-	struct lock lock;
+	struct tx_lock lock;
 
-	if (row->lock.n > 0 && lock_get(row->lock, &lock))
+	if (row->lock.n > 0 && tx_lock_get(row->lock, &lock))
 		lock_table_add(&g->locks, row->key, lock.txid, n->now);
 	else if (lock_table_count(&g->locks) > 0)
 		lock_table_release(&g->locks, row->key, slot);
 }
 
-void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct counted *raw)
+void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct refbuf *raw)
 {
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
 		struct overlay_version v = { slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw };
-		struct lock lock;
+		struct tx_lock lock;
 
-		if (row.lock.n > 0 && lock_get(row.lock, &lock) && !lock.exists) {
+		if (row.lock.n > 0 && tx_lock_get(row.lock, &lock) && !lock.exists) {
 			v.deleted = true;
 			v.image = BYTES_NONE;
 		}
@@ -36,17 +36,17 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 	}
 }
 
-static struct counted *hold_entry(struct node *n, struct group *g, uint64_t slot)
+static struct refbuf *hold_entry(struct node *n, struct group *g, uint64_t slot)
 {
 	struct buf scratch = { 0 };
-	struct counted *entry;
+	struct refbuf *entry;
 	struct bytes raw;
 	bool ok = wire_entry(n, g, slot, &scratch, &raw);
 
 	assert(ok);
-	entry = counted_hold(glog_at(&g->log, slot)->entry);
+	entry = refbuf_hold(glog_at(&g->log, slot)->entry);
 	if (entry == NULL)
-		entry = counted_new(raw);
+		entry = refbuf_new(raw);
 	buf_fini(&scratch);
 	return entry;
 }
@@ -54,13 +54,13 @@ static struct counted *hold_entry(struct node *n, struct group *g, uint64_t slot
 void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to)
 {
 	for (uint64_t slot = from; slot <= to; slot++) {
-		struct counted *raw = hold_entry(n, g, slot);
+		struct refbuf *raw = hold_entry(n, g, slot);
 		struct entry e;
-		bool ok = entry_get(counted_view(raw), &e);
+		bool ok = entry_get(refbuf_view(raw), &e);
 
 		assert(ok);
 		rows_load_entry(n, g, slot, &e, raw);
-		counted_drop(raw);
+		refbuf_drop(raw);
 	}
 }
 

@@ -8,8 +8,8 @@
  * The row is deleted when the index is ACTIVE.
  * Does not: decide when an index becomes ACTIVE.  autoadmin does, once every group reports the end.
  */
-#ifndef SERVICE_BACKFILL_H
-#define SERVICE_BACKFILL_H
+#ifndef NODE_SERVICE_INDEX_BACKFILL_H
+#define NODE_SERVICE_INDEX_BACKFILL_H
 
 #include <stdbool.h>
 #include <stdint.h>

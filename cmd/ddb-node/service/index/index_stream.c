@@ -57,7 +57,7 @@ static void forget(struct index_stream *f)
 	drop_targets(f);
 	index_stream_take_forget(f);
 	index_stream_wait_forget(f);
-	index_stream_elder_forget(f);
+	index_stream_parent_forget(f);
 }
 
 void index_stream_free(struct index_stream *f)

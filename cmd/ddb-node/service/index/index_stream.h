@@ -14,8 +14,8 @@
  * never leave a gap.  So late and repeated batches are harmless, and a new leader needs no saved state.
  * Does not: make outbox rows (change.h), backfill a new index (backfill.h).
  */
-#ifndef SERVICE_INDEX_STREAM_H
-#define SERVICE_INDEX_STREAM_H
+#ifndef NODE_SERVICE_INDEX_INDEX_STREAM_H
+#define NODE_SERVICE_INDEX_INDEX_STREAM_H
 
 #include "service/service_impl.h"
 

@@ -1,6 +1,6 @@
 /* index_stream_impl: what the files of index_stream share. */
-#ifndef SERVICE_INDEX_STREAM_IMPL_H
-#define SERVICE_INDEX_STREAM_IMPL_H
+#ifndef NODE_SERVICE_INDEX_INDEX_STREAM_IMPL_H
+#define NODE_SERVICE_INDEX_INDEX_STREAM_IMPL_H
 
 #include "service/index/index_stream.h"
 
@@ -98,6 +98,6 @@ void index_stream_wait_forget(struct index_stream *f);                          
 
 /* --- index_stream_elder.c */
 bool index_stream_is_next(struct node *n, struct group *g, struct index_stream *f);     /* may it send?  If not, it asks those who are to be first */
-void index_stream_elder_forget(struct index_stream *f);
+void index_stream_parent_forget(struct index_stream *f);
 
 #endif

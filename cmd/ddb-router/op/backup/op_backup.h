@@ -1,6 +1,6 @@
 /* op_backup: backups as ddb-archive describes them (cmd/ddb-archive/agent/agent.h), for the operations that show or use one. */
-#ifndef ROUTER_OP_BACKUP_H
-#define ROUTER_OP_BACKUP_H
+#ifndef ROUTER_OP_BACKUP_OP_BACKUP_H
+#define ROUTER_OP_BACKUP_OP_BACKUP_H
 
 #include "op/backup/op_recovery.h"
 

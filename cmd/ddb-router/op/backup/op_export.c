@@ -3,8 +3,8 @@
  * of incremental ones and for filters.
  */
 #include "base/clock.h"
-#include "base/when.h"
-#include "data/define.h"
+#include "base/timestamp.h"
+#include "data/attr.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_job.h"
 
@@ -174,7 +174,7 @@ static void create(struct api_req *q, struct bytes definition)
 /* 2026-10-09T00:41:50Z, and with milliseconds if there are some. */
 static void put_time(struct buf *out, uint64_t us)
 {
-	when_print(out, us);
+	timestamp_print(out, us);
 	out->n -= us % 1000000 == 0 ? 8 : 4;
 	buf_u8(out, 'Z');
 }
@@ -235,7 +235,7 @@ static bool compile(struct api_req *q, struct bytes definition)
 	struct bytes types;
 	bool ok;
 
-	if (!define_list(definition, "AttributeDefinitions", &types) || !define_key(definition, types, &key)) {
+	if (!attr_list(definition, "AttributeDefinitions", &types) || !attr_key(definition, types, &key)) {
 		api_fail(q, RESULT_INTERNAL, BYTES_LIT("a table without a key"));
 		return false;
 	}

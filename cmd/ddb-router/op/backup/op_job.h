@@ -1,8 +1,8 @@
 /*
  * op_job: what exports and imports have in common.  Both are jobs of ddb-archive, which describes them as items (cmd/ddb-archive/agent/agent.h).
  */
-#ifndef ROUTER_OP_JOB_H
-#define ROUTER_OP_JOB_H
+#ifndef ROUTER_OP_BACKUP_OP_JOB_H
+#define ROUTER_OP_BACKUP_OP_JOB_H
 
 #include "op/backup/op_recovery.h"
 

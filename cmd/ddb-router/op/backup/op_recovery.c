@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
@@ -26,14 +26,14 @@ uint64_t op_recovery_u64(struct bytes item, const char *name)
 {
 	uint64_t v;
 
-	return item.n > 0 && define_u64(item, name, UINT64_MAX, &v) ? v : 0;
+	return item.n > 0 && attr_u64(item, name, UINT64_MAX, &v) ? v : 0;
 }
 
 struct bytes op_recovery_s(struct bytes item, const char *name)
 {
 	struct bytes v;
 
-	return item.n > 0 && define_s(item, name, &v) ? v : BYTES_NONE;
+	return item.n > 0 && attr_s(item, name, &v) ? v : BYTES_NONE;
 }
 
 struct bytes op_recovery_table_arn(struct bytes arn)

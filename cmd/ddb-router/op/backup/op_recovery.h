@@ -2,8 +2,8 @@
  * op_recovery: point-in-time recovery of a table, as its definition has it (common/data/table.h); and what is common to the operations on
  * backups, restores and exports.  Times are microseconds since 1970.
  */
-#ifndef ROUTER_OP_RECOVERY_H
-#define ROUTER_OP_RECOVERY_H
+#ifndef ROUTER_OP_BACKUP_OP_RECOVERY_H
+#define ROUTER_OP_BACKUP_OP_RECOVERY_H
 
 #include "op/table/op_table.h"
 

@@ -1,6 +1,6 @@
 /* op_restore: new tables that begin with the items of another one. */
-#ifndef ROUTER_OP_RESTORE_H
-#define ROUTER_OP_RESTORE_H
+#ifndef ROUTER_OP_BACKUP_OP_RESTORE_H
+#define ROUTER_OP_BACKUP_OP_RESTORE_H
 
 #include "op/backup/op_backup.h"
 

@@ -7,8 +7,8 @@
  * Source: API reference of both.
  * Does not: retry (call.c), undo: rows are independent of each other.
  */
-#ifndef ROUTER_OP_BATCH_H
-#define ROUTER_OP_BATCH_H
+#ifndef ROUTER_OP_ITEM_OP_BATCH_H
+#define ROUTER_OP_ITEM_OP_BATCH_H
 
 #include "api/api.h"
 

@@ -1,6 +1,6 @@
 /* op_batch_read: RequestItems of BatchGetItem and BatchWriteItem.  Does not: look at tables, keys or expressions. */
-#ifndef ROUTER_OP_BATCH_READ_H
-#define ROUTER_OP_BATCH_READ_H
+#ifndef ROUTER_OP_ITEM_OP_BATCH_READ_H
+#define ROUTER_OP_ITEM_OP_BATCH_READ_H
 
 #include "op/item/op_batch.h"
 

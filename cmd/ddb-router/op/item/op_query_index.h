@@ -5,8 +5,8 @@
  * Source: API reference of Query and Scan, the developer guide's chapters on secondary indexes.
  * Does not: read.
  */
-#ifndef ROUTER_OP_QUERY_INDEX_H
-#define ROUTER_OP_QUERY_INDEX_H
+#ifndef ROUTER_OP_ITEM_OP_QUERY_INDEX_H
+#define ROUTER_OP_ITEM_OP_QUERY_INDEX_H
 
 #include "op/item/op_query_page.h"
 

@@ -5,8 +5,8 @@
  * Source: API reference of Query and Scan.
  * Does not: know conditions or segments, read ahead.
  */
-#ifndef ROUTER_OP_QUERY_PAGE_H
-#define ROUTER_OP_QUERY_PAGE_H
+#ifndef ROUTER_OP_ITEM_OP_QUERY_PAGE_H
+#define ROUTER_OP_ITEM_OP_QUERY_PAGE_H
 
 #include "api/api.h"
 

@@ -8,8 +8,8 @@
  * Source: API reference of the three; partiql/partiql.h has the language.
  * Does not: talk to nodes.
  */
-#ifndef ROUTER_OP_PARTIQL_H
-#define ROUTER_OP_PARTIQL_H
+#ifndef ROUTER_OP_PARTIQL_OP_PARTIQL_H
+#define ROUTER_OP_PARTIQL_OP_PARTIQL_H
 
 #include "api/api.h"
 #include "partiql/partiql.h"

@@ -2,7 +2,7 @@
 #include "op/stream/op_stream.h"
 
 #include "base/clock.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "op/table/op_table_model.h"
 
 #define LIST_MAX 100
@@ -191,7 +191,7 @@ static void write_key(struct json_write *w, struct bytes definition)
 		for (size_t i = 0; i < 2; i++) {
 			struct bytes s;
 
-			define_s(v.body, names[i], &s);
+			attr_s(v.body, names[i], &s);
 			json_write_name(w, names[i]);
 			json_write_string(w, s);
 		}

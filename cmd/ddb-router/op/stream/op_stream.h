@@ -7,8 +7,8 @@
  * A position in a shard is that of the last change that a reader has: the time of the entry that made it, and its place there.  Iterators and
  * sequence numbers hold positions, so the router keeps nothing about readers.
  */
-#ifndef ROUTER_OP_STREAM_H
-#define ROUTER_OP_STREAM_H
+#ifndef ROUTER_OP_STREAM_OP_STREAM_H
+#define ROUTER_OP_STREAM_OP_STREAM_H
 
 #include "api/api.h"
 

@@ -5,8 +5,8 @@
  * some that were asked for, the others are asked, too, and the one that goes back furthest counts.
  * Does not: know where a shard ends, answer the client.
  */
-#ifndef ROUTER_OP_STREAM_ASK_H
-#define ROUTER_OP_STREAM_ASK_H
+#ifndef ROUTER_OP_STREAM_OP_STREAM_ASK_H
+#define ROUTER_OP_STREAM_OP_STREAM_ASK_H
 
 #include "op/stream/op_stream.h"
 

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <zlib.h>
 
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "data/table.h"
 #include "op/stream/op_stream.h"
 
@@ -64,7 +64,7 @@ static bool read_label(struct bytes label, uint64_t *ms)
 		return false;
 	memcpy(text, label.p, label.n);
 	strcpy(text + label.n, "Z");
-	if (!when_parse(text, 0, &us))
+	if (!timestamp_parse(text, 0, &us))
 		return false;
 	*ms = us / 1000;
 	return true;

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "op/stream/op_stream_ask.h"
 #include "op/stream/op_stream_queue.h"
 
@@ -217,7 +217,7 @@ static void ask_replicas(struct api_req *q, const struct placing *like, const st
 	op_stream_ask_init(&x->ask, q, x->i.group, stream->label_ms);
 	buf_clear(&q->key);
 	buf_put(&q->key, x->i.key, x->i.key_n);
-	define_s(t->definition, "TableName", &table);    /* of a deleted table it is not that in the ARN */
+	attr_s(t->definition, "TableName", &table);    /* of a deleted table it is not that in the ARN */
 	route_fetch(q->r, table, buf_view(&q->key), routed, q);
 }
 

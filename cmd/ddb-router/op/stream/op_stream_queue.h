@@ -5,8 +5,8 @@
  * answers unread.  The others wait in order of arrival, and hold no records meanwhile.  A request that finds the queue full, or has waited too
  * long, gets LimitExceededException, which the SDKs retry.
  */
-#ifndef ROUTER_OP_STREAM_QUEUE_H
-#define ROUTER_OP_STREAM_QUEUE_H
+#ifndef ROUTER_OP_STREAM_OP_STREAM_QUEUE_H
+#define ROUTER_OP_STREAM_OP_STREAM_QUEUE_H
 
 #include <sys/queue.h>
 

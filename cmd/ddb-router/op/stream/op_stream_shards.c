@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "data/lineage.h"
 #include "op/stream/op_stream.h"
 
@@ -11,7 +11,7 @@ struct item_iter op_stream_all(struct bytes definition)
 {
 	struct bytes list;
 
-	return item_iter(define_list(definition, "Streams", &list) && list.n > 0 ? list : ITEM_EMPTY);
+	return item_iter(attr_list(definition, "Streams", &list) && list.n > 0 ? list : ITEM_EMPTY);
 }
 
 bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out)
@@ -19,9 +19,9 @@ bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out
 	struct value v, flag;
 
 	while (item_next_value(it, &v)) {
-		if (v.tag != ITEM_M || !define_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) || out->label_ms == 0 ||
-		    !define_s(v.body, "View", &out->view) || !define_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
-		    !define_u64(v.body, "FirstSplit", UINT64_MAX, &out->first_split))
+		if (v.tag != ITEM_M || !attr_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) || out->label_ms == 0 ||
+		    !attr_s(v.body, "View", &out->view) || !attr_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
+		    !attr_u64(v.body, "FirstSplit", UINT64_MAX, &out->first_split))
 			return false;
 		out->ids_in_ms = item_get(v.body, BYTES_LIT("IdsInMs"), &flag);
 		if (out->ended_ms == 0 || out->ended_ms + OP_STREAM_KEPT_MS >= now_ms)

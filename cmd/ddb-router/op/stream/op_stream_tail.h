@@ -6,8 +6,8 @@
  * A tail has all records behind one position, up to another one.  Readers that are further back, or ahead, do without it.
  * Does not: read a clock, ask replicas, know closed shards.
  */
-#ifndef ROUTER_OP_STREAM_TAIL_H
-#define ROUTER_OP_STREAM_TAIL_H
+#ifndef ROUTER_OP_STREAM_OP_STREAM_TAIL_H
+#define ROUTER_OP_STREAM_OP_STREAM_TAIL_H
 
 #include "op/stream/op_stream.h"
 

@@ -4,8 +4,8 @@
  * (op_table_settings.h).
  * Source: the API reference; the developer guide on indexes.  Messages are the service's; the first mistake is appended to err.
  */
-#ifndef ROUTER_OP_INDEX_H
-#define ROUTER_OP_INDEX_H
+#ifndef ROUTER_OP_TABLE_OP_INDEX_H
+#define ROUTER_OP_TABLE_OP_INDEX_H
 
 #include "op/table/op_table_units.h"
 

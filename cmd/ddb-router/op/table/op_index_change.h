@@ -4,8 +4,8 @@
  * Source: the API reference, UpdateTable; the developer guide, "Managing global secondary indexes".  Does not: read a clock,
  * ask anybody.
  */
-#ifndef ROUTER_OP_INDEX_CHANGE_H
-#define ROUTER_OP_INDEX_CHANGE_H
+#ifndef ROUTER_OP_TABLE_OP_INDEX_CHANGE_H
+#define ROUTER_OP_TABLE_OP_INDEX_CHANGE_H
 
 #include "op/table/op_index.h"
 

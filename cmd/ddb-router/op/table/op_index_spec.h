@@ -3,8 +3,8 @@
  * model.
  * Does not: know what may be combined (op_index.h), or tables that exist.
  */
-#ifndef ROUTER_OP_INDEX_SPEC_H
-#define ROUTER_OP_INDEX_SPEC_H
+#ifndef ROUTER_OP_TABLE_OP_INDEX_SPEC_H
+#define ROUTER_OP_TABLE_OP_INDEX_SPEC_H
 
 #include "data/index.h"
 #include "op/table/op_table_model.h"

@@ -31,7 +31,7 @@ void op_info_limits(struct api_req *q)
 	static const char *const names[] = { "AccountMaxReadCapacityUnits", "AccountMaxWriteCapacityUnits", "TableMaxReadCapacityUnits",
 					     "TableMaxWriteCapacityUnits" };
 	static const uint64_t usual[] = { 80000, 80000, 40000, 40000 };
-	const struct figures *f = &q->r->figures;
+	const struct throughput_limits *f = &q->r->figures;
 	const uint64_t given[] = { f->account_read, f->account_write, f->table_read, f->table_write };
 	struct json_write *w = api_begin(q);
 

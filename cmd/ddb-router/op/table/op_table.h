@@ -1,6 +1,6 @@
 /* op_table: what the operations on tables share.  A table is its definition, an item (common/data/table.h). */
-#ifndef ROUTER_OP_TABLE_H
-#define ROUTER_OP_TABLE_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_H
+#define ROUTER_OP_TABLE_OP_TABLE_H
 
 #include "op/table/op_table_spec.h"
 

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/when.h"
-#include "data/define.h"
+#include "base/timestamp.h"
+#include "data/attr.h"
 #include "op/table/op_index_change.h"
 #include "op/table/op_table_units.h"
 
@@ -192,10 +192,10 @@ static uint64_t next_label_ms(const struct change *c)
 	char text[64];
 	uint64_t us;
 
-	if (!define_s(c->old, "LatestStreamLabel", &label) || label.n == 0)
+	if (!attr_s(c->old, "LatestStreamLabel", &label) || label.n == 0)
 		return c->now_ms;
 	snprintf(text, sizeof text, "%.*sZ", (int)label.n, (const char *)label.p);
-	return when_parse(text, 0, &us) && us / 1000 >= c->now_ms ? us / 1000 + 1 : c->now_ms;
+	return timestamp_parse(text, 0, &us) && us / 1000 >= c->now_ms ? us / 1000 + 1 : c->now_ms;
 }
 
 static enum result stream(struct change *c)

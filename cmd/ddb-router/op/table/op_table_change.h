@@ -2,8 +2,8 @@
  * op_table_change: applies UpdateTable to a table's definition; and the checks that CreateTable has in common with it.
  * Source: the API reference, UpdateTable; its messages are the service's.  Does not: read a clock, ask anybody.
  */
-#ifndef ROUTER_OP_TABLE_CHANGE_H
-#define ROUTER_OP_TABLE_CHANGE_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_CHANGE_H
+#define ROUTER_OP_TABLE_OP_TABLE_CHANGE_H
 
 #include "op/table/op_table_spec.h"
 

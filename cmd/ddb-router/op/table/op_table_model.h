@@ -2,8 +2,8 @@
  * op_table_model: structures of the operations on tables, as the service's model has them: read from JSON, and their constraints.
  * Does not: know which operation wants them.
  */
-#ifndef ROUTER_OP_TABLE_MODEL_H
-#define ROUTER_OP_TABLE_MODEL_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_MODEL_H
+#define ROUTER_OP_TABLE_OP_TABLE_MODEL_H
 
 #include "api/api.h"
 

@@ -9,8 +9,8 @@
  *   SSEDescription                     while a key was asked for
  * Times are milliseconds since 1970 here, and seconds with three decimals there.  Does not: read a clock.
  */
-#ifndef ROUTER_OP_TABLE_SETTINGS_H
-#define ROUTER_OP_TABLE_SETTINGS_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
+#define ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
 
 #include "op/table/op_table_spec.h"
 

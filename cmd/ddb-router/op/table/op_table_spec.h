@@ -3,8 +3,8 @@
  * from JSON, and checks the constraints of the API's model.
  * Does not: know tables that exist, or what may be combined.
  */
-#ifndef ROUTER_OP_TABLE_SPEC_H
-#define ROUTER_OP_TABLE_SPEC_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_SPEC_H
+#define ROUTER_OP_TABLE_OP_TABLE_SPEC_H
 
 #include "op/table/op_index_spec.h"
 

@@ -3,8 +3,8 @@
  *   index  its name, for messages; p NULL: the table is meant
  * Texts are the service's; functions without a result append the first mistake to err.  Does not: read a clock.
  */
-#ifndef ROUTER_OP_TABLE_UNITS_H
-#define ROUTER_OP_TABLE_UNITS_H
+#ifndef ROUTER_OP_TABLE_OP_TABLE_UNITS_H
+#define ROUTER_OP_TABLE_OP_TABLE_UNITS_H
 
 #include "op/table/op_table_settings.h"
 

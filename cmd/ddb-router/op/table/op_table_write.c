@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "json/pjson.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
@@ -251,7 +251,7 @@ static void write_restore(struct json_write *w, struct bytes d, const char *regi
 		json_write_string(w, buf_view(&arn));
 		buf_fini(&arn);
 	}
-	if (define_u64(v.body, "Time", UINT64_MAX, &time))
+	if (attr_u64(v.body, "Time", UINT64_MAX, &time))
 		api_answer_time(w, "RestoreDateTime", time);
 	json_write_name(w, "RestoreInProgress");
 	json_write_bool(w, true);

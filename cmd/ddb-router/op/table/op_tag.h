@@ -1,6 +1,6 @@
 /* op_tag: TagResource, UntagResource, ListTagsOfResource.  Tags are the attribute Tags of a table's definition. */
-#ifndef ROUTER_OP_TAG_H
-#define ROUTER_OP_TAG_H
+#ifndef ROUTER_OP_TABLE_OP_TAG_H
+#define ROUTER_OP_TABLE_OP_TAG_H
 
 #include "op/table/op_table_spec.h"
 

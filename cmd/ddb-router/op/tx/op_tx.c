@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "route/heat.h"
+#include "route/hot_keys.h"
 
 #define LOCATE_MAX 3                             /* times that memds is asked for the partitions */
 #define RESTARTS_MAX 2
@@ -327,7 +327,7 @@ static void count(const struct op_tx *tx, const struct op_tx_item *i, bool write
 	const struct route_part *p = route_part(t, op_tx_key(tx, i));
 
 	if (p != NULL)
-		heat_add(tx->r->heat, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
+		hot_keys_add(tx->r->heat, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
 }
 
 bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)

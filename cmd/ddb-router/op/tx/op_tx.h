@@ -6,8 +6,8 @@
  * Source: Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", USENIX ATC 2023.
  * Does not: finish the transactions of a router that died; the nodes do that.
  */
-#ifndef ROUTER_OP_TX_H
-#define ROUTER_OP_TX_H
+#ifndef ROUTER_OP_TX_OP_TX_H
+#define ROUTER_OP_TX_OP_TX_H
 
 #include "data/ledger.h"
 #include "throttle/throttle.h"

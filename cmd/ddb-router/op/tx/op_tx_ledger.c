@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "op/tx/op_tx.h"
 #include "route/pause.h"
 
@@ -361,7 +361,7 @@ static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 	if (!item_get(row, BYTES_LIT(LEDGER_ID), &v) || v.tag != ITEM_B || v.body.n != sizeof tx->id)
 		return OP_TX_MISMATCH;
 	memcpy(tx->id, v.body.p, sizeof tx->id);
-	if (!define_u64(row, LEDGER_COMMIT, UINT64_MAX, &tx->commit))
+	if (!attr_u64(row, LEDGER_COMMIT, UINT64_MAX, &tx->commit))
 		tx->commit = 0;
 	tx->ledger.finished = item_get(row, BYTES_LIT(LEDGER_UNTIL), &v);
 	buf_clear(&tx->ledger.reads);

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
-#include "cli/grid.h"
+#include "base/timestamp.h"
+#include "cli/term_table.h"
 #include "cmd.h"
 
 #define LOOK_MS 200                              /* at a backup that is being made */
@@ -26,7 +26,7 @@ void data_backup_put_time(struct buf *out, struct bytes seconds)
 	char text[40];
 
 	snprintf(text, sizeof text, "%.*s", (int)seconds.n, (const char *)seconds.p);
-	when_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
+	timestamp_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
 }
 
 /* A member inside of members, as text; "" if it is not there.  To be freed. */
@@ -208,13 +208,13 @@ int data_backup_newest(struct data *d, char **arn)
 static int list(struct data *d, bool system)
 {
 	static const char *const titles[] = { "TABLE", "NAME", "CREATED", "BYTES", "STATUS", "ARN" };
-	struct libscols_table *t = grid_new();
+	struct libscols_table *t = term_table_new();
 	int code;
 
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
 	code = list_all(d, system ? "ALL" : NULL, add_line, t);
-	grid_put(t, &d->out);
+	term_table_put(t, &d->out);
 	return code;
 }
 

@@ -1,6 +1,6 @@
 /* data_backup: what the commands for backups and restores share. */
-#ifndef DDB_DATA_BACKUP_H
-#define DDB_DATA_BACKUP_H
+#ifndef DDB_DATA_BACKUP_DATA_BACKUP_H
+#define DDB_DATA_BACKUP_DATA_BACKUP_H
 
 #include "data/core/data.h"
 

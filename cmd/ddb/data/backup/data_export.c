@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cluster/home.h"
 #include "cmd.h"
 #include "data/backup/data_job.h"
@@ -123,7 +123,7 @@ static uint64_t read_time(const struct opt_usage *usage, const char *option, con
 {
 	uint64_t us = 0;
 
-	if (text != NULL && !when_parse(text, clock_wall_us(), &us))
+	if (text != NULL && !timestamp_parse(text, clock_wall_us(), &us))
 		opt_fail(usage, "%s \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option, text);
 	return text != NULL && us == 0 ? 1 : us;
 }

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 
 #define LOOK_MS 50                               /* the first pause; each next one is longer by half */
 #define LOOK_MS_MAX 2000
@@ -261,7 +261,7 @@ static int list_page(struct data *d, struct listing *l)
 int data_job_list(struct data *d, const struct data_job_kind *k, const char *table, bool json)
 {
 	static const char *const titles[] = { "TABLE", "STATUS", "ARN" };
-	struct listing l = { k, table, json ? NULL : grid_new(), NULL };
+	struct listing l = { k, table, json ? NULL : term_table_new(), NULL };
 	int code;
 
 	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
@@ -270,6 +270,6 @@ int data_job_list(struct data *d, const struct data_job_kind *k, const char *tab
 		code = list_page(d, &l);
 	} while (l.token != NULL);
 	if (!json)
-		grid_put(l.grid, &d->out);
+		term_table_put(l.grid, &d->out);
 	return code;
 }

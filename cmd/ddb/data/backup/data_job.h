@@ -2,8 +2,8 @@
  * data_job: what ddb export and ddb import share.  Both have the server start a job, wait for its end, and list the jobs.
  * Functions that return int return 0, or an exit code after saying why.  d->table is NULL: these requests have no TableName.
  */
-#ifndef DDB_DATA_JOB_H
-#define DDB_DATA_JOB_H
+#ifndef DDB_DATA_BACKUP_DATA_JOB_H
+#define DDB_DATA_BACKUP_DATA_JOB_H
 
 #include "data/core/data.h"
 

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/when.h"
+#include "base/timestamp.h"
 #include "cmd.h"
 #include "data/backup/data_backup.h"
 
@@ -160,7 +160,7 @@ int data_restore_run(int argc, char **argv)
 		opt_fail(&usage, "--as is missing: the new table needs a name");
 	if ((arn || backup) && when != NULL)
 		opt_fail(&usage, "a backup has only one time; --to-time goes with a table");
-	if (when != NULL && !when_parse(when, clock_wall_us(), &us))
+	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &us))
 		opt_fail(&usage, "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
 	if (when != NULL && us == 0)
 		us = 1;                                  /* 0 would be the latest */

@@ -2,8 +2,8 @@
  * data_keys: finds keys that come twice in an input.  It remembers hashes of up to a million keys, and newer ones replace
  * older ones.  So it misses some in a long input; and one time in four billion it takes two different keys for the same.
  */
-#ifndef DDB_DATA_KEYS_H
-#define DDB_DATA_KEYS_H
+#ifndef DDB_DATA_BULK_DATA_KEYS_H
+#define DDB_DATA_BULK_DATA_KEYS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -13,7 +13,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/stop.h"
+#include "base/signals.h"
 #include "cmd.h"
 #include "data/bulk/data_batch.h"
 #include "data/bulk/data_change.h"
@@ -53,7 +53,7 @@ struct load {
 	bool several;                                    /* the command has other files than this input */
 	bool made;                                       /* the table was missing */
 	bool continued;                                  /* another file of that table follows */
-	struct stop stop;
+	struct signals stop;
 	struct data_pool *pool;
 	struct lane lanes[DATA_POOL_MAX];
 	struct data_batch next;                          /* being filled */
@@ -208,7 +208,7 @@ static int take_answer(struct load *l, unsigned i)
  */
 static bool stops(struct load *l)
 {
-	if (!stop_asked(&l->stop))
+	if (!signals_asked(&l->stop))
 		return false;
 	if (l->stop_ms == 0)
 		l->stop_ms = clock_ms();
@@ -496,7 +496,7 @@ static int finish(struct load *l, int code)
 {
 	const char *table = l->d.table;
 
-	if (stop_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
+	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
 		settle(l);
 		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64 " goes on", table,
 		        l->written, l->refused, line_to_go_on(l));
@@ -531,7 +531,7 @@ static int run(struct load *l)
 	int code = begin(l);
 
 	if (code == 0)
-		code = stop_open(&l->stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+		code = signals_open(&l->stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code != 0)
 		return code;
 	if (!l->changes)
@@ -562,9 +562,9 @@ static int leave(struct load *l, int code)
 	buf_fini(&l->line);
 	buf_fini(&l->json);
 	buf_fini(&l->key);
-	stop_close(&l->stop);
+	signals_close(&l->stop);
 	code = data_close(&l->d, code);
-	stop_leave(&l->stop);
+	signals_leave(&l->stop);
 	return code;
 }
 

@@ -14,8 +14,8 @@
  * Functions that return int return 0, or an exit code after saying why.
  * Does not: know expressions, pages or files of items.
  */
-#ifndef DDB_DATA_H
-#define DDB_DATA_H
+#ifndef DDB_DATA_CORE_DATA_H
+#define DDB_DATA_CORE_DATA_H
 
 #include "client/client.h"
 #include "data/core/data_schema.h"

@@ -8,8 +8,8 @@
  * Nor is NA, R's missing value, in place of a number or a boolean.
  * Does not: read rows, log.
  */
-#ifndef DDB_DATA_COLUMNS_H
-#define DDB_DATA_COLUMNS_H
+#ifndef DDB_DATA_CORE_DATA_COLUMNS_H
+#define DDB_DATA_CORE_DATA_COLUMNS_H
 
 #include "data/core/data_schema.h"
 #include "input/input_csv.h"

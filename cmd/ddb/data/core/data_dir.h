@@ -7,8 +7,8 @@
  * which Scan answered.
  * Functions that return int return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_DIR_H
-#define DDB_DATA_DIR_H
+#ifndef DDB_DATA_CORE_DATA_DIR_H
+#define DDB_DATA_CORE_DATA_DIR_H
 
 #include <stdbool.h>
 #include <stddef.h>

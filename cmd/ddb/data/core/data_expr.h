@@ -10,8 +10,8 @@
  * == and != are = and <>.
  * Does not: parse.  Whether a word is a keyword or a name depends only on whether an operand must come next.
  */
-#ifndef DDB_DATA_EXPR_H
-#define DDB_DATA_EXPR_H
+#ifndef DDB_DATA_CORE_DATA_EXPR_H
+#define DDB_DATA_CORE_DATA_EXPR_H
 
 #include "item/item_build.h"
 #include "json/json.h"

@@ -14,8 +14,8 @@
  *
  * Functions return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_FILE_H
-#define DDB_DATA_FILE_H
+#ifndef DDB_DATA_CORE_DATA_FILE_H
+#define DDB_DATA_CORE_DATA_FILE_H
 
 #include <zlib.h>
 

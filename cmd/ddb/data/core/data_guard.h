@@ -3,8 +3,8 @@
  * then remove files that are half written.
  * The caller waits, and passes on SIGINT, SIGTERM and SIGHUP.
  */
-#ifndef DDB_DATA_GUARD_H
-#define DDB_DATA_GUARD_H
+#ifndef DDB_DATA_CORE_DATA_GUARD_H
+#define DDB_DATA_CORE_DATA_GUARD_H
 
 /*
  * Returns what work returns, an exit code.  If a signal ends the work, calls clean and ends as that signal ends a process.

@@ -11,8 +11,8 @@
  * The forms are described in input_form.h, input_csv.h and input_decode.h, and for users in ddb-load(1).
  * Functions that return int return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_INPUT_H
-#define DDB_DATA_INPUT_H
+#ifndef DDB_DATA_CORE_DATA_INPUT_H
+#define DDB_DATA_CORE_DATA_INPUT_H
 
 #include "base/opt.h"
 #include "data/core/data_columns.h"

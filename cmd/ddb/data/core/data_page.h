@@ -1,8 +1,8 @@
 /*
  * data_page: runs a Query or a Scan to its end.  It writes each page before it asks for the next one.
  */
-#ifndef DDB_DATA_PAGE_H
-#define DDB_DATA_PAGE_H
+#ifndef DDB_DATA_CORE_DATA_PAGE_H
+#define DDB_DATA_CORE_DATA_PAGE_H
 
 #include "data/core/data.h"
 #include "data/core/data_file.h"

@@ -3,8 +3,8 @@
  * A pool of size 1 uses the caller's connection, and no other process.
  * Does not: order answers, look into them.
  */
-#ifndef DDB_DATA_POOL_H
-#define DDB_DATA_POOL_H
+#ifndef DDB_DATA_CORE_DATA_POOL_H
+#define DDB_DATA_CORE_DATA_POOL_H
 
 #include "client/client.h"
 

@@ -1,8 +1,8 @@
 /*
  * data_progress: shows how far a long command is, on stderr, if that is a terminal.
  */
-#ifndef DDB_DATA_PROGRESS_H
-#define DDB_DATA_PROGRESS_H
+#ifndef DDB_DATA_CORE_DATA_PROGRESS_H
+#define DDB_DATA_CORE_DATA_PROGRESS_H
 
 #include <stdbool.h>
 #include <stdint.h>

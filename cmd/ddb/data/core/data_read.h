@@ -1,8 +1,8 @@
 /*
  * data_read: the options that query and scan share, and the members of a request that they stand for.
  */
-#ifndef DDB_DATA_READ_H
-#define DDB_DATA_READ_H
+#ifndef DDB_DATA_CORE_DATA_READ_H
+#define DDB_DATA_CORE_DATA_READ_H
 
 #include "data/core/data.h"
 #include "data/core/data_page.h"

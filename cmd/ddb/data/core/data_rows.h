@@ -11,8 +11,8 @@
  * The columns must be known before the first row, because each row is printed at once.
  * Does not: choose columns, write anywhere.
  */
-#ifndef DDB_DATA_ROWS_H
-#define DDB_DATA_ROWS_H
+#ifndef DDB_DATA_CORE_DATA_ROWS_H
+#define DDB_DATA_CORE_DATA_ROWS_H
 
 #include "base/opt.h"
 #include "item/item.h"

@@ -9,8 +9,8 @@
  * the PointInTimeRecoverySpecification of UpdateContinuousBackups.
  * Does not: talk to anybody.
  */
-#ifndef DDB_DATA_SCHEMA_H
-#define DDB_DATA_SCHEMA_H
+#ifndef DDB_DATA_CORE_DATA_SCHEMA_H
+#define DDB_DATA_CORE_DATA_SCHEMA_H
 
 #include "data/key.h"
 #include "json/json.h"

@@ -2,8 +2,8 @@
  * data_settings: the settings of a table that DescribeTable does not return: time to live and tags.
  * Functions return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_SETTINGS_H
-#define DDB_DATA_SETTINGS_H
+#ifndef DDB_DATA_CORE_DATA_SETTINGS_H
+#define DDB_DATA_CORE_DATA_SETTINGS_H
 
 #include "data/core/data.h"
 

@@ -10,8 +10,8 @@
  *
  * Functions that return int return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_SOURCE_H
-#define DDB_DATA_SOURCE_H
+#ifndef DDB_DATA_CORE_DATA_SOURCE_H
+#define DDB_DATA_CORE_DATA_SOURCE_H
 
 #include "data/core/data.h"
 #include "data/core/data_dir.h"

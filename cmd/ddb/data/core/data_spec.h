@@ -10,8 +10,8 @@
  * If an ATTR has no type, its type is the one that it has elsewhere in the command line, or else S.
  * Does not: know what servers allow, names with = , or / in them (data_schema.h has another form).
  */
-#ifndef DDB_DATA_SPEC_H
-#define DDB_DATA_SPEC_H
+#ifndef DDB_DATA_CORE_DATA_SPEC_H
+#define DDB_DATA_CORE_DATA_SPEC_H
 
 #include "json/json.h"
 

@@ -1,8 +1,8 @@
 /*
  * data_types: which types attributes have in the items of a table, found by looking at items.
  */
-#ifndef DDB_DATA_TYPES_H
-#define DDB_DATA_TYPES_H
+#ifndef DDB_DATA_CORE_DATA_TYPES_H
+#define DDB_DATA_CORE_DATA_TYPES_H
 
 #include "data/core/data.h"
 

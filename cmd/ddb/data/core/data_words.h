@@ -10,8 +10,8 @@
  *
  * Functions that return int return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_WORDS_H
-#define DDB_DATA_WORDS_H
+#ifndef DDB_DATA_CORE_DATA_WORDS_H
+#define DDB_DATA_CORE_DATA_WORDS_H
 
 #include "base/opt.h"
 #include "data/core/data_expr.h"

@@ -2,8 +2,8 @@
  * data_shard: one shard of a stream, for data_stream: its position, and the changes that were read and not passed on yet.
  * Functions that return int return 0, or an exit code after saying why.
  */
-#ifndef DDB_DATA_SHARD_H
-#define DDB_DATA_SHARD_H
+#ifndef DDB_DATA_STREAM_DATA_SHARD_H
+#define DDB_DATA_STREAM_DATA_SHARD_H
 
 #include "data/stream/data_stream.h"
 

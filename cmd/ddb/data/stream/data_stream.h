@@ -14,8 +14,8 @@
  * Functions that return int return 0, or an exit code after saying why.
  * Does not: wait, write to standard output, keep state in a file.
  */
-#ifndef DDB_DATA_STREAM_H
-#define DDB_DATA_STREAM_H
+#ifndef DDB_DATA_STREAM_DATA_STREAM_H
+#define DDB_DATA_STREAM_DATA_STREAM_H
 
 #include "data/core/data.h"
 

@@ -10,7 +10,7 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/stop.h"
+#include "base/signals.h"
 #include "cmd.h"
 #include "data/stream/data_stream.h"
 #include "data/table/data_create.h"
@@ -25,7 +25,7 @@
 struct tail {
 	struct data d;
 	struct data_stream stream;
-	struct stop stop;
+	struct signals stop;
 	const char *from, *state;
 	bool plain, once, quiet, enable;
 	struct buf held;                                 /* the state some seconds ago: whoever reads the lines has had time for them */
@@ -190,7 +190,7 @@ static int follow(struct tail *t)
 	uint64_t begun_ms = clock_ms();
 	int code = save(t, false);                       /* from now on the file says where to begin */
 
-	while (code == 0 && !stop_asked(&t->stop)) {
+	while (code == 0 && !signals_asked(&t->stop)) {
 		bool some = false;
 
 		code = data_stream_fill(&t->stream);
@@ -233,13 +233,13 @@ int data_tail_run(int argc, char **argv)
 	if (code == 0)
 		code = begin(&t);
 	if (code == 0)
-		code = stop_open(&t.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+		code = signals_open(&t.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0)
 		code = follow(&t);
 	data_stream_fini(&t.stream);
 	buf_fini(&t.held);
-	stop_close(&t.stop);
+	signals_close(&t.stop);
 	code = data_close(&t.d, code);
-	stop_leave(&t.stop);
+	signals_leave(&t.stop);
 	return code;
 }

@@ -1,6 +1,6 @@
 /* data_create: makes a table, for create and for load, and waits until a table is ready or gone. */
-#ifndef DDB_DATA_CREATE_H
-#define DDB_DATA_CREATE_H
+#ifndef DDB_DATA_TABLE_DATA_CREATE_H
+#define DDB_DATA_TABLE_DATA_CREATE_H
 
 #include "data/core/data.h"
 

@@ -9,7 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_spec.h"
@@ -72,7 +72,7 @@ static int list(struct data *d, bool json)
 
 	if (code != 0)
 		return code;
-	t = grid_new();
+	t = term_table_new();
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(t, titles[i], 0, i >= 5 ? SCOLS_FL_RIGHT : 0);
 	for (size_t n = 0; data_schema_index(&d->schema, n, &index, &global); n++) {
@@ -83,7 +83,7 @@ static int list(struct data *d, bool json)
 			add_row(t, &d->schema, index, global);
 		}
 	}
-	grid_put(t, &d->out);
+	term_table_put(t, &d->out);
 	return 0;
 }
 

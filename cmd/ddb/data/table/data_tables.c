@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/grid.h"
+#include "cli/term_table.h"
 #include "cmd.h"
 #include "data/core/data_settings.h"
 #include "data/table/data_create.h"
@@ -305,13 +305,13 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 static int show_long(struct data *d, const struct data_tables_names *names)
 {
 	static const char *const titles[] = { "TABLE", "STATUS", "KEY", "UNITS", "INDEXES", "ITEMS", "BYTES" };
-	struct libscols_table *t = grid_new();
+	struct libscols_table *t = term_table_new();
 	int code;
 
 	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
 		scols_table_new_column(t, titles[i], 0, i >= 4 ? SCOLS_FL_RIGHT : 0);
 	code = describe_all(d, names, t);
-	grid_put(t, &d->out);
+	term_table_put(t, &d->out);
 	if (code == 0)
 		code = out_coloured(buf_view(&d->out));
 	buf_clear(&d->out);

@@ -1,6 +1,6 @@
 /* data_tables: lists the names of all tables. */
-#ifndef DDB_DATA_TABLES_H
-#define DDB_DATA_TABLES_H
+#ifndef DDB_DATA_TABLE_DATA_TABLES_H
+#define DDB_DATA_TABLE_DATA_TABLES_H
 
 #include "data/core/data.h"
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
 
@@ -577,7 +577,7 @@ static uint64_t seed;
 
 static uint64_t roll(uint64_t n)
 {
-	return dice_below(&seed, n);
+	return prng_below(&seed, n);
 }
 
 /* One edit of v in memory of its own: a byte changed, dropped, doubled, inserted, or the end cut off. */

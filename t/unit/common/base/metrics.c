@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 
 static struct metrics_count puts_n, gets_n;
 static struct metrics_gauge open_now;
@@ -113,7 +113,7 @@ TEST(quantiles_are_at_most_a_sixteenth_high)
 
 	CHECK_INT(metrics_hist_at(&h, 0.5), 0);
 	for (size_t i = 0; i < 1000; i++) {
-		uint64_t roll = dice_roll(&x);
+		uint64_t roll = prng_roll(&x);
 
 		v[i] = roll >> (24 + roll % 40);
 		metrics_observe(&h, v[i]);

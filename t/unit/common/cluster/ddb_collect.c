@@ -3,7 +3,7 @@
 
 #include "check.h"
 #include "client/client_find.h"
-#include "cluster/collect.h"
+#include "cluster/metrics_merge.h"
 #include "cli/quote.h"
 #include "cmd/ddb/status/status.h"
 #include "proto/msg.h"
@@ -17,30 +17,30 @@ static const char *text_of(struct buf *b)
 
 TEST(labels)
 {
-	struct collect *c = collect_new();
+	struct metrics_merge *c = metrics_merge_new();
 	struct buf b = { 0 };
 
-	collect_add(c, "x", BYTES_LIT("# HELP a_total about a\n# TYPE a_total counter\na_total 1\na_total{op=\"G\"} 2\na_total{} 3\n"));
-	collect_print(c, &b);
+	metrics_merge_add(c, "x", BYTES_LIT("# HELP a_total about a\n# TYPE a_total counter\na_total 1\na_total{op=\"G\"} 2\na_total{} 3\n"));
+	metrics_merge_print(c, &b);
 	CHECK_STR(text_of(&b), "# HELP a_total about a\n# TYPE a_total counter\n"
 	          "a_total{instance=\"x\"} 1\na_total{instance=\"x\",op=\"G\"} 2\na_total{instance=\"x\"} 3\n");
 	buf_fini(&b);
-	collect_free(c);
+	metrics_merge_free(c);
 }
 
 TEST(families_once)
 {
-	struct collect *c = collect_new();
+	struct metrics_merge *c = metrics_merge_new();
 	struct buf b = { 0 };
 
-	collect_add(c, "x", BYTES_LIT("# HELP h time\n# TYPE h histogram\nh_bucket{le=\"1\"} 1\nh_sum 1\n# HELP g now\n# TYPE g gauge\ng 1\n"));
-	collect_add(c, "y", BYTES_LIT("# HELP g now\n# TYPE g gauge\ng 2\n# HELP h time\n# TYPE h histogram\nh_sum 7"));
-	collect_print(c, &b);
+	metrics_merge_add(c, "x", BYTES_LIT("# HELP h time\n# TYPE h histogram\nh_bucket{le=\"1\"} 1\nh_sum 1\n# HELP g now\n# TYPE g gauge\ng 1\n"));
+	metrics_merge_add(c, "y", BYTES_LIT("# HELP g now\n# TYPE g gauge\ng 2\n# HELP h time\n# TYPE h histogram\nh_sum 7"));
+	metrics_merge_print(c, &b);
 	CHECK_STR(text_of(&b), "# HELP h time\n# TYPE h histogram\n"
 	          "h_bucket{instance=\"x\",le=\"1\"} 1\nh_sum{instance=\"x\"} 1\nh_sum{instance=\"y\"} 7\n"
 	          "# HELP g now\n# TYPE g gauge\ng{instance=\"x\"} 1\ng{instance=\"y\"} 2\n");
 	buf_fini(&b);
-	collect_free(c);
+	metrics_merge_free(c);
 }
 
 TEST(strange_texts)
@@ -48,14 +48,14 @@ TEST(strange_texts)
 	static const char *const texts[] = { "", "\n", "x 1\n", "# HELP", "# HELP \n", "# HELP a\n{", "# HELP a b\na{", "# TYPE a\n a" };
 
 	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-		struct collect *c = collect_new();
+		struct metrics_merge *c = metrics_merge_new();
 		struct buf b = { 0 };
 
-		collect_add(c, "x", bytes_str(texts[i]));
-		collect_print(c, &b);
+		metrics_merge_add(c, "x", bytes_str(texts[i]));
+		metrics_merge_print(c, &b);
 		CHECK(!b.over);
 		buf_fini(&b);
-		collect_free(c);
+		metrics_merge_free(c);
 	}
 }
 

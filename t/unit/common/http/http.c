@@ -6,7 +6,7 @@
 #include <zlib.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
 
@@ -341,7 +341,7 @@ static uint64_t seed;
 
 static uint64_t roll(uint64_t n)
 {
-	return dice_below(&seed, n);
+	return prng_below(&seed, n);
 }
 
 static const char *const samples[] = {

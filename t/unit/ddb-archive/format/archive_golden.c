@@ -1,7 +1,7 @@
 /* An archive that the first version wrote (t/golden/make-archive): it is read as it was then, and its tables can be restored. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "t/unit/ddb-archive/archive_text.h"
-#include "cmd/ddb-archive/verify/check.h"
+#include "cmd/ddb-archive/verify/verify.h"
 #include "golden.h"
 
 #define GOLDEN "t/golden/archive-v1.txt"
@@ -71,13 +71,13 @@ static int count_item(void *arg, struct bytes item)
 }
 
 /* Do the items of all partitions hold each of these lines, and nothing else? */
-static void check_items(const struct past *p, uint64_t time, const char *const *lines, size_t n)
+static void check_items(const struct pitr *p, uint64_t time, const char *const *lines, size_t n)
 {
 	struct buf b = { 0 };
 	size_t bytes = 0;
 
 	for (size_t i = 0; i < p->groups; i++)
-		CHECK_INT(past_items(&bench, p, i, time, count_item, &b), 0);
+		CHECK_INT(pitr_items(&bench, p, i, time, count_item, &b), 0);
 	buf_u8(&b, 0);
 	for (size_t i = 0; i < n; i++) {
 		CHECK(strstr((char *)b.p, lines[i]) != NULL);
@@ -90,23 +90,23 @@ static void check_items(const struct past *p, uint64_t time, const char *const *
 TEST(tables_are_restored)
 {
 	static const char *const between[] = { "Air 1732\n", "Fugue 1708\n" }, *const last[] = { "Air 1732\n", "Mars 1914\n", "Badinerie 1738\n" };
-	struct past p;
+	struct pitr p;
 
 	bench_open();
 	load();
-	CHECK_INT(past_find(&bench, "music", &p), 0);
+	CHECK_INT(pitr_find(&bench, "music", &p), 0);
 	CHECK(bytes_is(p.table.name, "music") && p.table.key.n == 2);
 	check_items(&p, time_between, between, 2);
 	check_items(&p, p.reach, last, 3);
-	past_fini(&p);
+	pitr_fini(&p);
 	bench_close();
 }
 
 static int check_one(void *arg, struct inventory *i)
 {
 	struct cron cron = { .stop.fd = -1, .lock = -1 };
-	struct check c = { .a = &bench, .cron = &cron };
-	int code = check_table(&c, i);
+	struct verify c = { .a = &bench, .cron = &cron };
+	int code = verify_table(&c, i);
 
 	*(uint64_t *)arg += 1 + 1000 * c.findings;
 	return code;

@@ -98,12 +98,12 @@ static void check_at(uint64_t time)
 {
 	uint64_t group[] = { PARENT, CHILD }, values[NAMES + 1] = { 0 };
 	struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
-	struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
+	struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
 				     .definition = item_build_view(&definition) },
 		.group = group, .low = low, .high = high, .groups = 2, .committed = committed_new(true) };
 
 	for (size_t g = 0; g < 2; g++)
-		CHECK_INT(past_items(&bench, &p, g, time, take, values), 0);
+		CHECK_INT(pitr_items(&bench, &p, g, time, take, values), 0);
 	for (size_t i = 0; i < NAMES; i++)
 		CHECK_INT(values[i], time >= (NAMES + i + 1) * 1000 ? NAMES + i + 1 : time >= (i + 1) * 1000 ? i + 1 : 0);
 	CHECK_INT(values[NAMES], 77);
@@ -148,11 +148,11 @@ TEST(a_missing_segment_of_the_new_partition_is_noticed)
 	CHECK_INT(repo_delete(bench.repo, first), REPO_OK);
 	{
 		struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
-		struct past p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .definition = item_build_view(&definition),
+		struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .definition = item_build_view(&definition),
 					     .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
 			.group = group, .low = low, .high = high, .groups = 2, .alone = true };
 
-		CHECK_INT(past_items(&bench, &p, 1, CUT + 1, take, values), DDB_EXIT_WINDOW);
+		CHECK_INT(pitr_items(&bench, &p, 1, CUT + 1, take, values), DDB_EXIT_WINDOW);
 	}
 	free(first);
 	buf_fini(&later);

@@ -1,9 +1,9 @@
 /* committed, past: items that a transaction holds are restored as it ended, if it had been committed by then. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "base/exit.h"
-#include "data/lock.h"
+#include "data/tx_lock.h"
 
-static const uint8_t tx1[LOCK_TXID_N] = { 1 }, tx2[LOCK_TXID_N] = { 2 };
+static const uint8_t tx1[TX_LOCK_TXID_N] = { 1 }, tx2[TX_LOCK_TXID_N] = { 2 };
 
 /* An entry that locks an item, {pk: key, v: old}, or none (old = 0); at the commit it gets v = new, or goes. */
 static void add_lock(struct buf *list, uint64_t slot, const uint8_t *tx, uint8_t kind, const char *key, uint64_t old, uint64_t new)
@@ -21,8 +21,8 @@ static void add_lock(struct buf *list, uint64_t slot, const uint8_t *tx, uint8_t
 		item_build_item(&was);
 		item_build_close(&was);
 	}
-	lock_put(&lock, &(struct lock){ .txid = { tx, LOCK_TXID_N }, .ledger_group = 1, .ledger_key = BYTES_LIT("k"), .timestamp = 1, .kind = kind,
-		.exists = old > 0, .image = kind == LOCK_PUT ? item_build_view(&will) : BYTES_NONE });
+	tx_lock_put(&lock, &(struct tx_lock){ .txid = { tx, TX_LOCK_TXID_N }, .ledger_group = 1, .ledger_key = BYTES_LIT("k"), .timestamp = 1, .kind = kind,
+		.exists = old > 0, .image = kind == TX_LOCK_PUT ? item_build_view(&will) : BYTES_NONE });
 	entry_put_write(&e, slot * 1000, 1);
 	entry_put_row(&e, &(struct entry_row){ .flags = ENTRY_ROW_PUT | ENTRY_ROW_LOCK, .key = buf_view(&k), .image = item_build_view(&was),
 		.lock = buf_view(&lock) });
@@ -80,14 +80,14 @@ TEST(all_of_a_transaction_is_there_or_nothing)
 
 	bench_open();
 	add_entry(&list, 1, "a", 1);
-	add_lock(&list, 2, tx1, LOCK_PUT, "a", 1, 9);
-	add_lock(&list, 3, tx1, LOCK_PUT, "b", 0, 9);
+	add_lock(&list, 2, tx1, TX_LOCK_PUT, "a", 1, 9);
+	add_lock(&list, 3, tx1, TX_LOCK_PUT, "b", 0, 9);
 	add_entry(&list, 4, "a", 9);
 	add_entry(&list, 5, "b", 9);
 	archive(7, &list);
 	add_entry(&list, 1, "c", 1);
-	add_lock(&list, 2, tx1, LOCK_DELETE, "c", 1, 0);
-	add_lock(&list, 3, tx1, LOCK_PUT, "d", 0, 9);
+	add_lock(&list, 2, tx1, TX_LOCK_DELETE, "c", 1, 0);
+	add_lock(&list, 3, tx1, TX_LOCK_PUT, "d", 0, 9);
 	add_entry(&list, 4, "e", 4);
 	add_entry(&list, 5, "f", 5);
 	add_entry(&list, 6, "c", 0);
@@ -108,14 +108,14 @@ TEST(a_cancelled_transaction_changes_nothing)
 
 	bench_open();
 	add_entry(&list, 1, "a", 1);
-	add_lock(&list, 2, tx1, LOCK_PUT, "a", 1, 9);
+	add_lock(&list, 2, tx1, TX_LOCK_PUT, "a", 1, 9);
 	add_entry(&list, 3, "a", 1);
-	add_lock(&list, 4, tx2, LOCK_DELETE, "a", 1, 0);
+	add_lock(&list, 4, tx2, TX_LOCK_DELETE, "a", 1, 0);
 	add_entry(&list, 5, "a", 1);
 	archive(7, &list);
 	add_entry(&list, 1, "c", 1);
-	add_lock(&list, 2, tx1, LOCK_PUT, "c", 1, 9);
-	add_lock(&list, 3, tx2, LOCK_PUT, "d", 0, 9);
+	add_lock(&list, 2, tx1, TX_LOCK_PUT, "c", 1, 9);
+	add_lock(&list, 3, tx2, TX_LOCK_PUT, "d", 0, 9);
 	archive(8, &list);
 	check_both(9000, "a=1 ", "c=1 ");
 	buf_fini(&list);
@@ -129,13 +129,13 @@ TEST(checked_items_stay_as_they_are)
 
 	bench_open();
 	add_entry(&list, 1, "a", 1);
-	add_lock(&list, 2, tx1, LOCK_CHECK, "a", 1, 0);
-	add_lock(&list, 3, tx1, LOCK_PUT, "b", 0, 9);
+	add_lock(&list, 2, tx1, TX_LOCK_CHECK, "a", 1, 0);
+	add_lock(&list, 3, tx1, TX_LOCK_PUT, "b", 0, 9);
 	add_entry(&list, 4, "b", 9);
 	archive(7, &list);
 	add_entry(&list, 1, "c", 1);
-	add_lock(&list, 2, tx2, LOCK_PUT, "c", 1, 1);
-	add_lock(&list, 3, tx2, LOCK_PUT, "d", 0, 2);
+	add_lock(&list, 2, tx2, TX_LOCK_PUT, "c", 1, 1);
+	add_lock(&list, 3, tx2, TX_LOCK_PUT, "d", 0, 2);
 	add_entry(&list, 4, "c", 1);
 	archive(8, &list);
 	check_both(9000, "a=1 b=9 ", "c=1 ");
@@ -150,13 +150,13 @@ TEST(the_commit_timestamp_decides_though_the_item_changes_later)
 
 	bench_open();
 	add_entry(&list, 1, "a", 1);
-	add_lock(&list, 2, tx1, LOCK_DELETE, "a", 1, 0);
-	add_lock(&list, 3, tx1, LOCK_PUT, "b", 0, 9);
-	add_lock(&list, 4, tx1, LOCK_PUT, "b", 0, 9);    /* prepared again */
+	add_lock(&list, 2, tx1, TX_LOCK_DELETE, "a", 1, 0);
+	add_lock(&list, 3, tx1, TX_LOCK_PUT, "b", 0, 9);
+	add_lock(&list, 4, tx1, TX_LOCK_PUT, "b", 0, 9);    /* prepared again */
 	add_entry(&list, 5, "c", 5);
 	add_commit(&list, 6, 4500, "a", 0);
 	add_commit(&list, 7, 4500, "b", 9);
-	add_lock(&list, 8, tx2, LOCK_PUT, "b", 9, 7);
+	add_lock(&list, 8, tx2, TX_LOCK_PUT, "b", 9, 7);
 	add_entry(&list, 9, "b", 9);                     /* cancelled */
 	archive(7, &list);
 	CHECK_STR(items_at(3000), "a=1 ");
@@ -174,10 +174,10 @@ TEST(one_commit_timestamp_decides_for_partitions_that_wrote_none)
 	struct buf list = { 0 };
 
 	bench_open();
-	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_lock(&list, 1, tx1, TX_LOCK_PUT, "a", 0, 9);
 	add_commit(&list, 2, 1001, "a", 9);
 	archive(7, &list);
-	add_lock(&list, 1, tx1, LOCK_PUT, "c", 0, 9);
+	add_lock(&list, 1, tx1, TX_LOCK_PUT, "c", 0, 9);
 	add_entry(&list, 2, "c", 9);
 	archive(8, &list);
 	check_both(1000, "", "");
@@ -192,7 +192,7 @@ TEST(a_time_is_refused_if_the_end_of_its_lock_is_missing)
 	struct chain c;
 
 	bench_open();
-	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_lock(&list, 1, tx1, TX_LOCK_PUT, "a", 0, 9);
 	add_entry(&list, 2, "b", 2);
 	archive(7, &list);
 	c = chain_of_bench();
@@ -208,21 +208,21 @@ TEST(a_time_is_refused_if_the_end_of_its_lock_is_missing)
 TEST(a_commit_between_two_times_is_a_change_though_no_entry_is)
 {
 	struct bytes none = BYTES_NONE;
-	struct past p = { .table = { .id = TABLE }, .group = &bench_group, .low = &none, .high = &none, .groups = 1 };
-	struct newest *changed = newest_new();
+	struct pitr p = { .table = { .id = TABLE }, .group = &bench_group, .low = &none, .high = &none, .groups = 1 };
+	struct last_version *changed = last_version_new();
 	struct buf list = { 0 }, key = { 0 };
 	struct item_build b;
 
 	bench_open();
-	add_lock(&list, 1, tx1, LOCK_PUT, "a", 0, 9);
+	add_lock(&list, 1, tx1, TX_LOCK_PUT, "a", 0, 9);
 	add_commit(&list, 2, 1500, "a", 9);
 	archive(7, &list);
 	item_build_init(&b);
 	item_of(&b, "a", 9);
 	key_of(item_build_view(&b), &key);
-	CHECK_INT(past_changed(&bench, &p, 0, 1200, 1800, changed), 0);
-	CHECK(newest_of(changed, buf_view(&key)) > 1200);
-	newest_free(changed);
+	CHECK_INT(pitr_changed(&bench, &p, 0, 1200, 1800, changed), 0);
+	CHECK(last_version_of(changed, buf_view(&key)) > 1200);
+	last_version_free(changed);
 	item_build_fini(&b);
 	buf_fini(&key);
 	buf_fini(&list);

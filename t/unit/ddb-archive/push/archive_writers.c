@@ -4,7 +4,7 @@
  */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "cmd/ddb-archive/cmd.h"
-#include "base/dice.h"
+#include "base/prng.h"
 
 #define WRITERS 3u
 #define SLOTS_MAX 40u
@@ -30,7 +30,7 @@ static size_t ntaken;
 
 static uint64_t below(uint64_t n)
 {
-	return dice_below(&dice, n);
+	return prng_below(&dice, n);
 }
 
 /* All that is chosen, as push_part.c does it. */
@@ -142,7 +142,7 @@ TEST(whatever_processes_leave_can_be_restored)
 	for (seed = FIRST_SEED; seed < FIRST_SEED + ARCHIVES; seed++) {
 		struct writer w[WRITERS] = { { .runs = false } };
 
-		dice = dice_seed(seed);
+		dice = prng_seed(seed);
 		chosen = 1;
 		ntaken = 0;
 		memset(stored, 0, sizeof stored);

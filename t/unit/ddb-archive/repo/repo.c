@@ -6,7 +6,7 @@
 
 #include "check.h"
 #include "cmd/ddb-archive/repo/repo_impl.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/fault.h"
 #include "base/mem.h"
 #include "seed.h"
@@ -207,7 +207,7 @@ static int name_cmp(const void *a, const void *b)
 /* Random trees, prefixes and starts, compared with a sorted list of names. */
 TEST(lists_are_what_was_put)
 {
-	uint64_t seed = seed_get(), dice = dice_seed(seed);
+	uint64_t seed = seed_get(), dice = prng_seed(seed);
 	int before = check_failures;
 	char *names[SOME], folder[32];
 
@@ -220,17 +220,17 @@ TEST(lists_are_what_was_put)
 			struct buf b = { 0 };
 
 			/* Folders and objects end differently, so none is both. */
-			for (uint64_t k = dice_below(&dice, 4); k > 0; k--)
-				buf_fmt(&b, "%c%c/", "ab"[dice_below(&dice, 2)], "-.0a"[dice_below(&dice, 4)]);
-			buf_fmt(&b, "%c%c1", "ab"[dice_below(&dice, 2)], "-.0a"[dice_below(&dice, 4)]);
+			for (uint64_t k = prng_below(&dice, 4); k > 0; k--)
+				buf_fmt(&b, "%c%c/", "ab"[prng_below(&dice, 2)], "-.0a"[prng_below(&dice, 4)]);
+			buf_fmt(&b, "%c%c1", "ab"[prng_below(&dice, 2)], "-.0a"[prng_below(&dice, 4)]);
 			names[i] = mem_copy(b.p, b.n);
 			buf_fini(&b);
 			CHECK_INT(repo_put(r, names[i], BYTES_LIT("x")), REPO_OK);
 		}
 		qsort(names, SOME, sizeof *names, name_cmp);
 		for (int k = 0; k < 50; k++) {
-			const char *from = names[dice_below(&dice, SOME)], *after = dice_below(&dice, 2) != 0 ? names[dice_below(&dice, SOME)] : NULL;
-			char *prefix = mem_copy(from, dice_below(&dice, strlen(from)));
+			const char *from = names[prng_below(&dice, SOME)], *after = prng_below(&dice, 2) != 0 ? names[prng_below(&dice, SOME)] : NULL;
+			char *prefix = mem_copy(from, prng_below(&dice, strlen(from)));
 			struct buf wanted = { 0 };
 
 			for (size_t i = 0; i < SOME; i++)

@@ -1,11 +1,11 @@
 /* keep, check: what prune leaves, and what of a log is missing.  t/7100-archive-commands.bats has the rest. */
 #include "t/unit/ddb-archive/archive_bench.h"
-#include "cmd/ddb-archive/verify/check.h"
+#include "cmd/ddb-archive/verify/verify.h"
 #include "cmd/ddb-archive/cmd.h"
-#include "cmd/ddb-archive/format/keep.h"
-#include "cmd/ddb-archive/format/reach.h"
+#include "cmd/ddb-archive/format/retention.h"
+#include "cmd/ddb-archive/format/watermark.h"
 
-static void check_ranges(const struct keep *k, const char *wanted)
+static void check_ranges(const struct retention *k, const char *wanted)
 {
 	struct buf b = { 0 };
 
@@ -18,52 +18,52 @@ static void check_ranges(const struct keep *k, const char *wanted)
 
 TEST(ranges_that_touch_become_one)
 {
-	struct keep k = { .n = 0 };
+	struct retention k = { .n = 0 };
 
-	keep_add(&k, 7, 20, 30);
-	keep_add(&k, 8, 1, 5);
-	keep_add(&k, 7, 5, 10);
+	retention_add(&k, 7, 20, 30);
+	retention_add(&k, 8, 1, 5);
+	retention_add(&k, 7, 5, 10);
 	check_ranges(&k, "7:5-10 7:20-30 8:1-5 ");
-	CHECK(keep_of(&k, 7, 9) != NULL && keep_of(&k, 7, 10) == NULL && keep_of(&k, 8, 20) == NULL);
-	keep_add(&k, 7, 10, 20);
+	CHECK(retention_of(&k, 7, 9) != NULL && retention_of(&k, 7, 10) == NULL && retention_of(&k, 8, 20) == NULL);
+	retention_add(&k, 7, 10, 20);
 	check_ranges(&k, "7:5-30 8:1-5 ");
-	keep_add(&k, 7, 25, 0);
-	keep_add(&k, 7, 100, 200);
+	retention_add(&k, 7, 25, 0);
+	retention_add(&k, 7, 100, 200);
 	check_ranges(&k, "7:5-0 8:1-5 ");
-	keep_fini(&k);
+	retention_fini(&k);
 }
 
 TEST(a_range_without_slots_still_has_its_snapshot)
 {
-	struct keep k = { .n = 0 };
+	struct retention k = { .n = 0 };
 
-	keep_add(&k, 7, 5, 5);
-	CHECK(keep_of(&k, 7, 5) != NULL && keep_of(&k, 7, 4) == NULL && keep_of(&k, 7, 6) == NULL);
-	keep_fini(&k);
+	retention_add(&k, 7, 5, 5);
+	CHECK(retention_of(&k, 7, 5) != NULL && retention_of(&k, 7, 4) == NULL && retention_of(&k, 7, 6) == NULL);
+	retention_fini(&k);
 }
 
 TEST(ranges_are_read_as_they_were_written)
 {
-	struct keep k = { .n = 0 }, again;
+	struct retention k = { .n = 0 }, again;
 
 	bench_open();
-	keep_add(&k, 7, 5, 10);
-	keep_add(&k, 8, UINT64_MAX, 0);
-	CHECK_INT(keep_save(&bench, TABLE, 77, &k), 0);
-	CHECK_INT(keep_load(&bench, TABLE, 77, &again), 0);
+	retention_add(&k, 7, 5, 10);
+	retention_add(&k, 8, UINT64_MAX, 0);
+	CHECK_INT(retention_save(&bench, TABLE, 77, &k), 0);
+	CHECK_INT(retention_load(&bench, TABLE, 77, &again), 0);
 	check_ranges(&again, "7:5-10 8:18446744073709551615-0 ");
-	keep_fini(&k);
-	keep_fini(&again);
+	retention_fini(&k);
+	retention_fini(&again);
 	bench_close();
 }
 
-static enum check_how how;
+static enum verify_how how;
 
 static int count(void *arg, struct inventory *i)
 {
 	struct cron cron = { .stop.fd = -1, .lock = -1 };
-	struct check c = { .a = &bench, .cron = &cron, .how = how };
-	int code = check_table(&c, i);
+	struct verify c = { .a = &bench, .cron = &cron, .how = how };
+	int code = verify_table(&c, i);
 
 	*(uint64_t *)arg = c.findings;
 	return code;
@@ -74,7 +74,7 @@ static uint64_t findings(uint64_t slots)
 {
 	uint64_t n = 0, last = 0;
 
-	CHECK_INT(reach_put(&bench, &(struct reach){ .table = TABLE, .time = 3000, .followed = true, .slots = slots }, 1, &last), 0);
+	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 3000, .followed = true, .slots = slots }, 1, &last), 0);
 	CHECK_INT(inventory_each(&bench, NULL, 0, count, &n), 0);
 	return n;
 }
@@ -202,7 +202,7 @@ TEST(missing_segments_are_noticed_without_reading_all)
 		append(&c, first, first + 2);
 	}
 	CHECK_INT(c.number, 30);
-	how = CHECK_NAMES;
+	how = VERIFY_NAMES;
 	others = findings(slots);
 	delete_segment(40);
 	CHECK_INT(findings(slots), others + 1);
@@ -211,7 +211,7 @@ TEST(missing_segments_are_noticed_without_reading_all)
 	delete_segment(4);
 	delete_segment(85);
 	CHECK_INT(findings(slots), others + 3);
-	how = CHECK_ALL;
+	how = VERIFY_ALL;
 	bench_close();
 }
 

@@ -46,7 +46,7 @@ static uint64_t put(struct wal *w, uint64_t slot, size_t n)
 	uint8_t body[60000];
 
 	memset(body, (int)(slot & 0xff), sizeof body);
-	return wal_append(w, SEG_ENTRY, 5, 77, slot, (struct bytes){ body, n });
+	return wal_append(w, WAL_SEGMENT_ENTRY, 5, 77, slot, (struct bytes){ body, n });
 }
 
 static void settle(struct fake *f, struct wal *w)
@@ -83,7 +83,7 @@ TEST(appended_comes_back)
 	CHECK(!wal_idle(w));
 	settle(&f, w);
 	CHECK(wal_durable(w) > at[2] && wal_idle(w));
-	CHECK_INT(wal_durable(w) % SEG_BLOCK, 0);
+	CHECK_INT(wal_durable(w) % WAL_SEGMENT_BLOCK, 0);
 	wal_free(w);
 	w = reopen(&f, &seen, &v);
 	CHECK_INT(v, WAL_CLEAN);
@@ -293,18 +293,18 @@ static struct wal *three(struct fake *f, uint64_t at[10])
 static uint8_t *place(struct fake *f, uint64_t position)
 {
 	struct fake_file *best = NULL;
-	struct seg_header h, of = { 0 };
+	struct wal_segment_header h, of = { 0 };
 
 	for (int i = 0; i < FAKE_FILES; i++) {
 		struct fake_file *file = &f->file[i];
 
-		if (file->seq != 0 && seg_header_get((struct bytes){ file->p, file->n }, &h) == SEG_OK && h.first_position <= position
+		if (file->seq != 0 && wal_segment_header_get((struct bytes){ file->p, file->n }, &h) == WAL_SEGMENT_OK && h.first_position <= position
 		    && (best == NULL || h.first_position >= of.first_position)) {
 			best = file;
 			of = h;
 		}
 	}
-	return best->p + SEG_HEADER_BYTES + (position - of.first_position);
+	return best->p + WAL_SEGMENT_HEADER_BYTES + (position - of.first_position);
 }
 
 static enum wal_verdict after_flip(uint64_t which, uint64_t offset, int *n, int *damaged)
@@ -331,10 +331,10 @@ TEST(a_damaged_body_is_told)
 {
 	int n, damaged;
 
-	CHECK_INT(after_flip(2, SEG_RECORD_BYTES + 100, &n, &damaged), WAL_DAMAGED);
+	CHECK_INT(after_flip(2, WAL_SEGMENT_RECORD_BYTES + 100, &n, &damaged), WAL_DAMAGED);
 	CHECK_INT(n, 9);
 	CHECK_INT(damaged, 2);
-	CHECK_INT(after_flip(6, SEG_RECORD_BYTES + 100, &n, &damaged), WAL_DAMAGED);
+	CHECK_INT(after_flip(6, WAL_SEGMENT_RECORD_BYTES + 100, &n, &damaged), WAL_DAMAGED);
 	CHECK_INT(n, 9);
 	CHECK_INT(damaged, 6);
 }
@@ -354,7 +354,7 @@ TEST(damage_in_the_last_batch_cannot_be_told_from_a_torn_tail)
 
 	CHECK_INT(after_flip(8, 30, &n, &damaged), WAL_CLEAN);
 	CHECK_INT(n, 7);
-	CHECK_INT(after_flip(8, SEG_RECORD_BYTES + 1, &n, &damaged), WAL_CLEAN);
+	CHECK_INT(after_flip(8, WAL_SEGMENT_RECORD_BYTES + 1, &n, &damaged), WAL_CLEAN);
 	CHECK_INT(n, 7);
 }
 
@@ -459,14 +459,14 @@ TEST(newer_and_foreign_logs_are_refused)
 	struct wal *w = three(&f, at);
 	struct wal_io io = fake_io(&f);
 	struct wal_options o = options(&f);
-	struct seg_header h;
+	struct wal_segment_header h;
 
 	wal_free(w);
 	o.incarnation++;
 	CHECK(wal_open(&io, &o, visit, &seen, &v) == NULL && v == WAL_FAILED);
-	CHECK(seg_header_get((struct bytes){ fake_find(&f, 2)->p, 65536 }, &h) == SEG_OK);
-	h.version = h.reader_version = SEG_VERSION + 1;
-	seg_header_put(fake_find(&f, 2)->p, &h);
+	CHECK(wal_segment_header_get((struct bytes){ fake_find(&f, 2)->p, 65536 }, &h) == WAL_SEGMENT_OK);
+	h.version = h.reader_version = WAL_SEGMENT_VERSION + 1;
+	wal_segment_header_put(fake_find(&f, 2)->p, &h);
 	CHECK(reopen(&f, &seen, &v) == NULL && v == WAL_FAILED && seen.n == 0);
 	fake_fini(&f);
 }

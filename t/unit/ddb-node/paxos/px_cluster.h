@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "cmd/ddb-node/paxos/px.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 
 #define REPLICAS_MAX 24
@@ -107,12 +107,12 @@ struct cluster {
 
 static inline uint64_t rng(struct cluster *c)
 {
-	return dice_roll(&c->rng);
+	return prng_roll(&c->rng);
 }
 
 static inline uint64_t below(struct cluster *c, uint64_t n)
 {
-	return dice_below(&c->rng, n);
+	return prng_below(&c->rng, n);
 }
 
 static inline bool chance(struct cluster *c, unsigned permille)
@@ -702,7 +702,7 @@ static void cluster_init(struct cluster *c, uint64_t seed)
 {
 	memset(c, 0, sizeof *c);
 	c->seed = seed;
-	c->rng = dice_seed(seed);
+	c->rng = prng_seed(seed);
 	for (int i = 0; i < 8; i++)
 		rng(c);
 	c->delay = promptly;

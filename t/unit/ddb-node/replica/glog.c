@@ -5,9 +5,9 @@
 #include "cmd/ddb-node/replica/glog.h"
 #include "base/mem.h"
 
-static struct counted *entry(const char *text)
+static struct refbuf *entry(const char *text)
 {
-	return counted_new(bytes_str(text));
+	return refbuf_new(bytes_str(text));
 }
 
 TEST(an_empty_one_has_nothing)

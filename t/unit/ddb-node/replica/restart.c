@@ -325,7 +325,7 @@ static void choose(uint64_t n)
 
 static void rot(uint64_t slot)
 {
-	uint64_t at = SEG_HEADER_BYTES + glog_at(&turn_find(w.n, G)->log, slot)->position + SEG_RECORD_BYTES;
+	uint64_t at = WAL_SEGMENT_HEADER_BYTES + glog_at(&turn_find(w.n, G)->log, slot)->position + WAL_SEGMENT_RECORD_BYTES;
 
 	fake_find(&w.disk, 1)->p[at] ^= 1;
 }

@@ -79,7 +79,7 @@ static void chosen_behind(struct group *g, size_t bytes)
 	static const uint8_t body[1 << 20];
 
 	for (size_t n = 0; n < bytes; n += sizeof body)
-		wal_append(w.n->wal, SEG_NODE, 0, 0, 0, (struct bytes){ body, sizeof body });
+		wal_append(w.n->wal, WAL_SEGMENT_NODE, 0, 0, 0, (struct bytes){ body, sizeof body });
 	g->last_end = wal_end(w.n->wal);
 	wait_written(w.n, g, g->chosen, 1, 1, MSG_written, BYTES_NONE);
 	wait_run(w.n, g);

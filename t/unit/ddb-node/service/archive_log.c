@@ -128,7 +128,7 @@ TEST(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
 	fill(700);
 	restart(100000);
 	run(1000000);
-	collect_dropped(w.peer[0].n, lead());            /* as if one of that size were gone */
+	log_trim_dropped(w.peer[0].n, lead());            /* as if one of that size were gone */
 	run(45000000);
 	CHECK_INT(ask(leader(), chosen + 1, 1, true).first, chosen + 1);
 	stop();

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "data/bucket.h"
+#include "data/token_bucket.h"
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 
 #define CAP 1000
 
@@ -25,7 +25,7 @@ static struct bytes key_of(unsigned partition, unsigned sort)
 static void requests(struct load *l, unsigned each, unsigned seconds, struct bytes (*next)(unsigned i))
 {
 	for (unsigned i = 0; i < each * seconds; i++) {
-		load_add(l, LOAD_WRITE, next(i), 2, CAP * BUCKET_RATE_UNIT, now_ms + (uint64_t)i * 1000 / each);
+		load_add(l, LOAD_WRITE, next(i), 2, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms + (uint64_t)i * 1000 / each);
 	}
 	now_ms += (uint64_t)seconds * 1000;
 }
@@ -33,13 +33,13 @@ static void requests(struct load *l, unsigned each, unsigned seconds, struct byt
 static struct bytes spread(unsigned i)
 {
 	(void)i;
-	return key_of((unsigned)dice_below(&dice, 200), (unsigned)dice_below(&dice, 10));
+	return key_of((unsigned)prng_below(&dice, 200), (unsigned)prng_below(&dice, 10));
 }
 
 /* Half of the load is in the first tenth of the range. */
 static struct bytes skewed(unsigned i)
 {
-	return key_of((unsigned)dice_below(&dice, i % 2 == 0 ? 20 : 200), 0);
+	return key_of((unsigned)prng_below(&dice, i % 2 == 0 ? 20 : 200), 0);
 }
 
 static struct bytes one_item(unsigned i)
@@ -49,7 +49,7 @@ static struct bytes one_item(unsigned i)
 
 static struct bytes one_key(unsigned i)
 {
-	return i % 5 == 0 ? spread(i) : key_of(77, (unsigned)dice_below(&dice, 100000));
+	return i % 5 == 0 ? spread(i) : key_of(77, (unsigned)prng_below(&dice, 100000));
 }
 
 static struct bytes growing(unsigned i)
@@ -60,7 +60,7 @@ static struct bytes growing(unsigned i)
 static struct load *begin(void)
 {
 	now_ms = 1000000;
-	dice = dice_seed(7);
+	dice = prng_seed(7);
 	return load_new(1);
 }
 
@@ -87,8 +87,8 @@ TEST(reads_and_writes_have_a_cap_each)
 	struct load_told told;
 
 	for (unsigned i = 0; i < 10000; i++) {
-		load_add(l, LOAD_READ, spread(i), 1, CAP * BUCKET_RATE_UNIT, now_ms + i);
-		load_add(l, LOAD_WRITE, spread(i), 1, CAP * BUCKET_RATE_UNIT, now_ms + i);
+		load_add(l, LOAD_READ, spread(i), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms + i);
+		load_add(l, LOAD_WRITE, spread(i), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms + i);
 	}
 	CHECK(!load_look(l, now_ms + 10000, &told));     /* half of each */
 	CHECK(told.percent >= 49 && told.percent <= 51);
@@ -139,7 +139,7 @@ TEST(nothing_is_said_of_keys_before_there_are_enough)
 	load_free(l);
 	l = begin();
 	for (unsigned i = 0; i < 10; i++)                /* scans of which no key is known */
-		load_add(l, LOAD_READ, BYTES_NONE, (uint64_t)2 * CAP, CAP * BUCKET_RATE_UNIT, now_ms);
+		load_add(l, LOAD_READ, BYTES_NONE, (uint64_t)2 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
 	CHECK(load_look(l, now_ms, &told) && told.advice == MSG_HOT_UNKNOWN);
 	load_free(l);
 }
@@ -151,7 +151,7 @@ TEST(a_few_large_requests_do_not_hide_the_others)
 
 	requests(l, CAP, 60, spread);
 	for (unsigned i = 0; i < 3; i++)
-		load_add(l, LOAD_WRITE, key_of(77, 0), 2000 * CAP, CAP * BUCKET_RATE_UNIT, now_ms);
+		load_add(l, LOAD_WRITE, key_of(77, 0), 2000 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
 	CHECK(load_look(l, now_ms, &told));
 	CHECK_INT(told.advice, MSG_HOT_SPLIT);
 	load_free(l);
@@ -162,7 +162,7 @@ TEST(a_load_is_over_when_nothing_was_used_for_two_windows)
 	struct load *l = begin();
 	struct load_told told;
 
-	load_add(l, LOAD_READ, key_of(1, 0), 1, CAP * BUCKET_RATE_UNIT, now_ms);
+	load_add(l, LOAD_READ, key_of(1, 0), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
 	CHECK(!load_look(l, now_ms + LOAD_WINDOW_MS, &told) && !load_is_over(l));
 	CHECK(!load_look(l, now_ms + 2 * LOAD_WINDOW_MS, &told) && load_is_over(l));
 	load_free(l);

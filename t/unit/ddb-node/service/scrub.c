@@ -1,6 +1,6 @@
 /* scrub: replicas keep their rows as of a barrier, and tell what they add up to, while writes go on. */
 #include "t/unit/ddb-node/service/index/index_bench.h"
-#include "data/sums.h"
+#include "data/digest.h"
 
 static uint64_t barrier(void)
 {
@@ -28,19 +28,19 @@ static struct msg_sums_part ask(struct peer *p, struct msg_sums_read q)
 	return m;
 }
 
-static void add_buckets(struct bytes list, struct sums_bucket *all)
+static void add_buckets(struct bytes list, struct digest_bucket *all)
 {
 	struct msg_bucket b;
 	struct bytes part;
 
 	while (msg_list_next(&list, &part) && msg_get_bucket(part, &b, MSG_VERSION))
-		sums_add(all, &(struct sums_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
+		digest_add(all, &(struct digest_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
 }
 
-static struct sums_bucket sum(struct peer *p, uint64_t slot, unsigned *answers)
+static struct digest_bucket sum(struct peer *p, uint64_t slot, unsigned *answers)
 {
 	struct msg_sums_part m = { .next = BYTES_NONE };
-	struct sums_bucket all = { 0 };
+	struct digest_bucket all = { 0 };
 	struct buf next = { 0 };
 
 	*answers = 0;
@@ -70,7 +70,7 @@ static void put_many(unsigned from, unsigned to)
 
 TEST(all_replicas_have_the_same_sums_while_writes_go_on)
 {
-	struct sums_bucket first = { 0 }, one;
+	struct digest_bucket first = { 0 }, one;
 	unsigned answers;
 	uint64_t slot;
 
@@ -85,7 +85,7 @@ TEST(all_replicas_have_the_same_sums_while_writes_go_on)
 		CHECK(answers > 1);
 		CHECK_INT(one.items, 400);
 		CHECK(one.rows > 800);                   /* rows of the local index, and system rows */
-		CHECK(id == 1 || sums_same(&one, &first));
+		CHECK(id == 1 || digest_same(&one, &first));
 		first = one;
 		put_many(100, 101);
 	}
@@ -138,14 +138,14 @@ TEST(rows_of_a_range_are_told_when_asked_for)
 	base_key(item("{'pk':'p7','sk':'a'}"), &key);
 	buf_bytes(&after, buf_view(&key));
 	buf_u8(&after, 0);
-	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .from = buf_view(&key), .to = buf_view(&after), .rows = SUMS_DIGESTS });
+	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .from = buf_view(&key), .to = buf_view(&after), .rows = DIGEST_ROW_HASHES });
 	for (rest = m.rows; msg_list_next(&rest, &part) && msg_get_row(part, &row, MSG_VERSION); n++)
-		CHECK(bytes_eq(row.key, buf_view(&key)) && row.value.n == SUMS_DIGEST_BYTES);
+		CHECK(bytes_eq(row.key, buf_view(&key)) && row.value.n == DIGEST_BYTES);
 	CHECK_INT(n, 1);
-	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .from = buf_view(&key), .to = buf_view(&after), .rows = SUMS_WHOLE_ROWS });
+	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .from = buf_view(&key), .to = buf_view(&after), .rows = DIGEST_WHOLE_ROWS });
 	rest = m.rows;
 	CHECK(msg_list_next(&rest, &part) && msg_get_row(part, &row, MSG_VERSION) && row.value.n > 1000);
-	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .rows = SUMS_WHOLE_ROWS + 1 });
+	m = ask(leader(), (struct msg_sums_read){ .slot = slot, .rows = DIGEST_WHOLE_ROWS + 1 });
 	CHECK_INT(m.result, RESULT_INVALID);
 	buf_fini(&key);
 	buf_fini(&after);

@@ -287,7 +287,7 @@ TEST(many_left_alone_are_free_as_soon)
 	start(&b);
 	for (unsigned t = 0; t < TXS; t++) {
 		struct buf ops = { 0 }, out = { 0 };
-		uint8_t txid[LOCK_TXID_N] = { (uint8_t)t, 1 };
+		uint8_t txid[TX_LOCK_TXID_N] = { (uint8_t)t, 1 };
 		char key[16];
 
 		for (unsigned k = 0; k < KEYS; k++) {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 
 #define ENTRIES 20000u
@@ -21,13 +21,13 @@ TEST(entries_are_found_while_others_come)
 {
 	struct hashed_entry *e = mem_new(ENTRIES * sizeof *e);
 	struct hashed h = { .buckets = 0 };
-	uint64_t dice = dice_seed(1);
+	uint64_t dice = prng_seed(1);
 	unsigned lost = 0;
 
 	for (size_t i = 0; i < ENTRIES; i++) {
-		size_t known = dice_below(&dice, i + 1);
+		size_t known = prng_below(&dice, i + 1);
 
-		e[i].hash = dice_roll(&dice);
+		e[i].hash = prng_roll(&dice);
 		CHECK(hashed_first(&h, e[i].hash) == NULL);
 		hashed_add(&h, &e[i]);
 		lost += hashed_first(&h, e[i].hash) != &e[i] || hashed_first(&h, e[known].hash) != &e[known];
@@ -71,12 +71,12 @@ TEST(hashes_depend_on_all_that_is_given)
 TEST(bits_that_a_product_would_not_mix_count_too)
 {
 	uint8_t a[16] = { 0 }, b[16] = { 0 };
-	uint64_t dice = dice_seed(2);
+	uint64_t dice = prng_seed(2);
 	unsigned same = 0;
 
 	b[7] = 0x80;
 	for (unsigned i = 0; i < 1000; i++) {
-		uint64_t secret = dice_roll(&dice);
+		uint64_t secret = prng_roll(&dice);
 
 		b[11] = i % 2 == 0 ? 0x80 : 0;
 		b[15] = i % 4 < 2 ? 0x80 : 0;

@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "check.h"
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "item/item.h"
-#include "data/lock.h"
+#include "data/tx_lock.h"
 #include "base/mem.h"
 
 #define G 7
@@ -24,7 +24,7 @@
 struct bench {
 	char dir[64];
 	int wake;
-	struct store_runs *s;
+	struct lsm *s;
 	struct store store;
 	unsigned applied, checkpointed, installed;
 	uint64_t slot, checkpointed_slot, installed_slot, rows, queued;
@@ -87,14 +87,14 @@ static inline void on_progress(void *arg, uint64_t queued)
 	((struct bench *)arg)->queued = queued;
 }
 
-static inline bool reopen_with(struct bench *b, const struct store_runs_options *more)
+static inline bool reopen_with(struct bench *b, const struct lsm_options *more)
 {
-	struct store_runs_options o = *more;
+	struct lsm_options o = *more;
 	struct store_events e = { b, on_applied, on_checkpointed, on_installed, on_progress };
 	int wake = b->wake;
 	char dir[64];
 
-	store_runs_close(b->s);
+	lsm_close(b->s);
 	memcpy(dir, b->dir, sizeof dir);
 	*b = (struct bench){ .wake = wake };
 	memcpy(b->dir, dir, sizeof dir);
@@ -103,20 +103,20 @@ static inline bool reopen_with(struct bench *b, const struct store_runs_options 
 	o.notify = notify;
 	o.failed = end;
 	o.arg = b;
-	b->s = store_runs_open(&o);
+	b->s = lsm_open(&o);
 	if (b->s == NULL)
 		return false;
-	store_runs_events(b->s, &e);
-	b->store = store_runs_store(b->s);
+	lsm_events(b->s, &e);
+	b->store = lsm_store(b->s);
 	return true;
 }
 
 static inline bool reopen(struct bench *b)
 {
-	return reopen_with(b, &(struct store_runs_options){ 0 });
+	return reopen_with(b, &(struct lsm_options){ 0 });
 }
 
-static inline void start_with(struct bench *b, const struct store_runs_options *o)
+static inline void start_with(struct bench *b, const struct lsm_options *o)
 {
 	*b = (struct bench){ .s = NULL };
 	snprintf(b->dir, sizeof b->dir, "%s/ddb-store-XXXXXX", getenv("TMPDIR") != NULL ? getenv("TMPDIR") : "/tmp");
@@ -128,7 +128,7 @@ static inline void start_with(struct bench *b, const struct store_runs_options *
 
 static inline void start(struct bench *b)
 {
-	start_with(b, &(struct store_runs_options){ 0 });
+	start_with(b, &(struct lsm_options){ 0 });
 }
 
 static inline int files(struct bench *b, const char *suffix)
@@ -165,7 +165,7 @@ static inline void stop(struct bench *b)
 {
 	char command[128];
 
-	store_runs_close(b->s);
+	lsm_close(b->s);
 	close(b->wake);
 	snprintf(command, sizeof command, "rm -rf %s", b->dir);
 	CHECK_INT(system(command), 0);
@@ -179,7 +179,7 @@ static inline void turn(struct bench *b)
 
 	assert(poll(&p, 1, 30000) == 1);
 	assert(read(b->wake, &n, sizeof n) == sizeof n);
-	store_runs_poll(b->s);
+	lsm_poll(b->s);
 }
 
 #define WAIT(b, condition)                                                                                             \
@@ -215,8 +215,8 @@ static inline void put_locked(struct store_batch *b, const char *key, const char
 {
 	struct buf lock = { 0 };
 
-	lock_put(&lock, &(struct lock){ .txid = BYTES_LIT("0123456789abcdef"), .ledger_group = 1, .ledger_key = BYTES_LIT("l"),
-					.timestamp = 1, .kind = LOCK_DELETE, .exists = exists });
+	tx_lock_put(&lock, &(struct tx_lock){ .txid = BYTES_LIT("0123456789abcdef"), .ledger_group = 1, .ledger_key = BYTES_LIT("l"),
+					.timestamp = 1, .kind = TX_LOCK_DELETE, .exists = exists });
 	put_keyed(b, bytes_str(key), value, buf_view(&lock));
 	buf_fini(&lock);
 }

@@ -1,9 +1,9 @@
 /* store_runs against a model: random batches, snapshots, installations, drops and restarts, while runs are merged all the time. */
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 
 #include <stdlib.h>
 
-#include "base/dice.h"
+#include "base/prng.h"
 #include "seed.h"
 #include "store_bench.h"
 
@@ -34,7 +34,7 @@ struct run {
 
 static uint64_t roll(struct run *r, uint64_t n)
 {
-	return (dice_roll(&r->dice) >> 16) % n;
+	return (prng_roll(&r->dice) >> 16) % n;
 }
 
 static const char *key_of(unsigned i)
@@ -173,7 +173,7 @@ static void restart(struct run *r)
 		if (r->held[i].cursor != NULL)
 			compare(&r->b.store, &r->held[i].is, r->held[i].cursor, false);
 	memset(r->held, 0, sizeof r->held);
-	CHECK(reopen_with(&r->b, &(struct store_runs_options){ .flush_bytes = 100u << roll(r, 6), .wake_us = 1000,
+	CHECK(reopen_with(&r->b, &(struct lsm_options){ .flush_bytes = 100u << roll(r, 6), .wake_us = 1000,
 	                                                       .open_max = 3 + (unsigned)roll(r, 20) }));
 }
 
@@ -193,7 +193,7 @@ TEST(a_store_has_what_was_applied_last)
 		case 1: drop(&r, g); break;
 		case 2: restart(&r); break;
 		case 3: case 4: case 5: hold(&r, g); break;
-		case 6: case 7: case 8: store_runs_tidy(r.b.s, true); break;
+		case 6: case 7: case 8: lsm_tidy(r.b.s, true); break;
 		default: change_some(&r, g);
 		}
 		check(&r, g);

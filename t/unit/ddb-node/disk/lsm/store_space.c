@@ -2,10 +2,10 @@
 #include <sched.h>
 #include <sys/stat.h>
 
-#include "cmd/ddb-node/disk/lsm/store_runs_impl.h"
-#include "cmd/ddb-node/store/plan.h"
-#include "cmd/ddb-node/store/history_id.h"
-#include "base/dice.h"
+#include "cmd/ddb-node/disk/lsm/lsm_impl.h"
+#include "cmd/ddb-node/store/compaction_plan.h"
+#include "cmd/ddb-node/store/change_log_id.h"
+#include "base/prng.h"
 #include "store_bench.h"
 
 #define UNIT (64u << 10)
@@ -53,17 +53,17 @@ static void keep_to_one_core(void)
 
 TEST(young_runs_stay_within_their_space)
 {
-	uint64_t dice = dice_seed(1), slot = 0, young_most = 0, old_most = 0;
+	uint64_t dice = prng_seed(1), slot = 0, young_most = 0, old_most = 0;
 	struct bench b;
 
 	keep_to_one_core();
-	start_with(&b, &(struct store_runs_options){ .flush_bytes = UNIT });
+	start_with(&b, &(struct lsm_options){ .flush_bytes = UNIT });
 	for (unsigned i = 0; i < KEYS; i += BATCH_ROWS)
 		write_rows(&b, ++slot, i);
 	for (unsigned i = 0; i < 2 * KEYS; i += BATCH_ROWS) {
 		uint64_t young, old;
 
-		write_rows(&b, ++slot, (unsigned)(dice_roll(&dice) % (KEYS - BATCH_ROWS)));
+		write_rows(&b, ++slot, (unsigned)(prng_roll(&dice) % (KEYS - BATCH_ROWS)));
 		young = bytes_of(b.s->view->young, b.s->view->nyoung);
 		old = bytes_of(b.s->view->old, b.s->view->nold);
 		young_most = young > young_most ? young : young_most;
@@ -73,7 +73,7 @@ TEST(young_runs_stay_within_their_space)
 	CHECK_INT(b.rows, KEYS);
 	CHECK(old_most > KEYS * ROW_BYTES * 9 / 10);
 	/* The plan hears of a run only when the run is written.  By then the next one may be under way. */
-	CHECK(young_most <= plan_young_bytes_max(old_most, UNIT) + 3 * UNIT);
+	CHECK(young_most <= compaction_plan_l0_bytes_max(old_most, UNIT) + 3 * UNIT);
 	stop(&b);
 }
 
@@ -115,10 +115,10 @@ static void write_some(struct bench *b, uint64_t group, unsigned round, unsigned
 
 static void tidy(struct bench *b)
 {
-	store_runs_flush(b->s);
-	WAIT(b, b->s->view->nfrozen == 0 && !store_runs_is_merging(b->s));
-	store_runs_tidy(b->s, false);
-	WAIT(b, !store_runs_is_merging(b->s));
+	lsm_flush(b->s);
+	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_merging(b->s));
+	lsm_tidy(b->s, false);
+	WAIT(b, !lsm_is_merging(b->s));
 }
 
 static unsigned rows_of(struct bench *b, uint64_t group)
@@ -136,12 +136,12 @@ static unsigned rows_of(struct bench *b, uint64_t group)
 /* Three groups and two histories share all runs, and G and its history have nine tenths. */
 static uint64_t fill(struct bench *b, uint64_t unit)
 {
-	start_with(b, &(struct store_runs_options){ .flush_bytes = unit });
+	start_with(b, &(struct lsm_options){ .flush_bytes = unit });
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		write_some(b, G - 1, round, 1);
-		write_some(b, history_id(G, 1), round, 10);
+		write_some(b, change_log_id(G, 1), round, 10);
 		write_some(b, G, round, 20);
-		write_some(b, history_id(H, 1), round, 1);
+		write_some(b, change_log_id(H, 1), round, 1);
 		write_some(b, H, round, 1);
 	}
 	tidy(b);
@@ -155,7 +155,7 @@ static void check_the_rest(struct bench *b, uint64_t before)
 	CHECK(reopen(b));
 	CHECK_INT(rows_of(b, G - 1), ROUNDS);
 	CHECK_INT(rows_of(b, H), ROUNDS);
-	CHECK_INT(rows_of(b, history_id(H, 1)), ROUNDS);
+	CHECK_INT(rows_of(b, change_log_id(H, 1)), ROUNDS);
 }
 
 /* With the larger unit all runs are young, with the smaller one most are old.  A start in between forgets nothing. */
@@ -167,10 +167,10 @@ TEST(an_idle_store_gives_back_the_space_of_a_dropped_group)
 		uint64_t before = fill(&b, unit);
 
 		CHECK_INT(b.s->view->nold > 0, i % 2);
-		b.store.ops->drop(b.store.ctx, history_id(G, 1));
+		b.store.ops->drop(b.store.ctx, change_log_id(G, 1));
 		b.store.ops->drop(b.store.ctx, G);
 		if (i >= 2)
-			CHECK(reopen_with(&b, &(struct store_runs_options){ .flush_bytes = unit }));
+			CHECK(reopen_with(&b, &(struct lsm_options){ .flush_bytes = unit }));
 		tidy(&b);
 		check_the_rest(&b, before);
 		stop(&b);
@@ -185,8 +185,8 @@ TEST(a_few_dead_rows_are_not_worth_writing_a_run_anew)
 	b.store.ops->drop(b.store.ctx, H);
 	tidy(&b);
 	CHECK_INT(file_bytes(&b), before);
-	store_runs_tidy(b.s, true);                      /* but on a full disk they are */
-	WAIT(&b, !store_runs_is_merging(b.s));
+	lsm_tidy(b.s, true);                      /* but on a full disk they are */
+	WAIT(&b, !lsm_is_merging(b.s));
 	CHECK(file_bytes(&b) < before);
 	CHECK_INT(rows_of(&b, G), 20 * ROUNDS);
 	stop(&b);

@@ -1,15 +1,15 @@
 /* store_runs: two groups in one space, since a split. */
-#include "cmd/ddb-node/disk/lsm/store_runs.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
 
 #include <sqlite3.h>
 
 #include "cmd/ddb-node/disk/run/manifest.h"
 #include "golden.h"
-#include "cmd/ddb-node/disk/lsm/store_runs_impl.h"
+#include "cmd/ddb-node/disk/lsm/lsm_impl.h"
 #include "store_bench.h"
 
 /* Nearly every batch becomes a run, and runs are merged all the time. */
-static const struct store_runs_options small = { .flush_bytes = 600, .wake_us = 1000, .open_max = 6 };
+static const struct lsm_options small = { .flush_bytes = 600, .wake_us = 1000, .open_max = 6 };
 
 static void split_at(struct bench *b, uint64_t group, uint64_t slot, struct bytes key, uint64_t child)
 {
@@ -208,8 +208,8 @@ static uint64_t run_bytes(struct bench *b)
 
 static void tidy(struct bench *b)
 {
-	store_runs_tidy(b->s, true);
-	WAIT(b, b->s->view->nfrozen == 0 && !store_runs_is_merging(b->s));
+	lsm_tidy(b->s, true);
+	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_merging(b->s));
 }
 
 /* The dead rows lie between live ones of the same space. */
@@ -301,7 +301,7 @@ static int64_t format_of(struct bench *b, struct buf *schema)
 	char path[512];
 	int64_t version;
 
-	store_runs_close(b->s);
+	lsm_close(b->s);
 	b->s = NULL;
 	file_name(b, MANIFEST_FILE, path, sizeof path);
 	CHECK(sqlite3_open(path, &db) == SQLITE_OK);

@@ -10,7 +10,7 @@
 
 #define KEYS 200
 
-static const struct store_runs_options small = { .flush_bytes = 2000, .wake_us = 1000, .open_max = 6 };
+static const struct lsm_options small = { .flush_bytes = 2000, .wake_us = 1000, .open_max = 6 };
 
 static int exec(sqlite3 *db, const char *text)
 {
@@ -102,7 +102,7 @@ static void close_store(struct bench *b)
 {
 	char path[512];
 
-	store_runs_close(b->s);
+	lsm_close(b->s);
 	b->s = NULL;
 	file_name(b, "0000000000000000.00000000.db", path, sizeof path);
 	CHECK_INT(unlink(path), 0);
@@ -196,7 +196,7 @@ TEST(merging_replaces_them)
 		b.applied = 0;
 		apply_one(&b, G, slot, key, slot % 2 == 0 ? NULL : "new");
 		WAIT(&b, b.applied == 1);
-		store_runs_poll(b.s);
+		lsm_poll(b.s);
 		CHECK_STR(get(&b, G, "k150"), "old");
 		CHECK_STR(get(&b, G, key), slot % 2 == 0 ? "-" : "new");
 	}
@@ -219,7 +219,7 @@ TEST(a_damaged_one_is_put_aside)
 	make(&b, G, 1, 4, t);
 	free_rows(t);
 	CHECK(reopen(&b));
-	store_runs_close(b.s);
+	lsm_close(b.s);
 	b.s = NULL;
 	file_name(&b, "7.00000001.db", path, sizeof path);
 	f = fopen(path, "r+");

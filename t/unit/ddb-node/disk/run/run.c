@@ -10,8 +10,8 @@
 #include "cmd/ddb-node/disk/run/run_sums.h"
 #include "cmd/ddb-node/disk/run/store_vfs.h"
 #include "cmd/ddb-node/store/block.h"
-#include "cmd/ddb-node/store/resting.h"
-#include "base/dice.h"
+#include "cmd/ddb-node/store/memtable.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
 
@@ -29,7 +29,7 @@ static uint64_t random_state;
 
 static uint64_t roll(uint64_t n)
 {
-	return (dice_roll(&random_state) >> 16) % n;
+	return (prng_roll(&random_state) >> 16) % n;
 }
 
 /* Every third key is absent, every tenth deleted; some rows are larger than a block. */
@@ -226,7 +226,7 @@ TEST(a_changed_bit_is_found)
 	free(aside);
 }
 
-static void add_batch(struct resting *r, uint32_t space, unsigned from, unsigned step)
+static void add_batch(struct memtable *r, uint32_t space, unsigned from, unsigned step)
 {
 	struct store_batch b = { .rows = mem_new(KEYS * sizeof *b.rows) };
 
@@ -242,12 +242,12 @@ static void add_batch(struct resting *r, uint32_t space, unsigned from, unsigned
 		b.rows[i].row.p = b.memory.p + (at += b.rows[i].key.n);
 		at += b.rows[i].row.n;
 	}
-	resting_add(r, space, &b);
+	memtable_add(r, space, &b);
 }
 
-static void check_resting(const struct resting *r, bool reverse)
+static void check_resting(const struct memtable *r, bool reverse)
 {
-	struct resting_walk w = resting_seek(r, SPACE, BYTES_NONE, reverse);
+	struct memtable_walk w = memtable_seek(r, SPACE, BYTES_NONE, reverse);
 	struct bytes key, got;
 	int i = reverse ? KEYS - 1 : 0;
 	unsigned wrong = 0;
@@ -255,16 +255,16 @@ static void check_resting(const struct resting *r, bool reverse)
 	for (; i >= 0 && i < KEYS; i += reverse ? -1 : 1) {
 		if (row[i].value == NULL)
 			continue;
-		wrong += !resting_next(&w, &key, &got) || !bytes_eq(key, key_of((unsigned)i)) || got.n != row[i].n;
-		wrong += !resting_get(r, SPACE, key_of((unsigned)i), &got) || got.n != row[i].n;
+		wrong += !memtable_next(&w, &key, &got) || !bytes_eq(key, key_of((unsigned)i)) || got.n != row[i].n;
+		wrong += !memtable_get(r, SPACE, key_of((unsigned)i), &got) || got.n != row[i].n;
 	}
 	CHECK_INT(wrong, 0);
-	CHECK(!resting_next(&w, &key, &got));
+	CHECK(!memtable_next(&w, &key, &got));
 }
 
 TEST(resting_rows_are_the_newest_in_order)
 {
-	struct resting *r = resting_new(1);
+	struct memtable *r = memtable_new(1);
 	uint32_t *spaces;
 	struct bytes got;
 
@@ -277,14 +277,14 @@ TEST(resting_rows_are_the_newest_in_order)
 		add_batch(r, SPACE, (unsigned)roll(200), 1 + (unsigned)roll(50));
 	check_resting(r, false);
 	check_resting(r, true);
-	CHECK(!resting_get(r, SPACE + 1, key_of(1), &got));
+	CHECK(!memtable_get(r, SPACE + 1, key_of(1), &got));
 	add_batch(r, 2, 0, 100);
-	CHECK_INT(resting_spaces(r, &spaces), 2);
+	CHECK_INT(memtable_spaces(r, &spaces), 2);
 	CHECK(spaces[0] == 2 && spaces[1] == SPACE);
 	free(spaces);
-	resting_drop(r, SPACE);
-	CHECK(!resting_get(r, SPACE, key_of(1), &got));
-	resting_free(r);
+	memtable_drop(r, SPACE);
+	CHECK(!memtable_get(r, SPACE, key_of(1), &got));
+	memtable_free(r);
 	for (unsigned i = 0; i < KEYS; i++)
 		row[i].value = NULL;
 }

@@ -11,7 +11,7 @@
 
 #include "check.h"
 #include "base/clock.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -38,7 +38,7 @@ static uint64_t dice(void *arg)
 	static uint64_t x = 88172645463325252u;
 
 	(void)arg;
-	return dice_roll(&x);
+	return prng_roll(&x);
 }
 
 static const struct wal_options options = { .first_bytes = 1 << 20, .segment_bytes = 4 << 20, .node = 1, .incarnation = 1,
@@ -132,7 +132,7 @@ TEST(written_comes_back_and_segments_are_recycled)
 	w = begin(&d, &v);
 	CHECK(w != NULL && v == WAL_CLEAN);
 	for (uint64_t i = 1; i <= 20000; i++) {
-		last = wal_append(w, SEG_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
+		last = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
 		if (i % 200 == 0)
 			CHECK(settle(d, w));
 		if (i % 4000 == 0)
@@ -162,7 +162,7 @@ TEST(a_fresh_log_is_ready_at_once)
 
 	fresh();
 	w = begin(&d, &v);
-	wal_append(w, SEG_NODE, 0, 0, 0, BYTES_LIT("x"));
+	wal_append(w, WAL_SEGMENT_NODE, 0, 0, 0, BYTES_LIT("x"));
 	CHECK(settle(d, w));
 	printf("# first record durable after %llu us\n", (unsigned long long)(clock_us() - start));
 	/* As `figure` in t/helpers.bash judges times: exactly with SOAK=1, for the machine may be slow. */
@@ -190,7 +190,7 @@ static bool fault_ends(const char *name, int nth)
 		goto done;
 	}
 	for (uint64_t i = 1; i < 10000 && good; i++) {
-		wal_append(w, SEG_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
+		wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
 		if (i % 50 == 0)
 			good = settle(d, w);
 		if (i % 1000 == 0)
@@ -239,7 +239,7 @@ TEST(a_full_disk_is_waited_for)
 	w = begin(&d, &v);
 	CHECK(w != NULL && v == WAL_CLEAN);
 	for (uint64_t i = 1; i <= 2000; i++) {
-		wal_append(w, SEG_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
+		wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
 		if (i % 50 == 0)
 			CHECK(settle(d, w));
 	}
@@ -262,7 +262,7 @@ TEST(a_slow_disk_is_not_healthy)
 	/* So long that it still lasts if this thread gets no processor for a while. */
 	fault_arm("wal.sync:delay=1s");
 	w = begin(&d, &v);
-	wal_append(w, SEG_NODE, 0, 0, 0, BYTES_LIT("x"));
+	wal_append(w, WAL_SEGMENT_NODE, 0, 0, 0, BYTES_LIT("x"));
 	start = clock_us();
 	wal_flush(w);
 	CHECK(!wal_disk_healthy(d, clock_us() + 60000000, 30000));
@@ -286,7 +286,7 @@ TEST(the_disk_rests_after_a_batch)
 	for (int i = 0; i < 3; i++) {
 		if (i == 1)
 			start = clock_us();              /* before the second: the whole rest behind that one counts */
-		wal_append(w, SEG_NODE, 0, 0, 0, BYTES_LIT("x"));
+		wal_append(w, WAL_SEGMENT_NODE, 0, 0, 0, BYTES_LIT("x"));
 		CHECK(settle(d, w));
 	}
 	CHECK(clock_us() - start >= 20000);
@@ -322,7 +322,7 @@ static void speed(int per_batch)
 	start = clock_us();
 	while (clock_us() - start < 5000000) {
 		for (int i = 0; i < per_batch; i++, n++)
-			last = wal_append(w, SEG_ENTRY, 1, 1, n, (struct bytes){ body, sizeof body });
+			last = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, n, (struct bytes){ body, sizeof body });
 		settle(d, w);
 		if (n % (per_batch * 200) == 0)
 			wal_collect(w, last > (20 << 20) ? last - (20 << 20) : 0);

@@ -15,7 +15,7 @@ static struct lock_table_key *due(struct lock_table *h, uint64_t now)
 
 static bool is(const struct lock_table_key *k, const char *key, struct bytes txid)
 {
-	return k != NULL && bytes_is((struct bytes){ k->key, k->n }, key) && memcmp(k->txid, txid.p, LOCK_TXID_N) == 0;
+	return k != NULL && bytes_is((struct bytes){ k->key, k->n }, key) && memcmp(k->txid, txid.p, TX_LOCK_TXID_N) == 0;
 }
 
 TEST(a_key_is_held_until_what_frees_it_is_chosen)

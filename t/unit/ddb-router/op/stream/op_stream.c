@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "base/dice.h"
+#include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
 
@@ -205,20 +205,20 @@ static void check_family(const struct fixture *f)
 
 TEST(random_splits_leave_no_gap)
 {
-	uint64_t seed = seed_get(), dice = dice_seed(seed);
+	uint64_t seed = seed_get(), dice = prng_seed(seed);
 
 	for (unsigned round = 0; round < CHECK_ROUNDS(500); round++) {
 		uint64_t born[GROUPS_MAX] = { 0 }, time = MS, next = 1;
 		int before = check_failures;
 		struct fixture f;
 
-		begin(&f, 1 + dice_below(&dice, 40), 0);
-		for (uint64_t n = 1 + dice_below(&dice, 4); n > 0; n--)
+		begin(&f, 1 + prng_below(&dice, 40), 0);
+		for (uint64_t n = 1 + prng_below(&dice, 4); n > 0; n--)
 			group(&f, next++);
-		for (uint64_t n = dice_below(&dice, SPLITS_MAX); n > 0; n--) {
-			time += 1 + dice_below(&dice, 3 * MS);
+		for (uint64_t n = prng_below(&dice, SPLITS_MAX); n > 0; n--) {
+			time += 1 + prng_below(&dice, 3 * MS);
 			born[next] = time;
-			split(&f, f.t.part[dice_below(&dice, f.t.n)].group, next, time);
+			split(&f, f.t.part[prng_below(&dice, f.t.n)].group, next, time);
 			next++;
 		}
 		look(&f, time / MS + 1);

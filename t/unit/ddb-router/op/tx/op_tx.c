@@ -637,7 +637,7 @@ TEST(a_token_is_remembered_whatever_the_routers_clock_says)
 	set_up();
 	fake.ledger_ahead_us = HOUR;
 	write_items(ALL, TOKEN);
-	CHECK(define_u64(fake.row[0].item, LEDGER_UNTIL, UINT64_MAX, &until) && until > (clock_wall_us() + HOUR) / 1000000);
+	CHECK(attr_u64(fake.row[0].item, LEDGER_UNTIL, UINT64_MAX, &until) && until > (clock_wall_us() + HOUR) / 1000000);
 	fake.ledger_ahead_us = -HOUR;
 	change(&fake.row[0], LEDGER_COMMITTED, 1, (clock_wall_us() - HOUR) / 1000000 + 600);
 	fake.router.ledger_us = 0;                       /* the router has just started */

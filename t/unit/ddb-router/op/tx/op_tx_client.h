@@ -3,7 +3,7 @@
 #define T_OP_TX_CLIENT_H
 
 #include "cmd/ddb-router/op/tx/op_tx.h"
-#include "data/define.h"
+#include "data/attr.h"
 #include "op_tx_fake.h"
 
 static void set_up(void)

@@ -1,0 +1,406 @@
+#include "format/job_state.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/escape.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/object.h"
+
+#define ASKED "asked"
+#define DONE "done"
+#define WHY_BYTES_MAX 1024
+
+void job_state_id(char id[JOB_STATE_ID_MAX])
+{
+	uint32_t dice;
+
+	if (getrandom(&dice, sizeof dice, 0) != sizeof dice)
+		abort();
+	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, clock_wall_us() / 1000, dice);
+}
+
+bool job_state_is_id(const char *id)
+{
+	size_t n = strlen(id);
+
+	return n > 0 && n < JOB_STATE_ID_MAX && strspn(id, "0123456789abcdefghijklmnopqrstuvwxyz-") == n;
+}
+
+/* --- objects ------------------------------------------------------------------------------------------------------ */
+
+static int put(struct archive *a, const char *dir, const char *which, const struct item_build *head)
+{
+	char *name = mem_fmt("%s/%s", dir, which);
+	struct buf raw = { 0 };
+	enum repo_result r;
+	int code;
+
+	object_make(head, BYTES_NONE, &raw);
+	object_mend_text(&raw);
+	r = repo_put(a->repo, name, buf_view(&raw));
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+/* 0 and the object's head; DDB_EXIT_NEGATIVE, without a message: there is none. */
+static int get(struct archive *a, const char *dir, const char *which, struct buf *raw, struct bytes *head)
+{
+	char *name = mem_fmt("%s/%s", dir, which);
+	enum repo_result r = repo_get(a->repo, name, raw);
+	int code = r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, name, r);
+
+	if (code == 0)
+		object_mend_text(raw);           /* earlier versions wrote messages that are not UTF-8 */
+	if (code == 0 && !object_open(buf_view(raw), head, NULL)) {
+		log_err("%s is damaged", name);
+		code = DDB_EXIT_IO;
+	}
+	free(name);
+	return code;
+}
+
+static char *dir_of(const struct archive *a, const char *kind, const char *id)
+{
+	return mem_fmt("%s/%s/%s", a->id, kind, id);
+}
+
+int job_state_ask(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
+{
+	char *dir = dir_of(a, kind, id);
+	int code = put(a, dir, ASKED, asked);
+
+	free(dir);
+	return code;
+}
+
+enum repo_result job_state_look(const struct archive *a, const char *kind, const char *id)
+{
+	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/" ASKED, dir);
+	struct buf raw = { 0 };
+	enum repo_result r = repo_get_stored(a->repo, name, &raw);
+
+	buf_fini(&raw);
+	free(name);
+	free(dir);
+	return r;
+}
+
+bool job_state_is_there(struct archive *a, const char *kind, const char *id)
+{
+	return job_state_look(a, kind, id) == REPO_OK;
+}
+
+/* Attributes of `end` stand for those of `asked` that have the same name. */
+static void merge(struct item_build *out, struct bytes asked, struct bytes end)
+{
+	struct item_iter it;
+	struct bytes name;
+	struct value v, other;
+
+	item_build_reset(out);
+	item_build_item(out);
+	for (it = item_iter(end); item_next_pair(&it, &name, &v);)
+		item_build_name(out, name), item_build_raw(out, v.raw);
+	for (it = item_iter(asked); item_next_pair(&it, &name, &v);)
+		if (!item_get(end, name, &other))
+			item_build_name(out, name), item_build_raw(out, v.raw);
+	if (!item_get(end, BYTES_LIT("Status"), &v))
+		item_build_name(out, BYTES_LIT("Status")), item_build_s(out, BYTES_LIT("IN_PROGRESS"));
+	item_build_close(out);
+}
+
+static bool take_last(void *arg, const char *name, uint64_t bytes)
+{
+	char **last = arg;
+
+	(void)bytes;
+	free(*last);
+	*last = mem_str(name);
+	return true;
+}
+
+/* How far an import is, by its last step: into b, an open item.  Those of an export tell nothing to others. */
+static void read_progress(struct archive *a, const char *dir, struct item_build *b)
+{
+	static const char *const told[] = { "Read", "Items", "Errors", "Bytes" };
+	char *prefix = mem_fmt("%s/step/", dir), *last = NULL;
+	struct buf raw = { 0 };
+	struct bytes head;
+	struct value v;
+
+	if (repo_list(a->repo, prefix, NULL, take_last, &last) == REPO_OK && last != NULL &&
+	    get(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
+		for (size_t i = 0; i < sizeof told / sizeof *told; i++)
+			object_put_u64(b, told[i], object_u64(head, told[i]));
+	buf_fini(&raw);
+	free(last);
+	free(prefix);
+}
+
+int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out)
+{
+	char *dir = dir_of(a, kind, id);
+	struct buf asked = { 0 }, done = { 0 };
+	struct bytes head, end = ITEM_EMPTY;
+	struct item_build progress;
+	int code = get(a, dir, ASKED, &asked, &head), ended = code == 0 ? get(a, dir, DONE, &done, &end) : 0;
+
+	item_build_init(&progress);
+	if (ended == DDB_EXIT_NEGATIVE) {
+		item_build_item(&progress);
+		read_progress(a, dir, &progress);
+		item_build_close(&progress);
+		end = item_build_view(&progress);
+	} else if (ended != 0) {
+		code = ended;
+	}
+	if (code == 0)
+		merge(out, head, end);
+	item_build_fini(&progress);
+	buf_fini(&asked);
+	buf_fini(&done);
+	free(dir);
+	return code;
+}
+
+struct listing {
+	size_t skip;
+	bool (*each)(void *arg, const char *id);
+	void *arg;
+};
+
+static bool take(void *arg, const char *name, uint64_t bytes)
+{
+	const struct listing *l = arg;
+	char id[JOB_STATE_ID_MAX];
+	size_t n = strcspn(name + l->skip, "/");
+
+	(void)bytes;
+	if (n >= sizeof id || strcmp(name + l->skip + n, "/" ASKED) != 0)
+		return true;
+	snprintf(id, sizeof id, "%.*s", (int)n, name + l->skip);
+	return l->each(l->arg, id);
+}
+
+int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg)
+{
+	char *prefix = mem_fmt("%s/%s/", a->id, kind);
+	struct listing l = { strlen(prefix), each, arg };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take, &l);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	free(prefix);
+	return code;
+}
+
+int job_state_delete(struct archive *a, const char *kind, const char *id)
+{
+	static const char *const parts[] = { ASKED, DONE };      /* without the first there is no record */
+	char *dir = dir_of(a, kind, id);
+	int code = 0;
+
+	for (size_t i = 0; i < sizeof parts / sizeof *parts && code == 0; i++) {
+		char *name = mem_fmt("%s/%s", dir, parts[i]);
+		enum repo_result r = repo_delete(a->repo, name);
+
+		code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+		free(name);
+	}
+	free(dir);
+	return code;
+}
+
+/* --- doing it ----------------------------------------------------------------------------------------------------- */
+
+static int lock(struct job_state *r, const char *kind, const char *id)
+{
+	r->lock_path = mem_fmt("%s/run/%s-%s.lock", r->a->home, kind, id);
+	r->lock = open(r->lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (r->lock < 0) {
+		log_err("%s: %m", r->lock_path);
+		return DDB_EXIT_IO;
+	}
+	if (flock(r->lock, LOCK_EX | LOCK_NB) == 0)
+		return 0;
+	log_err("%s %s: another process does it", kind, id);
+	close(r->lock);
+	r->lock = -1;
+	return DDB_EXIT_BUSY;
+}
+
+static bool count(void *arg, const char *name, uint64_t bytes)
+{
+	(void)name, (void)bytes;
+	++*(uint64_t *)arg;
+	return true;
+}
+
+int job_state_open(struct archive *a, const char *kind, const char *id, struct job_state *r)
+{
+	struct buf done = { 0 };
+	struct bytes head;
+	char *steps;
+	enum repo_result listed;
+	int code;
+
+	*r = (struct job_state){ .a = a, .dir = dir_of(a, kind, id), .lock = -1 };
+	code = lock(r, kind, id);
+	if (code != 0)
+		return code;
+	code = get(a, r->dir, ASKED, &r->raw, &r->asked);
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("there is no %s %s", kind, id);
+	if (code != 0)
+		return code;
+	code = get(a, r->dir, DONE, &done, &head);
+	r->is_done = code == 0;
+	if (code == 0)
+		buf_bytes(&r->why, object_bytes(head, "FailureMessage"));
+	buf_fini(&done);
+	if (code != 0 && code != DDB_EXIT_NEGATIVE)
+		return code;
+	steps = mem_fmt("%s/step/", r->dir);
+	listed = repo_list(a->repo, steps, NULL, count, &r->steps);
+	code = listed == REPO_OK ? 0 : archive_failed(a, steps, listed);
+	free(steps);
+	return code;
+}
+
+void job_state_close(struct job_state *r)
+{
+	if (r->lock >= 0) {
+		unlink(r->lock_path);                    /* who has opened it before finds that all is done */
+		close(r->lock);
+	}
+	free(r->lock_path);
+	free(r->dir);
+	buf_fini(&r->raw);
+	buf_fini(&r->why);
+}
+
+int job_state_told(const struct job_state *r)
+{
+	if (r->why.n == 0)
+		return 0;
+	log_err("%s failed: %.*s", strrchr(r->dir, '/') + 1, (int)r->why.n, (const char *)r->why.p);
+	return DDB_EXIT_NEGATIVE;
+}
+
+static char *step_name(uint64_t i)
+{
+	return mem_fmt("step/%016" PRIx64, i);
+}
+
+int job_state_step(struct job_state *r, const struct item_build *head)
+{
+	char *name = step_name(r->steps);
+	int code = put(r->a, r->dir, name, head);
+
+	r->steps += code == 0;
+	free(name);
+	return code;
+}
+
+int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head)
+{
+	char *name = step_name(r->steps - 1);
+	int code = r->steps > 0 ? get(r->a, r->dir, name, raw, head) : DDB_EXIT_NEGATIVE;
+
+	free(name);
+	return code;
+}
+
+int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes head), void *arg)
+{
+	int code = 0;
+
+	for (uint64_t i = 0; i < r->steps && code == 0; i++) {
+		char *name = step_name(i);
+		struct buf raw = { 0 };
+		struct bytes head;
+
+		code = get(r->a, r->dir, name, &raw, &head);
+		if (code == 0)
+			code = each(arg, head);
+		else
+			log_err("%s/%s cannot be read", r->dir, name);
+		buf_fini(&raw);
+		free(name);
+	}
+	return code;
+}
+
+/* Between two characters of a text that fills all its room. */
+static void end_in_dots(char *text, size_t room)
+{
+	size_t n = room - sizeof "...";
+
+	while (n > 0 && (text[n] & 0xc0) == 0x80)
+		n--;
+	strcpy(text + n, "...");
+}
+
+int job_state_fail(struct job_state *r, int exit, const char *code, const char *fmt, ...)
+{
+	char text[WHY_BYTES_MAX];
+	va_list ap;
+	int n;
+
+	va_start(ap, fmt);
+	n = vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	if (n >= WHY_BYTES_MAX)
+		end_in_dots(text, sizeof text);
+	log_err("%s", text);
+	snprintf(r->code, sizeof r->code, "%s", code);
+	buf_clear(&r->why);
+	escape_put(&r->why, bytes_str(text), "");
+	return exit;
+}
+
+int job_state_done(struct job_state *r, int exit, struct item_build *more)
+{
+	const char *meaning = exit_meaning(exit), *said = log_last_error();
+	bool worked = exit == 0;
+	int code = 0;
+
+	if (exit == DDB_EXIT_UNAVAILABLE || exit == DDB_EXIT_BUSY || exit == DDB_EXIT_INCOMPLETE)
+		return exit;
+	object_put_u64(more, "Ended", clock_wall_us() / 1000);
+	item_build_name(more, BYTES_LIT("Status")), item_build_s(more, bytes_str(worked ? "COMPLETED" : "FAILED"));
+	if (!worked) {
+		item_build_name(more, BYTES_LIT("FailureCode")), item_build_s(more, bytes_str(r->code[0] != '\0' ? r->code : "InternalError"));
+		item_build_name(more, BYTES_LIT("FailureMessage"));
+		item_build_s(more, r->why.n > 0 ? buf_view(&r->why) : bytes_str(said[0] != '\0' ? said : meaning != NULL ? meaning : "unknown"));
+	}
+	item_build_close(more);
+	code = put(r->a, r->dir, DONE, more);
+	return code != 0 ? code : exit;
+}
+
+int job_state_give_up(struct job_state *r, const char *why)
+{
+	struct item_build end;
+	int code;
+
+	item_build_init(&end);
+	item_build_item(&end);
+	read_progress(r->a, r->dir, &end);
+	code = job_state_done(r, job_state_fail(r, DDB_EXIT_NEGATIVE, "InternalError", "%s", why), &end);
+	item_build_fini(&end);
+	return code;
+}

@@ -1,0 +1,180 @@
+#include "format/watermark.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "format/object.h"
+
+struct others {
+	struct archive *a;
+	const char *but;
+};
+
+static bool delete_other(void *arg, const char *name, uint64_t bytes)
+{
+	const struct others *o = arg;
+
+	(void)bytes;
+	return strcmp(name, o->but) == 0 || repo_delete(o->a->repo, name) == REPO_OK;
+}
+
+static enum repo_result delete_others(struct archive *a, const char *but)
+{
+	char *prefix = mem_fmt("%s/reach/", a->id);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, delete_other, &(struct others){ a, but });
+
+	free(prefix);
+	return r;
+}
+
+int watermark_put(struct archive *a, const struct watermark *r, size_t n, uint64_t *last)
+{
+	uint64_t now = clock_wall_us();
+	char *name = mem_fmt("%s/reach/%016" PRIx64, a->id, now), *old = mem_fmt("%s/reach/%016" PRIx64, a->id, *last);
+	struct item_build head;
+	struct buf raw = { 0 };
+	enum repo_result result;
+	int code;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	item_build_name(&head, BYTES_LIT("Tables")), item_build_open(&head, ITEM_L);
+	for (size_t i = 0; i < n; i++) {
+		item_build_open(&head, ITEM_M);
+		object_put_u64(&head, "Table", r[i].table);
+		object_put_u64(&head, "Time", r[i].time);
+		object_put_u64(&head, "Slots", r[i].slots);
+		item_build_name(&head, BYTES_LIT("Followed")), item_build_bool(&head, r[i].followed);
+		item_build_close(&head);
+	}
+	item_build_close(&head);
+	item_build_close(&head);
+	object_make(&head, BYTES_NONE, &raw);
+	result = repo_put(a->repo, name, buf_view(&raw));
+	if (result == REPO_OK)
+		result = *last > 0 ? repo_delete(a->repo, old) : delete_others(a, name);
+	code = result == REPO_OK ? 0 : archive_failed(a, name, result);
+	if (code == 0)
+		*last = now;
+	item_build_fini(&head);
+	buf_fini(&raw);
+	free(name);
+	free(old);
+	return code;
+}
+
+static bool take_last(void *arg, const char *name, uint64_t bytes)
+{
+	char **last = arg;
+
+	(void)bytes;
+	free(*last);
+	*last = mem_str(name);
+	return true;
+}
+
+int watermark_get(struct archive *a, struct watermark **out, size_t *n)
+{
+	char *prefix = mem_fmt("%s/reach/", a->id), *last = NULL;
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take_last, &last);
+	struct buf raw = { 0 };
+	struct item_iter it;
+	struct value list, v;
+	struct bytes head;
+	int code = 0;
+
+	*out = NULL;
+	*n = 0;
+	if (r == REPO_OK && last != NULL)
+		r = repo_get(a->repo, last, &raw);
+	if (r == REPO_ABSENT)
+		code = watermark_get(a, out, n);             /* it was replaced meanwhile */
+	else if (r != REPO_OK)
+		code = archive_failed(a, last != NULL ? last : prefix, r);
+	else if (last != NULL && object_open(buf_view(&raw), &head, NULL) && item_get(head, BYTES_LIT("Tables"), &list) && list.tag == ITEM_L) {
+		*out = mem_new(item_count(list.body) * sizeof **out + 1);
+		for (it = item_iter(list.body); item_next_value(&it, &v);)
+			if (v.tag == ITEM_M) {
+				bool followed = item_get(v.body, BYTES_LIT("Followed"), &list) && list.tag == ITEM_TRUE;
+
+				(*out)[(*n)++] = (struct watermark){ object_u64(v.body, "Table"), object_u64(v.body, "Time"), followed,
+					object_u64(v.body, "Slots") };
+			}
+	}
+	free(last);
+	free(prefix);
+	buf_fini(&raw);
+	return code;
+}
+
+static bool take_time(void *arg, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	archive_number(name, arg);
+	return true;
+}
+
+/* The newest object of C/t/T/what. */
+static int newest(struct archive *a, uint64_t table, const char *what, uint64_t *time)
+{
+	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/%s/", dir, what);
+	enum repo_result r;
+	int code;
+
+	*time = 0;
+	r = repo_list(a->repo, prefix, NULL, take_time, time);
+	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+	free(prefix);
+	free(dir);
+	return code;
+}
+
+int watermark_floor(struct archive *a, uint64_t table, uint64_t *time)
+{
+	return newest(a, table, "floor", time);
+}
+
+int watermark_pruned(struct archive *a, uint64_t table, uint64_t *time)
+{
+	return newest(a, table, "pruned", time);
+}
+
+int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot)
+{
+	uint64_t time;
+	int code = newest(a, table, "reach", &time);
+	char *dir = archive_table(a, table), *name = mem_fmt("%s/reach/%016" PRIx64, dir, time);
+	struct buf raw = { 0 };
+	struct value parts, one;
+	struct bytes head;
+
+	*slot = 0;
+	if (code == 0 && time > 0 && repo_get(a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
+	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)
+		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
+			if (one.tag == ITEM_M && object_u64(one.body, "Group") == group)
+				*slot = object_u64(one.body, "Next");
+	buf_fini(&raw);
+	free(name);
+	free(dir);
+	return code;
+}
+
+int watermark_of(struct archive *a, uint64_t table, uint64_t *time)
+{
+	struct watermark *all;
+	size_t n;
+	int code = newest(a, table, "reach", time);
+
+	if (code == 0) {
+		code = watermark_get(a, &all, &n);
+		for (size_t i = 0; i < n; i++)
+			if (all[i].table == table && all[i].time > *time)
+				*time = all[i].time;
+		free(all);
+	}
+	return code;
+}

@@ -1,0 +1,525 @@
+#include "pitr/pitr.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "data/key.h"
+#include "data/lineage.h"
+#include "data/tx_lock.h"
+#include "format/chain.h"
+#include "format/watermark.h"
+#include "pitr/committed.h"
+#include "pitr/last_version.h"
+#include "pitr/replay.h"
+
+#define LOCKED_US 5000000u                       /* few locks are older */
+
+/* --- finding a table ---------------------------------------------------------------------------------------------- */
+
+static bool take_first(void *arg, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	*(char **)arg = mem_str(name);
+	return false;
+}
+
+static bool take_last(void *arg, const char *name, uint64_t bytes)
+{
+	char **last = arg;
+
+	(void)bytes;
+	free(*last);
+	*last = mem_str(name);
+	return true;
+}
+
+/* The table, and its partitions, as the object with this head has them.  False: it makes no sense. */
+static bool take_definition(struct pitr *out, struct bytes head)
+{
+	struct item_iter it;
+	struct value v, g;
+
+	pitr_fini(out);
+	if (!table_init(&out->table, object_bytes(head, "Definition")) || !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
+		return false;
+	out->committed = committed_new(true);
+	out->group = mem_new(item_count(v.body) * sizeof *out->group + 1);
+	out->low = mem_new(item_count(v.body) * sizeof *out->low + 1);
+	out->high = mem_new(item_count(v.body) * sizeof *out->high + 1);
+	for (it = item_iter(v.body); item_next_value(&it, &g);) {
+		out->low[out->groups] = bytes_copy(object_bytes(g.body, "Low"));
+		out->high[out->groups] = bytes_copy(object_bytes(g.body, "High"));
+		out->group[out->groups++] = object_u64(g.body, "Group");
+	}
+	return true;
+}
+
+/* The newest definition of the table in dir; *same: whether it has that name (NULL: any). */
+static int read_definition(struct archive *a, const char *dir, const char *name, bool *same, struct pitr *out)
+{
+	char *prefix = mem_fmt("%s/def/", dir), *last = NULL;
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take_last, &last);
+	struct buf raw = { 0 };
+	struct bytes head;
+	int code = 0;
+
+	*same = false;
+	if (r == REPO_OK && last != NULL)
+		r = repo_get(a->repo, last, &raw);
+	if (r != REPO_OK) {
+		code = archive_failed(a, last != NULL ? last : prefix, r);
+	} else if (last != NULL && !object_open(buf_view(&raw), &head, NULL)) {
+		log_err("%s is damaged", last);
+		code = DDB_EXIT_NEGATIVE;
+	} else if (last != NULL && (name == NULL || bytes_is(object_bytes(head, "TableName"), name))) {
+		*same = take_definition(out, head);
+		if (!*same)
+			log_warn("%s makes no sense", last);
+	}
+	free(prefix);
+	free(last);
+	buf_fini(&raw);
+	return code;
+}
+
+static int read_reach(struct archive *a, struct pitr *p)
+{
+	return watermark_of(a, p->table.id, &p->reach);
+}
+
+/* From one table to the next: the objects of a table are many, so the list is asked for one name at a time. */
+int pitr_find(struct archive *a, const char *name, struct pitr *out)
+{
+	char *tables = mem_fmt("%s/t/", a->id), *after = NULL;
+	size_t n = strlen(tables) + 16;
+	int code = 0;
+
+	*out = (struct pitr){ .groups = 0 };
+	while (code == 0) {
+		char *first = NULL;
+		enum repo_result r = repo_list(a->repo, tables, after, take_first, &first);
+		bool same;
+
+		if (r != REPO_OK)
+			code = archive_failed(a, tables, r);
+		if (first == NULL || strlen(first) < n) {
+			free(first);
+			break;
+		}
+		first[n] = '\0';
+		if (code == 0)
+			code = read_definition(a, first, name, &same, out);
+		free(after);
+		after = mem_fmt("%s/z", first);
+		free(first);
+	}
+	free(after);
+	free(tables);
+	if (code == 0 && out->groups == 0)
+		return DDB_EXIT_NEGATIVE;
+	return code == 0 ? read_reach(a, out) : code;
+}
+
+int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
+{
+	char *dir = archive_table(a, table);
+	bool there;
+	int code;
+
+	*out = (struct pitr){ .groups = 0 };
+	code = read_definition(a, dir, NULL, &there, out);
+	if (code == 0 && !there)
+		code = DDB_EXIT_NEGATIVE;
+	free(dir);
+	return code == 0 ? read_reach(a, out) : code;
+}
+
+int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
+{
+	char *dir = archive_table(a, p->table.id), *name = mem_fmt("%s/def/%016" PRIx64, dir, version);
+	enum repo_result r = REPO_OK;
+	uint64_t reach = p->reach;
+	struct buf raw = { 0 };
+	struct bytes head;
+	int code = 0;
+
+	if (version != 0 && version != p->table.version)
+		r = repo_get(a->repo, name, &raw);
+	if (r != REPO_OK) {
+		code = archive_failed(a, name, r);
+	} else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !take_definition(p, head))) {
+		log_err("%s is damaged", name);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	p->reach = reach;
+	buf_fini(&raw);
+	free(name);
+	free(dir);
+	return code;
+}
+
+/* snap/SLOT/end of the first whole snapshot */
+static bool take_end(void *arg, const char *name, uint64_t bytes)
+{
+	size_t n = strlen(name);
+
+	(void)bytes;
+	if (n < 4 || strcmp(name + n - 4, "/end") != 0)
+		return true;
+	*(char **)arg = mem_str(name);
+	return false;
+}
+
+/* Archives of the first version do not say since when they have no gap. */
+static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *time)
+{
+	int code = 0;
+
+	*time = 0;
+	for (size_t i = 0; i < p->groups && code == 0; i++) {
+		char *dir = archive_group(a, p->table.id, p->group[i]), *prefix = mem_fmt("%s/snap/", dir), *first = NULL;
+		enum repo_result r = repo_list(a->repo, prefix, NULL, take_end, &first);
+		struct buf raw = { 0 };
+		struct lineage l;
+		struct bytes head;
+
+		if (r == REPO_OK && first != NULL)
+			r = repo_get(a->repo, first, &raw);
+		if (r != REPO_OK)
+			code = archive_failed(a, prefix, r);
+		else if (first == NULL || !object_open(buf_view(&raw), &head, NULL))
+			code = lineage_of(p->table.definition, p->group[i], &l) ? 0 : DDB_EXIT_WINDOW;
+		else if (object_u64(head, "Time") > *time)
+			*time = object_u64(head, "Time");
+		buf_fini(&raw);
+		free(first);
+		free(prefix);
+		free(dir);
+	}
+	return code;
+}
+
+int pitr_begins(struct archive *a, const struct pitr *p, uint64_t *time)
+{
+	int code = watermark_floor(a, p->table.id, time);
+
+	return code == 0 && *time == 0 ? first_snapshot(a, p, time) : code;
+}
+
+void pitr_fini(struct pitr *p)
+{
+	table_fini(&p->table);
+	for (size_t i = 0; i < p->groups; i++) {
+		free((void *)p->low[i].p);
+		free((void *)p->high[i].p);
+	}
+	free(p->low);
+	free(p->high);
+	free(p->group);
+	committed_free(p->committed);
+	*p = (struct pitr){ .groups = 0 };
+}
+
+/* --- items -------------------------------------------------------------------------------------------------------- */
+
+/*
+ * The log is gone through twice, because a table's changes may be too many for the memory: first to learn which version of each key is the
+ * last, then to give out these.  What fits into the memory is read once.
+ */
+struct items {
+	struct archive *a;
+	const struct pitr *p;
+	struct replay log;
+	uint64_t number;                         /* versions seen so far */
+	struct last_version *newest;
+	struct committed *own;                   /* by the log of this partition; NULL: locked items stay as they are */
+	struct key_hasher *hasher;
+	int (*each)(void *arg, struct bytes item);
+	void *arg;
+};
+
+static int note_row(void *arg, const struct entry *e, const struct entry_row *row)
+{
+	struct items *i = arg;
+
+	if (e->timestamp <= i->log.time)
+		last_version_note(i->newest, row->key, ++i->number);
+	if (i->own != NULL)
+		committed_row(i->own, e, row);
+	return 0;
+}
+
+static bool own_waits(void *arg)
+{
+	const struct items *i = arg;
+
+	return i->own != NULL && committed_waits(i->own);
+}
+
+static int commit_row(void *arg, const struct entry *e, const struct entry_row *row)
+{
+	committed_row(arg, e, row);
+	return 0;
+}
+
+static bool commit_waits(void *arg)
+{
+	return committed_waits(arg);
+}
+
+/*
+ * Look for the snapshot to begin with; use returns DDB_EXIT_WINDOW if the log behind it has a gap.
+ *
+ * A snapshot shows no locks.  Those of earlier versions may be as of a time at which there were some.  So one that is a little older than
+ * log->time is better: then the log has the locks of that time.
+ */
+static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest,
+	int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
+{
+	const uint64_t latest[] = { newest > LOCKED_US ? newest - LOCKED_US : 0, newest };
+	char *dir = archive_group(log->a, log->table, log->group);
+	int code = DDB_EXIT_WINDOW;
+
+	for (size_t n = 0; n < 2 && code == DDB_EXIT_WINDOW; n++) {
+		struct buf end = { 0 };
+		struct bytes head;
+		uint64_t slot = 0;
+
+		log->newest = n == 1;
+		if (latest[n] > 0)
+			code = chain_snapshot(log->a, dir, latest[n], &slot, &end);
+		if (code == 0 && slot > 0) {
+			object_open(buf_view(&end), &head, NULL);
+			log->since = object_u64(head, "Previous");
+			code = use(i, log, slot, head);
+		} else if (code == 0) {
+			code = DDB_EXIT_WINDOW;
+		}
+		buf_fini(&end);
+	}
+	free(dir);
+	return code;
+}
+
+/* A partition that came from a split has no snapshot from before.  Then that of its parent is taken, and the logs of both. */
+static int with_snapshot(struct items *i, const struct pitr *p, struct replay *log,
+	int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
+{
+	uint64_t newest = log->time;
+	int code = with_snapshot_of(i, log, newest, use);
+	struct lineage l;
+
+	while (code == DDB_EXIT_WINDOW && log->splits < REPLAY_SPLITS_MAX && lineage_of(p->table.definition, log->group, &l)) {
+		log->split[log->splits++] = (struct replay_split){ log->group, l.time, l.slot + 1 };
+		log->group = l.parent;
+		newest = l.time < newest ? l.time : newest;
+		code = with_snapshot_of(i, log, newest, use);
+	}
+	return code;
+}
+
+/* The log of a partition, up to that time. */
+static struct replay log_of(struct archive *a, const struct pitr *p, size_t group, uint64_t time)
+{
+	return (struct replay){ .a = a, .table = p->table.id, .group = p->group[group], .time = time, .low = p->low[group], .high = p->high[group] };
+}
+
+static int read_commits(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
+{
+	int code = replay_run(log, slot);
+
+	(void)head;
+	committed_end(i->p->committed);
+	return code;
+}
+
+/* For a lock whose end has no commit timestamp.  The first one that asks has the log of all partitions read for that. */
+static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
+{
+	struct committed *c = i->p->committed;
+	int code = 0;
+
+	if (committed_time(c) != i->log.time) {
+		committed_begin(c, i->log.time);
+		for (size_t g = 0; g < i->p->groups && code == 0; g++) {
+			struct replay log = log_of(i->a, i->p, g, i->log.time);
+
+			log.row = commit_row;
+			log.goes_on = commit_waits;
+			log.arg = c;
+			code = with_snapshot(i, i->p, &log, read_commits);
+		}
+	}
+	*committed = committed_has(c, txid);
+	return code;
+}
+
+static int emit_row(void *arg, const struct entry *e, const struct entry_row *row)
+{
+	struct bytes image = row->image;
+	struct items *i = arg;
+	struct tx_lock l;
+	int code = 0;
+
+	(void)e;
+	if (last_version_of(i->newest, row->key) != ++i->number || (row->flags & ENTRY_ROW_DELETE))
+		return 0;
+	if (i->own != NULL && row->lock.n > 0 && tx_lock_get(row->lock, &l) && l.kind != TX_LOCK_CHECK) {
+		enum committed_image which = committed_image(i->own, row->key);
+		bool committed = which == COMMITTED_NEW;
+
+		if (which == COMMITTED_UNKNOWN)
+			code = look_up_commit(i, l.txid, &committed);
+		if (code == 0 && committed)
+			image = l.image;
+	}
+	if (code != 0 || image.n == 0 || item_count(image) == 0)
+		return code;                             /* without an item the row only says that a key is locked */
+	return i->each(i->arg, image);
+}
+
+/* Items of the snapshot that no entry has changed since. */
+static int take_items(struct items *i, struct bytes items)
+{
+	struct cur c = cur_of(items);
+	struct buf key = { 0 };
+	int code = 0;
+
+	while (!c.bad && !cur_done(&c) && code == 0) {
+		struct bytes item = cur_lenbytes(&c);
+		size_t part;
+
+		buf_clear(&key);
+		if (c.bad || key_of_item(&key, i->hasher, &i->p->table.key, item, &part) != KEY_OK)
+			code = DDB_EXIT_NEGATIVE;
+		else if (replay_has(&i->log, buf_view(&key)) && last_version_of(i->newest, buf_view(&key)) == 0)
+			code = i->each(i->arg, item);
+	}
+	buf_fini(&key);
+	return code;
+}
+
+static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
+{
+	char *group = archive_group(i->a, i->log.table, i->log.group);
+	int code = 0;
+
+	for (uint64_t n = 0; n < parts && code == 0; n++) {
+		char *name = mem_fmt("%s/snap/%016" PRIx64 "/%08" PRIx64, group, slot, n);
+		struct buf raw = { 0 }, items = { 0 };
+		enum repo_result got = repo_get(i->a->repo, name, &raw);
+		struct bytes head;
+
+		if (got != REPO_OK)
+			code = archive_failed(i->a, name, got);
+		else if (!object_open(buf_view(&raw), &head, &items))
+			code = DDB_EXIT_NEGATIVE;
+		else
+			code = take_items(i, buf_view(&items));
+		if (code == DDB_EXIT_NEGATIVE)
+			log_err("%s is damaged", name);
+		buf_fini(&raw);
+		buf_fini(&items);
+		free(name);
+	}
+	free(group);
+	return code;
+}
+
+static int replay(struct items *i, uint64_t slot, int (*row)(void *arg, const struct entry *e, const struct entry_row *row),
+	bool (*goes_on)(void *arg))
+{
+	i->number = 0;
+	i->log.row = row;
+	i->log.goes_on = goes_on;
+	return replay_run(&i->log, slot);
+}
+
+static int read_items(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
+{
+	struct replay_kept kept = { .n = 0 };
+	int code;
+
+	(void)log;
+	i->newest = last_version_new();
+	i->log.kept = &kept;
+	if (i->own != NULL)
+		committed_begin(i->own, i->log.time);
+	code = replay(i, slot, note_row, own_waits);
+	if (code == 0)
+		code = replay(i, slot, emit_row, NULL);
+	i->log.kept = NULL;
+	replay_forget(&kept);
+	if (code == 0)
+		code = read_snapshot(i, slot, object_u64(head, "Parts"));
+	last_version_free(i->newest);
+	return code;
+}
+
+int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time, int (*each)(void *arg, struct bytes item), void *arg)
+{
+	struct items i = { .a = a, .p = p, .log = log_of(a, p, group, time), .each = each, .arg = arg, .hasher = key_hasher_new() };
+	struct buf text = { 0 };
+	int code;
+
+	i.log.arg = &i;
+	i.own = p->alone ? NULL : committed_new(false);
+	code = with_snapshot(&i, p, &i.log, read_items);
+	if (code == DDB_EXIT_WINDOW) {
+		timestamp_print(&text, time);
+		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a segment; see ddb-archive verify",
+			(int)p->table.name.n, (const char *)p->table.name.p, (int)text.n, (const char *)text.p);
+	}
+	buf_fini(&text);
+	committed_free(i.own);
+	key_hasher_free(i.hasher);
+	return code;
+}
+
+struct changed {
+	uint64_t from, until;
+	struct last_version *out;
+};
+
+/* An item that is locked at `from` may be committed before `until`, and finished after it.  Then no entry between the two has it. */
+static int note_change(void *arg, const struct entry *e, const struct entry_row *row)
+{
+	struct changed *c = arg;
+
+	if (e->timestamp > c->from)
+		last_version_note(c->out, row->key, e->commit > c->from ? e->commit : e->timestamp);
+	else if (row->lock.n > 0)
+		last_version_note(c->out, row->key, c->from + 1);
+	return 0;
+}
+
+/* log is as of `from`, for which the snapshot was chosen. */
+static int read_changed(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
+{
+	struct changed *c = i->arg;
+	struct replay all = *log;
+
+	(void)head;
+	all.time = c->until;
+	all.newest = false;                              /* before `from`, but not before `until` */
+	return replay_run(&all, slot);
+}
+
+int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until, struct last_version *out)
+{
+	struct changed c = { from, until, out };
+	struct replay log = log_of(a, p, group, from);
+	int code;
+
+	log.row = note_change;
+	log.arg = &c;
+	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
+	if (code == DDB_EXIT_WINDOW)
+		log_err("table %.*s: the archive begins later, or has a gap between these times", (int)p->table.name.n, (const char *)p->table.name.p);
+	return code;
+}

@@ -1,0 +1,107 @@
+#include "repo/write_lock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "repo/repo_impl.h"
+
+struct write_lock {
+	char *path;
+	enum { UNKNOWN, SERVER_REFUSES, SERVER_OVERWRITES } server;
+};
+
+struct write_lock *write_lock_new(const char *path)
+{
+	struct write_lock *t = mem_new(sizeof *t);
+
+	t->path = mem_str(path);
+	return t;
+}
+
+void write_lock_free(struct write_lock *t)
+{
+	if (t == NULL)
+		return;
+	free(t->path);
+	free(t);
+}
+
+bool write_lock_are_taken(const struct write_lock *t)
+{
+	return t->path[0] != '\0';
+}
+
+/* The first put may make the object; the second one must not. */
+static enum repo_result find_server(struct write_lock *t, struct repo *r)
+{
+	enum repo_result result = REPO_OK;
+
+	for (int i = 0; i < 2 && result == REPO_OK; i++)
+		result = r->kind->put(r, WRITE_LOCK_OBJECT, BYTES_LIT("An archive is here.\n"));
+	if (result != REPO_OK && result != REPO_EXISTS)
+		return result;
+	t->server = result == REPO_EXISTS ? SERVER_REFUSES : SERVER_OVERWRITES;
+	if (t->server == SERVER_OVERWRITES)
+		repo_erase(r, WRITE_LOCK_OBJECT);             /* a versioned bucket would gain two versions with each process */
+	return REPO_OK;
+}
+
+struct looking {
+	const char *name;
+	bool found;
+};
+
+static bool look(void *arg, const char *name, uint64_t bytes)
+{
+	struct looking *l = arg;
+
+	(void)bytes;
+	l->found = strcmp(name, l->name) == 0;           /* a longer name comes later */
+	return false;
+}
+
+static enum repo_result put_if_absent(struct repo *r, const char *name, struct bytes data)
+{
+	struct looking l = { name, false };
+	enum repo_result result = r->kind->list(r, name, "", look, &l);
+
+	if (result == REPO_OK)
+		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: there already", name) : r->kind->put(r, name, data);
+	return result;
+}
+
+/* Each time a descriptor of its own: one that a child has inherited would share the lock. */
+static enum repo_result put_in_turn(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
+{
+	int fd = open(t->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), locked = -1;
+	enum repo_result result;
+
+	if (fd >= 0) {
+		do
+			locked = flock(fd, LOCK_EX);
+		while (locked != 0 && errno == EINTR);
+	}
+	result = locked == 0 ? put_if_absent(r, name, data) : repo_fail(r, REPO_FAILED, "%s: %s", t->path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return result;
+}
+
+enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data)
+{
+	enum repo_result result = t->server == UNKNOWN ? find_server(t, r) : REPO_OK;
+
+	if (result != REPO_OK)
+		return result;
+	if (t->server == SERVER_REFUSES)
+		return r->kind->put(r, name, data);
+	if (!write_lock_are_taken(t))
+		return repo_fail(r, REPO_FAILED, "the server lets objects be overwritten, and the cluster has several hosts, which would destroy each "
+			"other's archive: keep it in another server, as ddb-archive(8) says");
+	return put_in_turn(t, r, name, data);
+}

@@ -1,0 +1,171 @@
+#include "restore/bulk_load.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/key.h"
+
+#define OPS_MAX 100                              /* as many as an entry of the log takes */
+#define BATCH_BYTES (512u << 10)
+#define AT_ONCE 12                               /* batches under way */
+
+struct batch {
+	struct bulk_load *fill;
+	struct location_part *part;
+	struct buf ops;                          /* list of op; while it is under way: the whole request */
+	size_t n;
+	struct batch *next;                      /* that failed */
+};
+
+struct bulk_load {
+	struct rpc *link;
+	const struct location *to;
+	struct batch **open;                     /* one a partition; NULL: none */
+	struct batch *failed;
+	struct key_hasher *hasher;
+	struct buf key;
+};
+
+struct bulk_load *bulk_load_begin(struct rpc *l, const struct location *to)
+{
+	struct bulk_load *f = mem_new(sizeof *f);
+
+	f->link = l;
+	f->to = to;
+	f->open = mem_new(to->parts * sizeof *f->open);
+	f->hasher = key_hasher_new();
+	return f;
+}
+
+static void free_batch(struct batch *b)
+{
+	if (b == NULL)
+		return;
+	buf_fini(&b->ops);
+	free(b);
+}
+
+static void on_written(void *arg, struct bytes answer)
+{
+	struct batch *b = arg;
+
+	if (answer.n >= 2 && load_u16(answer.p) == RESULT_OK) {
+		free_batch(b);
+		return;
+	}
+	b->next = b->fill->failed;
+	b->fill->failed = b;
+}
+
+/* The node refuses the items themselves, and would do so again. */
+static bool is_final(enum result r)
+{
+	return r == RESULT_INVALID || r == RESULT_INTERNAL || r == RESULT_COLLECTION_FULL;
+}
+
+static int send_again(struct bulk_load *f)
+{
+	struct buf answer = { 0 };
+	struct msg_written m;
+	int code = 0;
+
+	while (f->failed != NULL && code == 0) {
+		struct batch *b = f->failed;
+		enum result r;
+
+		f->failed = b->next;                     /* others may fail meanwhile */
+		r = locate_ask(f->link, b->part, MSG_write, buf_view(&b->ops), &answer);
+		if (r != RESULT_OK) {
+			bool told = msg_get_written(buf_view(&answer), &m, MSG_VERSION) && m.text.n > 0;
+			const char *why = r == RESULT_DISK_FULL ? "the disks are full; make room, as by dropping a table, and try again" :
+				result_info(r)->name;
+
+			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group, (int)(told ? m.text.n : strlen(why)),
+				told ? (const char *)m.text.p : why);
+			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO : is_final(r) ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+		}
+		free_batch(b);
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+static int send_batch(struct bulk_load *f, struct batch *b)
+{
+	struct buf request = { 0 };
+
+	msg_put_write(&request, &(struct msg_write){ .group = b->part->group, .table = f->to->table.id, .schema = f->to->table.schema,
+	                                             .ops = buf_view(&b->ops) }, MSG_VERSION_MIN);
+	buf_fini(&b->ops);
+	b->ops = request;
+	rpc_send(f->link, b->part->replica[0], MSG_write, buf_view(&b->ops), on_written, b);
+	rpc_wait(f->link, AT_ONCE - 1);
+	return f->failed != NULL ? send_again(f) : 0;
+}
+
+int bulk_load_item(struct bulk_load *f, struct bytes item)
+{
+	struct batch **at, *b;
+	struct location_part *part;
+	size_t wrong;
+
+	buf_clear(&f->key);
+	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK) {
+		log_err("an item of the archive has no key of table %.*s", (int)f->to->table.name.n, (const char *)f->to->table.name.p);
+		return DDB_EXIT_NEGATIVE;
+	}
+	part = locate_key(f->to, buf_view(&f->key));
+	at = &f->open[part - f->to->part];
+	if (*at == NULL) {
+		*at = mem_new(sizeof **at);
+		(*at)->fill = f;
+		(*at)->part = part;
+	}
+	b = *at;
+	MSG_LIST_PUT(&b->ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&f->key), .item = item }), MSG_VERSION);
+	if (++b->n < OPS_MAX && b->ops.n < BATCH_BYTES)
+		return 0;
+	*at = NULL;
+	return send_batch(f, b);
+}
+
+/* code: not 0 if nothing more is to be sent. */
+static int end(struct bulk_load *f, int code)
+{
+	for (size_t i = 0; i < f->to->parts; i++) {
+		struct batch *b = f->open[i];
+
+		if (b != NULL && code == 0)
+			code = send_batch(f, b);
+		else
+			free_batch(b);
+	}
+	rpc_wait(f->link, 0);
+	if (code == 0)
+		code = send_again(f);
+	while (f->failed != NULL) {
+		struct batch *b = f->failed;
+
+		f->failed = b->next;
+		free_batch(b);
+	}
+	key_hasher_free(f->hasher);
+	buf_fini(&f->key);
+	free(f->open);
+	free(f);
+	return code;
+}
+
+int bulk_load_end(struct bulk_load *f)
+{
+	return end(f, 0);
+}
+
+void bulk_load_abandon(struct bulk_load *f)
+{
+	end(f, DDB_EXIT_INCOMPLETE);
+}

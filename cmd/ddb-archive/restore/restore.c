@@ -1,0 +1,275 @@
+#include "restore/restore.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/object.h"
+#include "format/restore_schema.h"
+#include "push/mend.h"
+#include "push/push.h"
+#include "restore/bulk_load.h"
+#include "run/live.h"
+
+/* The table keeps clients out as long as its definition has `Restore`; so it is never seen half full. */
+static int create(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
+{
+	struct buf answer = { 0 };
+	struct item_build like, b;
+	struct msg_admin_done m = { 0 };
+	enum result result;
+
+	item_build_init(&like);
+	item_build_init(&b);
+	restore_schema_like(&like, p->table.definition, bytes_str(name), whole);
+	restore_schema_restore(&b, item_build_view(&like), &(struct restore_schema_source){ .table = &p->table, .time = time, .cluster = a->id });
+	result = locate_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
+	if (result != RESULT_OK)
+		log_err("table %s cannot be created: %.*s", name, (int)m.text.n, (const char *)m.text.p);
+	item_build_fini(&like);
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return result == RESULT_OK ? 0 : result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+/* Would another attempt end in the same way?  A full disk counts: the half-filled table itself takes room that others need. */
+static bool is_final(int code)
+{
+	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO || code == DDB_EXIT_REFUSED;
+}
+
+/*
+ * The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it.
+ * The request names the table's version, because somebody may drop the table at any moment, and give the name to another one.
+ */
+static int finish(struct archive *a, const char *name, const struct table *t, int code, const char *why)
+{
+	enum live_there there = live_table(a, name, t->id);
+	struct buf answer = { 0 };
+	struct item_build change;
+	struct msg_admin_done m;
+	enum result result;
+
+	if (there == LIVE_GONE) {
+		log_err("table %s was dropped while it was restored", name);
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (there == LIVE_UNKNOWN || (code != 0 && !is_final(code)))
+		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
+	item_build_init(&change);
+	item_build_item(&change);
+	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
+	object_put_u64(&change, "Version", t->version);
+	if (code != 0)
+		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
+	item_build_close(&change);
+	result = locate_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name), item_build_view(&change), &answer, &m);
+	if (result == RESULT_STALE_SCHEMA && live_table(a, name, t->id) == LIVE_THERE)
+		result = RESULT_OK;                      /* an attempt whose answer was lost has opened it */
+	if (result != RESULT_OK)
+		log_err("table %s: %s", name, result_info(result)->name);
+	item_build_fini(&change);
+	buf_fini(&answer);
+	return result == RESULT_OK || (code != 0 && result == RESULT_NO_TABLE) ? code : DDB_EXIT_UNAVAILABLE;
+}
+
+/* One process fills a table.  Another one would go on when the table is open already, and overwrite what clients write. */
+static int lock(struct archive *a, const char *name, int *fd)
+{
+	*fd = archive_lock_file(a, "restore", name);
+	if (*fd < 0) {
+		log_err("table %s: its lock in %s/run cannot be made: %m", name, a->home);
+		return DDB_EXIT_IO;
+	}
+	if (flock(*fd, LOCK_EX | LOCK_NB) == 0)
+		return 0;
+	close(*fd);
+	return DDB_EXIT_BUSY;
+}
+
+struct filling {
+	struct bulk_load *fill;
+	uint64_t items;
+	int code;                                /* of writing */
+};
+
+static int take_item(void *arg, struct bytes item)
+{
+	struct filling *f = arg;
+
+	if (++f->items % 1000 == 0)
+		log_progress("%llu items", (unsigned long long)f->items);
+	return f->code = bulk_load_item(f->fill, item);
+}
+
+/* Tables of another cluster have ids and names of their own, which mean other tables here. */
+static bool is_from_here(const struct archive *a, struct bytes restore)
+{
+	struct bytes cluster = object_bytes(restore, "Cluster");
+
+	return cluster.n == 0 || bytes_is(cluster, a->id);
+}
+
+/* The time of a backup is final.  Another one may only have been promised by the leaders of that moment. */
+static void settle(struct archive *a, struct bytes restore)
+{
+	struct pitr p = { .groups = 0 };
+
+	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 && pitr_table(a, object_u64(restore, "Table"), &p) == 0)
+		push_until(a, p.table.name, p.table.id, object_u64(restore, "Time"));
+	pitr_fini(&p);
+}
+
+/* restore: the attribute of the table's definition.  *damaged: the archive is damaged, or cannot be read. */
+static int fill_from(struct archive *a, const struct location *to, struct bytes restore, bool *damaged)
+{
+	struct bytes cluster = object_bytes(restore, "Cluster");
+	struct filling f = { .items = 0 };
+	struct archive from = *a;
+	struct pitr p;
+	int code;
+
+	if (cluster.n == sizeof from.id - 1)
+		memcpy(from.id, cluster.p, cluster.n);
+	code = pitr_table(&from, object_u64(restore, "Table"), &p);
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("table %.*s: the definition of its source in the archive is damaged or missing", (int)to->table.name.n,
+			(const char *)to->table.name.p);
+	if (code == 0) {
+		fault_hit("restore.fill");
+		f.fill = bulk_load_begin(a->link, to);
+		for (size_t i = 0; i < p.groups && code == 0; i++)
+			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), take_item, &f);
+		if (code == 0)
+			code = f.code = bulk_load_end(f.fill);
+		else
+			bulk_load_abandon(f.fill);
+		log_progress("%s", "");
+	}
+	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) && is_from_here(a, restore);
+	pitr_fini(&p);
+	return code;
+}
+
+/* The backup is marked before the table goes: whoever hears of the failure finds it no longer AVAILABLE. */
+static int fill_table(struct archive *a, const char *name, const struct location *to, struct bytes restore, bool mend)
+{
+	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
+	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
+	bool damaged;
+	int code = fill_from(a, to, restore, &damaged);
+	char *why = mem_str(log_last_error());
+
+	if (damaged && id != NULL && job_state_is_id(id + 1))
+		mend_backup(a, object_u64(restore, "Table"), id + 1);
+	code = finish(a, name, &to->table, code, why);
+	if (damaged && mend && live_table(a, source_name, object_u64(restore, "Table")) == LIVE_THERE)
+		mend_named(a, source_name);
+	free(why);
+	free(backup);
+	free(source_name);
+	return code;
+}
+
+static int find(struct archive *a, const char *name, struct location *to)
+{
+	enum result found = locate_table(a->link, &a->cluster, name, to);
+
+	if (found == RESULT_OK)
+		return 0;
+	log_err("table %s: %s", name, found == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
+	return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+/* for_agent: nobody has seen to it that the time is final. */
+static int fill_locked(struct archive *a, const char *name, bool for_agent)
+{
+	struct location to;
+	struct value restore;
+	int code = find(a, name, &to);
+
+	if (code != 0)
+		return code;
+	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
+		if (for_agent)
+			settle(a, restore.body);
+		code = fill_table(a, name, &to, restore.body, for_agent);
+	}
+	locate_fini(&to);
+	return code;
+}
+
+int restore_fill(struct archive *a, const char *name)
+{
+	int fd, code = lock(a, name, &fd);
+
+	if (code != 0)
+		return code;
+	code = fill_locked(a, name, true);
+	close(fd);
+	return code;
+}
+
+/* The lock comes first: else the cluster's agent would fill the table, too. */
+int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
+{
+	int fd, code = lock(a, name, &fd);
+
+	if (code == DDB_EXIT_BUSY)
+		log_err("table %s: another process restores it", name);
+	if (code != 0)
+		return code;
+	code = create(a, p, time, name, whole);
+	if (code == 0)
+		code = fill_locked(a, name, false);
+	close(fd);
+	return code;
+}
+
+/* --- jobs that have failed ---------------------------------------------------------------------------------------- */
+
+int restore_give_up(struct archive *a, const char *name, const char *why)
+{
+	struct location to;
+	int fd, code = lock(a, name, &fd);
+
+	if (code != 0)
+		return code;
+	code = find(a, name, &to);
+	if (code == 0) {
+		code = to.table.restoring ? finish(a, name, &to.table, DDB_EXIT_NEGATIVE, why) : 0;
+		locate_fini(&to);
+	}
+	close(fd);
+	return code;
+}
+
+int restore_end_import(struct job_state *r)
+{
+	struct bytes table = object_bytes(object_bytes(r->asked, "Definition"), "TableName");
+	char *name = mem_copy(table.p, table.n);
+	struct value restore;
+	struct location to;
+	enum result found = locate_table(r->a->link, &r->a->cluster, name, &to);
+	int code = found == RESULT_OK || found == RESULT_NO_TABLE ? 0 : DDB_EXIT_UNAVAILABLE;
+
+	if (found == RESULT_OK) {
+		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) && bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1))
+			code = finish(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
+		locate_fini(&to);
+	}
+	free(name);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+int restore_give_up_import(struct job_state *r, const char *why)
+{
+	int code = restore_end_import(r);
+
+	return code == 0 ? job_state_give_up(r, why) : code;
+}

@@ -1,0 +1,325 @@
+#include "verify/naive_restore.h"
+
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/key.h"
+#include "data/lineage.h"
+#include "data/tx_lock.h"
+#include "format/chain.h"
+#include "format/object.h"
+#include "format/retention.h"
+#include "proto/entry.h"
+
+#define LOCKED_US 5000000u                       /* a snapshot shows no locks, and few of them are held for longer */
+
+void naive_restore_add(struct tally *t, struct bytes item)
+{
+	uint8_t hash[32];
+
+	if (EVP_Digest(item.p, item.n, hash, NULL, EVP_sha256(), NULL) != 1)
+		abort();
+	t->items++;
+	for (size_t i = 0; i < 4; i++)
+		t->sum[i] += load_u64(hash + 8 * i);     /* a sum, not an exclusive or: that would not see an item that is there twice */
+}
+
+/* --- the tables of SQLite ----------------------------------------------------------------------------------------- */
+
+/*
+ * item has a row for each key that has an item or is locked; what is missing is NULL.  txid: of the transaction that has locked it, and after:
+ * the item as that one leaves it.  waits: the end of that lock is yet to come.  committed: the transactions of which some item is seen to have
+ * become what they wanted in time, or has a commit timestamp that is in time.
+ */
+static const char schema[] = "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
+	"CREATE TABLE item (key BLOB PRIMARY KEY, item BLOB, txid BLOB, after BLOB, waits INT) WITHOUT ROWID;"
+	"CREATE INDEX waiting ON item (key) WHERE waits;"
+	"CREATE TABLE committed (txid BLOB PRIMARY KEY) WITHOUT ROWID; BEGIN";
+
+enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
+
+static const char *const statements[STATEMENTS] = {
+	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND item IS NOT ?2",
+	"REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
+	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
+	"UPDATE item SET waits = 0 WHERE key = ?1",
+	"SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
+};
+
+static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE item END AS now FROM item)"
+	" WHERE now NOTNULL";
+
+struct replay {
+	struct archive *a;
+	const struct inventory *i;
+	const struct inventory_group *g;
+	const struct pitr *p;
+	struct bytes low, high;                  /* of the partition: its parent's log has other keys, too */
+	uint64_t time, next;                     /* next: the slot that is to be applied */
+	uint64_t parted;                         /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
+	sqlite3 *db;
+	sqlite3_stmt *s[STATEMENTS];
+	struct key_hasher *hasher;
+	bool over;
+};
+
+static int failed(const struct replay *r)
+{
+	log_err("sqlite: %s", sqlite3_errmsg(r->db));
+	return DDB_EXIT_IO;
+}
+
+static int open_tables(struct replay *r)
+{
+	if (sqlite3_open("", &r->db) != SQLITE_OK || sqlite3_exec(r->db, schema, NULL, NULL, NULL) != SQLITE_OK)
+		return failed(r);
+	for (size_t k = 0; k < STATEMENTS; k++)
+		if (sqlite3_prepare_v2(r->db, statements[k], -1, &r->s[k], NULL) != SQLITE_OK)
+			return failed(r);
+	return 0;
+}
+
+static int run(struct replay *r, size_t which, const struct bytes *v, int n)
+{
+	sqlite3_stmt *s = r->s[which];
+	int rc;
+
+	for (int k = 0; k < n; k++)
+		if (v[k].n > 0)
+			sqlite3_bind_blob(s, k + 1, v[k].p, (int)v[k].n, SQLITE_STATIC);
+		else
+			sqlite3_bind_null(s, k + 1);
+	rc = sqlite3_step(s);
+	sqlite3_reset(s);
+	return rc == SQLITE_DONE ? 0 : failed(r);
+}
+
+/* Is an item of this partition locked?  The partitions come in the order of their keys. */
+static bool waits(struct replay *r)
+{
+	sqlite3_stmt *s = r->s[WAITS];
+	bool any;
+
+	sqlite3_bind_blob(s, 1, r->low.n > 0 ? r->low.p : (const uint8_t *)"", (int)r->low.n, SQLITE_STATIC);
+	any = sqlite3_step(s) == SQLITE_ROW;
+	sqlite3_reset(s);
+	return any;
+}
+
+static int count(struct replay *r, struct tally *out)
+{
+	sqlite3_stmt *s = NULL;
+	int rc = sqlite3_prepare_v2(r->db, result, -1, &s, NULL);
+
+	if (rc == SQLITE_OK)
+		while ((rc = sqlite3_step(s)) == SQLITE_ROW)
+			naive_restore_add(out, (struct bytes){ sqlite3_column_blob(s, 0), (size_t)sqlite3_column_bytes(s, 0) });
+	sqlite3_finalize(s);
+	return rc == SQLITE_DONE ? 0 : failed(r);
+}
+
+/* --- objects ------------------------------------------------------------------------------------------------------ */
+
+/* needed: damage is a failure; otherwise a damaged object is passed over. */
+static int read_object(struct replay *r, char *name, bool needed, int (*take)(struct replay *r, struct bytes head, struct bytes data))
+{
+	struct buf raw = { 0 }, data = { 0 };
+	enum repo_result got = repo_get(r->a->repo, name, &raw);
+	int code = got == REPO_OK || (got == REPO_FAILED && !needed) ? 0 : archive_failed(r->a, name, got);
+	struct bytes head;
+
+	if (got == REPO_OK && object_open(buf_view(&raw), &head, &data)) {
+		code = take(r, head, buf_view(&data));
+	} else if (got == REPO_OK && needed) {
+		log_err("%s is damaged", name);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	buf_fini(&raw);
+	buf_fini(&data);
+	free(name);
+	return code;
+}
+
+static bool is_ours(const struct replay *r, struct bytes key)
+{
+	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
+}
+
+static int take_items(struct replay *r, struct bytes head, struct bytes data)
+{
+	struct buf key = { 0 };
+	int code = 0;
+
+	(void)head;
+	for (struct cur c = cur_of(data); !cur_done(&c) && code == 0;) {
+		struct bytes item = cur_lenbytes(&c);
+		size_t part;
+
+		buf_clear(&key);
+		if (c.bad || key_of_item(&key, r->hasher, &r->p->table.key, item, &part) != KEY_OK) {
+			log_err("table %s: a snapshot has an item without a key", r->i->name);
+			code = DDB_EXIT_NEGATIVE;
+		} else if (is_ours(r, buf_view(&key))) {
+			code = run(r, PUT, (struct bytes[]){ buf_view(&key), item, BYTES_NONE, BYTES_NONE }, 4);
+		}
+	}
+	buf_fini(&key);
+	return code;
+}
+
+static struct bytes item_or_none(struct bytes image)
+{
+	return image.n > 0 && item_count(image) > 0 ? image : BYTES_NONE;
+}
+
+static int take_row(struct replay *r, const struct entry_row *row)
+{
+	struct bytes v[] = { row->key, item_or_none(row->image), BYTES_NONE, BYTES_NONE };
+	struct tx_lock l;
+	int code = row->lock.n == 0 ? run(r, COMMIT, v, 2) : 0;
+
+	if (row->lock.n > 0 && tx_lock_get(row->lock, &l) && l.kind != TX_LOCK_CHECK) {
+		v[2] = l.txid;
+		v[3] = item_or_none(l.image);
+	}
+	return code == 0 ? run(r, PUT, v, 4) : code;
+}
+
+/* A row that is later than the time.  It counts only if it ends a lock of then. */
+static int take_later_row(struct replay *r, const struct entry *e, const struct entry_row *row)
+{
+	int code = e->commit > 0 && e->commit <= r->time ? run(r, COMMIT_LATER, &row->key, 1) : 0;
+
+	return code == 0 && row->lock.n == 0 ? run(r, END, &row->key, 1) : code;
+}
+
+static int take_log(struct replay *r, struct bytes head, struct bytes data)
+{
+	uint64_t slot = object_u64(head, "First");
+	int code = 0;
+
+	for (struct cur c = cur_of(data); !cur_done(&c) && !r->over && code == 0; slot++) {
+		struct bytes raw = cur_lenbytes(&c), rows;
+		struct entry_row row;
+		struct entry e;
+
+		if (slot < r->next)
+			continue;                        /* also in the segment before */
+		if (!entry_get(raw, &e)) {
+			log_err("table %s: the log has a malformed entry", r->i->name);
+			return DDB_EXIT_NEGATIVE;
+		}
+		r->next = slot + 1;
+		r->over = e.timestamp > r->parted || (e.timestamp > r->time && !waits(r));
+		for (rows = r->over ? BYTES_NONE : e.rows; code == 0 && entry_row_next(&rows, &row);)
+			if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
+				code = e.timestamp > r->time ? take_later_row(r, &e, &row) : take_row(r, &row);
+	}
+	return code;
+}
+
+/* --- a partition -------------------------------------------------------------------------------------------------- */
+
+/*
+ * An earlier snapshot than the last one, and one that is old enough to show no locks of that time; unless there is a gap between them, or prune
+ * has left one.
+ */
+static int choose(const struct replay *r, const struct inventory_snapshot **out)
+{
+	uint64_t time = r->time < r->parted ? r->time : r->parted;
+	const struct inventory_snapshot *last = inventory_at(r->g, time), *s = last;
+	struct retention keep = { .n = 0 };
+	int code = r->i->pruned > 0 ? retention_load(r->a, r->i->table, r->i->pruned, &keep) : 0;
+
+	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > time) && !s->begins && s > r->g->snapshot && s[-1].read &&
+	       s[-1].slot == s->previous && retention_of(&keep, r->g->group, s[-1].slot) == retention_of(&keep, r->g->group, s->slot))
+		s--;
+	*out = s;
+	retention_fini(&keep);
+	return code;
+}
+
+static int replay(struct replay *r);
+
+/* There is no snapshot that is as old.  If the partition came from a split, the log of its parent is applied first. */
+static int replay_parent(struct replay *r)
+{
+	const struct inventory_group *g = r->g;
+	uint64_t parted = r->parted;
+	struct lineage l;
+	int code;
+
+	if (!lineage_of(r->i->definition, g->group, &l) || (r->g = inventory_group(r->i, l.parent)) == NULL) {
+		log_err("table %s, partition %" PRIu64 ": there is no snapshot", r->i->name, g->group);
+		r->g = g;
+		return DDB_EXIT_NEGATIVE;
+	}
+	r->parted = l.time;
+	code = replay(r);
+	r->parted = parted;
+	r->g = g;
+	return code;
+}
+
+/*
+ * The first segment to read.  Entries from the slot on may be in one that another process began before.
+ * These earlier segments may also be the damage that the snapshot has mended.
+ */
+static size_t begin_of(const struct inventory_group *g, uint64_t slot)
+{
+	size_t k = 0;
+
+	while (k < g->segments && g->segment[k].first < slot)
+		k++;
+	return k > CHAIN_WRITERS_MAX ? k - CHAIN_WRITERS_MAX : 0;
+}
+
+static int replay(struct replay *r)
+{
+	const struct inventory_snapshot *s;
+	int code = choose(r, &s);
+	uint64_t slot = s != NULL ? s->slot : 1;
+
+	if (code == 0 && s == NULL)
+		code = replay_parent(r);
+	for (size_t k = 0; code == 0 && s != NULL && k < s->parts; k++) {
+		char last[20];
+
+		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
+		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), true, take_items);
+	}
+	r->next = slot;
+	r->over = false;
+	for (size_t k = begin_of(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
+		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first), r->g->segment[k].first >= slot,
+			take_log);
+	return code;
+}
+
+int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time, struct tally *out)
+{
+	struct replay r = { .a = a, .i = i, .p = p, .time = time, .parted = UINT64_MAX, .hasher = key_hasher_new() };
+	int code = open_tables(&r);
+
+	*out = (struct tally){ .items = 0 };
+	for (size_t g = 0; g < p->groups && code == 0; g++) {
+		r.g = inventory_group(i, p->group[g]);
+		r.low = p->low[g];
+		r.high = p->high[g];
+		if (r.g != NULL)
+			code = replay(&r);
+	}
+	if (code == 0)
+		code = count(&r, out);
+	for (size_t k = 0; k < STATEMENTS; k++)
+		sqlite3_finalize(r.s[k]);
+	sqlite3_close(r.db);
+	key_hasher_free(r.hasher);
+	return code;
+}

@@ -1,0 +1,92 @@
+#include "scrape.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/metrics.h"
+#include "cluster/metrics_merge.h"
+
+#define EVERY_US 5000000u
+#define WAIT_MS 1000
+
+static const char *const verdicts[TALLY_VERDICTS] = { "ok", "failed", "wrong", "refused" };
+
+static void put_own(struct canary *c, struct buf *out)
+{
+	struct metrics_count n[TALLY_OPS][TALLY_VERDICTS], wrong = { 0 };
+	struct metrics_gauge succeeded = { 0 };
+	struct metrics_row row[TALLY_OPS * TALLY_VERDICTS + 2];
+	char labels[TALLY_OPS][TALLY_VERDICTS][64];
+	size_t rows = 0;
+
+	pthread_mutex_lock(&c->lock);
+	for (int op = 0; op < TALLY_OPS; op++) {
+		for (int v = 0; v < TALLY_VERDICTS; v++) {
+			n[op][v] = (struct metrics_count){ 0 };
+			metrics_add(&n[op][v], c->tally.total[op][v]);
+			snprintf(labels[op][v], sizeof labels[op][v], "op=\"%s\",result=\"%s\"", tally_names[op], verdicts[v]);
+			row[rows++] = (struct metrics_row)METRICS_COUNT("ddb_canary_requests_total", labels[op][v], "requests of the canary", &n[op][v]);
+		}
+		metrics_add(&wrong, c->tally.total[op][TALLY_WRONG]);
+	}
+	metrics_set(&succeeded, (int64_t)c->tally.succeeded_at);
+	pthread_mutex_unlock(&c->lock);
+	row[rows++] = (struct metrics_row)METRICS_COUNT("ddb_canary_wrong_total", NULL, "wrong answers", &wrong);
+	row[rows++] = (struct metrics_row)METRICS_GAUGE("ddb_canary_last_success_time_seconds", NULL, "when a request succeeded last", &succeeded);
+	metrics_print(row, rows, out);
+	metrics_print_process(out);
+}
+
+static void look(struct scrape *g)
+{
+	struct metrics_merge *all = metrics_merge_new();
+	struct buf own = { 0 }, text = { 0 }, old;
+	char name[AVAILABILITY_NAME_BYTES + 8];
+	size_t n;
+
+	metrics_merge_ask(all, g->canary->o.home, g->cluster, WAIT_MS, &n);
+	put_own(g->canary, &own);
+	snprintf(name, sizeof name, "canary-%s", g->canary->o.zone);
+	metrics_merge_add(all, name, buf_view(&own));
+	metrics_merge_print(all, &text);
+	pthread_mutex_lock(&g->lock);
+	old = g->text;
+	g->text = text;
+	pthread_mutex_unlock(&g->lock);
+	buf_fini(&old);
+	buf_fini(&own);
+	metrics_merge_free(all);
+}
+
+static void *run(void *arg)
+{
+	struct scrape *g = arg;
+
+	do {
+		look(g);
+	} while (canary_wait(g->canary, clock_us() + EVERY_US));
+	return NULL;
+}
+
+void scrape_start(struct scrape *g, struct canary *c, const struct cluster *cluster)
+{
+	*g = (struct scrape){ .canary = c, .cluster = cluster };
+	pthread_mutex_init(&g->lock, NULL);
+	g->started = pthread_create(&g->id, NULL, run, g) == 0;
+}
+
+void scrape_stop(struct scrape *g)
+{
+	if (!g->started)
+		return;
+	pthread_join(g->id, NULL);
+	buf_fini(&g->text);
+	pthread_mutex_destroy(&g->lock);
+}
+
+void scrape_read(struct scrape *g, struct buf *out)
+{
+	pthread_mutex_lock(&g->lock);
+	buf_bytes(out, buf_view(&g->text));
+	pthread_mutex_unlock(&g->lock);
+}

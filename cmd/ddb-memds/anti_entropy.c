@@ -1,0 +1,137 @@
+#include "anti_entropy.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define LOOK_MS 1000
+#define ANSWER_MS 2000
+
+struct anti_entropy {
+	struct memds *m;
+	struct net_peer **peer;
+	size_t n, next;                                  /* next: whose turn it is */
+	uv_timer_t look;
+	struct net_peer *asked;                          /* NULL: nobody */
+	struct map_diff *diff;                           /* what has been found out; NULL: we have asked for map_top */
+};
+
+static void give_up(struct anti_entropy *a)
+{
+	map_diff_free(a->diff);
+	a->diff = NULL;
+	a->asked = NULL;
+}
+
+static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
+
+static void go_on(struct anti_entropy *a)
+{
+	struct msg_map_compare q;
+	struct buf *b;
+	size_t n;
+
+	if (!map_diff_ask(a->diff, &q)) {
+		n = map_diff_end(a->diff);
+		a->diff = NULL;
+		a->asked = NULL;
+		metrics_add(&a->m->learned, n);
+		if (n > 0)
+			log_info("%zu entries of the map came from another ddb-memds", n);
+		return;
+	}
+	b = net_request(a->asked, MSG_map_compare, clock_ms() + ANSWER_MS, on_differ, a);
+	if (b == NULL) {
+		give_up(a);
+		return;
+	}
+	msg_put_map_compare(b, &q, net_peer_version(a->asked));
+	net_requested(a->asked);
+}
+
+static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct anti_entropy *a = arg;
+	struct msg_map_differ d;
+
+	if (outcome == NET_ANSWERED && type == MSG_map_differ && msg_get_map_differ(body, &d, MSG_VERSION) && map_diff_take(a->diff, &d, MSG_VERSION))
+		go_on(a);
+	else
+		give_up(a);
+}
+
+/* A ddb-memds of an earlier version answers with a map_page. */
+static void on_top(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct anti_entropy *a = arg;
+	struct msg_map_top top;
+
+	if (outcome == NET_ANSWERED && type == MSG_map_top && msg_get_map_top(body, &top, MSG_VERSION))
+		a->diff = map_diff_new(a->m->map, &top);
+	if (a->diff != NULL)
+		go_on(a);
+	else
+		a->asked = NULL;
+}
+
+static void on_look(uv_timer_t *t)
+{
+	struct anti_entropy *a = t->data;
+	struct net_peer *p = a->peer[a->next];
+	struct buf *b;
+
+	if (a->asked != NULL || !map_state(a->m->map).complete)
+		return;
+	a->next = (a->next + 1) % a->n;
+	if (!net_is_up(p) || net_peer_version(p) < MAP_READ_VERSION)
+		return;
+	b = net_request(p, MSG_map_read, clock_ms() + ANSWER_MS, on_top, a);
+	if (b == NULL)
+		return;
+	msg_put_map_read(b, &(struct msg_map_read){ MAP_TOP }, net_peer_version(p));
+	net_requested(p);
+	a->asked = p;
+}
+
+struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const char *own)
+{
+	struct anti_entropy *a = mem_new(sizeof *a);
+
+	a->m = m;
+	a->peer = mem_new((d->cluster.memds.n + 1) * sizeof *a->peer);
+	for (size_t i = 0; i < d->cluster.memds.n; i++) {
+		char *addr = daemon_addr(d, d->cluster.memds.v[i]);
+		struct net_peer *p = strcmp(addr, own) != 0 ? net_dial(d->net, addr, NULL, NULL) : NULL;
+
+		net_expect(p, NET_MEMDS);
+		if (p != NULL)
+			a->peer[a->n++] = p;
+		free(addr);
+	}
+	if (a->n == 0) {
+		anti_entropy_free(a);
+		return NULL;
+	}
+	uv_timer_init(&d->loop, &a->look);
+	a->look.data = a;
+	uv_timer_start(&a->look, on_look, LOOK_MS, LOOK_MS);
+	return a;
+}
+
+void anti_entropy_stop(struct anti_entropy *a)
+{
+	if (a != NULL)
+		uv_close((uv_handle_t *)&a->look, NULL);
+}
+
+void anti_entropy_free(struct anti_entropy *a)
+{
+	if (a == NULL)
+		return;
+	map_diff_free(a->diff);
+	free(a->peer);
+	free(a);
+}

@@ -1,0 +1,18 @@
+/*
+ * bootstrap: a ddb-memds that has just started copies the map of another one, so that it can answer although no ddb-autoadmin is there.
+ * Does not: serve; keep up with the other one (agree.h).
+ */
+#ifndef MEMDS_BOOTSTRAP_H
+#define MEMDS_BOOTSTRAP_H
+
+#include "cluster/daemon.h"
+#include "memds.h"
+
+struct bootstrap;
+
+/* own: the address at which this process listens.  NULL if the cluster file names no other ddb-memds. */
+struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char *own);
+void bootstrap_stop(struct bootstrap *f);                  /* before the loop ends; NULL is harmless */
+void bootstrap_free(struct bootstrap *f);
+
+#endif

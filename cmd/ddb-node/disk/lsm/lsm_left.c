@@ -1,0 +1,412 @@
+/*
+ * What is left of the rows of damaged stores.
+ *
+ * A damaged run costs all replicas that may have rows in it their rows; they get them anew from another node.  But if all nodes have lost
+ * some, each has what the others lack.  So before rows are given up, the files of the store stay in a directory of their own, left-N: links to
+ * the runs, and a copy of the manifest.  When somebody asks what is left, a thread reads these runs, and writes those anew that are damaged,
+ * without what is damaged; the file `gaps` then says which keys that were.  So the directory is a store that can be read like any other.  It
+ * goes when no group lacks its rows any more.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "disk/lsm/lsm_impl.h"
+#include "disk/run/run_sums.h"
+#include "disk/run/salvage.h"
+
+#define PREFIX "left-"
+#define GAPS "gaps"
+
+struct kept {                                    /* one such directory */
+	unsigned number;
+	char *dir;
+	struct buf gaps;                         /* keys with their space, each with its length in front: from, until, from, until, ... */
+	struct lsm *runs;                 /* NULL: not open yet */
+};
+
+struct left {
+	struct kept *kept;                       /* the newest first */
+	size_t n;
+	struct buf until;
+	pthread_t thread;                        /* looks for damage */
+	bool started;
+	atomic_bool stop, over;
+};
+
+/* --- directories -------------------------------------------------------------------------------------------------- */
+
+/* The number of a directory of ours; 0: it is none, or not complete. */
+static unsigned number_of(const char *name)
+{
+	unsigned number;
+	int used = 0;
+
+	return sscanf(name, PREFIX "%9u%n", &number, &used) == 1 && name[used] == '\0' ? number : 0;
+}
+
+static int is_ours(const struct dirent *e)
+{
+	return strncmp(e->d_name, PREFIX, sizeof PREFIX - 1) == 0;
+}
+
+static void remove_dir(const char *dir)
+{
+	DIR *d = opendir(dir);
+	struct dirent *e;
+
+	while (d != NULL && (e = readdir(d)) != NULL)
+		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
+			unlinkat(dirfd(d), e->d_name, 0);
+	if (d != NULL)
+		closedir(d);
+	if (rmdir(dir) != 0 && errno != ENOENT)
+		log_warn("%s: %m", dir);
+}
+
+static int sync_path(const char *path, int flags)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | flags), r = fd >= 0 ? fsync(fd) : -1;
+
+	if (fd >= 0)
+		close(fd);
+	return r;
+}
+
+/* --- keeping ------------------------------------------------------------------------------------------------------ */
+
+/* A damaged run has another name (run_damaged); here it keeps its own. */
+static int link_run(const char *from, const char *to, const char *file)
+{
+	char *name = mem_fmt("%s/%s", from, file), *aside = mem_fmt("%s.damaged", name), *link_name = mem_fmt("%s/%s", to, file);
+	int r = link(name, link_name) == 0 || (errno == ENOENT && (link(aside, link_name) == 0 || errno == ENOENT)) ? 0 : -1;
+
+	free(name);
+	free(aside);
+	free(link_name);
+	return r;
+}
+
+void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *const *run, size_t n)
+{
+	struct dirent **all = NULL;
+	int found = scandir(s->dir, &all, is_ours, NULL), r;
+	unsigned last = 0;
+	char *dir, *new, *copy;
+
+	for (int i = 0; i < found; i++) {
+		unsigned number = number_of(all[i]->d_name);
+
+		last = number > last ? number : last;
+		free(all[i]);
+	}
+	free(all);
+	dir = mem_fmt("%s/" PREFIX "%u", s->dir, last + 1);
+	new = mem_fmt("%s-new", dir);
+	copy = mem_fmt("%s/" MANIFEST_FILE, new);
+	remove_dir(new);
+	r = mkdir(new, 0700);
+	for (size_t i = 0; i < n && r == 0; i++)
+		r = link_run(s->dir, new, run[i]->is.file);
+	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 || rename(new, dir) != 0 ||
+	               sync_path(s->dir, O_DIRECTORY) != 0))
+		r = -1;
+	/* Most damage is mended without it. */
+	if (r != 0) {
+		log_warn("%s: what is left of the damaged rows cannot be kept: %m", dir);
+		remove_dir(new);
+	}
+	free(dir);
+	free(new);
+	free(copy);
+}
+
+/* --- looking for damage ------------------------------------------------------------------------------------------- */
+
+struct mending {
+	struct left *left;
+	struct kept *kept;
+	const struct manifest_run *run;          /* in hand */
+	int r;
+};
+
+/* from <= key < until; n = 0: as far as the run goes. */
+static void add_gap(void *arg, struct bytes from, struct bytes until)
+{
+	struct mending *m = arg;
+	struct buf end = { 0 };
+
+	buf_bytes(&end, m->run->high);
+	buf_u8(&end, 0);
+	buf_lenbytes(&m->kept->gaps, from.n > 0 ? from : m->run->low);
+	buf_lenbytes(&m->kept->gaps, until.n > 0 ? until : buf_view(&end));
+	buf_fini(&end);
+}
+
+static void ignore(void *arg, uint64_t from, uint64_t to)
+{
+	(void)arg, (void)from, (void)to;
+}
+
+static void ignore_keys(void *arg, struct bytes from, struct bytes until)
+{
+	(void)arg, (void)from, (void)until;
+}
+
+/* A store of an earlier version, of one group: it is whole, or all of it counts as lost. */
+static bool is_sound(const char *path, const struct manifest_run *run)
+{
+	struct run *r = run_open_old(path, run_space(run->low), true);
+	bool sound = r != NULL && run_check(r, ignore_keys, NULL) == 0;
+
+	run_close(r);
+	return sound;
+}
+
+static int write_anew(struct mending *m, const char *path)
+{
+	char *new = mem_fmt("%s-new", path), *gaps = mem_fmt("%s/" GAPS, m->kept->dir);
+	int r;
+
+	log_warn("%s is damaged; keeping what is whole of it", path);
+	unlink(new);
+	r = salvage_run(path, new, m->run, add_gap, m);
+	if (r == 0)
+		r = sync_path(new, 0);
+	/* The gaps first: the new run does not show them. */
+	if (r == 0)
+		r = file_replace(gaps, buf_view(&m->kept->gaps), true);
+	if (r == 0)
+		r = rename(new, path);
+	if (r != 0)
+		log_err("%s: %m", new);
+	free(new);
+	free(gaps);
+	return r;
+}
+
+static void mend(void *arg, struct manifest_run *run)
+{
+	struct mending *m = arg;
+	char *path = mem_fmt("%s/%s", m->kept->dir, run->file);
+	uint64_t size;
+
+	m->run = run;
+	if (m->r != 0 || atomic_load(&m->left->stop))
+		m->r = -1;
+	else if (access(path, F_OK) != 0 || (run->old_format && !is_sound(path, run)))
+		add_gap(m, BYTES_NONE, BYTES_NONE);
+	else if (!run->old_format && run_sums_check(path, run->number, 0, ignore, NULL, &size) != RUN_SUMS_OK)
+		m->r = write_anew(m, path);
+	free(path);
+	manifest_run_fini(run);
+}
+
+static void *look_for_damage(void *arg)
+{
+	struct left *l = arg;
+
+	pthread_setname_np(pthread_self(), "ddb-node left");
+	for (size_t i = 0; i < l->n; i++) {
+		struct mending m = { .left = l, .kept = &l->kept[i] };
+		char *gaps = mem_fmt("%s/" GAPS, m.kept->dir), *path = mem_fmt("%s/" MANIFEST_FILE, m.kept->dir);
+		struct manifest *manifest;
+		bool fresh = false;
+
+		if (file_read(gaps, &m.kept->gaps) != 0 && errno != ENOENT) {
+			log_err("%s: %m", gaps);
+			m.r = -1;
+		}
+		manifest = m.r == 0 ? manifest_open(path, true, &fresh) : NULL;
+		if (manifest == NULL || fresh || manifest_runs(manifest, mend, &m) != 0 || m.r != 0)
+			atomic_store(&l->stop, true);    /* nothing that is here can be used */
+		manifest_close(manifest);
+		free(gaps);
+		free(path);
+	}
+	atomic_store(&l->over, true);
+	return NULL;
+}
+
+static void start(struct left *l)
+{
+	sigset_t all, before;
+
+	/* Signals are the loop's, but for that of store_mapped. */
+	sigfillset(&all);
+	sigdelset(&all, SIGBUS);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	l->started = pthread_create(&l->thread, NULL, look_for_damage, l) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+/* --- reading ------------------------------------------------------------------------------------------------------ */
+
+static void notify(void *arg)
+{
+	(void)arg;
+}
+
+static bool open_kept(struct lsm *s, struct kept *k)
+{
+	if (k->runs == NULL)
+		k->runs = lsm_open(&(struct lsm_options){ .dir = k->dir, .look = true, .open_max = 16, .notify = notify,
+			.failed = s->o.failed, .arg = s->o.arg });
+	return k->runs != NULL;
+}
+
+/* Is the key in a gap?  *until: up to where that is so. */
+static bool is_lost(const struct kept *k, struct bytes key, struct buf *until)
+{
+	struct cur c = cur_of(buf_view(&k->gaps));
+
+	while (!c.bad && !cur_done(&c)) {
+		struct bytes from = cur_lenbytes(&c), end = cur_lenbytes(&c);
+		bool lost = bytes_cmp(from, key) <= 0 && bytes_cmp(key, end) < 0;
+
+		if (lost || (bytes_cmp(key, from) < 0 && bytes_cmp(from, buf_view(until)) < 0)) {
+			buf_clear(until);
+			buf_bytes(until, lost ? end : from);
+		}
+		if (lost)
+			return true;
+	}
+	return false;
+}
+
+static void find(struct left *l, struct kept *k, uint64_t group, struct bytes from, struct store_left *out)
+{
+	struct store store = lsm_store(k->runs);
+	const struct known *of = lsm_known(k->runs, group);
+	const struct share *share = of->share;
+	bool system = share != NULL && share->own != share->space && bytes_cmp(from, share->low) < 0;    /* these have a space of their own */
+	uint32_t space = system ? share->own : of->space;
+	struct buf key = { 0 };
+	bool lost;
+
+	run_key(&key, space, from);
+	run_key(&l->until, space + 1, BYTES_NONE);
+	lost = is_lost(k, buf_view(&key), &l->until);
+	if (run_space(buf_view(&l->until)) == space)
+		out->until = (struct bytes){ l->until.p + RUN_SPACE_BYTES, l->until.n - RUN_SPACE_BYTES };
+	else if (system)
+		out->until = share->low;
+	out->rows = lost ? NULL : store.ops->seek(store.ctx, group, from, BYTES_NONE, false);
+	buf_fini(&key);
+}
+
+/* Of several directories the newest one in which the group has rows has them as they were last. */
+void lsm_left(void *ctx, uint64_t group, struct bytes from, struct store_left *out)
+{
+	struct lsm *s = ctx;
+	struct left *l = s->left;
+
+	*out = (struct store_left){ .rows = NULL };
+	if (l != NULL && !l->started)
+		start(l);
+	if (l == NULL || !atomic_load(&l->over) || atomic_load(&l->stop))
+		return;
+	for (size_t i = 0; i < l->n; i++) {
+		struct store store;
+
+		if (!open_kept(s, &l->kept[i]))
+			return;
+		store = lsm_store(l->kept[i].runs);
+		if (store.ops->meta(store.ctx, group, &out->meta) == 1) {
+			find(l, &l->kept[i], group, from, out);
+			return;
+		}
+	}
+}
+
+/* --- opening and closing ------------------------------------------------------------------------------------------ */
+
+static int newest_first(const void *a, const void *b)
+{
+	const struct kept *x = a, *y = b;
+
+	return x->number > y->number ? -1 : x->number < y->number;
+}
+
+static bool is_needed(const struct lsm *s)
+{
+	struct known *k, *next;
+
+	HASH_ITER(hh, s->groups, k, next)
+		if (k->meta.damaged)
+			return true;
+	return false;
+}
+
+void lsm_left_open(struct lsm *s)
+{
+	struct dirent **all = NULL;
+	int n = s->o.look ? 0 : scandir(s->dir, &all, is_ours, NULL);
+	bool needed = n > 0 && is_needed(s);
+	struct left *l = needed ? mem_new(sizeof *l) : NULL;
+
+	if (needed)
+		l->kept = mem_new((size_t)n * sizeof *l->kept);
+	for (int i = 0; i < n; i++) {
+		char *dir = mem_fmt("%s/%s", s->dir, all[i]->d_name);
+		unsigned number = number_of(all[i]->d_name);
+
+		if (needed && number > 0) {
+			l->kept[l->n++] = (struct kept){ .number = number, .dir = dir };
+		} else {
+			remove_dir(dir);
+			free(dir);
+		}
+		free(all[i]);
+	}
+	free(all);
+	if (needed && l->n > 0)
+		qsort(l->kept, l->n, sizeof *l->kept, newest_first);
+	s->left = l;
+}
+
+void lsm_left_close(struct lsm *s)
+{
+	struct left *l = s->left;
+
+	if (l == NULL)
+		return;
+	atomic_store(&l->stop, true);
+	if (l->started)
+		pthread_join(l->thread, NULL);
+	for (size_t i = 0; i < l->n; i++) {
+		lsm_close(l->kept[i].runs);
+		buf_fini(&l->kept[i].gaps);
+		free(l->kept[i].dir);
+	}
+	buf_fini(&l->until);
+	free(l->kept);
+	free(l);
+	s->left = NULL;
+}
+
+/* Nobody waits for the thread on the loop. */
+void lsm_left_settle(struct lsm *s)
+{
+	struct left *l = s->left;
+
+	if (l == NULL || is_needed(s))
+		return;
+	if (l->started && !atomic_load(&l->over)) {
+		atomic_store(&l->stop, true);
+		return;
+	}
+	lsm_left_close(s);
+	lsm_left_open(s);                         /* which removes it */
+}

@@ -1,0 +1,408 @@
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "disk/lsm/lsm_impl.h"
+#include "disk/run/old_store.h"
+#include "store/change_log_id.h"
+
+struct load {
+	struct lsm *s;
+	struct manifest *m;
+	struct runs_file **run;                  /* as the manifest has them */
+	size_t n, cap;
+};
+
+static void add_group(struct lsm *s, const struct manifest_group *g)
+{
+	struct known *k = mem_new(sizeof *k);
+
+	k->group = g->group;
+	k->space = g->space;
+	k->share = g->share;
+	k->meta = g->meta;
+	k->meta.damaged = g->space == 0;
+	k->durable = g->meta.applied;
+	if (k->share != NULL && !k->share->counted) {
+		k->meta.estimated = true;
+		k->then = mem_copy(&k->meta, sizeof k->meta);
+		s->uncounted++;
+	}
+	HASH_ADD(hh, s->groups, group, sizeof k->group, k);
+}
+
+static void found_group(void *arg, const struct manifest_group *g)
+{
+	add_group(((struct load *)arg)->s, g);
+}
+
+static void found_run(void *arg, struct manifest_run *run)
+{
+	struct load *l = arg;
+
+	if (l->n == l->cap) {
+		l->cap = l->cap > 0 ? 2 * l->cap : 64;
+		l->run = mem_resize(l->run, l->cap * sizeof *l->run);
+	}
+	l->run[l->n++] = runs_file_new(run);
+}
+
+/* --- names -------------------------------------------------------------------------------------------------------- */
+
+#define GROUP_CHARS 16
+
+/* All our files begin with 16 hexadecimal digits and a dot.  Others are not ours to remove. */
+static bool is_ours(const char *name)
+{
+	return strspn(name, "0123456789abcdef") == GROUP_CHARS && name[GROUP_CHARS] == '.';
+}
+
+static int make_dir(const char *dir)
+{
+	char *parent = mem_fmt("%s/..", dir);
+	int fd = -1, r = mkdir(dir, 0700) == 0 || errno == EEXIST ? 0 : -1;
+
+	/* Log is deleted because the store has its entries.  So the name of the store must survive a power cut, too. */
+	if (r == 0)
+		fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 || fsync(fd) != 0) {
+		log_err("%s: %m", dir);
+		r = -1;
+	}
+	if (fd >= 0)
+		close(fd);
+	free(parent);
+	return r;
+}
+
+/* --- stores of earlier versions ----------------------------------------------------------------------------------- */
+
+struct old_file {                                /* GROUP.GENERATION.db, or .damaged if it was put aside */
+	uint64_t group;
+	uint32_t generation;
+	bool damaged;
+	char name[64];
+};
+
+struct old_files {
+	struct old_file *file;
+	size_t n, cap;
+};
+
+static void note_old(struct old_files *all, const char *name)
+{
+	struct old_file f = { .group = strtoull(name, NULL, 16) };
+	char *end;
+
+	if (!is_ours(name) || f.group == 0 || strlen(name) >= sizeof f.name)
+		return;
+	f.generation = (uint32_t)strtoul(name + GROUP_CHARS + 1, &end, 16);
+	f.damaged = strcmp(end, ".damaged") == 0;
+	if (end != name + GROUP_CHARS + 9 || (!f.damaged && strcmp(end, ".db") != 0))
+		return;
+	strcpy(f.name, name);
+	if (all->n == all->cap) {
+		all->cap = all->cap > 0 ? 2 * all->cap : 64;
+		all->file = mem_resize(all->file, all->cap * sizeof *all->file);
+	}
+	all->file[all->n++] = f;
+}
+
+static int by_age(const void *a, const void *b)
+{
+	const struct old_file *x = a, *y = b;
+
+	if (x->group != y->group)
+		return x->group < y->group ? -1 : 1;
+	return x->generation < y->generation ? -1 : x->generation > y->generation;
+}
+
+/* Of two generations of a group the higher one counts; clean() removes the other. */
+static int list_old(const char *dir, struct old_files *all)
+{
+	DIR *d = opendir(dir);
+	struct dirent *e;
+	size_t kept = 0;
+
+	if (d == NULL) {
+		log_err("%s: %m", dir);
+		return -1;
+	}
+	while ((e = readdir(d)) != NULL)
+		note_old(all, e->d_name);
+	closedir(d);
+	if (all->n > 0)
+		qsort(all->file, all->n, sizeof *all->file, by_age);
+	for (size_t i = 0; i < all->n; i++)
+		if (i + 1 == all->n || all->file[i].group != all->file[i + 1].group)
+			all->file[kept++] = all->file[i];
+	all->n = kept;
+	return 0;
+}
+
+static void count(void *arg, struct bytes key)
+{
+	(void)key;
+	++*(uint64_t *)arg;
+}
+
+static int look_at_old(const char *path, struct store_meta *meta, struct manifest_run *run)
+{
+	struct old_store *old = old_store_settle(path) == 0 ? old_store_open(path, false) : NULL;
+	int r = old != NULL && old_store_meta(old, meta) == 0 ? old_store_locked(old, count, &run->locked) : -1;
+	struct stat st;
+
+	old_store_close(old);
+	run->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+	return r;
+}
+
+/* Each becomes an old run, in a space of its own.  Merging replaces it in time. */
+static int adopt(struct load *l, const struct old_file *f, struct manifest_next *next)
+{
+	struct manifest_group g = { .group = f->group };
+	struct manifest_run run = { .level = MANIFEST_OLD, .old_format = true };
+	char *path = mem_fmt("%s/%s", l->s->dir, f->name);
+	struct buf low = { 0 };
+	int r = 0;
+
+	if (!f->damaged && look_at_old(path, &g.meta, &run) == 0) {
+		g.space = next->space++;
+		run_key(&low, g.space, BYTES_NONE);
+		run.number = next->run++;
+		run.file = mem_str(f->name);
+		run.low = bytes_copy(buf_view(&low));
+		run.high = bytes_copy(buf_view(&low));
+		r = manifest_put_run(l->m, &run);
+		found_run(l, &run);
+	} else if (!f->damaged && access(path, F_OK) == 0) {
+		r = -1;                                  /* not damaged, or it would have been renamed */
+	}
+	if (r == 0)
+		r = manifest_put_group(l->m, &g);
+	add_group(l->s, &g);
+	buf_fini(&low);
+	free(path);
+	return r;
+}
+
+static int adopt_all(struct load *l, struct manifest_next *next)
+{
+	struct old_files all = { 0 };
+	int r = list_old(l->s->dir, &all);
+
+	if (all.n > 0)
+		log_info("%s: taking over %zu stores of an earlier version of ddb, which cannot open this node from now on", l->s->dir, all.n);
+	for (size_t i = 0; i < all.n && r == 0; i++)
+		r = adopt(l, &all.file[i], next);
+	free(all.file);
+	return r == 0 && manifest_put_next(l->m, next) == 0 ? manifest_commit(l->m) : -1;
+}
+
+/* --- damage ------------------------------------------------------------------------------------------------------- */
+
+static bool is_in(const struct manifest_run *run, uint32_t space)
+{
+	return space >= run_space(run->low) && space <= run_space(run->high);
+}
+
+/* A run that was found to be damaged had another name since (run_damaged).  All groups that may have had rows in it have lost them. */
+static int give_up_run(struct load *l, const struct manifest_run *run)
+{
+	struct known *k, *next;
+
+	log_warn("%s/%s is damaged or missing: its rows come from other replicas", l->s->dir, run->file);
+	HASH_ITER(hh, l->s->groups, k, next) {
+		if (k->space == 0 || (!is_in(run, k->space) && (k->share == NULL || !is_in(run, k->share->own))))
+			continue;
+		k->space = 0;
+		share_drop(k->share);
+		k->share = NULL;
+		free(k->then);
+		k->then = NULL;
+		k->durable = 0;
+		k->meta = (struct store_meta){ .damaged = true };
+		if (manifest_put_group(l->m, &(struct manifest_group){ .group = k->group }) != 0)
+			return -1;
+	}
+	return manifest_remove_run(l->m, run->number);
+}
+
+static int find_lost(struct load *l)
+{
+	bool none = true;
+	size_t kept = 0;
+	int r = 0;
+
+	for (size_t i = 0; i < l->n && none && !l->s->o.look; i++) {
+		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->is.file);
+
+		none = access(path, F_OK) == 0;
+		free(path);
+	}
+	if (!none)
+		lsm_left_keep(l->s, l->m, l->run, l->n);
+	for (size_t i = 0; i < l->n; i++) {
+		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->is.file);
+
+		if (access(path, F_OK) != 0) {
+			if (l->s->o.look)
+				log_warn("%s is missing, and with it some rows", path);
+			else if (r == 0)
+				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->is) == 0 ? manifest_commit(l->m) : -1;
+			manifest_run_fini(&l->run[i]->is);
+			free(l->run[i]);
+		} else {
+			l->run[kept++] = l->run[i];
+		}
+		free(path);
+	}
+	l->n = kept;
+	return r;
+}
+
+/* --- files that no manifest names --------------------------------------------------------------------------------- */
+
+static int by_file(const void *a, const void *b)
+{
+	return strcmp((*(struct runs_file *const *)a)->is.file, (*(struct runs_file *const *)b)->is.file);
+}
+
+static bool is_named(const struct load *l, struct runs_file *const *sorted, const char *name)
+{
+	struct runs_file wanted = { .is.file = (char *)name }, *w = &wanted;
+
+	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
+	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
+}
+
+/* What a crash has left: runs without a place in the manifest, half-written ones, and those that were damaged. */
+static int clean(const struct load *l)
+{
+	struct runs_file **sorted = mem_copy(l->run, l->n * sizeof *sorted);
+	DIR *d = opendir(l->s->dir);
+	struct dirent *e;
+	int r = d != NULL ? 0 : -1;
+
+	if (l->n > 0)
+		qsort(sorted, l->n, sizeof *sorted, by_file);
+	while (r == 0 && (e = readdir(d)) != NULL)
+		if (is_ours(e->d_name) && !is_named(l, sorted, e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 && errno != ENOENT)
+			r = -1;
+	if (r != 0)
+		log_err("%s: %m", l->s->dir);
+	if (d != NULL)
+		closedir(d);
+	free(sorted);
+	return r;
+}
+
+/* --- all of it ---------------------------------------------------------------------------------------------------- */
+
+/* The manifest does not say whether a run has only rows of histories.  It has if no other group is in reach of its keys. */
+static bool is_past(const struct lsm *s, const struct manifest_run *run)
+{
+	bool past = false;
+
+	for (const struct known *k = s->groups; k != NULL; k = k->hh.next) {
+		if (!is_in(run, k->space) && (k->share == NULL || !is_in(run, k->share->own)))
+			continue;
+		if (change_log_id_group(k->group) == 0)
+			return false;
+		past = true;
+	}
+	return past;
+}
+
+static void show(const struct load *l)
+{
+	struct runs_file **run = mem_new(l->n * sizeof *run);
+	struct runs_view v = { .young = run };
+	size_t n = 0;
+
+	for (; v.nyoung < l->n && l->run[v.nyoung]->is.level == MANIFEST_YOUNG; v.nyoung++) {
+		struct runs_file *f = l->run[v.nyoung];
+
+		f->past = is_past(l->s, &f->is);
+		v.npast += f->past;
+		if (!f->past)
+			run[n++] = f;
+	}
+	for (size_t i = 0; i < v.nyoung; i++)
+		if (l->run[i]->past)
+			run[n++] = l->run[i];
+	v.old = l->run + v.nyoung;
+	v.nold = l->n - v.nyoung;
+	lsm_show(l->s, &v);
+	free(run);
+}
+
+static int read_manifest(struct load *l, struct manifest_next *next)
+{
+	if (manifest_next(l->m, next) != 0 || manifest_groups(l->m, found_group, l) != 0)
+		return -1;
+	return manifest_runs(l->m, found_run, l);
+}
+
+static int load(struct load *l, const char *path, struct manifest_next *next)
+{
+	bool fresh;
+
+	l->m = manifest_open(path, l->s->o.look, &fresh);
+	if (l->m == NULL)
+		return -1;
+	if (fresh)
+		return manifest_next(l->m, next) == 0 ? adopt_all(l, next) : -1;
+	return read_manifest(l, next) == 0 ? find_lost(l) : -1;
+}
+
+static void unload(struct load *l)
+{
+	struct known *k, *next;
+
+	for (size_t i = 0; i < l->n; i++) {
+		manifest_run_fini(&l->run[i]->is);
+		free(l->run[i]);
+	}
+	l->n = 0;
+	HASH_ITER(hh, l->s->groups, k, next) {
+		HASH_DEL(l->s->groups, k);
+		share_drop(k->share);
+		free(k->then);
+		free(k);
+	}
+	manifest_close(l->m);
+	l->m = NULL;
+}
+
+/* Without its manifest the store is empty.  The log then tells whether the node has lost anything that matters. */
+int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
+{
+	struct load l = { .s = s };
+	char *path = mem_fmt("%s/" MANIFEST_FILE, s->dir);
+	int r = s->o.look ? access(path, F_OK) : make_dir(s->dir);
+
+	if (r != 0 && s->o.look)
+		log_err("%s: no store, or one of an earlier version, which gets its new format when the node starts", s->dir);
+	if (r == 0 && load(&l, path, next) != 0) {
+		unload(&l);
+		r = access(path, F_OK) != 0 ? load(&l, path, next) : -1;
+	}
+	if (r == 0 && !s->o.look)
+		r = clean(&l);
+	if (r == 0) {
+		show(&l);
+		*m = l.m;
+	} else {
+		unload(&l);
+	}
+	free(l.run);
+	free(path);
+	return r;
+}

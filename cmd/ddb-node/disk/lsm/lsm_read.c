@@ -1,0 +1,304 @@
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "disk/lsm/lsm_impl.h"
+#include "disk/lsm/merge_iter.h"
+
+struct store_cursor {
+	struct lsm *store;
+	struct runs_view *view;                  /* NULL: there is no store */
+	struct runs_frozen *active;
+	struct merge_iter rows;
+	struct buf from, until;
+	uint32_t space;
+	struct share *share;
+	bool reverse;
+	unsigned left;                           /* parts that follow the present one: system rows may be in another space */
+	bool begun;                              /* rows is there */
+	bool looks, damaged;                     /* store_ops.look */
+};
+
+bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row)
+{
+	return memtable_get((*lsm_active(s, group))->rows, space, key, row) || runs_view_get_resting(s->view, space, key, row);
+}
+
+int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
+{
+	struct lsm *s = ctx;
+	const struct known *k = lsm_known(s, group);
+	uint32_t space = k != NULL && k->space != 0 ? share_space_of(k->share, k->space, key) : 0;
+	size_t before = row->n;
+	struct bytes at_rest;
+
+	if (space == 0)
+		return 0;
+	if (lsm_get_memtable(s, group, space, key, &at_rest)) {
+		buf_bytes(row, at_rest);
+		return at_rest.n > 0;
+	}
+	run_key(&s->key, space, key);
+	if (runs_view_get(s->view, s->pool, buf_view(&s->key), row) < 0)
+		lsm_failed(s);
+	return row->n > before;
+}
+
+/* --- cursors ------------------------------------------------------------------------------------------------------ */
+
+/* The old runs in which a space has rows, or might have. */
+static struct runs_file *const *old_of(const struct runs_view *v, uint32_t space, size_t *n)
+{
+	struct buf key = { 0 };
+	size_t first, last;
+
+	run_key(&key, space, BYTES_NONE);
+	first = runs_view_old_of(v, buf_view(&key));
+	if (first == v->nold)
+		first = 0;
+	run_key(&key, space + 1, BYTES_NONE);
+	last = runs_view_old_of(v, buf_view(&key));
+	buf_fini(&key);
+	*n = last < v->nold ? last + 1 - first : 0;
+	return v->old + first;
+}
+
+static int add_sources(struct store_cursor *c, uint32_t space)
+{
+	const struct runs_view *v = c->view;
+	struct runs_file *const *old;
+	size_t n;
+
+	merge_iter_add_memtable(&c->rows, c->active->rows, space);
+	for (size_t i = 0; i < v->nfrozen; i++)
+		merge_iter_add_memtable(&c->rows, v->frozen[i]->rows, space);
+	for (size_t i = 0; i < v->nyoung; i++)
+		if (merge_iter_add_run(&c->rows, &v->young[i]) != 0)
+			return -1;
+	old = old_of(v, space, &n);
+	return merge_iter_add_old(&c->rows, old, n);
+}
+
+/* What is read does not change any more, so that can begin at any time (begin). */
+static struct store_cursor *hold(struct lsm *s, struct runs_view *view, struct runs_frozen *active, uint32_t space, struct share *share,
+				 bool looks)
+{
+	struct store_cursor *c = mem_new(sizeof *c);
+
+	*c = (struct store_cursor){ .store = s, .view = view, .active = active, .space = space, .share = share_hold(share), .looks = looks };
+	view->refs++;
+	active->refs++;
+	return c;
+}
+
+/* The rows of a space from low on and below high (n = 0: to the end); until: as of store_ops.seek. */
+static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low, struct bytes high, struct bytes from, struct bytes until)
+{
+	bool reverse = c->reverse;
+
+	if (reverse ? high.n > 0 && (from.n == 0 || bytes_cmp(from, high) > 0) : bytes_cmp(from, low) < 0)
+		from = reverse ? high : low;             /* no row has a key at which groups were split */
+	if (until.n > 0 && reverse && bytes_cmp(until, low) > 0)
+		low = until;
+	if (until.n > 0 && !reverse && (high.n == 0 || bytes_cmp(until, high) < 0))
+		high = until;
+	/* Forward, a space ends where the next one begins; backward it is the other way round. */
+	run_key(&c->from, space + (reverse && from.n == 0), from);
+	run_key(&c->until, space + (!reverse && high.n == 0), reverse ? low : high);
+	merge_iter_init(&c->rows, c->looks ? c->store->looking : c->store->pool, buf_view(&c->from), buf_view(&c->until), reverse);
+	c->damaged = add_sources(c, space) != 0;
+	c->begun = true;
+	if (c->damaged && !c->looks)
+		lsm_failed(c->store);
+}
+
+/* System rows come before all keys of a group that has them in another space. */
+static void begin(struct store_cursor *c, struct bytes from, struct bytes until, bool reverse)
+{
+	const struct share *s = c->share;
+	struct bytes low = s != NULL ? s->low : BYTES_NONE;
+	bool apart = s != NULL && s->own != s->space, system = from.n > 0 ? bytes_cmp(from, low) < 0 : !reverse;
+	bool both = until.n == 0 || (bytes_cmp(until, low) < 0) == reverse;
+
+	c->reverse = reverse;
+	c->left = apart && system == !reverse && both;
+	if (apart && system)
+		begin_part(c, s->own, BYTES_NONE, BYTES_NONE, from, BYTES_NONE);
+	else
+		begin_part(c, c->space, low, s != NULL ? s->high : BYTES_NONE, from, until);
+}
+
+static void begin_next(struct store_cursor *c)
+{
+	const struct share *s = c->share;
+
+	merge_iter_fini(&c->rows);
+	c->left--;
+	if (c->reverse)
+		begin_part(c, s->own, BYTES_NONE, BYTES_NONE, BYTES_NONE, BYTES_NONE);
+	else
+		begin_part(c, c->space, s->low, s->high, BYTES_NONE, BYTES_NONE);
+}
+
+struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse)
+{
+	struct lsm *s = ctx;
+	const struct known *k = lsm_known(s, group);
+	struct store_cursor *c;
+
+	if (k == NULL || k->space == 0) {
+		c = mem_new(sizeof *c);
+		c->store = s;
+		return c;
+	}
+	c = hold(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+	begin(c, from, until, reverse);
+	return c;
+}
+
+bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
+{
+	int r = 0;
+
+	if (c->view == NULL)
+		return false;
+	if (!c->begun)
+		begin(c, BYTES_NONE, BYTES_NONE, false);
+	while (!c->damaged) {
+		r = merge_iter_next(&c->rows, key, row);
+		if (r == 0 && c->left > 0)
+			begin_next(c);
+		else if (r <= 0 || row->n > 0)
+			break;
+	}
+	if (r < 0 && !c->looks)
+		lsm_failed(c->store);
+	c->damaged |= r < 0;
+	if (r > 0)
+		*key = (struct bytes){ key->p + RUN_SPACE_BYTES, key->n - RUN_SPACE_BYTES };
+	return r > 0;
+}
+
+void lsm_end(struct store_cursor *c)
+{
+	if (c == NULL)
+		return;
+	merge_iter_fini(&c->rows);
+	if (c->view != NULL)
+		lsm_let_go(c->store, c->view);
+	runs_frozen_drop(c->active);
+	share_drop(c->share);
+	buf_fini(&c->from);
+	buf_fini(&c->until);
+	free(c);
+}
+
+/*
+ * Rows that come while a cursor is open go where it does not see them (applied, in store_runs.c).  Nothing is read yet: who only wants to look
+ * may meet damage, and that must not end the process.
+ */
+struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta)
+{
+	struct lsm *s = ctx;
+	const struct known *k = lsm_known(s, group);
+
+	if (k == NULL || k->space == 0)
+		return NULL;
+	*meta = k->meta;
+	return hold(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+}
+
+struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
+{
+	struct store_cursor *c = hold(snapshot->store, snapshot->view, snapshot->active, snapshot->space, snapshot->share, true);
+
+	begin(c, from, BYTES_NONE, false);
+	return c;
+}
+
+bool lsm_damaged(const struct store_cursor *c)
+{
+	return c->damaged;
+}
+
+/* --- locks -------------------------------------------------------------------------------------------------------- */
+
+struct candidates {                              /* keys that are locked somewhere, perhaps in an old version of the row */
+	uint32_t space;
+	struct bytes *key;                       /* owned */
+	size_t n, cap;
+};
+
+static void add_candidate(void *arg, struct bytes key)
+{
+	struct candidates *c = arg;
+
+	if (run_space(key) != c->space)
+		return;
+	if (c->n == c->cap) {
+		c->cap = c->cap > 0 ? 2 * c->cap : 16;
+		c->key = mem_resize(c->key, c->cap * sizeof *c->key);
+	}
+	c->key[c->n++] = bytes_copy((struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
+}
+
+static void add_of_run(struct lsm *s, const struct runs_file *f, struct candidates *c)
+{
+	struct run *r;
+
+	if (f->is.locked == 0 || run_space(f->is.low) > c->space || run_space(f->is.high) < c->space)
+		return;
+	r = run_pool_open(s->pool, &f->is);
+	if (r == NULL || run_locked(r, add_candidate, c) != 0)
+		lsm_failed(s);
+}
+
+static void add_resting(const struct memtable *rows, struct candidates *c)
+{
+	struct memtable_walk w = memtable_seek(rows, c->space, BYTES_NONE, false);
+	struct buf with_space = { 0 };
+	struct bytes key, row;
+
+	while (memtable_next(&w, &key, &row))
+		if (store_row_worth(key, row).locked) {
+			run_key(&with_space, c->space, key);
+			add_candidate(c, buf_view(&with_space));
+		}
+	buf_fini(&with_space);
+}
+
+static int by_key(const void *a, const void *b)
+{
+	return bytes_cmp(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
+{
+	struct lsm *s = ctx;
+	const struct known *k = lsm_known(s, group);
+	struct candidates c = { 0 };
+	struct buf row = { 0 };
+
+	if (k == NULL || k->space == 0)
+		return;
+	c.space = k->space;
+	add_resting((*lsm_active(s, group))->rows, &c);
+	for (size_t i = 0; i < s->view->nfrozen; i++)
+		add_resting(s->view->frozen[i]->rows, &c);
+	for (size_t i = 0; i < s->view->nyoung; i++)
+		add_of_run(s, s->view->young[i], &c);
+	for (size_t i = 0; i < s->view->nold; i++)
+		add_of_run(s, s->view->old[i], &c);
+	if (c.n > 0)
+		qsort(c.key, c.n, sizeof *c.key, by_key);
+	for (size_t i = 0; i < c.n; i++) {
+		buf_clear(&row);
+		/* Keys of others in the same space are not found. */
+		if ((i == 0 || !bytes_eq(c.key[i], c.key[i - 1])) && lsm_get(s, group, c.key[i], &row) &&
+		    store_row_worth(c.key[i], buf_view(&row)).locked)
+			each(arg, c.key[i], buf_view(&row));
+	}
+	for (size_t i = 0; i < c.n; i++)
+		free((void *)c.key[i].p);
+	free(c.key);
+	buf_fini(&row);
+}

@@ -1,0 +1,246 @@
+/*
+ * A split leaves all rows where they are: both groups have a part of the same space.  Only system rows would have the same keys, so those of
+ * the new group get a space of their own.
+ */
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "disk/lsm/lsm_impl.h"
+#include "store/system_row.h"
+
+static void add(struct store_batch *b, struct bytes key, struct bytes row)
+{
+	b->rows = mem_resize(b->rows, (b->n + 1) * sizeof *b->rows);
+	b->rows[b->n++] = (struct store_row){ .key = key, .row = row };
+}
+
+/* The rows point into the memory, which must not move any more. */
+static void rest(struct lsm *s, uint32_t space, struct store_batch *b)
+{
+	uint8_t *p = b->memory.p;
+
+	for (size_t i = 0; i < b->n; i++) {
+		struct store_row *r = &b->rows[i];
+
+		r->key.p = p;
+		r->row.p = p + r->key.n;
+		p += r->key.n + r->row.n;
+	}
+	if (b->n > 0)
+		memtable_add(s->active->rows, space, b);
+	free(b->rows);
+	buf_fini(&b->memory);
+}
+
+void lsm_add(struct lsm *s, const struct known *k, struct store_batch *b)
+{
+	struct store_batch system = { .group = b->group };
+	size_t n = 0, kept = 0;
+
+	if (k->share == NULL || k->share->own == k->space) {
+		memtable_add((*lsm_active(s, k->group))->rows, k->space, b);
+		return;
+	}
+	for (; n < b->n; n++) {
+		struct store_row r = b->rows[n];
+
+		if (system_row_is(r.key)) {
+			buf_bytes(&system.memory, r.key);
+			buf_bytes(&system.memory, r.row);
+			add(&system, r.key, r.row);
+		} else {
+			b->rows[kept++] = r;
+		}
+	}
+	b->n = kept;
+	rest(s, k->share->own, &system);
+	memtable_add(s->active->rows, k->space, b);
+}
+
+/* Numbers in the keys of system rows are small.  So the rows of a kind follow one another, and no item comes between them. */
+static void copy_kind(struct lsm *s, const struct known *k, struct system_key first, struct store_batch *to)
+{
+	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), BYTES_NONE, false);
+	struct bytes key, row;
+	uint64_t of;
+
+	while (lsm_next(c, &key, &row) && system_row_kind(key, &of) == (enum system_row_kind)first.p[1]) {
+		buf_bytes(&to->memory, key);
+		buf_bytes(&to->memory, row);
+		add(to, key, row);
+	}
+	lsm_end(c);
+}
+
+/*
+ * What the new group must know from the beginning: its indexes; of an index, how much it has of each group of the table; whose keys it has.
+ */
+static void inherit(struct lsm *s, const struct known *k, uint32_t own)
+{
+	struct store_batch b = { .group = k->group };
+
+	copy_kind(s, k, system_row_source(0), &b);
+	copy_kind(s, k, system_row_indexes(), &b);
+	copy_kind(s, k, system_row_parent(0), &b);
+	lsm_leave_active(s, k->group);
+	rest(s, own, &b);
+}
+
+/* Until the rows are counted the halves are taken for equal. */
+static void halve(struct store_meta *a, struct store_meta *b)
+{
+	a->estimated = true;
+	store_counted(b, a);
+	b->rows = a->rows / 2;
+	b->bytes = a->bytes / 2;
+	a->rows -= b->rows;
+	a->bytes -= b->bytes;
+	for (size_t i = 0; i < STORE_LOCALS_MAX; i++) {
+		b->local[i].rows = a->local[i].rows / 2;
+		b->local[i].bytes = a->local[i].bytes / 2;
+		a->local[i].rows -= b->local[i].rows;
+		a->local[i].bytes -= b->local[i].bytes;
+	}
+}
+
+void lsm_split(struct lsm *s, struct known *k, const struct store_batch *b, struct bytes at)
+{
+	struct share *old = k->share, left = { .space = k->space, .own = k->space }, right;
+	struct known *child;
+
+	if (old != NULL)
+		left = *old;
+	left.counted = false;
+	right = left;
+	right.own = s->next_space;
+	right.low = left.high = at;
+	if (b->child != 0) {
+		s->next_space++;
+		inherit(s, k, right.own);
+		child = lsm_know(s, b->child);
+		child->space = k->space;
+		child->share = share_new(&right);
+		child->meta = b->child_meta;
+		halve(&k->meta, &child->meta);
+		lsm_changed(s, child, true);
+		s->uncounted++;
+	}
+	k->share = share_new(&left);
+	share_drop(old);
+	free(k->then);
+	k->then = NULL;
+	s->uncounted++;
+}
+
+void lsm_empty(void *ctx, uint64_t group)
+{
+	const struct system_key kinds[] = {
+		system_row_source(0), system_row_backfill(0), system_row_indexes(), system_row_outbox(0), system_row_parent(0), system_row_split(0),
+	};
+	struct lsm *s = ctx;
+	struct known *k = lsm_known(s, group);
+	struct store_batch b = { .group = group };
+
+	if (k == NULL || k->space == 0)
+		return;
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		copy_kind(s, k, kinds[i], &b);
+	lsm_leave_active(s, group);
+	lsm_leave_space(s, k);
+	k->space = s->next_space++;
+	rest(s, k->space, &b);
+	store_counted(&k->meta, &(struct store_meta){ 0 });
+	lsm_changed(s, k, true);
+	s->emptied = true;
+}
+
+/* --- counting ----------------------------------------------------------------------------------------------------- */
+
+/*
+ * How many rows each group has got is found out by reading them, in the background.  What the runs have is what meta said when the last of
+ * them was frozen, but for the mistake that is looked for.  Later changes are counted as always, so the mistake stays the same.
+ */
+static bool is_uncounted(const struct known *k)
+{
+	return k->share != NULL && !k->share->counted;
+}
+
+void lsm_settle(struct lsm *s)
+{
+	s->uncounted = 0;
+	for (struct known *k = s->groups; k != NULL; k = k->hh.next) {
+		if (!is_uncounted(k))
+			continue;
+		free(k->then);
+		k->then = mem_copy(&k->meta, sizeof k->meta);
+		s->uncounted++;
+	}
+}
+
+bool lsm_count(struct lsm *s)
+{
+	const struct runs_view *v = s->view;
+	struct known *k = s->groups;
+	struct buf from = { 0 }, until = { 0 };
+	struct runs_job *job;
+	size_t last;
+
+	while (k != NULL && (!is_uncounted(k) || k->then == NULL))
+		k = k->hh.next;
+	if (k == NULL || v->nfrozen > 0)
+		return false;
+	job = lsm_job(RUNS_COUNT);
+	job->group = k->group;
+	job->share = mem_new(sizeof *job->share);
+	job->share[0] = share_hold(k->share);
+	job->nshares = 1;
+	job->then = *k->then;
+	run_key(&from, k->space, k->share->low);
+	run_key(&until, k->space + (k->share->high.n == 0), k->share->high);
+	job->from = bytes_copy(buf_view(&from));
+	job->until = bytes_copy(buf_view(&until));
+	buf_fini(&from);
+	buf_fini(&until);
+	job->nyoung = v->nyoung;
+	job->old = runs_view_old_of(v, job->from);
+	job->old = job->old < v->nold ? job->old : 0;
+	last = runs_view_old_of(v, job->until);
+	job->nold = last < v->nold ? last + 1 - job->old : 0;
+	job->view = s->view;
+	job->view->refs++;
+	s->merging = true;
+	lsm_submit(s, job);
+	return true;
+}
+
+static void add_counts(struct store_meta *m, const struct store_meta *come, const struct store_meta *gone)
+{
+	store_count(m, &(struct store_worth){ .rows = come->rows, .bytes = come->bytes }, &(struct store_worth){ .rows = gone->rows, .bytes = gone->bytes });
+	for (size_t i = 0; i < STORE_LOCALS_MAX; i++) {
+		const struct store_local *a = &come->local[i], *b = &gone->local[i];
+
+		if (a->index != 0)
+			store_count(m, &(struct store_worth){ a->rows, a->bytes, a->index, false }, &(struct store_worth){ .local = a->index });
+		if (b->index != 0)
+			store_count(m, &(struct store_worth){ .local = b->index }, &(struct store_worth){ b->rows, b->bytes, b->index, false });
+	}
+}
+
+void lsm_counted(struct lsm *s, struct runs_job *job)
+{
+	struct known *k = lsm_known(s, job->group);
+	struct share share;
+
+	s->merging = false;
+	if (k == NULL || k->share != job->share[0] || k->then == NULL)
+		return;                                  /* it has other rows by now */
+	add_counts(&k->meta, &job->meta, &job->then);
+	k->meta.estimated = false;
+	share = *k->share;
+	share.counted = true;
+	k->share = share_new(&share);
+	share_drop(job->share[0]);                       /* that of k */
+	free(k->then);
+	k->then = NULL;
+	lsm_changed(s, k, true);
+}

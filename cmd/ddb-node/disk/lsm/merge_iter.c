@@ -1,0 +1,188 @@
+#include "disk/lsm/merge_iter.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+struct merge_iter_source {
+	struct bytes key, row;
+	uint64_t head;                           /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
+	bool there;
+	/* Rows at rest, */
+	struct memtable_walk resting;
+	uint32_t space;
+	struct buf with_space;
+	/* or runs, one after the other. */
+	struct runs_file *const *run;
+	size_t nruns, at;
+	struct run_walk *walk;
+};
+
+void merge_iter_init(struct merge_iter *m, struct run_pool *pool, struct bytes from, struct bytes until, bool reverse)
+{
+	*m = (struct merge_iter){ .pool = pool, .from = from, .until = until, .reverse = reverse };
+	m->single = run_collection_of(from, until, &m->collection);
+}
+
+void merge_iter_fini(struct merge_iter *m)
+{
+	for (size_t i = 0; i < m->n; i++) {
+		run_end(m->source[i].walk);
+		buf_fini(&m->source[i].with_space);
+	}
+	free(m->source);
+	*m = (struct merge_iter){ 0 };
+}
+
+static struct merge_iter_source *add(struct merge_iter *m)
+{
+	if (m->n == m->cap) {
+		m->cap = m->cap > 0 ? 2 * m->cap : 8;
+		m->source = mem_resize(m->source, m->cap * sizeof *m->source);
+	}
+	m->source[m->n] = (struct merge_iter_source){ 0 };
+	m->last = ++m->n;
+	return &m->source[m->n - 1];
+}
+
+static bool is_in_range(const struct merge_iter *m, struct bytes key)
+{
+	int c = m->until.n > 0 ? bytes_cmp(key, m->until) : -1;
+
+	return m->reverse ? m->until.n == 0 || c >= 0 : c < 0;
+}
+
+/* The next run of a source, if the range reaches it. */
+static int next_run(struct merge_iter *m, struct merge_iter_source *s)
+{
+	const struct runs_file *f;
+	struct run *r;
+
+	run_end(s->walk);
+	s->walk = NULL;
+	do {
+		if (s->nruns == 0)
+			return 0;
+		f = s->run[s->at];
+		if (!m->reverse && !is_in_range(m, f->is.low)) {
+			s->nruns = 0;
+			return 0;
+		}
+		s->nruns--;
+		s->at += m->reverse ? (size_t)-1 : 1;
+		r = run_pool_open(m->pool, &f->is);
+		if (r == NULL)
+			return -1;
+	} while (m->single && !run_may_have(r, &m->collection));
+	s->walk = run_seek(r, m->from, m->reverse);
+	return s->walk != NULL ? 1 : -1;
+}
+
+static int advance(struct merge_iter *m, struct merge_iter_source *s)
+{
+	int r = 0;
+
+	s->there = false;
+	if (s->space != 0) {
+		struct bytes key;
+
+		if (!memtable_next(&s->resting, &key, &s->row))
+			return 0;
+		run_key(&s->with_space, s->space, key);
+		s->key = buf_view(&s->with_space);
+		s->head = bytes_head(s->key);
+		s->there = is_in_range(m, s->key);
+		return 0;
+	}
+	while (s->walk != NULL && (r = run_next(s->walk, &s->key, &s->row)) == 0)
+		if (next_run(m, s) < 0)
+			return -1;
+	s->there = r > 0 && is_in_range(m, s->key);
+	s->head = s->there ? bytes_head(s->key) : 0;
+	return r < 0 ? -1 : 0;
+}
+
+void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space)
+{
+	struct merge_iter_source *s = add(m);
+	struct bytes from = m->from;
+
+	/* `from` may be the bare space, which is before all its keys. */
+	if (from.n > 0)
+		from = (struct bytes){ from.p + RUN_SPACE_BYTES, from.n - RUN_SPACE_BYTES };
+	s->space = space;
+	s->resting = memtable_seek(rows, space, from, m->reverse);
+	advance(m, s);
+}
+
+static int add_runs(struct merge_iter *m, struct runs_file *const *run, size_t at, size_t n)
+{
+	struct merge_iter_source *s;
+
+	if (n == 0)
+		return 0;
+	s = add(m);
+	s->run = run;
+	s->at = at;
+	s->nruns = n;
+	return next_run(m, s) < 0 ? -1 : advance(m, s);
+}
+
+int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run)
+{
+	const struct manifest_run *r = &(*run)->is;
+	bool apart = m->reverse ? (m->from.n > 0 && bytes_cmp(r->low, m->from) > 0) || (m->until.n > 0 && bytes_cmp(r->high, m->until) < 0) :
+		bytes_cmp(r->high, m->from) < 0 || (m->until.n > 0 && bytes_cmp(r->low, m->until) >= 0);
+
+	return apart ? 0 : add_runs(m, run, 0, 1);
+}
+
+int merge_iter_add_old(struct merge_iter *m, struct runs_file *const *old, size_t n)
+{
+	return add_runs(m, old, m->reverse && n > 0 ? n - 1 : 0, n);
+}
+
+static int compare(const struct merge_iter_source *a, const struct merge_iter_source *b)
+{
+	if (a->head != b->head)
+		return a->head < b->head ? -1 : 1;
+	return bytes_cmp(a->key, b->key);
+}
+
+/* The source with the next key; of several the newest; n: none is left. */
+static size_t best(const struct merge_iter *m)
+{
+	size_t at = m->n;
+
+	for (size_t i = 0; i < m->n; i++) {
+		int c;
+
+		if (!m->source[i].there)
+			continue;
+		c = at < m->n ? compare(&m->source[i], &m->source[at]) : 0;
+		if (at == m->n || (m->reverse ? c > 0 : c < 0))
+			at = i;
+	}
+	return at;
+}
+
+int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row)
+{
+	size_t at;
+
+	if (m->last < m->n) {
+		struct merge_iter_source *last = &m->source[m->last];
+
+		for (size_t i = 0; i < m->n; i++)
+			if (i != m->last && m->source[i].there && compare(&m->source[i], last) == 0 && advance(m, &m->source[i]) != 0)
+				return -1;
+		if (advance(m, last) != 0)
+			return -1;
+	}
+	m->last = at = best(m);
+	if (at == m->n)
+		return 0;
+	*key = m->source[at].key;
+	*row = m->source[at].row;
+	return 1;
+}

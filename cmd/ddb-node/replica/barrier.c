@@ -1,0 +1,70 @@
+#include "replica/barrier.h"
+
+#include "replica/replica_impl.h"
+
+void barrier_take(struct node *n, struct group *g, uint64_t slot)
+{
+	struct barrier *h = &g->hold;
+
+	barrier_release(n, g);
+	h->rows = n->store.ops->snapshot(n->store.ctx, g->id, &h->meta);
+	if (h->rows == NULL)
+		return;
+	TAILQ_INSERT_TAIL(&n->held, g, held_next);
+	n->nheld++;
+	h->until = n->now + n->opt.hold_us;
+	if (h->meta.applied != slot)
+		barrier_release(n, g);
+	else if (n->nheld > BARRIER_MAX)
+		barrier_release(n, TAILQ_FIRST(&n->held));
+}
+
+void barrier_release(struct node *n, struct group *g)
+{
+	if (g->hold.rows == NULL)
+		return;
+	n->store.ops->close(g->hold.rows);
+	g->hold.rows = NULL;
+	TAILQ_REMOVE(&n->held, g, held_next);
+	n->nheld--;
+}
+
+const struct store_meta *barrier_find(struct node *n, struct group *g, uint64_t slot, bool *applied)
+{
+	struct barrier *h = &g->hold;
+
+	*applied = g->meta.applied >= slot;
+	if (h->rows == NULL || h->meta.applied != slot)
+		return NULL;
+	h->until = n->now + n->opt.hold_us;
+	return &h->meta;
+}
+
+struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes from)
+{
+	return n->store.ops->look(g->hold.rows, from);
+}
+
+bool barrier_next(struct node *n, struct store_cursor *c, struct bytes *key, struct bytes *row)
+{
+	return n->store.ops->next(c, key, row);
+}
+
+bool barrier_end(struct node *n, struct store_cursor *c)
+{
+	bool damaged = n->store.ops->damaged(c);
+
+	n->store.ops->close(c);
+	return !damaged;
+}
+
+void barrier_tick(struct node *n)
+{
+	struct group *g, *next;
+
+	for (g = TAILQ_FIRST(&n->held); g != NULL; g = next) {
+		next = TAILQ_NEXT(g, held_next);
+		if (n->now >= g->hold.until)
+			barrier_release(n, g);
+	}
+}

@@ -1,0 +1,448 @@
+/* The chapters of a group's history: opened, written, read and dropped.  What goes into them comes from change_log_record.c. */
+#include "replica/change_log/change_log.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/attr.h"
+#include "item/item.h"
+#include "replica/replica_impl.h"
+#include "store/change_log_id.h"
+#include "store/system_row.h"
+
+#define TRIM_US 10000000u                        /* how often old chapters are looked for */
+#define ENDED_US 1000000u                        /* and so soon after a stream has ended: its table may be deleted */
+#define CHAPTERS 12                              /* into which the time that is kept is divided, */
+#define CHAPTERS_OF_ALL 16                       /* and the space that all histories may take */
+#define FIRST 4096                               /* number of a group's first chapter; those that are copied come before it */
+#define FORMAT 1
+enum { SHORT = 1, COMING = 2 };                  /* flags in the store */
+
+static struct chapter *last(const struct change_log *h)
+{
+	return h->n > 0 ? &h->v[h->n - 1] : NULL;
+}
+
+/* Everything that has changed up to then is in the chapters. */
+static uint64_t reaches(const struct chapter *c)
+{
+	return c->ended > c->newest ? c->ended : c->newest;
+}
+
+/* --- in the store --------------------------------------------------------------------------------------------------- */
+
+static void put_chapter(const struct chapter *c, struct store_meta *m)
+{
+	struct buf b = { 0 };
+
+	buf_u8(&b, FORMAT);
+	buf_u8(&b, (c->is_short ? SHORT : 0) | (c->coming ? COMING : 0));
+	buf_u64(&b, c->stream);
+	buf_u64(&b, c->begin);
+	buf_u64(&b, c->newest);
+	buf_u64(&b, c->ended);
+	buf_u64(&b, c->bytes);
+	memcpy(m->config, b.p, b.n);
+	m->config_bytes = (uint32_t)b.n;
+	buf_fini(&b);
+}
+
+static bool get_chapter(const struct store_meta *m, struct chapter *c)
+{
+	struct cur in = cur_of((struct bytes){ m->config, m->config_bytes });
+	uint8_t flags;
+
+	if (cur_u8(&in) != FORMAT)
+		return false;
+	flags = cur_u8(&in);
+	c->is_short = (flags & SHORT) != 0;
+	c->coming = (flags & COMING) != 0;
+	c->stream = cur_u64(&in);
+	c->begin = cur_u64(&in);
+	c->newest = cur_u64(&in);
+	c->ended = cur_u64(&in);
+	c->bytes = cur_u64(&in);
+	return cur_done(&in);
+}
+
+/* Give the store what it shall know of the chapter, and rows, which may be none. */
+static void write(struct node *n, const struct group *g, const struct chapter *c, struct store_batch *b)
+{
+	b->group = change_log_id(g->id, c->number);
+	b->meta.applied = g->submitted.slot > 0 ? g->submitted.slot : 1;
+	b->meta.clock = reaches(c);
+	put_chapter(c, &b->meta);
+	n->store.ops->apply(n->store.ctx, b);
+}
+
+void change_log_note(struct node *n, const struct group *g, const struct chapter *c)
+{
+	write(n, g, c, mem_new(sizeof(struct store_batch)));
+}
+
+void change_log_write(struct node *n, const struct group *g, struct chapter *c, struct change_log_rows *rows)
+{
+	struct store_batch *b = mem_new(sizeof *b);
+
+	assert(!rows->memory.over);
+	buf_fit(&rows->memory);
+	rows->bytes = rows->memory.n;
+	b->memory = rows->memory;
+	b->rows = mem_new(rows->n * sizeof *b->rows);
+	b->n = rows->n;
+	for (size_t i = 0; i < rows->n; i++) {
+		const struct change_log_record *r = &rows->v[i];
+
+		b->rows[i] = (struct store_row){ .key = { b->memory.p + r->at, r->key_n }, .row = { b->memory.p + r->at + r->key_n, r->row_n } };
+	}
+	c->newest = rows->newest;
+	c->bytes += b->memory.n;
+	n->history_bytes += b->memory.n;
+	write(n, g, c, b);
+	rows->memory = (struct buf){ 0 };
+	rows->n = 0;
+}
+
+bool change_log_is_full(const struct node *n, const struct chapter *c, uint64_t time)
+{
+	return c->bytes > 0 && (time > c->begin + n->opt.stream_us / CHAPTERS || c->bytes >= n->opt.stream_bytes / CHAPTERS_OF_ALL);
+}
+
+/* --- chapters ------------------------------------------------------------------------------------------------------- */
+
+static void drop_first(struct node *n, struct group *g, size_t count)
+{
+	struct change_log *h = &g->history;
+
+	change_log_copy_stop(n, g);                         /* it would have to fit to what goes */
+	for (size_t i = 0; i < count; i++) {
+		n->history_bytes -= h->v[i].bytes;
+		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
+	}
+	h->n -= count;
+	if (h->n > 0)
+		memmove(h->v, h->v + count, h->n * sizeof *h->v);
+}
+
+/* All changes behind `begin` will be in the new chapter, or in later ones. */
+static struct chapter *open_chapter(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
+{
+	struct change_log *h = &g->history;
+
+	if (h->next < FIRST)
+		h->next = FIRST;
+	assert(h->next <= CHANGE_LOG_CHAPTER_MAX);
+	h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
+	h->v[h->n++] = (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin };
+	change_log_note(n, g, last(h));
+	return last(h);
+}
+
+static void end_stream(struct node *n, struct group *g, uint64_t time)
+{
+	struct chapter *c = last(&g->history);
+
+	if (c == NULL || c->ended != 0)
+		return;
+	c->ended = time;
+	change_log_note(n, g, c);
+}
+
+void change_log_found(struct node *n, struct group *g, uint64_t id, const struct store_meta *m)
+{
+	struct change_log *h = &g->history;
+	struct chapter c = { .number = change_log_id_segment(id) };
+	size_t at = h->n;
+
+	if (!m->damaged && m->applied == 0) {            /* a power cut has left only its name */
+		n->store.ops->drop(n->store.ctx, id);
+		return;
+	}
+	if (m->damaged || !get_chapter(m, &c))
+		c = (struct chapter){ .number = c.number, .damaged = true };
+	while (at > 0 && h->v[at - 1].number > c.number)
+		at--;
+	h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
+	memmove(h->v + at + 1, h->v + at, (h->n - at) * sizeof *h->v);
+	h->v[at] = c;
+	h->n++;
+	if (c.number >= h->next)
+		h->next = c.number + 1;
+	n->history_bytes += c.bytes;
+}
+
+/*
+ * What was before a damaged chapter is of no use: its readers would miss what was in that one.  The same is true if one was being copied, and
+ * copying begins anew.
+ */
+static void drop_broken(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+
+	for (size_t i = h->n; i > 0; i--)
+		if (h->v[i - 1].damaged || h->v[i - 1].coming) {
+			if (h->v[i - 1].damaged)
+				log_warn("group %llu: a part of its history is damaged", (unsigned long long)g->id);
+			drop_first(n, g, i);
+			if (h->n > 0)
+				h->v[0].is_short = true;
+			return;
+		}
+}
+
+/* --- which stream the group has ------------------------------------------------------------------------------------- */
+
+struct heard {
+	uint64_t stream;                         /* the newest that the table ever had; 0: none */
+	bool on;
+};
+
+static struct heard hear(struct bytes definition)
+{
+	struct heard h = { 0 };
+	struct value v;
+
+	if (attr_u64(definition, "Stream", UINT64_MAX, &h.stream) && h.stream > 0)
+		h.on = !item_get(definition, BYTES_LIT("StreamEnded"), &v);
+	return h;
+}
+
+static void know(struct change_log *h, const struct heard *heard)
+{
+	h->on = heard->on ? heard->stream : 0;
+	h->latest = heard->stream;
+}
+
+bool change_log_is_settled(struct node *n, struct group *g)
+{
+	if (!g->ready || g->rowless || g->install.complete)
+		return false;
+	change_log_settle(n, g);
+	return true;
+}
+
+void change_log_settle(struct node *n, struct group *g)
+{
+	struct system_key key = system_row_indexes();
+	struct change_log *h = &g->history;
+	struct heard heard = { 0 };
+	struct image im = { 0 };
+
+	if (h->known)
+		return;
+	h->known = true;
+	drop_broken(n, g);
+	if (image_look(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
+		heard = hear(im.item);
+	buf_fini(&im.row);
+	if (h->n > 0 && reaches(last(h)) > g->submitted.clock) {
+		/* The store had got the history of entries that it will now get again. */
+		heard.on = last(h)->ended == 0;
+		heard.stream = last(h)->stream;
+	}
+	n->history_short = true;                         /* perhaps */
+	know(h, &heard);
+	h->reached = h->n > 0 ? reaches(last(h)) : 0;
+	if (h->n > 0 && h->on != last(h)->stream)
+		end_stream(n, g, g->submitted.clock);
+	if (h->n == 0 && h->latest != 0) {
+		/* If rows or deletes are newer than their slot, the entries that made them change nothing any more, and would be missing. */
+		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
+		if (g->deleted_clock > h->reached)
+			h->reached = g->deleted_clock;
+		open_chapter(n, g, h->latest, h->reached)->is_short = true;
+		last(h)->ended = h->on == 0 ? h->reached : 0;
+		change_log_note(n, g, last(h));
+	} else if (h->on != 0 && last(h)->ended != 0) {
+		open_chapter(n, g, h->on, g->submitted.clock);
+	}
+}
+
+void change_log_begin(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+	bool none = h->n == 0;
+
+	h->known = false;
+	change_log_settle(n, g);
+	if (!none || h->n == 0)
+		return;
+	last(h)->is_short = false;
+	change_log_note(n, g, last(h));
+}
+
+bool change_log_hear(struct group *g, struct bytes definition, uint64_t time)
+{
+	struct heard heard = hear(definition);
+	struct change_log *h = &g->history;
+	bool turns = (heard.on ? heard.stream : 0) != h->on;
+
+	know(h, &heard);                                 /* a stream may have ended before the group heard of its beginning */
+	if (turns)
+		h->turned = time;
+	return turns;
+}
+
+/* --- writing -------------------------------------------------------------------------------------------------------- */
+
+void change_log_submit(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+	struct chapter *c = last(h);
+
+	if (h->rows.n > 0) {
+		assert(c != NULL && c->ended == 0);
+		if (change_log_is_full(n, c, h->rows.newest))
+			c = open_chapter(n, g, c->stream, c->newest);
+		change_log_write(n, g, c, &h->rows);
+	}
+	if (h->turned == 0)
+		return;
+	end_stream(n, g, h->turned);
+	if (h->on != 0)
+		open_chapter(n, g, h->on, h->turned);
+	else if (n->history_at > n->now + ENDED_US)
+		n->history_at = n->now + ENDED_US;
+	h->turned = 0;
+}
+
+/* --- forgetting ----------------------------------------------------------------------------------------------------- */
+
+void change_log_forget(struct group *g)
+{
+	struct change_log *h = &g->history;
+
+	change_log_rows_clear(&h->rows);
+	h->turned = 0;
+	h->known = false;
+}
+
+void change_log_drop(struct node *n, struct group *g)
+{
+	drop_first(n, g, g->history.n);
+	change_log_forget(g);
+}
+
+void change_log_fini(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+
+	for (size_t i = 0; i < h->n; i++)
+		n->history_bytes -= h->v[i].bytes;
+	change_log_copy_fini(n, g);
+	buf_fini(&h->rows.memory);
+	buf_fini(&h->row);
+	free(h->rows.v);
+	free(h->v);
+}
+
+/* The first chapter goes.  If it is the one that is being written, another one takes its place. */
+static void trim(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+
+	if (h->n == 1 && h->v[0].ended == 0)
+		open_chapter(n, g, h->v[0].stream, h->v[0].newest);
+	drop_first(n, g, 1);
+}
+
+static void trim_old(struct node *n, struct group *g, uint64_t time)
+{
+	struct change_log *h = &g->history;
+
+	while (h->n > 0 && reaches(&h->v[0]) < time && (h->n > 1 || h->v[0].ended != 0 || h->v[0].bytes > 0))
+		trim(n, g);
+}
+
+/* The group whose history reaches back the furthest. */
+static struct group *oldest(struct node *n)
+{
+	struct group *old = NULL;
+
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (g->history.n > 0 && change_log_is_settled(n, g) && (g->history.n > 1 || g->history.v[0].bytes > 0) &&
+		    (old == NULL || g->history.v[0].begin < old->history.v[0].begin))
+			old = g;
+	return old;
+}
+
+void change_log_tick(struct node *n)
+{
+	uint64_t wall = turn_wall_us(n), time = wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
+	struct group *g;
+
+	if (n->now < n->history_at)
+		return;
+	n->history_at = n->now + (n->opt.stream_us / CHAPTERS < TRIM_US ? n->opt.stream_us / CHAPTERS : TRIM_US);
+	for (g = n->groups; g != NULL; g = g->hh.next)
+		if ((g->history.n > 0 || g->meta.applied > 0) && change_log_is_settled(n, g)) {
+			trim_old(n, g, time);
+			if (g->history.latest != 0 && g->history.on == 0)
+				drop_items(n, g);
+		}
+	while (n->history_bytes > n->opt.stream_bytes && (g = oldest(n)) != NULL) {
+		metrics_add(&n->metrics.history_cut, g->history.v[0].bytes);
+		trim(n, g);
+	}
+}
+
+/* --- reading -------------------------------------------------------------------------------------------------------- */
+
+bool change_log_read_segment(struct node *n, const struct group *g, const struct chapter *c, const struct change_log_query *q, uint32_t *count,
+			  struct change_log_page *out)
+{
+	struct system_key from = change_log_key(out->next_time, out->next_n);
+	struct store_cursor *rows = n->store.ops->seek(n->store.ctx, change_log_id(g->id, c->number), system_row_view(&from), BYTES_NONE, false);
+	struct bytes key, row;
+	bool more = true;
+
+	while (more && n->store.ops->next(rows, &key, &row)) {
+		struct cur in = cur_of(row);
+		struct item_head head;
+
+		if (bytes_eq(key, system_row_view(&from)) || !item_head_get(&in, &head))
+			continue;                        /* the reader has it */
+		if ((q->limit > 0 && *count == q->limit) ||
+		    (q->bytes_max > 0 && *count > 0 && out->changes.n + cur_rest(&in).n > q->bytes_max)) {
+			more = false;
+			break;
+		}
+		buf_lenbytes(&out->changes, cur_rest(&in));
+		change_log_position(key, &out->next_time, &out->next_n);
+		++*count;
+	}
+	n->store.ops->close(rows);
+	return more;
+}
+
+bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out)
+{
+	struct change_log *h = &g->history;
+	const struct chapter *c = NULL;
+	uint32_t count = 0;
+
+	if (!change_log_is_settled(n, g) || q->stream > h->latest)
+		return false;
+	*out = (struct change_log_page){ .next_time = q->after_time, .next_n = q->after_n, .oldest = g->meta.clock };
+	for (size_t i = 0; i < h->n && !out->more; i++) {
+		if (h->v[i].stream != q->stream)
+			continue;
+		if (c == NULL)
+			out->oldest = h->v[i].begin;
+		c = &h->v[i];
+		if (c->newest >= out->next_time)
+			out->more = !change_log_read_segment(n, g, c, q, &count, out);
+	}
+	if (out->more)
+		return true;
+	/* All that is applied was looked at. */
+	if (out->next_time < g->meta.clock) {
+		out->next_time = g->meta.clock;
+		out->next_n = UINT16_MAX;
+	}
+	out->ended = c != NULL ? c->ended != 0 && c->ended <= g->meta.clock : q->stream != h->on;
+	return true;
+}

@@ -1,0 +1,279 @@
+/*
+ * A replica whose rows came from a snapshot has no history before that.  It copies that from other members, a page at a time, into chapters
+ * that count when all have come.  So histories survive when replicas move from node to node.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
+#include "store/change_log_id.h"
+
+#define CHAPTERS_MAX 256u                        /* of one copy; others have some 30 */
+#define PATIENCE_US 3000000u                     /* then another member is asked */
+
+struct change_log_copy {
+	struct chapter *v;                       /* what has come, the oldest first */
+	size_t n;
+	uint32_t fruitless;                      /* members that had nothing, one after the other */
+	uint32_t turn, from;                     /* which member is asked */
+	uint64_t before;                         /* where our own history begins */
+	uint64_t chapter;                        /* the next change is in one that begins then or later, */
+	uint64_t time;                           /* and behind that position */
+	uint16_t place;
+	bool whole;                              /* the last chapter is */
+	bool ended;                              /* that was the last one */
+	unsigned writing;                        /* batches that the store has not applied yet */
+	uint64_t asked;                          /* when; 0: the next question is due */
+};
+
+static void drop(struct node *n, const struct group *g, struct change_log_copy *c)
+{
+	for (size_t i = 0; i < c->n; i++) {
+		n->history_bytes -= c->v[i].bytes;
+		n->store.ops->drop(n->store.ctx, change_log_id(g->id, c->v[i].number));
+	}
+	c->n = 0;
+	c->writing = 0;
+}
+
+static void begin(const struct group *g, struct change_log_copy *c)
+{
+	c->before = g->history.v[0].begin;
+	c->chapter = c->time = c->asked = 0;
+	c->place = 0;
+	c->whole = c->ended = false;
+}
+
+void change_log_copy_stop(struct node *n, struct group *g)
+{
+	if (g->history.copy != NULL)
+		drop(n, g, g->history.copy);
+	change_log_copy_fini(n, g);
+}
+
+void change_log_copy_fini(struct node *n, struct group *g)
+{
+	struct change_log_copy *c = g->history.copy;
+
+	for (size_t i = 0; c != NULL && i < c->n; i++)
+		n->history_bytes -= c->v[i].bytes;
+	if (c != NULL)
+		free(c->v);
+	free(c);
+	g->history.copy = NULL;
+}
+
+void change_log_copied(struct group *g, uint32_t chapter)
+{
+	struct change_log_copy *c = g->history.copy;
+
+	for (size_t i = 0; c != NULL && i < c->n; i++)
+		c->writing -= c->v[i].number == chapter;
+}
+
+/* --- asking --------------------------------------------------------------------------------------------------------- */
+
+static void ask(struct node *n, struct group *g, struct change_log_copy *c)
+{
+	const struct px_config *members = &g->config;
+	struct buf b = { 0 };
+
+	if (c->asked > 0 && n->now < c->asked + PATIENCE_US)
+		return;
+	if (c->asked > 0 || (c->n > 0 && !px_is_member(members, c->from))) {
+		drop(n, g, c);
+		begin(g, c);
+		c->turn++;
+	}
+	if (members->n > 0 && members->m[c->turn % members->n].replica == n->self)
+		c->turn++;
+	c->asked = n->now;
+	if (members->n == 0)
+		return;
+	if (c->n == 0)                                   /* others divide their history otherwise */
+		c->from = members->m[c->turn % members->n].replica;
+	msg_put_history_want(&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->chapter, c->time, c->place }, MSG_VERSION);
+	turn_send(n, c->from, MSG_history_want, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+static void have_all(struct node *n, struct group *g)
+{
+	g->history.v[0].is_short = false;
+	change_log_note(n, g, &g->history.v[0]);
+	change_log_copy_stop(n, g);
+}
+
+/* Those that are older come first in the history, and count from the newest to the oldest: a crash meanwhile leaves no gap. */
+static void finish(struct node *n, struct group *g, struct change_log_copy *c)
+{
+	struct change_log *h = &g->history;
+
+	c->turn++;
+	if (c->n == 0) {
+		c->fruitless++;
+		begin(g, c);
+		return;
+	}
+	c->v[0].is_short = true;                         /* a third member may have even more */
+	for (size_t i = c->n; i > 0; i--) {
+		c->v[i - 1].coming = false;
+		change_log_note(n, g, &c->v[i - 1]);
+	}
+	h->v = mem_resize(h->v, (h->n + c->n) * sizeof *h->v);
+	memmove(h->v + c->n, h->v, h->n * sizeof *h->v);
+	memcpy(h->v, c->v, c->n * sizeof *h->v);
+	h->n += c->n;
+	log_info("group %llu: copied its history from replica %u", (unsigned long long)g->id, c->from);
+	c->n = 0;
+	c->fruitless = 0;
+	begin(g, c);
+}
+
+static void go_on(struct node *n, struct group *g)
+{
+	struct change_log *h = &g->history;
+
+	if (h->copy == NULL) {
+		h->copy = mem_new(sizeof *h->copy);
+		begin(g, h->copy);
+	}
+	if (h->copy->writing > 0)
+		return;
+	if (h->copy->ended)
+		finish(n, g, h->copy);
+	if (h->copy->fruitless + 1 >= g->config.n || h->v[0].number <= CHAPTERS_MAX)
+		have_all(n, g);
+	else
+		ask(n, g, h->copy);
+}
+
+void change_log_copy_tick(struct node *n)
+{
+	if (!n->history_short)
+		return;
+	n->history_short = false;
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (g->history.n > 0 && g->history.v[0].is_short && change_log_is_settled(n, g)) {
+			n->history_short = true;
+			go_on(n, g);
+		}
+}
+
+/* --- answering ------------------------------------------------------------------------------------------------------ */
+
+static void answer(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
+{
+	struct buf b = { 0 };
+
+	part->group = m->group;
+	part->from = n->self;
+	part->to = m->from;
+	part->before = m->before;
+	part->chapter = m->chapter;
+	part->after_time = m->after_time;
+	part->after_n = m->after_n;
+	msg_put_history_part(&b, part, MSG_VERSION);
+	turn_send(n, m->from, MSG_history_part, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+void change_log_want(struct node *n, struct bytes body)
+{
+	struct change_log_page page = { 0 };
+	struct msg_history_want m;
+	const struct chapter *c;
+	struct group *g;
+	uint32_t count = 0;
+
+	if (!msg_get_history_want(body, &m, MSG_VERSION) || m.to != n->self)
+		return;
+	g = turn_find(n, m.group);
+	if (g == NULL || !change_log_is_settled(n, g) || g->meta.clock < m.before)
+		return;                                  /* it asks again */
+	for (c = g->history.v; c < g->history.v + g->history.n && c->begin < m.chapter;)
+		c++;
+	if (c == g->history.v + g->history.n || c->begin >= m.before) {
+		answer(n, &m, &(struct msg_history_part){ .nothing = 1 });
+		return;
+	}
+	page.next_time = m.after_time;
+	page.next_n = m.after_n;
+	page.more = !change_log_read_segment(n, g, c, &(struct change_log_query){ .bytes_max = n->opt.snapshot_bytes }, &count, &page);
+	answer(n, &m, &(struct msg_history_part){ .begin = c->begin, .stream = c->stream, .ended = c->ended, .changes = buf_view(&page.changes),
+						  .whole = !page.more });
+	buf_fini(&page.changes);
+}
+
+/* --- taking --------------------------------------------------------------------------------------------------------- */
+
+/* The member reads the next of its chapters.  If it has dropped the one before meanwhile, what we have of that is of no use. */
+static void next_chapter(struct node *n, const struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
+{
+	if (c->n > 0 && !c->whole)
+		drop(n, g, c);
+	c->v = mem_resize(c->v, (c->n + 1) * sizeof *c->v);
+	c->v[c->n] = (struct chapter){ .number = g->history.v[0].number - CHAPTERS_MAX + (uint32_t)c->n, .stream = m->stream, .begin = m->begin,
+				       .newest = m->begin, .coming = true };
+	c->n++;
+	c->chapter = m->begin;
+	c->whole = false;
+}
+
+/* False: what follows is our own history. */
+static bool take(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
+{
+	struct chapter *to = &c->v[c->n - 1];
+	struct change_log_rows rows = { 0 };
+	struct bytes rest = m->changes, part;
+	struct msg_change change;
+	bool older = true;
+
+	while (older && msg_list_next(&rest, &part) && msg_get_change(part, &change, MSG_VERSION)) {
+		older = change.time <= c->before;
+		if (!older)
+			break;
+		change_log_rows_add(&rows, &change);
+		c->time = change.time;
+		c->place = change.n;
+	}
+	if (m->ended > 0 && m->ended <= c->before)
+		to->ended = m->ended;
+	if (rows.n > 0)
+		change_log_write(n, g, to, &rows);
+	else
+		change_log_note(n, g, to);
+	c->writing++;
+	free(rows.v);
+	return older;
+}
+
+void change_log_part(struct node *n, struct bytes body)
+{
+	struct msg_history_part m;
+	struct change_log_copy *c;
+	struct group *g;
+
+	if (!msg_get_history_part(body, &m, MSG_VERSION) || m.to != n->self)
+		return;
+	g = turn_find(n, m.group);
+	c = g != NULL ? g->history.copy : NULL;
+	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->chapter != m.chapter ||
+	    c->time != m.after_time || c->place != m.after_n || !change_log_is_settled(n, g))
+		return;                                  /* it has come before, or too late */
+	c->asked = 0;
+	if (m.nothing && !c->whole)
+		drop(n, g, c);                           /* the member has lost the chapter that we have a part of */
+	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->chapter))
+		next_chapter(n, g, c, &m);
+	if (m.nothing || c->n == CHAPTERS_MAX || !take(n, g, c, &m)) {
+		c->ended = true;
+	} else if (m.whole) {
+		c->whole = true;
+		c->chapter++;
+		c->time = 0;
+		c->place = 0;
+	}
+}

@@ -1,0 +1,180 @@
+/*
+ * Deletes old log: what checkpoints of the stores have, and other replicas do not need.  A replica that lags by more than the
+ * watermark gets a snapshot, so it does not keep the log from being deleted.  An archive that is away for too long has a gap, and needs a
+ * snapshot, too.  Source: DESIGN, invariant 5.
+ */
+#include "base/log.h"
+#include "replica/replica_impl.h"
+
+#define COLLECT_EVERY_US 500000u
+#define START_US 600000000u                      /* in which an archive says what it has yet to read */
+#define START_SHRINK_US 30000000u                /* the same after a drop from a full disk: three turns of an archive that runs */
+#define SHRINK_US 120000000u                     /* for so long the log tries to shrink; what others need for longer goes later */
+#define SHRINK_BYTES (1u << 20)                  /* when groups with so much were dropped, the log keeps only what is needed, once */
+
+/*
+ * Does the log begin behind the last checkpoint?  Recovery may have left out damaged records of applied entries.  Until the next
+ * checkpoint a power cut could take these entries from the store, too.
+ */
+bool log_trim_is_ahead(const struct group *g)
+{
+	return g->log_only == NULL && g->checkpointed + 1 < g->log.base;
+}
+
+void log_trim_checkpoint(struct node *n, struct group *g)
+{
+	if (g->checkpointing || g->checkpointed >= g->meta.applied)
+		return;
+	g->checkpointing = true;
+	n->store.ops->checkpoint(n->store.ctx, g->id);
+}
+
+/* Slots up to there are safe elsewhere: in the store, or, for a log replica, in the stores of the others. */
+static uint64_t dispensable(const struct node *n, const struct group *g)
+{
+	if (g->log_only == NULL)
+		return g->checkpointed;
+	return log_replica_is(n, g) ? g->log_only->released : 0;
+}
+
+/* The lowest position of an entry that is still needed.  The group's description does not count: it can be written again. */
+static uint64_t needed(const struct node *n, const struct group *g, bool peers)
+{
+	uint64_t first = dispensable(n, g) + 1, lagging = group_lagging(g), keep = UINT64_MAX;
+
+	if (log_trim_is_ahead(g))
+		return 0;
+	if (peers && lagging < first)
+		first = lagging;
+	if (n->now < g->archive_until && wal_bytes(n->wal) < n->opt.archive_bytes && g->archive_from < first)
+		first = g->archive_from;
+	for (uint64_t slot = first > g->log.base ? first : g->log.base; slot <= glog_top(&g->log); slot++) {
+		const struct glog_slot *s = glog_at(&g->log, slot);
+
+		if (s != NULL && s->position < keep)
+			keep = s->position;
+	}
+	return keep;
+}
+
+static uint64_t keep_position(struct node *n)
+{
+	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes;
+	uint64_t keep = wal_end(n->wal);
+
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		uint64_t k = needed(n, g, peers);
+
+		if (k < keep)
+			keep = k;
+		log_trim_checkpoint(n, g);
+		if (g->ready && g->log_only != NULL && g->log_only->begun)
+			log_replica_ask(n, g);
+	}
+	return keep;
+}
+
+static uint64_t start_wait(const struct node *n)
+{
+	return n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
+}
+
+/*
+ * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is deleted that was there
+ * then, unless the log grows too long meanwhile.
+ */
+static bool is_short(const struct node *n)
+{
+	uint64_t most = n->opt.collect_bytes;
+
+	if (n->now < n->started + start_wait(n) && wal_bytes(n->wal) < n->opt.archive_bytes)
+		most += n->started_bytes;
+	return wal_bytes(n->wal) < most;
+}
+
+void log_trim_dropped(struct node *n, const struct group *g)
+{
+	n->dropped_bytes += g->meta.bytes + glog_bytes(&g->log, g->log.base, glog_top(&g->log), SHRINK_BYTES);
+	if (n->dropped_bytes < SHRINK_BYTES)
+		return;
+	n->dropped_bytes = 0;
+	n->shrink_upto = wal_segment_begins(n->wal);
+	n->shrink_at = n->now;
+	n->shrinks++;
+}
+
+/* After a start the log may have what an archive needs and has not asked for yet.  Only a full disk is worth a gap in the archive. */
+static bool is_shrinking(const struct node *n)
+{
+	uint64_t from = n->started_bytes == 0 ? 0 : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_wait(n));
+
+	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && n->now >= from &&
+	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
+}
+
+uint64_t log_trim_shrinks(const struct node *n)
+{
+	return n->shrinks;
+}
+
+static void checkpoint_ahead(struct node *n)
+{
+	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
+		if (g->ready && log_trim_is_ahead(g))
+			log_trim_checkpoint(n, g);
+}
+
+void log_trim_tick(struct node *n)
+{
+	struct buf b = { 0 };
+	uint64_t keep;
+
+	if (n->now < n->collect_at || n->collect_keep > 0)
+		return;
+	n->collect_at = n->now + COLLECT_EVERY_US;
+	checkpoint_ahead(n);
+	if (is_short(n) && !is_shrinking(n))
+		return;
+	keep = keep_position(n);
+	/* Write the descriptions of groups again that are only in the part to be deleted. */
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		if (!g->ready || g->state_position >= keep)
+			continue;
+		buf_clear(&b);
+		group_describe(g, &b);
+		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
+	}
+	replica_record(n, false);
+	buf_fini(&b);
+	n->collect_keep = keep;
+	n->collect_after = wal_end(n->wal);
+}
+
+void log_trim_durable(struct node *n)
+{
+	uint64_t kept, before = wal_bytes(n->wal);
+	bool shrinking;
+
+	if (n->collect_keep == 0 || wal_durable(n->wal) < n->collect_after)
+		return;
+	shrinking = is_shrinking(n);
+	kept = wal_collect(n->wal, n->collect_keep);
+	n->shrinks += shrinking && wal_bytes(n->wal) < before;
+	n->collect_keep = 0;
+	metrics_add(&n->metrics.collected_bytes, before - wal_bytes(n->wal));
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		uint64_t base = g->log.base, upto = g->log_only != NULL ? dispensable(n, g) : g->meta.applied;
+
+		while (base <= glog_top(&g->log) && base <= upto) {
+			const struct glog_slot *s = glog_at(&g->log, base);
+
+			if (s != NULL && s->position >= kept)
+				break;
+			base++;
+		}
+		if (base == g->log.base)
+			continue;
+		glog_trim(&g->log, base);
+		px_collected(&g->px, base);
+	}
+}

@@ -1,0 +1,258 @@
+/*
+ * Rows that every replica has lost, each other ones.
+ *
+ * A replica whose store was damaged gets a snapshot from the leader.  If all have lost rows, nobody can lead.  Then a replica puts the rows
+ * together again: its own, where they are left, and those of other members where they are not.  It takes the result like a snapshot.
+ *
+ * The rows of another member must be as of the slot of our own, or of a later one.  Our log has what was chosen since then, and entries hold
+ * images; so when it is applied, all rows are of one moment.  A leader serves only when it knows all that is chosen, so its clients see nothing
+ * else.  Whoever had applied the least can use the rows of all others.
+ */
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "replica/replica_impl.h"
+
+#define LEADERLESS_US 3000000u                   /* before that, somebody who has all rows may only be restarting */
+#define LOST_US 5000000u                         /* between questions for rows that nobody has: a member may still come back */
+
+struct repair {
+	uint64_t since;                          /* nobody leads */
+	uint64_t transfer;                       /* 0: not begun */
+	uint32_t seq;
+	struct store_meta meta;                  /* as of which our own rows are */
+	struct buf at;                           /* keys before it are done */
+	uint64_t asked;                          /* when a member was last asked for the rows from there on */
+	uint32_t member;                         /* which, by its place in the configuration */
+	uint32_t lost;                           /* those that have lost them, too: a bit each */
+	bool told;
+};
+
+/* Rows that are left somewhere. */
+struct part {
+	struct buf rows;                         /* a list of `row` */
+	struct buf next;                         /* they are all those before this key; nothing: all there are */
+	bool lost;                               /* there are none, because they are lost */
+};
+
+static void part_fini(struct part *p)
+{
+	buf_fini(&p->rows);
+	buf_fini(&p->next);
+}
+
+/* The rows from `key` on, as far as they are left here, and as one message takes.  False: nothing is known of them, or they are too old. */
+static bool read_left(struct node *n, const struct group *g, uint64_t slot, struct bytes key, struct part *out)
+{
+	struct store_left left = { .rows = NULL };
+	struct bytes k, row;
+	bool fit;
+
+	if (g->rowless)
+		n->store.ops->left(n->store.ctx, g->id, key, &left);
+	fit = left.meta.applied > 0 && left.meta.applied >= slot;
+	out->lost = left.rows == NULL;
+	buf_bytes(&out->next, left.until);
+	while (fit && !out->lost && n->store.ops->next(left.rows, &k, &row) && (left.until.n == 0 || bytes_cmp(k, left.until) < 0)) {
+		if (out->rows.n >= n->opt.snapshot_bytes) {
+			buf_clear(&out->next);
+			buf_bytes(&out->next, k);
+			break;
+		}
+		MSG_LIST_PUT(&out->rows, row, (&(struct msg_row){ k, row }), MSG_VERSION);
+	}
+	n->store.ops->close(left.rows);
+	return fit;
+}
+
+/* --- asking ------------------------------------------------------------------------------------------------------- */
+
+void repair_free(struct group *g)
+{
+	if (g->gather == NULL)
+		return;
+	buf_fini(&g->gather->at);
+	free(g->gather);
+	g->gather = NULL;
+}
+
+/* A leader that has a lease from us has all rows, and sends them. */
+static bool is_led(const struct node *n, const struct group *g)
+{
+	for (uint32_t i = 0; g->px.covered != 0 && i < n->leases.n; i++)
+		if (n->lease[i].replica == PX_BALLOT_REPLICA(g->px.covered))
+			return n->lease[i].granted_until > n->now;
+	return false;
+}
+
+/* Our own rows are the beginning, if the log goes on behind them. */
+static bool begin(struct node *n, struct group *g)
+{
+	struct repair *a = g->gather;
+	struct store_left left = { .rows = NULL };
+
+	n->store.ops->left(n->store.ctx, g->id, BYTES_NONE, &left);
+	n->store.ops->close(left.rows);
+	if (left.meta.applied == 0 || left.meta.applied + 1 < g->log.base)
+		return false;
+	a->meta = left.meta;
+	a->transfer = n->env.random(n->env.ctx) | 1;
+	log_warn("group %llu: every replica has lost rows; putting together what is left of them, as of slot %llu", (unsigned long long)g->id,
+		 (unsigned long long)a->meta.applied);
+	return true;
+}
+
+/* To ourselves, as if another replica had sent it. */
+static void take(struct node *n, struct group *g, const struct part *p)
+{
+	struct repair *a = g->gather;
+	const struct store_meta *meta = &a->meta;
+	struct msg_snap_rows m = { .group = g->id, .from = n->self, .to = n->self, .transfer = a->transfer, .seq = a->seq++, .rows = buf_view(&p->rows) };
+	struct buf b = { 0 };
+
+	if (p->next.n == 0) {
+		m.done = 1;
+		m.slot = meta->applied;
+		m.clock = meta->clock;
+		m.deleted_clock = meta->deleted_clock;
+		m.hash = (struct bytes){ meta->hash.b, sizeof meta->hash.b };
+		m.config_slot = meta->config_slot;
+		m.config = (struct bytes){ meta->config, meta->config_bytes };
+	}
+	buf_clear(&a->at);
+	buf_bytes(&a->at, buf_view(&p->next));
+	a->lost = 0;
+	a->asked = 0;
+	msg_put_snap_rows(&b, &m, MSG_VERSION);
+	snap_rows(n, buf_view(&b));
+	buf_fini(&b);
+}
+
+static bool may_have_rows(const struct node *n, const struct px_member *m)
+{
+	return m->replica != n->self && m->role == PX_STORAGE;
+}
+
+static void ask(struct node *n, struct group *g)
+{
+	const struct px_config *c = &g->px.config[0];
+	struct repair *a = g->gather;
+	struct buf b = { 0 };
+
+	if (a->asked > 0 && n->now < a->asked + (a->told ? LOST_US : n->opt.retry_us))
+		return;
+	a->asked = n->now;
+	for (uint32_t i = 0; i < c->n; i++) {
+		a->member = (a->member + 1) % c->n;
+		if (may_have_rows(n, &c->m[a->member]))
+			break;
+	}
+	msg_put_rows_want(&b, &(struct msg_rows_want){ g->id, n->self, c->m[a->member].replica, a->meta.applied, buf_view(&a->at) }, MSG_VERSION);
+	turn_send(n, c->m[a->member].replica, MSG_rows_want, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+bool repair_tick(struct node *n, struct group *g)
+{
+	struct repair *a = g->gather;
+	struct part own = { .lost = false };
+	bool taken;
+
+	if (!g->rowless || g->log_only != NULL || g->install.complete || is_led(n, g)) {
+		repair_free(g);
+		return false;
+	}
+	if (a == NULL) {
+		a = g->gather = mem_new(sizeof *a);
+		a->since = n->now;
+	}
+	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin(n, g)))
+		return false;
+	if (a->seq > 0 && g->install.transfer != a->transfer) {
+		repair_free(g);                          /* a snapshot has come in between, or we were too slow */
+		return false;
+	}
+	g->install.heard = n->now;
+	taken = read_left(n, g, a->meta.applied, buf_view(&a->at), &own) && !own.lost;
+	if (taken)
+		take(n, g, &own);
+	else
+		ask(n, g);
+	part_fini(&own);
+	return taken;
+}
+
+/* --- answers ------------------------------------------------------------------------------------------------------ */
+
+void repair_want(struct node *n, struct bytes body)
+{
+	struct part p = { .lost = false };
+	struct msg_rows_want m;
+	struct buf b = { 0 };
+	struct group *g;
+
+	if (!msg_get_rows_want(body, &m, MSG_VERSION) || m.to != n->self)
+		return;
+	g = turn_find(n, m.group);
+	if (g != NULL && g->ready && read_left(n, g, m.slot, m.key, &p)) {
+		msg_put_rows_left(&b, &(struct msg_rows_left){ m.group, n->self, m.from, m.key, p.lost, buf_view(&p.next), buf_view(&p.rows) },
+			MSG_VERSION);
+		turn_send(n, m.from, MSG_rows_left, buf_view(&b), 0);
+	}
+	part_fini(&p);
+	buf_fini(&b);
+}
+
+static void note_lost(const struct node *n, struct group *g, uint32_t from)
+{
+	const struct px_config *c = &g->px.config[0];
+	struct repair *a = g->gather;
+	struct buf key = { 0 };
+	bool others = false;
+
+	for (uint32_t i = 0; i < c->n; i++) {
+		if (c->m[i].replica == from)
+			a->lost |= 1u << i;
+		others |= may_have_rows(n, &c->m[i]) && (a->lost >> i & 1) == 0;
+	}
+	if (others || a->told) {
+		a->asked = a->told ? a->asked : 0;
+		return;
+	}
+	a->told = true;
+	buf_hex(&key, buf_view(&a->at));
+	buf_u8(&key, 0);
+	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so nobody can lead; what to do says ddb-node(8), "
+		"DAMAGED EVERYWHERE", (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
+	buf_fini(&key);
+}
+
+void repair_left(struct node *n, struct bytes body)
+{
+	struct msg_rows_left m;
+	struct repair *a;
+	struct group *g;
+
+	if (!msg_get_rows_left(body, &m, MSG_VERSION) || m.to != n->self)
+		return;
+	g = turn_find(n, m.group);
+	a = g != NULL ? g->gather : NULL;
+	/* Nothing else may have come in between: the answer is for the rows that are still wanted. */
+	if (a == NULL || a->transfer == 0 || g->install.complete || !bytes_eq(m.key, buf_view(&a->at)) ||
+	    (a->seq > 0 && g->install.transfer != a->transfer))
+		return;
+	if (m.lost != 0) {
+		note_lost(n, g, m.from);
+	} else {
+		struct part p = { .lost = false };
+
+		/* The member may have applied deletes that are only in our log.  A missing row does not show when it went. */
+		if (g->clock > a->meta.deleted_clock)
+			a->meta.deleted_clock = g->clock;
+		buf_bytes(&p.rows, m.rows);
+		buf_bytes(&p.next, m.next);
+		take(n, g, &p);
+		part_fini(&p);
+	}
+}

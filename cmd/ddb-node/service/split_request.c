@@ -1,0 +1,308 @@
+/*
+ * autoadmin asks the leader of a group to split it.  Source: DESIGN, Splits.
+ * Requests that come while the split is under way wait here for some milliseconds, so that their askers need not try again.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "service/service_impl.h"
+#include "store/system_row.h"
+
+#define PARKED_MAX 4096u                         /* others are refused */
+#define PATIENCE_US 500000u
+#define CALM_US 200000u                          /* for which a split waits for the store */
+#define COUNTED_MAX 2000u                        /* rows of which the middle one is found by counting */
+
+/* --- requests that wait ------------------------------------------------------------------------------------------- */
+
+struct parked {
+	STAILQ_ENTRY(parked) next;
+	uint64_t conn, rid, since;
+	unsigned type;
+	bool splits;                             /* it asks for the split that has just been proposed */
+	size_t n;
+	uint8_t body[];
+};
+
+/* The split waits, and nobody else. */
+static bool is_calming(struct node *n, struct group *g)
+{
+	return turn_now(n) < service_group(g)->calm_until && !split_is_calm(g);
+}
+
+static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
+{
+	bool write = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish;
+	struct msg_group_split m;
+	struct group *g;
+
+	if (type == MSG_group_split && msg_get_group_split(body, &m, MSG_VERSION)) {
+		const struct group *child = turn_find(n, m.child);
+
+		g = turn_find(n, m.group);
+		return g != NULL && (is_calming(n, g) || split_is_proposed(g) || (child != NULL && split_is_waited_for(n, child, false)));
+	}
+	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get))
+		return false;
+	g = turn_find(n, load_u64(body.p));              /* each of them begins with its group */
+	return g != NULL && split_is_waited_for(n, g, write);
+}
+
+static struct parked *park(struct service *s, uint64_t conn, uint64_t rid, uint64_t since, unsigned type, struct bytes body)
+{
+	struct parked *p = mem_new(sizeof *p + body.n);
+
+	*p = (struct parked){ .conn = conn, .rid = rid, .since = since, .type = type, .n = body.n };
+	memcpy(p->body, body.p, body.n);
+	STAILQ_INSERT_TAIL(&s->parked, p, next);
+	s->nparked++;
+	return p;
+}
+
+bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	struct service *s = service_of(n);
+
+	if (s->nparked >= PARKED_MAX || !is_waited_for(n, type, body))
+		return false;
+	park(s, conn, rid, turn_now(n), type, body);
+	return true;
+}
+
+/* In the order in which they came.  Who waits again comes behind the others. */
+void split_request_flush(struct node *n)
+{
+	struct service *s = service_of(n);
+	struct parked_list all = STAILQ_HEAD_INITIALIZER(all);
+	struct parked *p;
+
+	STAILQ_CONCAT(&all, &s->parked);
+	s->nparked = 0;
+	while ((p = STAILQ_FIRST(&all)) != NULL) {
+		struct bytes body = { p->body, p->n };
+
+		STAILQ_REMOVE_HEAD(&all, next);
+		if (turn_now(n) < p->since + PATIENCE_US && is_waited_for(n, p->type, body)) {
+			STAILQ_INSERT_TAIL(&s->parked, p, next);
+			s->nparked++;
+			continue;
+		}
+		if (p->splits)
+			metrics_observe(&s->metrics.split_pause_us, turn_now(n) - p->since);
+		service_carry_out(n, p->conn, p->rid, p->type, body);
+		free(p);
+	}
+}
+
+void split_request_fini(struct service *s)
+{
+	struct parked *p;
+
+	while ((p = STAILQ_FIRST(&s->parked)) != NULL) {
+		STAILQ_REMOVE_HEAD(&s->parked, next);
+		free(p);
+	}
+}
+
+/* --- where to split ----------------------------------------------------------------------------------------------- */
+
+/*
+ * A new group begins with a hash, so that all items with the same partition key stay together.  System rows lie before a hash that begins
+ * with 1.
+ */
+struct place {
+	uint8_t hash[KEY_HASH_N];
+	size_t n;                                /* autoadmin may ask for a shorter one */
+};
+
+static struct bytes view(const struct place *p)
+{
+	return (struct bytes){ p->hash, p->n };
+}
+
+static struct place place_of(struct bytes key)
+{
+	struct place p = { .n = key.n < KEY_HASH_N ? key.n : KEY_HASH_N };
+
+	memcpy(p.hash, key.p, p.n);
+	return p;
+}
+
+/* The first hash of an item from `from` on; reverse: the last one.  False: there is none. */
+static bool find(struct node *n, struct group *g, struct bytes from, bool reverse, struct place *out)
+{
+	struct merge m;
+	bool found = false;
+
+	merge_open(&m, n, g, from, BYTES_NONE, reverse, group_chosen(g));
+	while (!found && merge_next(&m) && (reverse || group_high(g).n == 0 || bytes_cmp(m.key, group_high(g)) < 0)) {
+		found = !key_is_system(m.key) && group_in_range(g, m.key);
+		if (found)
+			*out = place_of(m.key);
+	}
+	merge_close(&m);
+	return found;
+}
+
+/* The next hash there can be; there is one. */
+static void next(struct place *p)
+{
+	for (size_t i = sizeof p->hash; i-- > 0 && ++p->hash[i] == 0;)
+		continue;
+}
+
+/* The hash of the row in the middle. */
+static void count(struct node *n, struct group *g, uint64_t rows, struct place *out)
+{
+	struct merge m;
+
+	merge_open(&m, n, g, group_low(g), BYTES_NONE, false, group_chosen(g));
+	for (uint64_t i = 0; i <= rows / 2 && merge_next(&m);)
+		if (!key_is_system(m.key) && group_in_range(g, m.key)) {
+			*out = place_of(m.key);
+			i++;
+		}
+	merge_close(&m);
+}
+
+/* Hashes are spread evenly, so the middle between two of them has half of the items before it. */
+static void halve(const struct place *a, const struct place *b, struct place *out)
+{
+	unsigned carry = 0, rest = 0;
+
+	out->n = sizeof out->hash;
+	for (size_t i = sizeof out->hash; i-- > 0;) {
+		unsigned sum = a->hash[i] + b->hash[i] + carry;
+
+		out->hash[i] = (uint8_t)sum;
+		carry = sum >> 8;
+	}
+	rest = carry;
+	for (size_t i = 0; i < sizeof out->hash; i++) {
+		unsigned v = rest << 8 | out->hash[i];
+
+		out->hash[i] = (uint8_t)(v >> 1);
+		rest = v & 1;
+	}
+}
+
+/* NULL: *out is where to split.  Else why it cannot be. */
+static const char *choose(struct node *n, struct group *g, struct bytes wanted, struct place *out)
+{
+	struct place first, last, behind;
+	uint64_t rows = group_stored(g)->rows;
+
+	if (wanted.n > 0) {                              /* there need not be any items */
+		*out = place_of(wanted);
+		return out->hash[0] != 0 && group_in_range(g, view(out)) && bytes_cmp(view(out), group_low(g)) > 0 ? NULL :
+			"the partition cannot be split at this key";
+	}
+	if (!find(n, g, group_low(g), false, &first) || !find(n, g, group_high(g), true, &last) || bytes_eq(view(&first), view(&last)))
+		return "the partition has no two items with different partition keys";
+	behind = first;
+	next(&behind);                                   /* last is behind first, so there is one */
+	if (behind.hash[0] == 0)
+		behind = (struct place){ { 1 }, KEY_HASH_N };
+	if (rows <= COUNTED_MAX)
+		count(n, g, rows, out);
+	else
+		halve(&first, &last, out);
+	if (bytes_cmp(view(out), view(&behind)) < 0)
+		*out = behind;
+	return find(n, g, view(out), false, out) ? NULL : "the partition has too few keys";
+}
+
+/* --- the request -------------------------------------------------------------------------------------------------- */
+
+static void answer(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
+{
+	struct buf b = { 0 };
+
+	msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = bytes_str(text) }, MSG_VERSION);
+	turn_answer(n, conn, rid, MSG_group_parted, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+static bool is_filling(const struct index_set *set)
+{
+	for (size_t i = 0; i < set->n; i++)
+		if (!set->v[i].local && set->v[i].status == INDEX_CREATING)
+			return true;
+	return false;
+}
+
+static void tell(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid)
+{
+	struct msg_group_parted a = { .result = RESULT_OK };
+	struct buf b = { 0 }, partition = { 0 };
+
+	split_find(n, g, m->child, &a.time, &a.slot, &partition);
+	a.partition = buf_view(&partition);
+	msg_put_group_parted(&b, &a, MSG_VERSION);
+	turn_answer(n, conn, rid, MSG_group_parted, buf_view(&b), 0);
+	buf_fini(&b);
+	buf_fini(&partition);
+}
+
+/*
+ * A new group has to wait for what is on its way to the store.  So the split waits for that before it is proposed, when no request has to wait
+ * yet; but not for long, because more may come all the time.
+ */
+static bool wait_for_calm(struct node *n, struct group *g)
+{
+	struct service_group *s = service_group(g);
+
+	if (s->calm_until == 0 && !split_is_calm(g)) {
+		s->calm_until = turn_now(n) + CALM_US;
+		split_hurry(n);
+		return true;
+	}
+	s->calm_until = 0;
+	return false;
+}
+
+static void part(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct place place;
+	const char *why = choose(n, g, m->key, &place);
+	uint64_t slot;
+
+	if (why != NULL)
+		answer(n, conn, rid, RESULT_INVALID, why);
+	else if (group_has_log_replica(g))
+		answer(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is away");
+	else if (is_filling(indexes_of(n, g)))
+		answer(n, conn, rid, RESULT_NOT_READY, "an index is being filled");
+	else if (wait_for_calm(n, g))
+		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body);
+	else if (split_propose(n, g, m->child, view(&place), &slot) != RESULT_OK)
+		answer(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
+	else
+		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;       /* until both groups take requests */
+}
+
+void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_group_split m;
+	struct buf none = { 0 };
+	struct group *g;
+	uint64_t time, slot;
+
+	if (!msg_get_group_split(body, &m, MSG_VERSION) || m.child == 0) {
+		answer(n, conn, rid, RESULT_INTERNAL, "malformed");
+		return;
+	}
+	g = turn_find(n, m.group);
+	if (replica_fenced(n, m.epoch))
+		answer(n, conn, rid, RESULT_FENCED, "");
+	else if (g == NULL || !group_is_ready(g))
+		answer(n, conn, rid, RESULT_NO_GROUP, "");
+	else if (!group_leads(g))
+		answer(n, conn, rid, RESULT_NOT_LEADER, "");
+	else if (split_find(n, g, m.child, &time, &slot, &none))
+		tell(n, g, &m, conn, rid);
+	else
+		part(n, g, &m, conn, rid, body);
+	buf_fini(&none);
+}

@@ -1,0 +1,32 @@
+/*
+ * change_log_id: under which ids a store keeps the history of a group (ddb-store(5)): a group of rows for each chapter, which go all at once.
+ * Groups of tables have smaller ids.
+ */
+#ifndef NODE_STORE_CHANGE_LOG_ID_H
+#define NODE_STORE_CHANGE_LOG_ID_H
+
+#include <assert.h>
+#include <stdint.h>
+
+#define CHANGE_LOG_ID ((uint64_t)1 << 62)
+#define CHANGE_LOG_GROUP_MAX (((uint64_t)1 << 40) - 1)
+#define CHANGE_LOG_CHAPTER_MAX (((uint32_t)1 << 22) - 1)
+
+static inline uint64_t change_log_id(uint64_t group, uint32_t chapter)
+{
+	assert(group <= CHANGE_LOG_GROUP_MAX && chapter <= CHANGE_LOG_CHAPTER_MAX);
+	return CHANGE_LOG_ID | (uint64_t)chapter << 40 | group;
+}
+
+/* Whose history it is; 0: it is a group of a table. */
+static inline uint64_t change_log_id_group(uint64_t id)
+{
+	return (id & CHANGE_LOG_ID) != 0 ? id & CHANGE_LOG_GROUP_MAX : 0;
+}
+
+static inline uint32_t change_log_id_segment(uint64_t id)
+{
+	return (uint32_t)(id >> 40) & CHANGE_LOG_CHAPTER_MAX;
+}
+
+#endif

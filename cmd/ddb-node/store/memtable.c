@@ -1,0 +1,314 @@
+#include "store/memtable.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/queue.h>
+#include <uthash.h>
+
+#include "base/mem.h"
+#include "store/hashed.h"
+
+/*
+ * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the keys.  Heights come from a
+ * counter, so that nobody who picks keys can make the list flat.  Single keys are found by their hash: a search goes through a dozen nodes, which
+ * are seldom in the processor's cache.
+ */
+#define HEIGHT_MAX 12
+
+struct chunk {                                   /* the memory of one batch */
+	struct buf memory;
+	size_t rows;                             /* nodes that point into it */
+	LIST_ENTRY(chunk) link;
+};
+
+/* Nodes lie in slabs, which go all at once: to free tens of thousands of nodes would hold up the loop for milliseconds. */
+#define SLAB_BYTES (64u << 10)
+
+struct slab {
+	struct slab *next;
+	size_t used;
+	_Alignas(16) uint8_t room[SLAB_BYTES];
+};
+
+/* The next node, and how its key begins: most comparisons need no more, and its memory is seldom in the processor's cache. */
+struct link {
+	struct node *to;
+	uint64_t begin;
+};
+
+struct node {
+	struct hashed_entry hashed;              /* first: hashed_first gives a pointer to it */
+	uint32_t space;                          /* 0: it is gone */
+	struct bytes key, row;
+	struct chunk *chunk;
+	struct node *before;
+	struct link next[];                      /* by height */
+};
+
+struct space {
+	UT_hash_handle hh;
+	uint32_t number;
+	struct link first[HEIGHT_MAX];
+	struct node *last;
+};
+
+struct memtable {
+	struct space *spaces;
+	struct hashed nodes;                     /* of all spaces */
+	uint64_t secret;                         /* of the hashes */
+	LIST_HEAD(, chunk) chunks;
+	struct slab *slabs;
+	uint64_t dice;
+	size_t bytes, count;
+	uint64_t replaced;
+};
+
+struct memtable *memtable_new(uint64_t secret)
+{
+	struct memtable *r = mem_new(sizeof *r);
+
+	r->secret = secret;
+	return r;
+}
+
+static struct space *find(const struct memtable *r, uint32_t number)
+{
+	struct space *s;
+
+	HASH_FIND(hh, r->spaces, &number, sizeof number, s);
+	return s;
+}
+
+static void let_go(struct chunk *c)
+{
+	if (--c->rows > 0)
+		return;
+	LIST_REMOVE(c, link);
+	buf_fini(&c->memory);
+	free(c);
+}
+
+static struct node *node_new(struct memtable *r, unsigned height)
+{
+	size_t n = (sizeof(struct node) + height * sizeof(struct link) + 15) & ~(size_t)15;
+	struct slab *s = r->slabs;
+
+	if (s == NULL || s->used + n > SLAB_BYTES) {
+		s = mem_resize(NULL, sizeof *s);
+		s->next = r->slabs;
+		s->used = 0;
+		r->slabs = s;
+	}
+	s->used += n;
+	return (struct node *)(void *)(s->room + s->used - n);
+}
+
+void memtable_drop(struct memtable *r, uint32_t space)
+{
+	struct space *s = find(r, space);
+
+	if (s == NULL)
+		return;
+	for (struct node *n = s->first[0].to; n != NULL; n = n->next[0].to) {
+		n->space = 0;
+		let_go(n->chunk);
+		r->count--;
+	}
+	HASH_DEL(r->spaces, s);
+	free(s);
+}
+
+void memtable_free(struct memtable *r)
+{
+	struct space *s, *next;
+
+	if (r == NULL)
+		return;
+	while (!LIST_EMPTY(&r->chunks)) {
+		struct chunk *c = LIST_FIRST(&r->chunks);
+
+		c->rows = 1;
+		let_go(c);
+	}
+	hashed_fini(&r->nodes);
+	while (r->slabs != NULL) {
+		struct slab *slab = r->slabs;
+
+		r->slabs = slab->next;
+		free(slab);
+	}
+	HASH_ITER(hh, r->spaces, s, next) {
+		HASH_DEL(r->spaces, s);
+		free(s);
+	}
+	free(r);
+}
+
+/* One in four reaches the next height. */
+static unsigned height(struct memtable *r)
+{
+	uint64_t x = ++r->dice * 0x9e3779b97f4a7c15u;
+	unsigned h = 1;
+
+	for (x ^= x >> 32; (x & 3) == 0 && h < HEIGHT_MAX; x >>= 2)
+		h++;
+	return h;
+}
+
+static bool is_below(const struct link *l, struct bytes key, uint64_t begin)
+{
+	return l->begin != begin ? l->begin < begin : bytes_cmp(l->to->key, key) < 0;
+}
+
+static struct node *find_node(const struct memtable *r, uint32_t space, struct bytes key, uint64_t hash)
+{
+	for (const struct hashed_entry *e = hashed_first(&r->nodes, hash); e != NULL; e = hashed_next(e)) {
+		struct node *n = (struct node *)e;
+
+		if (n->space == space && bytes_eq(n->key, key))
+			return n;
+	}
+	return NULL;
+}
+
+/* The first node whose key is not below key; before, if not NULL: where a new one would be linked, by height. */
+static struct node *search(struct space *s, struct bytes key, struct link **before)
+{
+	uint64_t begin = bytes_head(key);
+	struct link *next = s->first;
+
+	for (int h = HEIGHT_MAX - 1; h >= 0; h--) {
+		while (next[h].to != NULL && is_below(&next[h], key, begin))
+			next = next[h].to->next;
+		if (before != NULL)
+			before[h] = &next[h];
+	}
+	return next[0].to;
+}
+
+static void put(struct memtable *r, struct space *s, struct chunk *c, const struct store_row *row)
+{
+	uint64_t begin = bytes_head(row->key), hash = hashed_of(r->secret, s->number, row->key);
+	struct node *n = find_node(r, s->number, row->key, hash), *left;
+	struct link *before[HEIGHT_MAX];
+	unsigned h;
+
+	c->rows++;
+	if (n != NULL) {
+		let_go(n->chunk);
+		n->key = row->key;
+		n->row = row->row;
+		n->chunk = c;
+		return;
+	}
+	n = search(s, row->key, before);
+	h = height(r);
+	r->count++;
+	r->replaced += row->was.bytes;           /* it was not here, so it is on the disk */
+	left = n != NULL ? n->before : s->last;
+	n = node_new(r, h);
+	*n = (struct node){ .hashed.hash = hash, .space = s->number, .key = row->key, .row = row->row, .chunk = c, .before = left };
+	hashed_add(&r->nodes, &n->hashed);
+	for (unsigned i = 0; i < h; i++) {
+		n->next[i] = *before[i];
+		*before[i] = (struct link){ n, begin };
+	}
+	if (n->next[0].to != NULL)
+		n->next[0].to->before = n;
+	else
+		s->last = n;
+}
+
+void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
+{
+	struct chunk *c = mem_new(sizeof *c);
+	struct space *s = find(r, space);
+
+	if (s == NULL) {
+		s = mem_new(sizeof *s);
+		s->number = space;
+		HASH_ADD(hh, r->spaces, number, sizeof s->number, s);
+	}
+	c->memory = b->memory;
+	c->rows = 1;                             /* until all are here */
+	LIST_INSERT_HEAD(&r->chunks, c, link);
+	r->bytes += b->memory.n;
+	for (size_t i = 0; i < b->n; i++)
+		put(r, s, c, &b->rows[i]);
+	let_go(c);
+	free(b->rows);
+	b->rows = NULL;
+	b->n = 0;
+	b->memory = (struct buf){ 0 };
+}
+
+size_t memtable_bytes(const struct memtable *r)
+{
+	return r->bytes;
+}
+
+size_t memtable_count(const struct memtable *r)
+{
+	return r->count;
+}
+
+uint64_t memtable_replaced(const struct memtable *r)
+{
+	return r->replaced;
+}
+
+bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, struct bytes *row)
+{
+	const struct node *n = r->count > 0 ? find_node(r, space, key, hashed_of(r->secret, space, key)) : NULL;
+
+	if (n == NULL)
+		return false;
+	*row = n->row;
+	return true;
+}
+
+struct memtable_walk memtable_seek(const struct memtable *r, uint32_t space, struct bytes from, bool reverse)
+{
+	struct space *s = find(r, space);
+	struct node *n;
+
+	if (s == NULL)
+		return (struct memtable_walk){ NULL, reverse };
+	if (reverse && from.n == 0)
+		return (struct memtable_walk){ s->last, true };
+	n = search(s, from, NULL);
+	if (reverse && (n == NULL || !bytes_eq(n->key, from)))
+		n = n != NULL ? n->before : s->last;
+	return (struct memtable_walk){ n, reverse };
+}
+
+bool memtable_next(struct memtable_walk *w, struct bytes *key, struct bytes *row)
+{
+	const struct node *n = w->at;
+
+	if (n == NULL)
+		return false;
+	*key = n->key;
+	*row = n->row;
+	w->at = w->reverse ? n->before : n->next[0].to;
+	return true;
+}
+
+static int by_number(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return x < y ? -1 : x > y;
+}
+
+size_t memtable_spaces(const struct memtable *r, uint32_t **out)
+{
+	size_t n = 0;
+
+	*out = mem_new(HASH_COUNT(r->spaces) * sizeof **out);
+	for (const struct space *s = r->spaces; s != NULL; s = s->hh.next)
+		(*out)[n++] = s->number;
+	if (n > 0)
+		qsort(*out, n, sizeof **out, by_number);
+	return n;
+}

@@ -1,0 +1,18 @@
+#include "base/diskfree.h"
+
+#include <sys/statvfs.h>
+
+#define FLOOR_BYTES (256ull << 20)
+#define FLOOR_PART 8
+
+bool diskfree_of(const char *path, struct diskfree *out)
+{
+	struct statvfs fs;
+	uint64_t part;
+
+	if (statvfs(path, &fs) != 0)
+		return false;
+	part = (uint64_t)fs.f_blocks * fs.f_frsize / FLOOR_PART;
+	*out = (struct diskfree){ .free = (uint64_t)fs.f_bavail * fs.f_frsize, .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES };
+	return true;
+}

@@ -1,0 +1,25 @@
+/*
+ * signals: lets a long command look for the signals that end it, so that it can end in order and say how far it came.
+ * A second signal ends the process at once.
+ * Signals that the process ignores stay ignored.  The signals are blocked, also in child processes.
+ */
+#ifndef COMMON_BASE_SIGNALS_H
+#define COMMON_BASE_SIGNALS_H
+
+#include <signal.h>
+#include <stdbool.h>
+
+struct signals {
+	int fd;                                          /* readable from the first signal to signals_asked; -1: not open */
+	int signal;                                      /* the first that came; 0: none yet */
+	sigset_t before;
+};
+
+/* signals: SIGTERM and the like, ended by 0.  0, or an exit code after saying why. */
+int signals_open(struct signals *s, const int *signals);
+void signals_close(struct signals *s);
+bool signals_asked(struct signals *s);                         /* has a signal come?  Does not wait */
+/* If a signal came, end the process by that signal.  Else return. */
+void signals_leave(const struct signals *s);
+
+#endif

@@ -1,0 +1,221 @@
+#include "cluster/locate.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define PATIENCE_MS 30000
+#define AGAIN_MS 50
+
+/* --- finding ------------------------------------------------------------------------------------------------------ */
+
+static char *addr_of(struct bytes nodes, uint32_t replica)
+{
+	struct bytes one;
+	struct msg_node n;
+
+	while (msg_list_next(&nodes, &one))
+		if (msg_get_node(one, &n, MSG_VERSION) && n.incarnation == replica)
+			return mem_fmt("%.*s", (int)n.addr.n, (const char *)n.addr.p);
+	return NULL;
+}
+
+static void add_replica(struct location_part *p, char *addr, bool first)
+{
+	if (addr == NULL || p->replicas == LOCATE_REPLICAS_MAX) {
+		free(addr);
+		return;
+	}
+	p->replica[p->replicas++] = addr;
+	if (first) {
+		p->replica[p->replicas - 1] = p->replica[0];
+		p->replica[0] = addr;
+	}
+}
+
+static bool add_part(struct location *p, struct bytes raw, struct bytes nodes)
+{
+	struct location_part *to;
+	struct msg_partition m;
+	struct msg_member member;
+	struct bytes one;
+
+	if (!msg_get_partition(raw, &m, MSG_VERSION))
+		return false;
+	p->part = mem_resize(p->part, (p->parts + 1) * sizeof *p->part);
+	to = &p->part[p->parts++];
+	*to = (struct location_part){ .group = m.group, .low = bytes_copy(m.low), .high = bytes_copy(m.high) };
+	while (msg_list_next(&m.members, &one))
+		if (msg_get_member(one, &member, MSG_VERSION))
+			add_replica(to, addr_of(nodes, member.replica), member.replica == m.leader);
+	return to->replicas > 0;
+}
+
+/* One answer of memds: some partitions, the first of which has the key behind those that are known. */
+static enum result look_up(struct rpc *l, const char *memds, const char *name, struct location *p)
+{
+	struct bytes from = p->parts > 0 ? p->part[p->parts - 1].high : BYTES_NONE, raw;
+	struct buf q = { 0 }, answer = { 0 };
+	enum result r = RESULT_UNAVAILABLE;
+	struct msg_route m;
+
+	msg_put_lookup(&q, &(struct msg_lookup){ .table = bytes_str(name), .key = from, .limit = MSG_PARTITIONS_MAX }, MSG_VERSION);
+	if (rpc_ask(l, memds, MSG_lookup, buf_view(&q), &answer) && msg_get_route(buf_view(&answer), &m, MSG_VERSION))
+		r = (enum result)m.result;
+	if (r == RESULT_OK && p->parts == 0 && !table_init(&p->table, m.definition))
+		r = RESULT_INTERNAL;
+	while (r == RESULT_OK && msg_list_next(&m.partitions, &raw))
+		if (!add_part(p, raw, m.nodes))
+			r = RESULT_INTERNAL;
+	buf_fini(&q);
+	buf_fini(&answer);
+	return r;
+}
+
+static bool is_whole(const struct location *p)
+{
+	return p->parts > 0 && p->part[p->parts - 1].high.n == 0;
+}
+
+static bool is_listed(const struct cluster_addrs *a, const char *program)
+{
+	if (a->n == 0)
+		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see ddb-cluster(5)", program, program);
+	return a->n > 0;
+}
+
+static bool reaches_any(struct rpc *l, const struct cluster_addrs *a)
+{
+	for (size_t i = 0; i < a->n; i++)
+		if (rpc_reaches(l, a->v[i]))
+			return true;
+	return false;
+}
+
+bool locate_is_reached(struct rpc *l, const struct cluster *c)
+{
+	return is_listed(&c->memds, "memds") && reaches_any(l, &c->memds);
+}
+
+bool locate_admin_is_reached(struct rpc *l, const struct cluster *c)
+{
+	return is_listed(&c->autoadmin, "autoadmin") && reaches_any(l, &c->autoadmin);
+}
+
+enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
+{
+	uint64_t end = clock_ms() + PATIENCE_MS;
+	enum result r = RESULT_UNAVAILABLE;
+
+	*out = (struct location){ .parts = 0 };
+	if (!is_listed(&c->memds, "memds"))
+		return r;
+	for (size_t turn = 0; !is_whole(out) && r != RESULT_NO_TABLE && r != RESULT_INTERNAL && clock_ms() < end; turn++) {
+		r = look_up(l, c->memds.v[turn % c->memds.n], name, out);
+		if (r != RESULT_OK && r != RESULT_NO_TABLE)
+			rpc_rest(l, AGAIN_MS);
+	}
+	if (is_whole(out))
+		return RESULT_OK;
+	locate_fini(out);
+	return r == RESULT_OK ? RESULT_UNAVAILABLE : r;
+}
+
+void locate_fini(struct location *p)
+{
+	for (size_t i = 0; i < p->parts; i++) {
+		free((void *)p->part[i].low.p);
+		free((void *)p->part[i].high.p);
+		for (size_t k = 0; k < p->part[i].replicas; k++)
+			free(p->part[i].replica[k]);
+	}
+	free(p->part);
+	table_fini(&p->table);
+	*p = (struct location){ .parts = 0 };
+}
+
+struct location_part *locate_key(const struct location *p, struct bytes key)
+{
+	size_t i = p->parts - 1;
+
+	while (i > 0 && bytes_cmp(key, p->part[i].low) < 0)
+		i--;
+	return &p->part[i];
+}
+
+/* --- asking ------------------------------------------------------------------------------------------------------- */
+
+static bool is_for_later(enum result r)
+{
+	return result_info(r)->retry == RESULT_ROUTER || r == RESULT_OVERLOADED || r == RESULT_UNAVAILABLE;
+}
+
+/* The partition was split, and the key is in another one: asking again is of no use. */
+static bool has_left(enum result r, const struct location_part *p, struct bytes answer)
+{
+	struct cur c = cur_of(answer);
+	struct msg_partition m;
+	struct bytes partition;
+
+	cur_u16(&c);
+	cur_lenbytes(&c);
+	partition = cur_lenbytes(&c);
+	return (r == RESULT_NO_GROUP || r == RESULT_NOT_LEADER) && !c.bad && partition.n > 0 && msg_get_partition(partition, &m, MSG_VERSION) &&
+	       m.group != p->group;
+}
+
+/* The next replica is asked first from now on. */
+static void turn(struct location_part *p)
+{
+	char *first = p->replica[0];
+
+	memmove(p->replica, p->replica + 1, (p->replicas - 1) * sizeof *p->replica);
+	p->replica[p->replicas - 1] = first;
+}
+
+enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
+{
+	uint64_t end = clock_ms() + PATIENCE_MS;
+	enum result r = RESULT_UNAVAILABLE;
+
+	for (size_t asked = 1;; asked++) {
+		buf_clear(answer);
+		r = RESULT_UNAVAILABLE;
+		if (rpc_ask(l, p->replica[0], type, body, answer) && answer->n >= 2 && load_u16(answer->p) < RESULT_COUNT)
+			r = (enum result)load_u16(answer->p);
+		if (has_left(r, p, buf_view(answer)))
+			return RESULT_NO_GROUP;
+		if (!is_for_later(r) || clock_ms() >= end)
+			return r;
+		if (r != RESULT_OVERLOADED)
+			turn(p);
+		if (asked % p->replicas == 0 || r == RESULT_OVERLOADED)
+			rpc_rest(l, AGAIN_MS);
+	}
+}
+
+enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body, struct buf *answer,
+	struct msg_admin_done *out)
+{
+	uint64_t end = clock_ms() + PATIENCE_MS;
+	enum result r = RESULT_UNAVAILABLE;
+	struct buf q = { 0 };
+
+	if (!is_listed(&c->autoadmin, "autoadmin"))
+		return r;
+	msg_put_admin(&q, &(struct msg_admin){ bytes_str(verb), name, body, 0 }, MSG_VERSION);
+	for (size_t turn = 0; clock_ms() < end; turn++) {
+		buf_clear(answer);
+		if (rpc_ask(l, c->autoadmin.v[turn % c->autoadmin.n], MSG_admin, buf_view(&q), answer) &&
+		    msg_get_admin_done(buf_view(answer), out, MSG_VERSION) && out->result < RESULT_COUNT)
+			r = (enum result)out->result;
+		if (r != RESULT_NOT_READY && r != RESULT_UNAVAILABLE)
+			break;
+		rpc_rest(l, AGAIN_MS);
+	}
+	buf_fini(&q);
+	return r;
+}

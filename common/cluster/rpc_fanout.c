@@ -1,0 +1,360 @@
+#include "cluster/rpc_fanout.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "net/net.h"
+
+#define AT_ONCE 64                                       /* processes that are dialled and have not answered */
+#define TICK_MS 20
+#define AWAY_MS 100                                      /* when nobody has answered for so long, the next ones are dialled all the same */
+#define NEVER_MS 3600000
+
+/* A connection to a process. */
+struct contact {
+	LIST_ENTRY(contact) next;
+	struct asker *asker;
+	char *addr;                                      /* owned */
+	struct net_peer *peer;                           /* NULL: nobody waits for the answer any more; when its request ends, the contact goes */
+	struct rpc_fanout *ask;                                 /* NULL: it is kept for the next questions */
+	bool sent;
+	bool old;                                        /* it was kept, so it may have broken unnoticed */
+};
+
+/*
+ * A greeting over TLS costs a millisecond of this process's time.  So with a thousand processes a time limit for all of them would end before
+ * the first one is heard, and each connection that is kept needs a descriptor.
+ */
+struct asker {
+	uv_loop_t loop;
+	struct net *net;
+	uv_timer_t timer;
+	LIST_HEAD(, contact) contacts;
+	size_t keep, kept;                               /* connections that may stay open, and do */
+	/* of the present questions: */
+	struct rpc_fanout *asks;
+	size_t n, next, open;                            /* dialled: those before next; without an answer: open */
+	bool over;                                       /* the others are not waited for */
+	unsigned quiet_ms, wait_ms;                      /* quiet: so long nobody has answered, by ticks, so time when this process was busy does not count */
+};
+
+static void add(struct rpc_fanout *a, const char *home, char *name, const char *addr, unsigned type)
+{
+	a->name = name;
+	a->addr = cluster_addr(home, addr);
+	a->type = type;
+}
+
+/* "memds", or "memds-2" when there are several. */
+static char *numbered(const char *kind, size_t i, size_t n)
+{
+	return n > 1 ? mem_fmt("%s-%zu", kind, i + 1) : mem_str(kind);
+}
+
+static bool is_tls(const char *addr)
+{
+	return strncmp(addr, "tls:", 4) == 0;
+}
+
+/* Of several hosts only some may have an archive of their own. */
+static bool has_archive(const char *home, const struct cluster *c)
+{
+	char *addr = cluster_addr(home, CLUSTER_ARCHIVE);
+	bool has = c->nodes_n == 0 || !is_tls(c->nodes[0].addr) || access(addr + strlen("unix:"), F_OK) == 0;
+
+	free(addr);
+	return has;
+}
+
+/* It does not run while nobody is held to provisioned throughput (`ddb up --no-throttle`). */
+static bool runs(const char *home, const char *gac)
+{
+	char *addr = cluster_addr(home, gac);
+	bool is = strncmp(addr, "unix:", 5) != 0 || access(addr + strlen("unix:"), F_OK) == 0;
+
+	free(addr);
+	return is;
+}
+
+struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n)
+{
+	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 1 + c->router.n + c->gac.n) * sizeof *asks);
+	size_t k = 0;
+
+	for (size_t i = 0; i < c->memds.n; i++)
+		add(&asks[k++], home, numbered("memds", i, c->memds.n), c->memds.v[i], type);
+	for (size_t i = 0; i < c->nodes_n; i++)
+		add(&asks[k++], home, mem_fmt("node-%s", c->nodes[i].name), c->nodes[i].addr, type);
+	for (size_t i = 0; i < c->autoadmin.n; i++)
+		add(&asks[k++], home, numbered("autoadmin", i, c->autoadmin.n), c->autoadmin.v[i], type);
+	if (has_archive(home, c))
+		add(&asks[k++], home, mem_str("archive"), CLUSTER_ARCHIVE, type);
+	for (size_t i = 0; i < c->gac.n; i++)
+		if (runs(home, c->gac.v[i]))
+			add(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
+	for (size_t i = 0; i < c->router.n; i++)
+		add(&asks[k++], home, numbered("router", i, c->router.n), c->router.v[i], type);
+	*n = k;
+	return asks;
+}
+
+struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n)
+{
+	struct rpc_fanout *asks = mem_new((c->router.n + 1) * sizeof *asks);
+
+	for (*n = 0; *n < c->router.n; ++*n)
+		add(&asks[*n], home, numbered("router", *n, c->router.n), c->router.v[*n], type);
+	return asks;
+}
+
+struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n)
+{
+	struct rpc_fanout *asks = mem_new((c->nodes_n + 1) * sizeof *asks);
+
+	for (*n = 0; *n < c->nodes_n; ++*n)
+		add(&asks[*n], home, mem_fmt("node-%s", c->nodes[*n].name), c->nodes[*n].addr, type);
+	return asks;
+}
+
+void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb, struct bytes body)
+{
+	for (size_t i = 0; i < c->autoadmin.n; i++) {
+		asks[i] = (struct rpc_fanout){ .type = MSG_admin };
+		add(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
+		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body }, MSG_VERSION);
+	}
+}
+
+void rpc_fanout_free(struct rpc_fanout *asks, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		free(asks[i].name);
+		free(asks[i].addr);
+		buf_fini(&asks[i].body);
+		buf_fini(&asks[i].answer);
+	}
+	free(asks);
+}
+
+static void on_up(void *arg, bool up);
+
+static void drop(struct contact *c)
+{
+	if (c->peer != NULL)
+		net_hangup(c->peer);
+	c->asker->kept -= c->old;
+	LIST_REMOVE(c, next);
+	free(c->addr);
+	free(c);
+}
+
+/* Several questions may be for one address. */
+static struct contact *kept(const struct asker *a, const char *addr)
+{
+	struct contact *c;
+
+	LIST_FOREACH(c, &a->contacts, next)
+		if (c->peer != NULL && c->ask == NULL && strcmp(c->addr, addr) == 0)
+			return c;
+	return NULL;
+}
+
+static struct contact *new(struct asker *a, const char *addr)
+{
+	struct contact *c = mem_new(sizeof *c);
+
+	c->asker = a;
+	c->addr = mem_str(addr);
+	c->peer = net_dial(a->net, addr, on_up, c);
+	LIST_INSERT_HEAD(&a->contacts, c, next);
+	if (c->peer != NULL)
+		return c;
+	drop(c);
+	return NULL;
+}
+
+/* So many more questions. */
+static void begin(struct asker *a, size_t most)
+{
+	while (most > 0 && a->next < a->n) {
+		struct rpc_fanout *ask = &a->asks[a->next++];
+		struct contact *c = kept(a, ask->addr);
+
+		if (c == NULL)
+			c = new(a, ask->addr);
+		if (c == NULL)
+			continue;
+		c->ask = ask;
+		c->sent = false;
+		a->open++;
+		most--;
+		if (net_is_up(c->peer))
+			on_up(c, true);
+	}
+}
+
+/* The connection stays, if there is room for it. */
+static void finish(struct contact *c, bool answered)
+{
+	struct asker *a = c->asker;
+
+	c->ask = NULL;
+	a->quiet_ms = 0;
+	a->open--;
+	if (!answered || (!c->old && a->kept >= a->keep)) {
+		drop(c);
+	} else if (!c->old) {
+		c->old = true;
+		a->kept++;
+	}
+	begin(a, 1);
+}
+
+/* The process may have been started again since it was asked last. */
+static bool dial_again(struct contact *c)
+{
+	if (!c->old)
+		return false;
+	c->old = c->sent = false;
+	c->asker->kept--;
+	net_hangup(c->peer);
+	c->peer = net_dial(c->asker->net, c->addr, on_up, c);
+	return c->peer != NULL;
+}
+
+static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct contact *c = arg;
+
+	if (c->peer == NULL) {
+		drop(c);
+	} else if (outcome == NET_ANSWERED) {
+		c->ask->answered = true;
+		c->ask->answer_type = type;
+		buf_bytes(&c->ask->answer, body);
+		finish(c, true);
+	} else if (!dial_again(c)) {
+		finish(c, false);
+	}
+}
+
+static void on_up(void *arg, bool up)
+{
+	struct contact *c = arg;
+	struct buf *b;
+
+	if (!up || c->ask == NULL || c->sent)
+		return;
+	c->sent = true;
+	b = net_request(c->peer, c->ask->type, clock_ms() + NEVER_MS, on_answer, c);
+	if (b == NULL) {
+		on_answer(c, NET_UNSENT, 0, BYTES_NONE);
+		return;
+	}
+	buf_bytes(b, buf_view(&c->ask->body));
+	net_requested(c->peer);
+}
+
+static void on_tick(uv_timer_t *t)
+{
+	struct asker *a = t->data;
+
+	a->quiet_ms += TICK_MS;
+	if (a->next < a->n && a->quiet_ms >= AWAY_MS) {
+		a->quiet_ms = 0;
+		begin(a, AT_ONCE);
+	} else if (a->quiet_ms >= a->wait_ms) {
+		a->over = true;
+	}
+}
+
+struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep)
+{
+	struct net_identity id = { .role = NET_TOOL, .name = "ddb" };
+	struct asker *a = mem_new(sizeof *a);
+	char *tls = cluster_tls(home);
+
+	id.tls = tls;
+	memcpy(id.cluster, c->id, sizeof id.cluster);
+	if (uv_loop_init(&a->loop) != 0)
+		abort();
+	a->net = net_new(&a->loop, &id);
+	free(tls);
+	uv_timer_init(&a->loop, &a->timer);
+	a->timer.data = a;
+	a->keep = keep;
+	return a;
+}
+
+/* Who has not answered is dialled anew for the next question. */
+static void give_up(struct asker *a)
+{
+	struct contact *c, *next;
+
+	for (c = LIST_FIRST(&a->contacts); c != NULL; c = next) {
+		next = LIST_NEXT(c, next);
+		if (c->ask == NULL)
+			continue;
+		c->ask = NULL;
+		if (c->sent) {
+			net_hangup(c->peer);
+			c->peer = NULL;
+		} else {
+			drop(c);
+		}
+	}
+}
+
+void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
+{
+	enum log_level most = log_wants(LOG_LEVEL_INFO) ? LOG_LEVEL_INFO : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN : LOG_LEVEL_ERR;
+
+	a->asks = asks;
+	a->n = n;
+	a->next = a->open = 0;
+	a->quiet_ms = 0;
+	a->wait_ms = wait_ms;
+	a->over = false;
+	log_limit(LOG_LEVEL_ERR);                        /* the caller reports who did not answer */
+	begin(a, AT_ONCE);
+	uv_update_time(&a->loop);
+	uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
+	while (a->open > 0 && !a->over)
+		uv_run(&a->loop, UV_RUN_ONCE);
+	uv_timer_stop(&a->timer);
+	a->next = n;                                     /* late answers begin no further question */
+	give_up(a);
+	log_limit(most);
+}
+
+void rpc_fanout_close(struct asker *a)
+{
+	struct contact *c, *next;
+
+	if (a == NULL)
+		return;
+	net_free(a->net);
+	uv_close((uv_handle_t *)&a->timer, NULL);
+	uv_run(&a->loop, UV_RUN_NOWAIT);
+	uv_loop_close(&a->loop);
+	for (c = LIST_FIRST(&a->contacts); c != NULL; c = next) {
+		next = LIST_NEXT(c, next);
+		free(c->addr);
+		free(c);
+	}
+	free(a);
+}
+
+void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
+{
+	struct asker *a = rpc_fanout_open(home, c, 0);
+
+	rpc_fanout_again(a, asks, n, wait_ms);
+	rpc_fanout_close(a);
+}

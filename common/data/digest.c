@@ -1,0 +1,185 @@
+#include "data/digest.h"
+
+#include <assert.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "data/key.h"
+#include "data/tx_lock.h"
+#include "item/item.h"
+
+/* --- buckets ------------------------------------------------------------------------------------------------------ */
+
+static uint64_t front(struct bytes key)
+{
+	uint8_t first[8] = { 0 };
+
+	if (key.n > 0)
+		memcpy(first, key.p, key.n < sizeof first ? key.n : sizeof first);
+	return load_be64(first);
+}
+
+struct digest_range digest_range(struct bytes low, struct bytes high)
+{
+	struct digest_range r = { .low = front(low) };
+
+	r.n = high.n > 0 ? front(high) - r.low : 0 - r.low;
+	return r;
+}
+
+static unsigned __int128 length(struct digest_range r)
+{
+	return r.n > 0 ? r.n : (unsigned __int128)1 << 64;
+}
+
+unsigned digest_bucket_of(struct digest_range r, struct bytes key)
+{
+	uint64_t at = front(key);
+	unsigned __int128 number;
+
+	if (at < r.low)
+		return 0;
+	number = (unsigned __int128)(at - r.low) * DIGEST_BUCKETS / length(r);
+	return number < DIGEST_BUCKETS ? (unsigned)number : DIGEST_BUCKETS - 1;
+}
+
+struct bytes digest_first_key(struct digest_range r, unsigned bucket, uint8_t out[8])
+{
+	if (bucket == 0)
+		return BYTES_NONE;
+	store_be64(out, r.low + (uint64_t)((bucket * length(r) + DIGEST_BUCKETS - 1) / DIGEST_BUCKETS));
+	return (struct bytes){ out, 8 };
+}
+
+/* --- hashes ------------------------------------------------------------------------------------------------------- */
+
+struct digest_hasher {
+	EVP_MD *sha256;
+	EVP_MD_CTX *ctx;
+};
+
+struct digest_hasher *digest_hasher_new(void)
+{
+	struct digest_hasher *h = mem_new(sizeof *h);
+
+	h->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+	h->ctx = EVP_MD_CTX_new();
+	assert(h->sha256 != NULL && h->ctx != NULL);
+	return h;
+}
+
+void digest_hasher_free(struct digest_hasher *h)
+{
+	if (h == NULL)
+		return;
+	EVP_MD_CTX_free(h->ctx);
+	EVP_MD_free(h->sha256);
+	free(h);
+}
+
+static void hash(struct digest_hasher *h, struct bytes a, struct bytes b, uint8_t out[DIGEST_BYTES])
+{
+	uint8_t n[8];
+	bool good;
+
+	store_u64(n, a.n);
+	good = EVP_DigestInit_ex(h->ctx, h->sha256, NULL) == 1 && EVP_DigestUpdate(h->ctx, n, sizeof n) == 1 &&
+	       EVP_DigestUpdate(h->ctx, a.p, a.n) == 1 && EVP_DigestUpdate(h->ctx, b.p, b.n) == 1 &&
+	       EVP_DigestFinal_ex(h->ctx, out, NULL) == 1;
+	assert(good);
+}
+
+static void add_item(struct digest_bucket *b, struct bytes item, const uint8_t digest[DIGEST_BYTES])
+{
+	uint64_t low = load_u64(digest);
+
+	b->items++;
+	b->bytes += item_size(item);
+	b->low += low;
+	b->high += load_u64(digest + 8) + (b->low < low);
+}
+
+void digest_add_item(struct digest_hasher *h, struct digest_bucket *b, struct bytes key, struct bytes item)
+{
+	uint8_t digest[DIGEST_BYTES];
+
+	hash(h, key, item, digest);
+	add_item(b, item, digest);
+}
+
+static uint64_t mix(uint64_t h, uint64_t v)
+{
+	h = (h ^ v) * 0xbf58476d1ce4e5b9u;
+	h = (h ^ h >> 27) * 0x94d049bb133111ebu;
+	return h ^ h >> 31;
+}
+
+/* Is the row an item that clients see?  One may be there only to lock a key that has none. */
+static bool is_item(struct bytes key, const struct item_head *head)
+{
+	struct tx_lock lock;
+
+	return !key_is_system(key) && key_local(key) == 0 && (head->lock.n == 0 || !tx_lock_get(head->lock, &lock) || lock.exists);
+}
+
+bool digest_item(struct bytes key, struct bytes row, struct bytes *item)
+{
+	struct cur c = cur_of(row);
+	struct item_head head;
+
+	if (!item_head_get(&c, &head) || !is_item(key, &head))
+		return false;
+	*item = cur_rest(&c);
+	return true;
+}
+
+void digest_add_row(struct digest_hasher *h, struct digest_bucket *b, struct bytes key, struct bytes row, uint8_t *out)
+{
+	uint8_t digest[DIGEST_BYTES], lock[DIGEST_BYTES];
+	struct cur c = cur_of(row);
+	struct item_head head;
+	uint64_t one;
+
+	if (!item_head_get(&c, &head)) {                 /* nothing that a store should have, but it can be compared */
+		head = (struct item_head){ 0 };
+		c = cur_of(row);
+	}
+	hash(h, key, cur_rest(&c), digest);
+	one = mix(mix(load_u64(digest + 16), head.slot), head.time_us);
+	if (head.lock.n > 0) {
+		hash(h, key, head.lock, lock);
+		one = mix(one, load_u64(lock));
+	}
+	if (is_item(key, &head))
+		add_item(b, cur_rest(&c), digest);
+	b->rows++;
+	b->all += one;
+	if (out != NULL) {
+		memcpy(out, digest, DIGEST_BYTES);
+		store_u64(out + DIGEST_BYTES - 8, one);
+	}
+}
+
+/* --- sums --------------------------------------------------------------------------------------------------------- */
+
+void digest_add(struct digest_bucket *to, const struct digest_bucket *more)
+{
+	to->items += more->items;
+	to->bytes += more->bytes;
+	to->low += more->low;
+	to->high += more->high + (to->low < more->low);
+	to->rows += more->rows;
+	to->all += more->all;
+}
+
+bool digest_same_items(const struct digest_bucket *a, const struct digest_bucket *b)
+{
+	return a->items == b->items && a->bytes == b->bytes && a->low == b->low && a->high == b->high;
+}
+
+bool digest_same(const struct digest_bucket *a, const struct digest_bucket *b)
+{
+	return digest_same_items(a, b) && a->rows == b->rows && a->all == b->all;
+}

@@ -1,0 +1,362 @@
+/*
+ * plan: thousands of flushes, sweeps and compactions.  How much space do the runs take, how many does a read ask, and how much is written for
+ * a put?
+ * There are no files: a run is a set of keys, one bit each.  A key stands for half a megabyte of rows, so a run from memory has 64 of them.
+ */
+#include "cmd/ddb-node/store/compaction_plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "check.h"
+#include "base/prng.h"
+#include "base/mem.h"
+#include "seed.h"
+
+#define UNIT 64u
+#define GB (32 * UNIT)
+#define KEYS (10 * GB)
+#define WORDS (KEYS / 64)
+#define RUNS_MAX 1000
+#define FLUSHES 2000
+
+struct run {
+	uint64_t has[WORDS], deleted[WORDS];
+	uint64_t rows;
+	uint64_t bytes;                          /* as the manifest has it: what was replaced counts, too */
+};
+
+struct load {
+	unsigned keys;                           /* that clients write to */
+	unsigned deletes;                        /* percent */
+	unsigned small;                          /* percent of the flushes that come early, because of a checkpoint or a scan */
+	unsigned speed;                          /* rows that merges can write while one is put */
+};
+
+struct store {
+	uint64_t dice;
+	uint64_t live[WORDS];                    /* what reads must find */
+	struct run *young[RUNS_MAX];             /* newest first */
+	size_t nyoung, swept;                    /* a sweep that has begun merges the last `swept` */
+	uint64_t old[WORDS];
+	unsigned low[RUNS_MAX + 1];              /* where each old run begins, and where the last one ends */
+	size_t nold;
+	/* The merge under way: */
+	struct compaction_plan plan;
+	struct run *made;
+	size_t part, nparts;                     /* the old runs that it replaces */
+	size_t came;                             /* young ones since it began */
+	uint64_t left;                           /* rows that it has yet to write */
+	/* Figures: */
+	uint64_t put, written;
+	size_t young_most;
+	double space_most;                       /* beyond 256 MB, as a multiple of the live rows */
+};
+
+static bool has(const uint64_t *bits, unsigned k)
+{
+	return bits[k / 64] >> k % 64 & 1;
+}
+
+static void set(uint64_t *bits, unsigned k, bool on)
+{
+	bits[k / 64] = (bits[k / 64] & ~(1ull << k % 64)) | (uint64_t)on << k % 64;
+}
+
+static uint64_t count(const uint64_t *bits, unsigned from, unsigned until)
+{
+	uint64_t n = 0;
+
+	while (from < until) {
+		bool whole = from % 64 == 0 && until - from >= 64;
+
+		n += whole ? (uint64_t)__builtin_popcountll(bits[from / 64]) : has(bits, from);
+		from += whole ? 64 : 1;
+	}
+	return n;
+}
+
+/* At the end of a merge the disk has what it made and what that replaces. */
+static void measure(struct store *s, uint64_t made)
+{
+	uint64_t live = count(s->live, 0, KEYS), all = made + count(s->old, 0, KEYS);
+	double space;
+
+	for (size_t i = 0; i < s->nyoung; i++)
+		all += s->young[i]->rows;
+	space = ((double)all - 8 * UNIT) / (double)(live > 0 ? live : 1);
+	s->space_most = space > s->space_most ? space : s->space_most;
+	s->young_most = s->nyoung > s->young_most ? s->nyoung : s->young_most;
+}
+
+/* --- merging, as store_runs_merge.c and runs_merge.c do it -------------------------------------------------------- */
+
+/* Keys in from <= key < until of n young runs, and of the old ones if they are given. */
+static struct run *merge(struct run *const *young, size_t n, const uint64_t *old, unsigned from, unsigned until)
+{
+	struct run *to = mem_new(sizeof *to);
+
+	for (size_t w = from / 64; w < (until + 63) / 64; w++) {
+		uint64_t rows = old != NULL ? old[w] : 0, deleted = 0;
+
+		for (size_t i = n; i-- > 0;) {
+			rows = (rows & ~young[i]->deleted[w]) | young[i]->has[w];
+			deleted = (deleted & ~young[i]->has[w]) | young[i]->deleted[w];
+		}
+		to->has[w] = rows;
+		to->deleted[w] = deleted;
+	}
+	for (size_t i = 0; i < n; i++)
+		to->bytes += young[i]->bytes;
+	to->rows = count(to->has, from, until);
+	return to;
+}
+
+static void begin_step(struct store *s)
+{
+	uint64_t sizes[RUNS_MAX];
+
+	if (s->swept == 0) {
+		s->swept = s->nyoung;
+		s->part = 0;
+	}
+	for (size_t i = s->part; i < s->nold; i++)
+		sizes[i - s->part] = count(s->old, s->low[i], s->low[i + 1]);
+	s->nparts = compaction_plan_parts(sizes, s->nold - s->part, UNIT);
+	s->made = merge(s->young + s->nyoung - s->swept, s->swept, s->old, s->low[s->part], s->low[s->part + s->nparts]);
+}
+
+static void begin_merge(struct store *s)
+{
+	uint64_t young[RUNS_MAX];
+
+	for (size_t i = 0; i < s->nyoung; i++)
+		young[i] = s->young[i]->bytes;
+	s->plan = compaction_plan_next(young, s->nyoung, s->swept, count(s->old, 0, KEYS), UNIT);
+	if (s->plan.kind == COMPACTION_PLAN_REST)
+		return;
+	if (s->plan.kind == COMPACTION_PLAN_MAJOR)
+		begin_step(s);
+	else
+		s->made = merge(s->young, s->plan.n, NULL, 0, KEYS);
+	s->came = 0;
+	s->left = s->made->rows;
+	s->written += s->left;
+}
+
+static void remove_young(struct store *s, size_t at, size_t n)
+{
+	for (size_t i = at; i < at + n; i++)
+		free(s->young[i]);
+	s->nyoung -= n;
+	memmove(s->young + at, s->young + at + n, (s->nyoung - at) * sizeof *s->young);
+}
+
+/* What was made lies in runs that end when they have a unit. */
+static void end_step(struct store *s)
+{
+	size_t after = s->part + s->nparts, rest = s->nold - after, n = 0;
+	unsigned low[RUNS_MAX], from = s->low[s->part], until = s->low[after], rows = 0;
+
+	low[n++] = from;
+	for (unsigned k = from; k < until; k++) {
+		set(s->old, k, has(s->made->has, k));
+		if (has(s->old, k) && rows++ == UNIT) {
+			low[n++] = k;
+			rows = 1;
+		}
+	}
+	memmove(s->low + s->part + n, s->low + after, (rest + 1) * sizeof *low);
+	memcpy(s->low + s->part, low, n * sizeof *low);
+	s->part += n;
+	s->nold = s->part + rest;
+	if (rest == 0) {
+		remove_young(s, s->nyoung - s->swept, s->swept);
+		s->swept = 0;
+	}
+	free(s->made);
+}
+
+static void end_merge(struct store *s)
+{
+	measure(s, s->made->rows);
+	if (s->plan.kind == COMPACTION_PLAN_MAJOR) {
+		end_step(s);
+	} else {
+		remove_young(s, s->came, s->plan.n - 1);
+		free(s->young[s->came]);
+		s->young[s->came] = s->made;
+	}
+	s->made = NULL;
+}
+
+/* --- playing ------------------------------------------------------------------------------------------------------ */
+
+static void start(struct store *s, unsigned gb, uint64_t seed)
+{
+	*s = (struct store){ .dice = prng_seed(seed), .nold = gb > 0 ? gb * GB / UNIT : 1 };
+	for (unsigned k = 0; k < gb * GB; k++) {
+		set(s->live, k, true);
+		set(s->old, k, true);
+	}
+	for (unsigned i = 0; i < s->nold; i++)
+		s->low[i] = i * UNIT;
+	s->low[s->nold] = KEYS;
+}
+
+/* What rests in memory becomes a run: when it is large enough, or the log is.  Returns how many rows were put. */
+static unsigned flush(struct store *s, const struct load *l)
+{
+	unsigned rows = prng_below(&s->dice, 100) < l->small ? 1 + (unsigned)prng_below(&s->dice, UNIT) : UNIT, replaced = 0, n = 0;
+	struct run *r = mem_new(sizeof *r);
+
+	for (; r->rows < rows && n < UNIT * 3 / 2; n++) {
+		unsigned k = (unsigned)prng_below(&s->dice, l->keys);
+		bool delete = prng_below(&s->dice, 100) < l->deletes;
+
+		replaced += has(s->live, k) && !has(r->has, k);
+		r->rows += (uint64_t)!delete - has(r->has, k);
+		set(s->live, k, !delete);
+		set(r->has, k, !delete);
+		set(r->deleted, k, delete);
+	}
+	r->bytes = r->rows > replaced ? r->rows : replaced;
+	s->put += n;
+	s->written += r->rows;
+	memmove(s->young + 1, s->young, s->nyoung++ * sizeof *s->young);
+	s->young[0] = r;
+	s->came++;
+	measure(s, 0);
+	return n;
+}
+
+/* What merges can write while so many rows are put: a tenth if they are to be gentle, and at least COMPACTION_PLAN_FIRST_SHARE if puts wait. */
+static uint64_t work(const struct store *s, const struct load *l, unsigned rows)
+{
+	uint64_t young[RUNS_MAX], done = s->swept > 0 ? count(s->old, 0, s->low[s->part]) : 0;
+	enum compaction_plan_pace pace;
+
+	for (size_t i = 0; i < s->nyoung; i++)
+		young[i] = s->young[i]->bytes;
+	pace = compaction_plan_pace(young, s->nyoung, s->swept, done, count(s->old, 0, KEYS), UNIT);
+	if (pace == COMPACTION_PLAN_FIRST && l->speed < COMPACTION_PLAN_FIRST_SHARE)
+		return (uint64_t)COMPACTION_PLAN_FIRST_SHARE * rows;
+	return (uint64_t)l->speed * rows / (pace == COMPACTION_PLAN_GENTLY ? 10 : 1);
+}
+
+static void play(struct store *s, const struct load *l, unsigned flushes)
+{
+	while (flushes-- > 0 && s->nyoung < RUNS_MAX - 1) {
+		uint64_t can = work(s, l, flush(s, l));
+
+		for (;;) {
+			if (s->made == NULL)
+				begin_merge(s);
+			if (s->made == NULL || s->left > can)
+				break;
+			can -= s->left;
+			end_merge(s);
+		}
+		s->left -= s->made != NULL ? can : 0;
+	}
+}
+
+/* --- what is promised --------------------------------------------------------------------------------------------- */
+
+struct bound {
+	double space;                            /* times the live rows, and 256 MB */
+	size_t young;                            /* runs that a read may have to ask */
+	double written;                          /* rows for each that is put */
+};
+
+/* Merging must not change what a read finds. */
+static bool has_all(const struct store *s)
+{
+	struct run *all = merge(s->young, s->nyoung, s->old, 0, KEYS);
+	bool same = memcmp(all->has, s->live, sizeof s->live) == 0;
+
+	free(all);
+	return same;
+}
+
+static void stop(struct store *s)
+{
+	remove_young(s, 0, s->nyoung);
+	free(s->made);
+}
+
+static void check(unsigned gb, const struct load *l, const struct bound *most)
+{
+	uint64_t seed = seed_get();
+	struct store s;
+	double written;
+
+	start(&s, gb, seed);
+	play(&s, l, FLUSHES);
+	written = (double)s.written / (double)s.put;
+	printf("# %u GB: the runs take %.2f times the space and 256 MB; %zu young runs; %.2f rows written for each that is put\n", gb, s.space_most,
+	       s.young_most, written);
+	CHECK(s.space_most <= most->space);
+	CHECK(s.young_most <= most->young);
+	CHECK(written <= most->written);
+	CHECK(has_all(&s));
+	if (check_failures > 0)
+		printf("# SEED=%llu\n", (unsigned long long)seed);
+	stop(&s);
+}
+
+TEST(random_overwrites)
+{
+	check(1, &(struct load){ .keys = GB, .speed = 16 }, &(struct bound){ 1.3, 22, 4.3 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.55, 50, 5.2 });
+}
+
+TEST(random_overwrites_while_merges_are_slow)
+{
+	check(1, &(struct load){ .keys = GB, .speed = 4 }, &(struct bound){ 1.35, 30, 4.3 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 4 }, &(struct bound){ 1.55, 50, 5.2 });
+}
+
+TEST(overwrites_in_small_runs)
+{
+	check(1, &(struct load){ .keys = GB, .small = 50, .speed = 16 }, &(struct bound){ 1.4, 35, 4.4 });
+	check(10, &(struct load){ .keys = 10 * GB, .small = 50, .speed = 16 }, &(struct bound){ 1.7, 55, 6 });
+}
+
+TEST(a_few_keys_are_written_again_and_again)
+{
+	check(10, &(struct load){ .keys = UNIT / 2, .speed = 16 }, &(struct bound){ 1.1, 50, 1.5 });
+}
+
+TEST(a_store_grows)
+{
+	check(0, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.6, 50, 5.5 });
+}
+
+TEST(a_store_shrinks)
+{
+	check(10, &(struct load){ .keys = 10 * GB, .deletes = 90, .speed = 16 }, &(struct bound){ 1.7, 50, 2 });
+}
+
+TEST(loads_that_change)
+{
+	uint64_t seed = seed_get();
+	struct store s;
+
+	start(&s, (unsigned)(seed % 11), seed);
+	for (int i = 0; i < 40 && check_failures == 0; i++) {
+		struct load l = { .keys = 1 + (unsigned)prng_below(&s.dice, KEYS), .deletes = (unsigned)prng_below(&s.dice, 100),
+			.small = (unsigned)prng_below(&s.dice, 100), .speed = 4 + (unsigned)prng_below(&s.dice, 30) };
+
+		play(&s, &l, 1 + (unsigned)prng_below(&s.dice, 200));
+		CHECK(has_all(&s));
+		CHECK(s.nold <= 2 * KEYS / UNIT);
+		CHECK(s.young_most <= 60);
+	}
+	if (check_failures > 0)
+		printf("# SEED=%llu\n", (unsigned long long)seed);
+	stop(&s);
+}
+
+CHECK_MAIN(X(random_overwrites) X(random_overwrites_while_merges_are_slow) X(overwrites_in_small_runs) X(a_few_keys_are_written_again_and_again)
+	X(a_store_grows) X(a_store_shrinks) X(loads_that_change))
