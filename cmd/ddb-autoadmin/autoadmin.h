@@ -37,7 +37,6 @@
 #define AA_ATTEMPT_NONE 1                        /* attempts of nodes to join are random */
 #define AA_JOBS_MAX 1024                         /* changes of the catalogue that wait for their turn */
 #define AA_PARTITIONS_MAX 512                    /* of a table */
-#define AA_MEMBERS_MAX 7
 #define AA_TABLES_MAX NODE_GROUPS_MAX            /* those of global indexes included */
 #define AA_SPLITS_MAX 4                          /* at the same time */
 #define AA_SPLIT_BYTES ((uint64_t)10 << 30)      /* a partition of the service has about as many at most */
@@ -109,8 +108,8 @@ struct aa_group_state {                          /* a node's last report about o
 	uint8_t leading;
 	uint8_t role;                            /* PX_LOG: it votes, and has no rows */
 	uint32_t nmembers;
-	uint32_t member[AA_MEMBERS_MAX];
-	uint8_t roles[AA_MEMBERS_MAX];           /* of the members: enum px_role */
+	uint32_t member[PX_MEMBERS_MAX];
+	uint8_t roles[PX_MEMBERS_MAX];           /* of the members: enum px_role */
 	struct bytes ttl;                        /* owned, as are: */
 	uint64_t indexes;                        /* of a leader: the IndexVersion of the indexes that the group maintains */
 	struct bytes filled;                     /* u32 each: ids of the global indexes that have all items of the group */
@@ -204,7 +203,7 @@ struct aa_partition {
 	struct bytes low, high;                  /* owned */
 	uint64_t ballot;                         /* of the first leader */
 	uint32_t nmembers;
-	uint32_t member[AA_MEMBERS_MAX];         /* as created */
+	uint32_t member[PX_MEMBERS_MAX];         /* as created */
 	uint64_t asked_at, told_at;              /* when nodes were last asked to change the members, to maintain indexes */
 	uint64_t told_version;                   /* of those indexes */
 	uint64_t moved_at, left_at;              /* when a node was last asked to join or to hand over, and to leave (moves.c) */
@@ -212,7 +211,7 @@ struct aa_partition {
 	uint32_t led_by, told_new;               /* events: who led it last, and who was to be a member */
 	uint64_t unled_at;                       /* since when nobody leads it; 0: somebody does */
 	uint64_t told_slot;                      /* in place of one of this configuration */
-	uint64_t created_at[AA_MEMBERS_MAX];     /* when each member was last asked to create the group */
+	uint64_t created_at[PX_MEMBERS_MAX];     /* when each member was last asked to create the group */
 	uint64_t parent, cut_at;                 /* the group that it was a part of, 0: none; when this autoadmin learned of that split */
 	uint64_t stuck_bytes;                    /* it had so many when its leader said that it cannot be split */
 };

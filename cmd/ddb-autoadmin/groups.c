@@ -73,7 +73,7 @@ bool groups_up(struct aa *a, const struct aa_partition *p)
 /* role: NULL: all are storage replicas. */
 static void put_config(struct buf *b, const uint32_t *member, const uint8_t *role, uint32_t n)
 {
-	struct entry_member m[ENTRY_MEMBERS_MAX];
+	struct entry_member m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < n; i++)
 		m[i] = (struct entry_member){ member[i], role != NULL ? role[i] : PX_STORAGE };
@@ -362,8 +362,8 @@ static void on_configured(void *arg, enum net_outcome outcome, unsigned type, st
 void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at, struct aa_node *new, uint8_t role)
 {
 	struct aa_node *leader = groups_leader(a, p->group);
-	uint32_t member[AA_MEMBERS_MAX];
-	uint8_t roles[AA_MEMBERS_MAX];
+	uint32_t member[PX_MEMBERS_MAX];
+	uint8_t roles[PX_MEMBERS_MAX];
 	struct buf config = { 0 };
 	struct command *c;
 	struct buf *b;

@@ -27,7 +27,7 @@ struct group_now {
 	struct aa_partition *p;
 	const struct aa_table *t;                /* NULL: the catalogue */
 	const struct aa_group_state *s;
-	struct aa_node *node[AA_MEMBERS_MAX];    /* NULL: the incarnation is retired */
+	struct aa_node *node[PX_MEMBERS_MAX];    /* NULL: the incarnation is retired */
 	struct aa_node *leader;                  /* NULL: none is known */
 	uint32_t n;
 	bool whole;                              /* every member is present and has rows */

@@ -66,9 +66,9 @@ size_t place_zones(const struct place_node *nodes, size_t n)
 
 size_t place_group(struct place_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out)
 {
-	size_t chosen[AA_MEMBERS_MAX], got = 0, first;
+	size_t chosen[PX_MEMBERS_MAX], got = 0, first;
 
-	while (got < want && got < AA_MEMBERS_MAX) {
+	while (got < want && got < PX_MEMBERS_MAX) {
 		size_t best = n;
 
 		for (size_t i = 0; i < n; i++)

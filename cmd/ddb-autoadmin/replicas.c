@@ -132,7 +132,7 @@ static void take(struct aa_node *n, const struct msg_group_state *m)
 	s->indexes = m->indexes;
 	s->filled = bytes_copy(m->filled);
 	s->locals = bytes_copy(m->locals);
-	while (s->nmembers < AA_MEMBERS_MAX && msg_list_next(&rest, &part)) {
+	while (s->nmembers < PX_MEMBERS_MAX && msg_list_next(&rest, &part)) {
 		struct msg_member one;
 
 		if (!msg_get_member(part, &one, MSG_VERSION))

@@ -527,7 +527,7 @@ static bool build_save(struct aa *a, void *arg, struct cat_write *w)
 	state_get_partition(&m, &child);
 	child.parent = s->group;
 	child.cut_at = clock_ms();
-	for (size_t i = 0; i < AA_MEMBERS_MAX; i++)
+	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
 		child.created_at[i] = clock_ms() + HEAL_MS;
 	v->at = part_of(t, s->group);
 	v->parted = state_parted(t, v->at, &child);

@@ -51,7 +51,7 @@ bool state_get_partition(const struct msg_partition *m, struct aa_partition *out
 	while (msg_list_next(&rest, &part)) {
 		struct msg_member one;
 
-		if (out->nmembers == AA_MEMBERS_MAX || !msg_get_member(part, &one, MSG_VERSION))
+		if (out->nmembers == PX_MEMBERS_MAX || !msg_get_member(part, &one, MSG_VERSION))
 			return false;
 		out->member[out->nmembers++] = one.replica;
 	}

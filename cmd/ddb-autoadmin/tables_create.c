@@ -143,7 +143,7 @@ static void place(struct place_node *nodes, size_t n, size_t parts, struct aa_co
 {
 	for (size_t i = 0; i < parts; i++) {
 		struct buf low = { 0 }, high = { 0 }, members = { 0 };
-		uint32_t m[AA_MEMBERS_MAX];
+		uint32_t m[PX_MEMBERS_MAX];
 		size_t got = place_group(nodes, n, REPLICAS, c->group, m);
 
 		place_range(i, parts, &low, &high);

@@ -65,7 +65,7 @@ static bool members_ok(struct bytes list, unsigned version)
 	size_t n = 0;
 
 	while (msg_list_next(&list, &part))
-		if (++n > MAP_MEMBERS_MAX || !msg_get_member(part, &member, version))
+		if (++n > PX_MEMBERS_MAX || !msg_get_member(part, &member, version))
 			return false;
 	return list.n == 0;
 }

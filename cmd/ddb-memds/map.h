@@ -15,11 +15,11 @@
 #define MEMDS_MAP_H
 
 #include "proto/msg.h"
+#include "proto/paxos.h"
 
 #define MAP_TABLES_MAX 100000
 #define MAP_GROUPS_MAX 2000000
 #define MAP_ORPHANS_MAX 65536
-#define MAP_MEMBERS_MAX 16                               /* of a partition */
 #define MAP_NODES_MAX 1000
 
 struct map;

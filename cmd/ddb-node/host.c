@@ -541,7 +541,7 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 static int first_group(struct host *h, const struct cluster_node *self)
 {
 	const struct cluster *c = &h->d->cluster;
-	struct entry_member m[ENTRY_MEMBERS_MAX];
+	struct entry_member m[PX_MEMBERS_MAX];
 	struct buf config = { 0 };
 	uint32_t n = 0;
 	bool member = false;

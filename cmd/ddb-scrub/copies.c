@@ -24,7 +24,7 @@ static void place_catalogue(struct copies *c)
 
 	c->place = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA }, .part = p, .parts = 1 };
 	p->group = CATALOGUE_GROUP;
-	for (size_t i = 0; i < l->nodes_n && p->replicas < LOCATE_REPLICAS_MAX; i++)
+	for (size_t i = 0; i < l->nodes_n && p->replicas < PX_MEMBERS_MAX; i++)
 		p->replica[p->replicas++] = mem_str(l->nodes[i].addr);
 }
 

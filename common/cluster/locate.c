@@ -25,7 +25,7 @@ static char *addr_of(struct bytes nodes, uint32_t replica)
 
 static void add_replica(struct location_part *p, char *addr, bool first)
 {
-	if (addr == NULL || p->replicas == LOCATE_REPLICAS_MAX) {
+	if (addr == NULL || p->replicas == PX_MEMBERS_MAX) {
 		free(addr);
 		return;
 	}

@@ -11,12 +11,10 @@
 #include "proto/paxos.h"
 #include "proto/result.h"
 
-#define LOCATE_REPLICAS_MAX 7
-
 struct location_part {
 	uint64_t group;
 	struct bytes low, high;                  /* owned, as the addresses are */
-	char *replica[LOCATE_REPLICAS_MAX];       /* the one that is asked first comes first */
+	char *replica[PX_MEMBERS_MAX];       /* the one that is asked first comes first */
 	size_t replicas;
 };
 

@@ -54,7 +54,7 @@ static bool get_config(struct cur *c, struct entry *out)
 {
 	uint64_t n = cur_varint(c);
 
-	if (c->bad || n < 1 || n > ENTRY_MEMBERS_MAX)
+	if (c->bad || n < 1 || n > PX_MEMBERS_MAX)
 		return false;
 	out->nmembers = (uint32_t)n;
 	for (uint32_t i = 0; i < out->nmembers; i++) {
@@ -140,7 +140,7 @@ void entry_put_barrier(struct buf *b, uint64_t timestamp)
 
 static void put_members(struct buf *b, const struct entry_member *m, uint32_t n)
 {
-	assert(n >= 1 && n <= ENTRY_MEMBERS_MAX);
+	assert(n >= 1 && n <= PX_MEMBERS_MAX);
 	buf_varint(b, n);
 	for (uint32_t i = 0; i < n; i++) {
 		buf_u32(b, m[i].replica);

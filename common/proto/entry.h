@@ -20,13 +20,13 @@
 #define COMMON_PROTO_ENTRY_H
 
 #include "base/bytes.h"
+#include "proto/paxos.h"
 
 #define ENTRY_VERSION 1
 #define ENTRY_VERSION_COMMIT 2           /* needs FORMAT_LEVEL_COMMIT_TIMES */
 #define ENTRY_OPS_MAX 100                /* changes of items that one entry makes */
 #define ENTRY_INDEX_ROWS_MAX 10          /* of an item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */
-#define ENTRY_MEMBERS_MAX 7
 #define ENTRY_BYTES_MAX (5u << 20)       /* 100 rows of a transaction are at most 4 MB */
 #define ENTRY_KEY_BYTES_MAX 32768        /* KEY_BYTES_MAX */
 
@@ -72,7 +72,7 @@ struct entry {
 	uint64_t child;                  /* SPLIT */
 	struct bytes low, high;          /* SPLIT */
 	uint32_t nmembers;               /* CONFIG, SPLIT */
-	struct entry_member member[ENTRY_MEMBERS_MAX];
+	struct entry_member member[PX_MEMBERS_MAX];
 };
 
 /* Strict: checks everything down to the rows' lengths.  Images are not looked into.  False if malformed or unknown. */

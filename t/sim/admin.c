@@ -36,7 +36,7 @@ uint32_t admin_incarnation(struct sim *s, struct machine *m)
 
 static void put_config(struct buf *b, const struct px_config *c)
 {
-	struct entry_member m[ENTRY_MEMBERS_MAX];
+	struct entry_member m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < c->n; i++)
 		m[i] = (struct entry_member){ c->m[i].replica, c->m[i].role };

@@ -178,7 +178,7 @@ void split_hurry(struct node *n)
 
 enum result split_propose(struct node *n, struct group *g, uint64_t child, struct bytes key, uint64_t *slot)
 {
-	struct entry_member m[ENTRY_MEMBERS_MAX];
+	struct entry_member m[PX_MEMBERS_MAX];
 	struct buf entry = { 0 };
 	enum result r;
 

@@ -21,7 +21,7 @@ bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out
 
 void wire_config_to_entry(struct buf *b, const struct px_config *c, uint64_t timestamp)
 {
-	struct entry_member m[ENTRY_MEMBERS_MAX];
+	struct entry_member m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < c->n; i++)
 		m[i] = (struct entry_member){ c->m[i].replica, c->m[i].role };

@@ -31,7 +31,7 @@
 /* The replicas that a read has been sent to. */
 struct round {
 	uint64_t group;                          /* after a split the key may be another one's, and a new round begins */
-	uint32_t asked[ROUTER_MEMBERS_MAX], n;
+	uint32_t asked[PX_MEMBERS_MAX], n;
 	uint32_t best;                           /* of those that have passed it on; 0: none has */
 	uint64_t best_slot;
 	bool last_resort;                        /* the last attempt was that */
@@ -225,7 +225,7 @@ static bool may_ask(const struct call *c, uint32_t replica)
 	for (uint32_t i = 0; i < c->round.n; i++)
 		if (c->round.asked[i] == replica)
 			return false;
-	return replica != 0 && c->round.n < ROUTER_MEMBERS_MAX && route_peer(c->r, replica) != NULL;
+	return replica != 0 && c->round.n < PX_MEMBERS_MAX && route_peer(c->r, replica) != NULL;
 }
 
 /* A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh only while they are read. */

@@ -93,7 +93,7 @@ static void set_members(struct route_part *p, const struct msg_partition *m)
 	while (msg_list_next(&rest, &part)) {
 		struct msg_member one;
 
-		if (msg_get_member(part, &one, MSG_VERSION) && one.role == 1 && p->nmembers < ROUTER_MEMBERS_MAX)
+		if (msg_get_member(part, &one, MSG_VERSION) && one.role == 1 && p->nmembers < PX_MEMBERS_MAX)
 			p->member[p->nmembers++] = one.replica;
 	}
 }

@@ -14,10 +14,10 @@
 #include "http/http.h"
 #include "http/origin_check.h"
 #include "net/net.h"
+#include "proto/paxos.h"
 #include "proto/result.h"
 #include "proto/throughput_limits.h"
 
-#define ROUTER_MEMBERS_MAX 7
 #define ROUTER_NODES_MAX 256
 #define ROUTER_TABLES_MAX 65536                  /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128              /* partitions fetched with a table that is not cached */
@@ -77,7 +77,7 @@ struct route_part {
 	uint64_t asked_ms;                       /* when memds was last asked about it because somebody waits */
 	uint64_t read_ms;                        /* when it was last asked for an eventually consistent read */
 	uint32_t nmembers;
-	uint32_t member[ROUTER_MEMBERS_MAX];     /* those that hold data */
+	uint32_t member[PX_MEMBERS_MAX];     /* those that hold data */
 };
 
 /* A table as memds described it.  References are counted, because the cache may replace a table at any time. */

@@ -6,9 +6,9 @@
 
 #include "base/mem.h"
 #include "json/json.h"
+#include "proto/paxos.h"
 
 #define DEPTH_MAX 64
-#define REPLICAS_MAX 16
 #define BEHIND 10000u                                    /* entries; a replica that lacks more would keep writes waiting */
 
 struct replica {
@@ -81,12 +81,12 @@ static void judge(struct counting *c, const struct replica *v, size_t n)
 
 static void read_replicas(struct counting *c)
 {
-	struct replica v[REPLICAS_MAX], more;
+	struct replica v[PX_MEMBERS_MAX], more;
 	size_t n = 0;
 
 	while (json_read_next(&c->r) == JSON_OBJECT) {
-		read_replica(&c->r, n < REPLICAS_MAX ? &v[n] : &more);
-		if (n < REPLICAS_MAX)
+		read_replica(&c->r, n < PX_MEMBERS_MAX ? &v[n] : &more);
+		if (n < PX_MEMBERS_MAX)
 			n++;
 		else
 			free(more.node);

@@ -96,7 +96,7 @@ TEST(no_two_replicas_in_a_zone)
 
 	for (int round = 0; round < 5000; round++) {
 		struct place_node nodes[12];
-		uint32_t m[AA_MEMBERS_MAX];
+		uint32_t m[PX_MEMBERS_MAX];
 		size_t n, seen = 0, got;
 
 		x ^= x << 13, x ^= x >> 7, x ^= x << 17;
@@ -125,7 +125,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 {
 	struct place_node nodes[9];
 	unsigned led[10] = { 0 };
-	uint32_t m[AA_MEMBERS_MAX];
+	uint32_t m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < 9; i++)
 		nodes[i] = (struct place_node){ i + 1, zone_names[i % 3], 0, 0 };
@@ -143,7 +143,7 @@ TEST(three_nodes_lead_a_third_each)
 {
 	struct place_node nodes[3] = { { 1, "a", 5, 0 }, { 2, "b", 5, 0 }, { 3, "c", 5, 0 } };
 	unsigned led[4] = { 0 };
-	uint32_t m[AA_MEMBERS_MAX];
+	uint32_t m[PX_MEMBERS_MAX];
 
 	for (size_t turn = 0; turn < 30; turn++) {
 		place_group(nodes, 3, 3, turn, m);
@@ -157,7 +157,7 @@ TEST(three_nodes_lead_a_third_each)
 TEST(an_empty_node_is_filled_first)
 {
 	struct place_node nodes[4] = { { 1, "a", 9, 0 }, { 2, "a", 0, 0 }, { 3, "b", 9, 0 }, { 4, "c", 9, 0 } };
-	uint32_t m[AA_MEMBERS_MAX];
+	uint32_t m[PX_MEMBERS_MAX];
 
 	for (size_t turn = 0; turn < 9; turn++) {
 		CHECK_INT(place_group(nodes, 4, 3, turn, m), 3);

@@ -20,7 +20,7 @@ static bool may_ask(const struct op_stream_ask *a, uint32_t replica)
 	for (size_t i = 0; i < a->nasked; i++)
 		if (a->asked[i] == replica)
 			return false;
-	return replica != 0 && a->nasked < ROUTER_MEMBERS_MAX && route_peer(a->q->r, replica) != NULL;
+	return replica != 0 && a->nasked < PX_MEMBERS_MAX && route_peer(a->q->r, replica) != NULL;
 }
 
 /* A replica that was not asked yet and is up; 0: there is none.  The leader has a new change first. */

@@ -17,7 +17,7 @@ struct op_stream_ask {
 	struct api_req *q;                       /* its table and key lead to the group */
 	struct msg_changes m;
 	op_stream_told *told;
-	uint32_t asked[ROUTER_MEMBERS_MAX];      /* replicas */
+	uint32_t asked[PX_MEMBERS_MAX];      /* replicas */
 	size_t nasked;
 	struct buf best;                         /* the best answer so far, a changes_page */
 	uint64_t oldest;                         /* of it */

@@ -14,11 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/ddb-node/paxos/px.h"
-#include "base/prng.h"
 #include "base/mem.h"
+#include "base/prng.h"
+#include "cmd/ddb-node/paxos/px.h"
+#include "proto/paxos.h"
 
-#define REPLICAS_MAX 24
 #define SLOTS_MAX 8192
 #define CONFIGS_MAX 64
 #define NOOP 0
@@ -60,8 +60,8 @@ struct replica {
 	struct px px;
 	struct px_options options;
 	struct px_leases leases;
-	struct px_lease lease[REPLICAS_MAX];
-	uint64_t nonce[REPLICAS_MAX];    /* of our last heartbeat to each */
+	struct px_lease lease[PX_MEMBERS_MAX];
+	uint64_t nonce[PX_MEMBERS_MAX];    /* of our last heartbeat to each */
 	uint64_t version, listed_ballot; /* our own list: the ballot in which we lead, or 0 */
 	uint64_t heartbeat_at, tick_at;
 
@@ -86,7 +86,7 @@ struct cluster {
 	uint64_t now;                    /* true time */
 	uint64_t rng, seed;
 	uint32_t n;
-	struct replica *r[REPLICAS_MAX];
+	struct replica *r[PX_MEMBERS_MAX];
 	struct packet *net;
 	struct px_actions out;
 	struct px_config configs[CONFIGS_MAX];
@@ -472,7 +472,7 @@ static struct px_lease *lease_to(struct replica *r, uint32_t other)
 	for (uint32_t i = 0; i < r->leases.n; i++)
 		if (r->lease[i].replica == other)
 			return &r->lease[i];
-	assert(r->leases.n < REPLICAS_MAX);
+	assert(r->leases.n < PX_MEMBERS_MAX);
 	r->lease[r->leases.n] = (struct px_lease){ .replica = other };
 	return &r->lease[r->leases.n++];
 }
@@ -487,7 +487,7 @@ static void beat(struct cluster *c, struct replica *r)
 		p = packet(P_BEAT, r->id, c->r[i]->id, 0);
 		p->version = r->version;
 		p->ballot = r->listed_ballot;
-		p->sent_at = r->nonce[p->to % REPLICAS_MAX] = clock_of(c, r);
+		p->sent_at = r->nonce[p->to % PX_MEMBERS_MAX] = clock_of(c, r);
 		post(c, p);
 	}
 }
@@ -514,7 +514,7 @@ static void on_beat(struct cluster *c, struct replica *r, const struct packet *p
 static void on_beaten(struct replica *r, const struct packet *p)
 {
 	uint64_t until = p->sent_at + LEASE_US / 1000 * (1000 - DRIFT_PERMILLE);
-	uint64_t *nonce = &r->nonce[p->from % REPLICAS_MAX];
+	uint64_t *nonce = &r->nonce[p->from % PX_MEMBERS_MAX];
 	struct px_lease *l = lease_to(r, p->from);
 
 	if (p->version != r->version || p->sent_at != *nonce)
@@ -585,7 +585,7 @@ static struct replica *replica_new(struct cluster *c, uint32_t id, uint8_t role,
 {
 	struct replica *r = mem_new(sizeof *r);
 
-	assert(c->n < REPLICAS_MAX);
+	assert(c->n < PX_MEMBERS_MAX);
 	c->r[c->n++] = r;
 	r->id = id;
 	r->role = role;

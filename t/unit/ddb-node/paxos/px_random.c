@@ -20,8 +20,8 @@ struct chaos {
 	unsigned loss_permille, cut_permille, plot_permille, crash_permille, propose_permille, config_permille,
 		collect_permille, unknown_permille, handoff_permille, batch;
 	uint64_t delay_us, sync_us, down_us;
-	uint64_t cut_until[REPLICAS_MAX][REPLICAS_MAX];
-	uint64_t up_at[REPLICAS_MAX];
+	uint64_t cut_until[PX_MEMBERS_MAX][PX_MEMBERS_MAX];
+	uint64_t up_at[PX_MEMBERS_MAX];
 	bool healing;
 	uint32_t next_id;
 };
@@ -32,7 +32,7 @@ static uint64_t delay(struct cluster *c, uint32_t from, uint32_t to)
 
 	if (k->healing)
 		return 200 + below(c, 2000);
-	if (c->now < k->cut_until[from % REPLICAS_MAX][to % REPLICAS_MAX] || chance(c, k->loss_permille))
+	if (c->now < k->cut_until[from % PX_MEMBERS_MAX][to % PX_MEMBERS_MAX] || chance(c, k->loss_permille))
 		return UINT64_MAX;
 	return 100 + below(c, chance(c, 50) ? 20 * k->delay_us : k->delay_us);
 }
@@ -79,7 +79,7 @@ static void cut(struct chaos *k)
 	uint32_t a = (uint32_t)below(c, c->n), how = (uint32_t)below(c, 4);
 
 	for (uint32_t b = 0; b < c->n; b++) {
-		uint32_t x = c->r[a]->id % REPLICAS_MAX, y = c->r[b]->id % REPLICAS_MAX;
+		uint32_t x = c->r[a]->id % PX_MEMBERS_MAX, y = c->r[b]->id % PX_MEMBERS_MAX;
 
 		if (how >= 2 && !chance(c, 400))
 			continue;                /* some links only */
@@ -134,7 +134,7 @@ static void plot(struct chaos *k)
 	bool reboot = k->crash_permille > 0 && chance(c, 500);
 
 	for (uint32_t i = 0; leader != NULL && i < c->n; i++) {
-		uint32_t x = leader->id % REPLICAS_MAX, y = c->r[i]->id % REPLICAS_MAX;
+		uint32_t x = leader->id % PX_MEMBERS_MAX, y = c->r[i]->id % PX_MEMBERS_MAX;
 
 		k->cut_until[x][y] = k->cut_until[y][x] = until;
 		if (reboot && c->r[i] != leader && c->r[i]->up)
@@ -158,7 +158,7 @@ static void reconfigure(struct chaos *k)
 	struct px_config *next;
 	uint32_t victim, promised;
 
-	if (leader == NULL || leader->px.nconfig == 2 || c->nconfigs == CONFIGS_MAX || c->n == REPLICAS_MAX ||
+	if (leader == NULL || leader->px.nconfig == 2 || c->nconfigs == CONFIGS_MAX || c->n == PX_MEMBERS_MAX ||
 	    leader->px.config[0].slot != latest(c)->slot)
 		return;
 	next = &c->configs[c->nconfigs];
