@@ -43,8 +43,7 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 		struct bytes name = cur_lenbytes(&c);
 
 		if (restoring) {
-			closed = mem_resize(closed, (n + 1) * sizeof *closed);
-			closed[n++] = (struct agent_closed){ id, name };
+			MEM_PUSH(closed, n, (struct agent_closed){ id, name });
 		} else {
 			agent_know_table(g, id, name);
 		}

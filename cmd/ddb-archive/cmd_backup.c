@@ -23,7 +23,7 @@ static int fulfil(struct archive *a, struct job_state *r)
 	uint64_t time = 0;
 	int code, lock;
 
-	snprintf(name, sizeof name, "%.*s", (int)is.n, (const char *)is.p);
+	snprintf(name, sizeof name, "%.*s", BYTES_ARG(is));
 	lock = push_lock(a, name);
 	code = push_begin(a, name, &p);
 	if (code == 0 && p.place.table.id != object_u64(r->asked, "Table")) {
@@ -63,7 +63,7 @@ static int ask(struct archive *a, const char *table, const char *name, char id[J
 	if (r == RESULT_OK) {
 		code = backup_ask(a, bytes_str(name), m.body, "USER", id);
 	} else {
-		log_err("table %s: %.*s", table, (int)m.text.n, (const char *)m.text.p);
+		log_err("table %s: %.*s", table, BYTES_ARG(m.text));
 		code = r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	buf_fini(&answer);

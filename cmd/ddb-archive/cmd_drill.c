@@ -63,13 +63,12 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 		code = naive_restore_tally(&d->a, i, p, d->time, &wanted);
 	timestamp_print(&when, d->time);
 	if (code == 0 && memcmp(&wanted, &d->restored, sizeof wanted) != 0) {
-		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64 "%s (--seed %" PRIu64 ")", i->name, (int)when.n,
-			(const char *)when.p, d->restored.items, wanted.items, wanted.items == d->restored.items ? " others" : "", d->seed);
+		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64 "%s (--seed %" PRIu64 ")", i->name, BYTES_ARG(when), d->restored.items, wanted.items, wanted.items == d->restored.items ? " others" : "", d->seed);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
-		log_info("drill: table %s as of %.*s: %" PRIu64 " items", i->name, (int)when.n, (const char *)when.p, wanted.items);
+		log_info("drill: table %s as of %.*s: %" PRIu64 " items", i->name, BYTES_ARG(when), wanted.items);
 	} else if (code != DDB_EXIT_INCOMPLETE) {
-		log_err("drill: table %s cannot be restored as of %.*s (--seed %" PRIu64 ")", i->name, (int)when.n, (const char *)when.p, d->seed);
+		log_err("drill: table %s cannot be restored as of %.*s (--seed %" PRIu64 ")", i->name, BYTES_ARG(when), d->seed);
 	}
 	buf_fini(&when);
 	return code;

@@ -46,7 +46,7 @@ static bool read_definition(const char *path, struct item_build *b)
 		fine = import_define(b, buf_view(&text), &why);
 	}
 	if (!fine)
-		log_err("%s: %.*s", path, (int)why.n, (const char *)why.p);
+		log_err("%s: %.*s", path, BYTES_ARG(why));
 	if (f != NULL && !standard)
 		fclose(f);
 	buf_fini(&text);

@@ -23,7 +23,7 @@ static int make_key(const struct archive_options *o, char **path)
 		*path = o->key_file != NULL ? mem_str(o->key_file) : mem_fmt("%s/" ARCHIVE_KEY, a.home);
 		if (encrypt_add_key(*path, &why) != 0) {
 			if (why.n > 0)
-				log_err("%.*s", (int)why.n, (const char *)why.p);
+				log_err("%.*s", BYTES_ARG(why));
 			code = DDB_EXIT_IO;
 		}
 	}

@@ -49,8 +49,7 @@ struct prune {
 
 static void drop(struct prune *p, char *name, uint64_t bytes)
 {
-	p->name = mem_resize(p->name, (p->names + 1) * sizeof *p->name);
-	p->name[p->names++] = name;
+	MEM_PUSH(p->name, p->names, name);
 	p->bytes += bytes;
 }
 
@@ -223,7 +222,7 @@ static void choose_rest(struct prune *p)
 	const struct { const char *dir; uint64_t time; } times[] = { { "reach", p->i->told }, { "floor", p->i->floor }, { "pruned", p->now } };
 	char *dir = archive_table(&p->a, p->i->table);
 
-	for (size_t k = 0; k < sizeof times / sizeof *times; k++)
+	for (size_t k = 0; k < ARRAY_LEN(times); k++)
 		if (times[k].time > 0)
 			drop(p, mem_fmt("%s/%s/%016" PRIx64, dir, times[k].dir, times[k].time), 0);
 	for (size_t k = 0; k < p->i->versions; k++)

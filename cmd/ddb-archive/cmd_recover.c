@@ -74,10 +74,9 @@ static int add_table(void *arg, struct inventory *i)
 		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is listed", i->name);
 		r->incomplete = true;
 	}
-	r->table = mem_resize(r->table, (r->tables + 1) * sizeof *r->table);
-	r->table[r->tables++] = (struct salvage){ .id = i->table, .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
+	MEM_PUSH(r->table, r->tables, (struct salvage){ .id = i->table, .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
 		.begins = inventory_begins(i), .floor = i->floor, .reach = ended ? 0 : i->reach, .dropped = ended,
-		.recovery = recovery };
+		.recovery = recovery });
 	return 0;
 }
 
@@ -113,12 +112,11 @@ static bool add_backup(void *arg, const char *id)
 	if (object_u64(is, "Time") == 0 || !is_wanted(r, name))
 		return true;
 	if (s == NULL || s->name == NULL) {
-		log_err("table %.*s has the backup %s, but its definition is damaged or missing", (int)name.n, (const char *)name.p, id);
+		log_err("table %.*s has the backup %s, but its definition is damaged or missing", BYTES_ARG(name), id);
 		r->incomplete = true;
 		return true;
 	}
-	s->backup = mem_resize(s->backup, (s->backups + 1) * sizeof *s->backup);
-	s->backup[s->backups++] = object_u64(is, "Time");
+	MEM_PUSH(s->backup, s->backups, object_u64(is, "Time"));
 	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
 	s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
 	return true;
@@ -234,8 +232,7 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 
 	if (wish->time > common && !wish->apart) {
 		timestamp_print(&end, common);
-		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it can be had", (int)end.n,
-			(const char *)end.p);
+		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it can be had", BYTES_ARG(end));
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
 	}

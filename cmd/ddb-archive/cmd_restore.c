@@ -113,7 +113,7 @@ static int choose_time(struct restore *r, const char *text)
 	if (r->time <= r->past.reach)
 		return 0;
 	timestamp_print(&end, r->past.reach);
-	log_err("--to-time %s: the archive ends at %.*s", text, (int)end.n, (const char *)end.p);
+	log_err("--to-time %s: the archive ends at %.*s", text, BYTES_ARG(end));
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
 }
@@ -126,8 +126,8 @@ static int make_table(struct restore *r, const char *name, bool quiet)
 	timestamp_print(&time, r->time);
 	log_limit(quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
-		log_info("table %s is restored from table %.*s, as of %.*s", name, (int)r->past.table.name.n, (const char *)r->past.table.name.p,
-			 (int)time.n, (const char *)time.p);
+		log_info("table %s is restored from table %.*s, as of %.*s", name, BYTES_ARG(r->past.table.name),
+			 BYTES_ARG(time));
 	buf_fini(&time);
 	return code;
 }

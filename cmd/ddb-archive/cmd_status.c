@@ -159,7 +159,7 @@ static void of_commands(const struct archive *a, struct buf *out, const char *na
 	struct cron_past last;
 
 	metric(out, name, help);
-	for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		if (cron_last(a, commands[i], &last))
 			buf_fmt(out, "%s{command=\"%s\"} %" PRIu64 "\n", name, commands[i], done ? last.done / 1000000 : last.code);
 }

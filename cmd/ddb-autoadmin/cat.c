@@ -206,7 +206,7 @@ static void compile(struct aa *a, bool update, const char *text, const struct ca
 	ok = expr_subst_seal(&s, &err) && (update ? expr_compile_update(bytes_str(text), &s, NULL, prog, &err)
 						  : expr_compile_condition(bytes_str(text), &s, prog, &err));
 	if (!ok) {
-		log_err("expression \"%s\": %.*s", text, (int)err.n, (const char *)err.p);
+		log_err("expression \"%s\": %.*s", text, BYTES_ARG(err));
 		abort();                                 /* our own text */
 	}
 	for (size_t i = 0; i < n; i++)

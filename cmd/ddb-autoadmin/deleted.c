@@ -8,6 +8,7 @@
 
 #include "autoadmin.h"
 #include "base/clock.h"
+#include "base/mem.h"
 #include "data/attr.h"
 #include "proto/format_level.h"
 
@@ -40,7 +41,7 @@ void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, st
 	snprintf(name, sizeof name, "#%llu.stream", (unsigned long long)t->t.id);
 	item_build_reset(b);
 	item_build_item(b);
-	for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (item_get(t->t.definition, bytes_str(kept[i]), &v))
 			item_build_name(b, bytes_str(kept[i])), item_build_raw(b, v.raw);
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, bytes_str(name));

@@ -352,6 +352,6 @@ void events_told(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_adm
 	bool good = m->body.n > 0 && m->body.n <= TOLD_MAX && bytes_utf8(m->body);
 
 	if (good)
-		events_say(a, "deploy", NULL, "%.*s", (int)m->body.n, (const char *)m->body.p);
+		events_say(a, "deploy", NULL, "%.*s", BYTES_ARG(m->body));
 	tables_answer(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
 }

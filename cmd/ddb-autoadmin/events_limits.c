@@ -54,8 +54,7 @@ static void look(struct aa *a, const struct msg_limit *m)
 		return;
 	l->said_ms = clock_ms();
 	if (a->limits_known)
-		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused", (int)m->name.n,
-		           (const char *)m->name.p, m->index_name.n > 0 ? ", index " : "", (int)m->index_name.n, (const char *)m->index_name.p,
+		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused", BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }
 

@@ -161,7 +161,7 @@ static void look_at_leaders(struct aa *a)
 				more++;
 			else
 				buf_fmt(&unled, "requests fail, because partition %llu of table %.*s", (unsigned long long)p->group,
-				        (int)t->t.name.n, (const char *)t->t.name.p);
+				        BYTES_ARG(t->t.name));
 		}
 	if (more > 0)
 		buf_fmt(&unled, " and %zu more", more);

@@ -48,11 +48,10 @@ void failures_add(struct aa *a, struct bytes table, struct bytes item)
 		forget(a, a->failures);
 	f = mem_new(sizeof *f);
 	f->table = bytes_copy(table);
-	f->text = mem_fmt("The restore of table %.*s has failed, and the table was deleted: %.*s", (int)table.n, (const char *)table.p,
-	                  (int)why.body.n, (const char *)why.body.p);
+	f->text = mem_fmt("The restore of table %.*s has failed, and the table was deleted: %.*s", BYTES_ARG(table),
+	                  BYTES_ARG(why.body));
 	HASH_ADD_KEYPTR(hh, a->failures, f->table.p, f->table.n, f);
-	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", (int)table.n, (const char *)table.p, (int)why.body.n,
-	           (const char *)why.body.p);
+	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", BYTES_ARG(table), BYTES_ARG(why.body));
 }
 
 const char *failures_of(struct aa *a, struct bytes table)
@@ -78,6 +77,6 @@ void failures_told(struct aa *a, uint64_t conn, uint64_t rid, struct bytes text)
 	bool good = is_text(text);
 
 	if (good)
-		events_say(a, "restore", NULL, "%.*s", (int)text.n, (const char *)text.p);
+		events_say(a, "restore", NULL, "%.*s", BYTES_ARG(text));
 	tables_answer(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
 }

@@ -138,7 +138,7 @@ static bool is_done(struct aa_node *n, enum net_outcome outcome, unsigned type, 
 	if (m.result == RESULT_FENCED)
 		lease_doubt(n->a);
 	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
-		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, (int)m.text.n, (const char *)m.text.p);
+		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
 	if (m.result != RESULT_OK)
 		n->polled_at = 0;                        /* its state is not as expected: ask for it */
 	return m.result == RESULT_OK;

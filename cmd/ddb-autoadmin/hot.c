@@ -73,10 +73,9 @@ static void say(struct aa *a, struct aa_hot *h, const struct aa_table *t, const 
 		return;
 	h->said = m->advice;
 	hot_why(m, &why);
-	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", (int)t->t.name.n, (const char *)t->t.name.p,
-		 (unsigned long long)m->group, (int)why.n, (const char *)why.p);
-	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s", (int)t->t.name.n,
-	           (const char *)t->t.name.p, (unsigned long long)m->group, (int)why.n, (const char *)why.p);
+	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name),
+		 (unsigned long long)m->group, BYTES_ARG(why));
+	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name), (unsigned long long)m->group, BYTES_ARG(why));
 	buf_fini(&why);
 }
 
@@ -90,7 +89,7 @@ static void look(struct aa *a, const struct msg_hot_group *m)
 	if (m->advice != MSG_HOT_SPLIT) {
 		say(a, h, t, m);
 	} else if (splits_may(a, t, m->group)) {
-		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load", (int)t->t.name.n, (const char *)t->t.name.p,
+		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load", BYTES_ARG(t->t.name),
 			 (unsigned long long)m->group, m->share);
 		splits_begin(a, t->t.name, m->group, m->key);
 		HASH_DEL(a->hot, h);                     /* both parts have to be hot for as long before they are split again */

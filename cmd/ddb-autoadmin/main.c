@@ -5,6 +5,7 @@
 #include "autoadmin.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "data/catalogue.h"
 
 #define TICK_MS 50
@@ -73,7 +74,7 @@ static void on_metrics(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partitions that became two", &a->split),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 	troubles_metrics(a, out);
 }
 

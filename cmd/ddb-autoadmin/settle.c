@@ -101,10 +101,8 @@ static void move_indexes(struct aa *a, struct aa_table *t)
 
 		if (x->status != INDEX_DELETING && (x->status != INDEX_CREATING || !filled(a, t, x->id)))
 			continue;
-		log_info("table %.*s: index %.*s is %s", (int)t->t.name.n, (const char *)t->t.name.p, (int)x->name.n,
-			 (const char *)x->name.p, x->status == INDEX_DELETING ? "gone" : "active");
-		events_say(a, "table", NULL, "table %.*s: index %.*s is %s", (int)t->t.name.n, (const char *)t->t.name.p, (int)x->name.n,
-		           (const char *)x->name.p, x->status == INDEX_DELETING ? "gone" : "active");
+		log_info("table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name), x->status == INDEX_DELETING ? "gone" : "active");
+		events_say(a, "table", NULL, "table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name), x->status == INDEX_DELETING ? "gone" : "active");
 		item_build_init(&change);
 		tables_index_step(t, x, &change);
 		t->moved_at = clock_ms();
@@ -168,7 +166,7 @@ static void settle(struct aa *a, struct aa_table *t, unsigned *sent)
 		}
 	} else if (up && !t->serving) {
 		state_serving(a, t, true);
-		log_info("table %.*s: active", (int)t->t.name.n, (const char *)t->t.name.p);
+		log_info("table %.*s: active", BYTES_ARG(t->t.name));
 		push_table(a, t, false);
 		if (tables_hidden(t->t.name))
 			settle_owner(a, t);

@@ -164,8 +164,7 @@ void splits_drop(struct aa *a, struct cat_write *w, struct aa_drop *d, const str
 {
 	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
 		if (s->table == t->t.id) {
-			d->group = mem_resize(d->group, (d->n + 1) * sizeof *d->group);
-			d->group[d->n++] = s->child;
+			MEM_PUSH(d->group, d->n, s->child);
 			delete_row(a, w, s->child);
 		}
 }
@@ -333,7 +332,7 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 		refuse(a, b, r, "the catalogue did not take it");
 		return;
 	}
-	log_info("table %.*s: partition %llu is to be split; the new one is %llu", (int)s->name.n, (const char *)s->name.p, (unsigned long long)s->group,
+	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name), (unsigned long long)s->group,
 		 (unsigned long long)s->child);
 	fault_hit("autoadmin.split.noted");
 	add(&a->splits, s);
@@ -577,9 +576,9 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 		settle_table(a, owner);
 	}
 	metrics_add(&a->split, 1);
-	log_info("table %.*s: partition %llu is split; %llu has the upper part", (int)s->name.n, (const char *)s->name.p, (unsigned long long)s->group,
+	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name), (unsigned long long)s->group,
 		 (unsigned long long)s->child);
-	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", (int)s->name.n, (const char *)s->name.p,
+	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", BYTES_ARG(s->name),
 	           (unsigned long long)s->group, (unsigned long long)s->child);
 	drop(at);
 	free_saving(v);
@@ -622,7 +621,7 @@ static void on_ended(struct aa *a, void *arg, enum result r)
 	s->saving = false;
 	if (r != RESULT_OK)
 		return;
-	log_info("table %.*s: partition %llu is not split: %s", (int)s->name.n, (const char *)s->name.p, (unsigned long long)s->group, s->text);
+	log_info("table %.*s: partition %llu is not split: %s", BYTES_ARG(s->name), (unsigned long long)s->group, s->text);
 	if (t != NULL && i < t->nparts && s->key.n == 0)
 		t->part[i].stuck_bytes = bytes_of(a, &t->part[i]);
 	*at = s->next;

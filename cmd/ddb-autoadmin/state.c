@@ -70,8 +70,7 @@ static bool add_partition(struct aa_table *t, const struct msg_partition *m)
 	p.cut_at = clock_ms();
 	p.low = bytes_copy(p.low);
 	p.high = bytes_copy(p.high);
-	t->part = mem_resize(t->part, (t->nparts + 1) * sizeof *t->part);
-	t->part[t->nparts++] = p;
+	MEM_PUSH(t->part, t->nparts, p);
 	return true;
 }
 
@@ -210,8 +209,7 @@ void state_remove_node(struct aa *a, struct aa_node *n)
 	while (a->node[i] != n)
 		i++;
 	a->node[i] = a->node[--a->nnodes];
-	a->gone = mem_resize(a->gone, (a->ngone + 1) * sizeof *a->gone);
-	a->gone[a->ngone++] = n;
+	MEM_PUSH(a->gone, a->ngone, n);
 	HASH_DEL(a->by_incarnation, n);
 	replicas_forget(n);
 	net_hangup(n->peer);

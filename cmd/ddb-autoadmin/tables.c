@@ -82,7 +82,7 @@ void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes na
 {
 	const char *failure = failures_of(a, name);
 	char *text = failure != NULL ? mem_str(failure) :
-		mem_fmt("Requested resource not found: Table: %.*s not found", (int)name.n, (const char *)name.p);
+		mem_fmt("Requested resource not found: Table: %.*s not found", BYTES_ARG(name));
 
 	tables_answer(a, conn, rid, RESULT_NO_TABLE, text, BYTES_NONE, false);
 	free(text);
@@ -283,8 +283,7 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 	if (d->rest.id != 0)
 		rest = deleted_add(a, t, &d->rest);
 	else if (!t->deleted && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000)
-		events_say(a, "table", NULL, "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day", (int)d->name.n,
-			   (const char *)d->name.p);
+		events_say(a, "table", NULL, "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day", BYTES_ARG(d->name));
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (!t->indexes.v[i].local)
 			tables_gone(a, t->indexes.v[i].table);
@@ -334,7 +333,7 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 	}
 	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
-			       tables_status(t) == TABLE_CREATING ? "created" : "updated", (int)name.n, (const char *)name.p);
+			       tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
 		tables_answer(a, conn, rid, RESULT_IN_USE, text, BYTES_NONE, false);
 		free(text);
 		return;

@@ -58,7 +58,7 @@ static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct
 	while (item_next_pair(&it, &attribute, &v)) {
 		bool ours = false;
 
-		for (size_t i = 0; i < sizeof given / sizeof *given; i++)
+		for (size_t i = 0; i < ARRAY_LEN(given); i++)
 			ours |= bytes_is(attribute, given[i]);
 		if (ours)
 			continue;
@@ -218,7 +218,7 @@ enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, s
 	a->next.table++;
 	if (!complete(a, asked, name.body, t) || !tables_index_number(t, BYTES_NONE, level_reach(a)))
 		return RESULT_INVALID;
-	assert(new->n < sizeof new->v / sizeof *new->v);
+	assert(new->n < ARRAY_LEN(new->v));
 	r = place_all(a, t, &new->v[new->n].partitions);
 	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions" : "a zone has no node that is up";
 	if (r != RESULT_OK)
@@ -284,7 +284,7 @@ static bool build_create(struct aa *a, void *arg, struct cat_write *w)
 	if (!item_get(c->asked, BYTES_LIT("TableName"), &v) || v.tag != ITEM_S)
 		return refuse_create(a, c, RESULT_INVALID, "TableName is missing");
 	if (state_table(a, v.body) != NULL) {
-		text = mem_fmt("Table already exists: %.*s", (int)v.body.n, (const char *)v.body.p);
+		text = mem_fmt("Table already exists: %.*s", BYTES_ARG(v.body));
 		refuse_create(a, c, RESULT_IN_USE, text);
 		free(text);
 		return false;

@@ -91,7 +91,7 @@ static void put_new(struct numbering *x, int which, struct bytes map)
 	struct value name;
 	char text[64];
 
-	put_all_but(x->b, map, given, sizeof given / sizeof *given);
+	put_all_but(x->b, map, given, ARRAY_LEN(given));
 	item_get(map, BYTES_LIT("IndexName"), &name);
 	buf_bytes(&arn, x->t->arn);
 	buf_str(&arn, "/index/");
@@ -133,7 +133,7 @@ static void put_list(struct numbering *x, int which)
 		} else if (!entry_of(before, id, &map, &n)) {
 			x->bad = true;
 		} else {
-			put_all_but(x->b, v.body, counted, sizeof counted / sizeof *counted);
+			put_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
 			x->changed |= !same_in(map, v.body, "IndexStatus");
 			x->bad |= !same_in(map, v.body, "KeySchema") || !same_in(map, v.body, "Projection") ||
 				  !same_in(map, v.body, "Table") || !same_in(map, v.body, "IndexName");
@@ -165,7 +165,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level)
 	item_build_item(&b);
 	x.b = &b;
 	x.next = old.n > 0 ? number_in(old, "NextIndex") : 0;
-	put_all_but(&b, t->definition, ours, sizeof ours / sizeof *ours);
+	put_all_but(&b, t->definition, ours, ARRAY_LEN(ours));
 	put_list(&x, LOCAL);
 	put_list(&x, GLOBAL);
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
@@ -250,7 +250,7 @@ void tables_index_told(struct aa *a, const struct aa_table *t, struct item_build
 			    !entry_of(list, x->id, &map, &n))
 				continue;
 			item_build_open(b, ITEM_M);
-			for (size_t k = 0; k < sizeof of_groups / sizeof *of_groups; k++)
+			for (size_t k = 0; k < ARRAY_LEN(of_groups); k++)
 				put_of(b, map, of_groups[k]);
 			if (rows != NULL) {
 				state_partitions(rows, &partitions);
@@ -296,7 +296,7 @@ static void describe_one(struct aa *a, const struct aa_table *t, int which, stru
 	const struct aa_table *of = which == GLOBAL && x != NULL ? state_table(a, x->table) : NULL;
 	uint64_t rows = 0, bytes = 0;
 
-	put_all_but(b, map, counted, sizeof counted / sizeof *counted);
+	put_all_but(b, map, counted, ARRAY_LEN(counted));
 	if (of != NULL)
 		tables_count(a, of, &rows, &bytes);
 	else if (which == LOCAL && x != NULL)

@@ -35,7 +35,7 @@ static struct stream enabled(struct bytes definition)
 	if (!item_get(definition, BYTES_LIT("StreamSpecification"), &spec) || spec.tag != ITEM_M ||
 	    !item_get(definition, BYTES_LIT("LatestStreamLabel"), &label) || label.tag != ITEM_S || label.body.n >= sizeof text - 1)
 		return s;
-	snprintf(text, sizeof text, "%.*sZ", (int)label.body.n, (const char *)label.body.p);
+	snprintf(text, sizeof text, "%.*sZ", BYTES_ARG(label.body));
 	if (!timestamp_parse(text, 0, &us))
 		return s;
 	s.label = us / 1000;

@@ -33,7 +33,7 @@ static bool is_fixed(struct bytes name)
 	static const char *const fixed[] = { "Id", "Schema", "TableName", "TableStatus", "TableArn", "TableId", "CreationDateTime",
 					     "KeySchema", "ItemCount", "TableSizeBytes", "NextIndex", "IndexVersion", "Splits", "Streams" };
 
-	for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
+	for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
 		if (bytes_is(name, fixed[i]))
 			return true;
 	return false;
@@ -136,8 +136,7 @@ static bool build_update(struct aa *a, void *arg, struct cat_write *w)
 		return false;
 	}
 	if (!t->serving || (t->t.restoring && !ends_restore(u->change))) {
-		text = mem_fmt("Attempt to change a resource which is still in use: Table is being created: %.*s", (int)u->name.n,
-			       (const char *)u->name.p);
+		text = mem_fmt("Attempt to change a resource which is still in use: Table is being created: %.*s", BYTES_ARG(u->name));
 		refuse(a, u, RESULT_IN_USE, text);
 		free(text);
 		return false;
@@ -171,10 +170,9 @@ static void note(struct aa *a, const struct updating *u, const struct aa_table *
 		events_add(a, &(struct event){ .kind = "restore", .of = EVENTS_OF_TABLES, .table = u->name, .before = "restored: " });
 	if (new->billing == TABLE_PROVISIONED &&
 	    (old->billing != new->billing || old->read_units != new->read_units || old->write_units != new->write_units))
-		events_say(a, "limit", NULL, "table %.*s: %llu units for reads and %llu for writes are provisioned", (int)u->name.n,
-		           (const char *)u->name.p, (unsigned long long)new->read_units, (unsigned long long)new->write_units);
+		events_say(a, "limit", NULL, "table %.*s: %llu units for reads and %llu for writes are provisioned", BYTES_ARG(u->name), (unsigned long long)new->read_units, (unsigned long long)new->write_units);
 	else if (old->billing != new->billing)
-		events_say(a, "limit", NULL, "table %.*s: on demand", (int)u->name.n, (const char *)u->name.p);
+		events_say(a, "limit", NULL, "table %.*s: on demand", BYTES_ARG(u->name));
 }
 
 static void on_updated(struct aa *a, void *arg, enum result r)

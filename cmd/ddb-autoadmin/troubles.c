@@ -85,7 +85,7 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 		t->kind = kind;
 		t->source = mem_copy(source.p, source.n);
 		if (a->recalled[kind] == NULL || !bytes_is(text, a->recalled[kind]))
-			events_say(a, kinds[kind].name, NULL, "%.*s", (int)text.n, (const char *)text.p);
+			events_say(a, kinds[kind].name, NULL, "%.*s", BYTES_ARG(text));
 	}
 	forget_recalled(a, kind);
 	free(t->text);
@@ -200,5 +200,5 @@ void troubles_metrics(const struct aa *a, struct buf *out)
 		metrics_move(&hung, disk_hangs(a->node[i]));
 	for (size_t k = 0; k < TROUBLES_KINDS; k++)
 		rows[2 + k] = (struct metrics_row)METRICS_GAUGE("ddb_autoadmin_troubles", kinds[k].label, NULL, &n[k]);
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }

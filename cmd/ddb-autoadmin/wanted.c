@@ -230,9 +230,9 @@ void wanted_admin(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_ad
 	size_t i = 0;
 
 	*w = (struct wanting){ .conn = conn, .rid = rid, .like = { .name = mem_copy(m->name.p, m->name.n) } };
-	while (i < sizeof verbs / sizeof *verbs && !bytes_is(m->verb, verbs[i].verb))
+	while (i < ARRAY_LEN(verbs) && !bytes_is(m->verb, verbs[i].verb))
 		i++;
-	if (i == sizeof verbs / sizeof *verbs) {
+	if (i == ARRAY_LEN(verbs)) {
 		refuse(a, w, RESULT_NOT_SUPPORTED, "unknown verb");
 		return;
 	}

@@ -74,7 +74,7 @@ void alarm_tell(struct alarm *a, enum tally_state state, struct tally_sum minute
 	if (state == TALLY_FINE)
 		log_info("%.*s", (int)t->text.n - 1, (const char *)t->text.p);
 	else
-		log_err("%.*s: %.*s", (int)t->text.n - 1, (const char *)t->text.p, (int)why.n, (const char *)why.p);
+		log_err("%.*s: %.*s", (int)t->text.n - 1, (const char *)t->text.p, BYTES_ARG(why));
 	put_details(&t->text, a->zone, state, minutes, why);
 	t->command = a->command != NULL ? mem_str(a->command) : NULL;
 	if (t->command != NULL && pthread_create(&id, NULL, run, t) == 0) {

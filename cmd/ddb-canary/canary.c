@@ -81,11 +81,11 @@ static void note(struct canary *c, enum tally_op op, enum tally_verdict v, uint6
 	tally_add(&c->tally, clock_wall_us() / 1000000, op, v, us);
 	if (v != TALLY_OK) {
 		buf_clear(&c->why);
-		buf_fmt(&c->why, "%s: %.*s", tally_names[op], (int)why.n, (const char *)why.p);
+		buf_fmt(&c->why, "%s: %.*s", tally_names[op], BYTES_ARG(why));
 	}
 	pthread_mutex_unlock(&c->lock);
 	if (v != TALLY_OK)
-		log_debug("%s: %.*s", tally_names[op], (int)why.n, (const char *)why.p);
+		log_debug("%s: %.*s", tally_names[op], BYTES_ARG(why));
 }
 
 static void beat(struct canary *c, enum tally_op op, struct client *client, uint64_t turn)

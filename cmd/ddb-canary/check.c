@@ -49,9 +49,9 @@ static void report(struct check *c, unsigned key, char half, uint64_t found)
 		json_write_object_end(&w);
 		buf_str(&c->out, "\n");
 	} else if (found == 0) {
-		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item is gone\n", (int)id.n, (const char *)id.p, acked);
+		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item is gone\n", BYTES_ARG(id), acked);
 	} else {
-		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item has the older number %llu\n", (int)id.n, (const char *)id.p, acked,
+		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item has the older number %llu\n", BYTES_ARG(id), acked,
 		        (unsigned long long)found);
 	}
 	buf_fini(&id);

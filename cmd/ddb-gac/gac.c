@@ -1,6 +1,7 @@
 #include "gac.h"
 
 #include "base/clock.h"
+#include "base/mem.h"
 
 #define SWEEP_MS 5000
 
@@ -18,7 +19,7 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_CALL("ddb_gac_limits", NULL, "limits in use of late", count, g),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 
 static void on_sweep(uv_timer_t *t)

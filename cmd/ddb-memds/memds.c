@@ -1,6 +1,7 @@
 #include "memds.h"
 
 #include "base/log.h"
+#include "base/mem.h"
 #include "proto/result.h"
 
 static void print_metrics(void *arg, struct buf *out)
@@ -28,7 +29,7 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_GAUGE("ddb_memds_map_bytes", NULL, "memory of the map", &bytes),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 
 void memds_init(struct memds *m, struct net *n)

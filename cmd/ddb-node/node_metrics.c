@@ -1,5 +1,6 @@
 #include "node_metrics.h"
 
+#include "base/mem.h"
 #include "disk/wal/wal_disk.h"
 #include "node.h"
 
@@ -110,5 +111,5 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_HIST("ddb_log_sync_seconds", NULL, "one write and its sync", &w->sync_us, METRICS_US),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }

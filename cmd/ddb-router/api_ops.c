@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/api_impl.h"
+#include "base/mem.h"
 
 #define BUILT(name, kind, op) { name, API_OP_##kind, op_##op, op_##op##_members, NULL, NULL, NULL }
 #define READS(name, kind, op, read) { name, API_OP_##kind, op_##op, op_##op##_members, read, NULL, NULL }
@@ -78,7 +79,7 @@ const struct api_op api_ops[] = {
 	LATER("UpdateTableReplicaAutoScaling"),
 	TESTS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_test),
 };
-const size_t api_ops_n = sizeof api_ops / sizeof api_ops[0];
+const size_t api_ops_n = ARRAY_LEN(api_ops);
 
 static int compare(const void *name, const void *op)
 {

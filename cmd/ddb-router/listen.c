@@ -142,5 +142,5 @@ void listen_metrics(const struct http_server *s, struct buf *out)
 		metrics_add(&v[i], values[i]);
 	}
 	metrics_set(&connections, c->connections);
-	metrics_print(rows, sizeof rows / sizeof rows[0], out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }

@@ -242,7 +242,7 @@ int main(int argc, char **argv)
 	if (!listen_ok(where))
 		opt_fail(&usage, "--listen %s: neither HOST:PORT nor unix:PATH", where);
 	if (!listen_guard_ok(where, &router.guard, &why))
-		opt_fail(&usage, "%.*s", (int)why.n, (const char *)why.p);
+		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
 	if (code == 0)
 		code = serve();

@@ -166,8 +166,7 @@ void ready_answer(struct ready *y, struct http_req *http, bool leaving)
 		answer(y, http);
 		return;
 	}
-	y->waiting = mem_resize(y->waiting, (y->nwaiting + 1) * sizeof *y->waiting);
-	y->waiting[y->nwaiting++] = http;
+	MEM_PUSH(y->waiting, y->nwaiting, http);
 	if (y->nwaiting == 1)
 		begin_check(y);
 }

@@ -3,6 +3,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
@@ -24,7 +25,7 @@ static void list_one(void *arg, struct bytes item, bool open)
 	if (l->json) {
 		pjson_write_item(&w, item);
 	} else {
-		buf_fmt(&l->out, "%.*s  ", (int)id.n, (const char *)id.p);
+		buf_fmt(&l->out, "%.*s  ", BYTES_ARG(id));
 		finding_line(&l->out, item);
 		buf_str(&l->out, open ? "" : " (over)");
 	}
@@ -85,7 +86,7 @@ static void explain_one(void *arg, struct bytes item, bool open)
 	buf_str(out, "\nagain  ");
 	timestamp_print(out, finding_number(item, "last_us"));
 	buf_str(out, "\n\n");
-	for (size_t i = 0; i < sizeof meanings / sizeof *meanings; i++)
+	for (size_t i = 0; i < ARRAY_LEN(meanings); i++)
 		if (bytes_is(finding_text(item, "verdict"), judge_name(meanings[i].verdict)))
 			buf_str(out, meanings[i].text);
 	if (!item_get(item, BYTES_LIT("values"), &values) || values.tag != ITEM_L)

@@ -33,7 +33,7 @@ static void put_json(const struct report *r, const struct scrub *s, uint64_t fin
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+	for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
 		json_write_name(&w, numbers[i].name), json_write_u64(&w, numbers[i].v);
 	json_write_name(&w, "paused"), json_write_bool(&w, r->paused);
 	json_write_object_end(&w);

@@ -235,7 +235,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 	code = file_replace(path, buf_view(&text), true) == 0 ? 0 : DDB_EXIT_IO;
 	if (parse(buf_view(&text), &item)) {
 		finding_line(&line, item_build_view(&item));
-		log_err("%.*s (ddb-scrub explain %s)", (int)line.n, (const char *)line.p, id);
+		log_err("%.*s (ddb-scrub explain %s)", BYTES_ARG(line), id);
 	}
 	item_build_fini(&item);
 	buf_fini(&text);
@@ -267,7 +267,7 @@ static void resolve_one(void *arg, struct bytes item, bool open)
 
 	if (!open || id.n >= sizeof name || !is_over(r, item))
 		return;
-	snprintf(name, sizeof name, "%.*s", (int)id.n, (const char *)id.p);
+	snprintf(name, sizeof name, "%.*s", BYTES_ARG(id));
 	from = path_of(r->s, true, name);
 	to = path_of(r->s, false, name);
 	if (rename(from, to) != 0)

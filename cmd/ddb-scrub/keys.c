@@ -134,7 +134,7 @@ static void put_values(struct copies *c, struct bytes key, struct telling *t)
 
 static int tell(struct copies *c, const char *scope, enum judge_verdict verdict, const char *node, struct bytes key, const struct bytes *archived)
 {
-	char *table = mem_fmt("%.*s", (int)c->place.table.name.n, (const char *)c->place.table.name.p);
+	char *table = mem_fmt("%.*s", BYTES_ARG(c->place.table.name));
 	struct telling t = { .w = { .b = NULL } };
 	struct finding f = { .verdict = verdict, .scope = scope, .table = table[0] != '\0' ? table : COPIES_CATALOGUE, .partition = c->part->group,
 			     .slot = c->slot, .node = node, .key = key };

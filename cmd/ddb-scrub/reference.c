@@ -71,7 +71,7 @@ static char *hex_of(struct bytes key)
 	char *text;
 
 	buf_hex(&b, key);
-	text = mem_fmt("%.*s", (int)b.n, (const char *)b.p);
+	text = mem_fmt("%.*s", BYTES_ARG(b));
 	buf_fini(&b);
 	return text;
 }
@@ -81,7 +81,7 @@ static int run(struct reading *r, int bucket)
 {
 	struct copies *c = r->c;
 	char *value[] = { mem_fmt("%" PRIu64, c->part->group), hex_of(c->low), hex_of(c->high), mem_fmt("%" PRIu64, c->time),
-			  mem_fmt("%.*s", (int)c->place.table.name.n, (const char *)c->place.table.name.p), mem_fmt("%d", bucket) };
+			  mem_fmt("%.*s", BYTES_ARG(c->place.table.name)), mem_fmt("%d", bucket) };
 	const char *args[] = { "ddb-archive", "sums", "--home", c->s->home, "--partition", value[0], "--low", value[1], "--high", value[2],
 		"--time", value[3], value[4], bucket >= 0 ? "--bucket" : NULL, value[5], NULL };
 	struct child child = { bucket >= 0 ? take_item : take_sum, on_idle, r };
@@ -91,7 +91,7 @@ static int run(struct reading *r, int bucket)
 		log_err("ddb-archive sums: a line that cannot be read");
 		code = DDB_EXIT_IO;
 	}
-	for (size_t i = 0; i < sizeof value / sizeof *value; i++)
+	for (size_t i = 0; i < ARRAY_LEN(value); i++)
 		free(value[i]);
 	return code;
 }

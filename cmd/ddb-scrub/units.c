@@ -37,7 +37,7 @@ static int add_indexes(struct scrub *s, struct units *u, struct bytes definition
 		return 0;
 	for (size_t i = 0; i < set.n && code == 0; i++)
 		if (!set.v[i].local && set.v[i].table.n > 0 && set.v[i].status != INDEX_DELETING) {
-			char *name = mem_fmt("%.*s", (int)set.v[i].table.n, (const char *)set.v[i].table.p);
+			char *name = mem_fmt("%.*s", BYTES_ARG(set.v[i].table));
 
 			code = add_table(s, u, name);
 			free(name);
@@ -84,7 +84,7 @@ static int add_tables(struct scrub *s, struct units *u)
 		cur_u8(&c);
 		cur_u64(&c);
 		name = cur_lenbytes(&c);
-		text = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
+		text = mem_fmt("%.*s", BYTES_ARG(name));
 		code = add_table(s, u, text);
 		free(text);
 	}

@@ -4,6 +4,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
 #include "cmd.h"
@@ -33,7 +34,7 @@ static const char *kind_name(uint8_t kind)
 	static const char *const names[] = { "end", "pad", "entry", "promise", "group", "state", "installed", "dropped", "chosen",
 		"node" };
 
-	return kind < sizeof names / sizeof *names ? names[kind] : "unknown";
+	return kind < ARRAY_LEN(names) ? names[kind] : "unknown";
 }
 
 static void put_json(struct buf *out, const struct wal_segment_record *r, struct bytes body, bool damaged)

@@ -93,7 +93,7 @@ static void set_globals(void)
 		unsetenv("AWS_ENDPOINT_URL");
 		unsetenv("AWS_ENDPOINT_URL_DYNAMODB");
 	}
-	for (size_t i = 0; forget_key && i < sizeof keys / sizeof *keys; i++)
+	for (size_t i = 0; forget_key && i < ARRAY_LEN(keys); i++)
 		unsetenv(keys[i]);
 	if (endpoint != NULL)
 		setenv("AWS_ENDPOINT_URL_DYNAMODB", endpoint, 1);
@@ -163,7 +163,7 @@ int main(int argc, char **argv)
 	if (i == OPT_TOLD)
 		return tell(&say);
 	if (i == OPT_BAD)
-		opt_fail(&usage, "%.*s", (int)say.n, (const char *)say.p);
+		opt_fail(&usage, "%.*s", BYTES_ARG(say));
 	buf_fini(&say);
 	set_globals();
 	if (strcmp(argv[i], "help") == 0)

@@ -62,12 +62,12 @@ static int section_end(struct parse *p)
 		return 0;
 	}
 	if (k->id.n == 0 || k->secret.n == 0)
-		return fail(p->error, "%s: [%.*s] has no %s", p->path, (int)k->profile.n, (const char *)k->profile.p,
+		return fail(p->error, "%s: [%.*s] has no %s", p->path, BYTES_ARG(k->profile),
 		            k->id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
 	for (const struct cred_key *other = p->keys; other < k; other++)
 		if (bytes_eq(other->id, k->id) && !(bytes_eq(other->secret, k->secret) && bytes_eq(other->token, k->token)))
 			return fail(p->error, "%s: [%.*s] has the key id of [%.*s], but another secret or token", p->path,
-			            (int)k->profile.n, (const char *)k->profile.p, (int)other->profile.n, (const char *)other->profile.p);
+			            BYTES_ARG(k->profile), BYTES_ARG(other->profile));
 	p->section = false;
 	p->n++;
 	return 0;
@@ -81,7 +81,7 @@ static int section_start(struct parse *p, const struct profile_lines *l)
 		return -1;
 	for (size_t i = 0; i < p->n; i++)
 		if (bytes_eq(p->keys[i].profile, l->name))
-			return fail(p->error, "%s:%u: a second [%.*s]", p->path, l->number, (int)l->name.n, (const char *)l->name.p);
+			return fail(p->error, "%s:%u: a second [%.*s]", p->path, l->number, BYTES_ARG(l->name));
 	if (p->n == CRED_KEYS_MAX)
 		return fail(p->error, "%s:%u: more than %d keys", p->path, l->number, CRED_KEYS_MAX);
 	p->keys[p->n] = (struct cred_key){ .profile = l->name };
@@ -128,10 +128,10 @@ static int setting(struct parse *p, const struct profile_lines *l)
 		return 0;
 	}
 	if (into->n > 0)
-		return fail(p->error, "%s:%u: a second %.*s", p->path, l->number, (int)l->name.n, (const char *)l->name.p);
+		return fail(p->error, "%s:%u: a second %.*s", p->path, l->number, BYTES_ARG(l->name));
 	flaw = l->value.n > 0 ? flaw_of(l->value, max) : NULL;
 	if (flaw != NULL)
-		return fail(p->error, "%s:%u: %.*s %s", p->path, l->number, (int)l->name.n, (const char *)l->name.p, flaw);
+		return fail(p->error, "%s:%u: %.*s %s", p->path, l->number, BYTES_ARG(l->name), flaw);
 	*into = l->value;
 	return 0;
 }

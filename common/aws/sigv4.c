@@ -99,7 +99,7 @@ static void derive(struct sigv4 *s, struct slot *slot, struct bytes secret, stru
 	size_t n = 4 + secret.n;
 
 	memcpy(key + 4, secret.p, secret.n);
-	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
 		mac_key(s->mac, key, n);
 		mac_run(s->mac, steps[i], key);
 		n = SIGV4_CORE_HASH_N;
@@ -420,8 +420,7 @@ void sigv4_sign(struct sigv4 *s, const struct sigv4_req *r, const struct cred_ke
 	assert(ok);
 	buf_str(out, SIGV4_CORE_ALGORITHM " Credential=");
 	buf_bytes(out, key->id);
-	buf_fmt(out, "/%.8s/%.*s/%.*s/" SIGV4_CORE_TERMINATOR ", SignedHeaders=", date, (int)scope.region.n,
-	        (const char *)scope.region.p, (int)scope.service.n, (const char *)scope.service.p);
+	buf_fmt(out, "/%.8s/%.*s/%.*s/" SIGV4_CORE_TERMINATOR ", SignedHeaders=", date, BYTES_ARG(scope.region), BYTES_ARG(scope.service));
 	put_names(out, lines, r->headers_n);
 	buf_str(out, ", Signature=");
 	buf_str(out, signature);

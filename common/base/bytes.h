@@ -19,6 +19,7 @@ struct bytes {
 #define BYTES_FNV 0xcbf29ce484222325u                    /* the hash of nothing */
 #define BYTES_NONE ((struct bytes){ NULL, 0 })
 #define BYTES_LIT(s) ((struct bytes){ (const uint8_t *)("" s), sizeof(s) - 1 })
+#define BYTES_ARG(b) (int)(b).n, (const char *)(b).p /* the arguments of "%.*s", for a view or a buffer */
 
 struct bytes bytes_str(const char *s);                   /* without the final 0 */
 int bytes_cmp(struct bytes a, struct bytes b);           /* as memcmp; a prefix sorts first */

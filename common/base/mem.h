@@ -11,6 +11,15 @@
 
 #define MEM_HUGE ((size_t)2 << 20)
 
+#define ARRAY_LEN(a) (sizeof(a) / sizeof *(a))
+
+/* Append a value to an array of n elements from mem_resize, or NULL.  The value must not refer to the array or to n. */
+#define MEM_PUSH(array, n, ...) \
+	do { \
+		(array) = mem_resize(array, ((n) + 1) * sizeof *(array)); \
+		(array)[(n)++] = __VA_ARGS__; \
+	} while (0)
+
 void *mem_new(size_t n);                         /* n zeroed bytes; n = 0 gives a unique pointer */
 void *mem_huge(size_t n);                        /* for much memory that is read in any order; n: a multiple of MEM_HUGE; not zeroed */
 void *mem_resize(void *p, size_t n);             /* like realloc; new bytes are not zeroed */

@@ -7,7 +7,7 @@
  *		METRICS_COUNT("ddb_requests_total", "op=\"PutItem\"", "requests answered", &puts),
  *		METRICS_HIST("ddb_request_seconds", "op=\"PutItem\"", "time to answer", &put_us, METRICS_US),
  *	};
- *	metrics_print(rows, sizeof rows / sizeof *rows, &buf);
+ *	metrics_print(rows, ARRAY_LEN(rows), &buf);
  *
  * Rows of one name stand together; the first row's help counts.  Any thread may change or print values.
  * A zeroed value is a valid one.
@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/mem.h"
 
 struct metrics_count {
 	_Atomic uint64_t v;

@@ -400,7 +400,7 @@ int opt_parse(const struct opt_usage *u, int argc, char **argv)
 	int i = opt_read(u, argc, argv, &say);
 
 	if (i == OPT_BAD)
-		opt_fail(u, "%.*s", (int)say.n, (const char *)say.p);
+		opt_fail(u, "%.*s", BYTES_ARG(say));
 	if (i == OPT_TOLD)
 		exit(out_write(buf_view(&say)));
 	buf_fini(&say);
@@ -458,7 +458,7 @@ int opt_run(const char *program, const char *what, const struct opt_command *tab
 	int i = opt_read(&usage, argc, argv, &say), code;
 
 	if (i == OPT_BAD)
-		opt_fail(&usage, "%.*s", (int)say.n, (const char *)say.p);
+		opt_fail(&usage, "%.*s", BYTES_ARG(say));
 	if (i == OPT_TOLD) {
 		if (bytes_starts(buf_view(&say), BYTES_LIT("usage:"))) {
 			buf_str(&say, "\nCommands, each with its own --help:\n");

@@ -5,6 +5,8 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/mem.h"
+
 #define SECOND 1000000u
 
 static bool is_digit(char c)
@@ -53,7 +55,7 @@ static bool ago(const char *s, uint64_t now_us, uint64_t *out)
 	word = strcspn(s, " ");
 	if (word == 0 || strcasecmp(s + word + strspn(s + word, " "), "ago") != 0)
 		return false;
-	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+	for (size_t i = 0; i < ARRAY_LEN(units); i++)
 		for (const char *w = units[i].words; *w != '\0'; w += strcspn(w, " "), w += *w == ' ')
 			if (strcspn(w, " ") == word && strncasecmp(w, s, word) == 0) {
 				*out = n * units[i].us < now_us ? now_us - n * units[i].us : 0;

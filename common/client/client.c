@@ -213,7 +213,7 @@ bool client_throttled(const struct client_answer *a)
 	static const char *const types[] = { "ProvisionedThroughputExceededException", "ThrottlingException", "Throttling",
 		"RequestLimitExceeded", "TransactionInProgressException", "RequestTimeout", "RequestTimeoutException" };
 
-	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
 		if (strcmp(a->type, types[i]) == 0)
 			return true;
 	/* Other limits, such as that of tables, do not pass by waiting. */
@@ -270,7 +270,7 @@ static bool is_read(const char *op)
 {
 	static const char *const verbs[] = { "BatchGet", "Describe", "Get", "List", "Query", "Scan", "TransactGet" };
 
-	for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++)
+	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
 		if (strncmp(op, verbs[i], strlen(verbs[i])) == 0)
 			return true;
 	return false;
@@ -339,7 +339,7 @@ int client_exit(const struct client_answer *a)
 		return DDB_EXIT_REFUSED;
 	if (a->status == 0 || a->status >= 500 || client_throttled(a))
 		return DDB_EXIT_UNAVAILABLE;
-	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
 		if (strcmp(a->type, types[i].type) == 0)
 			return types[i].code;
 	return DDB_EXIT_USAGE;

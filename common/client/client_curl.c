@@ -42,7 +42,7 @@ static bool load(struct client_curl *c)
 	c->library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
 	if (c->library == NULL)
 		return false;
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		void *p = dlsym(c->library, names[i].name);
 
 		if (p == NULL)
@@ -121,8 +121,8 @@ static struct curl_slist *headers_of(struct client_curl *c, const struct client_
 	struct curl_slist *list = c->append(NULL, "Expect:");
 
 	for (size_t i = 0; i < r->headers_n; i++) {
-		char *line = mem_fmt("%.*s: %.*s", (int)r->headers[i].name.n, (const char *)r->headers[i].name.p,
-		                     (int)r->headers[i].value.n, (const char *)r->headers[i].value.p);
+		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(r->headers[i].name),
+		                     BYTES_ARG(r->headers[i].value));
 
 		list = c->append(list, line);
 		free(line);

@@ -72,8 +72,7 @@ void canaries_read(const char *home, uint64_t now, struct canaries *out)
 
 		if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || !read_one(home, e->d_name + strlen(PREFIX), &c) || c.at + FRESH_S < now)
 			continue;
-		out->v = mem_resize(out->v, (out->n + 1) * sizeof *out->v);
-		out->v[out->n++] = c;
+		MEM_PUSH(out->v, out->n, c);
 	}
 	if (d != NULL)
 		closedir(d);

@@ -26,7 +26,7 @@ void cluster_fini(struct cluster *c)
 		free(c->nodes[i].addr);
 	}
 	free(c->nodes);
-	for (size_t k = 0; k < sizeof lists / sizeof *lists; k++) {
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
 		for (size_t i = 0; i < lists[k]->n; i++)
 			free(lists[k]->v[i]);
 		free(lists[k]->v);
@@ -96,14 +96,12 @@ static char *text_of(struct bytes v)
 
 static void add_node(struct cluster *c, struct cluster_node node)
 {
-	c->nodes = mem_resize(c->nodes, (c->nodes_n + 1) * sizeof *c->nodes);
-	c->nodes[c->nodes_n++] = node;
+	MEM_PUSH(c->nodes, c->nodes_n, node);
 }
 
 static void add_addr(struct cluster_addrs *a, char *addr)
 {
-	a->v = mem_resize(a->v, (a->n + 1) * sizeof *a->v);
-	a->v[a->n++] = addr;
+	MEM_PUSH(a->v, a->n, addr);
 }
 
 void cluster_set_region(struct cluster *c, const char *region)
@@ -251,9 +249,9 @@ static const char *take_archive(struct parse *p)
 			a->path_style = true;
 			continue;
 		}
-		while (k < sizeof options / sizeof *options && !bytes_is(w[i], options[k].name))
+		while (k < ARRAY_LEN(options) && !bytes_is(w[i], options[k].name))
 			k++;
-		if (k == sizeof options / sizeof *options || i + 1 == p->words || *options[k].value != NULL)
+		if (k == ARRAY_LEN(options) || i + 1 == p->words || *options[k].value != NULL)
 			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each";
 		*options[k].value = text_of(w[++i]);
 	}
@@ -376,7 +374,7 @@ static void print_archive(const struct cluster_archive *a, struct buf *out)
 
 	buf_str(out, "archive");
 	print_word(a->url, out);
-	for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+	for (size_t i = 0; i < ARRAY_LEN(options); i++)
 		if (options[i][1] != NULL) {
 			print_word(options[i][0], out);
 			print_word(options[i][1], out);
@@ -399,7 +397,7 @@ void cluster_print(const struct cluster *c, struct buf *out)
 	for (size_t i = 0; i < c->nodes_n; i++)
 		buf_fmt(out, "node %u %s zone %s addr %s incarnation %u\n", c->nodes[i].number, c->nodes[i].name,
 		        c->nodes[i].zone, c->nodes[i].addr, c->nodes[i].incarnation);
-	for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
 		for (size_t i = 0; i < lists[k].a->n; i++)
 			buf_fmt(out, "%s %s\n", lists[k].verb, lists[k].a->v[i]);
 	if (c->archive.url != NULL)
@@ -425,7 +423,7 @@ int cluster_load(const char *home, struct cluster *c)
 		if (c->gac.n == 0 && access(throttle, F_OK) == 0)
 			cluster_add_addr(&c->gac, CLUSTER_GAC);
 	} else {
-		log_err("%s: %.*s", path, (int)why.n, (const char *)why.p);
+		log_err("%s: %.*s", path, BYTES_ARG(why));
 	}
 	buf_fini(&text);
 	buf_fini(&why);

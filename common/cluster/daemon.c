@@ -267,7 +267,7 @@ bool daemon_spans_hosts(const char *home, const struct cluster *c)
 	for (size_t i = 0; i < c->nodes_n; i++)
 		if (!daemon_is_here(home, c->nodes[i].addr))
 			return true;
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		for (size_t k = 0; k < kinds[i]->n; k++)
 			if (!daemon_is_here(home, kinds[i]->v[k]))
 				return true;

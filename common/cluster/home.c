@@ -115,7 +115,7 @@ int home_make(const char *home)
 	char *path = mem_str(home);
 	int rc = make_parents(path);
 
-	for (size_t i = 0; rc == 0 && i < sizeof inside / sizeof *inside; i++) {
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(inside); i++) {
 		free(path);
 		path = mem_fmt("%s/%s", home, inside[i]);
 		rc = make_dir(path);
@@ -360,7 +360,7 @@ bool home_say_lost(const char *home, const struct cluster *c)
 		return false;
 	}
 	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, so the cluster cannot "
-	        "serve", (int)who.n, (const char *)who.p, quorum, zones);
+	        "serve", BYTES_ARG(who), quorum, zones);
 	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)", home);
 	buf_fini(&who);
 	return true;

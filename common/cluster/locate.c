@@ -19,7 +19,7 @@ static char *addr_of(struct bytes nodes, uint32_t replica)
 
 	while (msg_list_next(&nodes, &one))
 		if (msg_get_node(one, &n, MSG_VERSION) && n.incarnation == replica)
-			return mem_fmt("%.*s", (int)n.addr.n, (const char *)n.addr.p);
+			return mem_fmt("%.*s", BYTES_ARG(n.addr));
 	return NULL;
 }
 

@@ -1,6 +1,7 @@
 /* KeyConditionExpression: the grammar is that of conditions, but only ranges within one partition are allowed. */
 #include <string.h>
 
+#include "base/mem.h"
 #include "expr/expr_compile.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_text.h"
@@ -114,7 +115,7 @@ static bool collect(struct tests *t, const struct expr_node *n)
 		if (bytes_eq(t->a->steps[t->test[i].path->step].name, t->a->steps[test.path->step].name))
 			return fail(
 				t->err, "KeyConditionExpressions must only contain one condition per key", BYTES_NONE);
-	if (t->n == sizeof t->test / sizeof t->test[0])
+	if (t->n == ARRAY_LEN(t->test))
 		t->dropped++;
 	else
 		t->test[t->n++] = test;

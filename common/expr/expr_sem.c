@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/mem.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_paths.h"
 #include "expr/expr_resolve.h"
@@ -26,7 +27,7 @@ static const struct function functions[] = {
 
 static const struct function *function_of(struct bytes name)
 {
-	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(functions); i++)
 		if (bytes_is(name, functions[i].name))
 			return &functions[i];
 	return NULL;
@@ -124,7 +125,7 @@ static bool attribute_type(struct expr_resolve *r, const struct expr_node *n)
 	if (expr_resolve_type(type) != ITEM_S)
 		return expr_resolve_wrong_type(r, n->text, expr_resolve_type(type));
 	name = item_value(type->to).body;
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (bytes_is(name, names[i]))
 			return true;
 	expr_resolve_fail(r, "Invalid attribute type name found", "type", name);

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
+
 static const char *const words[] = {
 	"ABORT", "ABSOLUTE", "ACTION", "ADD", "AFTER", "AGENT", "AGGREGATE", "ALL", "ALLOCATE", "ALTER", "ANALYZE",
 	"AND", "ANY", "ARCHIVE", "ARE", "ARRAY", "AS", "ASC", "ASCII", "ASENSITIVE", "ASSERTION", "ASYMMETRIC", "AT",
@@ -62,7 +64,7 @@ static const char *const words[] = {
 	"WITHOUT", "WORK", "WRAPPED", "WRITE", "YEAR", "ZONE",
 };
 
-_Static_assert(sizeof words / sizeof words[0] == RESERVED_N, "the documentation lists RESERVED_N words");
+_Static_assert(ARRAY_LEN(words) == RESERVED_N, "the documentation lists RESERVED_N words");
 
 const char *reserved_at(size_t i)
 {

@@ -245,7 +245,7 @@ static void handles_close(struct http_server *s)
 	uv_handle_t *all[] = { &s->listener.handle, (uv_handle_t *)&s->twin, (uv_handle_t *)&s->timer, (uv_handle_t *)&s->prepare,
 	                       (uv_handle_t *)&s->check };
 
-	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+	for (size_t i = 0; i < ARRAY_LEN(all); i++)
 		if (!uv_is_closing(all[i]))
 			uv_close(all[i], on_handle_closed);
 }

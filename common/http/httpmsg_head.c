@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/mem.h"
+
 /* Which sets a character belongs to. */
 enum { TOKEN = 1, TARGET = 2, HOST = 4, VALUE = 8 };
 
@@ -138,7 +140,7 @@ static bool parse_method(struct httpmsg *m)
 {
 	static const char *const taken[] = { "POST", "GET", "HEAD", "OPTIONS", "PUT", "DELETE", "PATCH" };
 
-	for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
+	for (size_t i = 0; i < ARRAY_LEN(taken); i++)
 		if (bytes_is(m->method, taken[i]))
 			return true;
 	for (size_t i = 0; i < m->method.n; i++)

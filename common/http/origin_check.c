@@ -3,6 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/mem.h"
+
 /* The host of "HOST" or "HOST:PORT", without brackets and without the dot that may end a name.  False if it is neither. */
 static bool host_of(struct bytes v, char host[ENDPOINT_HOST_BYTES])
 {
@@ -30,7 +32,7 @@ static struct bytes after_scheme(struct bytes origin)
 {
 	const struct bytes schemes[] = { BYTES_LIT("http://"), BYTES_LIT("https://") };
 
-	for (size_t i = 0; i < sizeof schemes / sizeof *schemes; i++)
+	for (size_t i = 0; i < ARRAY_LEN(schemes); i++)
 		if (bytes_starts(origin, schemes[i]))
 			return (struct bytes){ origin.p + schemes[i].n, origin.n - schemes[i].n };
 	return BYTES_NONE;
@@ -101,7 +103,7 @@ static bool is_private(const char *host, struct bytes header)
 
 	if (header.p[0] == '[' || !is_name(host))
 		return false;
-	for (size_t i = 0; i < sizeof domains / sizeof *domains; i++)
+	for (size_t i = 0; i < ARRAY_LEN(domains); i++)
 		if (is_under(host, domains[i]))
 			return true;
 	return memchr(header.p, '.', header.n) == NULL;

@@ -138,7 +138,7 @@ static enum input_decode_result begin(struct input_decode *d)
 	if (r != INPUT_DECODE_MORE)
 		return r;
 	d->begun = true;
-	for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++)
+	for (size_t i = 0; i < ARRAY_LEN(foreign); i++)
 		if (bytes_starts(head, foreign[i].mark) && !(d->ion && bytes_is(foreign[i].mark, ION)))
 			return fail(d, foreign[i].what);
 	if (is_bzip2(head))
@@ -258,7 +258,7 @@ static const char *encoding_of(struct bytes head, size_t *mark)
 		{ BYTES_LIT("\xfe\xff"), "UTF-16BE" },
 	};
 
-	for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
 		if (bytes_starts(head, marks[i].mark)) {
 			*mark = marks[i].mark.n;
 			return marks[i].encoding;

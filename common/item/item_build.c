@@ -177,7 +177,7 @@ static void push(struct item_build *b, uint8_t tag, size_t reserved)
 {
 	struct item_build_level *l;
 
-	assert(b->depth < sizeof b->level / sizeof b->level[0]);
+	assert(b->depth < ARRAY_LEN(b->level));
 	l = &b->level[b->depth++];
 	*l = (struct item_build_level){ .start = b->out.n, .refs = b->refs_n, .tag = tag, .sorted = true };
 	if (buf_room(&b->out, reserved) != NULL)

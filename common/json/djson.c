@@ -203,8 +203,7 @@ static void get_number(struct reading *x, struct num *n)
 		return;
 	*n = num_of_u64(0);
 	if (r == NUM_MALFORMED && (text.n > 0 || x->words == DJSON_CURRENT))
-		invalid(x, "%s: %.*s", num_message(r), text.n > NUM_TEXT_MAX ? (int)NUM_TEXT_MAX : (int)text.n,
-		        (const char *)text.p);
+		invalid(x, "%s: %.*s", num_message(r), text.n > NUM_TEXT_MAX ? (int)NUM_TEXT_MAX : BYTES_ARG(text));
 	else
 		invalid(x, "%s", num_message(r));
 }
@@ -288,7 +287,7 @@ static void duplicates(struct reading *x, uint8_t tag, struct bytes text)
 		return;
 	}
 	djson_repeat_list(&list, text, tag == ITEM_BS, x->words);
-	invalid(x, DJSON_PREFIX "Input collection [%.*s]%s contains duplicates.", (int)list.n, (const char *)list.p,
+	invalid(x, DJSON_PREFIX "Input collection [%.*s]%s contains duplicates.", BYTES_ARG(list),
 	        tag == ITEM_BS ? "of type BS" : "");
 	buf_fini(&list);
 }

@@ -201,7 +201,7 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_COUNT("ddb_net_oversized_total", NULL, "frames too large to be sent", &oversized),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 	if (n->tls != NULL)
 		metrics_print(&end_row, 1, out);
 }

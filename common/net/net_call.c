@@ -198,8 +198,7 @@ bool net_also(struct net_peer *p, const char *addr)
 		net_addr_fini(&a);
 		return false;
 	}
-	p->places = mem_resize(p->places, (p->places_n + 1) * sizeof *p->places);
-	p->places[p->places_n++] = a;
+	MEM_PUSH(p->places, p->places_n, a);
 	return true;
 }
 

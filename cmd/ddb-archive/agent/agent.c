@@ -24,7 +24,7 @@ void agent_answer(const struct asker *q, enum result r, struct bytes text, struc
 
 void agent_refuse(const struct asker *q, enum result r, const char *what, struct bytes name)
 {
-	char *text = mem_fmt("%s: %.*s", what, (int)name.n, (const char *)name.p);
+	char *text = mem_fmt("%s: %.*s", what, BYTES_ARG(name));
 
 	agent_answer(q, r, bytes_str(text), BYTES_NONE, false);
 	free(text);

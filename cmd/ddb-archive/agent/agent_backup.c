@@ -42,7 +42,7 @@ static int find_table(struct agent *g, struct bytes name, uint64_t id, struct pi
 	HASH_FIND(hh, g->tables, name.p, name.n, k);
 	if (k != NULL)
 		return pitr_table(&g->a, k->table, out);
-	text = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
+	text = mem_fmt("%.*s", BYTES_ARG(name));
 	code = pitr_find(&g->a, text, out);
 	free(text);
 	return code;

@@ -315,7 +315,7 @@ static int put_manifest(struct export *e, const char *stem, struct bytes text)
 
 	export_file_md5(text, md5);
 	json_write_base64(&w, (struct bytes){ md5, sizeof md5 });
-	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes && code == 0; i++)
+	for (size_t i = 0; i < ARRAY_LEN(suffixes) && code == 0; i++)
 		code = put_file(e, stem, suffixes[i], (struct bytes){ sum.p + 1, sum.n - 2 });
 	buf_fini(&sum);
 	return code;
@@ -350,7 +350,7 @@ static int open_bucket(struct export *e, const struct archive_options *o)
 
 	while (prefix.n > 0 && prefix.p[prefix.n - 1] == '/')
 		prefix.n--;
-	e->root = mem_fmt("%.*s%sAWSDynamoDB", (int)prefix.n, (const char *)prefix.p, prefix.n > 0 ? "/" : "");
+	e->root = mem_fmt("%.*s%sAWSDynamoDB", BYTES_ARG(prefix), prefix.n > 0 ? "/" : "");
 	e->dir = mem_fmt("%s/%s", e->root, e->id);
 	started = mem_fmt("%s/_started", e->dir);
 	code = export_target_open(e->r, o, started, true, &e->bucket);

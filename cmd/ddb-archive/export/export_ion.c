@@ -3,6 +3,8 @@
 #include <openssl/evp.h>
 #include <stdlib.h>
 
+#include "base/mem.h"
+
 /* Text between quotes.  Ion's escapes are those of JSON, and some more. */
 static void put_text(struct buf *out, struct bytes s, uint8_t quote)
 {
@@ -33,7 +35,7 @@ static bool is_plain(struct bytes name)
 		if (!(letter >= 'a' && letter <= 'z') && c != '_' && c != '$' && (i == 0 || c < '0' || c > '9'))
 			return false;
 	}
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (bytes_is(name, words[i]))
 			return false;
 	return name.n > 0 && !(name.p[0] == '$' && name.n > 1 && name.p[1] >= '0' && name.p[1] <= '9');

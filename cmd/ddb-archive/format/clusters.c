@@ -65,7 +65,7 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 		code = list(a, &c);
 	if (code == 0 && !c.own && c.others > 0) {
 		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see what it has with "
-			"ddb-archive recover --dry-run", o->repo, (int)c.ids.n, (const char *)c.ids.p);
+			"ddb-archive recover --dry-run", o->repo, BYTES_ARG(c.ids));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&c.ids);
@@ -84,7 +84,7 @@ int clusters_find_other(struct archive *a, const struct archive_options *o, char
 			log_err("the repository has no other cluster's archive: name the lost one's with --repo");
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0 && c.others > 1) {
-		log_err("the repository has several clusters: name one with --cluster: %.*s", (int)c.ids.n, (const char *)c.ids.p);
+		log_err("the repository has several clusters: name one with --cluster: %.*s", BYTES_ARG(c.ids));
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0) {
 		memcpy(id, c.ids.p, CLUSTERS_ID_DIGITS);

@@ -62,7 +62,7 @@ bool export_target_is_archives(const struct export_target *b, const char *name)
 	char *paths[] = { mem_fmt("%s%s", b->path, name), mem_fmt("%s%s", b->path, inner) };
 	bool is = bytes_starts(bytes_str(paths[0]), bytes_str(archive));
 
-	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
 		char *resolved = resolve(paths[i]);
 
 		is |= bytes_starts(bytes_str(resolved), bytes_str(archive));
@@ -126,7 +126,7 @@ static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct
 		log_warn("%s is a directory, so the files of the export are not encrypted", b->path);
 	b->repo = repo_open(&o, &why);
 	if (b->repo == NULL)
-		code = job_state_fail(r, DDB_EXIT_USAGE, "S3Error", "%.*s", (int)why.n, (const char *)why.p);
+		code = job_state_fail(r, DDB_EXIT_USAGE, "S3Error", "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
 	free(url);
 	free(owner);

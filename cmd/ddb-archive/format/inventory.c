@@ -153,7 +153,7 @@ static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 		i->version[i->versions++] = v;
 		return true;
 	}
-	for (size_t t = 0; t < sizeof times / sizeof *times; t++) {
+	for (size_t t = 0; t < ARRAY_LEN(times); t++) {
 		if (strncmp(s, times[t].dir, strlen(times[t].dir)) != 0)
 			continue;
 		s += strlen(times[t].dir);

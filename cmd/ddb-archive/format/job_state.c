@@ -144,7 +144,7 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 
 	if (repo_list(a->repo, prefix, NULL, take_last, &last) == REPO_OK && last != NULL &&
 	    get(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
-		for (size_t i = 0; i < sizeof told / sizeof *told; i++)
+		for (size_t i = 0; i < ARRAY_LEN(told); i++)
 			object_put_u64(b, told[i], object_u64(head, told[i]));
 	buf_fini(&raw);
 	free(last);
@@ -213,7 +213,7 @@ int job_state_delete(struct archive *a, const char *kind, const char *id)
 	char *dir = dir_of(a, kind, id);
 	int code = 0;
 
-	for (size_t i = 0; i < sizeof parts / sizeof *parts && code == 0; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(parts) && code == 0; i++) {
 		char *name = mem_fmt("%s/%s", dir, parts[i]);
 		enum repo_result r = repo_delete(a->repo, name);
 
@@ -296,7 +296,7 @@ int job_state_told(const struct job_state *r)
 {
 	if (r->why.n == 0)
 		return 0;
-	log_err("%s failed: %.*s", strrchr(r->dir, '/') + 1, (int)r->why.n, (const char *)r->why.p);
+	log_err("%s failed: %.*s", strrchr(r->dir, '/') + 1, BYTES_ARG(r->why));
 	return DDB_EXIT_NEGATIVE;
 }
 

@@ -16,12 +16,12 @@ static void tell(struct archive *a, struct bytes name, const struct loss *l)
 	struct buf text = { 0 }, answer = { 0 };
 	struct msg_admin_done m;
 
-	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ", (int)name.n, (const char *)name.p, l->group);
+	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ", BYTES_ARG(name), l->group);
 	timestamp_print(&text, l->from);
 	buf_str(&text, " to ");
 	timestamp_print(&text, l->to);
 	buf_str(&text, " are lost; a new snapshot restores later ones");
-	log_warn("%.*s", (int)text.n, (const char *)text.p);
+	log_warn("%.*s", BYTES_ARG(text));
 	locate_admin(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
 	buf_fini(&text);
 	buf_fini(&answer);

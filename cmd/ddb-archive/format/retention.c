@@ -30,8 +30,7 @@ void retention_add(struct retention *k, uint64_t group, uint64_t from, uint64_t 
 {
 	size_t n = 0;
 
-	k->v = mem_resize(k->v, (k->n + 1) * sizeof *k->v);
-	k->v[k->n++] = (struct retention_range){ group, from, next };
+	MEM_PUSH(k->v, k->n, (struct retention_range){ group, from, next });
 	qsort(k->v, k->n, sizeof *k->v, order);
 	for (size_t i = 1; i < k->n; i++) {
 		struct retention_range *last = &k->v[n], *r = &k->v[i];
@@ -80,8 +79,7 @@ static bool take_backup(void *arg, const char *id)
 	if (time > 0 && object_u64(item_build_view(&t->one), "Table") == t->table) {
 		uint64_t finished = object_u64(item_build_view(&t->one), "Finished");
 
-		t->v = mem_resize(t->v, (t->n + 1) * sizeof *t->v);
-		t->v[t->n++] = (struct retention_backup){ time, finished > time ? finished : time };
+		MEM_PUSH(t->v, t->n, (struct retention_backup){ time, finished > time ? finished : time });
 	}
 	return t->code == 0;
 }

@@ -73,7 +73,7 @@ static bool is_manifest(const char *name)
 		"manifest-summary.json", "manifest-summary.md5" };
 	const char *slash = strrchr(name, '/');
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
 			return true;
 	return false;
@@ -85,8 +85,7 @@ static bool add_source(void *arg, const char *name, uint64_t bytes)
 	struct import *m = arg;
 
 	if (bytes > 0 && !is_manifest(name) && !export_target_is_archives(&m->bucket, name)) {
-		m->source = mem_resize(m->source, (m->sources + 1) * sizeof *m->source);
-		m->source[m->sources++] = (struct source){ mem_str(name), bytes };
+		MEM_PUSH(m->source, m->sources, (struct source){ mem_str(name), bytes });
 	}
 	return true;
 }
@@ -171,7 +170,7 @@ static int make_table(struct import *m)
 		code = DDB_EXIT_UNAVAILABLE;
 	else if (result != RESULT_OK && !(result == RESULT_IN_USE && is_ours(m)))
 		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
-			"table %s cannot be created: %.*s", m->table, (int)done.text.n, (const char *)done.text.p);
+			"table %s cannot be created: %.*s", m->table, BYTES_ARG(done.text));
 	item_build_fini(&b);
 	buf_fini(&answer);
 	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
@@ -285,7 +284,7 @@ static const char *judge(struct import *m, struct bytes item)
 	buf_clear(&m->why);
 	r = key_of_item(&m->key, m->hasher, s, item, &part);
 	if (r != KEY_OK)
-		buf_fmt(&m->why, "the key %.*s %s", (int)s->part[part].name.n, (const char *)s->part[part].name.p,
+		buf_fmt(&m->why, "the key %.*s %s", BYTES_ARG(s->part[part].name),
 			r == KEY_MISSING ? "is missing" : r == KEY_WRONG_TYPE ? "has another type" : r == KEY_EMPTY ? "is empty" : "is too long");
 	else if (index_check(&m->indexes, item, &m->why))
 		return NULL;

@@ -1,4 +1,5 @@
 /* The definition of the table that an import makes, from a description in JSON. */
+#include "base/mem.h"
 #include "data/index.h"
 #include "data/table.h"
 #include "format/object.h"
@@ -11,7 +12,7 @@ static bool is_kept(struct bytes name)
 	static const char *const kept[] = { "AttributeDefinitions", "GlobalSecondaryIndexes", "KeySchema", "LocalSecondaryIndexes",
 		"OnDemandThroughput", "TableClass" };
 
-	for (size_t i = 0; i < sizeof kept / sizeof *kept; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (bytes_is(name, kept[i]))
 			return true;
 	return false;

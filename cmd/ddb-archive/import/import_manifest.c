@@ -96,8 +96,7 @@ static void add_listed(struct checking *c, struct bytes entry)
 		free(f.name);
 		return;
 	}
-	c->file = mem_resize(c->file, (c->files + 1) * sizeof *c->file);
-	c->file[c->files++] = f;
+	MEM_PUSH(c->file, c->files, f);
 }
 
 static int by_name(const void *a, const void *b)

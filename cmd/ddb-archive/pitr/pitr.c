@@ -473,7 +473,7 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 	if (code == DDB_EXIT_WINDOW) {
 		timestamp_print(&text, time);
 		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a segment; see ddb-archive verify",
-			(int)p->table.name.n, (const char *)p->table.name.p, (int)text.n, (const char *)text.p);
+			BYTES_ARG(p->table.name), BYTES_ARG(text));
 	}
 	buf_fini(&text);
 	committed_free(i.own);
@@ -520,6 +520,6 @@ int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t
 	log.arg = &c;
 	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
 	if (code == DDB_EXIT_WINDOW)
-		log_err("table %.*s: the archive begins later, or has a gap between these times", (int)p->table.name.n, (const char *)p->table.name.p);
+		log_err("table %.*s: the archive begins later, or has a gap between these times", BYTES_ARG(p->table.name));
 	return code;
 }

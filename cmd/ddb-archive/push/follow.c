@@ -46,7 +46,7 @@ static struct followed *find_or_add(struct followed **all, struct bytes name)
 	if (f != NULL)
 		return f;
 	f = mem_new(sizeof *f);
-	f->name = mem_fmt("%.*s", (int)name.n, (const char *)name.p);
+	f->name = mem_fmt("%.*s", BYTES_ARG(name));
 	HASH_ADD_KEYPTR(hh, *all, f->name, name.n, f);
 	return f;
 }

@@ -178,8 +178,7 @@ static int mend_part(struct mend *m, struct damage *d)
 
 static void add_damage(struct mend *m, struct damage d)
 {
-	m->damage = mem_resize(m->damage, (m->damages + 1) * sizeof *m->damage);
-	m->damage[m->damages++] = d;
+	MEM_PUSH(m->damage, m->damages, d);
 }
 
 static int find_damage(struct mend *m, uint64_t read_ms)

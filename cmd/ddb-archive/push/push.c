@@ -237,7 +237,7 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 /* The definition may have changed since the last time, replicas may have moved, and partitions may have been split. */
 static int look_again(struct archive *a, struct push *p)
 {
-	char *name = mem_fmt("%.*s", (int)p->place.table.name.n, (const char *)p->place.table.name.p);
+	char *name = mem_fmt("%.*s", BYTES_ARG(p->place.table.name));
 	struct chain *old = p->chain;
 	size_t n = p->place.parts;
 	struct location now;
@@ -331,7 +331,7 @@ int push_run(struct archive *a, struct push *p)
 		version = p->version;
 		if (clock_ms() >= end) {
 			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows whether autoadmin is active",
-				(int)p->place.table.name.n, (const char *)p->place.table.name.p);
+				BYTES_ARG(p->place.table.name));
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		rpc_rest(a->link, AGAIN_MS_MAX);
@@ -396,7 +396,7 @@ static int run_until(struct archive *a, struct push *p, bool any)
 			return code;
 		end = end == 0 ? clock_ms() + LEADER_LOCK_MS : end;
 		if (clock_ms() >= end) {
-			log_err("table %.*s: %s", (int)p->place.table.name.n, (const char *)p->place.table.name.p, leader_why(RESULT_CONFLICT));
+			log_err("table %.*s: %s", BYTES_ARG(p->place.table.name), leader_why(RESULT_CONFLICT));
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		rpc_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
@@ -433,7 +433,7 @@ int push_settle(struct archive *a, struct push *p, uint64_t *time)
 
 uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time)
 {
-	char *name = mem_fmt("%.*s", (int)table.n, (const char *)table.p);
+	char *name = mem_fmt("%.*s", BYTES_ARG(table));
 	struct push p = { .reach = 0 };
 	bool done = locate_is_reached(a->link, &a->cluster) && locate_table(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
 		(id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;

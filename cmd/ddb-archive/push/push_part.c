@@ -19,7 +19,7 @@
 
 static int no_answer(const struct push_part *o, enum result r)
 {
-	log_err("table %.*s, partition %" PRIu64 ": %s", (int)o->p->place.table.name.n, (const char *)o->p->place.table.name.p, o->at->group,
+	log_err("table %.*s, partition %" PRIu64 ": %s", BYTES_ARG(o->p->place.table.name), o->at->group,
 		leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
@@ -27,7 +27,7 @@ static int no_answer(const struct push_part *o, enum result r)
 static int no_answer_elsewhere(const struct push_part *o, uint64_t from)
 {
 	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64 ", and a replica that may have it does not answer",
-		(int)o->p->place.table.name.n, (const char *)o->p->place.table.name.p, o->at->group, from);
+		BYTES_ARG(o->p->place.table.name), o->at->group, from);
 	return DDB_EXIT_UNAVAILABLE;
 }
 

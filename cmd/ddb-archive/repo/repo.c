@@ -83,7 +83,7 @@ static enum repo_result read_keys(struct repo *r)
 		return REPO_OK;
 	seal = encrypt_open(k->path, &why);
 	if (seal == NULL)
-		repo_fail(r, REPO_REFUSED, "%.*s", (int)why.n, (const char *)why.p);
+		repo_fail(r, REPO_REFUSED, "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
 	if (seal == NULL)
 		return REPO_REFUSED;
@@ -96,7 +96,7 @@ static enum repo_result read_keys(struct repo *r)
 
 struct repo *repo_open(const struct repo_options *o, struct buf *why)
 {
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		size_t n = strlen(kinds[i]->scheme);
 
 		if (strncmp(o->url, kinds[i]->scheme, n) == 0) {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "json/json.h"
@@ -17,7 +18,7 @@ static void take(struct buf field[FIELDS], struct bytes name, struct bytes value
 		{ "Version", VERSION },
 	};
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		if (bytes_is(name, names[i].name)) {
 			buf_clear(&field[names[i].field]);
 			buf_bytes(&field[names[i].field], value);

@@ -186,8 +186,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->place.region), BYTES_LIT("s3") }, now_s, &auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&auth) };
 	for (size_t i = 0; i < n; i++) {
-		char *line = mem_fmt("%.*s: %.*s", (int)headers[i].name.n, (const char *)headers[i].name.p, (int)headers[i].value.n,
-		                     (const char *)headers[i].value.p);
+		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(headers[i].name), BYTES_ARG(headers[i].value));
 
 		list = curl_slist_append(list, line);
 		free(line);
@@ -278,7 +277,7 @@ void s3_http_about(struct s3_http *h, struct buf *out)
 	if (key == NULL)
 		buf_fmt(out, "no key: %s\n", why);
 	else
-		buf_fmt(out, "key %.*s (%.*s)\n", (int)key->id.n, (const char *)key->id.p, (int)key->profile.n, (const char *)key->profile.p);
+		buf_fmt(out, "key %.*s (%.*s)\n", BYTES_ARG(key->id), BYTES_ARG(key->profile));
 	if (header(h, "Date") == NULL)
 		buf_str(out, "no answer that tells the time\n");
 	else if (ahead_s >= -1 && ahead_s <= 1)

@@ -179,7 +179,7 @@ bool s3_role_is_agent(const char *url)
 	if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK && curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
 	    curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
 		is = inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == 127;
-		for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
+		for (size_t i = 0; i < ARRAY_LEN(hosts); i++)
 			is |= strcasecmp(host, hosts[i]) == 0;
 		is = strcmp(scheme, "https") == 0 || (is && strcmp(scheme, "http") == 0);
 	}
@@ -222,7 +222,7 @@ static enum repo_result container(struct asking *a)
 
 static enum repo_result ask_metadata(struct asking *a, struct bytes service, const char *path)
 {
-	char *url = mem_fmt("%.*s%s", (int)service.n, (const char *)service.p, path);
+	char *url = mem_fmt("%.*s%s", BYTES_ARG(service), path);
 	enum repo_result result = send_request(a, a->token.n == 0 ? (struct request){ "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds", "60", NULL } :
 		(struct request){ "GET", url, "X-aws-ec2-metadata-token", (const char *)a->token.p, NULL });
 
@@ -282,7 +282,7 @@ enum repo_result s3_role_ask(const struct repo_options *o, struct s3_grant *out,
 	enum repo_result result = fail(&a, REPO_REFUSED, "there are only web-identity, container and instance");
 	char *from = mem_fmt("role %s", o->role);
 
-	for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
 		if (strcmp(o->role, roles[i].name) != 0)
 			continue;
 		result = roles[i].ask(&a);

@@ -115,7 +115,7 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 
 	buf_clear(&f->key);
 	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK) {
-		log_err("an item of the archive has no key of table %.*s", (int)f->to->table.name.n, (const char *)f->to->table.name.p);
+		log_err("an item of the archive has no key of table %.*s", BYTES_ARG(f->to->table.name));
 		return DDB_EXIT_NEGATIVE;
 	}
 	part = locate_key(f->to, buf_view(&f->key));

@@ -30,7 +30,7 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 	restore_schema_restore(&b, item_build_view(&like), &(struct restore_schema_source){ .table = &p->table, .time = time, .cluster = a->id });
 	result = locate_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
 	if (result != RESULT_OK)
-		log_err("table %s cannot be created: %.*s", name, (int)m.text.n, (const char *)m.text.p);
+		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
 	item_build_fini(&like);
 	item_build_fini(&b);
 	buf_fini(&answer);
@@ -138,8 +138,7 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 		memcpy(from.id, cluster.p, cluster.n);
 	code = pitr_table(&from, object_u64(restore, "Table"), &p);
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %.*s: the definition of its source in the archive is damaged or missing", (int)to->table.name.n,
-			(const char *)to->table.name.p);
+		log_err("table %.*s: the definition of its source in the archive is damaged or missing", BYTES_ARG(to->table.name));
 	if (code == 0) {
 		fault_hit("restore.fill");
 		f.fill = bulk_load_begin(a->link, to);

@@ -53,7 +53,7 @@ static int lock(struct cron *c, const char *path, unsigned use)
 		log_err("%s: %m", path);
 		return DDB_EXIT_IO;
 	}
-	for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
 		if ((use & ways[i].use) == 0 || take(c->lock, ways[i].byte, ways[i].type) == 0)
 			continue;
 		if (errno != EAGAIN && errno != EACCES) {

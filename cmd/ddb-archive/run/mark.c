@@ -38,8 +38,7 @@ char *mark_notice(const struct archive *a, uint64_t lost_at)
 
 	timestamp_print(&when, lost_at);
 	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: the backups that it had are lost, and so are the earlier times of "
-		"all tables; archiving goes on in its place; put the old one back or make new backups, and then delete %s", (int)when.n,
-		(const char *)when.p, path);
+		"all tables; archiving goes on in its place; put the old one back or make new backups, and then delete %s", BYTES_ARG(when), path);
 	buf_fini(&when);
 	free(path);
 	return text;
@@ -64,7 +63,7 @@ bool mark_check(const struct archive *a, char id[JOB_STATE_ID_MAX])
 	struct buf text = { 0 };
 
 	if (file_read(path, &text) == 0 && text.n > 0)
-		snprintf(kept, sizeof kept, "%.*s", (int)text.n, (const char *)text.p);
+		snprintf(kept, sizeof kept, "%.*s", BYTES_ARG(text));
 	if (job_state_is_id(kept) && (r = job_state_look(a, KIND, kept)) == REPO_ABSENT)
 		give_notice(a, path);
 	if (r == REPO_OK || r == REPO_ABSENT)

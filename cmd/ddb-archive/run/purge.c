@@ -27,7 +27,7 @@ static bool is_pruned(const struct purge *p, const char *name)
 	const struct { const char *dir; uint64_t newest; } times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->told } };
 	uint64_t group, number;
 
-	for (size_t k = 0; k < sizeof times / sizeof *times; k++)
+	for (size_t k = 0; k < ARRAY_LEN(times); k++)
 		if (bytes_starts(bytes_str(name), bytes_str(times[k].dir)))
 			return archive_number(name, &number) && number < times[k].newest;
 	if (sscanf(name, "g/%16" SCNx64 "/log/%16" SCNx64, &group, &number) != 2 &&

@@ -76,8 +76,7 @@ static void add_left(struct node *n, uint64_t group, uint64_t ballot)
 {
 	if (n->nleft == REPLICA_LEFT_MAX)
 		fold(n);
-	n->left = mem_resize(n->left, (n->nleft + 1) * sizeof *n->left);
-	n->left[n->nleft++] = (struct msg_cover){ group, ballot };
+	MEM_PUSH(n->left, n->nleft, (struct msg_cover){ group, ballot });
 }
 
 uint64_t drop_left(const struct node *n, uint64_t group)

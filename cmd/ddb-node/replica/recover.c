@@ -185,8 +185,7 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 	if (e.timestamp > g->clock)
 		g->clock = e.timestamp;
 	if (e.type == ENTRY_SPLIT) {
-		r->birth = mem_resize(r->birth, (r->nbirths + 1) * sizeof *r->birth);
-		r->birth[r->nbirths++] = (struct birth){ g->id, rec->slot, e.child };
+		MEM_PUSH(r->birth, r->nbirths, (struct birth){ g->id, rec->slot, e.child });
 	}
 }
 

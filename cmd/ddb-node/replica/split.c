@@ -48,8 +48,7 @@ static void add_heir(struct group *g, uint64_t slot, uint64_t time, struct bytes
 
 	if (!msg_get_partition(partition, &m, MSG_VERSION))
 		return;
-	g->split.heir = mem_resize(g->split.heir, (g->split.n + 1) * sizeof *g->split.heir);
-	g->split.heir[g->split.n++] = (struct heir){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high), bytes_copy(partition) };
+	MEM_PUSH(g->split.heir, g->split.n, (struct heir){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high), bytes_copy(partition) });
 }
 
 /* Those of the store; what is chosen and not applied is added when it is chosen (part). */
@@ -130,8 +129,7 @@ static void know_parents(struct node *n, struct group *g)
 
 	g->split.parents_known = true;
 	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &id) == SYSTEM_ROW_PARENT) {
-		g->split.parents = mem_resize(g->split.parents, (g->split.nparents + 1) * sizeof *g->split.parents);
-		g->split.parents[g->split.nparents++] = id;
+		MEM_PUSH(g->split.parents, g->split.nparents, id);
 	}
 	n->store.ops->close(c);
 }

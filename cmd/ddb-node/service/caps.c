@@ -1,5 +1,6 @@
 #include "service/caps.h"
 
+#include "base/mem.h"
 #include "proto/paxos.h"
 #include "service/service_impl.h"
 
@@ -24,7 +25,7 @@ void caps_fini(struct caps *c)
 /* The group came of a split of `from` a moment ago. */
 static void part(struct caps *from, struct caps *to)
 {
-	for (size_t i = 0; i < sizeof from->bucket / sizeof *from->bucket; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(from->bucket); i++) {
 		if (from->bucket[i].level > 0)
 			from->bucket[i].level /= 2;
 		to->bucket[i] = from->bucket[i];
@@ -48,7 +49,7 @@ void caps_lead(struct node *n, struct group *g)
 
 	if (!group_is_leader(g) || c->ballot == group_ballot(g))
 		return;
-	for (size_t i = 0; i < sizeof c->bucket / sizeof *c->bucket; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(c->bucket); i++) {
 		c->bucket[i] = (struct token_bucket){ 0 };
 		c->kept[i] = 0;
 	}

@@ -68,7 +68,7 @@ static void pass(struct load *l, uint64_t now_ms)
 	if (windows == 0)
 		return;
 	l->from_ms += windows * LOAD_WINDOW_MS;
-	for (size_t i = 0; i < sizeof l->used / sizeof *l->used; i++)
+	for (size_t i = 0; i < ARRAY_LEN(l->used); i++)
 		l->used[i] = (struct windows){ .before = windows == 1 ? l->used[i].now : 0 };
 	if (percent(l, now_ms) >= WARM)
 		return;

@@ -371,7 +371,7 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", any_key, a),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof rows[0], out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 	print_ops(a, out);
 	traffic_metrics(a->traffic, out);
 }

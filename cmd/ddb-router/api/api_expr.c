@@ -1,19 +1,20 @@
 /* The expressions of a request.  Checked in the order in which the service complains. */
 #include "api/api_impl.h"
 #include "api/legacy.h"
+#include "base/mem.h"
 
 /* In the order of compilation; a key condition has no program. */
 static const enum api_member texts[] = {
 	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION, API_KEY_CONDITION_EXPRESSION, API_UPDATE_EXPRESSION, API_CONDITION_EXPRESSION,
 };
-#define TEXTS_N (sizeof texts / sizeof texts[0])
+#define TEXTS_N (ARRAY_LEN(texts))
 
 /* In the order in which messages name them. */
 static const enum api_member legacy[] = {
 	API_ATTRIBUTES_TO_GET, API_ATTRIBUTE_UPDATES, API_EXPECTED, API_QUERY_FILTER, API_SCAN_FILTER,
 	API_CONDITIONAL_OPERATOR, API_KEY_CONDITIONS,
 };
-#define LEGACY_N (sizeof legacy / sizeof legacy[0])
+#define LEGACY_N (ARRAY_LEN(legacy))
 
 /* "{A, B}" of those that are given. */
 static void list(const struct api_req *q, const enum api_member *m, size_t n, struct buf *out)

@@ -530,7 +530,7 @@ static void test_members(struct api_req *q, const uint8_t *list)
 		}
 		if (m == API_LIMIT && q->op->kind == API_OP_QUERY)
 			continue;                        /* it has words of its own for that */
-		for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
+		for (size_t i = 0; i < ARRAY_LEN(rules); i++)
 			if (rules[i].member == m)
 				test(q, &rules[i]);
 	}
@@ -571,7 +571,7 @@ bool api_settled(struct api_req *q)
 	if (q->constraints > 0) {
 		text = buf_view(&q->failed);
 		api_refuse(q, RESULT_INVALID, "%u validation error%s detected: %.*s", q->constraints, q->constraints > 1 ? "s" : "",
-		           (int)text.n, (const char *)text.p);
+		           BYTES_ARG(text));
 		return false;
 	}
 	if (q->invalid.n == 0)

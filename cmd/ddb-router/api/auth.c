@@ -104,5 +104,5 @@ void auth_region(struct api_req *q)
 	if (named.n == 0)
 		return;
 	q->region = q->named_region;
-	snprintf(q->named_region, sizeof q->named_region, "%.*s", (int)named.n, (const char *)named.p);
+	snprintf(q->named_region, sizeof q->named_region, "%.*s", BYTES_ARG(named));
 }

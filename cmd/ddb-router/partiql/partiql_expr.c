@@ -2,6 +2,7 @@
  * Conditions, paths and the right sides of SET, by precedence: OR, AND, NOT, comparisons, + and -.  An operand may stand in parentheses, so
  * what is in them is known only behind them.
  */
+#include "base/mem.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_paths.h"
 #include "partiql/partiql_impl.h"
@@ -131,7 +132,7 @@ bool partiql_expr_calls(const struct partiql_reader *r)
 	struct partiql_lex ahead = r->lex;
 	bool name = ahead.token == PARTIQL_T_WORD;
 
-	for (size_t i = 0; !name && ahead.token == PARTIQL_T_KEYWORD && i < sizeof keywords / sizeof keywords[0]; i++)
+	for (size_t i = 0; !name && ahead.token == PARTIQL_T_KEYWORD && i < ARRAY_LEN(keywords); i++)
 		name = partiql_lex_is(&ahead, keywords[i]);
 	if (name)
 		partiql_lex_next(&ahead);
@@ -162,7 +163,7 @@ static const char *function_name(const struct partiql_lex *l, bool where)
 		{ "contains", true }, { "size", true }, { "list_append", false }, { "set_add", false }, { "set_delete", false },
 	};
 
-	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(functions); i++)
 		if (functions[i].where == where && partiql_lex_is(l, functions[i].name))
 			return functions[i].name;
 	return NULL;
@@ -177,8 +178,7 @@ static bool arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_
 		if (node == 0)
 			return false;
 		if (is_condition(a, node))
-			partiql_invalid(r, NULL, "A condition cannot be the operand of a function; function: %.*s", (int)call->text.n,
-			                (const char *)call->text.p);      /* unconfirmed */
+			partiql_invalid(r, NULL, "A condition cannot be the operand of a function; function: %.*s", BYTES_ARG(call->text));      /* unconfirmed */
 		*(call->kids++ == 0 ? &call->first : &a->nodes[call->last].next) = node;
 		call->last = node;
 		if (r->lex.token != PARTIQL_T_RPAREN && !partiql_accept(r, PARTIQL_T_COMMA))
@@ -263,7 +263,7 @@ static uint16_t compare_truth(struct partiql_reader *r, struct expr_ast *a, enum
 		return partiql_malformed(r, "Unexpected term");
 	if ((op != PARTIQL_T_EQ && op != PARTIQL_T_NE) || (tag != ITEM_TRUE && tag != ITEM_FALSE))
 		partiql_invalid(r, NULL, "The result of a function that is a condition can only be compared with true or false; function: %.*s",
-		                (int)a->nodes[call].text.n, (const char *)a->nodes[call].text.p);
+		                BYTES_ARG(a->nodes[call].text));
 	return (op == PARTIQL_T_EQ) == (tag == ITEM_TRUE) ? call : not(a, call);
 }
 
@@ -394,7 +394,7 @@ static bool foreign_type(struct partiql_reader *r)
 		partiql_accept_word(r, "varying");
 		return true;
 	}
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (partiql_accept_word(r, names[i]))
 			return true;
 	return false;
@@ -403,7 +403,7 @@ static bool foreign_type(struct partiql_reader *r)
 /* Step over the name of a type of the table above; NULL if there is none. */
 static const char *type_name(struct partiql_reader *r)
 {
-	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
 		if (partiql_accept_word(r, types[i].name))
 			return types[i].type;
 	return NULL;

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/mem.h"
 #include "partiql/partiql_impl.h"
 
 #define MESSAGE_MAX 256                          /* of what a format gives: no name of the statement is in it */
@@ -17,7 +18,7 @@ static bool is_operator(const struct partiql_lex *l)
 {
 	static const char *const words[] = { "and", "between", "except", "in", "intersect", "is", "like", "or", "union" };
 
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (partiql_lex_is(l, words[i]))
 			return true;
 	return l->token >= PARTIQL_T_STAR;

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/mem.h"
+
 static bool letter(uint8_t c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$';
@@ -133,7 +135,7 @@ static void sign(struct partiql_lex *l)
 {
 	char first = (char)at(l, l->next), second = (char)at(l, l->next + 1);
 
-	for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
 		if (signs[i].text[0] == first && (signs[i].text[1] == '\0' || signs[i].text[1] == second)) {
 			take(l, signs[i].token, strlen(signs[i].text));
 			return;

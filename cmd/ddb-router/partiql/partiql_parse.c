@@ -201,7 +201,7 @@ static bool supported(struct partiql_reader *r)
 {
 	static const char *const clauses[][2] = { { "limit", "LIMIT" }, { "group", "GROUP BY" }, { "having", "HAVING" } };
 
-	for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++)
+	for (size_t i = 0; i < ARRAY_LEN(clauses); i++)
 		if (partiql_lex_is(&r->lex, clauses[i][0])) {
 			buf_fmt(r->err, "Unsupported clause: %s", clauses[i][1]);
 			return false;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "partiql/partiql_lex.h"
 
 #define WORD_MAX 32
@@ -43,5 +44,5 @@ bool partiql_words_has(struct bytes word)
 	for (size_t i = 0; i < word.n; i++)
 		lower[i] = word.p[i] >= 'A' && word.p[i] <= 'Z' ? (char)(word.p[i] | 0x20) : (char)word.p[i];
 	lower[word.n] = '\0';
-	return bsearch(lower, words, sizeof words / sizeof words[0], sizeof words[0], compare) != NULL;
+	return bsearch(lower, words, ARRAY_LEN(words), sizeof words[0], compare) != NULL;
 }

@@ -53,8 +53,7 @@ static void later(struct whole *x)
 
 static void add(struct route_whole *t, const struct msg_partition *p)
 {
-	t->part = mem_resize(t->part, (t->n + 1) * sizeof *t->part);
-	t->part[t->n++] = (struct route_range){ p->group, bytes_copy(p->low), bytes_copy(p->high) };
+	MEM_PUSH(t->part, t->n, (struct route_range){ p->group, bytes_copy(p->low), bytes_copy(p->high) });
 }
 
 /* Takes the partitions of an answer.  True if there are more. */

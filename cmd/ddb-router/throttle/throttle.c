@@ -116,7 +116,7 @@ void throttle_metrics(const struct router *r, struct buf *out)
 		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL, "of these, and those that could not be sent", &h->unanswered),
 	};
 
-	metrics_print(rows, sizeof rows / sizeof *rows, out);
+	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 
 /* --- limits */

@@ -22,7 +22,7 @@ static size_t rank_of(const char *name)
 {
 	size_t i = 0;
 
-	while (i < sizeof order / sizeof *order && strncmp(name, order[i], strlen(order[i])) != 0)
+	while (i < ARRAY_LEN(order) && strncmp(name, order[i], strlen(order[i])) != 0)
 		i++;
 	return i;
 }
@@ -76,7 +76,7 @@ static char *name_of(pid_t pid)
 			name = mem_str(program);
 	}
 	buf_fini(&text);
-	if (name != NULL && rank_of(name) == sizeof order / sizeof *order) {
+	if (name != NULL && rank_of(name) == ARRAY_LEN(order)) {
 		free(name);
 		name = NULL;
 	}
@@ -106,8 +106,7 @@ void children_list(pid_t supervisor, struct children *out)
 
 		if (name == NULL)
 			continue;
-		out->v = mem_resize(out->v, (out->n + 1) * sizeof *out->v);
-		out->v[out->n++] = (struct child){ pid, name, dir_of(pid) };
+		MEM_PUSH(out->v, out->n, (struct child){ pid, name, dir_of(pid) });
 	}
 	if (d != NULL)
 		closedir(d);

@@ -62,7 +62,7 @@ static void add_times(struct latency_look *l, size_t router, const struct sample
 
 	if (op.n == 0 || op.n >= sizeof name)
 		return;
-	snprintf(name, sizeof name, "%.*s", (int)op.n, (const char *)op.p);
+	snprintf(name, sizeof name, "%.*s", BYTES_ARG(op));
 	a = find(l, router, name);
 	if (a == NULL) {
 		l->v = mem_resize(l->v, (l->n + 1) * sizeof *l->v);
@@ -85,8 +85,7 @@ void latency_look_add(struct latency_look *l, const char *router, struct bytes m
 			r.requests += s.value;
 			r.failed += bytes_is(metrics_parse_label(&s, "status"), "5xx") ? s.value : 0;
 		}
-	l->router = mem_resize(l->router, (l->routers + 1) * sizeof *l->router);
-	l->router[l->routers++] = r;
+	MEM_PUSH(l->router, l->routers, r);
 }
 
 /* --- speeds */

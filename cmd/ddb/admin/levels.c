@@ -11,8 +11,7 @@
 
 static void add(struct levels *v, char *name, unsigned level)
 {
-	v->process = mem_resize(v->process, (v->n + 1) * sizeof *v->process);
-	v->process[v->n++] = (struct levels_process){ name, level };
+	MEM_PUSH(v->process, v->n, (struct levels_process){ name, level });
 }
 
 void levels_fini(struct levels *v)
@@ -100,7 +99,7 @@ int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 	buf_fini(&report);
 	if (code != 0)
 		return code;
-	for (size_t k = 0; k < sizeof others / sizeof *others; k++)
+	for (size_t k = 0; k < ARRAY_LEN(others); k++)
 		for (size_t i = 0; i < others[k].a->n; i++)
 			add(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]), rpc_level(l, others[k].a->v[i]));
 	return 0;

@@ -106,7 +106,7 @@ int programs_set(const char *home, const char *process, const char *dir)
 	rest = buf_view(&text);
 	while (next_line(&rest, &name, &old))
 		if (!bytes_is(name, process))
-			buf_fmt(&new, "%.*s %.*s\n", (int)name.n, (const char *)name.p, (int)old.n, (const char *)old.p);
+			buf_fmt(&new, "%.*s %.*s\n", BYTES_ARG(name), BYTES_ARG(old));
 	buf_fmt(&new, "%s %s\n", process, dir);
 	rc = file_replace(path, buf_view(&new), true);
 	buf_fini(&text);

@@ -211,13 +211,13 @@ static void template_body(struct bench_dynamo *d)
 	for (enum bench_op op = 0; op < BENCH_PLAN_OPS; op++) {
 		bool only_if = op == BENCH_PLAN_PUT_IF || op == BENCH_PLAN_UPDATE_IF;
 
-		buf_fmt(&d->front[op], "{\"TableName\":%.*s,", (int)name.n, (const char *)name.p);
+		buf_fmt(&d->front[op], "{\"TableName\":%.*s,", BYTES_ARG(name));
 		if (op == BENCH_PLAN_UPDATE || op == BENCH_PLAN_UPDATE_IF)
 			buf_str(&d->front[op], "\"UpdateExpression\":\"SET v = :v\",");
 		if (only_if)
 			buf_fmt(&d->front[op], "\"ConditionExpression\":\"attribute_exists(#k)\","
-			        "\"ExpressionAttributeNames\":{\"#k\":%.*s},", (int)key.n, (const char *)key.p);
-		buf_fmt(&d->front[op], "\"%s\":{%.*s:{\"S\":\"", is_put(op) ? "Item" : "Key", (int)key.n, (const char *)key.p);
+			        "\"ExpressionAttributeNames\":{\"#k\":%.*s},", BYTES_ARG(key));
+		buf_fmt(&d->front[op], "\"%s\":{%.*s:{\"S\":\"", is_put(op) ? "Item" : "Key", BYTES_ARG(key));
 		if (op != BENCH_PLAN_GET) {
 			buf_str(&d->middle[op], is_put(op) ? "\"},\"v\":{\"S\":\"" :
 			                                     "\"}},\"ExpressionAttributeValues\":{\":v\":{\"S\":\"");
@@ -237,12 +237,10 @@ static void template_head(struct bench_dynamo *d)
 	d->target[BENCH_PLAN_UPDATE] = d->target[BENCH_PLAN_UPDATE_IF] = BYTES_LIT("DynamoDB_20120810.UpdateItem");
 	for (int i = 0; i < BENCH_PLAN_OPS; i++)
 		buf_fmt(&d->head[i], "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/x-amz-json-1.0\r\n"
-		        "X-Amz-Target: %.*s\r\nX-Amz-Date: ", d->o.path, d->o.authority, (int)d->target[i].n,
-		        (const char *)d->target[i].p);
+		        "X-Amz-Target: %.*s\r\nX-Amz-Date: ", d->o.path, d->o.authority, BYTES_ARG(d->target[i]));
 	buf_str(&d->head_end, "\r\n");
 	if (d->o.key->token.n > 0)
-		buf_fmt(&d->head_end, "X-Amz-Security-Token: %.*s\r\n", (int)d->o.key->token.n,
-		        (const char *)d->o.key->token.p);
+		buf_fmt(&d->head_end, "X-Amz-Security-Token: %.*s\r\n", BYTES_ARG(d->o.key->token));
 	buf_str(&d->head_end, "Authorization: ");
 }
 

@@ -1,5 +1,6 @@
 #include "bench/bench_report.h"
 
+#include "base/mem.h"
 #include "json/json.h"
 
 static const char *const ops[BENCH_PLAN_OPS] = { "get", "put", "put-if", "update", "update-if" };
@@ -33,7 +34,7 @@ static void text_hist(struct buf *b, const char *name, const struct bench_hist *
 	static const double shares[] = { 0.5, 0.99, 0.999, 1 };
 
 	buf_fmt(b, "%-9s %10llu", name, (unsigned long long)h->n);
-	for (size_t i = 0; i < sizeof shares / sizeof *shares; i++)
+	for (size_t i = 0; i < ARRAY_LEN(shares); i++)
 		put_time(b, bench_hist_at(h, shares[i]));
 	buf_str(b, "\n");
 }

@@ -69,8 +69,7 @@ static void take_key(struct table *t, struct bytes name, struct bytes value)
 /* The definitions may come before the key is known, so all of them are kept, "name=type" a line. */
 static void take_type(struct table *t, struct bytes name, struct bytes value)
 {
-	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", (int)name.n,
-	                    (const char *)name.p, (int)value.n, (const char *)value.p);
+	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", BYTES_ARG(name), BYTES_ARG(value));
 
 	free(t->key_type);
 	t->key_type = all;

@@ -120,7 +120,7 @@ static int wait_safe(struct job *j, const char *node)
 			rpc_rest(j->link, AGAIN_MS);
 	} while (unsafe > 0 && clock_ms() < end);
 	if (unsafe > 0) {
-		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s", (int)why.n, (const char *)why.p);
+		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s", BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&why);
@@ -135,7 +135,7 @@ static const char *address_of(const struct job *j, const char *name)
 	};
 	const struct cluster_node *n = strncmp(name, "node-", 5) == 0 ? cluster_node(&j->cluster, name + 5) : NULL;
 
-	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++)
+	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
 		for (size_t i = 0; strcmp(name, kinds[k].name) == 0 && i < kinds[k].a->n; i++)
 			if (daemon_is_here(j->home, kinds[k].a->v[i]))
 				return kinds[k].a->v[i];
@@ -283,7 +283,7 @@ static void say_stopped(const struct job *j, bool goes_back)
 
 	quote_sh(&dir, j->note.from);
 	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s", goes_back ? ", and going back now.  If that is interrupted, type this" : "",
-	        self != NULL ? self : ".", option, (int)dir.n, (const char *)dir.p);
+	        self != NULL ? self : ".", option, BYTES_ARG(dir));
 	log_err("if nothing works any more, do that with --force");
 	buf_fini(&dir);
 	free(option);

@@ -211,7 +211,7 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
 	if (half == HALF_SUSPECT)
 		half = second_half(&g, &why);
 	if (half == HALF_SUSPECT)
-		log_err("%s: since its start %.*s", process, (int)why.n, (const char *)why.p);
+		log_err("%s: since its start %.*s", process, BYTES_ARG(why));
 	latency_look_free(g.begin);
 	buf_fini(&why);
 	return half == HALF_GOOD;

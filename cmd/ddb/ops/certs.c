@@ -133,7 +133,7 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 	for (size_t i = 0; i < c->cluster.nodes_n; i++)
 		if (is_at(c->cluster.nodes[i].addr, names, n))
 			roles[k++] = mem_fmt("node/%u/%s", c->cluster.nodes[i].number, c->cluster.nodes[i].name);
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		bool wanted = any_at(kinds[i].at, names, n);
 
 		for (size_t j = 0; j < c->roles.n; j++)
@@ -195,7 +195,7 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 	int code = DDB_EXIT_DONE;
 
 	if (!cert_issue(authority, key, c->cluster.id, &host, (unsigned)c->days, &pem, &why)) {
-		log_err("%s/tls: %.*s", c->home, (int)why.n, (const char *)why.p);
+		log_err("%s/tls: %.*s", c->home, BYTES_ARG(why));
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && c->out != NULL)
@@ -354,7 +354,7 @@ static int list(const char *home, bool json)
 		log_err("%s has no certificates; `ddb cert` makes the authority, `ddb cert host` the others", home);
 		return DDB_EXIT_NEGATIVE;
 	}
-	for (size_t i = 0; l.t != NULL && i < sizeof columns / sizeof *columns; i++)
+	for (size_t i = 0; l.t != NULL && i < ARRAY_LEN(columns); i++)
 		scols_table_new_column(l.t, columns[i], 0, 0);
 	if (json)
 		json_write_array(&l.json);
@@ -392,9 +392,9 @@ static void check(const struct opt_usage *usage, const struct certs *c, int argc
 	for (size_t r = 0; r < c->roles.n; r++) {
 		size_t k = 0;
 
-		while (k < sizeof roles / sizeof *roles && strcmp(c->roles.v[r], roles[k]) != 0)
+		while (k < ARRAY_LEN(roles) && strcmp(c->roles.v[r], roles[k]) != 0)
 			k++;
-		if (k == sizeof roles / sizeof *roles)
+		if (k == ARRAY_LEN(roles))
 			opt_fail(usage, "--role %s: memds, autoadmin, router or gac", c->roles.v[r]);
 	}
 }

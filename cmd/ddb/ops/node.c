@@ -103,7 +103,7 @@ static int tell(struct job *j, const char *verb, struct bytes body, struct buf *
 	if (r != RESULT_OK && text.n == 0)
 		buf_fmt(&text, "no active autoadmin answers (%s)", result_info(r)->name);
 	if (r != RESULT_OK)
-		log_err("%s: %.*s", j->name, (int)text.n, (const char *)text.p);
+		log_err("%s: %.*s", j->name, BYTES_ARG(text));
 	buf_fini(&text);
 	return code_of(r);
 }
@@ -118,13 +118,13 @@ static void read_node(struct json_read *r, struct report *n)
 		size_t i = 0;
 		bool up = bytes_is(r->str, "up");
 
-		while (i < sizeof members / sizeof *members && !bytes_is(r->str, members[i].name))
+		while (i < ARRAY_LEN(members) && !bytes_is(r->str, members[i].name))
 			i++;
 		json_read_next(r);
 		n->up |= up && r->token == JSON_TRUE;
-		if (i < sizeof members / sizeof *members && members[i].text != NULL && r->token == JSON_STRING && *members[i].text == NULL) {
+		if (i < ARRAY_LEN(members) && members[i].text != NULL && r->token == JSON_STRING && *members[i].text == NULL) {
 			*members[i].text = mem_copy(r->str.p, r->str.n);
-		} else if (i < sizeof members / sizeof *members && members[i].number != NULL && r->token == JSON_NUMBER) {
+		} else if (i < ARRAY_LEN(members) && members[i].number != NULL && r->token == JSON_NUMBER) {
 			char *text = mem_copy(r->str.p, r->str.n);
 
 			*members[i].number = strtoull(text, NULL, 10);
@@ -276,7 +276,7 @@ static int list(struct job *j)
 	size_t n;
 	int code = look(j, &v, &n);
 
-	for (size_t i = 0; t != NULL && i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; t != NULL && i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(t, titles[i], 0, i >= 4 ? SCOLS_FL_RIGHT : 0);
 	for (size_t i = 0; i < n; i++) {
 		const struct report *r = &v[i];
@@ -336,7 +336,7 @@ static int safe(struct job *j)
 		code = tell(j, "status", BYTES_NONE, &report);
 	unsafe = code == 0 ? node_safe(buf_view(&report), j->name, &why) : 0;
 	if (unsafe > 0) {
-		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s", (int)why.n, (const char *)why.p);
+		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s", BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&report);

@@ -45,9 +45,9 @@ static int fail(const struct job *j, enum result r, struct bytes text)
 	if (r == RESULT_NO_TABLE)
 		log_err("%s: there is no such table", j->table);
 	else if (r == RESULT_INVALID && j->at == NULL)
-		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table, (int)text.n, (const char *)text.p);
+		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table, BYTES_ARG(text));
 	else if (text.n > 0)
-		log_err("%s: %.*s", j->table, (int)text.n, (const char *)text.p);
+		log_err("%s: %.*s", j->table, BYTES_ARG(text));
 	else
 		log_err("%s: the control plane does not answer (%s)", j->table, result_info(r)->name);
 	return code_of(r);
@@ -108,7 +108,7 @@ static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
 		code = fail(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer makes no sense"));
 	else if (m.text.n > 0)
-		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, (int)m.text.n, (const char *)m.text.p);
+		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));
 	*more = m.more != 0;
 	item_build_fini(&b);
 	buf_fini(&answer);

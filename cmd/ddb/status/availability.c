@@ -76,7 +76,7 @@ static struct libscols_table *titles(void)
 	static const char *const title[] = { "ZONE", "OPERATION", "REQUESTS", "FAILED", "WRONG", "AVAILABLE", "KNOWN", "P99" };
 	struct libscols_table *grid = term_table_new();
 
-	for (size_t i = 0; i < sizeof title / sizeof *title; i++)
+	for (size_t i = 0; i < ARRAY_LEN(title); i++)
 		scols_table_new_column(grid, title[i], 0, i >= 2 ? SCOLS_FL_RIGHT : 0);
 	return grid;
 }

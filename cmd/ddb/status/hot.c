@@ -145,7 +145,7 @@ static void put(struct job *j, const char *title, const struct spot *s, size_t n
 	const char *const titles[] = { title, s != NULL && s->key.n > 0 ? "PARTITION" : NULL, "READS", "WRITES", "SHARE" };
 	struct libscols_table *grid = term_table_new();
 
-	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
 		if (titles[i] != NULL)
 			scols_table_new_column(grid, titles[i], 0, i >= 1 ? SCOLS_FL_RIGHT : 0);
 	for (size_t i = 0; i < n; i++) {

@@ -176,7 +176,7 @@ static int run(struct job *j, const char *table, bool json)
 
 	ask_gac(j);
 	j->grid = json ? NULL : term_table_new();
-	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; !json && i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(j->grid, titles[i], 0, i >= 3 ? SCOLS_FL_RIGHT : 0);
 	code = table != NULL ? show(j, table, true) : show_all(j);
 	if (!json)

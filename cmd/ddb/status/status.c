@@ -101,7 +101,7 @@ void status_read_answer(struct status *s, bool answered, struct bytes answer)
 	}
 	if (m.result != RESULT_OK) {
 		buf_fmt(&s->why, "the control plane: %s%s%.*s", result_info(m.result)->name, m.text.n > 0 ? ": " : "",
-		        (int)m.text.n, (const char *)m.text.p);
+		        BYTES_ARG(m.text));
 		return;
 	}
 	if (read_report(s, m.body))
@@ -208,7 +208,7 @@ static void explain(const struct status *s)
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 			 (unsigned long long)(room.free >> 20), s->home);
 	if (s->why.n > 0)
-		log_warn("%.*s", (int)s->why.n, (const char *)s->why.p);
+		log_warn("%.*s", BYTES_ARG(s->why));
 }
 
 static int verdict(const struct status *s)

@@ -311,7 +311,7 @@ static bool is_inner(const char *name)
 static void show_object(struct json_read *r, const char *title, struct buf *out)
 {
 	while (json_read_next(r) == JSON_KEY) {
-		char *name = mem_fmt("%s%s%.*s", title, title[0] != '\0' ? " " : "", (int)r->str.n, (const char *)r->str.p);
+		char *name = mem_fmt("%s%s%.*s", title, title[0] != '\0' ? " " : "", BYTES_ARG(r->str));
 
 		switch (json_read_next(r)) {
 		case JSON_ARRAY:

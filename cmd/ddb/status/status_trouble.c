@@ -17,8 +17,7 @@ void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
 	va_start(ap, fmt);
 	text = mem_vfmt(fmt, ap);
 	va_end(ap);
-	s->troubles = mem_resize(s->troubles, (s->troubles_n + 1) * sizeof *s->troubles);
-	s->troubles[s->troubles_n++] = (struct status_trouble){ mem_str(kind), text };
+	MEM_PUSH(s->troubles, s->troubles_n, (struct status_trouble){ mem_str(kind), text });
 }
 
 /* r->token is an object of the report's list. */

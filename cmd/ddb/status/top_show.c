@@ -193,7 +193,7 @@ static void put_head(const struct top *t, struct buf *out)
 	buf_fmt(out, "%.*sZ  %s requests/s, p99 %s, %s throttled, %s failed\n", 19, (const char *)when.p, requests, p99, throttled,
 	        failed);
 	if (t->away.n > 0)
-		buf_fmt(out, "no answer from%.*s\n", (int)t->away.n, (const char *)t->away.p);
+		buf_fmt(out, "no answer from%.*s\n", BYTES_ARG(t->away));
 	buf_fini(&when);
 	free(requests);
 	free(throttled);

@@ -274,7 +274,7 @@ static const struct template_node *join_parts(struct reader *r, const struct tem
 	const struct template_node *whole = NULL;
 
 	for (size_t i = 0; i < parts->n && template_node_spend(&r->tree, parts, sizeof *parts); i++) {
-		for (size_t k = 0; k < sizeof sections / sizeof *sections; k++) {
+		for (size_t k = 0; k < ARRAY_LEN(sections); k++) {
 			const struct template_node *section = template_node_get(parts->v[i].value, sections[k]);
 
 			if (template_node_is(section, TEMPLATE_UNKNOWN))
@@ -400,7 +400,7 @@ static bool is_section(struct bytes line)
 {
 	static const char *const keys[] = { "Resources:", "Parameters:", "resources:", "provider:", "Table:", "TableDescription:", "KeySchema:", "DataModel:" };
 
-	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
 		size_t n = strlen(keys[i]);
 
 		if (!bytes_starts(line, bytes_str(keys[i])))
@@ -443,7 +443,7 @@ static bool begins_as_template(struct bytes head)
 
 	while (i < head.n && head.p[i] != '"' && head.p[i] != '[')
 		i++;
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
+	for (size_t k = 0; k < ARRAY_LEN(keys); k++)
 		found |= bytes_starts((struct bytes){ head.p + i, head.n - i }, bytes_str(keys[k]));
 	return found && (contains(head, "\"AWS::") || contains(head, "\"KeyAttributes\""));
 }

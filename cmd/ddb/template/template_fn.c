@@ -3,6 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/mem.h"
+
 #define DEPLOYED "is known only to a deployment"
 
 static const struct template_node *malformed(struct template_fn *f, const struct template_node *at, const char *function, const char *wanted)
@@ -82,8 +84,7 @@ static const struct template_node *parameter(struct template_fn *f, const struct
 	bool list = bytes_is(type, "CommaDelimitedList") || bytes_starts(type, BYTES_LIT("List<"));
 
 	if (value != NULL && !list && !is_allowed(f, declared, value))
-		return template_node_unknown(f->tree, declared, "--parameter %.*s=%.100s: that is not among its AllowedValues", (int)name.n,
-		                             (const char *)name.p, value->text);
+		return template_node_unknown(f->tree, declared, "--parameter %.*s=%.100s: that is not among its AllowedValues", BYTES_ARG(name), value->text);
 	/* The default of such a parameter is the name of a value, not the value. */
 	if (value == NULL && bytes_starts(type, BYTES_LIT("AWS::SSM::Parameter::Value")))
 		return template_given_need(f->given, f->tree, at, name, "is a value in Parameter Store");
@@ -350,7 +351,7 @@ static const struct function {
 
 static const struct template_node *call(struct template_fn *f, const struct template_node *name, const struct template_node *args)
 {
-	for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(functions); i++) {
 		const struct template_node *doubts;
 
 		if (!template_node_says(name, functions[i].name))

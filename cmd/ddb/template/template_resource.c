@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/mem.h"
+
 #define TABLE "AWS::DynamoDB::Table"
 #define GLOBAL_TABLE "AWS::DynamoDB::GlobalTable"
 #define SIMPLE_TABLE "AWS::Serverless::SimpleTable"
@@ -58,9 +60,9 @@ static const struct template_node *simple_table(struct resource *r, const struct
 	struct buf list = { 0 };
 	size_t k = 0;
 
-	while (k < sizeof types / sizeof *types && !template_node_says(type, types[k][0]))
+	while (k < ARRAY_LEN(types) && !template_node_says(type, types[k][0]))
 		k++;
-	if (k < sizeof types / sizeof *types)
+	if (k < ARRAY_LEN(types))
 		type = template_node_string(r->tree, type, types[k][1]);
 	else if (!template_node_is(type, TEMPLATE_UNKNOWN))
 		type = template_node_unknown(r->tree, key != NULL ? key : p, "the Type of PrimaryKey is String, Number or Binary");
@@ -93,13 +95,13 @@ static const struct template_node *with_replica(struct resource *r, const struct
 {
 	static const char *const settings[] = { "ReadProvisionedThroughputSettings", "WriteProvisionedThroughputSettings",
 		"ReadOnDemandThroughputSettings", "WriteOnDemandThroughputSettings" };
-	const struct template_node *of[sizeof settings / sizeof *settings], *reads, *writes;
+	const struct template_node *of[ARRAY_LEN(settings)], *reads, *writes;
 
 	if (p->kind != TEMPLATE_MAP || template_node_is(replica, TEMPLATE_UNKNOWN))
 		return p->kind != TEMPLATE_MAP ? p : replica;
 	if (template_node_is(replica, TEMPLATE_MAP))
 		p = template_node_merge(r->tree, p, replica);
-	for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
 		of[i] = template_node_get(p, settings[i]);
 		p = template_node_without(r->tree, p, settings[i]);
 	}

@@ -121,7 +121,7 @@ static int flag_of(const struct template_node *node)
 {
 	static const char *const words[] = { "false", "true", "no", "yes", "off", "on" };
 
-	for (size_t i = 0; template_node_is_text(node) && i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; template_node_is_text(node) && i < ARRAY_LEN(words); i++)
 		if (strcasecmp(node->text, words[i]) == 0)
 			return i % 2 == 1;
 	return -1;

@@ -1,5 +1,6 @@
 #include "template/template_workbench.h"
 
+#include "base/mem.h"
 #include "template/template_table.h"
 
 #define ATTRIBUTES_MAX 256                               /* in the keys of a table and of its indexes */
@@ -110,7 +111,7 @@ const struct template_node *template_workbench_table(struct template_tree *t, co
 		m.units = template_node_get(template_node_get(model, "ProvisionedCapacitySettings"), "ProvisionedThroughput");
 	put_all_items(&m, model);
 	p = with_key(&m, model);
-	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
 		p = template_node_without(t, p, others[i]);
 	if (template_node_is(indexes, TEMPLATE_LIST))
 		p = template_node_with(t, p, "GlobalSecondaryIndexes", template_node_each(t, indexes, with_key, &m));

@@ -81,7 +81,7 @@ static void put_unset(struct buf *b, enum shell shell)
 		"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_REGION", "AWS_DEFAULT_REGION", "DDB_HOME",
 		"AWS_EC2_METADATA_DISABLED" };
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		buf_fmt(b, shell == SHELL_FISH ? "set -e %s;\n" : "unset %s\n", names[i]);
 	buf_str(b, shell == SHELL_FISH ? "functions -q aws; and functions -e aws;\n" : "unset -f aws 2>/dev/null || :\n");
 }

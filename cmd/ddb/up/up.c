@@ -375,7 +375,7 @@ int up_run(int argc, char **argv)
 	if (u.throttle && (u.no_throttle || u.guard.any_key))
 		opt_fail(&usage, "--throttle does not go with --no-throttle or --any-key");
 	if (!up_listen_choose(&u, listen, port, &why))
-		opt_fail(&usage, "%.*s", (int)why.n, (const char *)why.p);
+		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 	if (level >= 0)
 		u.log_level = daemon_log_levels[level];
 	if (replicas >= 0)

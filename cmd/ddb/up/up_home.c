@@ -255,7 +255,7 @@ int up_home_ephemeral(struct up *u)
 	char real[PATH_MAX];
 
 	/* Prefer a directory on a disk, because fsync in memory is much faster than on a disk. */
-	for (size_t i = 0; i < sizeof dirs / sizeof *dirs && base == NULL; i++)
+	for (size_t i = 0; i < ARRAY_LEN(dirs) && base == NULL; i++)
 		if (dirs[i] != NULL && dirs[i][0] == '/' && access(dirs[i], W_OK) == 0 && !is_memory(dirs[i]))
 			base = dirs[i];
 	if (base == NULL) {

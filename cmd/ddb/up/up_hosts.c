@@ -30,7 +30,7 @@ int up_hosts_find(struct up *u)
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		here += count_here(u, kinds[i]);
 	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
 	u->router = up_hosts_here(u, &u->cluster.router);

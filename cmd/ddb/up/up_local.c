@@ -29,7 +29,7 @@ static int for_java(const char *word)
 		{ "--enable-native-access", 2 },
 	};
 
-	for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+	for (size_t i = 0; i < ARRAY_LEN(options); i++)
 		if (fnmatch(options[i].pattern, word, 0) == 0)
 			return options[i].words;
 	return 0;
@@ -159,7 +159,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	u->at = (struct endpoint){ .port = (int)l->port };
 	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
 	if (!origin_check_check(&u->guard, &u->at, &why))
-		opt_fail(usage, "%.*s", (int)why.n, (const char *)why.p);
+		opt_fail(usage, "%.*s", BYTES_ARG(why));
 	log_open("ddb");                                 /* a daemon now */
 	if (u->guard.any_origin)
 		log_warn("-cors *: every web page that is open in a browser can read and drop all tables");

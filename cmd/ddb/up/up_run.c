@@ -320,8 +320,7 @@ static void on_patience(uv_timer_t *t)
 			buf_fmt(&who, "%s%s", who.n > 0 ? ", " : "", u->children[i].name);
 	if (who.n == 0)
 		buf_str(&who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
-	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000), (int)who.n,
-	         (const char *)who.p);
+	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000), BYTES_ARG(who));
 	buf_fini(&who);
 	if (home_say_lost(u->home, &u->cluster)) {
 		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
@@ -335,7 +334,7 @@ static void watch(struct up *u)
 {
 	static const int numbers[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP };
 
-	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
 		uv_signal_init(&u->loop, &u->signals[i]);
 		u->signals[i].data = u;
 		if (numbers[i] != SIGHUP || !u->detach)

@@ -32,8 +32,7 @@ void lsm_note_live(const struct lsm *s, struct runs_job *job)
 	job->live = mem_new(3 * HASH_COUNT(s->groups) * sizeof *job->live);
 	HASH_ITER(hh, s->groups, k, next) {
 		if (k->share != NULL) {
-			job->share = mem_resize(job->share, (job->nshares + 1) * sizeof *job->share);
-			job->share[job->nshares++] = share_hold(k->share);
+			MEM_PUSH(job->share, job->nshares, share_hold(k->share));
 			job->live[job->nlive++] = k->share->own;
 		}
 		if (k->space != 0)

@@ -10,8 +10,7 @@
 
 static void add(struct store_batch *b, struct bytes key, struct bytes row)
 {
-	b->rows = mem_resize(b->rows, (b->n + 1) * sizeof *b->rows);
-	b->rows[b->n++] = (struct store_row){ .key = key, .row = row };
+	MEM_PUSH(b->rows, b->n, (struct store_row){ .key = key, .row = row });
 }
 
 /* The rows point into the memory, which must not move any more. */
@@ -143,7 +142,7 @@ void lsm_empty(void *ctx, uint64_t group)
 
 	if (k == NULL || k->space == 0)
 		return;
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		copy_kind(s, k, kinds[i], &b);
 	lsm_leave_active(s, group);
 	lsm_leave_space(s, k);

@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include <sys/stat.h>
 
+#include "base/mem.h"
 #include "disk/run/run.h"
 #include "disk/run/sql.h"
 #include "store/block.h"
@@ -21,7 +22,7 @@ static uint64_t count(sqlite3 *db, uint64_t most)
 	static const char *const text[] = { "SELECT blocks FROM summary", "SELECT max(number) FROM block" };
 	uint64_t n = 0;
 
-	for (size_t i = 0; i < sizeof text / sizeof *text && (n == 0 || n > most); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(text) && (n == 0 || n > most); i++) {
 		sqlite3_stmt *s = NULL;
 
 		n = sqlite3_prepare_v2(db, text[i], -1, &s, NULL) == SQLITE_OK && sqlite3_step(s) == SQLITE_ROW ?

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "disk/run/sql.h"
 #include "disk/run/sum.h"
 
@@ -74,7 +75,7 @@ uint32_t store_meta_sum(uint32_t sum, const struct store_meta *m)
 	uint8_t fixed[sizeof number + sizeof m->hash.b], scratch[STORE_META_LOCALS_BYTES];
 	struct bytes locals = put_locals(m, scratch);
 
-	for (size_t i = 0; i < sizeof number / sizeof *number; i++)
+	for (size_t i = 0; i < ARRAY_LEN(number); i++)
 		store_u64(fixed + 8 * i, number[i]);
 	memcpy(fixed + sizeof number, m->hash.b, sizeof m->hash.b);
 	sum = sum_more(sum, (struct bytes){ fixed, sizeof fixed });

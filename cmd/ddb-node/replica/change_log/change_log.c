@@ -135,8 +135,7 @@ static struct chapter *open_chapter(struct node *n, struct group *g, uint64_t st
 	if (h->next < FIRST)
 		h->next = FIRST;
 	assert(h->next <= CHANGE_LOG_CHAPTER_MAX);
-	h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
-	h->v[h->n++] = (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin };
+	MEM_PUSH(h->v, h->n, (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
 	change_log_note(n, g, last(h));
 	return last(h);
 }

@@ -95,8 +95,7 @@ static void mark(struct index_stream *f, uint64_t time, uint64_t now)
 {
 	if (f->nmarks == MARKS_MAX || (f->nmarks > 0 && now < f->mark[f->nmarks - 1].at + MARK_US + (now - f->mark[0].at) / MARK_PARTS))
 		return;
-	f->mark = mem_resize(f->mark, (f->nmarks + 1) * sizeof *f->mark);
-	f->mark[f->nmarks++] = (struct mark){ time, now };
+	MEM_PUSH(f->mark, f->nmarks, (struct mark){ time, now });
 }
 
 /* A new leader reads the outbox once.  Of later outbox rows it hears here. */
@@ -149,8 +148,7 @@ static void add_target(struct index_stream *f, uint32_t index, struct bytes raw)
 
 	if (!msg_get_partition(raw, &p, MSG_VERSION))
 		return;
-	f->target = mem_resize(f->target, (f->ntargets + 1) * sizeof *f->target);
-	f->target[f->ntargets++] = (struct target){ .index = index, .group = p.group, .low = bytes_copy(p.low) };
+	MEM_PUSH(f->target, f->ntargets, (struct target){ .index = index, .group = p.group, .low = bytes_copy(p.low) });
 }
 
 static int by_key(const void *a, const void *b)

@@ -31,8 +31,7 @@ static void know(struct node *n, struct group *g, struct index_stream *f)
 
 		if (id == group_id(g) || time == 0)
 			continue;
-		f->elder = mem_resize(f->elder, (f->nelders + 1) * sizeof *f->elder);
-		f->elder[f->nelders++] = (struct elder){ id, time, false };
+		MEM_PUSH(f->elder, f->nelders, (struct elder){ id, time, false });
 	}
 	merge_close(&m);
 }

@@ -222,7 +222,7 @@ void op_backup_describe(struct api_req *q)
 static void to_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK && m->body.n > 0)
-		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", (int)m->body.n, (const char *)m->body.p);
+		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", BYTES_ARG(m->body));
 	else
 		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
 }

@@ -311,7 +311,7 @@ static void again(struct api_req *q, enum result result, const struct msg_admin_
 			return;
 		}
 	}
-	api_refuse(q, RESULT_IN_USE, "Table already exists: %.*s", (int)name.n, (const char *)name.p);
+	api_refuse(q, RESULT_IN_USE, "Table already exists: %.*s", BYTES_ARG(name));
 }
 
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)

@@ -130,8 +130,7 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
 	size_t n = 0;
 
 	if (q->m[API_NEXT_TOKEN].given && !get_token(q->m[API_NEXT_TOKEN].s, arn, &n)) {
-		buf_fmt(&q->failed, "Invalid Request: Provided nextToken is invalid: %.*s", (int)q->m[API_NEXT_TOKEN].s.n,
-			(const char *)q->m[API_NEXT_TOKEN].s.p);
+		buf_fmt(&q->failed, "Invalid Request: Provided nextToken is invalid: %.*s", BYTES_ARG(q->m[API_NEXT_TOKEN].s));
 		r = RESULT_INVALID;
 	} else if (q->m[API_TABLE_ARN].given) {
 		r = api_arn_resource(table, q->op->name, api_arn_region(q), &q->failed);

@@ -98,7 +98,7 @@ bool op_recovery_table(struct api_req *q, struct bytes name, enum result result,
 {
 	if (result != RESULT_NO_TABLE)
 		return op_table_given(q, result, m);
-	api_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found: %.*s", (int)name.n, (const char *)name.p);
+	api_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found: %.*s", BYTES_ARG(name));
 	return false;
 }
 
@@ -106,7 +106,7 @@ bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definitio
 {
 	if (op_recovery_of(definition).enabled)
 		return true;
-	api_refuse(q, RESULT_NO_RECOVERY, "Point in time recovery is not enabled for table '%.*s'", (int)name.n, (const char *)name.p);
+	api_refuse(q, RESULT_NO_RECOVERY, "Point in time recovery is not enabled for table '%.*s'", BYTES_ARG(name));
 	return false;
 }
 
@@ -258,8 +258,7 @@ static void to_update(struct api_req *q, enum result result, const struct msg_ad
 	if (!op_recovery_table(q, name, result, m))
 		return;
 	if (bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
-		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later", (int)name.n,
-		           (const char *)name.p);
+		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later", BYTES_ARG(name));
 	else if (op_table_spec_of(q)->recovery)
 		op_recovery_ask(q, m->body, "probe", reached);
 	else

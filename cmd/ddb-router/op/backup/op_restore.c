@@ -40,7 +40,7 @@ static void taken(struct api_req *q, enum result result, const struct msg_admin_
 	struct bytes name = q->m[API_TARGET_TABLE].s;
 
 	if (result == RESULT_OK && item_check(m->body) && bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
-		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being created or restored: %.*s", (int)name.n, (const char *)name.p);
+		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being created or restored: %.*s", BYTES_ARG(name));
 	else
 		api_fail(q, RESULT_TABLE_EXISTS, buf_view(&q->failed));
 }

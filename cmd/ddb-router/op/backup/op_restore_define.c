@@ -163,7 +163,7 @@ static void test_known(const struct define *d, const struct op_index_list *asked
 
 		if (count_named(d->s, x) > 1 || is_inherited(d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, x) ||
 		    is_inherited(d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, x))
-			buf_fmt(d->err, DJSON_PREFIX "Duplicate index name: %.*s", (int)x.n, (const char *)x.p);
+			buf_fmt(d->err, DJSON_PREFIX "Duplicate index name: %.*s", BYTES_ARG(x));
 	}
 }
 

@@ -99,8 +99,7 @@ static enum djson_result read_attributes(struct reading *x)
 			too_many = true;
 			continue;
 		}
-		x->t->attributes = mem_resize(x->t->attributes, (x->t->attributes_n + 1) * sizeof *x->t->attributes);
-		x->t->attributes[x->t->attributes_n++] = name;
+		MEM_PUSH(x->t->attributes, x->t->attributes_n, name);
 	}
 	if (too_many)
 		constraint(x, "[...]", "Member must have length less than or equal to 255", ".attributesToGet");

@@ -3,6 +3,7 @@
 
 #include "api/api_impl.h"
 #include "api/legacy.h"
+#include "base/mem.h"
 #include "expr/expr_eval.h"
 #include "proto/msg.h"
 #include "throttle/throttle.h"
@@ -41,7 +42,7 @@ static uint8_t returns_of(const struct api_req *q)
 		[MSG_RETURN_ALL_NEW] = "ALL_NEW",     [MSG_RETURN_UPDATED_NEW] = "UPDATED_NEW",
 	};
 
-	for (uint8_t i = 0; i < sizeof names / sizeof names[0]; i++)
+	for (uint8_t i = 0; i < ARRAY_LEN(names); i++)
 		if (api_is(q, API_RETURN_VALUES, names[i]))
 			return i;
 	return MSG_RETURN_NONE;

@@ -13,7 +13,7 @@
 
 static bool no(struct api_req *q, const char *before, struct bytes name, const char *after)
 {
-	api_refuse(q, RESULT_INVALID, "%s%.*s%s", before, (int)name.n, (const char *)name.p, after);
+	api_refuse(q, RESULT_INVALID, "%s%.*s%s", before, BYTES_ARG(name), after);
 	return false;
 }
 
@@ -77,8 +77,7 @@ bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf
 		expr_condition_attributes(filter, note_lacking, &l);
 	if (l.n == 0)
 		return true;
-	buf_fmt(err, DJSON_PREFIX "Secondary index %.*s does not project one or more filter attributes: [", (int)x->name.n,
-	        (const char *)x->name.p);
+	buf_fmt(err, DJSON_PREFIX "Secondary index %.*s does not project one or more filter attributes: [", BYTES_ARG(x->name));
 	for (size_t i = 0; i < l.n; i++) {
 		buf_str(err, i > 0 ? ", " : "");
 		expr_text_quote(names[i], err);

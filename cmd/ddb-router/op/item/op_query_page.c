@@ -32,7 +32,7 @@ bool op_query_page_select(struct api_req *q)
 		}
 	} else if (q->m[API_SELECT].given && by != NULL) {
 		api_refuse(q, RESULT_INVALID, "Cannot specify the %s when choosing to get %.*s", by,
-		           (int)what.n, (const char *)what.p);
+		           BYTES_ARG(what));
 		return false;
 	}
 	if (api_is(q, API_SELECT, "ALL_PROJECTED_ATTRIBUTES") && !q->m[API_INDEX_NAME].given) {

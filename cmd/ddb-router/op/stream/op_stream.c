@@ -209,7 +209,7 @@ static void found(struct api_req *q, enum result result, const struct route_whol
 
 	op_stream_arn_read(arn, api_arn_region(q), &at);
 	if (result == RESULT_NO_TABLE) {
-		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream: %.*s not found", (int)arn.n, (const char *)arn.p);
+		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream: %.*s not found", BYTES_ARG(arn));
 		return;
 	}
 	if (result != RESULT_OK) {

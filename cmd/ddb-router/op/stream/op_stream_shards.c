@@ -60,8 +60,7 @@ static struct splits splits_of(struct bytes definition, const struct op_stream *
 
 		if (!later || (x.ended > 0 && one.time >= x.ended))
 			continue;                        /* the stream did not see it */
-		x.v = mem_resize(x.v, (x.n + 1) * sizeof *x.v);
-		x.v[x.n++] = one;
+		MEM_PUSH(x.v, x.n, one);
 	}
 	return x;
 }
@@ -100,8 +99,7 @@ static uint64_t start_of(const struct splits *x, uint64_t group, uint64_t upto)
 
 static void add(struct op_stream_shards *out, const struct op_stream_shard *s)
 {
-	out->v = mem_resize(out->v, (out->n + 1) * sizeof *out->v);
-	out->v[out->n++] = *s;
+	MEM_PUSH(out->v, out->n, *s);
 }
 
 /* All shards that a group has had. */

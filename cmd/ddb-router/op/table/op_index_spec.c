@@ -66,7 +66,7 @@ static enum djson_result read_one(struct json_read *r, void *to, struct djson_er
 		OP_TABLE_FIELD_OF("OnDemandThroughput", op_table_model_read_limits, &x->t),
 		OP_TABLE_FIELD_OF("WarmThroughput", op_table_model_read_warm, &x->t),
 	};
-	enum djson_result result = op_table_model_read(r, f, sizeof f / sizeof f[0], e);
+	enum djson_result result = op_table_model_read(r, f, ARRAY_LEN(f), e);
 
 	x->name = f[0].s;
 	return result;

@@ -1,4 +1,5 @@
 /* Questions about the service, and those that Terraform, CloudFormation and similar tools ask about each table. */
+#include "base/mem.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
 
@@ -35,7 +36,7 @@ void op_info_limits(struct api_req *q)
 	const uint64_t given[] = { f->account_read, f->account_write, f->table_read, f->table_write };
 	struct json_write *w = api_begin(q);
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
 		json_write_name(w, names[i]);
 		json_write_u64(w, given[i] > 0 ? given[i] : usual[i]);
 	}
@@ -112,7 +113,7 @@ static void policy(struct api_req *q, enum result result, const struct msg_admin
 	struct bytes arn = q->m[API_RESOURCE_ARN].s;
 
 	if (op_table_given(q, result, m))
-		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s", (int)arn.n, (const char *)arn.p);
+		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s", BYTES_ARG(arn));
 }
 
 void op_info_policy(struct api_req *q)

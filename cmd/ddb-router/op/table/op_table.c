@@ -61,7 +61,7 @@ static void refuse_arn(struct api_req *q, struct bytes arn)
 	if (q->m[API_TAG_KEYS].given)
 		api_fail(q, RESULT_NO_TABLE, BYTES_NONE);
 	else
-		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: ResourcArn: %.*s not found", (int)arn.n, (const char *)arn.p);
+		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: ResourcArn: %.*s not found", BYTES_ARG(arn));
 }
 
 bool op_table_given(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -139,7 +139,7 @@ static void to_edit(struct api_req *q, enum result result, const struct msg_admi
 		return;
 	if (item_get(m->body, BYTES_LIT("TableStatus"), &status) && bytes_is(status.body, "CREATING")) {
 		api_refuse(q, RESULT_IN_USE, "Attempt to change a resource which is still in use: Table is being created: %.*s",
-		           (int)s->name.n, (const char *)s->name.p);
+		           BYTES_ARG(s->name));
 		return;
 	}
 	buf_clear(&q->failed);

@@ -194,7 +194,7 @@ static uint64_t next_label_ms(const struct change *c)
 
 	if (!attr_s(c->old, "LatestStreamLabel", &label) || label.n == 0)
 		return c->now_ms;
-	snprintf(text, sizeof text, "%.*sZ", (int)label.n, (const char *)label.p);
+	snprintf(text, sizeof text, "%.*sZ", BYTES_ARG(label));
 	return timestamp_parse(text, 0, &us) && us / 1000 >= c->now_ms ? us / 1000 + 1 : c->now_ms;
 }
 
@@ -206,7 +206,7 @@ static enum result stream(struct change *c)
 
 	if (c->s->stream == enabled) {
 		buf_fmt(c->err, "%s: TableName: %.*s", enabled ? "Table already has an enabled stream" : "Table has no stream to disable",
-			(int)name.n, (const char *)name.p);
+			BYTES_ARG(name));
 		return RESULT_INVALID;
 	}
 	if (enabled)

@@ -87,7 +87,7 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		delete(q);
 	else if (lost.n > 0)
 		api_refuse(q, RESULT_NO_BACKUPS, "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery off to delete "
-		           "it without one", (int)lost.n, (const char *)lost.p);
+		           "it without one", BYTES_ARG(lost));
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
 		pause_for(q->r->loop, LOOK_MS, look, q);
 	else
@@ -166,7 +166,7 @@ static void told_pending(struct api_req *q, enum result result, const struct msg
 		pause_for(q->r->loop, LOOK_MS, ask_pending, q);
 	else
 		api_refuse(q, RESULT_IN_USE, "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry when the backup "
-		           "is AVAILABLE, or delete the backup", (int)name.n, (const char *)name.p);
+		           "is AVAILABLE, or delete the backup", BYTES_ARG(name));
 }
 
 static void ask_pending(void *arg)

@@ -236,7 +236,7 @@ static enum djson_result read_action(struct reading *x)
 
 static const struct action *action_of(const struct op_tx *tx, struct bytes name)
 {
-	for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
+	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
 		if (bytes_is(name, actions[i].name))
 			return (actions[i].kind == OP_TX_GET) == !writes(tx) ? &actions[i] : NULL;
 	return NULL;

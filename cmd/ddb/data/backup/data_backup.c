@@ -25,7 +25,7 @@ void data_backup_put_time(struct buf *out, struct bytes seconds)
 {
 	char text[40];
 
-	snprintf(text, sizeof text, "%.*s", (int)seconds.n, (const char *)seconds.p);
+	snprintf(text, sizeof text, "%.*s", BYTES_ARG(seconds));
 	timestamp_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
 }
 
@@ -36,7 +36,7 @@ static char *member(struct bytes object, const char *first, const char *second)
 	char *text = NULL;
 
 	if (data_member(object, first, &raw) && (second == NULL || data_member(raw, second, &raw)))
-		text = raw.n > 0 && raw.p[0] == '"' ? data_text(raw) : mem_fmt("%.*s", (int)raw.n, (const char *)raw.p);
+		text = raw.n > 0 && raw.p[0] == '"' ? data_text(raw) : mem_fmt("%.*s", BYTES_ARG(raw));
 	return text != NULL ? text : mem_str("");
 }
 
@@ -118,7 +118,7 @@ static void add_line(void *t, struct bytes summary)
 	struct buf time = { 0 };
 	char *created;
 
-	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (members[i] != NULL)
 			scols_line_refer_data(line, i, member(summary, members[i], NULL));
 	created = member(summary, "BackupCreationDateTime", NULL);
@@ -211,7 +211,7 @@ static int list(struct data *d, bool system)
 	struct libscols_table *t = term_table_new();
 	int code;
 
-	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
 	code = list_all(d, system ? "ALL" : NULL, add_line, t);
 	term_table_put(t, &d->out);

@@ -200,7 +200,7 @@ static void check_options(const struct opt_usage *usage, struct import *m)
 	if (format != NULL && (m->format = data_job_format(format)) == NULL)
 		opt_fail(usage, "--format %s: json, ion or csv", format);
 	m->compression = NULL;
-	for (size_t i = 0; compression != NULL && i < sizeof compressions / sizeof *compressions; i++)
+	for (size_t i = 0; compression != NULL && i < ARRAY_LEN(compressions); i++)
 		if (strcasecmp(compression, compressions[i]) == 0)
 			m->compression = compressions[i];
 	if (compression != NULL && m->compression == NULL)

@@ -23,7 +23,7 @@ bool data_job_is_meant(int argc, char **argv)
 	for (int i = 1; i < argc; i++) {
 		if (strncasecmp(argv[i], "s3:", 3) == 0 || strncmp(argv[i], "arn:", 4) == 0)
 			return true;
-		for (size_t k = 0; k < sizeof words / sizeof *words; k++)
+		for (size_t k = 0; k < ARRAY_LEN(words); k++)
 			if (strcmp(argv[i], words[k]) == 0)
 				return true;
 	}
@@ -51,11 +51,11 @@ int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), co
 		{ "--home", d->where.home }, { "--endpoint", d->where.endpoint }, { "--region", d->where.region }, { "--profile", d->where.profile },
 		{ "--timeout", timeout }, { "--", table },
 	};
-	const char *argv[2 * sizeof words / sizeof *words + 3] = { "ddb" };
+	const char *argv[2 * ARRAY_LEN(words) + 3] = { "ddb" };
 	int argc = 1;
 
 	snprintf(timeout, sizeof timeout, "%" PRIu64 "ms", d->where.timeout_ms);
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (words[i][1] != NULL)
 			argv[argc++] = words[i][0], argv[argc++] = words[i][1];
 	argv[argc++] = path;
@@ -264,7 +264,7 @@ int data_job_list(struct data *d, const struct data_job_kind *k, const char *tab
 	struct listing l = { k, table, json ? NULL : term_table_new(), NULL };
 	int code;
 
-	for (size_t i = 0; !json && i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; !json && i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(l.grid, titles[i], 0, 0);
 	do {
 		code = list_page(d, &l);

@@ -121,7 +121,7 @@ static int wait_until_filled(struct data *d)
 		active = data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table) &&
 			 data_schema_is(&d->schema, "ACTIVE");
 		data_member(table, "ItemCount", &items);
-		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, (int)items.n, (const char *)items.p);
+		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, BYTES_ARG(items));
 		if (active)
 			return 0;
 		if (bytes_fnv(BYTES_FNV, items) != before) {
@@ -173,7 +173,7 @@ int data_restore_run(int argc, char **argv)
 	if (code == 0 && !no_wait)
 		code = wait_until_filled(&d);
 	if (code == 0)
-		log_info("table %s is %s %.*s", as, no_wait ? "being restored" : "restored", (int)source.n, (const char *)source.p);
+		log_info("table %s is %s %.*s", as, no_wait ? "being restored" : "restored", BYTES_ARG(source));
 	buf_fini(&source);
 	return data_close(&d, code);
 }

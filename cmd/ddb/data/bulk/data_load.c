@@ -314,8 +314,7 @@ static int add_item(struct load *l, struct bytes text, bool gone)
 	if (r != KEY_OK) {
 		char why[DATA_INPUT_MESSAGE_MAX];
 
-		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), (int)schema->part[part].name.n,
-		         (const char *)schema->part[part].name.p, item_type_name(schema->part[part].tag));
+		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), BYTES_ARG(schema->part[part].name), item_type_name(schema->part[part].tag));
 		return refuse(l, l->in.line, text, why);
 	}
 	hash = bytes_fnv(BYTES_FNV, buf_view(&l->key));

@@ -89,7 +89,7 @@ int data_fail(const struct data *d)
 	static const char *const of_tables[] = { "ResourceNotFoundException", "ResourceInUseException", "TableNotFoundException" };
 	bool named = d->table == NULL || strstr(d->answer.message, d->table) != NULL;
 
-	for (size_t i = 0; !named && i < sizeof of_tables / sizeof *of_tables; i++) {
+	for (size_t i = 0; !named && i < ARRAY_LEN(of_tables); i++) {
 		if (strcmp(d->answer.type, of_tables[i]) == 0) {
 			log_err("%s: %s: %s", d->table, d->answer.type, d->answer.message);
 			return client_exit(&d->answer);
@@ -119,7 +119,7 @@ int data_describe(struct data *d)
 
 static void say_part(const struct key_part *part, const char *text, const char *why)
 {
-	log_err("key %.*s (%s): \"%s\" %s", (int)part->name.n, (const char *)part->name.p, item_type_name(part->tag),
+	log_err("key %.*s (%s): \"%s\" %s", BYTES_ARG(part->name), item_type_name(part->tag),
 	        text, why);
 }
 
@@ -164,7 +164,7 @@ int data_put_key(struct data *d, char **text, size_t n)
 	struct value v;
 
 	if (n != key->n) {
-		log_err("the key of %s is %.*s%s%.*s: %s expected", d->table, (int)first.n, (const char *)first.p,
+		log_err("the key of %s is %.*s%s%.*s: %s expected", d->table, BYTES_ARG(first),
 		        key->n > 1 ? " and " : "", (int)second.n, second.n > 0 ? (const char *)second.p : "",
 		        key->n > 1 ? "two values" : "one value");
 		return DDB_EXIT_USAGE;

@@ -90,8 +90,7 @@ static struct attributes read_attributes(const struct data_schema *schema)
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
 		char *name = data_schema_text(element, "AttributeName");
 
-		a.v = mem_resize(a.v, (a.n + 1) * sizeof *a.v);
-		a.v[a.n++] = (struct data_column){ .name = bytes_str(name), .tag = data_schema_type(schema, name) };
+		MEM_PUSH(a.v, a.n, (struct data_column){ .name = bytes_str(name), .tag = data_schema_type(schema, name) });
 	}
 	json_read_fini(&r);
 	return a;
@@ -184,8 +183,7 @@ static bool read_name(struct data_columns *c, struct data_column *column, struct
 	column->partition_key = column->key && bytes_eq(column->name, key->part[0].name);
 	if (typed == ITEM_NONE || typed == column->tag)
 		return true;
-	return refuse(c, "column %.*s is of type %s here, of type %s in the table's keys", (int)column->name.n,
-	              (const char *)column->name.p, item_type_name(typed), item_type_name(column->tag));
+	return refuse(c, "column %.*s is of type %s here, of type %s in the table's keys", BYTES_ARG(column->name), item_type_name(typed), item_type_name(column->tag));
 }
 
 static bool has_key(const struct data_columns *c, const struct key_schema *key)
@@ -213,7 +211,7 @@ static bool check_names(struct data_columns *c)
 	twice = input_csv_twice(names, c->n);
 	free(names);
 	if (twice.n > 0)
-		return refuse(c, "two columns are called %.*s", (int)twice.n, (const char *)twice.p);
+		return refuse(c, "two columns are called %.*s", BYTES_ARG(twice));
 	return fit || refuse(c, "%s", ITEM_NAME_TOO_LARGE);
 }
 
@@ -286,7 +284,7 @@ static bool add_bool(struct data_columns *c, struct bytes cell, struct item_buil
 	static const char *const words[][2] = { { "false", "true" }, { "0", "1" }, { "no", "yes" }, { "falsch", "wahr" }, { "faux", "vrai" },
 		{ "falso", "verdadero" }, { "falso", "verdadeiro" }, { "falso", "vero" }, { "onwaar", "waar" }, { "falskt", "sant" } };
 
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
 		if (same_letters(cell, bytes_str(words[i][0])) || same_letters(cell, bytes_str(words[i][1]))) {
 			item_build_bool(b, same_letters(cell, bytes_str(words[i][1])));
 			return true;
@@ -439,7 +437,7 @@ static bool is_total(const struct input_csv_row *row, struct bytes key)
 	size_t filled = 0;
 	bool found = false;
 
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		found |= same_letters(key, bytes_str(words[i]));
 	for (size_t i = 0; found && i < row->n; i++)
 		filled += row->cells[i].n > 0;

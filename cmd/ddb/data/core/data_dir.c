@@ -144,8 +144,7 @@ bool data_dir_is_dump(const char *path)
 
 void data_dir_files_add(struct data_dir_files *files, char *path)
 {
-	files->v = mem_resize(files->v, (files->n + 1) * sizeof *files->v);
-	files->v[files->n++] = path;
+	MEM_PUSH(files->v, files->n, path);
 }
 
 /* Takes ownership of path. */

@@ -38,7 +38,7 @@ static int refuse_name(const char *path)
 {
 	static const char *const others[][2] = { { ".zst", "zstd" }, { ".xz", "xz" }, { ".bz2", "bzip2" }, { ".lz4", "lz4" } };
 
-	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
 		if (ends(path, others[i][0])) {
 			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path, others[i][1]);
 			return DDB_EXIT_USAGE;

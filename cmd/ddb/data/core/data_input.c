@@ -251,7 +251,7 @@ static int no_header(struct data_input *in, const struct data_schema *schema, co
 		return DDB_EXIT_IO;
 	data_schema_key_text(&schema->key, &key);
 	log_err("%s: %s: line %" PRIu64 ": neither JSON nor a row that names the key of %s, %.*s; the first row of CSV and TSV names "
-	        "the columns%s%s", table, in->name, in->window.line, table, (int)key.n, (const char *)key.p,
+	        "the columns%s%s", table, in->name, in->window.line, table, BYTES_ARG(key),
 	        guess != NULL ? "; the text is not UTF-8, --encoding may help: " : "", guess != NULL ? guess : "");
 	buf_fini(&key);
 	return DDB_EXIT_USAGE;
@@ -343,8 +343,7 @@ static enum data_input_result refuse_row(struct data_input *in, size_t cell)
 	else if (cell == DATA_COLUMNS_ALL)
 		snprintf(in->message, sizeof in->message, "%s", c->message);
 	else if (cell < c->n && cell < row->n && c->column[cell].name.n > 0)
-		snprintf(in->message, sizeof in->message, "column %.*s: %s", (int)c->column[cell].name.n,
-		         (const char *)c->column[cell].name.p, c->message);
+		snprintf(in->message, sizeof in->message, "column %.*s: %s", BYTES_ARG(c->column[cell].name), c->message);
 	else
 		snprintf(in->message, sizeof in->message, "column %zu: %s", cell + 1, c->message);
 	if (row->error != NULL)

@@ -226,7 +226,7 @@ int data_page_run(struct data *d, const struct data_page_job *job)
 		code = write_out(d, job);
 	if (code == 0 && job->rows != NULL && job->rows->lost > 0) {
 		log_warn("%" PRIu64 " values have no column, their attributes came after the first page: %.*s; name the columns with --select",
-		         job->rows->lost, (int)job->rows->lost_names.n, (const char *)job->rows->lost_names.p);
+		         job->rows->lost, BYTES_ARG(job->rows->lost_names));
 		code = DDB_EXIT_INCOMPLETE;
 	}
 	data_pool_free(r.pool);

@@ -222,8 +222,7 @@ static void say_not_found(const struct data_source *s, const char *wanted)
 	if (wanted == NULL || names.n == 0)
 		log_err("%s: no schema: it has no table%s", s->name, t->n > 0 ? " with a name" : "");
 	else
-		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name, wanted, (int)names.n,
-		        (const char *)names.p, names.over ? ", ..." : "");
+		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name, wanted, BYTES_ARG(names), names.over ? ", ..." : "");
 	buf_fini(&names);
 }
 

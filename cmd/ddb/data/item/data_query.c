@@ -49,7 +49,7 @@ static int put_hash(struct data_read *r, struct data *d, char **operands, size_t
 	if (n < r->key.hash_n) {
 		data_schema_key_text(&r->key, &text);
 		log_err("the key of %s is %.*s: %u values of the partition key expected", r->index != NULL ? r->index : d->table,
-		        (int)text.n, (const char *)text.p, r->key.hash_n);
+		        BYTES_ARG(text), r->key.hash_n);
 		buf_fini(&text);
 		return DDB_EXIT_USAGE;
 	}

@@ -73,7 +73,7 @@ static bool take_member(struct json_read *r, struct action *a)
 			json_read_next(r);
 			return take_text(r, &a->table);
 		}
-	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (bytes_is(r->str, members[i].name)) {
 			json_read_next(r);
 			return members[i].text != NULL ? take_text(r, members[i].text) :

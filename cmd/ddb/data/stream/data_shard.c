@@ -151,8 +151,7 @@ static bool read_records(struct data_stream_shard *x, struct json_read *r)
 
 		if (!read_record(r, &p))
 			return false;
-		x->place = mem_resize(x->place, (x->n + 1) * sizeof *x->place);
-		x->place[x->n++] = p;
+		MEM_PUSH(x->place, x->n, p);
 	}
 	return r->token == JSON_ARRAY_END;
 }

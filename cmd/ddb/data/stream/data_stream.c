@@ -33,8 +33,7 @@ static struct data_stream_shard *add(struct data_stream *s, char *id)
 	struct data_stream_shard *x = mem_new(sizeof *x);
 
 	x->id = id;
-	s->v = mem_resize(s->v, (s->n + 1) * sizeof *s->v);
-	s->v[s->n++] = x;
+	MEM_PUSH(s->v, s->n, x);
 	return x;
 }
 

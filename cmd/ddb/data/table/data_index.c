@@ -73,7 +73,7 @@ static int list(struct data *d, bool json)
 	if (code != 0)
 		return code;
 	t = term_table_new();
-	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(t, titles[i], 0, i >= 5 ? SCOLS_FL_RIGHT : 0);
 	for (size_t n = 0; data_schema_index(&d->schema, n, &index, &global); n++) {
 		if (json) {
@@ -180,7 +180,7 @@ static void put_counts(struct buf *out, const struct data_types *t)
 	const char *between = " is ";
 
 	buf_str(out, t->name);
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		if (kinds[i].n == 0)
 			continue;
 		buf_fmt(out, "%s%s in %" PRIu64 " item%s", between, kinds[i].name, kinds[i].n, kinds[i].n == 1 ? "" : "s");
@@ -214,13 +214,12 @@ static int judge(const struct data *d, const struct data_types *t, char *type)
 	} else if (all > 0 && *type == 0) {
 		*type = only_type(t);
 		if (*type == 0) {
-			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table, (int)counts.n,
-			        (const char *)counts.p, t->name, t->n > 0 ? "N" : "S");
+			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table, BYTES_ARG(counts), t->name, t->n > 0 ? "N" : "S");
 			code = DDB_EXIT_USAGE;
 		}
 	}
 	if (code == 0 && all > 0 && count_of(t, *type) < all)
-		log_warn("%s: %.*s; the index holds those with %c%s", d->table, (int)counts.n, (const char *)counts.p, *type,
+		log_warn("%s: %.*s; the index holds those with %c%s", d->table, BYTES_ARG(counts), *type,
 		         count_of(t, *type) == 0 ? ", which is none" : "");
 	buf_fini(&counts);
 	return code;

@@ -76,7 +76,7 @@ static void show_indexes(struct data *d)
 			keys = key_of(&key);
 			data_schema_projection_text(index, &has);
 			line(&d->out, "index", mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local",
-			                               (int)has.n, (const char *)has.p, status[0] == '\0' ? "" : "; ", status));
+			                               BYTES_ARG(has), status[0] == '\0' ? "" : "; ", status));
 			free(keys);
 			data_schema_free_key(&key);
 		}
@@ -217,8 +217,7 @@ static bool read_page(struct data *d, struct data_tables_names *names, char **la
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_ARRAY;
 	while (ok && json_read_next(&r) == JSON_STRING) {
-		names->v = mem_resize(names->v, (names->n + 1) * sizeof *names->v);
-		names->v[names->n++] = mem_copy(r.str.p, r.str.n);
+		MEM_PUSH(names->v, names->n, mem_copy(r.str.p, r.str.n));
 	}
 	ok = ok && r.token == JSON_ARRAY_END;
 	json_read_fini(&r);
@@ -308,7 +307,7 @@ static int show_long(struct data *d, const struct data_tables_names *names)
 	struct libscols_table *t = term_table_new();
 	int code;
 
-	for (size_t i = 0; i < sizeof titles / sizeof *titles; i++)
+	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
 		scols_table_new_column(t, titles[i], 0, i >= 4 ? SCOLS_FL_RIGHT : 0);
 	code = describe_all(d, names, t);
 	term_table_put(t, &d->out);
