@@ -10,13 +10,13 @@
 #include "cmd.h"
 #include "run/health.h"
 
-#define LOOK_MS 2000                             /* how often it looks which tables are archived or restored */
-#define PRUNE_MS 3600000                         /* how often it deletes what no restore needs any more */
-#define MEND_MS (6 * 3600000)                    /* how often it reads what a restore to the latest time needs */
-#define AT_ONCE 2                                /* jobs of each kind */
+#define LOOK_MS 2000          /* how often it looks which tables are archived or restored */
+#define PRUNE_MS 3600000      /* how often it deletes what no restore needs any more */
+#define MEND_MS (6 * 3600000) /* how often it reads what a restore to the latest time needs */
+#define AT_ONCE 2             /* jobs of each kind */
 #define AT_ONCE_MAX 500
-#define AGAIN_MS 1000                            /* after a job's first failure */
-#define RETRY_MS 2000                            /* who asks waits for the repository for no longer */
+#define AGAIN_MS 1000 /* after a job's first failure */
+#define RETRY_MS 2000 /* who asks waits for the repository for no longer */
 
 /* --- what there is to do ------------------------------------------------------------------------------------------ */
 
@@ -149,14 +149,21 @@ int cmd_agent(int argc, char **argv)
 		OPT_STR(0, "region", "NAME", "of the bucket", &o.region),
 		OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials for the bucket", &o.profile),
 		OPT_STR(0, "cacert", "FILE", "certificates to trust, in PEM", &o.cacert),
-		OPT_SIZE(0, "archive-bytes", "BYTES", "keep no more than this: the window to restore from becomes shorter", &g->max_bytes, 1u << 20,
-			 1ull << 50),
-		OPT_U64(0, "jobs", "N", "run so many backups, restores, exports and imports of each kind at once (2)", &g->at_once, 1, AT_ONCE_MAX),
-		OPT_MS(0, "mend-every", "TIME", "look for damage, and mend it, so often (6h)", &g->mend_ms, 100, UINT64_MAX / 1000000),
+		OPT_SIZE(0, "archive-bytes", "BYTES",
+		         "keep no more than this: the window to restore from becomes shorter", &g->max_bytes, 1u << 20,
+		         1ull << 50),
+		OPT_U64(0, "jobs", "N", "run so many backups, restores, exports and imports of each kind at once (2)",
+		        &g->at_once, 1, AT_ONCE_MAX),
+		OPT_MS(0, "mend-every", "TIME", "look for damage, and mend it, so often (6h)", &g->mend_ms, 100,
+		       UINT64_MAX / 1000000),
 		OPT_FLAG(0, "path-style", "the bucket is a part of the path, not of the host", &o.path_style),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive agent", NULL, "answer for backups and restores, and archive all the time", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive agent",
+		.what = "answer for backups and restores, and archive all the time",
+		.opts = opts,
+	};
 	int code;
 
 	g->d = unopened;
@@ -169,7 +176,8 @@ int cmd_agent(int argc, char **argv)
 		o.home = g->d.home;
 		item_build_init(&g->build);
 		code = archive_open(&g->a, &o);
-		log_limit((enum log_level[]){ LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG }[g->d.log_level]);
+		log_limit((enum log_level[]){ LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO,
+		                              LOG_LEVEL_DEBUG }[g->d.log_level]);
 		if (code == 0)
 			code = serve(g, &o);
 		if (g->jobs != NULL) {

@@ -12,7 +12,7 @@
 #include "push/push.h"
 #include "run/mark.h"
 
-#define SYSTEM_READ_MS 10000                     /* DeleteTable waits for such a backup, and has half a minute */
+#define SYSTEM_READ_MS 10000 /* DeleteTable waits for such a backup, and has half a minute */
 
 /* Archive what the table was given until it was asked for, and note the time that was reached. */
 static int fulfil(struct archive *a, struct job_state *r)
@@ -31,7 +31,8 @@ static int fulfil(struct archive *a, struct job_state *r)
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
-		code = mend_table(a, &p, &time, bytes_is(object_bytes(r->asked, "Type"), "SYSTEM") ? SYSTEM_READ_MS : 0);
+		code = mend_table(a, &p, &time,
+		                  bytes_is(object_bytes(r->asked, "Type"), "SYSTEM") ? SYSTEM_READ_MS : 0);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	push_end(&p);
@@ -79,9 +80,15 @@ int cmd_backup(int argc, char **argv)
 		OPT_STR(0, "name", "NAME", "of the backup (the table's)", &name),
 		OPT_STR(0, "record", "ID", "go on with this backup", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive backup", "TABLE", "keep a table as it is now, and print the backup's id", opts, 0, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive backup",
+		.operands = "TABLE",
+		.what = "keep a table as it is now, and print the backup's id",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct job_state r = { .lock = -1 };
 	char id[JOB_STATE_ID_MAX + 1], mark[JOB_STATE_ID_MAX] = "";

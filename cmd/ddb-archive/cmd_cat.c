@@ -52,7 +52,10 @@ static void put_row(struct cat *c, const struct entry *e, uint64_t group, uint64
 		item = item_build_view(&c->key);
 	}
 	timestamp_print(&c->out, e->timestamp);
-	buf_fmt(&c->out, " %" PRIu64 " %" PRIu64 " %s ", group, slot, put ? "put" : (row->flags & ENTRY_ROW_EXPIRED) != 0 ? "expire" : "delete");
+	buf_fmt(&c->out, " %" PRIu64 " %" PRIu64 " %s ", group, slot,
+	        put                                     ? "put"
+	        : (row->flags & ENTRY_ROW_EXPIRED) != 0 ? "expire"
+	                                                : "delete");
 	item_json_item(&w, item, false);
 	buf_str(&c->out, "\n");
 }
@@ -141,7 +144,8 @@ static int one(void *arg, struct inventory *i)
 static void read_when(const struct opt_usage *usage, const char *option, const char *text, uint64_t now, uint64_t *out)
 {
 	if (text != NULL && !timestamp_parse(text, now, out))
-		opt_fail(usage, "%s %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option, text);
+		opt_fail(usage, "%s %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option,
+		         text);
 }
 
 int cmd_cat(int argc, char **argv)
@@ -154,9 +158,16 @@ int cmd_cat(int argc, char **argv)
 		OPT_STR(0, "from-time", "TIME", "nothing that was written before", &from),
 		OPT_STR(0, "to-time", "TIME", "nothing that was written later", &to),
 		OPT_FLAG('j', "json", "whole entries of the log, one JSON object a line", &c.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive cat", "TABLE", "print what was written to a table", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive cat",
+		.operands = "TABLE",
+		.what = "print what was written to a table",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	uint64_t now = clock_wall_us();
 

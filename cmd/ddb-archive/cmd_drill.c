@@ -20,9 +20,9 @@ struct drill {
 	struct archive a;
 	struct cron cron;
 	uint64_t seed, dice;
-	uint64_t *table;                         /* that can be restored */
+	uint64_t *table; /* that can be restored */
 	size_t tables;
-	uint64_t floor, reach;                   /* of the one that is chosen */
+	uint64_t floor, reach; /* of the one that is chosen */
 	uint64_t time;
 	struct tally restored;
 };
@@ -63,12 +63,16 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 		code = naive_restore_tally(&d->a, i, p, d->time, &wanted);
 	timestamp_print(&when, d->time);
 	if (code == 0 && memcmp(&wanted, &d->restored, sizeof wanted) != 0) {
-		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64 "%s (--seed %" PRIu64 ")", i->name, BYTES_ARG(when), d->restored.items, wanted.items, wanted.items == d->restored.items ? " others" : "", d->seed);
+		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64
+		        "%s (--seed %" PRIu64 ")",
+		        i->name, BYTES_ARG(when), d->restored.items, wanted.items,
+		        wanted.items == d->restored.items ? " others" : "", d->seed);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		log_info("drill: table %s as of %.*s: %" PRIu64 " items", i->name, BYTES_ARG(when), wanted.items);
 	} else if (code != DDB_EXIT_INCOMPLETE) {
-		log_err("drill: table %s cannot be restored as of %.*s (--seed %" PRIu64 ")", i->name, BYTES_ARG(when), d->seed);
+		log_err("drill: table %s cannot be restored as of %.*s (--seed %" PRIu64 ")", i->name, BYTES_ARG(when),
+		        d->seed);
 	}
 	buf_fini(&when);
 	return code;
@@ -81,7 +85,7 @@ static int run(struct drill *d, char *const *tables, size_t n)
 	struct inventory i = { .table = 0 };
 
 	if (code != 0 || d->table == NULL)
-		return code;                             /* nothing is archived, so nothing can be wrong */
+		return code; /* nothing is archived, so nothing can be wrong */
 	d->time = d->floor + prng_roll(&d->dice) % (d->reach - d->floor + 1);
 	code = inventory_read(&d->a, *d->table, &i);
 	if (code == 0)
@@ -103,10 +107,17 @@ int cmd_drill(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
-		OPT_U64(0, "seed", "N", "choose the table and the time as the run did that said this", &d.seed, 0, UINT64_MAX),
-		OPT_END
+		OPT_U64(0, "seed", "N", "choose the table and the time as the run did that said this", &d.seed, 0,
+		        UINT64_MAX),
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive drill", "[TABLE...]", "restore a table to a random time, and compare", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive drill",
+		.operands = "[TABLE...]",
+		.what = "restore a table to a random time, and compare",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i, code;
 
 	if (getrandom(&d.seed, 4, 0) != 4)

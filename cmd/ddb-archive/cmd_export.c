@@ -98,7 +98,8 @@ int cmd_export(int argc, char **argv)
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "bucket", "NAME", "where the files go: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
+		OPT_STR(0, "bucket", "NAME",
+		        "where the files go: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
 		OPT_STR(0, "prefix", "PREFIX", "in front of the files' names", &q.prefix),
 		OPT_STR(0, "to-time", "TIME", "as the table was then, as \"10 minutes ago\" (now)", &q.time),
 		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then", &q.from),
@@ -106,10 +107,15 @@ int cmd_export(int argc, char **argv)
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
 		OPT_STR(0, "record", "ID", "go on with this export, or give a new one this name", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive export", "[TABLE]", "write a table to a bucket, in the files that DynamoDB writes", opts, 0, 1,
-		false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive export",
+		.operands = "[TABLE]",
+		.what = "write a table to a bucket, in the files that DynamoDB writes",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	char id[JOB_STATE_ID_MAX];
 	struct archive a;
@@ -131,8 +137,10 @@ int cmd_export(int argc, char **argv)
 	if (code == 0)
 		code = job_state_open(&a, EXPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done ? job_state_told(&r) : give_up != NULL ? job_state_give_up(&r, give_up) : export_run(&r, &o);
-	if (code == 0 && i < argc)                       /* not for the agent, which has no use for it */
+		code = r.is_done         ? job_state_told(&r)
+		       : give_up != NULL ? job_state_give_up(&r, give_up)
+		                         : export_run(&r, &o);
+	if (code == 0 && i < argc) /* not for the agent, which has no use for it */
 		code = tell(&a, id);
 	job_state_close(&r);
 	archive_close(&a);

@@ -16,7 +16,7 @@
 #include "restore/restore.h"
 
 #define DEFINITION_BYTES_MAX (1u << 20)
-#define DELIMITERS ",;:|\t "                     /* those of the API */
+#define DELIMITERS ",;:|\t " /* those of the API */
 
 static const char *const formats[] = { "DYNAMODB_JSON", "ION", "CSV", NULL };
 static const char *const compressions[] = { "NONE", "GZIP", "ZSTD", NULL };
@@ -81,7 +81,8 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 	if (!read_definition(q->definition, &definition)) {
 		code = DDB_EXIT_USAGE;
 	} else {
-		table_arn(&arn, a->cluster.region, "000000000000", object_bytes(item_build_view(&definition), "TableName"));
+		table_arn(&arn, a->cluster.region, "000000000000",
+		          object_bytes(item_build_view(&definition), "TableName"));
 		buf_fmt(&arn, "/" IMPORT_KIND "/%s", id);
 		item_build_item(&b);
 		item_build_name(&b, BYTES_LIT("ImportArn")), item_build_s(&b, buf_view(&arn));
@@ -112,19 +113,27 @@ int cmd_import(int argc, char **argv)
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "bucket", "NAME", "where the files are: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
+		OPT_STR(0, "bucket", "NAME",
+		        "where the files are: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
 		OPT_STR(0, "prefix", "PREFIX", "only files whose names begin so", &q.prefix),
-		OPT_STR(0, "table", "FILE", "the new table's description in JSON, as `aws dynamodb create-table` takes it", &q.definition),
+		OPT_STR(0, "table", "FILE",
+		        "the new table's description in JSON, as `aws dynamodb create-table` takes it", &q.definition),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON, ION or CSV", &q.format, formats),
-		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; the files tell it themselves", &q.compression, compressions),
+		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; the files tell it themselves", &q.compression,
+		           compressions),
 		OPT_STR(0, "delimiter", "CHAR", "between the cells of CSV (,)", &q.delimiter),
-		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them", &q.headers),
+		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them",
+		        &q.headers),
 		OPT_STR(0, "encoding", "NAME", "what the text is in, as cp1252; UTF-8 and UTF-16 tell", &q.encoding),
 		OPT_STR(0, "record", "ID", "go on with this import, or give a new one this name", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive import", NULL, "make a table from files in a bucket", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive import",
+		.what = "make a table from files in a bucket",
+		.opts = opts,
+	};
 	bool whole;
 	int code;
 	char id[JOB_STATE_ID_MAX];
@@ -137,7 +146,8 @@ int cmd_import(int argc, char **argv)
 		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, JOB_STATE_ID_MAX - 1);
 	if (wanted == NULL && !whole)
 		opt_fail(&usage, "--bucket and --table are needed");
-	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) || (q.headers != NULL && !bytes_utf8(bytes_str(q.headers))))
+	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) ||
+	    (q.headers != NULL && !bytes_utf8(bytes_str(q.headers))))
 		opt_fail(&usage, "--prefix and --header must be UTF-8");
 	if (q.delimiter != NULL && strcmp(q.delimiter, "tab") == 0)
 		q.delimiter = "\t";
@@ -152,7 +162,9 @@ int cmd_import(int argc, char **argv)
 	if (code == 0)
 		code = job_state_open(&a, IMPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done ? job_state_told(&r) : give_up != NULL ? restore_give_up_import(&r, give_up) : import_run(&r, &o);
+		code = r.is_done         ? job_state_told(&r)
+		       : give_up != NULL ? restore_give_up_import(&r, give_up)
+		                         : import_run(&r, &o);
 	job_state_close(&r);
 	archive_close(&a);
 	return code;

@@ -48,7 +48,8 @@ static int tell(const struct archive_options *o, const char *path)
 		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
 	}
 	if (code == 0) {
-		buf_fmt(&line, "key %s is in %s; without this file the archive cannot be read: keep a copy elsewhere\n", repo_key(a.repo), path);
+		buf_fmt(&line, "key %s is in %s; without this file the archive cannot be read: keep a copy elsewhere\n",
+		        repo_key(a.repo), path);
 		code = o->quiet ? 0 : out_write(buf_view(&line));
 	}
 	archive_close(&a);
@@ -60,7 +61,11 @@ int cmd_key(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
-	const struct opt_usage usage = { "ddb-archive key", NULL, "encrypt what is archived from now on, with a new key", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive key",
+		.what = "encrypt what is archived from now on, with a new key",
+		.opts = opts,
+	};
 	char *path = NULL;
 	int code;
 

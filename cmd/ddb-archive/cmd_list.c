@@ -26,15 +26,17 @@ static int show_table(struct list *l, const struct inventory *i)
 	for (size_t g = 0; g < i->groups; g++)
 		for (size_t s = 0; s < i->group[g].snapshots; s++)
 			snapshots += i->group[g].snapshot[s].whole;
-	return report_row(&l->report, (const struct report_value[]){
-		{ .name = "table", .text = i->name },
-		{ .name = "from", REPORT_TIME, .number = i->floor },
-		{ .name = "to", REPORT_TIME, .number = i->floor > 0 ? i->reach : 0 },
-		{ .name = "size", REPORT_BYTES, .number = i->bytes },
-		{ .name = "partitions", REPORT_NUMBER, .number = i->groups },
-		{ .name = "snapshots", REPORT_NUMBER, .number = snapshots },
-		{ .name = "objects", REPORT_NUMBER, .number = i->objects },
-	}, 7);
+	return report_row(&l->report,
+	                  (const struct report_value[]){
+				  { .name = "table", .text = i->name },
+				  { .name = "from", REPORT_TIME, .number = i->floor },
+				  { .name = "to", REPORT_TIME, .number = i->floor > 0 ? i->reach : 0 },
+				  { .name = "size", REPORT_BYTES, .number = i->bytes },
+				  { .name = "partitions", REPORT_NUMBER, .number = i->groups },
+				  { .name = "snapshots", REPORT_NUMBER, .number = snapshots },
+				  { .name = "objects", REPORT_NUMBER, .number = i->objects },
+			  },
+	                  7);
 }
 
 static int show_segments(struct list *l, const struct inventory *i, const struct inventory_group *g)
@@ -42,12 +44,14 @@ static int show_segments(struct list *l, const struct inventory *i, const struct
 	int code = 0;
 
 	for (size_t s = 0; s < g->segments && code == 0; s++)
-		code = report_row(&l->report, (const struct report_value[]){
-			{ .name = "table", .text = i->name },
-			{ .name = "partition", REPORT_NUMBER, .number = g->group },
-			{ .name = "slot", REPORT_NUMBER, .number = g->segment[s].first },
-			{ .name = "size", REPORT_BYTES, .number = g->segment[s].bytes },
-		}, 4);
+		code = report_row(&l->report,
+		                  (const struct report_value[]){
+					  { .name = "table", .text = i->name },
+					  { .name = "partition", REPORT_NUMBER, .number = g->group },
+					  { .name = "slot", REPORT_NUMBER, .number = g->segment[s].first },
+					  { .name = "size", REPORT_BYTES, .number = g->segment[s].bytes },
+				  },
+		                  4);
 	return code;
 }
 
@@ -58,21 +62,28 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 	for (size_t s = 0; s < g->snapshots && code == 0; s++) {
 		const struct inventory_snapshot *snap = &g->snapshot[s];
 
-		code = report_row(&l->report, (const struct report_value[]){
-			{ .name = "table", .text = i->name },
-			{ .name = "partition", REPORT_NUMBER, .number = g->group },
-			{ .name = "slot", REPORT_NUMBER, .number = snap->slot },
-			{ .name = "time", REPORT_TIME, .number = snap->time },
-			{ .name = "items", REPORT_NUMBER, .number = snap->items, .none = !snap->read },
-			{ .name = "size", REPORT_BYTES, .number = snap->bytes },
-			{ .name = "state", .text = snap->read ? "whole" : snap->whole ? "damaged" : "unfinished" },
-		}, 7);
+		code = report_row(
+			&l->report,
+			(const struct report_value[]){
+				{ .name = "table", .text = i->name },
+				{ .name = "partition", REPORT_NUMBER, .number = g->group },
+				{ .name = "slot", REPORT_NUMBER, .number = snap->slot },
+				{ .name = "time", REPORT_TIME, .number = snap->time },
+				{ .name = "items", REPORT_NUMBER, .number = snap->items, .none = !snap->read },
+				{ .name = "size", REPORT_BYTES, .number = snap->bytes },
+				{ .name = "state",
+		                  .text = snap->read    ? "whole"
+		                          : snap->whole ? "damaged"
+		                                        : "unfinished" },
+			},
+			7);
 	}
 	return code;
 }
 
 /* Sets *gap if segment s is one, and when it begins. */
-static int read_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, size_t s, bool *gap, uint64_t *last, uint64_t *time)
+static int read_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, size_t s, bool *gap,
+                    uint64_t *last, uint64_t *time)
 {
 	char *name = inventory_segment_name(&l->a, i->table, g->group, g->segment[s].first);
 	struct buf raw = { 0 };
@@ -106,14 +117,16 @@ static int show_gaps(struct list *l, const struct inventory *i, const struct inv
 		for (size_t k = g->snapshots; k > 0; k--)
 			if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
 				end = g->snapshot[k - 1].time;
-		code = report_row(&l->report, (const struct report_value[]){
-			{ .name = "table", .text = i->name },
-			{ .name = "partition", REPORT_NUMBER, .number = g->group },
-			{ .name = "from", REPORT_TIME, .number = time },
-			{ .name = "to", REPORT_TIME, .number = end },
-			{ .name = "from_slot", REPORT_NUMBER, .number = g->segment[s].first },
-			{ .name = "to_slot", REPORT_NUMBER, .number = last },
-		}, 6);
+		code = report_row(&l->report,
+		                  (const struct report_value[]){
+					  { .name = "table", .text = i->name },
+					  { .name = "partition", REPORT_NUMBER, .number = g->group },
+					  { .name = "from", REPORT_TIME, .number = time },
+					  { .name = "to", REPORT_TIME, .number = end },
+					  { .name = "from_slot", REPORT_NUMBER, .number = g->segment[s].first },
+					  { .name = "to_slot", REPORT_NUMBER, .number = last },
+				  },
+		                  6);
 	}
 	return code;
 }
@@ -127,14 +140,16 @@ static int show_loss(void *arg, const struct loss *loss)
 {
 	const struct losses *of = arg;
 
-	return report_row(&of->l->report, (const struct report_value[]){
-		{ .name = "table", .text = of->table },
-		{ .name = "partition", REPORT_NUMBER, .number = loss->group },
-		{ .name = "from", REPORT_TIME, .number = loss->from },
-		{ .name = "to", REPORT_TIME, .number = loss->to },
-		{ .name = "from_slot", REPORT_NUMBER, .none = true },
-		{ .name = "to_slot", REPORT_NUMBER, .none = true },
-	}, 6);
+	return report_row(&of->l->report,
+	                  (const struct report_value[]){
+				  { .name = "table", .text = of->table },
+				  { .name = "partition", REPORT_NUMBER, .number = loss->group },
+				  { .name = "from", REPORT_TIME, .number = loss->from },
+				  { .name = "to", REPORT_TIME, .number = loss->to },
+				  { .name = "from_slot", REPORT_NUMBER, .none = true },
+				  { .name = "to_slot", REPORT_NUMBER, .none = true },
+			  },
+	                  6);
 }
 
 static int show(void *arg, struct inventory *i)
@@ -145,7 +160,9 @@ static int show(void *arg, struct inventory *i)
 	if (code == 0 && !l->segments && !l->snapshots && !l->gaps)
 		return show_table(l, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = l->segments ? show_segments(l, i, &i->group[g]) : l->snapshots ? show_snapshots(l, i, &i->group[g]) : show_gaps(l, i, &i->group[g]);
+		code = l->segments    ? show_segments(l, i, &i->group[g])
+		       : l->snapshots ? show_snapshots(l, i, &i->group[g])
+		                      : show_gaps(l, i, &i->group[g]);
 	return code == 0 && l->gaps ? loss_each(&l->a, i->table, show_loss, &(struct losses){ l, i->name }) : code;
 }
 
@@ -160,9 +177,15 @@ int cmd_list(int argc, char **argv)
 		OPT_FLAG(0, "snapshots", "copies of all items", &l.snapshots),
 		OPT_FLAG(0, "gaps", "times to which a partition cannot be restored", &l.gaps),
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive list", "[TABLE...]", "show what the archive has", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive list",
+		.operands = "[TABLE...]",
+		.what = "show what the archive has",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code, ended;
 
 	if (l.segments + l.snapshots + l.gaps > 1)

@@ -9,7 +9,7 @@
 struct mending {
 	struct archive a;
 	bool backups;
-	int code;                                /* of the first table that failed; the others are mended all the same */
+	int code; /* of the first table that failed; the others are mended all the same */
 };
 
 static int mend_one(void *arg, struct inventory *i)
@@ -47,9 +47,15 @@ int cmd_mend(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_FLAG(0, "backups", "also read every backup, and mark those that cannot be restored", &m.backups),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive mend", "[TABLE...]", "take a new snapshot where the archive is damaged", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive mend",
+		.operands = "[TABLE...]",
+		.what = "take a new snapshot where the archive is damaged",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code = archive_open(&m.a, &o);
 
 	if (code == 0 && i == argc && !m.backups && !m.a.everything)

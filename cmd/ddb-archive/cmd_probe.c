@@ -11,9 +11,12 @@
 #include "format/archive.h"
 #include "run/health.h"
 
-#define RETRY_MS 2000                            /* whoever asks wants to know soon */
+#define RETRY_MS 2000 /* whoever asks wants to know soon */
 
-/* Only whether an object can be written: the archive works with a server that overwrites, too.  The agent decides when to try again. */
+/*
+ * Only whether an object can be written: the archive works with a server that overwrites, too.  The agent decides when
+ * to try again.
+ */
 static int probe_for_agent(const struct archive_options *o)
 {
 	char *name = mem_fmt("probe/%016" PRIx64 "-%d", clock_wall_us(), (int)getpid());
@@ -37,10 +40,15 @@ int cmd_probe(int argc, char **argv)
 	bool for_agent = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "for-agent", "only write an object, and tell the agent that has started this process", &for_agent),
-		OPT_END
+		OPT_FLAG(0, "for-agent", "only write an object, and tell the agent that has started this process",
+		         &for_agent),
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive probe", NULL, "try whether the repository can be used", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive probe",
+		.what = "try whether the repository can be used",
+		.opts = opts,
+	};
 	struct buf about = { 0 };
 	struct archive a;
 	enum repo_result r;

@@ -1,8 +1,9 @@
 /*
  * prune: deletes what no restore needs any more.
  *
- * Of each partition there stay the newest snapshot that is as old as the limit, and all after it; and for each backup the newest snapshot
- * before its time, and the log from there to the first entry behind the end of its locks, which proves that nothing is missing.
+ * Of each partition there stay the newest snapshot that is as old as the limit, and all after it; and for each backup
+ * the newest snapshot before its time, and the log from there to the first entry behind the end of its locks, which
+ * proves that nothing is missing.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,15 +35,15 @@
 struct prune {
 	struct archive a;
 	struct cron cron;
-	uint64_t now, within_ms;                 /* within_ms 0: as long as the table's recovery says */
-	uint64_t present;                        /* retention counts back from there: now, unless that is in doubt */
-	bool dry, quiet, refused;                /* refused: a table was left as it is, because something is damaged */
-	uint64_t left;                           /* how many objects may still be deleted */
+	uint64_t now, within_ms;  /* within_ms 0: as long as the table's recovery says */
+	uint64_t present;         /* retention counts back from there: now, unless that is in doubt */
+	bool dry, quiet, refused; /* refused: a table was left as it is, because something is damaged */
+	uint64_t left;            /* how many objects may still be deleted */
 	/* of one table: */
 	struct inventory *i;
 	struct retention keep;
 	uint64_t limit, floor;
-	char **name;                             /* to be deleted, in this order */
+	char **name; /* to be deleted, in this order */
 	size_t names;
 	uint64_t bytes;
 };
@@ -72,8 +73,8 @@ static int end_of(struct prune *p, const struct inventory_group *g, uint64_t fro
 }
 
 /*
- * Where to begin, so that everything as of the snapshot and later stays.  If two processes began to archive the table at the same time, each has a
- * snapshot, and the log behind the later one may be in segments that begin before it.
+ * Where to begin, so that everything as of the snapshot and later stays.  If two processes began to archive the table
+ * at the same time, each has a snapshot, and the log behind the later one may be in segments that begin before it.
  */
 static uint64_t begin_of(const struct inventory_group *g, const struct inventory_snapshot *s)
 {
@@ -83,13 +84,15 @@ static uint64_t begin_of(const struct inventory_group *g, const struct inventory
 }
 
 /*
- * g has no snapshot that is as old as `time`.  If it came from a split, its items as of then are in the archive of its parent, whose log must stay
- * up to the split.
+ * g has no snapshot that is as old as `time`.  If it came from a split, its items as of then are in the archive of its
+ * parent, whose log must stay up to the split.
  */
 static int keep_parent(struct prune *p, const struct inventory_group *g, uint64_t time)
 {
 	struct lineage l;
-	const struct inventory_group *parent = lineage_of(p->i->definition, g->group, &l) ? inventory_group(p->i, l.parent) : NULL;
+	const struct inventory_group *parent = lineage_of(p->i->definition, g->group, &l)
+	                                               ? inventory_group(p->i, l.parent)
+	                                               : NULL;
 	const struct inventory_snapshot *s;
 	uint64_t next;
 	int code = 0;
@@ -126,7 +129,8 @@ static int retention_backup(struct prune *p, const struct inventory_group *g, co
 }
 
 /* ends: the table is gone, and so is all that was in it as of the limit. */
-static int keep_group(struct prune *p, const struct inventory_group *g, const struct retention_backup *backup, size_t backups, bool ends)
+static int keep_group(struct prune *p, const struct inventory_group *g, const struct retention_backup *backup,
+                      size_t backups, bool ends)
 {
 	const struct inventory_snapshot *s = inventory_at(g, p->limit);
 	int code = 0;
@@ -141,7 +145,7 @@ static int keep_group(struct prune *p, const struct inventory_group *g, const st
 	for (size_t k = 0; k < backups && code == 0; k++)
 		code = retention_backup(p, g, &backup[k]);
 	if (!retention_any(&p->keep, g->group))
-		retention_add(&p->keep, g->group, UINT64_MAX, 0);     /* nothing */
+		retention_add(&p->keep, g->group, UINT64_MAX, 0); /* nothing */
 	return code;
 }
 
@@ -170,7 +174,10 @@ static bool is_left_over(const struct prune *p, const struct inventory_group *g,
 	return false;
 }
 
-/* Oldest first, and a snapshot before the log behind it: whatever is left after a crash is of use, or goes the next time. */
+/*
+ * Oldest first, and a snapshot before the log behind it: whatever is left after a crash is of use, or goes the next
+ * time.
+ */
 static void choose(struct prune *p, const struct inventory_group *g)
 {
 	size_t s = 0;
@@ -182,7 +189,8 @@ static void choose(struct prune *p, const struct inventory_group *g)
 			s++;
 		} else {
 			if (retention_of(&p->keep, g->group, g->segment[k].first) == NULL)
-				drop(p, inventory_segment_name(&p->a, p->i->table, g->group, g->segment[k].first), g->segment[k].bytes);
+				drop(p, inventory_segment_name(&p->a, p->i->table, g->group, g->segment[k].first),
+				     g->segment[k].bytes);
 			k++;
 		}
 	}
@@ -219,7 +227,10 @@ static int check_first(struct prune *p, const struct inventory_group *g)
 /* Names that say something of the table as a whole, for when nothing else of it is left. */
 static void choose_rest(struct prune *p)
 {
-	const struct { const char *dir; uint64_t time; } times[] = { { "reach", p->i->told }, { "floor", p->i->floor }, { "pruned", p->now } };
+	const struct {
+		const char *dir;
+		uint64_t time;
+	} times[] = { { "reach", p->i->told }, { "floor", p->i->floor }, { "pruned", p->now } };
 	char *dir = archive_table(&p->a, p->i->table);
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
@@ -246,7 +257,8 @@ static int delete_one(struct prune *p, const char *name)
 static int note(struct prune *p)
 {
 	char *dir = archive_table(&p->a, p->i->table), *floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->floor);
-	char *old_floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->i->floor), *old = mem_fmt("%s/pruned/%016" PRIx64, dir, p->i->pruned);
+	char *old_floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->i->floor),
+	     *old = mem_fmt("%s/pruned/%016" PRIx64, dir, p->i->pruned);
 	int code = retention_save(&p->a, p->i->table, p->now, &p->keep);
 	struct item_build head;
 	struct buf raw = { 0 };
@@ -283,7 +295,7 @@ static int by_name(const void *a, const void *b)
 }
 
 struct left {
-	char **name;                             /* sorted */
+	char **name; /* sorted */
 	size_t names, there;
 };
 
@@ -348,14 +360,16 @@ static int carry_out(struct prune *p)
 		code = delete_one(p, p->name[n]);
 	}
 	if (code == DDB_EXIT_INCOMPLETE)
-		log_warn("prune: table %s: %zu of %zu objects are deleted; the next run goes on", p->i->name, n, p->names);
+		log_warn("prune: table %s: %zu of %zu objects are deleted; the next run goes on", p->i->name, n,
+		         p->names);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
 	looked = look_again(p, n);
 	if (looked == 0)
 		looked = inventory_read(&p->a, p->i->table, &after);
 	if (looked == 0) {
-		looked = say(p, n, before > after.bytes && repo_kept(p->a.repo, NULL) == kept ? before - after.bytes : 0);
+		looked = say(p, n,
+		             before > after.bytes && repo_kept(p->a.repo, NULL) == kept ? before - after.bytes : 0);
 		inventory_fini(&after);
 	}
 	return looked != 0 ? looked : code;
@@ -373,7 +387,8 @@ static uint64_t period(const struct prune *p, uint64_t *created)
 	*created = UINT64_MAX;
 	if (table_init(&t, p->i->definition)) {
 		*created = t.created_ms * 1000;
-		if (item_get(p->i->definition, BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M && object_u64(v.body, "Days") > 0)
+		if (item_get(p->i->definition, BYTES_LIT("Recovery"), &v) && v.tag == ITEM_M &&
+		    object_u64(v.body, "Days") > 0)
 			days = object_u64(v.body, "Days");
 		table_fini(&t);
 	}
@@ -420,7 +435,7 @@ static int one(void *arg, struct inventory *i)
 	retention_fini(&p->keep);
 	free(backup);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
-	return code == DDB_EXIT_NEGATIVE ? 0 : code;     /* the other tables are pruned all the same */
+	return code == DDB_EXIT_NEGATIVE ? 0 : code; /* the other tables are pruned all the same */
 }
 
 static void warn_of_versions(const struct prune *p)
@@ -428,8 +443,10 @@ static void warn_of_versions(const struct prune *p)
 	const char *why;
 
 	if (repo_kept(p->a.repo, &why) > 0)
-		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key s3:ListBucketVersions and "
-			 "s3:DeleteObjectVersion, or let a lifecycle rule expire them", why);
+		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key "
+		         "s3:ListBucketVersions and "
+		         "s3:DeleteObjectVersion, or let a lifecycle rule expire them",
+		         why);
 }
 
 /* Backups that were made because a table was dropped go after 35 days. */
@@ -442,7 +459,8 @@ static bool drop_system_backup(void *arg, const char *id)
 	item_build_init(&b);
 	if (backup_get(&p->a, id, false, &b) == 0) {
 		is = item_build_view(&b);
-		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") && object_u64(is, "Created") * 1000 + SYSTEM_DAYS * DAY_US < p->present)
+		if (bytes_is(object_bytes(is, "Type"), "SYSTEM") &&
+		    object_u64(is, "Created") * 1000 + SYSTEM_DAYS * DAY_US < p->present)
 			backup_delete(&p->a, id);
 	}
 	item_build_fini(&b);
@@ -470,14 +488,19 @@ static int shrink(struct prune *p, char **table, size_t tables, uint64_t most)
 			code = inventory_each(&p->a, NULL, 0, add_bytes, &bytes);
 	}
 	if (code == 0 && p->within_ms > 0 && bytes <= most)
-		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64 " MB", (double)within / 86400000,
-			 most >> 20);
+		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
+		         " MB",
+		         (double)within / 86400000, most >> 20);
 	else if (code == 0 && bytes > most)
-		log_warn("the archive has %" PRIu64 " MB, not %" PRIu64 ": backups, and what the last hour needs, stay", bytes >> 20, most >> 20);
+		log_warn("the archive has %" PRIu64 " MB, not %" PRIu64 ": backups, and what the last hour needs, stay",
+		         bytes >> 20, most >> 20);
 	return code;
 }
 
-/* A clock that is weeks ahead would delete all the past.  While the cluster runs, the tables that it archives tell the nodes' time. */
+/*
+ * A clock that is weeks ahead would delete all the past.  While the cluster runs, the tables that it archives tell the
+ * nodes' time.
+ */
 static int find_present(struct prune *p)
 {
 	struct watermark *all;
@@ -490,8 +513,10 @@ static int find_present(struct prune *p)
 	free(all);
 	p->present = end > 0 && end + DAY_US < p->now && live_is_up(&p->a) ? end : p->now;
 	if (p->present < p->now)
-		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from its end; check the clock, "
-			 "and `ddb-archive status`", (p->now - end) / DAY_US);
+		log_warn("prune: the archive ends %" PRIu64
+		         " days before this host's clock, so retention counts from its end; check the clock, "
+		         "and `ddb-archive status`",
+		         (p->now - end) / DAY_US);
 	return code;
 }
 
@@ -504,14 +529,21 @@ int cmd_prune(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
-		OPT_MS(0, "keep-within", "TIME", "how far back tables can be restored (as their recovery says, or 35d)", &p.within_ms, 1,
-			UINT64_MAX / 1000000),
+		OPT_MS(0, "keep-within", "TIME", "how far back tables can be restored (as their recovery says, or 35d)",
+		       &p.within_ms, 1, UINT64_MAX / 1000000),
 		OPT_FLAG('n', "dry-run", "only say what would be deleted", &p.dry),
-		OPT_SIZE(0, "max-bytes", "BYTES", "shorten that until the archive has no more than this", &max_bytes, 1, 1ull << 50),
+		OPT_SIZE(0, "max-bytes", "BYTES", "shorten that until the archive has no more than this", &max_bytes, 1,
+		         1ull << 50),
 		OPT_U64(0, "max-delete", "N", "delete no more objects than this", &p.left, 1, UINT64_MAX),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive prune", "[TABLE...]", "delete what no restore needs any more", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive prune",
+		.operands = "[TABLE...]",
+		.what = "delete what no restore needs any more",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	p.quiet = o.quiet;

@@ -9,7 +9,7 @@
 #include "run/job.h"
 #include "run/live.h"
 
-#define NICE 15                                  /* clients wait for the nodes, nobody for this */
+#define NICE 15 /* clients wait for the nodes, nobody for this */
 
 static int push_one(struct archive *a, const char *table)
 {
@@ -38,7 +38,7 @@ static int push_always(struct archive *a, const struct archive_options *o)
 struct all {
 	struct archive *a;
 	struct cron cron;
-	int code;                                /* of the first table that failed; the others are archived all the same */
+	int code; /* of the first table that failed; the others are archived all the same */
 };
 
 static int push_next(void *arg, const char *name, uint64_t id)
@@ -74,15 +74,21 @@ int cmd_push(int argc, char **argv)
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
 		OPT_FLAG('f', "follow", "archive all tables with point-in-time recovery, until told to stop", &follow),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive push", "[TABLE...]", "bring the archive of tables up to date (of all with point-in-time recovery)", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive push",
+		.operands = "[TABLE...]",
+		.what = "bring the archive of tables up to date (of all with point-in-time recovery)",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct archive a;
 
 	if (follow && i < argc)
 		opt_fail(&usage, "give either tables or --follow");
-	setpriority(PRIO_PROCESS, 0, NICE);              /* if it fails, nothing breaks */
+	setpriority(PRIO_PROCESS, 0, NICE); /* if it fails, nothing breaks */
 	code = archive_open(&a, &o);
 	if (code == 0 && follow)
 		code = push_always(&a, &o);

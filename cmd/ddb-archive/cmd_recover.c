@@ -22,10 +22,10 @@
 #include "verify/verify.h"
 
 struct recover {
-	struct archive old;                      /* this cluster, with the lost one's id */
-	struct salvage *table;                   /* ascending by id */
+	struct archive old;    /* this cluster, with the lost one's id */
+	struct salvage *table; /* ascending by id */
 	size_t tables;
-	char **names;                            /* of the tables that are wanted; none: all */
+	char **names; /* of the tables that are wanted; none: all */
 	size_t names_n;
 	struct item_build build;
 	bool dry, incomplete;
@@ -55,7 +55,8 @@ static bool has_only_backups(struct archive *a, const struct inventory *i)
 	bool only = i->pruned > 0 && retention_load(a, i->table, i->pruned, &keep) == 0;
 
 	for (size_t g = 0; g < i->groups && only; g++)
-		only = retention_any(&keep, i->group[g].group) && retention_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
+		only = retention_any(&keep, i->group[g].group) &&
+		       retention_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
 	retention_fini(&keep);
 	return only;
 }
@@ -71,12 +72,19 @@ static int add_table(void *arg, struct inventory *i)
 		table_fini(&t);
 	}
 	if (!ended && verify_tail(&r->old, i) > 0) {
-		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is listed", i->name);
+		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is "
+		        "listed",
+		        i->name);
 		r->incomplete = true;
 	}
-	MEM_PUSH(r->table, r->tables, (struct salvage){ .id = i->table, .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
-		.begins = inventory_begins(i), .floor = i->floor, .reach = ended ? 0 : i->reach, .dropped = ended,
-		.recovery = recovery });
+	MEM_PUSH(r->table, r->tables,
+	         (struct salvage){ .id = i->table,
+	                           .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
+	                           .begins = inventory_begins(i),
+	                           .floor = i->floor,
+	                           .reach = ended ? 0 : i->reach,
+	                           .dropped = ended,
+	                           .recovery = recovery });
 	return 0;
 }
 
@@ -136,12 +144,16 @@ static int read_followed(struct recover *r)
 			/* The list is not written again when recovery is turned off for the last table. */
 			s->followed = reach[i].followed && !s->dropped && (s->recovery || r->old.everything);
 		} else if (reach[i].followed && r->names_n == 0) {
-			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing", reach[i].table);
+			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing",
+			        reach[i].table);
 			r->incomplete = true;
 		}
 	}
-	if (code == 0 && n == 0 && repo_list(r->old.repo, prefix, NULL, take_first, &there) == REPO_OK && there != NULL) {
-		log_err("%s is damaged: tables may come back as of earlier times than the archive has, and not as of one time", there);
+	if (code == 0 && n == 0 && repo_list(r->old.repo, prefix, NULL, take_first, &there) == REPO_OK &&
+	    there != NULL) {
+		log_err("%s is damaged: tables may come back as of earlier times than the archive has, and not as of "
+		        "one time",
+		        there);
 		r->incomplete = true;
 	}
 	free(there);
@@ -188,7 +200,8 @@ static const char *bring_back(struct recover *r, struct salvage *s)
 		return "made later";
 	if (s->how == SALVAGE_NONE) {
 		log_err("table %s (%" PRIu64 ") is left out: %s", s->name != NULL ? s->name : "?", s->id,
-			s->name == NULL ? "its definition is damaged or missing" : "the archive has no snapshot or backup of it that is early enough");
+		        s->name == NULL ? "its definition is damaged or missing"
+		                        : "the archive has no snapshot or backup of it that is early enough");
 	} else if (live_table(&r->old, s->as, 0) == LIVE_THERE) {
 		log_err("table %s is left out: this cluster has one of that name", s->as);
 	} else if (r->dry) {
@@ -207,19 +220,27 @@ static const char *bring_back(struct recover *r, struct salvage *s)
 
 static int show(struct report *report, const struct salvage *s, const char *result)
 {
-	const char *source = s->time == 0 ? "-" : s->how == SALVAGE_COMMON ? "common time" : s->how == SALVAGE_OWN ? "own time" : "backup";
+	const char *source = s->time == 0               ? "-"
+	                     : s->how == SALVAGE_COMMON ? "common time"
+	                     : s->how == SALVAGE_OWN    ? "own time"
+	                                                : "backup";
 
-	return report_row(report, (const struct report_value[]){
-		{ .name = "table", .text = s->name != NULL ? s->name : "?" },
-		{ .name = "state", .text = s->dropped || s->earlier ? "dropped" : s->followed ? "followed" : "not followed" },
-		{ .name = "from", REPORT_TIME, .number = s->reach > 0 ? s->floor : 0 },
-		{ .name = "to", REPORT_TIME, .number = s->reach },
-		{ .name = "backups", REPORT_NUMBER, .number = s->backups },
-		{ .name = "as", .text = s->time > 0 ? s->as : "-" },
-		{ .name = "time", REPORT_TIME, .number = s->time },
-		{ .name = "source", .text = source },
-		{ .name = "result", .text = result },
-	}, 9);
+	return report_row(report,
+	                  (const struct report_value[]){
+				  { .name = "table", .text = s->name != NULL ? s->name : "?" },
+				  { .name = "state",
+	                            .text = s->dropped || s->earlier ? "dropped"
+	                                    : s->followed            ? "followed"
+	                                                             : "not followed" },
+				  { .name = "from", REPORT_TIME, .number = s->reach > 0 ? s->floor : 0 },
+				  { .name = "to", REPORT_TIME, .number = s->reach },
+				  { .name = "backups", REPORT_NUMBER, .number = s->backups },
+				  { .name = "as", .text = s->time > 0 ? s->as : "-" },
+				  { .name = "time", REPORT_TIME, .number = s->time },
+				  { .name = "source", .text = source },
+				  { .name = "result", .text = result },
+			  },
+	                  9);
 }
 
 static int run(struct recover *r, const struct salvage_wish *wish, bool json)
@@ -232,7 +253,9 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 
 	if (wish->time > common && !wish->apart) {
 		timestamp_print(&end, common);
-		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it can be had", BYTES_ARG(end));
+		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it "
+		        "can be had",
+		        BYTES_ARG(end));
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
 	}
@@ -241,8 +264,11 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 	for (struct salvage *s = r->table; s < r->table + r->tables && code == 0; s++) {
 		const char *result = bring_back(r, s);
 
-		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX && s->how != SALVAGE_COMMON && !wish->apart)
-			log_warn("table %s does not have the common time, so its transactions with other tables may be torn", s->name);
+		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX &&
+		    s->how != SALVAGE_COMMON && !wish->apart)
+			log_warn("table %s does not have the common time, so its transactions with other tables may be "
+			         "torn",
+			         s->name);
 		later += s->how == SALVAGE_LATER;
 		code = show(&report, s, result);
 	}
@@ -263,24 +289,36 @@ int cmd_recover(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "cluster", "ID", "the lost cluster, 32 digits (the only other one in the repository)", &cluster),
-		OPT_STR(0, "to-time", "TIME", "as the tables were then (the latest time that those with recovery have in common)", &when),
-		OPT_FLAG(0, "apart", "each table as late as its own archive goes; transactions across tables may be torn", &wish.apart),
+		OPT_STR(0, "cluster", "ID", "the lost cluster, 32 digits (the only other one in the repository)",
+		        &cluster),
+		OPT_STR(0, "to-time", "TIME",
+		        "as the tables were then (the latest time that those with recovery have in common)", &when),
+		OPT_FLAG(0, "apart",
+		         "each table as late as its own archive goes; transactions across tables may be torn",
+		         &wish.apart),
 		OPT_FLAG('n', "dry-run", "only list what the archive has, and what would be made", &r.dry),
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive recover", "[TABLE...]", "make all tables of a lost cluster anew, in this one", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive recover",
+		.operands = "[TABLE...]",
+		.what = "make all tables of a lost cluster anew, in this one",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	char id[CLUSTERS_ID_DIGITS + 1] = "";
 	struct archive a;
 
-	if (cluster != NULL && (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
+	if (cluster != NULL &&
+	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
 	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &wish.time))
-		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
+		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
+		         when);
 	if (when != NULL && wish.time == 0)
-		wish.time = 1;                           /* 0 would be the latest */
+		wish.time = 1; /* 0 would be the latest */
 	r.names = argv + i;
 	r.names_n = (size_t)(argc - i);
 	item_build_init(&r.build);

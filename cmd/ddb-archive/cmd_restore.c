@@ -71,8 +71,8 @@ static int go_on(struct archive *a, const struct archive_options *o, const char 
 
 /* --- when --------------------------------------------------------------------------------------------------------- */
 
-struct choice {                                  /* among the tables that have had one name, oldest first */
-	uint64_t time;                           /* 0: the latest */
+struct choice {        /* among the tables that have had one name, oldest first */
+	uint64_t time; /* 0: the latest */
 	uint64_t table, last;
 };
 
@@ -127,7 +127,7 @@ static int make_table(struct restore *r, const char *name, bool quiet)
 	log_limit(quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
 		log_info("table %s is restored from table %.*s, as of %.*s", name, BYTES_ARG(r->past.table.name),
-			 BYTES_ARG(time));
+		         BYTES_ARG(time));
 	buf_fini(&time);
 	return code;
 }
@@ -139,15 +139,23 @@ int cmd_restore(int argc, char **argv)
 	bool print = false, offline = false, fill = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "to-time", "TIME", "as the table was then, as \"10 minutes ago\" (as late as the archive goes)", &text),
+		OPT_STR(0, "to-time", "TIME",
+		        "as the table was then, as \"10 minutes ago\" (as late as the archive goes)", &text),
 		OPT_STR(0, "as", "NAME", "the new table", &as),
 		OPT_FLAG(0, "print", "print the items, for ddb load; make no table", &print),
 		OPT_FLAG(0, "fill", NULL, &fill),
 		OPT_FLAG(0, "offline", "use what is archived; do not ask the cluster for newer writes", &offline),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive restore", "TABLE", "make a table as another one was at some time", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive restore",
+		.operands = "TABLE",
+		.what = "make a table as another one was at some time",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct restore r = { .time = 0 };
 	uint64_t reach = 0;
@@ -157,9 +165,10 @@ int cmd_restore(int argc, char **argv)
 	if (as != NULL && !table_name_ok(bytes_str(as)))
 		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
 	if (text != NULL && !timestamp_parse(text, clock_wall_us(), &r.time))
-		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
+		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
+		         text);
 	if (text != NULL && r.time == 0)
-		r.time = 1;                              /* 0 would be the latest */
+		r.time = 1; /* 0 would be the latest */
 	code = archive_open(&r.a, &o);
 	if (fill) {
 		if (code == 0)

@@ -6,7 +6,14 @@ int cmd_snapshot(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
-	const struct opt_usage usage = { "ddb-archive snapshot", "TABLE", "copy all items of a table into the archive now", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive snapshot",
+		.operands = "TABLE",
+		.what = "copy all items of a table into the archive now",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct push p = { .snapshot = true };
 	struct archive a;

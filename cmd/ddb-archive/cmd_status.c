@@ -69,7 +69,7 @@ static int take_live(void *arg, const char *name, uint64_t id)
 	if (r == NULL)
 		r = add(s, name);
 	if (r->table != id)
-		r->floor = r->reach = r->bytes = 0;      /* of an earlier table of that name */
+		r->floor = r->reach = r->bytes = 0; /* of an earlier table of that name */
 	r->recovery = true;
 	return 0;
 }
@@ -97,14 +97,19 @@ static int show(struct status *s, bool json)
 	for (size_t k = 0; k < s->rows && code == 0; k++) {
 		const struct row *r = &s->row[k];
 
-		code = report_row(&report, (const struct report_value[]){
-			{ .name = "table", .text = r->name },
-			{ .name = "recovery", .text = r->recovery ? "on" : "off" },
-			{ .name = "lag", REPORT_SECONDS, .number = lag_us(s, r) / 1000000, .none = r->reach == 0 },
-			{ .name = "from", REPORT_TIME, .number = r->floor },
-			{ .name = "to", REPORT_TIME, .number = r->reach },
-			{ .name = "size", REPORT_BYTES, .number = r->bytes },
-		}, 6);
+		code = report_row(&report,
+		                  (const struct report_value[]){
+					  { .name = "table", .text = r->name },
+					  { .name = "recovery", .text = r->recovery ? "on" : "off" },
+					  { .name = "lag",
+		                            REPORT_SECONDS,
+		                            .number = lag_us(s, r) / 1000000,
+		                            .none = r->reach == 0 },
+					  { .name = "from", REPORT_TIME, .number = r->floor },
+					  { .name = "to", REPORT_TIME, .number = r->reach },
+					  { .name = "size", REPORT_BYTES, .number = r->bytes },
+				  },
+		                  6);
 	}
 	ended = report_end(&report);
 	return code != 0 ? code : ended;
@@ -122,8 +127,8 @@ static int judge(const struct status *s)
 		if (r->reach == 0)
 			log_err("table %s: it has point-in-time recovery, and nothing is archived", r->name);
 		else
-			log_err("table %s: the archive lags by %" PRIu64 " s, and %" PRIu64 " s are allowed", r->name, lag_us(s, r) / 1000000,
-				s->max_lag_ms / 1000);
+			log_err("table %s: the archive lags by %" PRIu64 " s, and %" PRIu64 " s are allowed", r->name,
+			        lag_us(s, r) / 1000000, s->max_lag_ms / 1000);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	return code;
@@ -144,7 +149,10 @@ static void of_tables(const struct status *s, struct buf *out, const char *name,
 	metric(out, name, help);
 	for (size_t k = 0; k < s->rows; k++) {
 		const struct row *r = &s->row[k];
-		uint64_t v = what == LAG ? lag_us(s, r) : what == OLDEST ? r->floor : what == NEWEST ? r->reach : r->bytes;
+		uint64_t v = what == LAG      ? lag_us(s, r)
+		             : what == OLDEST ? r->floor
+		             : what == NEWEST ? r->reach
+		                              : r->bytes;
 
 		if (what == SIZE)
 			buf_fmt(out, "%s{table=\"%s\"} %" PRIu64 "\n", name, r->name, v);
@@ -161,7 +169,8 @@ static void of_commands(const struct archive *a, struct buf *out, const char *na
 	metric(out, name, help);
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		if (cron_last(a, commands[i], &last))
-			buf_fmt(out, "%s{command=\"%s\"} %" PRIu64 "\n", name, commands[i], done ? last.done / 1000000 : last.code);
+			buf_fmt(out, "%s{command=\"%s\"} %" PRIu64 "\n", name, commands[i],
+			        done ? last.done / 1000000 : last.code);
 }
 
 static int write_metrics(const struct status *s, const char *path)
@@ -169,11 +178,15 @@ static int write_metrics(const struct status *s, const char *path)
 	struct buf out = { 0 };
 	int code;
 
-	of_tables(s, &out, "ddb_archive_lag_seconds", "time since when writes are not archived, of tables with point-in-time recovery", LAG);
-	of_tables(s, &out, "ddb_archive_oldest_seconds", "earliest time to which the table can be restored, since 1970", OLDEST);
-	of_tables(s, &out, "ddb_archive_newest_seconds", "latest time to which the table can be restored, since 1970", NEWEST);
+	of_tables(s, &out, "ddb_archive_lag_seconds",
+	          "time since when writes are not archived, of tables with point-in-time recovery", LAG);
+	of_tables(s, &out, "ddb_archive_oldest_seconds", "earliest time to which the table can be restored, since 1970",
+	          OLDEST);
+	of_tables(s, &out, "ddb_archive_newest_seconds", "latest time to which the table can be restored, since 1970",
+	          NEWEST);
 	of_tables(s, &out, "ddb_archive_bytes", "size of all objects", SIZE);
-	of_commands(&s->a, &out, "ddb_archive_last_success_seconds", "when the command last ended with 0, since 1970", true);
+	of_commands(&s->a, &out, "ddb_archive_last_success_seconds", "when the command last ended with 0, since 1970",
+	            true);
 	of_commands(&s->a, &out, "ddb_archive_last_exit_code", "how the command last ended", false);
 	code = file_replace(path, buf_view(&out), false) == 0 ? 0 : DDB_EXIT_IO;
 	buf_fini(&out);
@@ -188,12 +201,17 @@ int cmd_status(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_MS(0, "max-lag", "TIME", "exit 1 if a table with point-in-time recovery lags by more", &s.max_lag_ms, 1, UINT64_MAX / 1000000),
+		OPT_MS(0, "max-lag", "TIME", "exit 1 if a table with point-in-time recovery lags by more",
+		       &s.max_lag_ms, 1, UINT64_MAX / 1000000),
 		OPT_STR(0, "metrics", "FILE", "write the figures there, as Prometheus text", &metrics),
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive status", NULL, "show how far the archive of each table is", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive status",
+		.what = "show how far the archive of each table is",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);

@@ -24,7 +24,7 @@ struct summing {
 	struct digest_hasher *sums;
 	struct digest_range range;
 	struct digest_bucket bucket[DIGEST_BUCKETS];
-	uint64_t wanted;                         /* the bucket whose items are printed; DIGEST_BUCKETS: none */
+	uint64_t wanted; /* the bucket whose items are printed; DIGEST_BUCKETS: none */
 	struct buf key, out;
 };
 
@@ -65,7 +65,8 @@ static int print(struct summing *s)
 		const struct digest_bucket *b = &s->bucket[i];
 
 		if (b->items > 0)
-			buf_fmt(&s->out, "%u %" PRIu64 " %" PRIu64 " %016" PRIx64 " %016" PRIx64 "\n", i, b->items, b->bytes, b->low, b->high);
+			buf_fmt(&s->out, "%u %" PRIu64 " %" PRIu64 " %016" PRIx64 " %016" PRIx64 "\n", i, b->items,
+			        b->bytes, b->low, b->high);
 	}
 	return flush(s, 0);
 }
@@ -92,16 +93,16 @@ static int sum(struct summing *s, const char *table, uint64_t partition, uint64_
 	int code = pitr_find(&s->a, table, &s->past);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		return DDB_EXIT_WINDOW;                  /* nobody has asked for an archive of this table */
+		return DDB_EXIT_WINDOW; /* nobody has asked for an archive of this table */
 	pitr_fini(&s->past);
 	if (code == 0)
 		code = bring_up_to(&s->a, table, time);
 	if (code == 0)
-		code = pitr_find(&s->a, table, &s->past);        /* its partitions may have been split since */
+		code = pitr_find(&s->a, table, &s->past); /* its partitions may have been split since */
 	if (code == 0)
 		code = pitr_begins(&s->a, &s->past, &begins);
 	if (code == 0 && begins > time)
-		return DDB_EXIT_WINDOW;                  /* the table is so new that its first snapshot came later */
+		return DDB_EXIT_WINDOW; /* the table is so new that its first snapshot came later */
 	s->past.alone = true;
 	while (code == 0 && i < s->past.groups && s->past.group[i] != partition)
 		i++;
@@ -133,10 +134,18 @@ int cmd_sums(int argc, char **argv)
 		OPT_STR(0, "low", "KEY", "where it begins, in hexadecimal", &low),
 		OPT_STR(0, "high", "KEY", "where it ends", &high),
 		OPT_U64(0, "time", "N", "as of then, in microseconds since 1970", &time, 1, UINT64_MAX),
-		OPT_U64(0, "bucket", "N", "print the keys and items of one bucket, in hexadecimal", &s->wanted, 0, DIGEST_BUCKETS - 1),
-		OPT_END
+		OPT_U64(0, "bucket", "N", "print the keys and items of one bucket, in hexadecimal", &s->wanted, 0,
+		        DIGEST_BUCKETS - 1),
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive sums", "TABLE", "print what the items of a partition add up to", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive sums",
+		.operands = "TABLE",
+		.what = "print what the items of a partition add up to",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i, code;
 
 	s->wanted = DIGEST_BUCKETS;

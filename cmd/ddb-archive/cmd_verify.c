@@ -17,8 +17,8 @@
 #define STATE "verify-state"
 
 /*
- * What the next run needs, in a file: "turn N" counts the samples that are complete, and "from NAME" is where a run ended that had no time
- * left.
+ * What the next run needs, in a file: "turn N" counts the samples that are complete, and "from NAME" is where a run
+ * ended that had no time left.
  */
 struct state {
 	char *path, from[REPO_NAME_BYTES_MAX + 1];
@@ -70,7 +70,8 @@ static int run(struct verify *c, struct state *s, bool sums, char *const *tables
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
 	snprintf(s->from, sizeof s->from, "%s", code == DDB_EXIT_INCOMPLETE ? c->at : "");
 	if (code == DDB_EXIT_INCOMPLETE)
-		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run goes on with %s", c->objects, c->bytes >> 20, c->at);
+		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run goes on with %s", c->objects,
+		         c->bytes >> 20, c->at);
 	else
 		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB", c->objects, c->bytes >> 20);
 	return code;
@@ -83,7 +84,7 @@ static bool has_vanished(const struct archive *a)
 	uint64_t lost_at = mark_lost_at(a);
 
 	if (lost_at == 0)
-		return mark_check(a, id) && mark_lost_at(a) > 0;         /* which says so */
+		return mark_check(a, id) && mark_lost_at(a) > 0; /* which says so */
 	text = mark_notice(a, lost_at);
 	log_err("%s", text);
 	free(text);
@@ -95,7 +96,8 @@ static bool read_sample(const char *text, struct verify *c)
 {
 	int used = 0;
 
-	return sscanf(text, "%9" SCNu64 "/%9" SCNu64 "%n", &c->some, &c->of, &used) == 2 && text[used] == '\0' && c->some > 0 && c->some <= c->of;
+	return sscanf(text, "%9" SCNu64 "/%9" SCNu64 "%n", &c->some, &c->of, &used) == 2 && text[used] == '\0' &&
+	       c->some > 0 && c->some <= c->of;
 }
 
 int cmd_verify(int argc, char **argv)
@@ -111,16 +113,27 @@ int cmd_verify(int argc, char **argv)
 		OPT_STR(0, "sample", "N/M", "also N of M objects, the next run others", &sample),
 		OPT_FLAG(0, "full", "every object; the default", &full),
 		OPT_FLAG(0, "checksums", "only whether objects have changed: no key is needed", &sums),
-		OPT_MS(0, "max-time", "TIME", "end then with 3; the next run goes on from there", &when.max_ms, 1, UINT64_MAX / 1000000),
+		OPT_MS(0, "max-time", "TIME", "end then with 3; the next run goes on from there", &when.max_ms, 1,
+		       UINT64_MAX / 1000000),
 		OPT_STR(0, "state", "FILE", "where the next run reads that (HOME/archive-state/" STATE ")", &path),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-archive verify", "[TABLE...]", "check that the archive is as it was written", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-archive verify",
+		.operands = "[TABLE...]",
+		.what = "check that the archive is as it was written",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct state state = { .turn = 0 };
 	struct cron cron = { .lock = -1 };
 	struct archive a;
-	struct verify c = { .a = &a, .cron = &cron, .how = quick ? VERIFY_NAMES : sample != NULL ? VERIFY_SAMPLE : VERIFY_ALL };
+	struct verify c = { .a = &a,
+		            .cron = &cron,
+		            .how = quick            ? VERIFY_NAMES
+		                   : sample != NULL ? VERIFY_SAMPLE
+		                                    : VERIFY_ALL };
 
 	if (quick + full + sums + (sample != NULL) > 1)
 		opt_fail(&usage, "give one of --quick, --sample, --full and --checksums");

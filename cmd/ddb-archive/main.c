@@ -1,6 +1,6 @@
 /*
- * ddb-archive: keeps tables, and all that was ever written to them, in a directory or an object store.  See ddb-archive(8).
- * main: finds the sub-command.
+ * ddb-archive: keeps tables, and all that was ever written to them, in a directory or an object store.  See
+ * ddb-archive(8). main: finds the sub-command.
  */
 #include <stdlib.h>
 
@@ -30,7 +30,7 @@ static const struct opt_command commands[] = {
 	{ "status", "show how far the archive of each table is", cmd_status },
 	{ "sums", NULL, cmd_sums },
 	{ "verify", "check that the archive is as it was written", cmd_verify },
-	{ NULL, NULL, NULL }
+	{ NULL, NULL, NULL },
 };
 
 int main(int argc, char **argv)

@@ -1,6 +1,7 @@
 /*
- * Answers that wait until a table is ready.  Programs use a table as soon as CreateTable has answered, or ask once whether it is ACTIVE and
- * then sleep for many seconds.  The answer itself is the one that DynamoDB gives: CREATING, UPDATING, DELETING.
+ * Answers that wait until a table is ready.  Programs use a table as soon as CreateTable has answered, or ask once
+ * whether it is ACTIVE and then sleep for many seconds.  The answer itself is the one that DynamoDB gives: CREATING,
+ * UPDATING, DELETING.
  */
 #include <stdlib.h>
 
@@ -11,11 +12,11 @@
 struct await {
 	TAILQ_ENTRY(await) all;
 	uint64_t conn, rid, until_ms;
-	struct bytes answer;                     /* owned, as name is */
-	uint64_t table;                          /* id */
-	struct bytes name;                       /* n = 0: the table is deleted */
-	bool dropped;                            /* its groups are, too */
-	uint64_t pushed;                         /* number of the push that told memds of the deletion */
+	struct bytes answer; /* owned, as name is */
+	uint64_t table;      /* id */
+	struct bytes name;   /* n = 0: the table is deleted */
+	bool dropped;        /* its groups are, too */
+	uint64_t pushed;     /* number of the push that told memds of the deletion */
 };
 
 static void add(struct aa *a, const struct await *like)
@@ -23,7 +24,7 @@ static void add(struct aa *a, const struct await *like)
 	struct await *w;
 
 	if (like->conn == 0)
-		return;                                  /* autoadmin's own change: there is no client */
+		return; /* autoadmin's own change: there is no client */
 	w = mem_copy(like, sizeof *like);
 	w->answer = bytes_copy(like->answer);
 	w->name = bytes_copy(like->name);
@@ -57,7 +58,9 @@ static bool is_ready(struct aa *a, const struct await *w)
 	if (w->name.n == 0)
 		return w->dropped && push_heard(a, w->pushed);
 	t = state_table(a, w->name);
-	return t == NULL || t->t.id != w->table || (t->serving && !tables_index_moving(t) && (t->told || t->indexes.version == 0) && push_heard(a, t->pushed));
+	return t == NULL || t->t.id != w->table ||
+	       (t->serving && !tables_index_moving(t) && (t->told || t->indexes.version == 0) &&
+	        push_heard(a, t->pushed));
 }
 
 void await_run(struct aa *a)

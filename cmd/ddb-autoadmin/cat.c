@@ -14,14 +14,16 @@
 #define PAUSE_MS 20
 
 static const struct key_schema schema = {
-	.part = { { { (const uint8_t *)"pk", 2 }, ITEM_S }, { { (const uint8_t *)"sk", 2 }, ITEM_S } }, .n = 2, .hash_n = 1,
+	.part = { { { (const uint8_t *)"pk", 2 }, ITEM_S }, { { (const uint8_t *)"sk", 2 }, ITEM_S } },
+	.n = 2,
+	.hash_n = 1,
 };
 
 /* One request to the catalogue's leader, sent again as long as it certainly was not carried out. */
 struct cat_call {
 	LIST_ENTRY(cat_call) all;
 	struct aa *a;
-	uint64_t epoch;                          /* when it was asked for */
+	uint64_t epoch; /* when it was asked for */
 	unsigned type;
 	struct buf body;
 	bool write;
@@ -116,8 +118,8 @@ static bool is_up(const struct aa_node *n)
 }
 
 /*
- * The leader is chosen by what nodes answer, because the catalogue may not have been read yet.  A write that a hanging node has got is over,
- * so the next one must begin elsewhere.
+ * The leader is chosen by what nodes answer, because the catalogue may not have been read yet.  A write that a hanging
+ * node has got is over, so the next one must begin elsewhere.
  */
 static struct aa_node *choose(struct cat_call *c)
 {
@@ -143,7 +145,9 @@ static void try(struct cat_call *c)
 	uint64_t deadline = clock_ms() + ATTEMPT_MS;
 	struct buf *b;
 
-	b = n != NULL ? net_request(n->peer, c->type, deadline < c->deadline_ms ? deadline : c->deadline_ms, on_answer, c) : NULL;
+	b = n != NULL
+	            ? net_request(n->peer, c->type, deadline < c->deadline_ms ? deadline : c->deadline_ms, on_answer, c)
+	            : NULL;
 	if (b == NULL) {
 		later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
@@ -153,7 +157,8 @@ static void try(struct cat_call *c)
 	net_requested(n->peer);
 }
 
-static struct cat_call *call_new(struct aa *a, unsigned type, void (*done)(struct cat_call *c, enum result r, struct bytes body))
+static struct cat_call *call_new(struct aa *a, unsigned type,
+                                 void (*done)(struct cat_call *c, enum result r, struct bytes body))
 {
 	struct cat_call *c = mem_new(sizeof *c);
 
@@ -179,7 +184,7 @@ void cat_stop(struct aa *a)
 	}
 }
 
-/* --- writing -------------------------------------------------------------------------------------------------------- */
+/* --- writing ------------------------------------------------------------------------------------------------------ */
 
 static void key_of(struct aa *a, const char *pk, struct bytes sk, struct buf *key)
 {
@@ -191,7 +196,8 @@ static void key_of(struct aa *a, const char *pk, struct bytes sk, struct buf *ke
 	key_add(key, item_value(item_build_view(&a->build)));
 }
 
-static void compile(struct aa *a, bool update, const char *text, const struct cat_value *values, size_t n, struct buf *prog)
+static void compile(struct aa *a, bool update, const char *text, const struct cat_value *values, size_t n,
+                    struct buf *prog)
 {
 	struct expr_subst s = { 0 };
 	struct buf err = { 0 }, raw[8] = { { 0 } };
@@ -204,10 +210,10 @@ static void compile(struct aa *a, bool update, const char *text, const struct ca
 		expr_subst_value(&s, bytes_str(values[i].name), buf_view(&raw[i]));
 	}
 	ok = expr_subst_seal(&s, &err) && (update ? expr_compile_update(bytes_str(text), &s, NULL, prog, &err)
-						  : expr_compile_condition(bytes_str(text), &s, prog, &err));
+	                                          : expr_compile_condition(bytes_str(text), &s, prog, &err));
 	if (!ok) {
 		log_err("expression \"%s\": %.*s", text, BYTES_ARG(err));
-		abort();                                 /* our own text */
+		abort(); /* our own text */
 	}
 	for (size_t i = 0; i < n; i++)
 		buf_fini(&raw[i]);
@@ -255,10 +261,11 @@ void cat_put(struct aa *a, struct cat_write *w, const char *condition)
 	item_build_close(&a->build);
 	item = item_build_view(&a->build);
 	if (key_of_item(&key, a->hasher, &schema, item, &part) != KEY_OK)
-		abort();                                 /* our own row */
+		abort(); /* our own row */
 	if (condition != NULL)
 		compile(a, false, condition, NULL, 0, &prog);
-	add_op(w, &(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&key), .item = item, .condition = buf_view(&prog) });
+	add_op(w, &(struct msg_op){
+			  .kind = MSG_OP_PUT, .key = buf_view(&key), .item = item, .condition = buf_view(&prog) });
 	buf_fini(&key);
 	buf_fini(&prog);
 }
@@ -275,7 +282,11 @@ void cat_delete(struct aa *a, struct cat_write *w, const char *pk, struct bytes 
 static void put_write(struct cat_call *c, struct bytes ops)
 {
 	c->write = true;
-	msg_put_write(&c->body, &(struct msg_write){ .group = CATALOGUE_GROUP, .table = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA, .ops = ops },
+	msg_put_write(&c->body,
+	              &(struct msg_write){ .group = CATALOGUE_GROUP,
+	                                   .table = CATALOGUE_TABLE,
+	                                   .schema = CATALOGUE_SCHEMA,
+	                                   .ops = ops },
 	              MSG_VERSION_MIN);
 }
 
@@ -314,7 +325,8 @@ static void on_updated(struct cat_call *c, enum result r, struct bytes body)
 }
 
 void cat_update(struct aa *a, const char *pk, const char *sk, const char *update, const char *condition,
-                const struct cat_value *values, size_t n, void (*done)(void *arg, enum result r, struct bytes row), void *arg)
+                const struct cat_value *values, size_t n, void (*done)(void *arg, enum result r, struct bytes row),
+                void *arg)
 {
 	struct cat_call *c = call_new(a, MSG_write, on_updated);
 	struct buf key = { 0 }, up = { 0 }, cond = { 0 }, row = { 0 };
@@ -325,8 +337,13 @@ void cat_update(struct aa *a, const char *pk, const char *sk, const char *update
 	compile(a, false, condition, values, n, &cond);
 	item_build_close(cat_row(a, pk, bytes_str(sk)));
 	buf_bytes(&row, item_build_view(&a->build));
-	add_op(&w, &(struct msg_op){ .kind = MSG_OP_UPDATE, .returns = MSG_RETURN_ALL_NEW, .return_on_fail = 1, .key = buf_view(&key),
-				     .item = buf_view(&row), .update = buf_view(&up), .condition = buf_view(&cond) });
+	add_op(&w, &(struct msg_op){ .kind = MSG_OP_UPDATE,
+	                             .returns = MSG_RETURN_ALL_NEW,
+	                             .return_on_fail = 1,
+	                             .key = buf_view(&key),
+	                             .item = buf_view(&row),
+	                             .update = buf_view(&up),
+	                             .condition = buf_view(&cond) });
 	put_write(c, buf_view(&w.ops));
 	c->on_row = done;
 	c->arg = arg;
@@ -338,15 +355,21 @@ void cat_update(struct aa *a, const char *pk, const char *sk, const char *update
 	try(c);
 }
 
-/* --- reading everything --------------------------------------------------------------------------------------------- */
+/* --- reading everything ------------------------------------------------------------------------------------------- */
 
 static void put_scan(struct cat_call *c, struct bytes from)
 {
 	buf_clear(&c->body);
-	msg_put_scan(&c->body, &(struct msg_scan){
-		.group = CATALOGUE_GROUP, .table = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA, .consistent = 1, .from = from,
-		.from_exclusive = from.n > 0,
-	}, MSG_VERSION_MIN);
+	msg_put_scan(&c->body,
+	             &(struct msg_scan){
+			     .group = CATALOGUE_GROUP,
+			     .table = CATALOGUE_TABLE,
+			     .schema = CATALOGUE_SCHEMA,
+			     .consistent = 1,
+			     .from = from,
+			     .from_exclusive = from.n > 0,
+		     },
+	             MSG_VERSION_MIN);
 }
 
 static void on_page(struct cat_call *c, enum result r, struct bytes body);
@@ -384,7 +407,8 @@ static void on_page(struct cat_call *c, enum result r, struct bytes body)
 		c->on_write(c->arg, RESULT_OK);
 }
 
-void cat_scan(struct aa *a, void (*each)(void *arg, struct bytes row), void (*done)(void *arg, enum result r), void *arg)
+void cat_scan(struct aa *a, void (*each)(void *arg, struct bytes row), void (*done)(void *arg, enum result r),
+              void *arg)
 {
 	struct cat_call *c = call_new(a, MSG_scan, on_page);
 

@@ -10,11 +10,13 @@ static void note(const struct aa_node *n, uint64_t spread_us)
 	double ahead = (double)n->clock.ahead_us / 1e6;
 
 	if (n->clock.verdict == MSG_CLOCK_FAR)
-		events_say(n->a, "clock", n->name, "the clock of node %s is %.1f s %s the majority's: others lead its partitions", n->name,
-			   ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+		events_say(n->a, "clock", n->name,
+		           "the clock of node %s is %.1f s %s the majority's: others lead its partitions", n->name,
+		           ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (n->clock.verdict == MSG_CLOCK_NO_MAJORITY)
-		events_say(n->a, "clock", n->name, "node %s finds clocks %.1f s apart, and no majority: it goes by the earliest one", n->name,
-			   (double)spread_us / 1e6);
+		events_say(n->a, "clock", n->name,
+		           "node %s finds clocks %.1f s apart, and no majority: it goes by the earliest one", n->name,
+		           (double)spread_us / 1e6);
 	else
 		events_say(n->a, "clock", n->name, "the clock of node %s agrees with the majority's again", n->name);
 }
@@ -42,7 +44,8 @@ void clocks_ask(struct aa_node *n)
 		n->clock.verdict = MSG_CLOCK_GOOD;
 		return;
 	}
-	if (n->clock.asking || clock_ms() < n->clock.ask_at || net_request(n->peer, MSG_clock_status, clock_ms() + ASK_MS, on_state, n) == NULL)
+	if (n->clock.asking || clock_ms() < n->clock.ask_at ||
+	    net_request(n->peer, MSG_clock_status, clock_ms() + ASK_MS, on_state, n) == NULL)
 		return;
 	net_requested(n->peer);
 	n->clock.asking = true;

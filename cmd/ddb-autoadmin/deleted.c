@@ -1,7 +1,8 @@
 /*
- * The streams of a deleted table can be read for a day.  So its groups stay, as those of a hidden table "#<id>.stream", which is healed and
- * moved like any other.  Its definition has the same Id, the keys, Splits and Streams, and DeletedTable: the name that it had.  The groups are
- * told so with their indexes; then they refuse all but readers of streams, and give up their items.  Source: DESIGN, Streams.
+ * The streams of a deleted table can be read for a day.  So its groups stay, as those of a hidden table "#<id>.stream",
+ * which is healed and moved like any other.  Its definition has the same Id, the keys, Splits and Streams, and
+ * DeletedTable: the name that it had.  The groups are told so with their indexes; then they refuse all but readers of
+ * streams, and give up their items.  Source: DESIGN, Streams.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -12,9 +13,10 @@
 #include "data/attr.h"
 #include "proto/format_level.h"
 
-#define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)    /* of all deleted tables; the oldest go early, so that new tables always have room */
-#define FULL_MS 20000                            /* the space of the items is back by then; if writes are still refused, the streams go */
-#define AGAIN_MS 1000                            /* a deletion that has failed is tried again then */
+/* of all deleted tables; the oldest go early, so that new tables always have room */
+#define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)
+#define FULL_MS 20000 /* the space of the items is back by then; if writes are still refused, the streams go */
+#define AGAIN_MS 1000 /* a deletion that has failed is tried again then */
 
 struct bytes deleted_name(struct bytes definition)
 {
@@ -25,13 +27,14 @@ struct bytes deleted_name(struct bytes definition)
 
 bool deleted_may(struct aa *a, const struct aa_table *t)
 {
-	return !t->deleted && !t->t.restoring && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000 &&
-	       level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
+	return !t->deleted && !t->t.restoring && a->stream_ms > 0 &&
+	       tables_stream_until(a, t) > clock_wall_us() / 1000 && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, struct table *rest)
 {
-	static const char *const kept[] = { "Id", "Schema", "TableStatus", "TableArn", "BillingMode", "KeySchema", "AttributeDefinitions", "Splits" };
+	static const char *const kept[] = { "Id",          "Schema",    "TableStatus",          "TableArn",
+		                            "BillingMode", "KeySchema", "AttributeDefinitions", "Splits" };
 	struct item_build *b = &a->build;
 	struct buf partitions = { 0 };
 	struct value v;
@@ -69,11 +72,11 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 	added->checked = true;
 	state_serving(a, added, true);
 	splits_renamed(a, t, rest->name);
-	push_table(a, added, false);                     /* before t goes there, and with it who leads the groups */
+	push_table(a, added, false); /* before t goes there, and with it who leads the groups */
 	return added;
 }
 
-/* --- their end ---------------------------------------------------------------------------------------------------------- */
+/* --- their end ---------------------------------------------------------------------------------------------------- */
 
 static bool stays(const struct aa_table *t)
 {
@@ -88,7 +91,10 @@ static void end(struct aa *a, struct aa_table *t)
 
 static void end_early(struct aa *a, struct aa_table *t, const char *why)
 {
-	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = deleted_name(t->t.definition), .before = why });
+	events_add(a, &(struct event){ .kind = "table",
+	                               .of = EVENTS_OF_TABLES,
+	                               .table = deleted_name(t->t.definition),
+	                               .before = why });
 	end(a, t);
 }
 

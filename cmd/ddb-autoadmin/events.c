@@ -1,6 +1,6 @@
 /*
- * What has happened in the cluster, as rows of the catalogue.  The active autoadmin writes them, at most once every WRITE_MS.  Event number n
- * has the place n modulo EVENTS_MAX, so the newest ones take the places of the oldest.
+ * What has happened in the cluster, as rows of the catalogue.  The active autoadmin writes them, at most once every
+ * WRITE_MS.  Event number n has the place n modulo EVENTS_MAX, so the newest ones take the places of the oldest.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,30 +16,30 @@
 #include "json/json.h"
 
 #define WRITE_MS 500
-#define WRITE_EVENTS 50                          /* of one write */
-#define WAITING_MAX 1000                         /* events; while more wait for the catalogue, others are not noted */
-#define NAMED_MAX 100                            /* partitions or tables of one event, in JSON */
-#define SAID_MAX 5                               /* and in its text */
-#define TOLD_MAX 4096                            /* bytes of a text from somebody else */
+#define WRITE_EVENTS 50  /* of one write */
+#define WAITING_MAX 1000 /* events; while more wait for the catalogue, others are not noted */
+#define NAMED_MAX 100    /* partitions or tables of one event, in JSON */
+#define SAID_MAX 5       /* and in its text */
+#define TOLD_MAX 4096    /* bytes of a text from somebody else */
 #define ANSWER_BYTES ((size_t)256 << 10)
 
 struct waiting {
 	struct waiting *next;
 	uint64_t us;
 	const char *kind;
-	char *node, *before, *behind;            /* node: NULL: of none */
+	char *node, *before, *behind; /* node: NULL: of none */
 	enum events_of of;
 	char *named[NAMED_MAX];
-	size_t n;                                /* partitions or tables, of which NAMED_MAX have names here */
+	size_t n; /* partitions or tables, of which NAMED_MAX have names here */
 };
 
 struct events {
-	char *line[EVENTS_MAX];                  /* JSON; [number % EVENTS_MAX] */
-	uint64_t last;                           /* number */
+	char *line[EVENTS_MAX]; /* JSON; [number % EVENTS_MAX] */
+	uint64_t last;          /* number */
 	struct waiting *first, **end;
 	size_t waiting;
-	size_t writing;                          /* how many of the first ones are on their way to the catalogue */
-	uint64_t epoch;                          /* in which they were noted */
+	size_t writing; /* how many of the first ones are on their way to the catalogue */
+	uint64_t epoch; /* in which they were noted */
 	uint64_t writing_epoch;
 	uint64_t write_at;
 };
@@ -87,7 +87,7 @@ void events_free(struct aa *a)
 	a->events = NULL;
 }
 
-/* --- noting ------------------------------------------------------------------------------------------------------------- */
+/* --- noting ------------------------------------------------------------------------------------------------------- */
 
 static bool same(const char *a, const char *b)
 {
@@ -100,8 +100,8 @@ static struct waiting *alike(struct events *v, const struct event *e)
 	size_t i = 0;
 
 	for (struct waiting *w = v->first; w != NULL; w = w->next)
-		if (i++ >= v->writing && w->of == e->of && e->of != EVENTS_OF_NOTHING && same(w->kind, e->kind) && same(w->node, e->node) &&
-		    same(w->before, e->before) && same(w->behind, e->behind))
+		if (i++ >= v->writing && w->of == e->of && e->of != EVENTS_OF_NOTHING && same(w->kind, e->kind) &&
+		    same(w->node, e->node) && same(w->before, e->before) && same(w->behind, e->behind))
 			return w;
 	return NULL;
 }
@@ -109,7 +109,8 @@ static struct waiting *alike(struct events *v, const struct event *e)
 static void name(struct waiting *w, const struct event *e)
 {
 	if (w->n < NAMED_MAX)
-		w->named[w->n] = e->of == EVENTS_OF_TABLES ? mem_copy(e->table.p, e->table.n) : mem_fmt("%llu", (unsigned long long)e->partition);
+		w->named[w->n] = e->of == EVENTS_OF_TABLES ? mem_copy(e->table.p, e->table.n)
+		                                           : mem_fmt("%llu", (unsigned long long)e->partition);
 	w->n++;
 }
 
@@ -123,8 +124,12 @@ void events_add(struct aa *a, const struct event *e)
 	w = alike(v, e);
 	if (w == NULL && v->waiting < WAITING_MAX) {
 		w = mem_new(sizeof *w);
-		*w = (struct waiting){ .us = clock_wall_us(), .kind = e->kind, .node = e->node != NULL ? mem_str(e->node) : NULL, .of = e->of,
-		                       .before = mem_str(e->before), .behind = mem_str(e->behind != NULL ? e->behind : "") };
+		*w = (struct waiting){ .us = clock_wall_us(),
+			               .kind = e->kind,
+			               .node = e->node != NULL ? mem_str(e->node) : NULL,
+			               .of = e->of,
+			               .before = mem_str(e->before),
+			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
 		if (v->first == NULL)
 			v->write_at = clock_ms() + WRITE_MS;
 		*v->end = w;
@@ -147,7 +152,7 @@ void events_say(struct aa *a, const char *kind, const char *node, const char *fm
 	free(text);
 }
 
-/* --- as JSON ------------------------------------------------------------------------------------------------------------- */
+/* --- as JSON ------------------------------------------------------------------------------------------------------ */
 
 /* "partition 5", or "12 partitions (2, 3, 5, 7, 11, ...)" */
 static void put_named(const struct waiting *w, struct buf *text)
@@ -219,7 +224,7 @@ bool events_member(const char *line, const char *name, struct buf *out)
 	return found;
 }
 
-/* --- the catalogue ------------------------------------------------------------------------------------------------------- */
+/* --- the catalogue ------------------------------------------------------------------------------------------------ */
 
 static void put_row(struct aa *a, struct cat_write *w, uint64_t number, struct bytes line)
 {
@@ -265,7 +270,8 @@ void events_loaded(struct aa *a)
 	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
 		if (v->line[n % EVENTS_MAX] != NULL)
 			events_recall(a, v->line[n % EVENTS_MAX]);
-	events_say(a, "control", NULL, "ddb-autoadmin %s is active, in epoch %llu", version_text, (unsigned long long)a->epoch);
+	events_say(a, "control", NULL, "ddb-autoadmin %s is active, in epoch %llu", version_text,
+	           (unsigned long long)a->epoch);
 }
 
 /* If it is unknown whether they were written, they are written again, to the same places. */
@@ -279,7 +285,8 @@ static void on_written(void *arg, enum result r)
 	v->writing = 0;
 	v->write_at = clock_ms() + WRITE_MS;
 	for (; r == RESULT_OK && n > 0; n--) {
-		if (a->active && a->loaded && a->epoch == v->writing_epoch) {    /* else they are read with the catalogue */
+		/* else they are read with the catalogue */
+		if (a->active && a->loaded && a->epoch == v->writing_epoch) {
 			buf_clear(&line);
 			put_line(v->first, v->last + 1, &line);
 			keep(v, v->last + 1, buf_view(&line));
@@ -312,7 +319,7 @@ void events_tick(struct aa *a)
 	cat_commit(a, &w, on_written, a);
 }
 
-/* --- telling --------------------------------------------------------------------------------------------------------------- */
+/* --- telling ------------------------------------------------------------------------------------------------------ */
 
 bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines)
 {

@@ -7,15 +7,15 @@
 
 #define EVERY_MS 5000
 #define ASK_MS 2000
-#define QUIET_MS 600000u                         /* an event for a limit that refuses requests all the time: one so often */
+#define QUIET_MS 600000u /* an event for a limit that refuses requests all the time: one so often */
 
-struct events_limit {                            /* one that has refused requests */
+struct events_limit { /* one that has refused requests */
 	UT_hash_handle hh;
 	struct {
 		uint64_t table, index, write;
 	} key;
 	uint64_t refused, said_ms;
-	bool there;                              /* in the last answer */
+	bool there; /* in the last answer */
 };
 
 void events_limits_open(struct aa *a)
@@ -54,7 +54,8 @@ static void look(struct aa *a, const struct msg_limit *m)
 		return;
 	l->said_ms = clock_ms();
 	if (a->limits_known)
-		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused", BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
+		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused",
+		           BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }
 

@@ -7,10 +7,10 @@
 #include "base/clock.h"
 #include "base/mem.h"
 
-#define START_MS 3000                            /* for nodes to be there when this autoadmin becomes active */
+#define START_MS 3000 /* for nodes to be there when this autoadmin becomes active */
 #define LEADERS_MS 1000
-#define LEADERS_REST 100                         /* looking at all partitions takes one of so many parts of the time at most */
-#define UNLED_MS 10000                           /* no election takes so long */
+#define LEADERS_REST 100 /* looking at all partitions takes one of so many parts of the time at most */
+#define UNLED_MS 10000   /* no election takes so long */
 #define ASK_MS 2000
 #define VERSION "ddb_build_info{version=\""
 
@@ -34,7 +34,9 @@ static void set_version(struct aa_node *n, struct bytes version)
 void events_recall(struct aa *a, const char *line)
 {
 	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
-	struct aa_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name) ? by_name(a, buf_view(&name)) : NULL;
+	struct aa_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name)
+	                            ? by_name(a, buf_view(&name))
+	                            : NULL;
 
 	if (n != NULL && bytes_is(buf_view(&kind), "away"))
 		n->was_away = true;
@@ -54,7 +56,7 @@ void events_recall(struct aa *a, const char *line)
 	buf_fini(&version);
 }
 
-/* --- nodes --------------------------------------------------------------------------------------------------------------- */
+/* --- nodes -------------------------------------------------------------------------------------------------------- */
 
 static void look_whether_there(struct aa *a, struct aa_node *n)
 {
@@ -63,7 +65,8 @@ static void look_whether_there(struct aa *a, struct aa_node *n)
 	if (nodes_up(n)) {
 		n->was_there = true;
 		if (n->was_away && n->away_at > 0)
-			events_say(a, "back", n->name, "node %s answers again, after %.1f s", n->name, (double)(now - n->away_at) / 1000);
+			events_say(a, "back", n->name, "node %s answers again, after %.1f s", n->name,
+			           (double)(now - n->away_at) / 1000);
 		else if (n->was_away)
 			events_say(a, "back", n->name, "node %s answers again", n->name);
 		n->was_away = false;
@@ -95,7 +98,8 @@ static void on_metrics(void *arg, enum net_outcome outcome, unsigned type, struc
 	if (outcome != NET_ANSWERED || type != MSG_metrics_text || !msg_get_metrics_text(body, &m, MSG_VERSION))
 		return;
 	at = memmem(m.text.p, m.text.n, VERSION, strlen(VERSION));
-	end = at != NULL ? memchr(at + strlen(VERSION), '"', (size_t)(m.text.p + m.text.n - at) - strlen(VERSION)) : NULL;
+	end = at != NULL ? memchr(at + strlen(VERSION), '"', (size_t)(m.text.p + m.text.n - at) - strlen(VERSION))
+	                 : NULL;
 	if (end == NULL)
 		return;
 	version = (struct bytes){ at + strlen(VERSION), (size_t)(end - at) - strlen(VERSION) };
@@ -119,7 +123,7 @@ static void ask_version(struct aa_node *n)
 	n->version_asked = true;
 }
 
-/* --- leaders ------------------------------------------------------------------------------------------------------------- */
+/* --- leaders ------------------------------------------------------------------------------------------------------ */
 
 static void look_at_leader(struct aa *a, struct aa_partition *p)
 {
@@ -129,12 +133,16 @@ static void look_at_leader(struct aa *a, struct aa_partition *p)
 	p->unled_at = leader != NULL ? 0 : p->unled_at != 0 ? p->unled_at : clock_ms();
 	if (leader == NULL || p->led_by == leader->incarnation)
 		return;
-	if (p->led_by != 0) {                            /* else nobody knows who has led it, or it is new */
+	if (p->led_by != 0) { /* else nobody knows who has led it, or it is new */
 		before = nodes_find(a, p->led_by);
 		text = mem_fmt("node %s leads ", leader->name);
 		old = before != NULL ? mem_fmt(" in place of node %s", before->name) : mem_str("");
-		events_add(a, &(struct event){ .kind = "leader", .node = leader->name, .of = EVENTS_OF_PARTITIONS, .partition = p->group,
-		                               .before = text, .behind = old });
+		events_add(a, &(struct event){ .kind = "leader",
+		                               .node = leader->name,
+		                               .of = EVENTS_OF_PARTITIONS,
+		                               .partition = p->group,
+		                               .before = text,
+		                               .behind = old });
 		free(text);
 		free(old);
 	}
@@ -160,13 +168,14 @@ static void look_at_leaders(struct aa *a)
 			if (unled.n > 0)
 				more++;
 			else
-				buf_fmt(&unled, "requests fail, because partition %llu of table %.*s", (unsigned long long)p->group,
-				        BYTES_ARG(t->t.name));
+				buf_fmt(&unled, "requests fail, because partition %llu of table %.*s",
+				        (unsigned long long)p->group, BYTES_ARG(t->t.name));
 		}
 	if (more > 0)
 		buf_fmt(&unled, " and %zu more", more);
 	if (unled.n > 0)
-		buf_fmt(&unled, " %s no leader; most replicas of a partition must be up and reach each other", more > 0 ? "have" : "has");
+		buf_fmt(&unled, " %s no leader; most replicas of a partition must be up and reach each other",
+		        more > 0 ? "have" : "has");
 	troubles_set(a, TROUBLES_QUORUM, BYTES_LIT(""), buf_view(&unled));
 	buf_fini(&unled);
 	a->leaders_at = clock_ms() + LEADERS_MS + aa_rest_ms(clock_cpu_ms() - began, LEADERS_REST);
@@ -183,22 +192,29 @@ void events_look(struct aa *a)
 	events_limits(a);
 }
 
-/* --- members of partitions ------------------------------------------------------------------------------------------------ */
+/* --- members of partitions ---------------------------------------------------------------------------------------- */
 
-void events_replaced(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at, const struct aa_node *new, uint8_t role)
+void events_replaced(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at,
+                     const struct aa_node *new, uint8_t role)
 {
 	const struct aa_node *old = nodes_find(a, s->member[at]);
 	char *text, *place;
 
 	if (p->told_slot == s->config_slot && p->told_new == new->incarnation)
-		return;                                  /* asked once more for the same */
+		return; /* asked once more for the same */
 	p->told_slot = s->config_slot;
 	p->told_new = new->incarnation;
 	text = mem_fmt("node %s %s", new->name, role == PX_LOG ? "keeps the log of " : "has ");
-	place = old == NULL ? mem_str(" in place of a replica that was lost") : old == new ? mem_str(" for good") :
-	        mem_fmt(" in place of node %s", old->name);
-	events_add(a, &(struct event){ .kind = old != NULL && role != PX_LOG && s->roles[at] != PX_LOG ? "move" : "heal", .node = new->name,
-	                               .of = EVENTS_OF_PARTITIONS, .partition = p->group, .before = text, .behind = place });
+	place = old == NULL  ? mem_str(" in place of a replica that was lost")
+	        : old == new ? mem_str(" for good")
+	                     : mem_fmt(" in place of node %s", old->name);
+	events_add(a,
+	           &(struct event){ .kind = old != NULL && role != PX_LOG && s->roles[at] != PX_LOG ? "move" : "heal",
+	                            .node = new->name,
+	                            .of = EVENTS_OF_PARTITIONS,
+	                            .partition = p->group,
+	                            .before = text,
+	                            .behind = place });
 	free(text);
 	free(place);
 }

@@ -4,12 +4,12 @@
 #include "autoadmin.h"
 #include "base/mem.h"
 
-#define FAILURES_MAX 256                         /* the oldest is forgotten */
+#define FAILURES_MAX 256 /* the oldest is forgotten */
 #define TEXT_MAX 2048
 
 struct aa_failure {
 	UT_hash_handle hh;
-	struct bytes table;                      /* owned, as is */
+	struct bytes table; /* owned, as is */
 	char *text;
 };
 
@@ -51,7 +51,8 @@ void failures_add(struct aa *a, struct bytes table, struct bytes item)
 	f->text = mem_fmt("The restore of table %.*s has failed, and the table was deleted: %.*s", BYTES_ARG(table),
 	                  BYTES_ARG(why.body));
 	HASH_ADD_KEYPTR(hh, a->failures, f->table.p, f->table.n, f);
-	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", BYTES_ARG(table), BYTES_ARG(why.body));
+	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", BYTES_ARG(table),
+	           BYTES_ARG(why.body));
 }
 
 const char *failures_of(struct aa *a, struct bytes table)

@@ -1,6 +1,6 @@
 /*
- * The figures that were given for accounts (common/proto/throughput_limits.h): how much may be provisioned for a table, and for all of them.  Those that
- * have more already keep it.
+ * The figures that were given for accounts (common/proto/throughput_limits.h): how much may be provisioned for a table,
+ * and for all of them.  Those that have more already keep it.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include "autoadmin.h"
 
 struct units {
-	uint64_t v[2];                                   /* read, write */
+	uint64_t v[2]; /* read, write */
 };
 
 static void add(struct units *u, uint64_t read, uint64_t write)
@@ -21,7 +21,10 @@ static struct units units_of(const struct table *t, const struct index_set *inde
 {
 	struct units u = { { 0, 0 } };
 
-	/* The rows of a global index are a table, too, with a name that begins with #.  What they may use is said in the index. */
+	/*
+	 * The rows of a global index are a table, too, with a name that begins with #.  What they may use is said in
+	 * the index.
+	 */
 	if (t->billing != TABLE_PROVISIONED || t->name.p[0] == '#')
 		return u;
 	add(&u, t->read_units, t->write_units);
@@ -77,12 +80,15 @@ bool figures_allow(struct aa *a, const struct table *new, char *why, size_t size
 	if (account[0] > 0 || account[1] > 0)
 		others = units_of_others(a, new->name);
 	for (size_t i = 0; i < 2; i++) {
-		bool one = table[i] > 0 && wanted.v[i] > table[i], all = account[i] > 0 && wanted.v[i] + others.v[i] > account[i];
+		bool one = table[i] > 0 && wanted.v[i] > table[i],
+		     all = account[i] > 0 && wanted.v[i] + others.v[i] > account[i];
 
 		if (wanted.v[i] <= old.v[i] || (!one && !all))
 			continue;
-		snprintf(why, size, "Subscriber limit exceeded: %sCapacityUnits of %s, global indexes included, would be %" PRIu64
-		         ". There is a limit of %" PRIu64, names[i], one ? "the table" : "all tables", wanted.v[i] + (one ? 0 : others.v[i]),
+		snprintf(why, size,
+		         "Subscriber limit exceeded: %sCapacityUnits of %s, global indexes included, would be %" PRIu64
+		         ". There is a limit of %" PRIu64,
+		         names[i], one ? "the table" : "all tables", wanted.v[i] + (one ? 0 : others.v[i]),
 		         one ? table[i] : account[i]);
 		return false;
 	}

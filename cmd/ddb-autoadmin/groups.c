@@ -1,6 +1,6 @@
 /*
- * Brings the groups on the nodes to what the catalogue says: creates missing groups, replaces replicas of retired incarnations, drops
- * groups of deleted tables, and tells groups their time-to-live attribute and their indexes.
+ * Brings the groups on the nodes to what the catalogue says: creates missing groups, replaces replicas of retired
+ * incarnations, drops groups of deleted tables, and tells groups their time-to-live attribute and their indexes.
  * At every turn all is decided anew from the reports of the nodes, so a restart loses nothing.
  */
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 #define COMMAND_MS 5000
 #define RECONFIGURE_EVERY_MS 1000
-#define REFUSED_MS 100                           /* then a leader that could not change its members yet is asked again */
+#define REFUSED_MS 100 /* then a leader that could not change its members yet is asked again */
 #define CREATE_EVERY_MS 200
 
 const struct aa_group_state *groups_newest(struct aa *a, uint64_t group)
@@ -51,8 +51,9 @@ struct aa_node *groups_leader(struct aa *a, uint64_t group)
 	const struct aa_group_state *best = NULL;
 
 	for (const struct aa_group_state *s = replicas_of(a, group); s != NULL; s = s->next)
-		if (s->leading != 0 && nodes_up(s->node) && (best == NULL || s->config_slot > best->config_slot ||
-		    (s->config_slot == best->config_slot && s->ballot > best->ballot)))
+		if (s->leading != 0 && nodes_up(s->node) &&
+		    (best == NULL || s->config_slot > best->config_slot ||
+		     (s->config_slot == best->config_slot && s->ballot > best->ballot)))
 			best = s;
 	return best != NULL ? best->node : NULL;
 }
@@ -97,16 +98,16 @@ uint32_t groups_log_member(const struct aa_group_state *s)
 	return i;
 }
 
-/* --- commands ----------------------------------------------------------------------------------------------------------- */
+/* --- commands ----------------------------------------------------------------------------------------------------- */
 
 /* A command whose answer makes the next step of a table possible. */
 struct command {
 	struct aa_node *n;
-	uint32_t incarnation;                    /* of n when the command was sent */
+	uint32_t incarnation; /* of n when the command was sent */
 	uint64_t group, table;
-	struct bytes name;                       /* of the table, owned; n = 0: the table is deleted */
-	uint64_t version;                        /* group_indexes: IndexVersion */
-	bool leads;                              /* group_create: n is the group's first leader */
+	struct bytes name; /* of the table, owned; n = 0: the table is deleted */
+	uint64_t version;  /* group_indexes: IndexVersion */
+	bool leads;        /* group_create: n is the group's first leader */
 };
 
 static struct command *command_new(struct aa_node *n, uint64_t group, const struct aa_table *t)
@@ -140,7 +141,7 @@ static bool is_done(struct aa_node *n, enum net_outcome outcome, unsigned type, 
 	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
 		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
 	if (m.result != RESULT_OK)
-		n->polled_at = 0;                        /* its state is not as expected: ask for it */
+		n->polled_at = 0; /* its state is not as expected: ask for it */
 	return m.result == RESULT_OK;
 }
 
@@ -182,18 +183,20 @@ static bool is_new(const struct aa_partition *p, const struct aa_group_state *s)
 }
 
 /*
- * A new group's replicas report by their answers.  A replica that joins an old group reports how far it is in its node's status.
+ * A new group's replicas report by their answers.  A replica that joins an old group reports how far it is in its
+ * node's status.
  *   joins  the node is no member yet
  *   type   of the message: MSG_group_create, or MSG_group_log
  */
-static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t, bool joins, unsigned type)
+static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t,
+                        bool joins, unsigned type)
 {
 	const struct aa_group_state *s = groups_newest(a, p->group);
-	bool new = !joins && is_new(p, s);
-	struct command *c = new && t != NULL ? command_new(n, p->group, t) : NULL;
+	bool new = !joins &&is_new(p, s);
+	struct command *c = new &&t != NULL ? command_new(n, p->group, t) : NULL;
 	struct buf config = { 0 };
 	struct buf *b = net_request(n->peer, type, clock_ms() + COMMAND_MS, c != NULL ? on_created : on_done,
-				    c != NULL ? (void *)c : n);
+	                            c != NULL ? (void *)c : n);
 
 	if (b == NULL) {
 		if (c != NULL)
@@ -206,12 +209,20 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 		put_config(&config, p->member, NULL, p->nmembers);
 	else
 		put_config(&config, s->member, s->roles, s->nmembers);
-	msg_put_group_create(b, &(struct msg_group_create){
-		.epoch = a->epoch, .group = p->group, .table = t != NULL ? t->t.id : CATALOGUE_TABLE,
-		.schema = t != NULL ? t->t.schema : CATALOGUE_SCHEMA, .low = p->low, .high = p->high,
-		.incarnation = n->incarnation, .config_slot = new ? 0 : s->config_slot, .config = buf_view(&config),
-		.ballot = new ? p->ballot : 0,
-	}, MSG_VERSION);
+	msg_put_group_create(b,
+	                     &(struct msg_group_create){
+				     .epoch = a->epoch,
+				     .group = p->group,
+				     .table = t != NULL ? t->t.id : CATALOGUE_TABLE,
+				     .schema = t != NULL ? t->t.schema : CATALOGUE_SCHEMA,
+				     .low = p->low,
+				     .high = p->high,
+				     .incarnation = n->incarnation,
+				     .config_slot = new ? 0 : s->config_slot,
+				     .config = buf_view(&config),
+				     .ballot = new ? p->ballot : 0,
+			     },
+	                     MSG_VERSION);
 	net_requested(n->peer);
 	n->commands++;
 	buf_fini(&config);
@@ -295,8 +306,9 @@ bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_p
 	c->version = t->indexes.version;
 	item_build_init(&definition);
 	tables_index_told(a, t, &definition);
-	msg_put_group_indexes(b, &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version, item_build_view(&definition) },
-			      MSG_VERSION);
+	msg_put_group_indexes(
+		b, &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version, item_build_view(&definition) },
+		MSG_VERSION);
 	net_requested(leader->peer);
 	leader->commands++;
 	item_build_fini(&definition);
@@ -359,7 +371,8 @@ static void on_configured(void *arg, enum net_outcome outcome, unsigned type, st
 	command_free(c);
 }
 
-void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at, struct aa_node *new, uint8_t role)
+void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_state *s, uint32_t at,
+                    struct aa_node *new, uint8_t role)
 {
 	struct aa_node *leader = groups_leader(a, p->group);
 	uint32_t member[PX_MEMBERS_MAX];
@@ -382,22 +395,23 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_
 	member[at] = new->incarnation;
 	roles[at] = role;
 	put_config(&config, member, roles, s->nmembers);
-	msg_put_group_config(b, &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) }, MSG_VERSION);
+	msg_put_group_config(b, &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) },
+	                     MSG_VERSION);
 	net_requested(leader->peer);
 	leader->commands++;
 	buf_fini(&config);
 	metrics_add(&a->heals, 1);
 	events_replaced(a, p, s, at, new, role);
-	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group, role == PX_LOG ? "log" : "storage",
-		 new->incarnation, s->member[at]);
+	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group,
+	         role == PX_LOG ? "log" : "storage", new->incarnation, s->member[at]);
 }
 
-/* --- deciding ------------------------------------------------------------------------------------------------------------ */
+/* --- deciding ----------------------------------------------------------------------------------------------------- */
 
 /*
- * Who takes the place of an incarnation that is gone for good: as a rule the new one of the same node.  Old incarnations are not kept in
- * memory, but a zone has at most one replica of a group.  So it is a node that is not a member, in a zone that has no member; of several
- * the one with the fewest groups.
+ * Who takes the place of an incarnation that is gone for good: as a rule the new one of the same node.  Old
+ * incarnations are not kept in memory, but a zone has at most one replica of a group.  So it is a node that is not a
+ * member, in a zone that has no member; of several the one with the fewest groups.
  */
 static struct aa_node *successor(struct aa *a, const struct aa_group_state *s)
 {
@@ -419,8 +433,8 @@ static struct aa_node *successor(struct aa *a, const struct aa_group_state *s)
 }
 
 /*
- * May a replica be created as one of a new group?  Not if the group may be elsewhere by now, on nodes that have not reported yet.  It would
- * be on a quorum of them.
+ * May a replica be created as one of a new group?  Not if the group may be elsewhere by now, on nodes that have not
+ * reported yet.  It would be on a quorum of them.
  */
 static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct aa_table *t)
 {
@@ -442,8 +456,8 @@ static bool settle_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct b
 }
 
 /*
- * In a new group the first leader's replica is created after the others.  So it finds a quorum at once that accepts its proposal and grants
- * it the lease; else both would be tried again some 200 ms later.
+ * In a new group the first leader's replica is created after the others.  So it finds a quorum at once that accepts its
+ * proposal and grants it the lease; else both would be tried again some 200 ms later.
  */
 static bool may_create(const struct aa_partition *p, const struct aa_node *n)
 {
@@ -478,7 +492,7 @@ unsigned groups_settle(struct aa *a, struct aa_partition *p, const struct aa_tab
 		} else if (replicas_on(node, p->group) != NULL) {
 			sent += settle_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
 		} else if (clock_ms() >= p->created_at[i] + CREATE_EVERY_MS && nodes_up(node) && node->known &&
-			   (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
+		           (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
 			sent += send_create(a, node, p, t, false, MSG_group_create);
 			p->created_at[i] = clock_ms();
 		}

@@ -1,6 +1,7 @@
 /*
- * Splits partitions that have used nearly all of their cap for a while.  Nodes know which these are, and where a split halves the load
- * (ddb-node's service/load.h).  If one item or one partition key has most of it, a split is useless, and the log says so once.
+ * Splits partitions that have used nearly all of their cap for a while.  Nodes know which these are, and where a split
+ * halves the load (ddb-node's service/load.h).  If one item or one partition key has most of it, a split is useless,
+ * and the log says so once.
  * Source: ATC'22 paper, section 4.4.
  */
 #include <stdlib.h>
@@ -11,14 +12,14 @@
 #include "base/mem.h"
 #include "proto/hot.h"
 
-#define ASK_MS 1000                              /* how often nodes are asked */
+#define ASK_MS 1000 /* how often nodes are asked */
 #define ANSWER_MS 2000
-#define GAP_MS 10000                             /* a partition that was not hot for so long begins anew */
+#define GAP_MS 10000 /* a partition that was not hot for so long begins anew */
 
 struct aa_hot {
 	UT_hash_handle hh;
 	uint64_t group, since, seen;
-	uint8_t said;                            /* advice that is in the log already */
+	uint8_t said; /* advice that is in the log already */
 };
 
 void hot_clear(struct aa *a)
@@ -74,8 +75,9 @@ static void say(struct aa *a, struct aa_hot *h, const struct aa_table *t, const 
 	h->said = m->advice;
 	hot_why(m, &why);
 	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name),
-		 (unsigned long long)m->group, BYTES_ARG(why));
-	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name), (unsigned long long)m->group, BYTES_ARG(why));
+	         (unsigned long long)m->group, BYTES_ARG(why));
+	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s",
+	           BYTES_ARG(t->t.name), (unsigned long long)m->group, BYTES_ARG(why));
 	buf_fini(&why);
 }
 
@@ -89,10 +91,10 @@ static void look(struct aa *a, const struct msg_hot_group *m)
 	if (m->advice != MSG_HOT_SPLIT) {
 		say(a, h, t, m);
 	} else if (splits_may(a, t, m->group)) {
-		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load", BYTES_ARG(t->t.name),
-			 (unsigned long long)m->group, m->share);
+		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load",
+		         BYTES_ARG(t->t.name), (unsigned long long)m->group, m->share);
 		splits_begin(a, t->t.name, m->group, m->key);
-		HASH_DEL(a->hot, h);                     /* both parts have to be hot for as long before they are split again */
+		HASH_DEL(a->hot, h); /* both parts have to be hot for as long before they are split again */
 		free(h);
 	}
 }
@@ -105,7 +107,8 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 	struct bytes part;
 
 	/* Nodes of earlier versions do not know the question. */
-	if (outcome != NET_ANSWERED || type != MSG_hot_told || !lease_active(n->a) || !msg_get_hot_told(body, &told, MSG_VERSION))
+	if (outcome != NET_ANSWERED || type != MSG_hot_told || !lease_active(n->a) ||
+	    !msg_get_hot_told(body, &told, MSG_VERSION))
 		return;
 	while (msg_list_next(&told.groups, &part))
 		if (msg_get_hot_group(part, &m, MSG_VERSION))
@@ -121,7 +124,8 @@ void hot_tick(struct aa *a)
 	for (size_t i = 0; i < a->nnodes; i++) {
 		struct net_peer *peer = a->node[i]->peer;
 
-		if (nodes_up(a->node[i]) && net_request(peer, MSG_hot_ask, clock_ms() + ANSWER_MS, on_told, a->node[i]) != NULL)
-			net_requested(peer);             /* the question has no fields */
+		if (nodes_up(a->node[i]) &&
+		    net_request(peer, MSG_hot_ask, clock_ms() + ANSWER_MS, on_told, a->node[i]) != NULL)
+			net_requested(peer); /* the question has no fields */
 	}
 }

@@ -1,7 +1,7 @@
 /*
- * Learns from memds which nodes there are on other hosts.  An autoadmin that waits to become the active one needs that: the catalogue
- * may have moved to nodes that came later than its cluster file, and can be reached only through them.  The file gets these nodes, too,
- * for the next start.
+ * Learns from memds which nodes there are on other hosts.  An autoadmin that waits to become the active one needs that:
+ * the catalogue may have moved to nodes that came later than its cluster file, and can be reached only through them.
+ * The file gets these nodes, too, for the next start.
  */
 #include <string.h>
 #include <unistd.h>
@@ -56,10 +56,11 @@ static bool add_new(struct cluster *c, struct bytes list)
 	struct msg_node m;
 
 	while (next_node(&list, &m)) {
-		char *name = mem_copy(m.name.p, m.name.n), *zone = mem_copy(m.zone.p, m.zone.n), *addr = mem_copy(m.addr.p, m.addr.n);
+		char *name = mem_copy(m.name.p, m.name.n), *zone = mem_copy(m.zone.p, m.zone.n),
+		     *addr = mem_copy(m.addr.p, m.addr.n);
 
-		if (cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX && cluster_is_name(name) && cluster_is_name(zone) &&
-		    cluster_is_addr(addr)) {
+		if (cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX && cluster_is_name(name) &&
+		    cluster_is_name(zone) && cluster_is_addr(addr)) {
 			cluster_add_node(c, m.number, name, zone, addr, m.incarnation);
 			log_info("node %s is new, at %s", name, addr);
 			added = true;
@@ -94,8 +95,11 @@ static void dial(struct aa *a, struct bytes list)
 	struct msg_node m;
 
 	while (!a->active && next_node(&list, &m)) {
-		struct aa_node like = { .number = m.number, .incarnation = m.incarnation, .name = mem_copy(m.name.p, m.name.n),
-					.zone = mem_copy(m.zone.p, m.zone.n), .addr = mem_copy(m.addr.p, m.addr.n) };
+		struct aa_node like = { .number = m.number,
+			                .incarnation = m.incarnation,
+			                .name = mem_copy(m.name.p, m.name.n),
+			                .zone = mem_copy(m.zone.p, m.zone.n),
+			                .addr = mem_copy(m.addr.p, m.addr.n) };
 
 		state_add_node(a, &like);
 		free(like.name);
@@ -113,7 +117,8 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 
 	a->learning = false;
 	a->learn_at = clock_ms() + EVERY_MS;
-	if (a->stopping || outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &r, MSG_VERSION) || r.nodes_version <= a->learned)
+	if (a->stopping || outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &r, MSG_VERSION) ||
+	    r.nodes_version <= a->learned)
 		return;
 	list = r.nodes;
 	if (!next_node(&list, &m))
@@ -133,7 +138,8 @@ static bool has_hosts(const struct cluster *c)
 
 void learn_tick(struct aa *a)
 {
-	struct net_peer *memds = a->learning || clock_ms() < a->learn_at || !has_hosts(&a->d->cluster) ? NULL : push_memds(a);
+	struct net_peer *memds = a->learning || clock_ms() < a->learn_at || !has_hosts(&a->d->cluster) ? NULL
+	                                                                                               : push_memds(a);
 	struct buf *b = memds != NULL ? net_request(memds, MSG_lookup, clock_ms() + ASK_MS, on_route, a) : NULL;
 
 	if (b == NULL)

@@ -1,17 +1,19 @@
 /*
- * Decides which autoadmin is active.  The lease is a row in the catalogue with owner, epoch and end.  Whoever takes the lease raises
- * the epoch, and every write of the active autoadmin checks the epoch.  The owner is the address at which autoadmin listens.  A process
- * that listens at the same address replaces the old one, and need not wait for the end of the lease.
+ * Decides which autoadmin is active.  The lease is a row in the catalogue with owner, epoch and end.  Whoever takes the
+ * lease raises the epoch, and every write of the active autoadmin checks the epoch.  The owner is the address at which
+ * autoadmin listens.  A process that listens at the same address replaces the old one, and need not wait for the end of
+ * the lease.
  *
- * Wall clocks decide nothing.  Every renewal changes the row, and the others take the lease when they have seen the same row for the
- * length of a lease, by their monotonic clocks.  The end in the row is a time of the wall clock because earlier versions go by it.
+ * Wall clocks decide nothing.  Every renewal changes the row, and the others take the lease when they have seen the
+ * same row for the length of a lease, by their monotonic clocks.  The end in the row is a time of the wall clock
+ * because earlier versions go by it.
  */
 #include "autoadmin.h"
 #include "base/clock.h"
 #include "base/log.h"
 
 #define RETRY_MS 100
-#define LOOKS 12                                 /* at the row in the length of a lease, while somebody else is active */
+#define LOOKS 12 /* at the row in the length of a lease, while somebody else is active */
 #define LOOK_MS_MAX 1000
 
 void lease_lost(struct aa *a)
@@ -98,11 +100,18 @@ static void renew(struct aa *a, uint64_t until)
 /* No row has epoch 0. */
 static void take(struct aa *a, uint64_t until)
 {
-	const struct cat_value values[] = { { ":o", a->owner }, { ":u", until }, { ":l", a->lease_ms }, { ":one", 1 }, { ":zero", 0 },
-					    { ":e", clock_ms() >= a->other.over_at ? a->other.epoch : 0 }, { ":seen", a->other.until_ms } };
+	const struct cat_value values[] = { { ":o", a->owner },
+		                            { ":u", until },
+		                            { ":l", a->lease_ms },
+		                            { ":one", 1 },
+		                            { ":zero", 0 },
+		                            { ":e", clock_ms() >= a->other.over_at ? a->other.epoch : 0 },
+		                            { ":seen", a->other.until_ms } };
 
-	cat_update(a, "lease", "autoadmin", "SET holder = :o, epoch = if_not_exists(epoch, :zero) + :one, until_ms = :u, length_ms = :l",
-		   "attribute_not_exists(pk) OR holder = :o OR (epoch = :e AND until_ms = :seen)", values, 7, on_taken, a);
+	cat_update(a, "lease", "autoadmin",
+	           "SET holder = :o, epoch = if_not_exists(epoch, :zero) + :one, until_ms = :u, length_ms = :l",
+	           "attribute_not_exists(pk) OR holder = :o OR (epoch = :e AND until_ms = :seen)", values, 7, on_taken,
+	           a);
 }
 
 void lease_tick(struct aa *a)

@@ -1,4 +1,6 @@
-/* Creates the ledger when the first transaction needs it, so that a cluster without transactions has no groups for it. */
+/*
+ * Creates the ledger when the first transaction needs it, so that a cluster without transactions has no groups for it.
+ */
 #include "data/ledger.h"
 
 #include "autoadmin.h"
@@ -10,7 +12,10 @@ static void attribute(struct item_build *b, const char *kind, const char *value)
 	item_build_close(b);
 }
 
-/* The ledger is billed on demand, so it gets as many partitions as a user's new table.  Its rows expire by their time to live. */
+/*
+ * The ledger is billed on demand, so it gets as many partitions as a user's new table.  Its rows expire by their time
+ * to live.
+ */
 static void define(struct item_build *b)
 {
 	item_build_item(b);
@@ -36,14 +41,15 @@ void ledger_make(struct aa *a, uint64_t conn, uint64_t rid)
 	struct item_build b;
 	struct buf request = { 0 };
 
-	if (!level_may(a, FORMAT_LEVEL_COMMIT_TIMES) && a->rising) {    /* so that the first transaction has a commit timestamp, too */
+	/* so that the first transaction has a commit timestamp, too */
+	if (!level_may(a, FORMAT_LEVEL_COMMIT_TIMES) && a->rising) {
 		tables_answer(a, conn, rid, RESULT_IN_USE, "the level is being raised", BYTES_NONE, false);
 		return;
 	}
 	item_build_init(&b);
 	define(&b);
 	msg_put_admin(&request, &(struct msg_admin){ .verb = BYTES_LIT("create"), .body = item_build_view(&b) },
-		      MSG_VERSION);
+	              MSG_VERSION);
 	tables_admin(a, conn, rid, buf_view(&request));
 	buf_fini(&request);
 	item_build_fini(&b);

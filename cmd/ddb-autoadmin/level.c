@@ -1,8 +1,8 @@
 /*
- * The cluster's level (common/proto/format_level.h): which formats may be written.  `ddb upgrade finish` raises it, once every node can read them.  The
- * nodes are told, and note it in their hosts' cluster files: from then on earlier versions of ddb refuse to start there.
- * A new cluster is at level 1, too.  But there is no upgrade that somebody could finish: the level rises by itself when a format of the version
- * that made the cluster is needed.
+ * The cluster's level (common/proto/format_level.h): which formats may be written.  `ddb upgrade finish` raises it,
+ * once every node can read them.  The nodes are told, and note it in their hosts' cluster files: from then on earlier
+ * versions of ddb refuse to start there.  A new cluster is at level 1, too.  But there is no upgrade that somebody
+ * could finish: the level rises by itself when a format of the version that made the cluster is needed.
  */
 #include <limits.h>
 #include <stdlib.h>
@@ -40,10 +40,10 @@ bool level_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-/* --- raising it ----------------------------------------------------------------------------------------------------------- */
+/* --- raising it --------------------------------------------------------------------------------------------------- */
 
 struct raising {
-	uint64_t conn, rid;                              /* who waits for an answer; 0: nobody */
+	uint64_t conn, rid; /* who waits for an answer; 0: nobody */
 	unsigned level;
 };
 
@@ -67,7 +67,8 @@ static bool build(struct aa *a, void *arg, struct cat_write *w)
 		if (!nodes_up(n))
 			return refuse(a, r, RESULT_IN_USE, mem_fmt("node %s does not answer", n->name));
 		if (net_peer_version(n->peer) < r->level)
-			return refuse(a, r, RESULT_IN_USE, mem_fmt("node %s can do level %u only", n->name, net_peer_version(n->peer)));
+			return refuse(a, r, RESULT_IN_USE,
+			              mem_fmt("node %s can do level %u only", n->name, net_peer_version(n->peer)));
 	}
 	if (r->level <= a->level)
 		return refuse(a, r, RESULT_OK, NULL);
@@ -88,7 +89,9 @@ static void on_done(struct aa *a, void *arg, enum result result)
 		if (r->conn != 0)
 			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at level %u", a->level);
 		else
-			events_say(a, "version", NULL, "the cluster went to level %u by itself, because it needs formats of that level", a->level);
+			events_say(a, "version", NULL,
+			           "the cluster went to level %u by itself, because it needs formats of that level",
+			           a->level);
 	}
 	if (r->conn == 0)
 		a->rising = false;
@@ -114,7 +117,7 @@ static bool build_own(struct aa *a, void *arg, struct cat_write *w)
 {
 	struct raising *r = arg;
 
-	if (r->level <= a->level) {                      /* somebody has finished an upgrade meanwhile */
+	if (r->level <= a->level) { /* somebody has finished an upgrade meanwhile */
 		a->rising = false;
 		free(r);
 		return false;
@@ -152,7 +155,7 @@ bool level_may(struct aa *a, unsigned level)
 	return false;
 }
 
-/* --- nodes learn of it ---------------------------------------------------------------------------------------------------- */
+/* --- nodes learn of it -------------------------------------------------------------------------------------------- */
 
 static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {

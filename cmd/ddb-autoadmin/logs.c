@@ -1,10 +1,12 @@
 /*
- * Log replicas (DESIGN, "When a node is away").  When a storage replica's node does not answer, a log replica on another node takes its place
- * within seconds: it gets only the recent log, so three disks have each new write long before anybody has copied the rows.
- * As with moves, each step follows from the catalogue and the nodes' reports, so whoever becomes the active autoadmin goes on:
- *  1. A member's node is away, and no member is a log replica: another node is told to create a replica for the log.  Then the leader
- *     proposes the configuration with this one in the place of the other.
- *  2. A node that is no member has the group with its rows, because it was away or is joining: it takes the log replica's place.
+ * Log replicas (DESIGN, "When a node is away").  When a storage replica's node does not answer, a log replica on
+ * another node takes its place within seconds: it gets only the recent log, so three disks have each new write long
+ * before anybody has copied the rows.  As with moves, each step follows from the catalogue and the nodes' reports, so
+ * whoever becomes the active autoadmin goes on:
+ *  1. A member's node is away, and no member is a log replica: another node is told to create a replica for the log.
+ *     Then the leader proposes the configuration with this one in the place of the other.
+ *  2. A node that is no member has the group with its rows, because it was away or is joining: it takes the log
+ *     replica's place.
  *  3. Nobody will come back: the log replica becomes a storage replica.  It gets the rows, and votes meanwhile.
  *  4. A log replica that is no member any more leaves when all members have their rows (moves.c).
  */
@@ -14,17 +16,17 @@
 #include "base/clock.h"
 #include "data/catalogue.h"
 
-#define AWAY_MS 1000                             /* a process that died is up again by then, as a rule */
-#define START_MS 3000                            /* more patience with nodes that this process has never seen: all may be starting */
+#define AWAY_MS 1000  /* a process that died is up again by then, as a rule */
+#define START_MS 3000 /* more patience with nodes that this process has never seen: all may be starting */
 #define TURN_MS 100
-#define ASK_MS 300                               /* between two requests to a node about one group */
+#define ASK_MS 300 /* between two requests to a node about one group */
 #define IDLE_MS 1000
-#define TURN_REST 10                             /* the next turn comes after this many times what the last one took */
-#define FILLING_MAX 2                            /* log replicas that get rows at the same time: each costs the disks of two nodes */
+#define TURN_REST 10  /* the next turn comes after this many times what the last one took */
+#define FILLING_MAX 2 /* log replicas that get rows at the same time: each costs the disks of two nodes */
 
 struct turn {
-	size_t logs, changing;                   /* log replicas; changes that are under way */
-	size_t filling, more;                    /* members that have no rows yet; log replicas that are to be some from now on */
+	size_t logs, changing; /* log replicas; changes that are under way */
+	size_t filling, more;  /* members that have no rows yet; log replicas that are to be some from now on */
 };
 
 static bool is_away(const struct aa_node *n)
@@ -85,8 +87,12 @@ static struct aa_node *helper(struct aa *a, const struct aa_group_state *s, uint
 	return best;
 }
 
-/* The replica is there before the configuration names it: otherwise the change could wait for a member that nobody ever creates. */
-static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t, const struct aa_group_state *s, uint32_t at)
+/*
+ * The replica is there before the configuration names it: otherwise the change could wait for a member that nobody ever
+ * creates.
+ */
+static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t,
+                 const struct aa_group_state *s, uint32_t at)
 {
 	struct aa_node *n = helper(a, s, at);
 
@@ -99,7 +105,7 @@ static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const 
 		groups_replace(a, p, s, at, n, PX_LOG);
 		return;
 	}
-	n->load++;                                       /* until moves.c counts anew: others go elsewhere */
+	n->load++; /* until moves.c counts anew: others go elsewhere */
 	if (clock_ms() < p->log_at + ASK_MS || n->noted_level < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
 	p->log_at = clock_ms();
@@ -115,7 +121,7 @@ static uint32_t missing(struct aa *a, const struct aa_group_state *s)
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 
 		if (n == NULL)
-			return s->nmembers;              /* that one is replaced for good (groups.c) */
+			return s->nmembers; /* that one is replaced for good (groups.c) */
 		if (is_away(n))
 			at = i;
 		else
@@ -124,12 +130,15 @@ static uint32_t missing(struct aa *a, const struct aa_group_state *s)
 	return there > s->nmembers / 2 && there > 1 ? at : s->nmembers;
 }
 
-/* A storage replica that is no member: it was away, and its configuration still names it, or it is joining and has its rows. */
+/*
+ * A storage replica that is no member: it was away, and its configuration still names it, or it is joining and has its
+ * rows.
+ */
 static struct aa_node *returned(struct aa *a, const struct aa_group_state *s, uint32_t at)
 {
 	for (const struct aa_group_state *has = replicas_of(a, s->group); has != NULL; has = has->next)
-		if (is_ready(has->node) && has->role != PX_LOG && (has->applied > 0 || groups_names(has, has->node->incarnation)) &&
-		    fits(a, s, at, has->node))
+		if (is_ready(has->node) && has->role != PX_LOG &&
+		    (has->applied > 0 || groups_names(has, has->node->incarnation)) && fits(a, s, at, has->node))
 			return has->node;
 	return NULL;
 }
@@ -144,7 +153,8 @@ static bool is_awaited(struct aa *a, const struct aa_group_state *s, uint32_t at
 	return false;
 }
 
-static void settle_log(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t, const struct aa_group_state *s, uint32_t at)
+static void settle_log(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t,
+                       const struct aa_group_state *s, uint32_t at)
 {
 	struct aa_node *log = nodes_find(a, s->member[at]), *n = returned(a, s, at);
 
@@ -155,7 +165,7 @@ static void settle_log(struct aa *a, struct turn *turn, struct aa_partition *p, 
 	} else if (log == NULL || is_away(log)) {
 		help(a, turn, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
-		turn->changing++;                        /* it is being created */
+		turn->changing++; /* it is being created */
 	} else if (is_ready(log) && !is_awaited(a, s, at) && a->logs_filling + turn->more < FILLING_MAX) {
 		turn->more++;
 		turn->changing++;
@@ -199,7 +209,10 @@ static bool all_known(struct aa *a)
 	return true;
 }
 
-/* Nothing to do while all nodes are there and no group has a log replica.  Whoever has just become active does not know that yet. */
+/*
+ * Nothing to do while all nodes are there and no group has a log replica.  Whoever has just become active does not know
+ * that yet.
+ */
 void logs_tick(struct aa *a)
 {
 	bool away = look_at_nodes(a), news = away && !a->logs_away;
@@ -208,8 +221,9 @@ void logs_tick(struct aa *a)
 
 	a->logs_away = away;
 	if (lease_active(a) && a->nnodes > CATALOGUE_REPLICAS)
-		level_may(a, FORMAT_LEVEL_LOG_REPLICAS);        /* asked before a node is away, for then every moment counts */
-	if (!lease_active(a) || !all_known(a) || (!away && a->logs == 0 && a->logs_epoch == a->epoch) || (clock_ms() < a->logs_at && !news))
+		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* asked before a node is away, for then every moment counts */
+	if (!lease_active(a) || !all_known(a) || (!away && a->logs == 0 && a->logs_epoch == a->epoch) ||
+	    (clock_ms() < a->logs_at && !news))
 		return;
 	look(a, &turn, &a->catalogue, NULL);
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)

@@ -13,7 +13,8 @@
 static struct daemon d = DAEMON_INIT;
 static struct aa aa = { .d = &d };
 static const char *listen_addr;
-static uint64_t lease_ms = 6000, await_ms = 1000, replace_ms, split_bytes = AA_SPLIT_BYTES, split_hot_ms = AA_SPLIT_HOT_MS;
+static uint64_t lease_ms = 6000, await_ms = 1000, replace_ms, split_bytes = AA_SPLIT_BYTES,
+		split_hot_ms = AA_SPLIT_HOT_MS;
 static uint64_t stream_ms = AA_STREAM_MS;
 static struct throughput_limits figures;
 static uv_timer_t tick;
@@ -22,16 +23,25 @@ static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('l', "listen", "ADDR", "listen there and not where the cluster file says", &listen_addr),
 	OPT_MS(0, "lease", "TIME", "how long one that has died stays the active one", &lease_ms, 300, 60000),
-	OPT_MS(0, "table-wait", "TIME", "the answer to a change of a table waits so long for the table to be ready (1s)", &await_ms, 0, 8000),
-	OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew elsewhere when it is down for so long", &replace_ms, 1000, 30 * 86400000ull),
-	OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &split_bytes, 0, 1ull << 50),
-	OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &split_hot_ms, 0, 86400000),
+	OPT_MS(0, "table-wait", "TIME",
+	       "the answer to a change of a table waits so long for the table to be ready (1s)", &await_ms, 0, 8000),
+	OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew elsewhere when it is down for so long",
+	       &replace_ms, 1000, 30 * 86400000ull),
+	OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &split_bytes,
+	         0, 1ull << 50),
+	OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)",
+	       &split_hot_ms, 0, 86400000),
 	OPT_FLAG(0, "one-partition", "new tables have one partition, whatever their throughput", &aa.one_partition),
-	OPT_MS(0, "stream", "TIME", "the stream of a deleted table can be read for so long (24h)", &stream_ms, 0, AA_STREAM_MS),
+	OPT_MS(0, "stream", "TIME", "the stream of a deleted table can be read for so long (24h)", &stream_ms, 0,
+	       AA_STREAM_MS),
 	THROUGHPUT_LIMITS_OPTS(figures),
-	OPT_END
+	OPT_END,
 };
-static const struct opt_usage usage = { "ddb-autoadmin", NULL, "create, place and heal tables", opts, 0, 0, false };
+static const struct opt_usage usage = {
+	.program = "ddb-autoadmin",
+	.what = "create, place and heal tables",
+	.opts = opts,
+};
 
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
@@ -70,7 +80,8 @@ static void on_metrics(void *arg, struct buf *out)
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->changes),
 		METRICS_COUNT("ddb_autoadmin_heals_total", NULL, "members replaced", &a->heals),
-		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replicas that other nodes begin to take over", &a->moved),
+		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replicas that other nodes begin to take over",
+		              &a->moved),
 		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partitions that became two", &a->split),
 	};
 
@@ -93,8 +104,12 @@ static void first_nodes(struct aa *a)
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		const struct cluster_node *n = &c->nodes[i];
 
-		state_add_node(a, &(struct aa_node){ .number = n->number, .incarnation = n->incarnation, .attempt = 0,
-						     .name = n->name, .zone = n->zone, .addr = n->addr });
+		state_add_node(a, &(struct aa_node){ .number = n->number,
+		                                     .incarnation = n->incarnation,
+		                                     .attempt = 0,
+		                                     .name = n->name,
+		                                     .zone = n->zone,
+		                                     .addr = n->addr });
 		if (i < CATALOGUE_REPLICAS)
 			a->catalogue.member[a->catalogue.nmembers++] = n->incarnation;
 	}

@@ -1,12 +1,13 @@
 /*
- * Moves replicas from node to node: away from nodes that are draining or lost, and to nodes that have fewer than others of their zone.
- * A move of a replica from A to B:
+ * Moves replicas from node to node: away from nodes that are draining or lost, and to nodes that have fewer than others
+ * of their zone.  A move of a replica from A to B:
  *  1. B is told to join: it gets a snapshot from a member, slowly, and has no vote.
  *  2. If A leads, it hands over to another member.
  *  3. The leader proposes the configuration with B instead of A.
  *  4. A is told to leave.
- * There is no list of moves.  At every turn all is decided anew from the catalogue and the nodes' reports, so whoever becomes the active
- * autoadmin goes on.  A node that has a group and is no member either joins or is to leave: it joins if a move to it is wanted.
+ * There is no list of moves.  At every turn all is decided anew from the catalogue and the nodes' reports, so whoever
+ * becomes the active autoadmin goes on.  A node that has a group and is no member either joins or is to leave: it joins
+ * if a move to it is wanted.
  */
 #include <string.h>
 
@@ -15,28 +16,28 @@
 #include "base/log.h"
 #include "proto/paxos.h"
 
-#define MOVES_MAX 2                              /* at the same time: each costs the disks of two nodes */
-#define LEADS_MAX 4                              /* leaderships handed over in a turn */
+#define MOVES_MAX 2 /* at the same time: each costs the disks of two nodes */
+#define LEADS_MAX 4 /* leaderships handed over in a turn */
 #define TURN_MS 100
-#define TURN_REST 10                             /* with thousands of groups the next turn comes after this many times what the last one took, */
+#define TURN_REST 10 /* with thousands of groups the next turn comes after this many times what the last one took, */
 #define IDLE_MS 1000
-#define IDLE_REST 100                            /* or, if there was nothing to do, after this many times */
-#define ASK_MS 300                               /* between two requests about one group */
+#define IDLE_REST 100 /* or, if there was nothing to do, after this many times */
+#define ASK_MS 300    /* between two requests about one group */
 
 struct group_now {
 	struct aa_partition *p;
-	const struct aa_table *t;                /* NULL: the catalogue */
+	const struct aa_table *t; /* NULL: the catalogue */
 	const struct aa_group_state *s;
-	struct aa_node *node[PX_MEMBERS_MAX];    /* NULL: the incarnation is retired */
-	struct aa_node *leader;                  /* NULL: none is known */
+	struct aa_node *node[PX_MEMBERS_MAX]; /* NULL: the incarnation is retired */
+	struct aa_node *leader;               /* NULL: none is known */
 	uint32_t n;
-	bool whole;                              /* every member is present and has rows */
+	bool whole; /* every member is present and has rows */
 };
 
 struct turn {
 	size_t moves, leads;
-	const struct aa_node *of;                /* moves_possible: this node's replicas are meant */
-	size_t stuck;                            /* and so many of them have no other place */
+	const struct aa_node *of; /* moves_possible: this node's replicas are meant */
+	size_t stuck;             /* and so many of them have no other place */
 };
 
 static bool look(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_now *g)
@@ -106,7 +107,7 @@ static bool fits(const struct group_now *g, const struct aa_node *n, uint32_t fr
 	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load < NODE_GROUPS_MAX;
 }
 
-/* --- looking ------------------------------------------------------------------------------------------------------------ */
+/* --- looking ------------------------------------------------------------------------------------------------------ */
 
 static void count(struct aa *a, struct turn *turn, struct group_now *g)
 {
@@ -139,7 +140,7 @@ static void count_surplus(struct aa *a)
 	}
 }
 
-/* --- one group ---------------------------------------------------------------------------------------------------------- */
+/* --- one group ---------------------------------------------------------------------------------------------------- */
 
 static bool may_ask(struct group_now *g)
 {
@@ -173,8 +174,10 @@ static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool
 		struct aa_node *n = g->node[i];
 		const struct aa_group_state *s = n != NULL && i != but ? replicas_on(n, g->p->group) : NULL;
 
-		if (s != NULL && (is_ready(n) || (any && nodes_up(n))) && s->applied > 0 && s->config_slot == g->s->config_slot &&
-		    (best == NULL || fitness(n) > fitness(best) || (fitness(n) == fitness(best) && n->leads < best->leads)))
+		if (s != NULL && (is_ready(n) || (any && nodes_up(n))) && s->applied > 0 &&
+		    s->config_slot == g->s->config_slot &&
+		    (best == NULL || fitness(n) > fitness(best) ||
+		     (fitness(n) == fitness(best) && n->leads < best->leads)))
 			best = n;
 	}
 	return best;
@@ -212,7 +215,8 @@ static void begin(struct aa *a, struct turn *turn, struct group_now *g, uint32_t
 	if (!may_ask(g) || !groups_join(a, to, g->p, g->t))
 		return;
 	metrics_add(&a->moved, 1);
-	log_info("group %llu: its replica moves from node %s to %s", (unsigned long long)g->p->group, g->node[from]->name, to->name);
+	log_info("group %llu: its replica moves from node %s to %s", (unsigned long long)g->p->group,
+	         g->node[from]->name, to->name);
 }
 
 /* Has every member its rows?  Until then a former member keeps what it has. */
@@ -231,7 +235,7 @@ static bool is_complete(const struct group_now *g)
 static bool may_leave(const struct group_now *g, const struct aa_group_state *s)
 {
 	if (g->leader == NULL)
-		return false;                            /* the election may need this replica's vote (proposed.c) */
+		return false; /* the election may need this replica's vote (proposed.c) */
 	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
 		if (g->node[i] == NULL || !nodes_up(g->node[i]) || g->node[i]->sick)
 			return false;
@@ -239,8 +243,9 @@ static bool may_leave(const struct group_now *g, const struct aa_group_state *s)
 }
 
 /*
- * An empty replica asks for a snapshot only if its own configuration does not name it, and it asks only the members of that configuration.
- * So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its node joins anew.
+ * An empty replica asks for a snapshot only if its own configuration does not name it, and it asks only the members of
+ * that configuration.  So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its
+ * node joins anew.
  */
 static bool can_join(const struct group_now *g, const struct aa_group_state *s)
 {
@@ -262,7 +267,8 @@ static struct aa_node *joining(struct aa *a, struct group_now *g, uint32_t *from
 
 		if (is_member(g, n))
 			continue;
-		if (to == NULL && can_join(g, s) && of < g->n && fits(g, n, of) && (*from < g->n || g->node[of]->load >= n->load + 2)) {
+		if (to == NULL && can_join(g, s) && of < g->n && fits(g, n, of) &&
+		    (*from < g->n || g->node[of]->load >= n->load + 2)) {
 			to = n;
 			*from = of;
 		} else if (nodes_up(n) && n->known && may_leave(g, s) && clock_ms() >= g->p->left_at + ASK_MS) {
@@ -302,7 +308,7 @@ static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
 	if (g->leader == NULL && a->nnodes > g->n && may_ask(g))
 		proposed_ask(a, g->p->group);
 	if (!g->whole)
-		return;                                  /* it is healed first (groups.c, logs.c) */
+		return; /* it is healed first (groups.c, logs.c) */
 	to = joining(a, g, &from);
 	if (to != NULL)
 		go_on(a, turn, g, from, to);
@@ -325,7 +331,7 @@ static void empty_nodes(struct aa *a, struct turn *turn, struct group_now *g)
 		begin(a, turn, g, from, to);
 }
 
-/* --- the same number of replicas for all nodes of a zone, and about as many leaderships for all ------------------------------ */
+/* --- the same number of replicas for all nodes of a zone, and about as many leaderships for all ------------------- */
 
 static bool is_uneven(const struct group_now *g)
 {
@@ -337,7 +343,8 @@ static bool is_uneven(const struct group_now *g)
 
 static void balance(struct aa *a, struct turn *turn, struct group_now *g)
 {
-	if (turn->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL || (g->t != NULL && !g->t->serving) || leaving(g) < g->n)
+	if (turn->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL ||
+	    (g->t != NULL && !g->t->serving) || leaving(g) < g->n)
 		return;
 	for (size_t i = 0; i < a->nnodes; i++) {
 		struct aa_node *n = a->node[i];
@@ -355,11 +362,12 @@ static void balance_leads(struct aa *a, struct turn *turn, struct group_now *g)
 {
 	struct aa_node *to = next_leader(g, g->n, false);
 
-	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) && g->leader->leads >= to->leads + 2)
+	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) &&
+	    g->leader->leads >= to->leads + 2)
 		hand_over(a, turn, g, to);
 }
 
-/* --- nodes that are down for long ------------------------------------------------------------------------------------------- */
+/* --- nodes that are down for long --------------------------------------------------------------------------------- */
 
 static bool has_company(struct aa *a, const struct aa_node *n)
 {
@@ -378,12 +386,13 @@ static void look_at_nodes(struct aa *a)
 			n->up_at = clock_ms();
 		if (n->wanted == NODE_LOST && nodes_up(n))
 			wanted_set(a, n, NODE_ACTIVE);
-		else if (a->replace_ms > 0 && n->wanted == NODE_ACTIVE && clock_ms() > n->up_at + a->replace_ms && has_company(a, n))
+		else if (a->replace_ms > 0 && n->wanted == NODE_ACTIVE && clock_ms() > n->up_at + a->replace_ms &&
+		         has_company(a, n))
 			wanted_set(a, n, NODE_LOST);
 	}
 }
 
-/* --- turns -------------------------------------------------------------------------------------------------------------------- */
+/* --- turns -------------------------------------------------------------------------------------------------------- */
 
 static bool all_known(struct aa *a)
 {
@@ -427,17 +436,19 @@ void moves_tick(struct aa *a)
 	each(a, &turn, continue_move);
 	each(a, &turn, empty_nodes);
 	/* With one node a zone there is nothing to choose for replicas, and leaders stay where they are. */
-	if (a->nnodes > zones(a) && (a->logs == 0 || a->logs_away)) {    /* who has just come back gets its own replicas first */
+	/* who has just come back gets its own replicas first */
+	if (a->nnodes > zones(a) && (a->logs == 0 || a->logs_away)) {
 		each(a, &turn, balance);
 		if (turn.moves == 0 && turn.leads == 0)
 			each(a, &turn, balance_leads);
 	}
 	a->moves = turn.moves + turn.leads;
 	took = clock_cpu_ms() - began;
-	a->moves_at = clock_ms() + (a->moves > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST) : IDLE_MS + aa_rest_ms(took, IDLE_REST));
+	a->moves_at = clock_ms() +
+	              (a->moves > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST) : IDLE_MS + aa_rest_ms(took, IDLE_REST));
 }
 
-/* --- questions ------------------------------------------------------------------------------------------------------------------ */
+/* --- questions ---------------------------------------------------------------------------------------------------- */
 
 static void find_place(struct aa *a, struct turn *turn, struct group_now *g)
 {

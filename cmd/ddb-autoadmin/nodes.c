@@ -7,9 +7,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define ARRIVE_MS_MAX 5000                       /* nodes that are up have connected by then */
+#define ARRIVE_MS_MAX 5000 /* nodes that are up have connected by then */
 #define POLL_MS 1000
-#define POLL_FAST_MS 100                         /* while an index is CREATING or DELETING, or a new table is late */
+#define POLL_FAST_MS 100 /* while an index is CREATING or DELETING, or a new table is late */
 #define POLL_DEADLINE_MS 2000
 /* A status of thousands of groups is asked for after so many times what it took: while something changes, and else. */
 #define POLL_REST_FAST 10
@@ -72,7 +72,7 @@ void nodes_dial(struct aa *a, struct aa_node *n)
 	free(addr);
 }
 
-/* --- status ------------------------------------------------------------------------------------------------------------ */
+/* --- status ------------------------------------------------------------------------------------------------------- */
 
 /* A process that is stopped, or whose disk hangs, keeps its connections.  Its last report may be outdated. */
 static void heard(struct aa_node *n, bool answered)
@@ -86,7 +86,8 @@ static void heard(struct aa_node *n, bool answered)
 }
 
 /*
- * At every report, or with thousands of tables, when that takes longer than to read one, once for all that have come since the last time.
+ * At every report, or with thousands of tables, when that takes longer than to read one, once for all that have come
+ * since the last time.
  */
 static void settle(struct aa *a)
 {
@@ -167,7 +168,10 @@ static void tell_list(struct aa *a, struct aa_node *n)
 
 void nodes_tick(struct aa *a)
 {
-	/* The nodes' answers tell when a new table's groups are up.  If no table has come up for a while, an answer may be lost. */
+	/*
+	 * The nodes' answers tell when a new table's groups are up.  If no table has come up for a while, an answer may
+	 * be lost.
+	 */
 	bool late = a->creating > 0 && clock_ms() >= a->created_at + POLL_FAST_MS;
 	bool fast = late || a->moving || a->moves > 0 || a->logs_changing > 0;
 	uint64_t every = fast ? POLL_FAST_MS : POLL_MS;
@@ -182,18 +186,20 @@ void nodes_tick(struct aa *a)
 			level_tell(a, n);
 		if (n->known && is_connected(n))
 			clocks_ask(n);
-		if (clock_ms() < n->answered_at + aa_rest_ms(n->took_ms, fast || n->polled_at == 0 ? POLL_REST_FAST : POLL_REST))
+		if (clock_ms() <
+		    n->answered_at + aa_rest_ms(n->took_ms, fast || n->polled_at == 0 ? POLL_REST_FAST : POLL_REST))
 			continue;
-		if (is_connected(n) && !n->polling && (!n->known || clock_ms() >= n->polled_at + (n->sick ? POLL_FAST_MS : every)))
+		if (is_connected(n) && !n->polling &&
+		    (!n->known || clock_ms() >= n->polled_at + (n->sick ? POLL_FAST_MS : every)))
 			poll(n);
 	}
 }
 
-/* --- joining ------------------------------------------------------------------------------------------------------------ */
+/* --- joining ------------------------------------------------------------------------------------------------------ */
 
 struct joining {
 	uint64_t conn, rid;
-	struct aa_node like;                     /* strings owned */
+	struct aa_node like; /* strings owned */
 };
 
 static void joined(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, uint32_t incarnation)
@@ -227,7 +233,7 @@ static bool build_join(struct aa *a, void *arg, struct cat_write *w)
 	struct joining *j = arg;
 	struct aa_node *old = by_number(a, j->like.number);
 
-	if (old != NULL && old->attempt == j->like.attempt) {    /* it asked twice */
+	if (old != NULL && old->attempt == j->like.attempt) { /* it asked twice */
 		joined(a, j->conn, j->rid, RESULT_OK, "", old->incarnation);
 		free_joining(j);
 		return false;
@@ -259,8 +265,8 @@ static void on_joined(struct aa *a, void *arg, enum result r)
 		state_add_node(a, &j->like);
 		push_nodes(a);
 		log_info("node %s lives on as incarnation %u", j->like.name, j->like.incarnation);
-		events_say(a, "node", j->like.name, "node %s came with an empty disk, and lives on as incarnation %u", j->like.name,
-		           j->like.incarnation);
+		events_say(a, "node", j->like.name, "node %s came with an empty disk, and lives on as incarnation %u",
+		           j->like.name, j->like.incarnation);
 	}
 	joined(a, j->conn, j->rid, r, "the catalogue did not take it", r == RESULT_OK ? j->like.incarnation : 0);
 	free_joining(j);
@@ -272,8 +278,9 @@ void nodes_join(struct aa *a, uint64_t conn, uint32_t number, uint64_t rid, stru
 	struct joining *j;
 	struct aa_node *old;
 
-	if (!msg_get_join(body, &m, MSG_VERSION) || m.number == 0 || m.attempt == 0 || m.name.n == 0 || m.name.n > CLUSTER_NAME_MAX ||
-	    m.zone.n == 0 || m.zone.n > CLUSTER_NAME_MAX || m.addr.n == 0 || m.addr.n > CLUSTER_ADDR_MAX) {
+	if (!msg_get_join(body, &m, MSG_VERSION) || m.number == 0 || m.attempt == 0 || m.name.n == 0 ||
+	    m.name.n > CLUSTER_NAME_MAX || m.zone.n == 0 || m.zone.n > CLUSTER_NAME_MAX || m.addr.n == 0 ||
+	    m.addr.n > CLUSTER_ADDR_MAX) {
 		joined(a, conn, rid, RESULT_INVALID, "malformed", 0);
 		return;
 	}
@@ -291,8 +298,13 @@ void nodes_join(struct aa *a, uint64_t conn, uint32_t number, uint64_t rid, stru
 		return;
 	}
 	j = mem_new(sizeof *j);
-	*j = (struct joining){ conn, rid, { .number = m.number, .attempt = m.attempt, .name = mem_copy(m.name.p, m.name.n),
-					    .zone = mem_copy(m.zone.p, m.zone.n), .addr = mem_copy(m.addr.p, m.addr.n) } };
+	*j = (struct joining){ conn,
+		               rid,
+		               { .number = m.number,
+		                 .attempt = m.attempt,
+		                 .name = mem_copy(m.name.p, m.name.n),
+		                 .zone = mem_copy(m.zone.p, m.zone.n),
+		                 .addr = mem_copy(m.addr.p, m.addr.n) } };
 	if (!state_job(a, &(struct aa_job){ .build = build_join, .done = on_joined, .arg = j })) {
 		joined(a, conn, rid, RESULT_OVERLOADED, "too many changes wait", 0);
 		free_joining(j);

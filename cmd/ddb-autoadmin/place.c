@@ -4,7 +4,7 @@
 #include "autoadmin.h"
 
 #define ON_DEMAND_PARTITIONS 4u
-#define PARTITIONS_MANY 400u                     /* a hundred tables on demand */
+#define PARTITIONS_MANY 400u /* a hundred tables on demand */
 
 static uint64_t most(uint64_t a, uint64_t b)
 {
@@ -72,14 +72,17 @@ size_t place_group(struct place_node *nodes, size_t n, size_t want, size_t turn,
 		size_t best = n;
 
 		for (size_t i = 0; i < n; i++)
-			if (!zone_taken(nodes, chosen, got, nodes[i].zone) && (best == n || nodes[i].load < nodes[best].load))
+			if (!zone_taken(nodes, chosen, got, nodes[i].zone) &&
+			    (best == n || nodes[i].load < nodes[best].load))
 				best = i;
 		if (best == n)
 			break;
 		chosen[got++] = best;
 		nodes[best].load++;
 	}
-	/* The first leader is the replica on the node that leads the fewest groups; among equal nodes they take turns. */
+	/*
+	 * The first leader is the replica on the node that leads the fewest groups; among equal nodes they take turns.
+	 */
 	first = got > 0 ? turn % got : 0;
 	for (size_t i = 1; i < got; i++)
 		if (nodes[chosen[(i + turn) % got]].leads < nodes[chosen[first]].leads)

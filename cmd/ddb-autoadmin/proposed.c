@@ -1,7 +1,8 @@
 /*
- * Helps a group that cannot elect a leader because a change of its members is unfinished.  Such an election needs a quorum of the proposed
- * members, too (DESIGN, D2).  The new member may lack its replica: autoadmin told the node to leave, as the node was not a member yet.
- * If an old member is then lost, the group waits for the new one.  So autoadmin asks the replicas what is proposed, and creates what is missing.
+ * Helps a group that cannot elect a leader because a change of its members is unfinished.  Such an election needs a
+ * quorum of the proposed members, too (DESIGN, D2).  The new member may lack its replica: autoadmin told the node to
+ * leave, as the node was not a member yet.  If an old member is then lost, the group waits for the new one.  So
+ * autoadmin asks the replicas what is proposed, and creates what is missing.
  */
 #include "autoadmin.h"
 #include "base/clock.h"
@@ -22,7 +23,8 @@ static void create_missing(struct aa *a, const struct aa_partition *p, const str
 		    groups_names(groups_newest(a, p->group), m.replica))
 			continue;
 		if (m.role == PX_LOG ? groups_join_log(a, n, p, t) : groups_join(a, n, p, t))
-			log_info("group %llu: node %s gets a replica, because an unfinished change of members needs its vote",
+			log_info("group %llu: node %s gets a replica, because an unfinished change of members needs "
+			         "its vote",
 			         (unsigned long long)p->group, n->name);
 	}
 }
@@ -35,7 +37,8 @@ static void on_proposed(void *arg, enum net_outcome outcome, unsigned type, stru
 	struct msg_group_proposed m;
 	struct aa *a = arg;
 
-	if (outcome != NET_ANSWERED || type != MSG_group_proposed || !msg_get_group_proposed(body, &m, MSG_VERSION) || !lease_active(a))
+	if (outcome != NET_ANSWERED || type != MSG_group_proposed || !msg_get_group_proposed(body, &m, MSG_VERSION) ||
+	    !lease_active(a))
 		return;
 	newest = groups_newest(a, m.group);
 	p = newest != NULL && m.slot > newest->config_slot ? groups_partition(a, m.group, &t) : NULL;
@@ -46,7 +49,9 @@ static void on_proposed(void *arg, enum net_outcome outcome, unsigned type, stru
 void proposed_ask(struct aa *a, uint64_t group)
 {
 	for (const struct aa_group_state *s = replicas_of(a, group); s != NULL; s = s->next) {
-		struct buf *b = nodes_up(s->node) ? net_request(s->node->peer, MSG_group_proposal, clock_ms() + ANSWER_MS, on_proposed, a) : NULL;
+		struct buf *b = nodes_up(s->node) ? net_request(s->node->peer, MSG_group_proposal,
+		                                                clock_ms() + ANSWER_MS, on_proposed, a)
+		                                  : NULL;
 
 		if (b == NULL)
 			continue;

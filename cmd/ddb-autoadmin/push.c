@@ -11,14 +11,14 @@
 struct push_link {
 	struct aa *a;
 	struct net_peer *peer;
-	uint64_t heard;                          /* number of the last push of a table that it has answered */
-	unsigned waiting;                        /* pushes that it has not answered yet; it answers in order */
+	uint64_t heard;   /* number of the last push of a table that it has answered */
+	unsigned waiting; /* pushes that it has not answered yet; it answers in order */
 };
 
 /* A push of a table to one memds. */
 struct telling {
 	struct push_link *l;
-	uint64_t push;                           /* number */
+	uint64_t push; /* number */
 };
 
 static void on_ack(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
@@ -67,10 +67,15 @@ static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 	*telling = (struct telling){ l, a->pushes };
 	l->waiting++;
 	state_partitions(t, &partitions);
-	msg_put_map_table(b, &(struct msg_map_table){
-		.epoch = a->epoch, .version = gone ? a->counters.version : t->t.version, .name = t->t.name,
-		.definition = gone ? BYTES_NONE : t->t.definition, .partitions = gone ? BYTES_NONE : buf_view(&partitions),
-	}, MSG_VERSION);
+	msg_put_map_table(b,
+	                  &(struct msg_map_table){
+				  .epoch = a->epoch,
+				  .version = gone ? a->counters.version : t->t.version,
+				  .name = t->t.name,
+				  .definition = gone ? BYTES_NONE : t->t.definition,
+				  .partitions = gone ? BYTES_NONE : buf_view(&partitions),
+			  },
+	                  MSG_VERSION);
 	net_requested(l->peer);
 	buf_fini(&partitions);
 }
@@ -81,8 +86,10 @@ void push_list(struct aa *a, struct buf *list)
 		const struct aa_node *n = a->node[i];
 		char *addr = daemon_addr(a->d, n->addr);
 
-		MSG_LIST_PUT(list, node, (&(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
-							      bytes_str(addr), 0 }), MSG_VERSION);
+		MSG_LIST_PUT(list, node,
+		             (&(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
+		                                  bytes_str(addr), 0 }),
+		             MSG_VERSION);
 		free(addr);
 	}
 }
@@ -112,7 +119,7 @@ static void send_all(struct push_link *l)
 	send_nodes(l);
 	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
 		if (t->t.status == TABLE_CREATING)
-			continue;                        /* its groups would take items that its indexes never learn of */
+			continue; /* its groups would take items that its indexes never learn of */
 		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
 		send_table(l, t, false);
 		n++;

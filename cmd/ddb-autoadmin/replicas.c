@@ -1,6 +1,6 @@
 /*
- * What the nodes have reported of their replicas.  A report is found by its group: one look into a table, then a step for each node that has
- * the group, however many nodes and groups there are.
+ * What the nodes have reported of their replicas.  A report is found by its group: one look into a table, then a step
+ * for each node that has the group, however many nodes and groups there are.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,10 +10,10 @@
 #include "base/mem.h"
 #include "proto/paxos.h"
 
-struct aa_replicas {                             /* of one group */
+struct aa_replicas { /* of one group */
 	UT_hash_handle hh;
 	uint64_t group;
-	struct aa_group_state *first;            /* by the numbers of the nodes */
+	struct aa_group_state *first; /* by the numbers of the nodes */
 };
 
 static struct aa_replicas *find(const struct aa *a, uint64_t group)
@@ -110,7 +110,7 @@ void replicas_forget(struct aa_node *n)
 		forget(LIST_FIRST(&n->states));
 }
 
-/* --- what a status says --------------------------------------------------------------------------------------------------- */
+/* --- what a status says ------------------------------------------------------------------------------------------- */
 
 static void take(struct aa_node *n, const struct msg_group_state *m)
 {
@@ -161,7 +161,7 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 	}
 }
 
-/* --- what answers to commands say ------------------------------------------------------------------------------------------ */
+/* --- what answers to commands say --------------------------------------------------------------------------------- */
 
 void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl)
 {

@@ -36,7 +36,10 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	put_u64(w, "log_bytes", n->log_bytes);
 	put_u64(w, "level", nodes_up(n) ? net_peer_version(n->peer) : 0);
 	if (nodes_up(n) && n->clock.known) {
-		put_str(w, "clock", n->clock.verdict == MSG_CLOCK_FAR ? "far" : n->clock.verdict == MSG_CLOCK_GOOD ? "good" : "disputed");
+		put_str(w, "clock",
+		        n->clock.verdict == MSG_CLOCK_FAR    ? "far"
+		        : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
+		                                             : "disputed");
 		json_write_name(w, "seconds_ahead");
 		json_write_double(w, (double)(n->clock.ahead_us / 1000) / 1000, 3);
 	}
@@ -72,7 +75,10 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 		put_u64(w, "incarnation", s->node->incarnation);
 		json_write_name(w, "up");
 		json_write_bool(w, nodes_up(s->node));
-		put_str(w, "role", s->node != leader ? role_name(newest, s->node->incarnation, s) : s->leading == 2 ? "leader" : "elected");
+		put_str(w, "role",
+		        s->node != leader ? role_name(newest, s->node->incarnation, s)
+		        : s->leading == 2 ? "leader"
+		                          : "elected");
 		put_u64(w, "committed", s->committed);
 		put_u64(w, "applied", s->applied);
 		put_u64(w, "config_slot", s->config_slot);
@@ -137,7 +143,10 @@ static void put_splits(const struct aa *a, struct json_write *w)
 	json_write_array_end(w);
 }
 
-/* Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted tables. */
+/*
+ * Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted
+ * tables.
+ */
 static bool is_rows(const struct aa_table *t)
 {
 	return tables_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);

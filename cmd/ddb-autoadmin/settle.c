@@ -1,7 +1,8 @@
 /*
  * Takes tables from CREATING to ACTIVE, and indexes from CREATING to ACTIVE and from DELETING to deleted.
- * Each step follows from the catalogue and from the reports of the nodes.  It is taken when a node's answer makes it possible.  All tables
- * are looked at again at every status of a node, so a restart or a lost answer delays a step and loses nothing.
+ * Each step follows from the catalogue and from the reports of the nodes.  It is taken when a node's answer makes it
+ * possible.  All tables are looked at again at every status of a node, so a restart or a lost answer delays a step and
+ * loses nothing.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +16,8 @@
 #define MOVE_EVERY_MS 1000
 
 /*
- * For a table that was read from the catalogue.  If no node has one of its groups, the autoadmin that created the table died before the
- * table came up.
+ * For a table that was read from the catalogue.  If no node has one of its groups, the autoadmin that created the table
+ * died before the table came up.
  */
 static void check_table(struct aa *a, struct aa_table *t)
 {
@@ -29,7 +30,7 @@ static void check_table(struct aa *a, struct aa_table *t)
 			state_serving(a, t, false);
 }
 
-/* --- indexes ------------------------------------------------------------------------------------------------------- */
+/* --- indexes ------------------------------------------------------------------------------------------------------ */
 
 /* Are the groups of all indexes up?  Only then may the table's groups maintain the indexes. */
 static bool rows_up(struct aa *a, const struct aa_table *t)
@@ -64,7 +65,8 @@ static bool settle_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 		if (s != NULL && s->indexes >= t->indexes.version)
 			continue;
 		all = false;
-		if (s == NULL || (p->told_version == t->indexes.version && clock_ms() < p->told_at + TELL_EVERY_MS) || *sent >= GROUPS_COMMANDS_MAX)
+		if (s == NULL || (p->told_version == t->indexes.version && clock_ms() < p->told_at + TELL_EVERY_MS) ||
+		    *sent >= GROUPS_COMMANDS_MAX)
 			continue;
 		p->told_version = t->indexes.version;
 		p->told_at = clock_ms();
@@ -90,8 +92,8 @@ static bool filled(struct aa *a, const struct aa_table *t, uint32_t id)
 }
 
 /*
- * Takes one index a step further: ACTIVE when every group has filled it, deleted when no group maintains it.  If the step fails, it is
- * tried again at a later turn.
+ * Takes one index a step further: ACTIVE when every group has filled it, deleted when no group maintains it.  If the
+ * step fails, it is tried again at a later turn.
  */
 static void move_indexes(struct aa *a, struct aa_table *t)
 {
@@ -101,8 +103,10 @@ static void move_indexes(struct aa *a, struct aa_table *t)
 
 		if (x->status != INDEX_DELETING && (x->status != INDEX_CREATING || !filled(a, t, x->id)))
 			continue;
-		log_info("table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name), x->status == INDEX_DELETING ? "gone" : "active");
-		events_say(a, "table", NULL, "table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name), x->status == INDEX_DELETING ? "gone" : "active");
+		log_info("table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name),
+		         x->status == INDEX_DELETING ? "gone" : "active");
+		events_say(a, "table", NULL, "table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name),
+		           x->status == INDEX_DELETING ? "gone" : "active");
 		item_build_init(&change);
 		tables_index_step(t, x, &change);
 		t->moved_at = clock_ms();
@@ -145,7 +149,7 @@ static void settle(struct aa *a, struct aa_table *t, unsigned *sent)
 	if (!t->checked)
 		check_table(a, t);
 	if (a->level < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level)
-		level_may(a, FORMAT_LEVEL_SHARD_MS);            /* in a new cluster the level follows its first stream */
+		level_may(a, FORMAT_LEVEL_SHARD_MS); /* in a new cluster the level follows its first stream */
 	for (size_t i = 0; i < t->nparts; i++) {
 		if (*sent < GROUPS_COMMANDS_MAX)
 			*sent += groups_settle(a, &t->part[i], t);
@@ -181,10 +185,10 @@ void settle_table(struct aa *a, struct aa_table *t)
 		settle(a, t, &sent);
 }
 
-/* --- deleted tables ----------------------------------------------------------------------------------------------------- */
+/* --- deleted tables ----------------------------------------------------------------------------------------------- */
 
 struct dropped {
-	char sk[24];                             /* sort key of its row in the catalogue */
+	char sk[24]; /* sort key of its row in the catalogue */
 };
 
 static bool build_dropped(struct aa *a, void *arg, struct cat_write *w)
@@ -225,7 +229,10 @@ static void settle_drops(struct aa *a, unsigned *sent)
 		*at = d->next;
 		free(d->group);
 		free(d);
-		if (!state_job(a, &(struct aa_job){ .about = bytes_str(arg->sk), .build = build_dropped, .done = on_dropped, .arg = arg }))
+		if (!state_job(a, &(struct aa_job){ .about = bytes_str(arg->sk),
+		                                    .build = build_dropped,
+		                                    .done = on_dropped,
+		                                    .arg = arg }))
 			free(arg);
 	}
 }

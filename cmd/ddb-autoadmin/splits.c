@@ -3,8 +3,8 @@
  *  1. The catalogue notes the split and the id of the new group, the child.
  *  2. The leader is asked to split, again and again until it has done so, or says that it never will.
  *  3. One write puts both partitions into the table's row, and deletes the note.  Then memds is told.
- * Each step follows from the catalogue.  So if this autoadmin dies, another one goes on, and a leader that is asked twice for the same child
- * splits once.
+ * Each step follows from the catalogue.  So if this autoadmin dies, another one goes on, and a leader that is asked
+ * twice for the same child splits once.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -20,11 +20,11 @@
 #include "data/lineage.h"
 
 #define COMMAND_MS 5000
-#define ASK_MS 50                                /* between two requests to a leader */
+#define ASK_MS 50 /* between two requests to a leader */
 #define SIZES_MS 1000
-#define REST_MS 5000u                            /* a partition that came from a split is not split by itself before */
-#define HEAL_MS 2000                             /* a member that lacks the child has so long to find the split in its log */
-#define REFUSED_MAX 16                           /* that are remembered */
+#define REST_MS 5000u  /* a partition that came from a split is not split by itself before */
+#define HEAL_MS 2000   /* a member that lacks the child has so long to find the split in its log */
+#define REFUSED_MAX 16 /* that are remembered */
 
 static struct aa_split **find(struct aa_split **at, uint64_t child)
 {
@@ -107,7 +107,7 @@ static const struct aa_split *split_of(const struct aa *a, uint64_t group)
 	return s;
 }
 
-/* --- the note in the catalogue -------------------------------------------------------------------------------------------- */
+/* --- the note in the catalogue ------------------------------------------------------------------------------------ */
 
 static void sort_key(uint64_t child, char sk[24])
 {
@@ -142,8 +142,9 @@ bool splits_load(struct aa *a, struct bytes row)
 {
 	struct aa_split *s = mem_new(sizeof *s);
 	struct value sk, name, key;
-	bool ok = item_get(row, BYTES_LIT("sk"), &sk) && sk.tag == ITEM_S && item_get(row, BYTES_LIT("table"), &name) && name.tag == ITEM_S &&
-		  cat_u64(row, "id", &s->table) && cat_u64(row, "group", &s->group) && cat_u64(row, "token", &s->token);
+	bool ok = item_get(row, BYTES_LIT("sk"), &sk) && sk.tag == ITEM_S && item_get(row, BYTES_LIT("table"), &name) &&
+	          name.tag == ITEM_S && cat_u64(row, "id", &s->table) && cat_u64(row, "group", &s->group) &&
+	          cat_u64(row, "token", &s->token);
 
 	if (ok) {
 		char *text = mem_copy(sk.body.p, sk.body.n);
@@ -172,7 +173,7 @@ void splits_drop(struct aa *a, struct cat_write *w, struct aa_drop *d, const str
 void splits_forget(struct aa *a, const struct aa_table *t)
 {
 	for (struct aa_split **at = &a->splits; *at != NULL;)
-		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name))     /* else they were renamed, and go on */
+		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* else they were renamed, and go on */
 			drop(at);
 		else
 			at = &(*at)->next;
@@ -198,12 +199,12 @@ void splits_renamed(struct aa *a, const struct aa_table *t, struct bytes name)
 		}
 }
 
-/* --- 1. a split begins ---------------------------------------------------------------------------------------------------- */
+/* --- 1. a split begins -------------------------------------------------------------------------------------------- */
 
 struct beginning {
-	uint64_t conn, rid;                      /* 0: the partition has become too large */
-	struct bytes about;                      /* owned */
-	struct aa_split *s;                      /* the same, until it is begun; group 0: the one with s->key, or the largest */
+	uint64_t conn, rid; /* 0: the partition has become too large */
+	struct bytes about; /* owned */
+	struct aa_split *s; /* the same, until it is begun; group 0: the one with s->key, or the largest */
 };
 
 static void free_beginning(struct beginning *b)
@@ -236,7 +237,8 @@ static size_t largest(struct aa *a, const struct aa_table *t)
 	size_t best = t->nparts;
 
 	for (size_t i = 0; i < t->nparts; i++)
-		if (split_of(a, t->part[i].group) == NULL && (best == t->nparts || bytes_of(a, &t->part[i]) > bytes_of(a, &t->part[best])))
+		if (split_of(a, t->part[i].group) == NULL &&
+		    (best == t->nparts || bytes_of(a, &t->part[i]) > bytes_of(a, &t->part[best])))
 			best = i;
 	return best;
 }
@@ -332,8 +334,8 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 		refuse(a, b, r, "the catalogue did not take it");
 		return;
 	}
-	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name), (unsigned long long)s->group,
-		 (unsigned long long)s->child);
+	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name),
+	         (unsigned long long)s->group, (unsigned long long)s->child);
 	fault_hit("autoadmin.split.noted");
 	add(&a->splits, s);
 	b->s = NULL;
@@ -349,13 +351,15 @@ static void begin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, 
 	struct beginning *b = mem_new(sizeof *b);
 
 	*b = (struct beginning){ .conn = conn, .rid = rid, .about = about(a, name), .s = mem_new(sizeof *b->s) };
-	*b->s = (struct aa_split){ .name = bytes_copy(name), .group = like->group, .token = like->token,
-				   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
+	*b->s = (struct aa_split){ .name = bytes_copy(name),
+		                   .group = like->group,
+		                   .token = like->token,
+		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
 	if (!state_job(a, &(struct aa_job){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
 		refuse(a, b, RESULT_OVERLOADED, "too many changes wait");
 }
 
-/* --- 2. the leader splits --------------------------------------------------------------------------------------------------- */
+/* --- 2. the leader splits ----------------------------------------------------------------------------------------- */
 
 /* The state may be read anew before the answer comes, so the question knows its split by the child. */
 struct asking {
@@ -379,8 +383,9 @@ static bool fits(struct aa *a, const struct aa_split *s, struct bytes partition)
 	struct aa_partition child;
 	struct msg_partition m;
 
-	return t != NULL && at < t->nparts && msg_get_partition(partition, &m, MSG_VERSION) && state_get_partition(&m, &child) &&
-	       child.group == s->child && bytes_cmp(child.low, t->part[at].low) > 0 && bytes_eq(child.high, t->part[at].high) &&
+	return t != NULL && at < t->nparts && msg_get_partition(partition, &m, MSG_VERSION) &&
+	       state_get_partition(&m, &child) && child.group == s->child &&
+	       bytes_cmp(child.low, t->part[at].low) > 0 && bytes_eq(child.high, t->part[at].high) &&
 	       (child.high.n == 0 || bytes_cmp(child.low, child.high) < 0);
 }
 
@@ -391,7 +396,8 @@ static bool get_answer(unsigned type, struct bytes body, struct msg_group_parted
 
 	if (type == MSG_group_parted)
 		return msg_get_group_parted(body, m, MSG_VERSION) && m->result < RESULT_COUNT;
-	if (type != MSG_done || !msg_get_done(body, &done, MSG_VERSION) || done.result == RESULT_OK || done.result >= RESULT_COUNT)
+	if (type != MSG_done || !msg_get_done(body, &done, MSG_VERSION) || done.result == RESULT_OK ||
+	    done.result >= RESULT_COUNT)
 		return false;
 	*m = (struct msg_group_parted){ .result = done.result, .text = done.text };
 	return true;
@@ -418,7 +424,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		lease_doubt(a);
 	say(s, m.result, m.text);
 	if (m.result == RESULT_OK && !fits(a, s, m.partition)) {
-		log_err("group %llu: it was split, and the new group %llu does not fit", (unsigned long long)s->group, (unsigned long long)s->child);
+		log_err("group %llu: it was split, and the new group %llu does not fit", (unsigned long long)s->group,
+		        (unsigned long long)s->child);
 		say(s, RESULT_INTERNAL, BYTES_LIT("the leader's answer makes no sense"));
 	} else if (m.result == RESULT_OK && s->partition.n == 0) {
 		fault_hit("autoadmin.split.done");
@@ -453,14 +460,14 @@ static void ask(struct aa *a, struct aa_split *s)
 	s->asked = true;
 }
 
-/* --- 3. both partitions are in the catalogue ---------------------------------------------------------------------------------- */
+/* --- 3. both partitions are in the catalogue ---------------------------------------------------------------------- */
 
 struct saving {
 	uint64_t child;
-	struct bytes about;                      /* owned */
-	size_t at;                               /* of the old partition in its table */
-	struct aa_partition *parted;             /* state_parted */
-	struct table new, owner;                 /* definitions; owner: of the table whose index this is */
+	struct bytes about;          /* owned */
+	size_t at;                   /* of the old partition in its table */
+	struct aa_partition *parted; /* state_parted */
+	struct table new, owner;     /* definitions; owner: of the table whose index this is */
 };
 
 static void free_saving(struct saving *v)
@@ -472,7 +479,10 @@ static void free_saving(struct saving *v)
 	free(v);
 }
 
-/* The definition of t with a new version.  l: a split more; NULL: other partitions of an index, which the groups of t must be told. */
+/*
+ * The definition of t with a new version.  l: a split more; NULL: other partitions of an index, which the groups of t
+ * must be told.
+ */
 static void redefine(struct aa *a, const struct aa_table *t, const struct lineage *l, struct table *out)
 {
 	struct item_iter it = item_iter(t->t.definition);
@@ -560,7 +570,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 
 	if (s != NULL)
 		s->saving = false;
-	if (r != RESULT_OK || t == NULL) {               /* the next turn tries again */
+	if (r != RESULT_OK || t == NULL) { /* the next turn tries again */
 		free_saving(v);
 		return;
 	}
@@ -576,8 +586,8 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 		settle_table(a, owner);
 	}
 	metrics_add(&a->split, 1);
-	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name), (unsigned long long)s->group,
-		 (unsigned long long)s->child);
+	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
+	         (unsigned long long)s->group, (unsigned long long)s->child);
 	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", BYTES_ARG(s->name),
 	           (unsigned long long)s->group, (unsigned long long)s->child);
 	drop(at);
@@ -586,7 +596,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 }
 
 static void queue(struct aa *a, struct aa_split *s, bool (*build)(struct aa *a, void *arg, struct cat_write *w),
-		  void (*done)(struct aa *a, void *arg, enum result r))
+                  void (*done)(struct aa *a, void *arg, enum result r))
 {
 	struct saving *v = mem_new(sizeof *v);
 
@@ -598,7 +608,7 @@ static void queue(struct aa *a, struct aa_split *s, bool (*build)(struct aa *a, 
 	free_saving(v);
 }
 
-/* --- or the leader never will ------------------------------------------------------------------------------------------------ */
+/* --- or the leader never will ------------------------------------------------------------------------------------- */
 
 static bool build_end(struct aa *a, void *arg, struct cat_write *w)
 {
@@ -621,7 +631,8 @@ static void on_ended(struct aa *a, void *arg, enum result r)
 	s->saving = false;
 	if (r != RESULT_OK)
 		return;
-	log_info("table %.*s: partition %llu is not split: %s", BYTES_ARG(s->name), (unsigned long long)s->group, s->text);
+	log_info("table %.*s: partition %llu is not split: %s", BYTES_ARG(s->name), (unsigned long long)s->group,
+	         s->text);
 	if (t != NULL && i < t->nparts && s->key.n == 0)
 		t->part[i].stuck_bytes = bytes_of(a, &t->part[i]);
 	*at = s->next;
@@ -636,14 +647,15 @@ static bool is_refused(const struct aa_split *s)
 	return s->result == RESULT_INVALID || s->result == RESULT_NOT_SUPPORTED || s->result == RESULT_LIMIT;
 }
 
-/* --- partitions that have become too large ------------------------------------------------------------------------------------ */
+/* --- partitions that have become too large ------------------------------------------------------------------------ */
 
 static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa_partition *p)
 {
 	uint64_t bytes = bytes_of(a, p), now = clock_ms();
 
-	for (size_t i = 0; i < t->nparts; i++)           /* what both have is known a while after the cut */
-		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 && now < t->part[i].cut_at + REST_MS)
+	for (size_t i = 0; i < t->nparts; i++) /* what both have is known a while after the cut */
+		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
+		    now < t->part[i].cut_at + REST_MS)
 			return false;
 	return bytes > a->split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 && split_of(a, p->group) == NULL;
 }
@@ -651,8 +663,8 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 /* By itself. */
 static bool may_part(const struct aa_table *t)
 {
-	return t->serving && !t->deleted && !t->t.restoring && !tables_index_moving(t) && !bytes_is(t->t.name, LEDGER_TABLE) &&
-	       t->nparts < AA_PARTITIONS_MAX;
+	return t->serving && !t->deleted && !t->t.restoring && !tables_index_moving(t) &&
+	       !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < AA_PARTITIONS_MAX;
 }
 
 bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
@@ -700,7 +712,7 @@ void splits_tick(struct aa *a)
 		look_at_sizes(a);
 }
 
-/* --- `ddb split` ---------------------------------------------------------------------------------------------------------------- */
+/* --- `ddb split` -------------------------------------------------------------------------------------------------- */
 
 /* How far is the split that has made this group, or will? */
 static void tell(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
@@ -719,25 +731,28 @@ static void tell(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, u
 	} else if (part_of(t, child) < t->nparts) {
 		put_child(a, conn, rid, child, NULL, false);
 	} else {
-		tables_answer(a, conn, rid, RESULT_CONFLICT, "it was not split; another autoadmin knows why", BYTES_NONE, false);
+		tables_answer(a, conn, rid, RESULT_CONFLICT, "it was not split; another autoadmin knows why",
+		              BYTES_NONE, false);
 	}
 }
 
 /*
- * The body is an item.  Group N: tell how far that split is; else a new one begins.  Key B: there; without it in the middle of the largest
- * partition.  Token N: the same when the request is repeated.
+ * The body is an item.  Group N: tell how far that split is; else a new one begins.  Key B: there; without it in the
+ * middle of the largest partition.  Token N: the same when the request is repeated.
  */
 void splits_admin(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct value key = { .tag = ITEM_NONE };
 	uint64_t child, token = 0;
 
-	if (m->name.n == 0 || !item_check(m->body) || (item_get(m->body, BYTES_LIT("Key"), &key) && (key.tag != ITEM_B || key.body.n > KEY_BYTES_MAX)))
+	if (m->name.n == 0 || !item_check(m->body) ||
+	    (item_get(m->body, BYTES_LIT("Key"), &key) && (key.tag != ITEM_B || key.body.n > KEY_BYTES_MAX)))
 		tables_answer(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
 	else if (cat_u64(m->body, "Group", &child))
 		tell(a, conn, rid, m->name, child);
 	else if (!cat_u64(m->body, "Token", &token) || token == 0)
 		tables_answer(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
 	else
-		begin(a, conn, rid, m->name, &(struct aa_split){ .token = token, .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
+		begin(a, conn, rid, m->name,
+		      &(struct aa_split){ .token = token, .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
 }

@@ -21,7 +21,7 @@ static bool get_bytes(struct bytes row, const char *name, uint8_t tag, struct by
 	return true;
 }
 
-/* --- tables ----------------------------------------------------------------------------------------------------------- */
+/* --- tables ------------------------------------------------------------------------------------------------------- */
 
 struct aa_table *state_table(struct aa *a, struct bytes name)
 {
@@ -132,7 +132,7 @@ void state_serving(struct aa *a, struct aa_table *t, bool serving)
 
 void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
 {
-	HASH_DEL(a->tables, t);                          /* the key is a view of what goes */
+	HASH_DEL(a->tables, t); /* the key is a view of what goes */
 	table_fini(&t->t);
 	index_set_fini(&t->indexes);
 	index_set_init(&t->indexes, new->definition);
@@ -159,14 +159,19 @@ void state_partitions(const struct aa_table *t, struct buf *out)
 
 		for (uint32_t j = 0; j < p->nmembers; j++)
 			MSG_LIST_PUT(&members, member, (&(struct msg_member){ p->member[j], PX_STORAGE }), MSG_VERSION);
-		MSG_LIST_PUT(out, partition, (&(struct msg_partition){
-			.group = p->group, .low = p->low, .high = p->high, .ballot = p->ballot, .leader = PX_BALLOT_REPLICA(p->ballot),
-			.members = buf_view(&members) }), MSG_VERSION);
+		MSG_LIST_PUT(out, partition,
+		             (&(struct msg_partition){ .group = p->group,
+		                                       .low = p->low,
+		                                       .high = p->high,
+		                                       .ballot = p->ballot,
+		                                       .leader = PX_BALLOT_REPLICA(p->ballot),
+		                                       .members = buf_view(&members) }),
+		             MSG_VERSION);
 		buf_fini(&members);
 	}
 }
 
-/* --- nodes ------------------------------------------------------------------------------------------------------------ */
+/* --- nodes -------------------------------------------------------------------------------------------------------- */
 
 struct aa_node *state_add_node(struct aa *a, const struct aa_node *like)
 {
@@ -193,9 +198,16 @@ struct aa_node *state_add_node(struct aa *a, const struct aa_node *like)
 	a->listed++;
 	if (like->number > a->numbers)
 		a->numbers = like->number;
-	*n = (struct aa_node){ .number = like->number, .incarnation = like->incarnation, .attempt = like->attempt,
-			       .commands = n->commands, .wanted = like->wanted, .up_at = clock_ms(),
-			       .name = mem_str(like->name), .zone = mem_str(like->zone), .addr = mem_str(like->addr), .a = a };
+	*n = (struct aa_node){ .number = like->number,
+		               .incarnation = like->incarnation,
+		               .attempt = like->attempt,
+		               .commands = n->commands,
+		               .wanted = like->wanted,
+		               .up_at = clock_ms(),
+		               .name = mem_str(like->name),
+		               .zone = mem_str(like->zone),
+		               .addr = mem_str(like->addr),
+		               .a = a };
 	HASH_ADD(hh, a->by_incarnation, incarnation, sizeof n->incarnation, n);
 	nodes_dial(a, n);
 	return n;
@@ -236,9 +248,12 @@ void state_put_node(struct aa *a, struct cat_write *w, const struct aa_node *n, 
 	cat_put(a, w, NULL);
 }
 
-/* --- changes ---------------------------------------------------------------------------------------------------------- */
+/* --- changes ------------------------------------------------------------------------------------------------------ */
 
-/* The write of the catalogue that is under way.  There is one at a time; the changes that arrive meanwhile share the next. */
+/*
+ * The write of the catalogue that is under way.  There is one at a time; the changes that arrive meanwhile share the
+ * next.
+ */
 struct commit {
 	struct aa *a;
 	uint64_t epoch;
@@ -264,13 +279,16 @@ static void on_done(void *arg, enum result r)
 	bool ours = a->active && a->epoch == c->epoch;
 	struct aa_job *j;
 
-	/* A row differs from the copy in memory, or the write may have been carried out.  So the catalogue must be read again. */
+	/*
+	 * A row differs from the copy in memory, or the write may have been carried out.  So the catalogue must be read
+	 * again.
+	 */
 	if (ours && (r == RESULT_UNKNOWN || r == RESULT_CONDITION_FAILED))
 		lease_lost(a);
 	if (r == RESULT_FENCED || r == RESULT_CONDITION_FAILED)
-		r = RESULT_NOT_READY;                    /* nothing was written; the active autoadmin can do it */
+		r = RESULT_NOT_READY; /* nothing was written; the active autoadmin can do it */
 	else if (r == RESULT_OK && !ours)
-		r = RESULT_UNKNOWN;                      /* the copy in memory is another one than that from which the write was built */
+		r = RESULT_UNKNOWN; /* the copy in memory is another one than that from which the write was built */
 	else if (r == RESULT_OK)
 		a->counters = c->counters;
 	while ((j = c->jobs) != NULL) {
@@ -279,7 +297,7 @@ static void on_done(void *arg, enum result r)
 		free(j);
 	}
 	free(c);
-	a->job_running = false;                  /* only now: the next write is built from a state that has all of these changes */
+	a->job_running = false; /* only now: the next write is built from a state that has all of these changes */
 	state_run(a);
 }
 
@@ -305,8 +323,8 @@ static struct aa_job *take_job(struct aa *a, struct aa_job **at)
 }
 
 /*
- * The first job that can be done now.  A new table would be refused while a zone seems to have no node, only because none has connected yet;
- * that node may itself wait for a job, to join.
+ * The first job that can be done now.  A new table would be refused while a zone seems to have no node, only because
+ * none has connected yet; that node may itself wait for a job, to join.
  */
 static struct aa_job **next_job(struct aa *a)
 {
@@ -408,7 +426,7 @@ bool state_job(struct aa *a, const struct aa_job *job)
 	return true;
 }
 
-/* --- loading ---------------------------------------------------------------------------------------------------------- */
+/* --- loading ------------------------------------------------------------------------------------------------------ */
 
 static bool load_counters(struct aa *a, struct bytes row)
 {
@@ -426,7 +444,7 @@ static void add_incarnation(struct aa *a, const struct aa_node *like, bool retir
 
 		if (n != NULL && n->incarnation == like->incarnation) {
 			n->wanted = like->wanted;
-			n->attempt = like->attempt;      /* learn.c does not know it */
+			n->attempt = like->attempt; /* learn.c does not know it */
 		}
 		return;
 	}
@@ -444,8 +462,9 @@ static bool load_node(struct aa *a, struct bytes row)
 	uint64_t number;
 	struct value retired;
 
-	if (!cat_u64(row, "number", &number) || !get_bytes(row, "name", ITEM_S, &name) || !get_bytes(row, "zone", ITEM_S, &zone) ||
-	    !get_bytes(row, "addr", ITEM_S, &addr) || !get_bytes(row, "sk", ITEM_S, &sk) || !cat_u64(row, "attempt", &like.attempt))
+	if (!cat_u64(row, "number", &number) || !get_bytes(row, "name", ITEM_S, &name) ||
+	    !get_bytes(row, "zone", ITEM_S, &zone) || !get_bytes(row, "addr", ITEM_S, &addr) ||
+	    !get_bytes(row, "sk", ITEM_S, &sk) || !cat_u64(row, "attempt", &like.attempt))
 		return false;
 	like.number = (uint32_t)number;
 	like.name = mem_copy(name.p, name.n);
@@ -455,7 +474,9 @@ static bool load_node(struct aa *a, struct bytes row)
 	like.incarnation = (uint32_t)strtoul((const char *)addr.p, NULL, 10);
 	free((void *)addr.p);
 	get_bytes(row, "wanted", ITEM_S, &wanted);
-	like.wanted = bytes_is(wanted, wanted_name(NODE_DRAINING)) ? NODE_DRAINING : bytes_is(wanted, wanted_name(NODE_LOST)) ? NODE_LOST : NODE_ACTIVE;
+	like.wanted = bytes_is(wanted, wanted_name(NODE_DRAINING)) ? NODE_DRAINING
+	              : bytes_is(wanted, wanted_name(NODE_LOST))   ? NODE_LOST
+	                                                           : NODE_ACTIVE;
 	add_incarnation(a, &like, item_get(row, BYTES_LIT("retired"), &retired) && retired.tag == ITEM_TRUE);
 	free(like.name);
 	free(like.zone);
@@ -484,7 +505,10 @@ static bool load_drop(struct aa *a, struct bytes row)
 	return true;
 }
 
-/* One reading of the catalogue.  The lease may be lost and won again meanwhile; rows that arrive for an older epoch are ignored. */
+/*
+ * One reading of the catalogue.  The lease may be lost and won again meanwhile; rows that arrive for an older epoch are
+ * ignored.
+ */
 struct loading {
 	struct aa *a;
 	uint64_t epoch;
@@ -533,7 +557,7 @@ static void on_row(void *arg, struct bytes row)
 		log_err("a row of the catalogue cannot be read; it is left alone");
 }
 
-/* --- the first time: the cluster file's nodes become rows --------------------------------------------------------------- */
+/* --- the first time: the cluster file's nodes become rows --------------------------------------------------------- */
 
 static void ready(struct aa *a)
 {
@@ -554,7 +578,7 @@ static void on_first(struct aa *a, void *arg, enum result r)
 	if (r == RESULT_OK)
 		ready(a);
 	else
-		lease_lost(a);                           /* and begin again */
+		lease_lost(a); /* and begin again */
 }
 
 static void write_first(struct aa *a)

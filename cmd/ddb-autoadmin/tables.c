@@ -8,18 +8,20 @@
 
 #define LIST_MAX 100
 
-void tables_answer(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body, bool more)
+void tables_answer(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body,
+                   bool more)
 {
 	struct buf *b = a->stopping ? NULL : net_answer(a->d->net, conn, rid, MSG_admin_done);
 
 	if (b == NULL)
 		return;
-	msg_put_admin_done(b, &(struct msg_admin_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, more, body },
-			   MSG_VERSION);
+	msg_put_admin_done(
+		b, &(struct msg_admin_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, more, body },
+		MSG_VERSION);
 	net_answered(a->d->net, conn);
 }
 
-/* --- describe ------------------------------------------------------------------------------------------------------------ */
+/* --- describe ----------------------------------------------------------------------------------------------------- */
 
 bool tables_hidden(struct bytes name)
 {
@@ -81,8 +83,8 @@ void tables_describe(struct aa *a, struct aa_table *t, struct item_build *b)
 void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name)
 {
 	const char *failure = failures_of(a, name);
-	char *text = failure != NULL ? mem_str(failure) :
-		mem_fmt("Requested resource not found: Table: %.*s not found", BYTES_ARG(name));
+	char *text = failure != NULL ? mem_str(failure)
+	                             : mem_fmt("Requested resource not found: Table: %.*s not found", BYTES_ARG(name));
 
 	tables_answer(a, conn, rid, RESULT_NO_TABLE, text, BYTES_NONE, false);
 	free(text);
@@ -100,7 +102,7 @@ static void describe(struct aa *a, uint64_t conn, uint64_t rid, struct bytes nam
 	tables_answer(a, conn, rid, RESULT_OK, NULL, item_build_view(&a->build), false);
 }
 
-/* --- list ---------------------------------------------------------------------------------------------------------------- */
+/* --- list --------------------------------------------------------------------------------------------------------- */
 
 static int by_name(const void *pa, const void *pb)
 {
@@ -132,7 +134,7 @@ static void list(struct aa *a, uint64_t conn, uint64_t rid, struct bytes after, 
 	free(v);
 }
 
-/* --- for ddb-archive ----------------------------------------------------------------------------------------------------- */
+/* --- for ddb-archive ---------------------------------------------------------------------------------------------- */
 
 /* Tables with point-in-time recovery, or all, and those that are being restored. */
 static void archived(struct aa *a, uint64_t conn, uint64_t rid, bool all)
@@ -155,20 +157,20 @@ static void restored_from(struct aa *a, uint64_t conn, uint64_t rid, struct byte
 	const struct aa_table *t = a->tables;
 	struct value v;
 
-	while (t != NULL && !(t->t.restoring && item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Backup"), &v) &&
-	                      bytes_eq(v.body, arn)))
+	while (t != NULL && !(t->t.restoring && item_get(t->t.definition, BYTES_LIT("Restore"), &v) &&
+	                      item_get(v.body, BYTES_LIT("Backup"), &v) && bytes_eq(v.body, arn)))
 		t = t->hh.next;
 	tables_answer(a, conn, rid, RESULT_OK, NULL, t != NULL ? t->t.name : BYTES_NONE, false);
 }
 
-/* --- delete -------------------------------------------------------------------------------------------------------------- */
+/* --- delete ------------------------------------------------------------------------------------------------------- */
 
 struct deleting {
 	uint64_t conn, rid;
-	struct bytes name;                       /* owned */
-	struct aa_drop *drop;                    /* owned until done */
-	struct table rest;                       /* what stays for its streams; id 0: nothing */
-	uint64_t failed;                         /* the id of the table, if ddb-archive could not fill it; else 0 */
+	struct bytes name;    /* owned */
+	struct aa_drop *drop; /* owned until done */
+	struct table rest;    /* what stays for its streams; id 0: nothing */
+	uint64_t failed;      /* the id of the table, if ddb-archive could not fill it; else 0 */
 };
 
 static void free_deleting(struct deleting *d)
@@ -216,9 +218,12 @@ static bool build_delete(struct aa *a, void *arg, struct cat_write *w)
 		free_deleting(d);
 		return false;
 	}
-	if (d->failed == 0 && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE) {
-		tables_answer(a, d->conn, d->rid, RESULT_INVALID, "Resource cannot be deleted as it is currently protected against deletion. "
-			      "Disable deletion protection first.", BYTES_NONE, false);
+	if (d->failed == 0 && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) &&
+	    v.tag == ITEM_TRUE) {
+		tables_answer(a, d->conn, d->rid, RESULT_INVALID,
+		              "Resource cannot be deleted as it is currently protected against deletion. "
+		              "Disable deletion protection first.",
+		              BYTES_NONE, false);
 		free_deleting(d);
 		return false;
 	}
@@ -236,7 +241,7 @@ static bool build_delete(struct aa *a, void *arg, struct cat_write *w)
 		if (rows == NULL)
 			continue;
 		if (d->rest.id != 0)
-			d->drop->table = rows->t.id;     /* the table's own number is for the day when its groups go */
+			d->drop->table = rows->t.id; /* the table's own number is for the day when its groups go */
 		tables_drop_groups(d->drop, rows);
 		splits_drop(a, w, d->drop, rows);
 		cat_delete(a, w, "table", rows->t.name);
@@ -277,19 +282,23 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 		free_deleting(d);
 		return;
 	}
-	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = d->name, .before = "deleted: " });
+	events_add(a,
+	           &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = d->name, .before = "deleted: " });
 	tables_describe_as(a, t, TABLE_DELETING, &a->build);
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
 		rest = deleted_add(a, t, &d->rest);
 	else if (!t->deleted && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000)
-		events_say(a, "table", NULL, "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day", BYTES_ARG(d->name));
+		events_say(a, "table", NULL,
+		           "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day",
+		           BYTES_ARG(d->name));
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (!t->indexes.v[i].local)
 			tables_gone(a, t->indexes.v[i].table);
 	tables_gone(a, d->name);
 	if (rest != NULL) {
-		rest->pushed = a->pushes;                /* the answer waits until its groups refuse items, and memds lacks the old name */
+		/* the answer waits until its groups refuse items, and memds lacks the old name */
+		rest->pushed = a->pushes;
 		await_table(a, d->conn, d->rid, answer, rest);
 		settle_table(a, rest);
 	} else {
@@ -316,11 +325,12 @@ static bool is_unfilled(const struct aa_table *t, struct bytes body)
 {
 	uint64_t version;
 
-	return t != NULL && t->t.restoring && item_check(body) && (!cat_u64(body, "Version", &version) || version == t->t.version);
+	return t != NULL && t->t.restoring && item_check(body) &&
+	       (!cat_u64(body, "Version", &version) || version == t->t.version);
 }
 
 /* Dropping a table ends its restore.  body: empty, or ddb-archive cannot fill the table, and may say why. */
-static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
+static void delete (struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
 {
 	struct aa_table *t = state_table(a, name);
 	bool failed = body.n > 0;
@@ -333,13 +343,13 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 	}
 	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
 		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
-			       tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
+		               tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
 		tables_answer(a, conn, rid, RESULT_IN_USE, text, BYTES_NONE, false);
 		free(text);
 		return;
 	}
 	if (t != NULL)
-		deleted_may(a, t);                       /* if the level has to rise, that is written first */
+		deleted_may(a, t); /* if the level has to rise, that is written first */
 	if (failed)
 		failures_add(a, name, body);
 	d = mem_new(sizeof *d);
@@ -352,10 +362,10 @@ static void delete(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 
 void tables_delete(struct aa *a, struct bytes name)
 {
-	delete(a, 0, 0, name, BYTES_NONE);
+	delete (a, 0, 0, name, BYTES_NONE);
 }
 
-/* --- dispatch ------------------------------------------------------------------------------------------------------------ */
+/* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
 static void status(struct aa *a, uint64_t conn, uint64_t rid)
 {
@@ -401,7 +411,7 @@ void tables_admin(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 	else if (bytes_is(m.verb, "update"))
 		tables_update(a, conn, rid, m.name, m.body);
 	else if (bytes_is(m.verb, "delete"))
-		delete(a, conn, rid, m.name, m.body);
+		delete (a, conn, rid, m.name, m.body);
 	else if (bytes_is(m.verb, "split"))
 		splits_admin(a, conn, rid, &m);
 	else if (bytes_is(m.verb, "archived"))

@@ -12,7 +12,7 @@
 
 struct creating {
 	uint64_t conn, rid;
-	struct bytes asked;                      /* owned */
+	struct bytes asked; /* owned */
 	struct tables_new new;
 };
 
@@ -35,14 +35,16 @@ static void free_creating(struct creating *c)
 /* The TableId is unique in the world, because the cluster's id is random. */
 static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
 {
-	snprintf(out, 40, "%08x-%04x-4%03x-8%03x-%012llx", load_u32(cluster), load_u16(cluster + 4), load_u16(cluster + 6) & 0xfffu,
-		 load_u16(cluster + 8) & 0xfffu, (unsigned long long)id & 0xffffffffffffu);
+	snprintf(out, 40, "%08x-%04x-4%03x-8%03x-%012llx", load_u32(cluster), load_u16(cluster + 4),
+	         load_u16(cluster + 6) & 0xfffu, load_u16(cluster + 8) & 0xfffu,
+	         (unsigned long long)id & 0xffffffffffffu);
 }
 
 /* The router's definition with what only the catalogue knows added. */
 static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct table *out)
 {
-	static const char *const given[] = { "Id", "Version", "Schema", "TableStatus", "TableArn", "TableId", "CreationDateTime", "Splits" };
+	static const char *const given[] = { "Id",       "Version", "Schema",           "TableStatus",
+		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
 	struct item_build *b = &a->build;
 	struct item_iter it = item_iter(asked);
 	struct buf arn = { 0 };
@@ -69,8 +71,10 @@ static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct
 	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->next.table);
 	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->next.version);
 	item_build_name(b, BYTES_LIT("Schema")), item_build_u64(b, 1);
-	/* A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds for the next
-	 * autoadmin, too. */
+	/*
+	 * A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds
+	 * for the next autoadmin, too.
+	 */
 	item_build_name(b, BYTES_LIT("TableStatus"));
 	item_build_s(b, bytes_str(table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE)));
 	item_build_name(b, BYTES_LIT("TableArn")), item_build_s(b, buf_view(&arn));
@@ -93,7 +97,7 @@ static void add_load(struct place_node *p, struct bytes partitions)
 		struct msg_member member;
 		bool ok = msg_get_partition(part, &m, MSG_VERSION);
 
-		assert(ok);                              /* place made it */
+		assert(ok); /* place made it */
 		p->leads += m.leader == p->incarnation;
 		while (msg_list_next(&m.members, &one))
 			p->load += msg_get_member(one, &member, MSG_VERSION) && member.replica == p->incarnation;
@@ -110,7 +114,8 @@ static struct place_node load_of(struct aa *a, const struct aa_node *n)
 		for (size_t i = 0; i < t->nparts; i++)
 			for (uint32_t j = 0; j < t->part[i].nmembers; j++)
 				if (t->part[i].member[j] == n->incarnation) {
-					p.load += replicas_on(n, t->part[i].group) == NULL && (!t->serving || !n->known);
+					p.load += replicas_on(n, t->part[i].group) == NULL &&
+					          (!t->serving || !n->known);
 					p.leads += j == 0;
 				}
 	p.load += n->nstates;
@@ -120,7 +125,10 @@ static struct place_node load_of(struct aa *a, const struct aa_node *n)
 	return p;
 }
 
-/* The nodes that are up and have room for one replica of each of `parts` partitions.  *full: some node is up and has no room. */
+/*
+ * The nodes that are up and have room for one replica of each of `parts` partitions.  *full: some node is up and has no
+ * room.
+ */
 static size_t candidates(struct aa *a, size_t parts, struct place_node *out, bool *full)
 {
 	size_t n = 0;
@@ -138,7 +146,10 @@ static size_t candidates(struct aa *a, size_t parts, struct place_node *out, boo
 	return n;
 }
 
-/* The members are fixed here, even if a node is late to create its replica.  First leaders take turns, also from table to table. */
+/*
+ * The members are fixed here, even if a node is late to create its replica.  First leaders take turns, also from table
+ * to table.
+ */
 static void place(struct place_node *nodes, size_t n, size_t parts, struct aa_counters *c, struct buf *out)
 {
 	for (size_t i = 0; i < parts; i++) {
@@ -149,17 +160,22 @@ static void place(struct place_node *nodes, size_t n, size_t parts, struct aa_co
 		place_range(i, parts, &low, &high);
 		for (size_t j = 0; j < got; j++)
 			MSG_LIST_PUT(&members, member, (&(struct msg_member){ m[j], PX_STORAGE }), MSG_VERSION);
-		MSG_LIST_PUT(out, partition, (&(struct msg_partition){
-			.group = ++c->group, .low = buf_view(&low), .high = buf_view(&high),
-			.ballot = PX_BALLOT(1, m[0]), .leader = m[0], .members = buf_view(&members) }), MSG_VERSION);
+		MSG_LIST_PUT(out, partition,
+		             (&(struct msg_partition){ .group = ++c->group,
+		                                       .low = buf_view(&low),
+		                                       .high = buf_view(&high),
+		                                       .ballot = PX_BALLOT(1, m[0]),
+		                                       .leader = m[0],
+		                                       .members = buf_view(&members) }),
+		             MSG_VERSION);
 		buf_fini(&low);
 		buf_fini(&high);
 		buf_fini(&members);
 	}
 }
 
-void tables_put_row(struct aa *a, struct cat_write *w, struct bytes name, struct bytes definition, struct bytes partitions,
-		    const char *condition)
+void tables_put_row(struct aa *a, struct cat_write *w, struct bytes name, struct bytes definition,
+                    struct bytes partitions, const char *condition)
 {
 	struct item_build *b = cat_row(a, "table", name);
 
@@ -178,8 +194,8 @@ static size_t count_partitions(const struct aa *a)
 }
 
 /*
- * A replica in each of three zones, or in all if there are fewer.  If a zone has no node that is up, the table is refused, because
- * it would begin without its redundancy.
+ * A replica in each of three zones, or in all if there are fewer.  If a zone has no node that is up, the table is
+ * refused, because it would begin without its redundancy.
  */
 static enum result place_all(struct aa *a, const struct table *t, struct bytes *out)
 {
@@ -206,7 +222,8 @@ static enum result place_all(struct aa *a, const struct table *t, struct bytes *
 	return r;
 }
 
-enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, struct tables_new *new, struct table *t, const char **text)
+enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, struct tables_new *new, struct table *t,
+                        const char **text)
 {
 	struct value name;
 	enum result r;
@@ -220,7 +237,8 @@ enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, s
 		return RESULT_INVALID;
 	assert(new->n < ARRAY_LEN(new->v));
 	r = place_all(a, t, &new->v[new->n].partitions);
-	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions" : "a zone has no node that is up";
+	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions"
+	                          : "a zone has no node that is up";
 	if (r != RESULT_OK)
 		return r;
 	new->v[new->n].definition = bytes_copy(t->definition);
@@ -229,7 +247,8 @@ enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, s
 	return RESULT_OK;
 }
 
-enum result tables_make_rows(struct aa *a, struct cat_write *w, const struct table *t, struct tables_new *new, const char **text)
+enum result tables_make_rows(struct aa *a, struct cat_write *w, const struct table *t, struct tables_new *new,
+                             const char **text)
 {
 	enum result r = RESULT_OK;
 	struct index_set set;
@@ -290,7 +309,8 @@ static bool build_create(struct aa *a, void *arg, struct cat_write *w)
 		return false;
 	}
 	if (HASH_COUNT(a->tables) - a->deleted >= AA_TABLES_MAX)
-		return refuse_create(a, c, RESULT_LIMIT, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
+		return refuse_create(a, c, RESULT_LIMIT,
+		                     "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 	a->next.version++;
 	c->new.next = a->making;
 	a->making = &c->new;
@@ -320,7 +340,10 @@ static void on_created(struct aa *a, void *arg, enum result r)
 		tables_answer(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL, BYTES_NONE, false);
 	} else {
 		failures_forget(a, t->t.name);
-		events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "created: " });
+		events_add(a, &(struct event){ .kind = "table",
+		                               .of = EVENTS_OF_TABLES,
+		                               .table = t->t.name,
+		                               .before = "created: " });
 		tables_describe_as(a, t, TABLE_CREATING, &a->build);
 		await_table(a, c->conn, c->rid, item_build_view(&a->build), t);
 	}
@@ -339,14 +362,17 @@ void tables_create(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 	c = mem_new(sizeof *c);
 	*c = (struct creating){ .conn = conn, .rid = rid, .asked = bytes_copy(body) };
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
-	if (!state_job(a, &(struct aa_job){ .about = name.body, .places = true, .build = build_create, .done = on_created, .arg = c }))
+	if (!state_job(
+		    a,
+		    &(struct aa_job){
+			    .about = name.body, .places = true, .build = build_create, .done = on_created, .arg = c }))
 		refuse_create(a, c, RESULT_OVERLOADED, NULL);
 }
 
-/* --- the last step: its groups maintain its indexes, so items may come ------------------------------------------------ */
+/* --- the last step: its groups maintain its indexes, so items may come -------------------------------------------- */
 
 struct opening {
-	struct bytes name;                       /* owned */
+	struct bytes name; /* owned */
 	struct table new;
 };
 

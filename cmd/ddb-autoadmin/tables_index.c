@@ -1,8 +1,8 @@
 /*
  * Indexes in the definitions of tables: their ids, the hidden tables of global indexes, their sizes.
- * Source: DESIGN, Indexes.  The lists are as in common/data/index.h.  Beside them a definition has two attributes that only ddb has: NextIndex,
- * the last id given out, and IndexVersion, the Version in which the indexes or the stream changed last.  Groups are told of a new definition
- * only if its IndexVersion is new.
+ * Source: DESIGN, Indexes.  The lists are as in common/data/index.h.  Beside them a definition has two attributes that
+ * only ddb has: NextIndex, the last id given out, and IndexVersion, the Version in which the indexes or the stream
+ * changed last.  Groups are told of a new definition only if its IndexVersion is new.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,8 @@
 #include "base/mem.h"
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes" };
-static const char *const counted[] = { "ItemCount", "IndexSizeBytes", "Backfilling" };    /* of an index, whenever it is described */
+/* of an index, whenever it is described */
+static const char *const counted[] = { "ItemCount", "IndexSizeBytes", "Backfilling" };
 enum { LOCAL, GLOBAL };
 
 static bool list_of(struct bytes definition, int which, struct bytes *body)
@@ -78,15 +79,16 @@ static void put_all_but(struct item_build *b, struct bytes map, const char *cons
 
 struct numbering {
 	struct item_build *b;
-	const struct table *t;                   /* the definition under way */
-	struct bytes old;                        /* the one before; n = 0: a new table */
+	const struct table *t; /* the definition under way */
+	struct bytes old;      /* the one before; n = 0: a new table */
 	uint64_t next;
 	bool changed, bad;
 };
 
 static void put_new(struct numbering *x, int which, struct bytes map)
 {
-	static const char *const given[] = { "Id", "IndexArn", "IndexStatus", "Backfilling", "Table", "Partitions", "ItemCount", "IndexSizeBytes" };
+	static const char *const given[] = { "Id",    "IndexArn",   "IndexStatus", "Backfilling",
+		                             "Table", "Partitions", "ItemCount",   "IndexSizeBytes" };
 	struct buf arn = { 0 };
 	struct value name;
 	char text[64];
@@ -106,7 +108,7 @@ static void put_new(struct numbering *x, int which, struct bytes map)
 		item_build_name(x->b, BYTES_LIT("Table")), item_build_s(x->b, bytes_str(text));
 	}
 	x->changed = true;
-	x->bad |= which == LOCAL && x->old.n > 0;        /* local indexes can only be created with the table */
+	x->bad |= which == LOCAL && x->old.n > 0; /* local indexes can only be created with the table */
 	buf_fini(&arn);
 }
 
@@ -136,7 +138,7 @@ static void put_list(struct numbering *x, int which)
 			put_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
 			x->changed |= !same_in(map, v.body, "IndexStatus");
 			x->bad |= !same_in(map, v.body, "KeySchema") || !same_in(map, v.body, "Projection") ||
-				  !same_in(map, v.body, "Table") || !same_in(map, v.body, "IndexName");
+			          !same_in(map, v.body, "Table") || !same_in(map, v.body, "IndexName");
 		}
 		item_build_close(x->b);
 	}
@@ -152,14 +154,16 @@ static void put_list(struct numbering *x, int which)
 
 bool tables_index_number(struct table *t, struct bytes old, unsigned level)
 {
-	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "NextIndex", "IndexVersion", "Streams" };
+	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "NextIndex",
+		                            "IndexVersion", "Streams" };
 	struct numbering x = { .t = t, .old = old };
 	struct index_set set = { 0 };
 	struct item_build b;
 	struct table new;
 	bool ok;
 
-	if (!tables_index_any(t->definition) && !tables_index_any(old) && !tables_stream_any(t->definition) && !tables_stream_any(old))
+	if (!tables_index_any(t->definition) && !tables_index_any(old) && !tables_stream_any(t->definition) &&
+	    !tables_stream_any(old))
 		return true;
 	item_build_init(&b);
 	item_build_item(&b);
@@ -171,7 +175,8 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level)
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
 		x.changed |= tables_stream_list(&b, t->definition, old, level);
 	item_build_name(&b, BYTES_LIT("NextIndex")), item_build_u64(&b, x.next);
-	item_build_name(&b, BYTES_LIT("IndexVersion")), item_build_u64(&b, x.changed ? t->version : number_in(old, "IndexVersion"));
+	item_build_name(&b, BYTES_LIT("IndexVersion")),
+		item_build_u64(&b, x.changed ? t->version : number_in(old, "IndexVersion"));
 	ok = !x.bad && item_build_close(&b) && item_build_ok(&b) && index_set_init(&set, item_build_view(&b));
 	ok = ok && table_init(&new, set.definition);
 	if (ok) {
@@ -191,7 +196,8 @@ static void put_schema(struct item_build *b, const struct key_schema *key)
 	for (size_t i = 0; i < key->n; i++) {
 		item_build_open(b, ITEM_M);
 		item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, key->part[i].name);
-		item_build_name(b, BYTES_LIT("KeyType")), item_build_s(b, bytes_str(i < key->hash_n ? "HASH" : "RANGE"));
+		item_build_name(b, BYTES_LIT("KeyType")),
+			item_build_s(b, bytes_str(i < key->hash_n ? "HASH" : "RANGE"));
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -246,8 +252,8 @@ void tables_index_told(struct aa *a, const struct aa_table *t, struct item_build
 			struct bytes list, map;
 			size_t n;
 
-			if (x->local != (which == LOCAL) || x->status == INDEX_DELETING || !list_of(t->t.definition, which, &list) ||
-			    !entry_of(list, x->id, &map, &n))
+			if (x->local != (which == LOCAL) || x->status == INDEX_DELETING ||
+			    !list_of(t->t.definition, which, &list) || !entry_of(list, x->id, &map, &n))
 				continue;
 			item_build_open(b, ITEM_M);
 			for (size_t k = 0; k < ARRAY_LEN(of_groups); k++)

@@ -1,11 +1,14 @@
 /*
- * Streams in the definitions of tables.  Streams is a list of those that can still be read, the oldest first.  Each is a map:
+ * Streams in the definitions of tables.  Streams is a list of those that can still be read, the oldest first.  Each is
+ * a map:
  *   Label  number: when it was enabled, in milliseconds since 1970, as in its ARN
  *   View   string: its StreamViewType
  *   Ended  number: when it was disabled, in milliseconds since 1970; missing until then
- *   FirstSplit  number: the place in the table's list of splits (lineage.h), from 1 on, of the first one that was noted after the stream;
+ *   FirstSplit  number: the place in the table's list of splits (lineage.h), from 1 on, of the first one that was noted
+ *               after the stream;
  *          earlier versions leave it out
- *   IdsInMs  true: the ids of its shards have milliseconds.  Missing in a stream that began below level 4: they have microseconds
+ *   IdsInMs  true: the ids of its shards have milliseconds.  Missing in a stream that began below level 4: they have
+ *            microseconds
  * Groups learn of the newest one with the indexes (tables_index.c).
  */
 #include <stdio.h>
@@ -18,8 +21,8 @@
 #include "data/lineage.h"
 
 struct stream {
-	uint64_t label, ended;                   /* 0: there is none; it goes on */
-	uint64_t first_split;                    /* 0: not known */
+	uint64_t label, ended; /* 0: there is none; it goes on */
+	uint64_t first_split;  /* 0: not known */
 	struct bytes view;
 	bool ids_in_ms;
 };
@@ -33,7 +36,8 @@ static struct stream enabled(struct bytes definition)
 	uint64_t us;
 
 	if (!item_get(definition, BYTES_LIT("StreamSpecification"), &spec) || spec.tag != ITEM_M ||
-	    !item_get(definition, BYTES_LIT("LatestStreamLabel"), &label) || label.tag != ITEM_S || label.body.n >= sizeof text - 1)
+	    !item_get(definition, BYTES_LIT("LatestStreamLabel"), &label) || label.tag != ITEM_S ||
+	    label.body.n >= sizeof text - 1)
 		return s;
 	snprintf(text, sizeof text, "%.*sZ", BYTES_ARG(label.body));
 	if (!timestamp_parse(text, 0, &us))
@@ -203,7 +207,9 @@ void tables_stream_describe(const struct aa_table *t, struct item_build *b)
 	if (s.label == 0)
 		return;
 	item_build_name(b, BYTES_LIT("StreamStatus"));
-	item_build_s(b, bytes_str(s.ended == 0 ? t->told ? "ENABLED" : "ENABLING" : t->told ? "DISABLED" : "DISABLING"));
+	item_build_s(b, bytes_str(s.ended == 0 ? t->told ? "ENABLED" : "ENABLING"
+	                          : t->told    ? "DISABLED"
+	                                       : "DISABLING"));
 }
 
 /* --- those of all tables ------------------------------------------------------------------------------------------ */
@@ -212,7 +218,7 @@ void tables_stream_describe(const struct aa_table *t, struct item_build *b)
 
 struct found {
 	uint64_t label;
-	struct bytes table;                      /* its name */
+	struct bytes table; /* its name */
 };
 
 static int newest_first(const void *a, const void *b)

@@ -1,4 +1,7 @@
-/* Changes a table's definition.  The definition is one row and changes in one entry, so it is always the old one or the new one. */
+/*
+ * Changes a table's definition.  The definition is one row and changes in one entry, so it is always the old one or the
+ * new one.
+ */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -7,11 +10,11 @@
 
 struct updating {
 	uint64_t conn, rid;
-	struct bytes name, change;               /* owned */
-	struct table new;                        /* once built */
-	struct tables_new rows;                  /* of indexes that come */
-	struct aa_drop *drop;                    /* of those that are gone; owned */
-	struct bytes gone;                       /* list of their tables' names; owned */
+	struct bytes name, change; /* owned */
+	struct table new;          /* once built */
+	struct tables_new rows;    /* of indexes that come */
+	struct aa_drop *drop;      /* of those that are gone; owned */
+	struct bytes gone;         /* list of their tables' names; owned */
 };
 
 static void free_updating(struct updating *u)
@@ -27,11 +30,16 @@ static void free_updating(struct updating *u)
 	free(u);
 }
 
-/* Attributes that a request cannot change: the catalogue gives them out, they are counted, or the items are stored by them. */
+/*
+ * Attributes that a request cannot change: the catalogue gives them out, they are counted, or the items are stored by
+ * them.
+ */
 static bool is_fixed(struct bytes name)
 {
-	static const char *const fixed[] = { "Id", "Schema", "TableName", "TableStatus", "TableArn", "TableId", "CreationDateTime",
-					     "KeySchema", "ItemCount", "TableSizeBytes", "NextIndex", "IndexVersion", "Splits", "Streams" };
+	static const char *const fixed[] = { "Id",        "Schema",         "TableName",        "TableStatus",
+		                             "TableArn",  "TableId",        "CreationDateTime", "KeySchema",
+		                             "ItemCount", "TableSizeBytes", "NextIndex",        "IndexVersion",
+		                             "Splits",    "Streams" };
 
 	for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
 		if (bytes_is(name, fixed[i]))
@@ -46,7 +54,8 @@ static bool is_version(struct bytes old, struct value wanted)
 	return item_get(old, BYTES_LIT("Version"), &v) && item_value_eq(v, wanted);
 }
 
-enum result tables_change(struct item_build *b, struct bytes old, struct bytes change, uint64_t version, struct table *out)
+enum result tables_change(struct item_build *b, struct bytes old, struct bytes change, uint64_t version,
+                          struct table *out)
 {
 	struct item_iter it = item_iter(change);
 	struct bytes name;
@@ -74,7 +83,8 @@ enum result tables_change(struct item_build *b, struct bytes old, struct bytes c
 		item_build_name(b, name);
 		item_build_raw(b, v.raw);
 	}
-	return item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b)) ? RESULT_OK : RESULT_INVALID;
+	return item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b)) ? RESULT_OK
+	                                                                                      : RESULT_INVALID;
 }
 
 static bool refuse(struct aa *a, struct updating *u, enum result r, const char *text)
@@ -136,7 +146,8 @@ static bool build_update(struct aa *a, void *arg, struct cat_write *w)
 		return false;
 	}
 	if (!t->serving || (t->t.restoring && !ends_restore(u->change))) {
-		text = mem_fmt("Attempt to change a resource which is still in use: Table is being created: %.*s", BYTES_ARG(u->name));
+		text = mem_fmt("Attempt to change a resource which is still in use: Table is being created: %.*s",
+		               BYTES_ARG(u->name));
 		refuse(a, u, RESULT_IN_USE, text);
 		free(text);
 		return false;
@@ -167,10 +178,15 @@ static void note(struct aa *a, const struct updating *u, const struct aa_table *
 	const struct table *old = &t->t, *new = &u->new;
 
 	if (old->restoring && !new->restoring)
-		events_add(a, &(struct event){ .kind = "restore", .of = EVENTS_OF_TABLES, .table = u->name, .before = "restored: " });
-	if (new->billing == TABLE_PROVISIONED &&
-	    (old->billing != new->billing || old->read_units != new->read_units || old->write_units != new->write_units))
-		events_say(a, "limit", NULL, "table %.*s: %llu units for reads and %llu for writes are provisioned", BYTES_ARG(u->name), (unsigned long long)new->read_units, (unsigned long long)new->write_units);
+		events_add(a, &(struct event){ .kind = "restore",
+		                               .of = EVENTS_OF_TABLES,
+		                               .table = u->name,
+		                               .before = "restored: " });
+	if (new->billing == TABLE_PROVISIONED && (old->billing != new->billing || old->read_units != new->read_units ||
+	                                          old->write_units != new->write_units))
+		events_say(a, "limit", NULL, "table %.*s: %llu units for reads and %llu for writes are provisioned",
+		           BYTES_ARG(u->name), (unsigned long long)new->read_units,
+		           (unsigned long long)new->write_units);
 	else if (old->billing != new->billing)
 		events_say(a, "limit", NULL, "table %.*s: on demand", BYTES_ARG(u->name));
 }
@@ -211,6 +227,8 @@ void tables_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 	}
 	u = mem_new(sizeof *u);
 	*u = (struct updating){ .conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change) };
-	if (!state_job(a, &(struct aa_job){ .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u }))
+	if (!state_job(a,
+	               &(struct aa_job){
+			       .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u }))
 		refuse(a, u, RESULT_OVERLOADED, NULL);
 }

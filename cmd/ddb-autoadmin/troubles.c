@@ -1,6 +1,7 @@
 /*
- * What is wrong in the cluster at present.  Other processes tell some of it (trouble.h), and autoadmin sees the rest.  The beginning and the end
- * of a trouble are events.  While it lasts it is in the report, which makes `ddb status` fail, and in the metrics, for alarms.
+ * What is wrong in the cluster at present.  Other processes tell some of it (trouble.h), and autoadmin sees the rest.
+ * The beginning and the end of a trouble are events.  While it lasts it is in the report, which makes `ddb status`
+ * fail, and in the metrics, for alarms.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,19 +11,19 @@
 #include "base/mem.h"
 #include "json/json.h"
 
-#define TROUBLES_MAX (2 * AA_NODES_MAX)          /* of each kind that is told one for each host */
+#define TROUBLES_MAX (2 * AA_NODES_MAX) /* of each kind that is told one for each host */
 #define SILENT "no longer reported: "
 
 struct aa_trouble {
 	struct aa_trouble *next;
 	enum troubles_kind kind;
 	char *source, *text;
-	uint64_t until_ms;                       /* then it is forgotten, unless it is told again */
+	uint64_t until_ms; /* then it is forgotten, unless it is told again */
 };
 
 static const struct {
 	const char *name, *label;
-	const char *over;                        /* the event at its end; the source follows */
+	const char *over; /* the event at its end; the source follows */
 } kinds[TROUBLES_KINDS] = {
 	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for " },
 	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in " },
@@ -176,7 +177,8 @@ void troubles_write(const struct aa *a, struct json_write *w)
 		put_trouble(w, &n, kinds[t->kind].name, t->source, t->text);
 	for (size_t i = 0; i < a->nnodes; i++)
 		if (disk_hangs(a->node[i])) {
-			char *text = mem_fmt("the disk of node %s hangs: its replicas take no writes; see the log of that host's kernel",
+			char *text = mem_fmt("the disk of node %s hangs: its replicas take no writes; see the log of "
+			                     "that host's kernel",
 			                     a->node[i]->name);
 
 			put_trouble(w, &n, "disk", a->node[i]->name, text);
@@ -191,7 +193,8 @@ void troubles_metrics(const struct aa *a, struct buf *out)
 	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, hung = { 0 }, active = { lease_active(a) };
 	struct metrics_row rows[TROUBLES_KINDS + 2] = {
 		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this one has the lease", &active),
-		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"", "what is wrong at present; `ddb status` says more", &hung),
+		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"",
+		              "what is wrong at present; `ddb status` says more", &hung),
 	};
 
 	for (const struct aa_trouble *t = a->troubles; t != NULL; t = t->next)

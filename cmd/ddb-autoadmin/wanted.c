@@ -1,6 +1,6 @@
 /*
- * What is wanted of nodes: `ddb node` adds, drains and removes them.  The catalogue has it in the row of the node's incarnation, and moves.c
- * brings the replicas where they should be.
+ * What is wanted of nodes: `ddb node` adds, drains and removes them.  The catalogue has it in the row of the node's
+ * incarnation, and moves.c brings the replicas where they should be.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +13,16 @@
 static const struct {
 	const char *verb;
 	enum verb { ADD, DRAIN, ACTIVATE, REMOVE, REMOVE_LOST, MARK } number;
-} verbs[] = { { "node-add", ADD }, { "node-drain", DRAIN }, { "node-activate", ACTIVATE }, { "node-remove", REMOVE }, { "node-remove-lost", REMOVE_LOST } };
+} verbs[] = { { "node-add", ADD },
+	      { "node-drain", DRAIN },
+	      { "node-activate", ACTIVATE },
+	      { "node-remove", REMOVE },
+	      { "node-remove-lost", REMOVE_LOST } };
 
 struct wanting {
-	uint64_t conn, rid;                      /* 0: nobody waits */
+	uint64_t conn, rid; /* 0: nobody waits */
 	enum verb verb;
-	struct aa_node like;                     /* strings owned; ADD: the new node.  Otherwise number and name say which */
+	struct aa_node like; /* strings owned; ADD: the new node.  Otherwise number and name say which */
 };
 
 const char *wanted_name(enum node_wanted wanted)
@@ -62,20 +66,24 @@ static void answer_node(struct aa *a, struct wanting *w, const struct aa_node *n
 {
 	struct buf b = { 0 };
 
-	msg_put_node(&b, &(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone), bytes_str(n->addr), 0 }, MSG_VERSION);
+	msg_put_node(&b,
+	             &(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
+	                                 bytes_str(n->addr), 0 },
+	             MSG_VERSION);
 	if (w->conn != 0)
 		tables_answer(a, w->conn, w->rid, RESULT_OK, NULL, buf_view(&b), false);
 	buf_fini(&b);
 }
 
-/* --- building the change ------------------------------------------------------------------------------------------------ */
+/* --- building the change ------------------------------------------------------------------------------------------ */
 
 static bool build_add(struct aa *a, struct wanting *w, struct cat_write *write)
 {
 	struct aa_node *old = by_name(a, w->like.name);
 
 	/* Whoever asked may have died before the node was in the cluster file. */
-	if (old != NULL && old->attempt == AA_ATTEMPT_NONE && strcmp(old->zone, w->like.zone) == 0 && strcmp(old->addr, w->like.addr) == 0) {
+	if (old != NULL && old->attempt == AA_ATTEMPT_NONE && strcmp(old->zone, w->like.zone) == 0 &&
+	    strcmp(old->addr, w->like.addr) == 0) {
 		answer_node(a, w, old);
 		finish(w);
 		return false;
@@ -113,7 +121,9 @@ static bool build_remove(struct aa *a, struct wanting *w, struct cat_write *writ
 	if (w->verb == REMOVE_LOST && nodes_up(n))
 		return refuse(a, w, RESULT_IN_USE, "it is up: drain it");
 	if (w->verb == REMOVE && !never && (!nodes_up(n) || !n->known))
-		return refuse(a, w, RESULT_IN_USE, "it is down, and nobody knows whether it is empty; if its disk is gone for good, say --lost");
+		return refuse(
+			a, w, RESULT_IN_USE,
+			"it is down, and nobody knows whether it is empty; if its disk is gone for good, say --lost");
 	if (w->verb == REMOVE && moves_replicas(a, n) > 0) {
 		text = mem_fmt("it has %zu replicas: drain it first", moves_replicas(a, n));
 		refuse(a, w, RESULT_IN_USE, text);
@@ -123,7 +133,10 @@ static bool build_remove(struct aa *a, struct wanting *w, struct cat_write *writ
 	return put(a, write, n, n->wanted, true);
 }
 
-/* Its replicas have no place to go.  One that has just been added may have room in a moment, so whoever asks does well to ask again. */
+/*
+ * Its replicas have no place to go.  One that has just been added may have room in a moment, so whoever asks does well
+ * to ask again.
+ */
 static bool refuse_drain(struct aa *a, struct wanting *w, const struct aa_node *n)
 {
 	for (size_t i = 0; i < a->nnodes; i++) {
@@ -137,8 +150,9 @@ static bool refuse_drain(struct aa *a, struct wanting *w, const struct aa_node *
 		free(text);
 		return false;
 	}
-	return refuse(a, w, RESULT_UNAVAILABLE, "no other node of its zone has room, and another zone would have two replicas of a partition: "
-		      "add a node first");
+	return refuse(a, w, RESULT_UNAVAILABLE,
+	              "no other node of its zone has room, and another zone would have two replicas of a partition: "
+	              "add a node first");
 }
 
 static bool build(struct aa *a, void *arg, struct cat_write *write)
@@ -165,7 +179,7 @@ static bool build(struct aa *a, void *arg, struct cat_write *write)
 		break;
 	}
 	if (n->wanted == w->like.wanted)
-		return refuse(a, w, RESULT_OK, NULL);    /* it is so already */
+		return refuse(a, w, RESULT_OK, NULL); /* it is so already */
 	return put(a, write, n, w->like.wanted, false);
 }
 
@@ -184,16 +198,21 @@ static void on_done(struct aa *a, void *arg, enum result r)
 	n->wanted = w->like.wanted;
 	if (w->verb == REMOVE || w->verb == REMOVE_LOST)
 		state_remove_node(a, n);
-	log_info("node %s: %s", w->like.name, w->verb == ADD ? "added" : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed" : wanted_name(w->like.wanted));
+	log_info("node %s: %s", w->like.name,
+	         w->verb == ADD                                ? "added"
+	         : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed"
+	                                                       : wanted_name(w->like.wanted));
 	events_say(a, "node", w->like.name, "node %s: %s", w->like.name,
-	           w->verb == ADD ? "added" : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed" : wanted_name(w->like.wanted));
+	           w->verb == ADD                                ? "added"
+	           : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed"
+	                                                         : wanted_name(w->like.wanted));
 	push_nodes(a);
 	a->moves_at = 0;
 	answer_node(a, w, n);
 	finish(w);
 }
 
-/* --- asking ------------------------------------------------------------------------------------------------------------- */
+/* --- asking ------------------------------------------------------------------------------------------------------- */
 
 static void queue(struct aa *a, struct wanting *w)
 {
@@ -239,7 +258,7 @@ void wanted_admin(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_ad
 	w->verb = verbs[i].number;
 	if (m->name.n == 0 || m->name.n > CLUSTER_NAME_MAX ||
 	    (w->verb == ADD && (!item_check(m->body) || !get_text(m->body, "zone", CLUSTER_NAME_MAX, &w->like.zone) ||
-				!get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
+	                        !get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
 		refuse(a, w, RESULT_INVALID, "malformed");
 	else
 		queue(a, w);

@@ -1,11 +1,11 @@
 /*
- * acked: the numbers whose writes were acknowledged, on disk, so that they can be looked for after a power cut (ddb-canary check).
- * HOME/acknowledged/ZONE begins with
+ * acked: the numbers whose writes were acknowledged, on disk, so that they can be looked for after a power cut
+ * (ddb-canary check).  HOME/acknowledged/ZONE begins with
  *
  *	ddb-canary acknowledged 1 table ddb-canary zone paris
  *
- * padded with blanks to ACKED_HEAD bytes.  Behind it each key has a line of ACKED_LINE bytes, which never crosses a sector: its number, padded in
- * the same way.  The keys are those of probe.h, and then the pair.
+ * padded with blanks to ACKED_HEAD bytes.  Behind it each key has a line of ACKED_LINE bytes, which never crosses a
+ * sector: its number, padded in the same way.  The keys are those of probe.h, and then the pair.
  * Does not: lock; two threads may note numbers of different keys at once.
  */
 #ifndef CANARY_ACKED_H
@@ -19,20 +19,21 @@
 #define ACKED_HEAD 512
 #define ACKED_LINE 32
 
-struct acked {                                           /* of a zone */
+struct acked { /* of a zone */
 	char table[AVAILABILITY_NAME_BYTES], zone[AVAILABILITY_NAME_BYTES];
-	uint64_t number[ACKED_KEYS];                     /* 0: none yet */
+	uint64_t number[ACKED_KEYS]; /* 0: none yet */
 };
 
 /*
- * Open the file of a zone for writing, and make it if it is not there, or of another table.  Returns a descriptor, or -1 after saying why.
- * acked_note returns when the number is on the disk; false after saying why, if the disk does not take it.
+ * Open the file of a zone for writing, and make it if it is not there, or of another table.  Returns a descriptor, or
+ * -1 after saying why. acked_note returns when the number is on the disk; false after saying why, if the disk does not
+ * take it.
  */
 int acked_open(const char *home, const char *table, const char *zone);
 bool acked_note(int fd, unsigned key, uint64_t number);
 
 /* Read a file.  0, or -1 after saying why. */
 int acked_read(const char *path, struct acked *out);
-char *acked_path(const char *home, const char *zone);    /* zone NULL: the directory.  To be freed */
+char *acked_path(const char *home, const char *zone); /* zone NULL: the directory.  To be freed */
 
 #endif

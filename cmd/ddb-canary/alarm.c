@@ -42,8 +42,8 @@ static void put_subject(struct buf *out, const char *zone, enum tally_state stat
 		[TALLY_ERRONEOUS] = "answers are WRONG; `ddb-scrub findings` may know more",
 	};
 
-	buf_fmt(out, "ddb %s: %s (%llu of %llu failed, %llu were wrong in 5 minutes)\n", zone, said[state], (unsigned long long)m.failed,
-		(unsigned long long)m.sent, (unsigned long long)m.wrong);
+	buf_fmt(out, "ddb %s: %s (%llu of %llu failed, %llu were wrong in 5 minutes)\n", zone, said[state],
+	        (unsigned long long)m.failed, (unsigned long long)m.sent, (unsigned long long)m.wrong);
 }
 
 static void put_details(struct buf *out, const char *zone, enum tally_state state, struct tally_sum m, struct bytes why)

@@ -17,9 +17,9 @@
 #include "cluster/home.h"
 
 #define BEAT_US 1000000u
-#define DEADLINE_MS 900                                  /* an answer that comes later is none, and the next beat comes in time */
-#define LATE_US 500000u                                  /* a beat that begins so late was held up here */
-#define CLIENT_USES 60                                   /* then a new connection is made */
+#define DEADLINE_MS 900 /* an answer that comes later is none, and the next beat comes in time */
+#define LATE_US 500000u /* a beat that begins so late was held up here */
+#define CLIENT_USES 60  /* then a new connection is made */
 #define KEPT_DAYS 400
 
 /* --- is it us? ---------------------------------------------------------------------------------------------------- */
@@ -30,8 +30,8 @@ static bool loopback_works(void)
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t n = sizeof a;
 	int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), c = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	bool ok = s >= 0 && c >= 0 && bind(s, (struct sockaddr *)&a, n) == 0 && listen(s, 1) == 0 && getsockname(s, (struct sockaddr *)&a, &n) == 0 &&
-	          connect(c, (struct sockaddr *)&a, n) == 0;
+	bool ok = s >= 0 && c >= 0 && bind(s, (struct sockaddr *)&a, n) == 0 && listen(s, 1) == 0 &&
+	          getsockname(s, (struct sockaddr *)&a, &n) == 0 && connect(c, (struct sockaddr *)&a, n) == 0;
 
 	if (s >= 0)
 		close(s);
@@ -45,7 +45,9 @@ static bool loopback_works(void)
 static int dial(struct canary_thread *t, uint64_t turn, struct client **out)
 {
 	const struct canary_options *c = &t->canary->o;
-	struct client_opts o = { .home = c->home, .region = c->region, .profile = c->profile, .timeout_ms = DEADLINE_MS };
+	struct client_opts o = {
+		.home = c->home, .region = c->region, .profile = c->profile, .timeout_ms = DEADLINE_MS
+	};
 	char *found = c->nendpoints > 0 ? NULL : home_endpoint(c->home);
 	int code;
 
@@ -156,7 +158,10 @@ int canary_start(struct canary *c, const struct canary_options *o)
 {
 	int code;
 
-	*c = (struct canary){ .o = *o, .acked = -1, .tally = { .zone = o->zone, .allowed = 1 - o->objective / 100 }, .alarm = { .command = o->alarm, .zone = o->zone } };
+	*c = (struct canary){ .o = *o,
+		              .acked = -1,
+		              .tally = { .zone = o->zone, .allowed = 1 - o->objective / 100 },
+		              .alarm = { .command = o->alarm, .zone = o->zone } };
 	c->tally.begin = clock_wall_us() / 1000000 / AVAILABILITY_SECONDS * AVAILABILITY_SECONDS;
 	pthread_mutex_init(&c->lock, NULL);
 	condvar_init(&c->changed);
@@ -244,7 +249,7 @@ void canary_stop(struct canary *c)
 		if (c->thread[op].started)
 			pthread_join(c->thread[op].id, NULL);
 	turn_page(c, UINT64_MAX);
-	if (c->o.home != NULL)                           /* it was started */
+	if (c->o.home != NULL) /* it was started */
 		canaries_leave(c->o.home, c->o.zone);
 }
 

@@ -16,11 +16,11 @@
 
 struct check {
 	struct client *client;
-	struct acked acked;                              /* of the zone that is being checked */
+	struct acked acked; /* of the zone that is being checked */
 	struct client_answer answer;
 	struct buf out;
 	bool json;
-	unsigned items, lost;                            /* of all zones */
+	unsigned items, lost; /* of all zones */
 };
 
 /* "paris/7"; the pair has the items a and b */
@@ -51,8 +51,8 @@ static void report(struct check *c, unsigned key, char half, uint64_t found)
 	} else if (found == 0) {
 		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item is gone\n", BYTES_ARG(id), acked);
 	} else {
-		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item has the older number %llu\n", BYTES_ARG(id), acked,
-		        (unsigned long long)found);
+		buf_fmt(&c->out, "%.*s: %llu was acknowledged, and the item has the older number %llu\n", BYTES_ARG(id),
+		        acked, (unsigned long long)found);
 	}
 	buf_fini(&id);
 }
@@ -72,7 +72,7 @@ static int check_item(struct check *c, unsigned key, char half)
 	buf_fini(&body);
 	if (status == 200)
 		found = probe_number(buf_view(&c->answer.body), &at);
-	else if (strcmp(c->answer.type, "ResourceNotFoundException") != 0)       /* else the whole table is gone */
+	else if (strcmp(c->answer.type, "ResourceNotFoundException") != 0) /* else the whole table is gone */
 		return client_fail(c->client, &c->answer);
 	c->items++;
 	if (found < c->acked.number[key]) {
@@ -105,7 +105,8 @@ static int is_zone(const struct dirent *d)
 {
 	size_t n = strlen(d->d_name);
 
-	return d->d_name[0] != '.' && (n < 4 || strcmp(d->d_name + n - 4, ".new") != 0);         /* file_replace was interrupted */
+	/* file_replace was interrupted */
+	return d->d_name[0] != '.' && (n < 4 || strcmp(d->d_name + n - 4, ".new") != 0);
 }
 
 static int check_zones(struct check *c, const char *home, const char *zone)
@@ -156,10 +157,13 @@ int check_run(int argc, char **argv)
 		OPT_STR('z', "zone", "NAME", "only what the canary of this zone noted (all)", &zone),
 		OPT_FLAG('j', "json", "an object for each item that is too old", &c.json),
 		CLIENT_OPTS(o),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-canary check", NULL, "look for writes that were acknowledged to canaries and are lost", opts, 0, 0,
-	                                 false };
+	const struct opt_usage usage = {
+		.program = "ddb-canary check",
+		.what = "look for writes that were acknowledged to canaries and are lost",
+		.opts = opts,
+	};
 	char *home;
 	int code;
 

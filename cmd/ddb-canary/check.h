@@ -4,6 +4,6 @@
 #ifndef CANARY_CHECK_H
 #define CANARY_CHECK_H
 
-int check_run(int argc, char **argv);                    /* argv[0] is "check"; returns an exit code */
+int check_run(int argc, char **argv); /* argv[0] is "check"; returns an exit code */
 
 #endif

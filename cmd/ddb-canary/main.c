@@ -25,7 +25,8 @@ static const char *listen_at = "127.0.0.1:8001", *objective;
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('z', "zone", "NAME", "where this canary is (zone)", &o.zone),
-	OPT_LIST('e', "endpoint", "URL", "ask this router; with several, each in its turn (that of the home)", &endpoints),
+	OPT_LIST('e', "endpoint", "URL", "ask this router; with several, each in its turn (that of the home)",
+	         &endpoints),
 	OPT_STR(0, "region", "NAME", "region to sign for", &o.region),
 	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &o.profile),
 	OPT_STR('t', "table", "NAME", "table to use; made if there is none (ddb-canary)", &o.table),
@@ -36,7 +37,11 @@ static const struct opt opts[] = {
 	OPT_END,
 };
 
-static const struct opt_usage usage = { "ddb-canary", NULL, "measure availability as clients see it; `ddb-canary check` looks for lost writes", opts, 0, 0, false };
+static const struct opt_usage usage = {
+	.program = "ddb-canary",
+	.what = "measure availability as clients see it; `ddb-canary check` looks for lost writes",
+	.opts = opts,
+};
 
 static void on_tick(uv_timer_t *t)
 {
@@ -64,7 +69,8 @@ static void drain(void *arg)
 
 static bool is_name(const char *s)
 {
-	return s[0] != '\0' && strlen(s) < AVAILABILITY_NAME_BYTES && s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-")] == '\0';
+	return s[0] != '\0' && strlen(s) < AVAILABILITY_NAME_BYTES &&
+	       s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-")] == '\0';
 }
 
 static void read_options(int argc, char **argv)

@@ -1,6 +1,7 @@
 /*
  * page: what a canary shows over HTTP: / for people, /status.json, and /metrics for Prometheus.
- * The page is one file without scripts.  It has what is in the home's files of availability, of all zones, and what this canary has seen since.
+ * The page is one file without scripts.  It has what is in the home's files of availability, of all zones, and what
+ * this canary has seen since.
  */
 #ifndef CANARY_PAGE_H
 #define CANARY_PAGE_H
@@ -16,26 +17,26 @@ struct page {
 	struct canary *canary;
 	struct scrape *gather;
 	const struct cluster *cluster;
-	struct past past;                                /* as in the files */
-	uint64_t read_at;                                /* seconds since 1970 */
+	struct past past; /* as in the files */
+	uint64_t read_at; /* seconds since 1970 */
 };
 
 /* Once a second.  Reads the files if this canary has written to them, and now and then for what others have. */
 void page_refresh(struct page *p, uint64_t now, bool written);
-void page_answer(struct http_req *req, void *page);      /* a handler for http_listen */
+void page_answer(struct http_req *req, void *page); /* a handler for http_listen */
 
 /* All that the page shows at one moment. */
 struct page_view {
-	char cluster[33];                                /* its id */
+	char cluster[33]; /* its id */
 	const char *region, *zone;
 	double objective;
-	uint64_t now, succeeded_at;                      /* seconds since 1970 */
+	uint64_t now, succeeded_at; /* seconds since 1970 */
 	enum tally_state state;
-	struct tally_sum seconds, minutes, hour;         /* the last PAGE_NOW_SECONDS, five minutes, and hour */
-	struct buf why;                                  /* what was wrong last */
+	struct tally_sum seconds, minutes, hour; /* the last PAGE_NOW_SECONDS, five minutes, and hour */
+	struct buf why;                          /* what was wrong last */
 	struct past past;
 };
 
-void page_html(const struct page_view *v, struct buf *out);      /* page_html.c */
+void page_html(const struct page_view *v, struct buf *out); /* page_html.c */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The status page for people.  A chart is an SVG without a viewBox, so that its labels keep their size on any screen, around one that is
- * stretched: there x counts slots, and y runs from 0 at the top to 100.
+ * The status page for people.  A chart is an SVG without a viewBox, so that its labels keep their size on any screen,
+ * around one that is stretched: there x counts slots, and y runs from 0 at the top to 100.
  */
 #include <inttypes.h>
 #include <math.h>
@@ -13,24 +13,31 @@
 #define BAR_STEP 10
 #define BAR_HEIGHT 40
 #define FAIR_PERCENT 99
-#define FAILED_HEIGHT_MIN 4                              /* so that a single failure can be seen */
+#define FAILED_HEIGHT_MIN 4 /* so that a single failure can be seen */
 #define TICK_SECONDS (4 * 3600)
-#define LATENCY_US_MIN 100.0                             /* the axis is logarithmic; a request that takes a second has failed */
+#define LATENCY_US_MIN 100.0 /* the axis is logarithmic; a request that takes a second has failed */
 #define LATENCY_DECADES 4
 
 static const char style[] =
-	":root{color-scheme:light dark;--good:#2a8c4a;--fair:#c98a00;--bad:#c8352b;--none:#9994;--p50:#2f7fd1;--p99:#b36ad6}"
+	":root{color-scheme:light "
+	"dark;--good:#2a8c4a;--fair:#c98a00;--bad:#c8352b;--none:#9994;--p50:#2f7fd1;--p99:#b36ad6}"
 	"body{font:16px/1.5 system-ui,sans-serif;max-width:60rem;margin:2rem auto;padding:0 1rem}"
-	".good{--c:var(--good)}.fair{--c:var(--fair)}.bad{--c:var(--bad)}.none{--c:var(--none)}.p50{--c:var(--p50)}.p99{--c:var(--p99)}"
-	"h1{border-left:.6rem solid var(--c);background:color-mix(in srgb,var(--c) 15%,transparent);padding:.4rem .8rem;margin:.5rem 0}"
+	".good{--c:var(--good)}.fair{--c:var(--fair)}.bad{--c:var(--bad)}.none{--c:var(--none)}.p50{--c:var(--p50)}."
+	"p99{--c:var(--p99)}"
+	"h1{border-left:.6rem solid var(--c);background:color-mix(in srgb,var(--c) 15%,transparent);padding:.4rem "
+	".8rem;margin:.5rem 0}"
 	"h2{font-size:1.05rem;margin:1.6rem 0 .7rem}p{margin:.4rem 0;overflow-wrap:anywhere}"
-	"small{font-weight:400;font-size:.85rem;white-space:nowrap;margin-left:.5rem}small::before{content:'\\25a0  ';color:var(--c)}"
-	"svg{width:100%;display:block}rect{fill:var(--c)}line{stroke:var(--none)}text{fill:currentColor;opacity:.7;font-size:.8rem}"
-	"path{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round;vector-effect:non-scaling-stroke}"
+	"small{font-weight:400;font-size:.85rem;white-space:nowrap;margin-left:.5rem}small::before{content:'\\25a0  "
+	"';color:var(--c)}"
+	"svg{width:100%;display:block}rect{fill:var(--c)}line{stroke:var(--none)}text{fill:currentColor;opacity:.7;"
+	"font-size:.8rem}"
+	"path{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round;vector-effect:non-"
+	"scaling-stroke}"
 	".chart{height:7rem;width:calc(100% - 5rem);margin:0 1rem 2.2rem 4rem}.chart,.chart svg{overflow:visible}"
 	".chart .good{opacity:.35}.chart .bad{stroke:var(--c);stroke-width:2;vector-effect:non-scaling-stroke}"
 	".days{display:flex;justify-content:space-between;opacity:.7;font-size:.8rem}table{margin:1.2rem 0}"
-	"td,th{text-align:right;padding:.2rem 1.2rem .2rem 0;font-variant-numeric:tabular-nums}td:first-child,th:first-child{text-align:left}";
+	"td,th{text-align:right;padding:.2rem 1.2rem .2rem "
+	"0;font-variant-numeric:tabular-nums}td:first-child,th:first-child{text-align:left}";
 
 static void put_text(struct buf *out, struct bytes text)
 {
@@ -66,7 +73,8 @@ static void put_share(struct buf *out, const struct past_sum *s)
 	if (s->sent == 0)
 		buf_str(out, "nothing is known");
 	else
-		buf_fmt(out, "%.3f %% of %" PRIu64 " requests", s->failed + s->wrong > 0 ? fmin(past_percent(s), 99.999) : 100, s->sent);
+		buf_fmt(out, "%.3f %% of %" PRIu64 " requests",
+		        s->failed + s->wrong > 0 ? fmin(past_percent(s), 99.999) : 100, s->sent);
 }
 
 /* --- now ---------------------------------------------------------------------------------------------------------- */
@@ -115,19 +123,25 @@ static void begin_chart(const struct past *p, const char *what, const char *cons
 	for (int i = 0; i < n; i++) {
 		int y = 100 - 100 * i / (n - 1);
 
-		buf_fmt(out, "<line x2=\"100%%\" y1=\"%d%%\" y2=\"%d%%\"/><text x=\"-8\" y=\"%d%%\" dy=\"4\" text-anchor=\"end\">%s</text>", y, y, y,
-		        labels[i]);
+		buf_fmt(out,
+		        "<line x2=\"100%%\" y1=\"%d%%\" y2=\"%d%%\"/><text x=\"-8\" y=\"%d%%\" dy=\"4\" "
+		        "text-anchor=\"end\">%s</text>",
+		        y, y, y, labels[i]);
 	}
 	for (size_t i = 0; i < PAST_SLOTS; i++) {
 		double x = 100.0 * (double)i / PAST_SLOTS;
 
 		if (past_slot_begin(p, i) % TICK_SECONDS != 0)
 			continue;
-		buf_fmt(out, "<line x1=\"%.2f%%\" x2=\"%.2f%%\" y2=\"104%%\"/><text x=\"%.2f%%\" y=\"100%%\" dy=\"20\" text-anchor=\"middle\">", x, x, x);
+		buf_fmt(out,
+		        "<line x1=\"%.2f%%\" x2=\"%.2f%%\" y2=\"104%%\"/><text x=\"%.2f%%\" y=\"100%%\" dy=\"20\" "
+		        "text-anchor=\"middle\">",
+		        x, x, x);
 		put_time(out, past_slot_begin(p, i), false);
 		buf_str(out, "</text>");
 	}
-	buf_fmt(out, "<svg viewBox=\"0 0 %d 100\" preserveAspectRatio=\"none\" shape-rendering=\"crispEdges\">", PAST_SLOTS);
+	buf_fmt(out, "<svg viewBox=\"0 0 %d 100\" preserveAspectRatio=\"none\" shape-rendering=\"crispEdges\">",
+	        PAST_SLOTS);
 }
 
 static void put_availability(const struct page_view *v, struct buf *out)
@@ -139,7 +153,8 @@ static void put_availability(const struct page_view *v, struct buf *out)
 		all = (struct past_sum){ all.sent + s->sum.sent, all.failed + s->sum.failed, all.wrong + s->sum.wrong };
 	buf_str(out, "<h2>Availability in the last 24 hours: ");
 	put_share(out, &all);
-	buf_str(out, " <small class=\"good\">answered</small> <small class=\"bad\">failed or wrong</small> <small class=\"none\">not measured</small></h2>");
+	buf_str(out, " <small class=\"good\">answered</small> <small class=\"bad\">failed or wrong</small> <small "
+	             "class=\"none\">not measured</small></h2>");
 	begin_chart(&v->past, "availability", labels, 3, out);
 	for (size_t i = 0; i < PAST_SLOTS; i++) {
 		const struct past_sum *s = &v->past.slot[i].sum;
@@ -148,9 +163,11 @@ static void put_availability(const struct page_view *v, struct buf *out)
 		put_time(out, past_slot_begin(&v->past, i), false);
 		buf_str(out, ": ");
 		put_share(out, s);
-		buf_fmt(out, "</title><rect class=\"%s\" x=\"%zu\" width=\"1\" height=\"100\"/>", s->sent > 0 ? "good" : "none", i);
+		buf_fmt(out, "</title><rect class=\"%s\" x=\"%zu\" width=\"1\" height=\"100\"/>",
+		        s->sent > 0 ? "good" : "none", i);
 		if (s->failed + s->wrong > 0)
-			buf_fmt(out, "<rect class=\"bad\" x=\"%zu\" width=\"1\" height=\"%.1f\"/>", i, fmax(100 - past_percent(s), FAILED_HEIGHT_MIN));
+			buf_fmt(out, "<rect class=\"bad\" x=\"%zu\" width=\"1\" height=\"%.1f\"/>", i,
+			        fmax(100 - past_percent(s), FAILED_HEIGHT_MIN));
 		buf_str(out, "</g>");
 	}
 	buf_str(out, "</svg></svg>");
@@ -177,7 +194,8 @@ static void put_latency(const struct past *p, enum past_op op, const char *what,
 {
 	static const char *const labels[LATENCY_DECADES + 1] = { "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s" };
 
-	buf_fmt(out, "<h2>%s <small class=\"p50\">median</small> <small class=\"p99\">99th percentile</small></h2>", what);
+	buf_fmt(out, "<h2>%s <small class=\"p50\">median</small> <small class=\"p99\">99th percentile</small></h2>",
+	        what);
 	begin_chart(p, what, labels, LATENCY_DECADES + 1, out);
 	put_line(p, op, true, out);
 	put_line(p, op, false, out);
@@ -191,9 +209,12 @@ static void put_days(const struct page_view *v, struct headline h, struct buf *o
 {
 	char date[AVAILABILITY_DATE_BYTES];
 
-	buf_fmt(out, "<h2>The last %d days <small class=\"good\">%g %% or more</small> <small class=\"fair\">less</small> "
-	        "<small class=\"bad\">below %d %%, or wrong answers</small></h2>", PAST_DAYS, v->objective, FAIR_PERCENT);
-	buf_fmt(out, "<svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"the last %d days\">", PAST_DAYS * BAR_STEP, BAR_HEIGHT, PAST_DAYS);
+	buf_fmt(out,
+	        "<h2>The last %d days <small class=\"good\">%g %% or more</small> <small class=\"fair\">less</small> "
+	        "<small class=\"bad\">below %d %%, or wrong answers</small></h2>",
+	        PAST_DAYS, v->objective, FAIR_PERCENT);
+	buf_fmt(out, "<svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"the last %d days\">", PAST_DAYS * BAR_STEP,
+	        BAR_HEIGHT, PAST_DAYS);
 	for (size_t i = 0; i < PAST_DAYS; i++) {
 		const struct past_sum *d = &v->past.day[i];
 		const char *class = class_of(v, d);
@@ -201,7 +222,8 @@ static void put_days(const struct page_view *v, struct headline h, struct buf *o
 		if (i == PAST_DAYS - 1 && h.alarming && strcmp(class, "bad") != 0)
 			class = h.class;
 		availability_date(past_day_begin(&v->past, i), date);
-		buf_fmt(out, "<rect class=\"%s\" x=\"%zu\" width=\"%d\" height=\"%d\" rx=\"2\"><title>%s: ", class, i * BAR_STEP, BAR_WIDTH, BAR_HEIGHT, date);
+		buf_fmt(out, "<rect class=\"%s\" x=\"%zu\" width=\"%d\" height=\"%d\" rx=\"2\"><title>%s: ", class,
+		        i * BAR_STEP, BAR_WIDTH, BAR_HEIGHT, date);
 		put_share(out, d);
 		buf_str(out, "</title></rect>");
 	}
@@ -210,15 +232,20 @@ static void put_days(const struct page_view *v, struct headline h, struct buf *o
 
 static void put_row(struct buf *out, const char *name, struct tally_sum s)
 {
-	buf_fmt(out, "<tr><td>%s</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td></tr>", name, s.sent, s.failed, s.wrong);
+	buf_fmt(out, "<tr><td>%s</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td><td>%" PRIu64 "</td></tr>", name, s.sent,
+	        s.failed, s.wrong);
 }
 
 void page_html(const struct page_view *v, struct buf *out)
 {
 	struct headline h = headline_of(v);
 
-	buf_fmt(out, "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
-	        "<meta http-equiv=\"refresh\" content=\"30\"><title>%s - ddb %.8s</title><style>%s</style></head><body>", h.text, v->cluster, style);
+	buf_fmt(out,
+	        "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
+	        "content=\"width=device-width\">"
+	        "<meta http-equiv=\"refresh\" content=\"30\"><title>%s - ddb "
+	        "%.8s</title><style>%s</style></head><body>",
+	        h.text, v->cluster, style);
 	put_now(v, h, out);
 	put_availability(v, out);
 	put_latency(&v->past, PAST_PUT, "Latency of writes", out);
@@ -227,6 +254,9 @@ void page_html(const struct page_view *v, struct buf *out)
 	buf_fmt(out, "<table><tr><th>seen from %s</th><th>requests</th><th>failed</th><th>wrong</th></tr>", v->zone);
 	put_row(out, "5 minutes", v->minutes);
 	put_row(out, "an hour", v->hour);
-	buf_fmt(out, "</table><p>Times are in UTC. The objective is %g %% of requests. One failure in five minutes is %.2f %%, so such an objective "
-	        "can only be told from a day.</p></body></html>\n", v->objective, 100.0 / (AVAILABILITY_SECONDS * TALLY_OPS));
+	buf_fmt(out,
+	        "</table><p>Times are in UTC. The objective is %g %% of requests. One failure in five minutes is %.2f "
+	        "%%, so such an objective "
+	        "can only be told from a day.</p></body></html>\n",
+	        v->objective, 100.0 / (AVAILABILITY_SECONDS * TALLY_OPS));
 }

@@ -7,7 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 
-#define EVENTUAL_US 1000000u                             /* an eventual read shows a write by then */
+#define EVENTUAL_US 1000000u /* an eventual read shows a write by then */
 
 /* A request under way. */
 struct asking {
@@ -39,8 +39,11 @@ int probe_table(struct probe *p, struct client *c)
 	struct asking a = { .p = p, .c = c };
 	int code = 0, status;
 
-	buf_fmt(&a.body, "{\"TableName\":\"%s\",\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}],"
-		"\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}],\"BillingMode\":\"PAY_PER_REQUEST\"}", p->table);
+	buf_fmt(&a.body,
+	        "{\"TableName\":\"%s\",\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}],"
+	        "\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}],\"BillingMode\":\"PAY_"
+	        "PER_REQUEST\"}",
+	        p->table);
 	status = call(&a, "CreateTable");
 	if (status != 200 && strcmp(a.answer.type, "ResourceInUseException") != 0)
 		code = client_fail(c, &a.answer);
@@ -127,7 +130,8 @@ static enum tally_verdict judge(const struct asking *a, const struct probe_key *
 
 	if (was.acked == 0 || (n >= was.acked && n <= now.sent))
 		return TALLY_OK;
-	buf_fmt(a->why, "the item has the number %llu, but %llu was acknowledged before", (unsigned long long)n, (unsigned long long)was.acked);
+	buf_fmt(a->why, "the item has the number %llu, but %llu was acknowledged before", (unsigned long long)n,
+	        (unsigned long long)was.acked);
 	return TALLY_WRONG;
 }
 
@@ -138,8 +142,8 @@ static enum tally_verdict put(struct asking *a, uint64_t turn)
 	unsigned i = (unsigned)(turn % PROBE_KEYS);
 	uint64_t n = give_out(a->p, &a->p->key[i]);
 
-	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%u\"},\"n\":{\"N\":\"%llu\"}}}", a->p->table, a->p->zone, i,
-		(unsigned long long)n);
+	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%u\"},\"n\":{\"N\":\"%llu\"}}}",
+	        a->p->table, a->p->zone, i, (unsigned long long)n);
 	if (call(a, "PutItem") != 200)
 		return failure(a);
 	acknowledge(a->p, &a->p->key[i], n);
@@ -153,17 +157,20 @@ static enum tally_verdict get(struct asking *a, unsigned i, bool consistent)
 
 	if (!consistent && clock_us() < was.acked_us + EVENTUAL_US)
 		was.acked = 0;
-	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%u\"}},\"ConsistentRead\":%s}", a->p->table, a->p->zone, i,
-		consistent ? "true" : "false");
-	return call(a, "GetItem") != 200 ? failure(a) : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
+	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%u\"}},\"ConsistentRead\":%s}",
+	        a->p->table, a->p->zone, i, consistent ? "true" : "false");
+	return call(a, "GetItem") != 200 ? failure(a)
+	                                 : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
 
 static enum tally_verdict condition(struct asking *a, unsigned i)
 {
 	struct probe_key was = look(a->p, &a->p->key[i]);
 
-	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%u\"}},\"ConditionExpression\":\"attribute_not_exists(id)\"}", a->p->table,
-		a->p->zone, i);
+	buf_fmt(&a->body,
+	        "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/"
+	        "%u\"}},\"ConditionExpression\":\"attribute_not_exists(id)\"}",
+	        a->p->table, a->p->zone, i);
 	if (call(a, "PutItem") != 200)
 		return strcmp(a->answer.type, "ConditionalCheckFailedException") == 0 ? TALLY_OK : failure(a);
 	if (was.acked == 0)
@@ -177,9 +184,13 @@ static enum tally_verdict query(struct asking *a, unsigned i)
 	struct probe_key was = look(a->p, &a->p->key[i]);
 	size_t at = 0;
 
-	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"KeyConditionExpression\":\"id = :id\",\"ExpressionAttributeValues\":{\":id\":{\"S\":\"%s/%u\"}},"
-		"\"ConsistentRead\":true}", a->p->table, a->p->zone, i);
-	return call(a, "Query") != 200 ? failure(a) : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
+	buf_fmt(&a->body,
+	        "{\"TableName\":\"%s\",\"KeyConditionExpression\":\"id = "
+	        ":id\",\"ExpressionAttributeValues\":{\":id\":{\"S\":\"%s/%u\"}},"
+	        "\"ConsistentRead\":true}",
+	        a->p->table, a->p->zone, i);
+	return call(a, "Query") != 200 ? failure(a)
+	                               : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
 
 static enum tally_verdict write_pair(struct asking *a)
@@ -188,8 +199,9 @@ static enum tally_verdict write_pair(struct asking *a)
 
 	buf_str(&a->body, "{\"TransactItems\":[");
 	for (char half = 'a'; half <= 'b'; half++)
-		buf_fmt(&a->body, "%s{\"Put\":{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%c\"},\"n\":{\"N\":\"%llu\"}}}}", half == 'a' ? "" : ",",
-			a->p->table, a->p->zone, half, (unsigned long long)n);
+		buf_fmt(&a->body,
+		        "%s{\"Put\":{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%c\"},\"n\":{\"N\":\"%llu\"}}}}",
+		        half == 'a' ? "" : ",", a->p->table, a->p->zone, half, (unsigned long long)n);
 	buf_str(&a->body, "]}");
 	if (call(a, "TransactWriteItems") != 200)
 		return failure(a);
@@ -205,7 +217,8 @@ static enum tally_verdict read_pair(struct asking *a)
 
 	buf_str(&a->body, "{\"TransactItems\":[");
 	for (char half = 'a'; half <= 'b'; half++)
-		buf_fmt(&a->body, "%s{\"Get\":{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%c\"}}}}", half == 'a' ? "" : ",", a->p->table, a->p->zone, half);
+		buf_fmt(&a->body, "%s{\"Get\":{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%c\"}}}}",
+		        half == 'a' ? "" : ",", a->p->table, a->p->zone, half);
 	buf_str(&a->body, "]}");
 	if (call(a, "TransactGetItems") != 200)
 		return failure(a);
@@ -213,19 +226,26 @@ static enum tally_verdict read_pair(struct asking *a)
 	second = probe_number(buf_view(&a->answer.body), &at);
 	if (first == second)
 		return judge(a, &a->p->pair, was, first);
-	buf_fmt(a->why, "two items that one transaction wrote have the numbers %llu and %llu", (unsigned long long)first, (unsigned long long)second);
+	buf_fmt(a->why, "two items that one transaction wrote have the numbers %llu and %llu",
+	        (unsigned long long)first, (unsigned long long)second);
 	return TALLY_WRONG;
 }
 
 static enum tally_verdict ask(struct asking *a, enum tally_op op, uint64_t turn)
 {
 	switch (op) {
-	case TALLY_PUT: return put(a, turn);
-	case TALLY_GET: return get(a, which(a->p, &a->p->newest), true);
-	case TALLY_CONDITION: return condition(a, which(a->p, &a->p->newest));
-	case TALLY_EVENTUAL: return get(a, which(a->p, &a->p->before), false);
-	case TALLY_QUERY: return query(a, which(a->p, &a->p->newest));
-	default: return turn % 2 == 0 ? write_pair(a) : read_pair(a);
+	case TALLY_PUT:
+		return put(a, turn);
+	case TALLY_GET:
+		return get(a, which(a->p, &a->p->newest), true);
+	case TALLY_CONDITION:
+		return condition(a, which(a->p, &a->p->newest));
+	case TALLY_EVENTUAL:
+		return get(a, which(a->p, &a->p->before), false);
+	case TALLY_QUERY:
+		return query(a, which(a->p, &a->p->newest));
+	default:
+		return turn % 2 == 0 ? write_pair(a) : read_pair(a);
 	}
 }
 

@@ -1,7 +1,7 @@
 /*
  * probe: one request of a kind, and whether its answer is right.
- * Writers put ever larger numbers under a few keys.  So an answer is right if its number is no less than the last one that was acknowledged
- * before the request began, and no more than the last one that was sent.
+ * Writers put ever larger numbers under a few keys.  So an answer is right if its number is no less than the last one
+ * that was acknowledged before the request began, and no more than the last one that was sent.
  * Six threads, one a kind, share a struct probe.
  * Does not: decide when to ask, count.
  */
@@ -14,19 +14,19 @@
 #include "client/client.h"
 #include "tally.h"
 
-#define PROBE_KEYS 64                                    /* so that every partition of the table has some */
+#define PROBE_KEYS 64 /* so that every partition of the table has some */
 
 struct probe_key {
-	uint64_t sent, acked;                            /* numbers; 0: none yet */
-	uint64_t acked_us;                               /* when, by clock_us */
+	uint64_t sent, acked; /* numbers; 0: none yet */
+	uint64_t acked_us;    /* when, by clock_us */
 };
 
 struct probe {
 	const char *table, *zone;
 	pthread_mutex_t lock;
-	uint64_t number;                                 /* the last one that was given out: microseconds since 1970, about */
-	struct probe_key key[PROBE_KEYS], pair;          /* pair: two items that only transactions write */
-	unsigned newest, before;                         /* keys whose writes were acknowledged last */
+	uint64_t number;                        /* the last one that was given out: microseconds since 1970, about */
+	struct probe_key key[PROBE_KEYS], pair; /* pair: two items that only transactions write */
+	unsigned newest, before;                /* keys whose writes were acknowledged last */
 };
 
 void probe_init(struct probe *p, const char *table, const char *zone);

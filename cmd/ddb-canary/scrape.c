@@ -24,15 +24,18 @@ static void put_own(struct canary *c, struct buf *out)
 		for (int v = 0; v < TALLY_VERDICTS; v++) {
 			n[op][v] = (struct metrics_count){ 0 };
 			metrics_add(&n[op][v], c->tally.total[op][v]);
-			snprintf(labels[op][v], sizeof labels[op][v], "op=\"%s\",result=\"%s\"", tally_names[op], verdicts[v]);
-			row[rows++] = (struct metrics_row)METRICS_COUNT("ddb_canary_requests_total", labels[op][v], "requests of the canary", &n[op][v]);
+			snprintf(labels[op][v], sizeof labels[op][v], "op=\"%s\",result=\"%s\"", tally_names[op],
+			         verdicts[v]);
+			row[rows++] = (struct metrics_row)METRICS_COUNT("ddb_canary_requests_total", labels[op][v],
+			                                                "requests of the canary", &n[op][v]);
 		}
 		metrics_add(&wrong, c->tally.total[op][TALLY_WRONG]);
 	}
 	metrics_set(&succeeded, (int64_t)c->tally.succeeded_at);
 	pthread_mutex_unlock(&c->lock);
 	row[rows++] = (struct metrics_row)METRICS_COUNT("ddb_canary_wrong_total", NULL, "wrong answers", &wrong);
-	row[rows++] = (struct metrics_row)METRICS_GAUGE("ddb_canary_last_success_time_seconds", NULL, "when a request succeeded last", &succeeded);
+	row[rows++] = (struct metrics_row)METRICS_GAUGE("ddb_canary_last_success_time_seconds", NULL,
+	                                                "when a request succeeded last", &succeeded);
 	metrics_print(row, rows, out);
 	metrics_print_process(out);
 }

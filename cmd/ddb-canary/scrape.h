@@ -14,11 +14,11 @@ struct scrape {
 	pthread_t id;
 	bool started;
 	pthread_mutex_t lock;
-	struct buf text;                                 /* as Prometheus reads it */
+	struct buf text; /* as Prometheus reads it */
 };
 
-void scrape_start(struct scrape *g, struct canary *c, const struct cluster *cluster);    /* the canary has been started */
-void scrape_stop(struct scrape *g);                      /* the canary has been stopped */
+void scrape_start(struct scrape *g, struct canary *c, const struct cluster *cluster); /* the canary has been started */
+void scrape_stop(struct scrape *g);                                                   /* the canary has been stopped */
 void scrape_read(struct scrape *g, struct buf *out);
 
 #endif

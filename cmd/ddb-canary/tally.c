@@ -20,9 +20,13 @@ static uint64_t quantile(const struct tally_cell *c, unsigned percent)
 	return c->answers == 0 ? 0 : c->us[(c->answers - 1) * percent / 100];
 }
 
-static void give_line(const struct tally *t, enum tally_op op, struct tally_cell *c, void (*each)(void *arg, const struct availability *a), void *arg)
+static void give_line(const struct tally *t, enum tally_op op, struct tally_cell *c,
+                      void (*each)(void *arg, const struct availability *a), void *arg)
 {
-	struct availability a = { .begin = t->begin, .failed = c->n[TALLY_FAILED], .wrong = c->n[TALLY_WRONG], .refused = c->n[TALLY_REFUSED] };
+	struct availability a = { .begin = t->begin,
+		                  .failed = c->n[TALLY_FAILED],
+		                  .wrong = c->n[TALLY_WRONG],
+		                  .refused = c->n[TALLY_REFUSED] };
 
 	for (int v = 0; v < TALLY_VERDICTS; v++)
 		a.sent += c->n[v];

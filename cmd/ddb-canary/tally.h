@@ -1,7 +1,8 @@
 /*
  * tally: what a canary saw: for the file of availability by five minutes, and for alarms by seconds of the last hour.
- * An alarm rises if, in the last five minutes and in the last hour, so many requests failed that the month's share of failures would be used up
- * in two days (a burn rate of 14.4).  A wrong answer is an alarm at once, and until five minutes have passed without another.
+ * An alarm rises if, in the last five minutes and in the last hour, so many requests failed that the month's share of
+ * failures would be used up in two days (a burn rate of 14.4).  A wrong answer is an alarm at once, and until five
+ * minutes have passed without another.
  * Does not: read clocks, write files, lock.
  */
 #ifndef CANARY_TALLY_H
@@ -21,7 +22,7 @@ enum tally_state { TALLY_FINE, TALLY_UNAVAILABLE, TALLY_ERRONEOUS };
 
 struct tally_cell {
 	uint64_t n[TALLY_VERDICTS];
-	uint32_t us[AVAILABILITY_SECONDS];               /* of the answers */
+	uint32_t us[AVAILABILITY_SECONDS]; /* of the answers */
 	unsigned answers;
 };
 
@@ -32,17 +33,20 @@ struct tally_second {
 
 struct tally {
 	const char *zone;
-	double allowed;                                  /* share of requests that may fail */
-	uint64_t begin;                                  /* of the five minutes in `cell`, seconds since 1970 */
+	double allowed; /* share of requests that may fail */
+	uint64_t begin; /* of the five minutes in `cell`, seconds since 1970 */
 	struct tally_cell cell[TALLY_OPS];
 	struct tally_second second[TALLY_HOUR_SECONDS];
 	uint64_t total[TALLY_OPS][TALLY_VERDICTS];
-	uint64_t succeeded_at;                           /* seconds since 1970; 0: never */
+	uint64_t succeeded_at; /* seconds since 1970; 0: never */
 };
 
 extern const char *const tally_names[TALLY_OPS];
 
-/* Five minutes are over: append their lines to out, and begin the next.  Call it before each tally_add, and at the end with UINT64_MAX. */
+/*
+ * Five minutes are over: append their lines to out, and begin the next.  Call it before each tally_add, and at the end
+ * with UINT64_MAX.
+ */
 bool tally_turn(struct tally *t, uint64_t now, struct buf *out);
 void tally_add(struct tally *t, uint64_t now, enum tally_op op, enum tally_verdict v, uint64_t us);
 /* The lines of the five minutes that are under way, as they are so far. */

@@ -15,7 +15,8 @@ static void print_metrics(void *arg, struct buf *out)
 	struct gac *g = arg;
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_gac_asked_total", NULL, "what routers told about a limit", &g->asked),
-		METRICS_COUNT("ddb_gac_throttled_total", NULL, "requests that routers have refused for lack of capacity", &g->refused),
+		METRICS_COUNT("ddb_gac_throttled_total", NULL,
+		              "requests that routers have refused for lack of capacity", &g->refused),
 		METRICS_CALL("ddb_gac_limits", NULL, "limits in use of late", count, g),
 	};
 

@@ -1,6 +1,7 @@
 /*
  * gac: answers messages from the shares of routers (shares.h).
- * Routers ask (shares_ask), tools and autoadmin read (limits_ask).  A connection that sends a message of another role is dropped.
+ * Routers ask (shares_ask), tools and autoadmin read (limits_ask).  A connection that sends a message of another role
+ * is dropped.
  * Does not: listen, decide who gets what.
  */
 #ifndef GAC_GAC_H
@@ -14,11 +15,12 @@ struct gac {
 	struct net *net;
 	struct shares *shares;
 	uv_timer_t sweep;
-	struct metrics_count asked, refused;             /* by routers; requests that they have refused */
+	struct metrics_count asked, refused; /* by routers; requests that they have refused */
 };
 
-void gac_init(struct gac *g, uv_loop_t *loop, struct net *n);    /* also makes n answer requests for metrics with those of g */
-void gac_stop(struct gac *g);                            /* before the loop ends */
+/* also makes n answer requests for metrics with those of g */
+void gac_init(struct gac *g, uv_loop_t *loop, struct net *n);
+void gac_stop(struct gac *g); /* before the loop ends */
 void gac_fini(struct gac *g);
 /* A handler for net_listen; arg is the struct gac. */
 void gac_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);

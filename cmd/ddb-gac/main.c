@@ -17,7 +17,9 @@ static const struct opt opts[] = {
 };
 
 static const struct opt_usage usage = {
-	"ddb-gac", NULL, "share the provisioned throughput of tables among routers", opts, 0, 0, false,
+	.program = "ddb-gac",
+	.what = "share the provisioned throughput of tables among routers",
+	.opts = opts,
 };
 
 static void drain(void *arg)

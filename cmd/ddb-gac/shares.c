@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "data/token_bucket.h"
 
-#define SMOOTH_MS 1000                                   /* demand is that of about so long */
+#define SMOOTH_MS 1000 /* demand is that of about so long */
 #define NAME_MAX_N 255
 
 struct key {
@@ -17,17 +17,17 @@ struct key {
 struct holder {
 	uint64_t router;
 	uint64_t asked_ms;
-	int64_t given;                                   /* tokens */
-	double wanted, used;                             /* units a second */
+	int64_t given;       /* tokens */
+	double wanted, used; /* units a second */
 };
 
 struct limit {
 	UT_hash_handle hh;
 	struct key key;
-	struct bytes name, index_name;                   /* owned */
+	struct bytes name, index_name; /* owned */
 	uint64_t version, units;
-	struct token_bucket bucket;                            /* without the tokens that are given */
-	struct holder *holder;                           /* owned */
+	struct token_bucket bucket; /* without the tokens that are given */
+	struct holder *holder;      /* owned */
 	size_t holders;
 	uint64_t refused;
 };
@@ -76,7 +76,8 @@ static struct limit *limit_of(struct shares *s, const struct msg_use *use, uint6
 	l->version = use->version;
 	l->units = use->units;
 	l->name = bytes_copy((struct bytes){ use->name.p, use->name.n < NAME_MAX_N ? use->name.n : NAME_MAX_N });
-	l->index_name = bytes_copy((struct bytes){ use->index_name.p, use->index_name.n < NAME_MAX_N ? use->index_name.n : NAME_MAX_N });
+	l->index_name = bytes_copy(
+		(struct bytes){ use->index_name.p, use->index_name.n < NAME_MAX_N ? use->index_name.n : NAME_MAX_N });
 	l->bucket = token_bucket_full(token_bucket_rate(use->units), now_ms);
 	HASH_ADD(hh, s->limits, key, sizeof l->key, l);
 	return l;
@@ -174,10 +175,14 @@ static double part_of(const struct limit *l, const struct holder *h)
 	return all > 0 ? h->wanted / all : 1 / (double)l->holders;
 }
 
-/* A quarter is the same for all, so that a router with little demand is not short of tokens whenever two requests come at once. */
+/*
+ * A quarter is the same for all, so that a router with little demand is not short of tokens whenever two requests come
+ * at once.
+ */
 static int64_t tokens_of(const struct limit *l, double part)
 {
-	return l->bucket.level > 0 ? (int64_t)((double)l->bucket.level / 2 * (3 * part + 1 / (double)l->holders) / 4) : 0;
+	return l->bucket.level > 0 ? (int64_t)((double)l->bucket.level / 2 * (3 * part + 1 / (double)l->holders) / 4)
+	                           : 0;
 }
 
 struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_use *use, uint64_t now_ms)
@@ -187,7 +192,9 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 	double part;
 
 	if (l == NULL)
-		return (struct msg_share){ .tokens = use->left, .rate = token_bucket_rate(use->units), .left = use->left };
+		return (struct msg_share){ .tokens = use->left,
+			                   .rate = token_bucket_rate(use->units),
+			                   .left = use->left };
 	/* The limit of a table on demand may be an option, which has no version. */
 	if (use->version > l->version || (use->version == l->version && use->units != l->units)) {
 		l->version = use->version;
@@ -208,7 +215,9 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 	part = part_of(l, h);
 	h->given = tokens_of(l, part);
 	l->bucket.level -= h->given;
-	return (struct msg_share){ .tokens = (uint64_t)h->given, .rate = (uint64_t)((double)l->bucket.rate * part), .left = (uint64_t)left_of(l) };
+	return (struct msg_share){ .tokens = (uint64_t)h->given,
+		                   .rate = (uint64_t)((double)l->bucket.rate * part),
+		                   .left = (uint64_t)left_of(l) };
 }
 
 /* --- all of them */
@@ -233,8 +242,13 @@ size_t shares_count(const struct shares *s)
 void shares_print(struct shares *s, uint64_t now_ms, struct buf *list)
 {
 	for (struct limit *l = s->limits; l != NULL; l = l->hh.next) {
-		struct msg_limit m = { .table = l->key.table, .index = l->key.index, .write = l->key.write != 0, .units = l->units, .name = l->name,
-		                       .index_name = l->index_name, .refused = l->refused };
+		struct msg_limit m = { .table = l->key.table,
+			               .index = l->key.index,
+			               .write = l->key.write != 0,
+			               .units = l->units,
+			               .name = l->name,
+			               .index_name = l->index_name,
+			               .refused = l->refused };
 		double used = 0;
 
 		holder_of(l, 0, now_ms);

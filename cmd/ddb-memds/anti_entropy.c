@@ -13,10 +13,10 @@
 struct anti_entropy {
 	struct memds *m;
 	struct net_peer **peer;
-	size_t n, next;                                  /* next: whose turn it is */
+	size_t n, next; /* next: whose turn it is */
 	uv_timer_t look;
-	struct net_peer *asked;                          /* NULL: nobody */
-	struct map_diff *diff;                           /* what has been found out; NULL: we have asked for map_top */
+	struct net_peer *asked; /* NULL: nobody */
+	struct map_diff *diff;  /* what has been found out; NULL: we have asked for map_top */
 };
 
 static void give_up(struct anti_entropy *a)
@@ -57,7 +57,8 @@ static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct anti_entropy *a = arg;
 	struct msg_map_differ d;
 
-	if (outcome == NET_ANSWERED && type == MSG_map_differ && msg_get_map_differ(body, &d, MSG_VERSION) && map_diff_take(a->diff, &d, MSG_VERSION))
+	if (outcome == NET_ANSWERED && type == MSG_map_differ && msg_get_map_differ(body, &d, MSG_VERSION) &&
+	    map_diff_take(a->diff, &d, MSG_VERSION))
 		go_on(a);
 	else
 		give_up(a);

@@ -12,11 +12,11 @@
 
 struct bootstrap {
 	struct memds *m;
-	struct net_peer *peer;                   /* NULL: the map is complete */
+	struct net_peer *peer; /* NULL: the map is complete */
 	uv_timer_t look;
-	bool asking, elsewhere;                  /* elsewhere: the one that was asked last knows too little */
-	struct buf after;                        /* the last table that we have */
-	uint32_t tables;                         /* so far */
+	bool asking, elsewhere; /* elsewhere: the one that was asked last knows too little */
+	struct buf after;       /* the last table that we have */
+	uint32_t tables;        /* so far */
 };
 
 static void again(struct bootstrap *f)
@@ -65,7 +65,8 @@ static void on_page(void *arg, enum net_outcome outcome, unsigned type, struct b
 	f->asking = false;
 	if (map_state(f->m->map).complete)
 		return;
-	if (outcome != NET_ANSWERED || type != MSG_map_page || !msg_get_map_page(body, &p, MSG_VERSION) || !p.complete || !take(f, &p)) {
+	if (outcome != NET_ANSWERED || type != MSG_map_page || !msg_get_map_page(body, &p, MSG_VERSION) ||
+	    !p.complete || !take(f, &p)) {
 		f->elsewhere = true;
 		again(f);
 	}

@@ -21,7 +21,9 @@ static const struct opt opts[] = {
 };
 
 static const struct opt_usage usage = {
-	"ddb-memds", NULL, "answer where keys are, from a map in memory", opts, 0, 0, false,
+	.program = "ddb-memds",
+	.what = "answer where keys are, from a map in memory",
+	.opts = opts,
 };
 
 static void drain(void *arg)

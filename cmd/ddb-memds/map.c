@@ -8,7 +8,7 @@
 #include "data/table.h"
 #include "proto/result.h"
 
-#define PAGE_BYTES ((size_t)256 << 10)                   /* of map_read; the table that exceeds it is the last */
+#define PAGE_BYTES ((size_t)256 << 10) /* of map_read; the table that exceeds it is the last */
 
 /* --- groups that no table has yet */
 
@@ -103,7 +103,10 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
 	return ok;
 }
 
-/* A hidden table may take over the groups of an older one, which is deleted (DESIGN, Streams).  Appends the name of that one. */
+/*
+ * A hidden table may take over the groups of an older one, which is deleted (DESIGN, Streams).  Appends the name of
+ * that one.
+ */
 static void find_former(struct map *m, const struct msg_map_table *msg, unsigned version, struct buf *name)
 {
 	struct bytes list = msg->partitions, part;
@@ -111,9 +114,9 @@ static void find_former(struct map *m, const struct msg_map_table *msg, unsigned
 	struct perkle_entry e;
 	struct map_stored t;
 
-	if (bytes_starts(msg->name, BYTES_LIT("#")) && msg_list_next(&list, &part) && msg_get_partition(part, &p, version) &&
-	    map_store_group(m, p.group, &e) && map_store_table(m, map_store_name(e.key), &t) && t.version < msg->version &&
-	    !bytes_eq(t.name, msg->name))
+	if (bytes_starts(msg->name, BYTES_LIT("#")) && msg_list_next(&list, &part) &&
+	    msg_get_partition(part, &p, version) && map_store_group(m, p.group, &e) &&
+	    map_store_table(m, map_store_name(e.key), &t) && t.version < msg->version && !bytes_eq(t.name, msg->name))
 		buf_bytes(name, t.name);
 }
 
@@ -130,7 +133,8 @@ static bool check_partitions(struct map *m, struct bytes name, struct bytes form
 			return false;
 		if (n > 0 && (before.high.n == 0 || bytes_cmp(p.low, before.high) < 0))
 			return false;
-		if (map_store_group(m, p.group, &e) && !bytes_eq(map_store_name(e.key), name) && !bytes_eq(map_store_name(e.key), former))
+		if (map_store_group(m, p.group, &e) && !bytes_eq(map_store_name(e.key), name) &&
+		    !bytes_eq(map_store_name(e.key), former))
 			return false;
 		before = p;
 	}
@@ -190,7 +194,7 @@ static void replace_partitions(struct map *m, struct bytes name, struct bytes li
 	struct bytes part;
 	struct cur value;
 
-	make_values(m, list, version, &values);          /* first, for a group may have another place than before */
+	make_values(m, list, version, &values); /* first, for a group may have another place than before */
 	value = cur_of(buf_view(&values));
 	map_store_key(&before, name, MAP_TABLE, BYTES_NONE);
 	while (msg_list_next(&list, &part) && msg_get_partition(part, &p, version)) {
@@ -235,12 +239,14 @@ static void remove_table(struct map *m, struct bytes name)
 	changed(m);
 }
 
-static enum map_result take_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former, unsigned version)
+static enum map_result take_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former,
+                                  unsigned version)
 {
 	struct map_stored t;
 	bool is_new = !check_name(msg->name) || !map_store_table(m, msg->name, &t);
 
-	if (!check_name(msg->name) || msg->definition.n > TABLE_DEFINITION_MAX || (is_new && m->tables == MAP_TABLES_MAX) ||
+	if (!check_name(msg->name) || msg->definition.n > TABLE_DEFINITION_MAX ||
+	    (is_new && m->tables == MAP_TABLES_MAX) ||
 	    !check_partitions(m, msg->name, former, msg->partitions, version))
 		return MAP_BAD;
 	if (is_fenced(m, msg->epoch, source))
@@ -255,7 +261,7 @@ static enum map_result take_table(struct map *m, uint64_t source, const struct m
 	map_store_define(m, msg->name, msg->version, msg->definition);
 	replace_partitions(m, msg->name, msg->partitions, version);
 	if (former.n > 0)
-		map_store_drop(m, former);               /* only now: what nodes have said of its groups goes with them */
+		map_store_drop(m, former); /* only now: what nodes have said of its groups goes with them */
 	changed(m);
 	return MAP_OK;
 }
@@ -347,7 +353,8 @@ bool map_push(struct map *m, const struct msg_map_push *msg, unsigned version)
 /* --- answering */
 
 /* Up to limit partitions of a table, from e on. */
-static void list_partitions(const struct map *m, struct bytes name, struct perkle_entry e, size_t limit, unsigned version, struct buf *list)
+static void list_partitions(const struct map *m, struct bytes name, struct perkle_entry e, size_t limit,
+                            unsigned version, struct buf *list)
 {
 	struct perkle_entry next;
 
@@ -378,7 +385,9 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 	struct map_stored t;
 	bool found = check_name(q->table) && map_store_table(m, q->table, &t);
 	struct msg_route r = {
-		.result = (uint16_t)(found ? RESULT_OK : m->complete ? RESULT_NO_TABLE : RESULT_NOT_READY),
+		.result = (uint16_t)(found         ? RESULT_OK
+		                     : m->complete ? RESULT_NO_TABLE
+		                                   : RESULT_NOT_READY),
 		.map_version = m->version,
 		.nodes_version = m->nodes_version,
 	};
@@ -400,7 +409,9 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 
 static void put_table(const struct map *m, const struct map_stored *t, unsigned version, struct buf *list)
 {
-	struct msg_map_table one = { .epoch = m->epoch, .version = t->version, .name = t->name, .definition = t->definition };
+	struct msg_map_table one = {
+		.epoch = m->epoch, .version = t->version, .name = t->name, .definition = t->definition
+	};
 	struct buf partitions = { 0 }, key = { 0 };
 	struct perkle_entry e;
 

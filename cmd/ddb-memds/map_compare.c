@@ -1,8 +1,9 @@
 /*
- * Two maps become the same.  Who is right is decided by what the catalogue and the groups have agreed on, never by whose map it is:
+ * Two maps become the same.  Who is right is decided by what the catalogue and the groups have agreed on, never by
+ * whose map it is:
  *  - a table, and the list of nodes: the higher version
- *  - a table that only one side has: it was deleted if the other side knows of its deletion, or has heard everything since; it is new if this
- *    side knows all deletions since
+ *  - a table that only one side has: it was deleted if the other side knows of its deletion, or has heard everything
+ *    since; it is new if this side knows all deletions since
  *  - news of a group: map_store_newer
  * All is taken over at once, so that no question meets half of a table.
  */
@@ -13,8 +14,8 @@
 #include "data/table.h"
 #include "map_impl.h"
 
-#define RANGES_MAX 256                                   /* in a question */
-#define ANSWER_BYTES ((size_t)256 << 10)                 /* the range that exceeds it is the last */
+#define RANGES_MAX 256                   /* in a question */
+#define ANSWER_BYTES ((size_t)256 << 10) /* the range that exceeds it is the last */
 
 /* --- answering */
 
@@ -69,7 +70,9 @@ void map_compare(const struct map *m, const struct msg_map_compare *q, unsigned 
 	struct buf list = { 0 };
 	struct msg_map_range r;
 
-	for (size_t n = 0; n < RANGES_MAX && list.n < ANSWER_BYTES && msg_list_next(&rest, &part) && msg_get_map_range(part, &r, version); n++)
+	for (size_t n = 0; n < RANGES_MAX && list.n < ANSWER_BYTES && msg_list_next(&rest, &part) &&
+	                   msg_get_map_range(part, &r, version);
+	     n++)
 		put_cut(m, &r, version, &list);
 	msg_put_map_differ(out, &(struct msg_map_differ){ m->layout, buf_view(&list) }, version);
 	buf_fini(&list);
@@ -79,17 +82,18 @@ void map_compare(const struct map *m, const struct msg_map_compare *q, unsigned 
 
 struct map_diff {
 	struct map *m;
-	struct msg_map_top top;                          /* of the other side */
-	uint64_t layout;                                 /* ours, at the beginning */
-	struct buf open;                                 /* ranges in which the maps differ: map_range, each behind its length */
-	struct perkle *theirs;                           /* what differs: a byte 1 and the value there; empty: only we have that entry */
+	struct msg_map_top top; /* of the other side */
+	uint64_t layout;        /* ours, at the beginning */
+	struct buf open;        /* ranges in which the maps differ: map_range, each behind its length */
+	struct perkle *theirs;  /* what differs: a byte 1 and the value there; empty: only we have that entry */
 };
 
 struct map_diff *map_diff_new(struct map *m, const struct msg_map_top *t)
 {
 	struct map_diff *d;
 
-	if (t->format != MAP_FORMAT || !t->complete || !m->complete || t->hash == perkle_hash(m->tree, BYTES_NONE, BYTES_NONE))
+	if (t->format != MAP_FORMAT || !t->complete || !m->complete ||
+	    t->hash == perkle_hash(m->tree, BYTES_NONE, BYTES_NONE))
 		return NULL;
 	d = mem_new(sizeof *d);
 	*d = (struct map_diff){ .m = m, .top = *t, .layout = m->layout, .theirs = perkle_new() };
@@ -133,7 +137,8 @@ static bool is_entry(const struct msg_map_entry *e)
 	size_t n = map_store_name(e->key).n;
 
 	if (n == 0)
-		return bytes_eq(e->key, MAP_NODES) ? e->value.n >= 8 : bytes_starts(e->key, MAP_GONE) && e->key.n > MAP_GONE.n + 8;
+		return bytes_eq(e->key, MAP_NODES) ? e->value.n >= 8
+		                                   : bytes_starts(e->key, MAP_GONE) && e->key.n > MAP_GONE.n + 8;
 	if (n == e->key.n)
 		return false;
 	return e->key.p[n] == MAP_TABLE ? e->key.n == n + 1 && e->value.n > 8 : map_store_group_of(e->value) > 0;
@@ -145,7 +150,8 @@ static bool take_entry(struct map_diff *d, const struct msg_map_range *r, const 
 	struct perkle_entry e;
 	struct bytes ours;
 
-	if (theirs != NULL && (!is_entry(theirs) || bytes_cmp(theirs->key, r->from) < 0 || (r->to.n > 0 && bytes_cmp(theirs->key, r->to) >= 0)))
+	if (theirs != NULL && (!is_entry(theirs) || bytes_cmp(theirs->key, r->from) < 0 ||
+	                       (r->to.n > 0 && bytes_cmp(theirs->key, r->to) >= 0)))
 		return false;
 	for (bool more = perkle_ceiling(d->m->tree, r->from, &e); more && (r->to.n == 0 || bytes_cmp(e.key, r->to) < 0);
 	     more = perkle_greater(d->m->tree, e.key, &e))
@@ -157,7 +163,8 @@ static bool take_entry(struct map_diff *d, const struct msg_map_range *r, const 
 }
 
 /* Adds to `open` the parts in which we differ. */
-static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, unsigned version, struct buf *open)
+static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, unsigned version,
+                       struct buf *open)
 {
 	struct buf from = { 0 }, to = { 0 }, last;
 	struct msg_map_part p;
@@ -183,7 +190,8 @@ static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, 
 	return ok;
 }
 
-static bool take_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, unsigned version, struct buf *open)
+static bool take_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, unsigned version,
+                     struct buf *open)
 {
 	struct msg_map_entry e;
 	struct msg_map_cut c;
@@ -206,7 +214,8 @@ bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned 
 	bool ok = a->layout == d->top.layout && d->m->layout == d->layout && a->cuts.n > 0;
 
 	while (ok && msg_list_next(&cuts, &cut))
-		ok = msg_list_next(&asked, &range) && msg_get_map_range(range, &r, MSG_VERSION) && take_cut(d, &r, cut, version, &open);
+		ok = msg_list_next(&asked, &range) && msg_get_map_range(range, &r, MSG_VERSION) &&
+		     take_cut(d, &r, cut, version, &open);
 	buf_drop(&d->open, d->open.n - asked.n);
 	buf_bytes(&d->open, buf_view(&open));
 	buf_fini(&open);
@@ -234,7 +243,7 @@ static void keep_news(const struct map_diff *d, struct perkle_entry theirs)
 	buf_fini(&both);
 }
 
-enum step { KEEP_NEWS, PUT, DROP };              /* in this order, for a group may have another place than before */
+enum step { KEEP_NEWS, PUT, DROP }; /* in this order, for a group may have another place than before */
 
 static size_t take_partitions(const struct map_diff *d, struct bytes name, enum step step)
 {
@@ -243,15 +252,16 @@ static size_t take_partitions(const struct map_diff *d, struct bytes name, enum 
 	size_t n = 0;
 
 	map_store_key(&prefix, name, MAP_PART, BYTES_NONE);
-	for (bool more = perkle_prefix(d->theirs, buf_view(&prefix), &e); more && bytes_starts(e.key, buf_view(&prefix));
-	     more = perkle_greater(d->theirs, buf_view(&key), &e)) {
+	for (bool more = perkle_prefix(d->theirs, buf_view(&prefix), &e);
+	     more && bytes_starts(e.key, buf_view(&prefix)); more = perkle_greater(d->theirs, buf_view(&key), &e)) {
 		buf_clear(&key);
 		buf_bytes(&key, e.key);
 		if (step == KEEP_NEWS && e.value.n > 0)
 			keep_news(d, e);
 		else if (step == PUT && e.value.n > 0)
 			map_store_part(d->m, e.key, (struct bytes){ e.value.p + 1, e.value.n - 1 }), n++;
-		else if (step == DROP && e.value.n == 0 && perkle_floor(d->m->tree, e.key, &ours) && bytes_eq(ours.key, e.key))
+		else if (step == DROP && e.value.n == 0 && perkle_floor(d->m->tree, e.key, &ours) &&
+		         bytes_eq(ours.key, e.key))
 			map_store_drop_part(d->m, ours), n++;
 	}
 	buf_fini(&prefix);
@@ -267,7 +277,7 @@ static size_t take_table(const struct map_diff *d, struct bytes name, struct byt
 	uint64_t version;
 	size_t n = 1;
 
-	if (value.n == 0) {                              /* only we have it */
+	if (value.n == 0) { /* only we have it */
 		if (!is_here || (ours.version > d->top.since && !map_store_is_gone(m, name, ours.version)))
 			return 0;
 		map_store_drop(m, name);
@@ -281,7 +291,7 @@ static size_t take_table(const struct map_diff *d, struct bytes name, struct byt
 	for (enum step step = KEEP_NEWS; step <= DROP; step++)
 		n += take_partitions(d, name, step);
 	map_store_define(m, name, version, (struct bytes){ value.p + 9, value.n - 9 });
-	if (version > m->now)                            /* autoadmin cannot have mentioned it in this round */
+	if (version > m->now) /* autoadmin cannot have mentioned it in this round */
 		map_store_mention(m, name, MAP_BY_PEER);
 	return n;
 }
@@ -322,9 +332,11 @@ static size_t take_layout(const struct map_diff *d)
 		map_store_nodes(m, load_u64(nodes.p + 1), (struct bytes){ nodes.p + 9, nodes.n - 9 });
 		n++;
 	}
-	for (bool more = perkle_prefix(d->theirs, MAP_GONE, &e); more && bytes_starts(e.key, MAP_GONE); more = perkle_greater(d->theirs, e.key, &e))
+	for (bool more = perkle_prefix(d->theirs, MAP_GONE, &e); more && bytes_starts(e.key, MAP_GONE);
+	     more = perkle_greater(d->theirs, e.key, &e))
 		if (e.value.n > 0)
-			map_store_gone(m, load_be64(e.key.p + MAP_GONE.n), (struct bytes){ e.key.p + MAP_GONE.n + 8, e.key.n - MAP_GONE.n - 8 });
+			map_store_gone(m, load_be64(e.key.p + MAP_GONE.n),
+			               (struct bytes){ e.key.p + MAP_GONE.n + 8, e.key.n - MAP_GONE.n - 8 });
 	n += take_tables(d);
 	if (d->top.whole > m->whole)
 		m->whole = d->top.whole;
@@ -340,7 +352,8 @@ static size_t take_news(const struct map_diff *d)
 	struct perkle_entry e, ours;
 	size_t n = 0;
 
-	for (bool more = perkle_ceiling(d->theirs, BYTES_LIT("\x02"), &e); more; more = perkle_greater(d->theirs, e.key, &e)) {
+	for (bool more = perkle_ceiling(d->theirs, BYTES_LIT("\x02"), &e); more;
+	     more = perkle_greater(d->theirs, e.key, &e)) {
 		struct bytes value = BYTES_NONE;
 
 		if (e.value.n > 0 && e.key.p[map_store_name(e.key).n] == MAP_PART)

@@ -157,7 +157,8 @@ void map_store_news(struct buf *news, const struct msg_partition *p, unsigned ve
 	put_members(news, p->members, version);
 }
 
-void map_store_value(struct buf *value, const struct msg_partition *p, const struct msg_partition *next, struct bytes news)
+void map_store_value(struct buf *value, const struct msg_partition *p, const struct msg_partition *next,
+                     struct bytes news)
 {
 	buf_varint(value, p->group);
 	if (next != NULL && bytes_eq(p->high, next->low)) {
@@ -194,7 +195,7 @@ bool map_store_newer(struct bytes news, struct bytes than)
 {
 	struct cur a = cur_of(news), b = cur_of(than);
 
-	for (int i = 0; i < 3; i++) {                    /* config_slot, ballot, leader */
+	for (int i = 0; i < 3; i++) { /* config_slot, ballot, leader */
 		uint64_t x = cur_varint(&a), y = cur_varint(&b);
 
 		if (x != y)
@@ -349,7 +350,8 @@ bool map_store_is_gone(struct map *m, struct bytes name, uint64_t since)
 {
 	struct perkle_entry e;
 
-	for (bool more = next_gone(m, since + 1, &e); more && bytes_starts(e.key, MAP_GONE); more = perkle_greater(m->tree, e.key, &e))
+	for (bool more = next_gone(m, since + 1, &e); more && bytes_starts(e.key, MAP_GONE);
+	     more = perkle_greater(m->tree, e.key, &e))
 		if (bytes_eq((struct bytes){ e.key.p + MAP_GONE.n + 8, e.key.n - MAP_GONE.n - 8 }, name))
 			return true;
 	return false;

@@ -10,7 +10,8 @@ static void print_metrics(void *arg, struct buf *out)
 	struct map_state s = map_state(m->map);
 	struct metrics_gauge complete = { s.complete }, epoch = { (int64_t)s.epoch }, version = { (int64_t)s.version };
 	struct metrics_gauge tables = { (int64_t)s.tables }, groups = { (int64_t)s.groups };
-	struct metrics_gauge orphans = { (int64_t)s.orphans }, nodes = { (int64_t)s.nodes_version }, bytes = { (int64_t)s.bytes };
+	struct metrics_gauge orphans = { (int64_t)s.orphans }, nodes = { (int64_t)s.nodes_version },
+			     bytes = { (int64_t)s.bytes };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"found\"", "questions of routers", &m->found),
 		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"absent\"", NULL, &m->absent),
@@ -18,7 +19,8 @@ static void print_metrics(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_memds_told_total", NULL, "what autoadmin said", &m->said),
 		METRICS_COUNT("ddb_memds_fenced_total", NULL, "what a former autoadmin said", &m->fenced),
 		METRICS_COUNT("ddb_memds_pushes_total", NULL, "what nodes said", &m->pushed),
-		METRICS_COUNT("ddb_memds_learned_total", NULL, "entries of the map that another ddb-memds had, and this one had missed", &m->learned),
+		METRICS_COUNT("ddb_memds_learned_total", NULL,
+		              "entries of the map that another ddb-memds had, and this one had missed", &m->learned),
 		METRICS_GAUGE("ddb_memds_complete", NULL, "1: the map holds every table", &complete),
 		METRICS_GAUGE("ddb_memds_epoch", NULL, "highest epoch of an autoadmin", &epoch),
 		METRICS_GAUGE("ddb_memds_map_version", NULL, "changes of the map since start", &version),
@@ -75,13 +77,16 @@ static void on_peer(struct memds *m, struct net_conn *c, uint64_t rid, unsigned 
 	struct buf *b;
 	bool wants_top;
 
-	if (net_conn_role(c) != NET_MEMDS ||
-	    !(type == MSG_map_read ? msg_get_map_read(body, &read, version) : msg_get_map_compare(body, &compare, version))) {
+	if (net_conn_role(c) != NET_MEMDS || !(type == MSG_map_read ? msg_get_map_read(body, &read, version)
+	                                                            : msg_get_map_compare(body, &compare, version))) {
 		net_conn_drop(c, "only another memds reads the map");
 		return;
 	}
 	wants_top = type == MSG_map_read && bytes_eq(read.after, MAP_TOP);
-	b = net_answer(m->net, net_conn_id(c), rid, wants_top ? MSG_map_top : type == MSG_map_read ? MSG_map_page : MSG_map_differ);
+	b = net_answer(m->net, net_conn_id(c), rid,
+	               wants_top              ? MSG_map_top
+	               : type == MSG_map_read ? MSG_map_page
+	                                      : MSG_map_differ);
 	if (b == NULL)
 		return;
 	if (wants_top)
@@ -150,7 +155,9 @@ static void on_told(struct memds *m, struct net_conn *c, uint64_t rid, unsigned 
 	if (s.complete && !was_complete)
 		log_info("the map is complete: %zu tables, %zu partitions", s.tables, s.groups);
 	ack = (struct msg_map_ack){
-		.result = r == MAP_OK ? RESULT_OK : r == MAP_FENCED ? RESULT_FENCED : RESULT_INVALID,
+		.result = r == MAP_OK       ? RESULT_OK
+		          : r == MAP_FENCED ? RESULT_FENCED
+		                            : RESULT_INVALID,
 		.complete = s.complete,
 		.epoch = s.epoch,
 	};

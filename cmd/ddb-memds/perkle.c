@@ -7,32 +7,33 @@
 #include "base/mem.h"
 
 /*
- * A place in a key is (byte << 4 | bit).  Bit 0 says whether the key has that byte at all, so that a key sorts before those that begin with
- * it; bits 1 to 8 are the bits of the byte, the highest first.
+ * A place in a key is (byte << 4 | bit).  Bit 0 says whether the key has that byte at all, so that a key sorts before
+ * those that begin with it; bits 1 to 8 are the bits of the byte, the highest first.
  */
 #define NOWHERE UINT32_MAX
 
-#define BLOCK_BITS 19                                    /* a block has 2^19 units of 4 bytes: MEM_HUGE */
+#define BLOCK_BITS 19 /* a block has 2^19 units of 4 bytes: MEM_HUGE */
 #define BLOCK_UNITS ((uint32_t)1 << BLOCK_BITS)
 #define PIECE_UNITS_MAX 256u
-#define LEAF ((uint32_t)1 << 31)                         /* in a reference: the piece is a leaf.  0: no node */
+#define LEAF ((uint32_t)1 << 31) /* in a reference: the piece is a leaf.  0: no node */
 
-struct pool {                                            /* pieces of a few units, which never move */
-	uint32_t **block, blocks, used;                  /* units of the last block */
-	uint32_t vacant[PIECE_UNITS_MAX + 1];            /* by length; each has the number of the next one; 0: none */
+struct pool {                                 /* pieces of a few units, which never move */
+	uint32_t **block, blocks, used;       /* units of the last block */
+	uint32_t vacant[PIECE_UNITS_MAX + 1]; /* by length; each has the number of the next one; 0: none */
 };
 
 struct inner {
-	uint32_t child[2], at;                           /* at: the place in which the keys of the two differ, and before which none do */
+	uint32_t child[2], at; /* at: the place in which the keys of the two differ, and before which none do */
 };
 
 /*
- * A way down costs as much as the lines of the processor's cache that it reads.  So nodes that are near each other in the tree share lines
- * (pack), and hashes, which few need, are elsewhere.  The number of a node is that of its line * 8, and its slot there.
+ * A way down costs as much as the lines of the processor's cache that it reads.  So nodes that are near each other in
+ * the tree share lines (pack), and hashes, which few need, are elsewhere.  The number of a node is that of its line *
+ * 8, and its slot there.
  */
 #define LINE_NODES 5
-#define PACK_MIN 200                                     /* a smaller tree is in the cache anyway */
-#define LINES_BITS 15                                    /* lines of a block: MEM_HUGE */
+#define PACK_MIN 200  /* a smaller tree is in the cache anyway */
+#define LINES_BITS 15 /* lines of a block: MEM_HUGE */
 #define LINES ((uint32_t)1 << LINES_BITS)
 
 struct line {
@@ -42,15 +43,15 @@ struct line {
 
 struct nodes {
 	struct line **block;
-	uint64_t **hash;                                 /* of the nodes of each block */
-	uint32_t blocks, next;                           /* next: the number that was never used */
-	uint32_t vacant;                                 /* a node that was removed; child[0] is the next one */
-	uint32_t scattered;                              /* nodes that came since they were packed */
+	uint64_t **hash;       /* of the nodes of each block */
+	uint32_t blocks, next; /* next: the number that was never used */
+	uint32_t vacant;       /* a node that was removed; child[0] is the next one */
+	uint32_t scattered;    /* nodes that came since they were packed */
 };
 
 struct leaf {
-	uint16_t key_n, value_n;                         /* both FAR: the bytes are a struct far */
-	uint8_t bytes[];                                 /* key, value */
+	uint16_t key_n, value_n; /* both FAR: the bytes are a struct far */
+	uint8_t bytes[];         /* key, value */
 };
 
 #define FAR UINT16_MAX
@@ -90,7 +91,7 @@ static void add_block(struct pool *p)
 	/* Of the first one a small tree takes only the pages that it needs. */
 	p->block[p->blocks] = p->blocks == 0 ? mem_new(BLOCK_UNITS * 4) : mem_huge(BLOCK_UNITS * 4);
 	p->blocks++;
-	p->used = p->blocks == 1;                        /* no piece has the number 0 */
+	p->used = p->blocks == 1; /* no piece has the number 0 */
 }
 
 static uint32_t take(struct pool *p, uint32_t units)
@@ -134,7 +135,7 @@ static uint64_t *inner_hash(const struct perkle *p, uint32_t ref)
 
 static uint32_t next_inner(struct nodes *s)
 {
-	uint32_t ref = s->next > 0 ? s->next : 1;        /* no node has the number 0 */
+	uint32_t ref = s->next > 0 ? s->next : 1; /* no node has the number 0 */
 
 	if (ref >> 3 >> LINES_BITS == s->blocks) {
 		s->block = mem_resize(s->block, (s->blocks + 1) * sizeof *s->block);
@@ -174,7 +175,7 @@ static void clear_inners(struct nodes *s)
 	*s = (struct nodes){ 0 };
 }
 
-struct links {                                           /* where references to inner nodes are */
+struct links { /* where references to inner nodes are */
 	uint32_t **v;
 	size_t n, room;
 };
@@ -356,10 +357,13 @@ static uint32_t edge(const struct perkle *p, uint32_t ref, unsigned side)
 }
 
 struct way {
-	uint32_t beside[2], last;                        /* the lowest nodes that it left on its sides (0: none), and its last place */
+	uint32_t beside[2], last; /* the lowest nodes that it left on its sides (0: none), and its last place */
 };
 
-/* The way of the key as far as keys differ before `at`.  Which side it takes cannot be foreseen, so nothing branches on that. */
+/*
+ * The way of the key as far as keys differ before `at`.  Which side it takes cannot be foreseen, so nothing branches on
+ * that.
+ */
 static uint32_t follow(const struct perkle *p, struct bytes key, uint32_t at, struct way *w)
 {
 	uint32_t ref = p->root;
@@ -397,7 +401,10 @@ static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool
 		ref = follow(p, key, at, &w);
 		next = w.beside[side];
 	}
-	/* Either ref has the key, or all keys below it differ from it in the same place, and so are on the same side of it. */
+	/*
+	 * Either ref has the key, or all keys below it differ from it in the same place, and so are on the same side of
+	 * it.
+	 */
 	if (at == NOWHERE ? !same : bit(key, at) == side)
 		ref = next;
 	if (ref == 0)
@@ -426,7 +433,9 @@ bool perkle_get(const struct perkle *p, struct bytes key, struct bytes *value)
 	return true;
 }
 
-/* Adds to the hashes of all inner nodes on the way to `at`, and returns where the reference to what is there is kept. */
+/*
+ * Adds to the hashes of all inner nodes on the way to `at`, and returns where the reference to what is there is kept.
+ */
 static uint32_t *descend(struct perkle *p, struct bytes key, uint32_t at, uint64_t hash)
 {
 	uint32_t *link = &p->root;
@@ -554,7 +563,7 @@ uint64_t perkle_hash(const struct perkle *p, struct bytes from, struct bytes to)
 }
 
 struct cuts {
-	struct bytes first, last, *v;                    /* keys of the range */
+	struct bytes first, last, *v; /* keys of the range */
 	size_t n;
 };
 
@@ -607,7 +616,8 @@ size_t perkle_count(const struct perkle *p)
 
 size_t perkle_bytes(const struct perkle *p)
 {
-	size_t inners = p->inners.blocks * (LINES * (sizeof(struct line) + LINE_NODES * sizeof(uint64_t)) + 2 * sizeof(void *));
+	size_t inners = p->inners.blocks *
+	                (LINES * (sizeof(struct line) + LINE_NODES * sizeof(uint64_t)) + 2 * sizeof(void *));
 
 	return sizeof *p + p->far_bytes + inners + p->leaves.blocks * (BLOCK_UNITS * 4 + sizeof(void *));
 }

@@ -23,7 +23,8 @@ void batching_turn_ends(struct batching *b, uint64_t now_us)
 	b->in_turn = false;
 	if (passed_us < BATCHING_PERIOD_US)
 		return;
-	heavy = b->requests * BATCHING_PERIOD_US / passed_us >= BATCHING_REQUESTS_MIN && b->requests >= BATCHING_A_TURN_MIN * b->turns;
+	heavy = b->requests * BATCHING_PERIOD_US / passed_us >= BATCHING_REQUESTS_MIN &&
+	        b->requests >= BATCHING_A_TURN_MIN * b->turns;
 	if (b->on && !heavy)
 		change_policy(SCHED_BATCH, SCHED_OTHER);
 	*b = (struct batching){ .since_us = now_us, .on = heavy && (b->on || change_policy(SCHED_OTHER, SCHED_BATCH)) };

@@ -1,7 +1,7 @@
 /*
  * batching: under heavy load the node's loop does not take the core from whoever wakes it (SCHED_BATCH in sched(7)).
- * A router on the same host then finishes its turn first, and the node finds more requests in each of its own.  Under light load a request
- * should not wait for another process's time slice, so the loop has the usual policy.
+ * A router on the same host then finishes its turn first, and the node finds more requests in each of its own.  Under
+ * light load a request should not wait for another process's time slice, so the loop has the usual policy.
  * Does not: change a policy that the node was started with, or that of the threads for log and store.
  */
 #ifndef NODE_BATCHING_H
@@ -11,16 +11,16 @@
 #include <stdint.h>
 
 #define BATCHING_PERIOD_US 100000u
-#define BATCHING_REQUESTS_MIN 200u               /* in a period */
-#define BATCHING_A_TURN_MIN 2u                   /* on average: a single client that waits for each answer has nothing to gain */
+#define BATCHING_REQUESTS_MIN 200u /* in a period */
+#define BATCHING_A_TURN_MIN 2u     /* on average: a single client that waits for each answer has nothing to gain */
 
-struct batching {                                /* zeroed at first */
+struct batching { /* zeroed at first */
 	uint64_t since_us;
-	uint64_t requests, turns;                /* since then; turns that had requests */
+	uint64_t requests, turns; /* since then; turns that had requests */
 	bool in_turn, on;
 };
 
 void batching_request(struct batching *b);
-void batching_turn_ends(struct batching *b, uint64_t now_us);    /* sets the policy of the calling thread, once a period */
+void batching_turn_ends(struct batching *b, uint64_t now_us); /* sets the policy of the calling thread, once a period */
 
 #endif

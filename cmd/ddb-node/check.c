@@ -20,7 +20,7 @@ struct checking {
 	uint64_t bytes_per_s;
 	struct buf parts, keys;
 	struct json_write part, key;
-	uint64_t from, to;                       /* the damage in hand; to = 0: none */
+	uint64_t from, to; /* the damage in hand; to = 0: none */
 };
 
 static void end_part(struct checking *c)

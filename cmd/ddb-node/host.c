@@ -22,10 +22,10 @@
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5                               /* per cent of the time; a loop that waits less for something to do is busy */
-#define OWED 3                                   /* all three replicas may lie on one disk */
-#define FILES_OURS 64                            /* descriptors for everything but stores */
-#define CHANGED_MAX (2 * NODE_GROUPS_MAX)        /* notes; a group may be noted more than once */
+#define REST_MIN 5                        /* per cent of the time; a loop that waits less for something to do is busy */
+#define OWED 3                            /* all three replicas may lie on one disk */
+#define FILES_OURS 64                     /* descriptors for everything but stores */
+#define CHANGED_MAX (2 * NODE_GROUPS_MAX) /* notes; a group may be noted more than once */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -34,8 +34,8 @@ struct memds_link {
 	struct net_peer *peer;
 };
 
-struct other {                                   /* another node */
-	char *addr;                              /* owned, absolute */
+struct other {      /* another node */
+	char *addr; /* owned, absolute */
 	struct net_peer *peer;
 };
 
@@ -45,21 +45,22 @@ struct host {
 	struct node_env env;
 	struct wal_disk *disk;
 	struct reserve reserve;
-	uint64_t room_at;                        /* when to look at it again */
+	uint64_t room_at; /* when to look at it again */
 	bool disk_full;
-	uint64_t tidy_at, shrinks;               /* when to give back space next; log_trim_shrinks, as of the last time */
+	uint64_t tidy_at, shrinks; /* when to give back space next; log_trim_shrinks, as of the last time */
 	struct {
-		uint64_t from, idle_us;          /* when it was looked at last, and for how long the loop had waited until then */
+		/* when it was looked at last, and for how long the loop had waited until then */
+		uint64_t from, idle_us;
 	} rest;
 	struct batching batching;
 	struct lsm *stores;
 	struct net_server *server;
-	char *addr;                              /* ours, absolute */
+	char *addr; /* ours, absolute */
 	struct other other[CLUSTER_NODES_MAX];
 	size_t nothers;
 	struct memds_link memds[CLUSTER_ADDRS_MAX];
 	size_t nmemds;
-	uint64_t *changed;                       /* groups the routing map should hear of, as noted */
+	uint64_t *changed; /* groups the routing map should hear of, as noted */
 	size_t nchanged, changed_room;
 	uint32_t incarnation;
 	uint64_t overdue_us;
@@ -69,7 +70,7 @@ struct host {
 	uv_async_t wal_done, store_done;
 	uv_prepare_t turn;
 	uv_timer_t tick;
-	uint64_t tick_at;                        /* when that timer fires, if it is set */
+	uint64_t tick_at; /* when that timer fires, if it is set */
 	bool stopping;
 };
 
@@ -86,7 +87,8 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 		if (replica != 0 && net_peer_incarnation(p) != replica)
 			continue;
 		/* A node of version 2 would count these questions as bad messages. */
-		b = (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3 ? net_send(p, type) : NULL;
+		b = (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3 ? net_send(p, type)
+		                                                                                  : NULL;
 		if (b != NULL) {
 			buf_bytes(b, body);
 			net_sent(p);
@@ -221,7 +223,7 @@ static void on_memds(void *arg, bool up)
 	free(all);
 }
 
-/* --- the loop ------------------------------------------------------------------------------------------------------- */
+/* --- the loop ----------------------------------------------------------------------------------------------------- */
 
 static void on_tick(uv_timer_t *t);
 
@@ -262,9 +264,10 @@ static void look_at_room(struct host *h, uint64_t now)
 	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_owed(h->stores)));
 	metrics_set(&h->metrics.disk_full, h->disk_full);
 	if (h->disk_full)
-		lsm_flush(h->stores);             /* then nothing is owed any more */
+		lsm_flush(h->stores); /* then nothing is owed any more */
 	if (h->disk_full && !was)
-		log_warn("the disk is full, writes are refused: %llu MB are left", (unsigned long long)(h->reserve.room.free >> 20));
+		log_warn("the disk is full, writes are refused: %llu MB are left",
+		         (unsigned long long)(h->reserve.room.free >> 20));
 	else if (was && !h->disk_full)
 		log_info("the disk has room again");
 }
@@ -313,7 +316,7 @@ static void on_tick(uv_timer_t *t)
 	node_tick(h->node, clock_us());
 	if (!h->stopping || !node_stopped(h->node))
 		return;
-	net_leave(h->d->net);                            /* closing the store takes a while */
+	net_leave(h->d->net); /* closing the store takes a while */
 	daemon_end(h->d, DDB_EXIT_DONE);
 }
 
@@ -352,7 +355,7 @@ static void failed(void *arg)
 	_exit(DDB_EXIT_IO);
 }
 
-/* --- the other nodes ------------------------------------------------------------------------------------------------- */
+/* --- the other nodes ---------------------------------------------------------------------------------------------- */
 
 /* Takes ownership of addr. */
 static void meet(struct host *h, char *addr)
@@ -392,7 +395,8 @@ static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 	struct bytes part, rest;
 	struct msg_node one;
 	struct buf *b;
-	bool good = msg_get_map_nodes(body, &m, MSG_VERSION) && !replica_fenced(h->node, m.epoch) && is_listed(m.nodes, h->addr);
+	bool good = msg_get_map_nodes(body, &m, MSG_VERSION) && !replica_fenced(h->node, m.epoch) &&
+	            is_listed(m.nodes, h->addr);
 
 	for (size_t i = h->nothers; good && i > 0; i--)
 		if (!is_listed(m.nodes, h->other[i - 1].addr)) {
@@ -411,8 +415,8 @@ static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 }
 
 /*
- * The file keeps earlier versions of ddb from starting here, also while there is nobody to ask.  Another node that has its lock may hang,
- * so this one does not wait; autoadmin tells it again.
+ * The file keeps earlier versions of ddb from starting here, also while there is nobody to ask.  Another node that has
+ * its lock may hang, so this one does not wait; autoadmin tells it again.
  */
 static enum result note_level(struct host *h, uint32_t level)
 {
@@ -472,7 +476,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		node_request(h->node, net_conn_id(c), rid, type, body, clock_us());
 }
 
-/* --- store events, before there is a node to take them --------------------------------------------------------------- */
+/* --- store events, before there is a node to take them ------------------------------------------------------------ */
 
 static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 {
@@ -503,7 +507,7 @@ static void on_progress(void *arg, uint64_t queued_bytes)
 	note_merging(h);
 }
 
-/* --- lifecycle -------------------------------------------------------------------------------------------------------- */
+/* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
 /* Runs that may be open, in the loop and in the thread each. */
 static unsigned runs_max(void)
@@ -515,7 +519,10 @@ static unsigned runs_max(void)
 	return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
 }
 
-/* The replicas of a group get the same rows.  If all wrote their runs at the same moment, no quorum would be quick then. */
+/*
+ * The replicas of a group get the same rows.  If all wrote their runs at the same moment, no quorum would be quick
+ * then.
+ */
 static uint64_t flush_bytes(uint32_t incarnation)
 {
 	return (uint64_t)(29 + incarnation * 3 % 7) << 20;
@@ -527,13 +534,21 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 
 	reserve_open(&h->reserve, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
-	h->stores = lsm_open(&(struct lsm_options){ .dir = store, .past_bytes = stream_bytes, .open_max = runs_max(),
-	                              .flush_bytes = flush_bytes(h->incarnation), .notify = wake_store, .failed = failed, .arg = h });
+	h->stores = lsm_open(&(struct lsm_options){ .dir = store,
+	                                            .past_bytes = stream_bytes,
+	                                            .open_max = runs_max(),
+	                                            .flush_bytes = flush_bytes(h->incarnation),
+	                                            .notify = wake_store,
+	                                            .failed = failed,
+	                                            .arg = h });
 	free(wal);
 	free(store);
 	if (h->stores != NULL)
-		lsm_events(h->stores, &(struct store_events){ .arg = h, .applied = on_applied,
-				    .checkpointed = on_checkpointed, .installed = on_installed, .progress = on_progress });
+		lsm_events(h->stores, &(struct store_events){ .arg = h,
+		                                              .applied = on_applied,
+		                                              .checkpointed = on_checkpointed,
+		                                              .installed = on_installed,
+		                                              .progress = on_progress });
 	return h->disk != NULL && h->stores != NULL;
 }
 
@@ -553,17 +568,24 @@ static int first_group(struct host *h, const struct cluster_node *self)
 	}
 	entry_put_config(&config, 0, m, n);
 	if (member)
-		rc = node_bootstrap(h->node, &(struct msg_group_create){
-			.group = CATALOGUE_GROUP, .table = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA, .incarnation = self->incarnation,
-			.config = buf_view(&config), .ballot = PX_BALLOT(1, m[0].replica),
-		}, clock_us());
+		rc = node_bootstrap(h->node,
+		                    &(struct msg_group_create){
+					    .group = CATALOGUE_GROUP,
+					    .table = CATALOGUE_TABLE,
+					    .schema = CATALOGUE_SCHEMA,
+					    .incarnation = self->incarnation,
+					    .config = buf_view(&config),
+					    .ballot = PX_BALLOT(1, m[0].replica),
+				    },
+		                    clock_us());
 	buf_fini(&config);
 	return rc;
 }
 
 /*
- * Wait until the log is on the disk.  The identity may say "used yes" only when the first group is durable.  After a power cut between
- * the two, the node would be a member that has forgotten its group, and nobody would create the group again.
+ * Wait until the log is on the disk.  The identity may say "used yes" only when the first group is durable.  After a
+ * power cut between the two, the node would be a member that has forgotten its group, and nobody would create the group
+ * again.
  */
 static void await_disk(struct host *h)
 {
@@ -608,8 +630,11 @@ static void dial(struct host *h, const struct cluster_node *self)
 
 static int start(struct host *h, const struct cluster_node *self, struct identity *id, const struct host_options *o)
 {
-	struct wal_options wal = { .first_bytes = o->first_segment_bytes, .segment_bytes = o->segment_bytes, .node = id->number,
-				   .incarnation = id->incarnation, .random = wal_random };
+	struct wal_options wal = { .first_bytes = o->first_segment_bytes,
+		                   .segment_bytes = o->segment_bytes,
+		                   .node = id->number,
+		                   .incarnation = id->incarnation,
+		                   .random = wal_random };
 	struct node_options options = o->node;
 	struct wal_io io;
 	struct store store;
@@ -653,7 +678,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	return 0;
 }
 
-struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id, const struct host_options *o, int *code)
+struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id,
+                      const struct host_options *o, int *code)
 {
 	struct host *h = mem_new(sizeof *h);
 
@@ -699,5 +725,5 @@ void host_free(struct host *h)
 	uv_close((uv_handle_t *)&h->wal_done, NULL);
 	uv_close((uv_handle_t *)&h->store_done, NULL);
 	uv_close((uv_handle_t *)&h->turn, NULL);
-	uv_close((uv_handle_t *)&h->tick, freed);        /* the last of them to close */
+	uv_close((uv_handle_t *)&h->tick, freed); /* the last of them to close */
 }

@@ -17,8 +17,9 @@ struct host_options {
 struct host;
 
 /* NULL after saying why, with *code to exit with.  id has an incarnation; where the log was lost it is given up. */
-struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id, const struct host_options *o, int *code);
-void host_stop(void *host);          /* drain, then daemon_end */
+struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id,
+                      const struct host_options *o, int *code);
+void host_stop(void *host); /* drain, then daemon_end */
 void host_free(struct host *h);
 
 #endif

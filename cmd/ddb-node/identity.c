@@ -17,7 +17,7 @@
 #define FORMAT 1
 #define FILE_BYTES_MAX 512
 #define LOST_MAX 1000
-#define INCARNATION_MAX 0xffffffu                /* of a ballot, 24 bits name its replica */
+#define INCARNATION_MAX 0xffffffu /* of a ballot, 24 bits name its replica */
 
 static bool log_exists(const char *dir)
 {
@@ -46,9 +46,10 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 		log_err("%s: format %u is newer than this program knows (%d)", path, format, FORMAT);
 		return DDB_EXIT_USAGE;
 	}
-	if (sscanf(text, "format %u cluster %32s node %10llu incarnation %10llu used %3s %n", &format, hex, &number, &incarnation, used,
-		   &end) != 5 || format != FORMAT || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) ||
-	    number == 0 || number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
+	if (sscanf(text, "format %u cluster %32s node %10llu incarnation %10llu used %3s %n", &format, hex, &number,
+	           &incarnation, used, &end) != 5 ||
+	    format != FORMAT || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) || number == 0 ||
+	    number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
 	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 || text[end] != '\0') {
 		log_err("%s: malformed", path);
 		return DDB_EXIT_USAGE;
@@ -102,7 +103,10 @@ static int put_aside(const struct identity *id, const char *what)
 	char *from = mem_fmt("%s/%s", id->dir, what), *to = mem_fmt("%s/lost-%u-%s", id->dir, id->incarnation, what);
 	int rc;
 
-	/* An incarnation is lost once.  But files without one, such as wal/ without an identity, may be put aside several times. */
+	/*
+	 * An incarnation is lost once.  But files without one, such as wal/ without an identity, may be put aside
+	 * several times.
+	 */
 	for (int i = 2; i < LOST_MAX && access(to, F_OK) == 0; i++) {
 		free(to);
 		to = mem_fmt("%s/lost-%u.%d-%s", id->dir, id->incarnation, i, what);
@@ -121,8 +125,8 @@ static int put_aside(const struct identity *id, const char *what)
 static int put_all_aside(struct identity *id)
 {
 	/* Remove the identity first: without it the node cannot vote. */
-	if (put_aside(id, "identity") < 0 || sync_dir(id->dir) < 0 || put_aside(id, "wal") < 0 || put_aside(id, "store") < 0 ||
-	    sync_dir(id->dir) < 0)
+	if (put_aside(id, "identity") < 0 || sync_dir(id->dir) < 0 || put_aside(id, "wal") < 0 ||
+	    put_aside(id, "store") < 0 || sync_dir(id->dir) < 0)
 		return DDB_EXIT_IO;
 	id->incarnation = 0;
 	id->used = false;
@@ -158,7 +162,8 @@ int identity_expect(struct identity *id, uint32_t number)
 {
 	if (id->incarnation == 0 || id->number == number)
 		return 0;
-	log_info("%s: node %u, which was removed, has left files here; they stay in lost-%u-*", id->dir, id->number, id->incarnation);
+	log_info("%s: node %u, which was removed, has left files here; they stay in lost-%u-*", id->dir, id->number,
+	         id->incarnation);
 	return put_all_aside(id);
 }
 
@@ -173,7 +178,7 @@ int identity_save(const struct identity *id)
 	buf_u8(&hex, 0);
 	if (f == NULL ||
 	    fprintf(f, "format %d\ncluster %s\nnode %u\nincarnation %u\nused %s\n", FORMAT, (char *)hex.p, id->number,
-		    id->incarnation, id->used ? "yes" : "no") < 0 ||
+	            id->incarnation, id->used ? "yes" : "no") < 0 ||
 	    fflush(f) != 0 || fsync(fileno(f)) < 0 || rename(tmp, path) < 0 || sync_dir(id->dir) < 0) {
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
@@ -189,8 +194,10 @@ int identity_save(const struct identity *id)
 int identity_give_up(struct identity *id)
 {
 	if (id->incarnation != 0)
-		log_err("%s: the log has lost records that this node may have promised; it leaves as incarnation %u and will join "
-			"anew (the old files stay in lost-%u-*)", id->dir, id->incarnation, id->incarnation);
+		log_err("%s: the log has lost records that this node may have promised; it leaves as incarnation %u "
+		        "and will join "
+		        "anew (the old files stay in lost-%u-*)",
+		        id->dir, id->incarnation, id->incarnation);
 	return put_all_aside(id);
 }
 

@@ -20,7 +20,7 @@ struct joining {
 	uint64_t attempt;
 	uv_timer_t again;
 	bool asked, done, closed;
-	uint16_t said;                           /* the last refusal, said once */
+	uint16_t said; /* the last refusal, said once */
 };
 
 int join_first(struct identity *id, const struct cluster_node *self)
@@ -61,9 +61,13 @@ static void on_again(uv_timer_t *t)
 	b = net_request(p, MSG_join, clock_ms() + ASK_MS, on_answer, j);
 	if (b == NULL)
 		return;
-	msg_put_join(b, &(struct msg_join){ .number = j->self->number, .name = bytes_str(j->self->name),
-					   .zone = bytes_str(j->self->zone), .addr = bytes_str(j->self->addr),
-					   .attempt = j->attempt }, MSG_VERSION);
+	msg_put_join(b,
+	             &(struct msg_join){ .number = j->self->number,
+	                                 .name = bytes_str(j->self->name),
+	                                 .zone = bytes_str(j->self->zone),
+	                                 .addr = bytes_str(j->self->addr),
+	                                 .attempt = j->attempt },
+	             MSG_VERSION);
 	net_requested(p);
 	j->asked = true;
 }
@@ -87,7 +91,8 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	int code;
 
 	if (!identity_is_new(id))
-		log_warn("%s has no identity: its disk was wiped, or the node is new; joining as a new incarnation", id->dir);
+		log_warn("%s has no identity: its disk was wiped, or the node is new; joining as a new incarnation",
+		         id->dir);
 	code = identity_give_up(id);
 	if (code != 0)
 		return code;
@@ -109,12 +114,12 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	j.again.data = &j;
 	uv_timer_start(&j.again, on_again, 0, ASK_EVERY_MS);
 	code = daemon_run(d, give_up, &j);
-	d->ended = d->draining;                          /* unless the process is to end, the node itself runs next */
+	d->ended = d->draining; /* unless the process is to end, the node itself runs next */
 	uv_timer_stop(&j.again);
 	uv_close((uv_handle_t *)&j.again, closed);
 	for (size_t i = 0; i < j.npeers; i++)
 		net_hangup(j.peer[i]);
-	while (j.asked || !j.closed)                     /* they point to j */
+	while (j.asked || !j.closed) /* they point to j */
 		uv_run(&d->loop, UV_RUN_ONCE);
 	return code;
 }

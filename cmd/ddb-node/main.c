@@ -11,33 +11,43 @@ static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check;
 static bool first_life;
 static struct node_options node;
-static uint64_t lease_ms, heartbeat_ms, election_ms, sweep_ms, lock_ms;       /* the same as in node, in milliseconds */
+static uint64_t lease_ms, heartbeat_ms, election_ms, sweep_ms, lock_ms; /* the same as in node, in milliseconds */
 static uint64_t segment_bytes = 16u << 20, check_rate;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR(0, "node", "NAME", "which node of the cluster file this is", &name),
-	OPT_FLAG(0, "first-life", "a cluster that never started: without an identity, take the cluster file's", &first_life),
+	OPT_FLAG(0, "first-life", "a cluster that never started: without an identity, take the cluster file's",
+	         &first_life),
 	OPT_MS(0, "lease", "TIME", "how long a leader may serve after a quorum last heard of it", &lease_ms, 50, 60000),
 	OPT_MS(0, "heartbeat", "TIME", "how often leases are renewed", &heartbeat_ms, 10, 20000),
 	OPT_MS(0, "election", "TIME", "without a leader for this long, ask the peers", &election_ms, 10, 60000),
-	OPT_SIZE(0, "collect", "BYTES", "log kept before it is collected", &node.replica.collect_bytes, 1u << 20, 1ull << 40),
-	OPT_SIZE(0, "watermark", "BYTES", "log kept for a peer that stays away, before it gets a snapshot", &node.replica.watermark_bytes, 1u << 20,
-		 1ull << 40),
-	OPT_SIZE(0, "keep-unarchived", "BYTES", "log kept for an archive that stays away, before it has a gap", &node.replica.archive_bytes, 1u << 20,
-		 1ull << 40),
-	OPT_SIZE(0, "stream-bytes", "BYTES", "changes kept for readers of streams, on the whole node", &node.replica.stream_bytes, 1u << 20, 1ull << 50),
+	OPT_SIZE(0, "collect", "BYTES", "log kept before it is collected", &node.replica.collect_bytes, 1u << 20,
+	         1ull << 40),
+	OPT_SIZE(0, "watermark", "BYTES", "log kept for a peer that stays away, before it gets a snapshot",
+	         &node.replica.watermark_bytes, 1u << 20, 1ull << 40),
+	OPT_SIZE(0, "keep-unarchived", "BYTES", "log kept for an archive that stays away, before it has a gap",
+	         &node.replica.archive_bytes, 1u << 20, 1ull << 40),
+	OPT_SIZE(0, "stream-bytes", "BYTES", "changes kept for readers of streams, on the whole node",
+	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
 	OPT_MS(0, "lock", "TIME", "what a transaction holds for longer is asked about", &lock_ms, 10, 600000),
 	OPT_SIZE(0, "segment", "BYTES", "size of a log segment", &segment_bytes, 8u << 20, 1u << 30),
-	OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often", &sweep_ms, 10, 86400000),
-	OPT_SIZE(0, "collection-size", "BYTES", "most that the items of one partition key may have, if the table has local indexes",
-		 &node.service.collection_bytes, 1024, 1ull << 50),
+	OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often", &sweep_ms, 10,
+	       86400000),
+	OPT_SIZE(0, "collection-size", "BYTES",
+	         "most that the items of one partition key may have, if the table has local indexes",
+	         &node.service.collection_bytes, 1024, 1ull << 50),
 	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store, or of one run, and nothing else", &rows),
-	OPT_STR(0, "check", "PATH", "read the files of a store, of a running node, too, or one; print which are damaged", &check),
+	OPT_STR(0, "check", "PATH",
+	        "read the files of a store, of a running node, too, or one; print which are damaged", &check),
 	OPT_SIZE(0, "check-rate", "BYTES", "read no more than this a second", &check_rate, 4096, 1ull << 40),
-	OPT_END
+	OPT_END,
 };
-static const struct opt_usage usage = { "ddb-node", NULL, "storage node", opts, 0, 0, false };
+static const struct opt_usage usage = {
+	.program = "ddb-node",
+	.what = "storage node",
+	.opts = opts,
+};
 
 static void set_defaults(void)
 {
@@ -77,7 +87,7 @@ int main(int argc, char **argv)
 	char process[CLUSTER_NAME_MAX + 8];
 	int code;
 
-	mem_keep((size_t)128 << 20);                     /* batches of entries */
+	mem_keep((size_t)128 << 20); /* batches of entries */
 	log_open("ddb-node");
 	set_defaults();
 	opt_parse(&usage, argc, argv);

@@ -1,8 +1,9 @@
 /*
  * node: the core of ddb-node: the replicas of this node (replica/) and what is asked of them (service/).
  * Source: DESIGN, D1 to D7, D12.
- * Does not: know sockets, threads, files or clocks.  It runs over struct node_env, struct wal_io and struct store; the program
- * (main.c) and the simulator (t/sim) supply them.  Everything happens on one loop; each call says what time it is.
+ * Does not: know sockets, threads, files or clocks.  It runs over struct node_env, struct wal_io and struct store; the
+ * program (main.c) and the simulator (t/sim) supply them.  Everything happens on one loop; each call says what time it
+ * is.
  *
  * Order of a turn: any number of node_message, node_request, node_written, store events and node_tick; then node_flush.
  */
@@ -28,12 +29,12 @@ struct node *node_new(const struct node_env *env, const struct node_options *opt
 void node_free(struct node *n);
 struct store_events node_store_events(struct node *n);
 
-void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now);       /* from another node */
+void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now); /* from another node */
 void node_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t now);
-void node_written(struct node *n, uint64_t now);         /* after wal_written: more of the log is durable */
-void node_tick(struct node *n, uint64_t now);            /* does nothing before node_tick_at */
-uint64_t node_tick_at(const struct node *n);             /* any event may make it earlier */
-void node_flush(struct node *n, uint64_t now);           /* end of a turn */
+void node_written(struct node *n, uint64_t now); /* after wal_written: more of the log is durable */
+void node_tick(struct node *n, uint64_t now);    /* does nothing before node_tick_at */
+uint64_t node_tick_at(const struct node *n);     /* any event may make it earlier */
+void node_flush(struct node *n, uint64_t now);   /* end of a turn */
 
 /* SIGTERM: hand leaderships over, release leases, then write the clean mark.  True once node_free may follow. */
 void node_stop(struct node *n, uint64_t now);

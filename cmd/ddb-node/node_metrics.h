@@ -12,11 +12,11 @@ struct node_metrics {
 	struct node *node;
 	struct wal_disk *disk;
 	const struct reserve *reserve;
-	struct metrics_gauge store_queued;       /* bytes given to the stores and not yet applied */
-	struct metrics_gauge merging;            /* 1: runs of the store are being merged */
-	struct metrics_gauge disk_full, busy;    /* 1: yes */
+	struct metrics_gauge store_queued;    /* bytes given to the stores and not yet applied */
+	struct metrics_gauge merging;         /* 1: runs of the store are being merged */
+	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 
-void node_metrics_print(void *arg, struct buf *out);     /* arg: struct node_metrics */
+void node_metrics_print(void *arg, struct buf *out); /* arg: struct node_metrics */
 
 #endif

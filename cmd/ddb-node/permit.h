@@ -1,5 +1,6 @@
 /*
- * permit: which messages a process may send to a node, by its role.  On other hosts its certificate says what its role is (cert.h).
+ * permit: which messages a process may send to a node, by its role.  On other hosts its certificate says what its role
+ * is (cert.h).
  */
 #ifndef NODE_PERMIT_H
 #define NODE_PERMIT_H

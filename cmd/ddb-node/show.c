@@ -32,8 +32,8 @@ static int print(const char *name, uint64_t of, struct bytes key, struct bytes r
 		buf_hex(&out, row);
 		buf_str(&out, "\"}\n");
 	} else {
-		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,\"%s\":", (unsigned long long)h.slot, (unsigned long long)h.time_us,
-			system_row_is(key) ? "system" : "item");
+		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,\"%s\":", (unsigned long long)h.slot,
+		        (unsigned long long)h.time_us, system_row_is(key) ? "system" : "item");
 		if (system_row_is(key)) {
 			buf_u8(&out, '"');
 			buf_hex(&out, cur_rest(&c));
@@ -83,7 +83,8 @@ static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 
 static int show_store(const char *dir)
 {
-	struct lsm *runs = lsm_open(&(struct lsm_options){ .dir = dir, .look = true, .notify = notify, .failed = failed });
+	struct lsm *runs = lsm_open(
+		&(struct lsm_options){ .dir = dir, .look = true, .notify = notify, .failed = failed });
 	struct show s = { .code = 0 };
 
 	if (runs == NULL)
@@ -105,7 +106,8 @@ static int show_run(const char *path)
 	int code = w != NULL ? 0 : DDB_EXIT_IO, more = 1;
 
 	while (code == 0 && (more = run_next(w, &key, &row)) > 0)
-		code = print("space", run_space(key), (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES }, row);
+		code = print("space", run_space(key),
+		             (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES }, row);
 	run_end(w);
 	run_close(r);
 	return more < 0 ? DDB_EXIT_IO : code;

@@ -5,11 +5,26 @@
 #include "api/api_impl.h"
 #include "base/mem.h"
 
-#define BUILT(name, kind, op) { name, API_OP_##kind, op_##op, op_##op##_members, NULL, NULL, NULL }
-#define READS(name, kind, op, read) { name, API_OP_##kind, op_##op, op_##op##_members, read, NULL, NULL }
-#define TESTS(name, kind, op, read, test) { name, API_OP_##kind, op_##op, op_##op##_members, read, test, NULL }
-#define NONE(name, list) { name, API_OP_CONTROL, op_info_none, op_info_none_members, NULL, NULL, list }
-#define LATER(name) { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL }
+#define BUILT(name, kind, op)                                                     \
+	{                                                                         \
+		name, API_OP_##kind, op_##op, op_##op##_members, NULL, NULL, NULL \
+	}
+#define READS(name, kind, op, read)                                               \
+	{                                                                         \
+		name, API_OP_##kind, op_##op, op_##op##_members, read, NULL, NULL \
+	}
+#define TESTS(name, kind, op, read, test)                                         \
+	{                                                                         \
+		name, API_OP_##kind, op_##op, op_##op##_members, read, test, NULL \
+	}
+#define NONE(name, list)                                                                   \
+	{                                                                                  \
+		name, API_OP_CONTROL, op_info_none, op_info_none_members, NULL, NULL, list \
+	}
+#define LATER(name)                                                \
+	{                                                          \
+		name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL \
+	}
 
 const struct api_op api_ops[] = {
 	TESTS("BatchExecuteStatement", CONTROL, partiql_batch, op_partiql_read, op_partiql_test),

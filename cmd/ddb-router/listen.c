@@ -60,11 +60,14 @@ bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf
 	return parse(where, &o, &e) && origin_check_check(g, o.path != NULL ? NULL : &e, why);
 }
 
-struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o, void (*handler)(struct http_req *req, void *arg),
-                                void *arg)
+struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
+                                void (*handler)(struct http_req *req, void *arg), void *arg)
 {
-	struct http_options h = { .tls_cert = o->tls_cert, .tls_key = o->tls_key, .tls_password = o->tls_password,
-	                          .connections_max = o->connections, .guard = o->guard };
+	struct http_options h = { .tls_cert = o->tls_cert,
+		                  .tls_key = o->tls_key,
+		                  .tls_password = o->tls_password,
+		                  .connections_max = o->connections,
+		                  .guard = o->guard };
 	struct http_server *s = NULL;
 	struct endpoint e;
 
@@ -99,7 +102,8 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	if (b == NULL)
 		return;
 	hot_keys_print(r->heat, m.table, clock_ms(), &keys, &groups);
-	msg_put_heat(b, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, net_conn_version(c));
+	msg_put_heat(b, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) },
+	             net_conn_version(c));
 	net_answered(r->net, net_conn_id(c));
 	buf_fini(&keys);
 	buf_fini(&groups);

@@ -15,12 +15,13 @@
 #include "route/hot_keys.h"
 #include "throttle/throttle.h"
 
-#define RELOAD_MS 2000                           /* how often the credentials are looked at, and tails of streams */
+#define RELOAD_MS 2000 /* how often the credentials are looked at, and tails of streams */
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
 static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region, *tls_cert, *tls_key, *tls_password;
-static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000, drain_wait_ms;
+static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
+		drain_wait_ms;
 
 static bool no_throttle;
 
@@ -39,11 +40,17 @@ static const struct opt opts[] = {
 	OPT_STR(0, "tls-password", "FILE", "the first line decrypts the private key", &tls_password),
 	OPT_U64(0, "connections", "N", "clients at once (4096)", &connections, 1, 1 << 20),
 	OPT_U64(0, "inflight", "N", "requests in hand at once (8192)", &inflight, 1, 1 << 20),
-	OPT_MS(0, "drain-wait", "TIME", "before leaving, say so at GET /ready for this long, and go on serving (0)", &drain_wait_ms, 0, 30000),
-	OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &ttl_change_ms, 0, 86400000),
-	OPT_END
+	OPT_MS(0, "drain-wait", "TIME", "before leaving, say so at GET /ready for this long, and go on serving (0)",
+	       &drain_wait_ms, 0, 30000),
+	OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &ttl_change_ms, 0,
+	       86400000),
+	OPT_END,
 };
-static const struct opt_usage usage = { "ddb-router", NULL, "request router: DynamoDB's protocol over HTTP", opts, 0, 0, false };
+static const struct opt_usage usage = {
+	.program = "ddb-router",
+	.what = "request router: DynamoDB's protocol over HTTP",
+	.opts = opts,
+};
 
 static struct http_server *server;
 static struct ready *ready;
@@ -90,7 +97,8 @@ static void on_probe(void *arg, enum result result, struct route_table *t)
 		return;
 	}
 	daemon_ready(&d);
-	log_info("serves at %s%s", where, router.guard.any_key ? ", requests of any key and region, signed or not (--any-key)" : "");
+	log_info("serves at %s%s", where,
+	         router.guard.any_key ? ", requests of any key and region, signed or not (--any-key)" : "");
 }
 
 static void idle(struct router *r)
@@ -99,7 +107,10 @@ static void idle(struct router *r)
 	daemon_end(&d, 0);
 }
 
-/* All requests are answered, so no transaction can begin.  Wait until the answered ones are marked as done in the ledger. */
+/*
+ * All requests are answered, so no transaction can begin.  Wait until the answered ones are marked as done in the
+ * ledger.
+ */
 static void drained(void *arg)
 {
 	(void)arg;
@@ -143,7 +154,9 @@ static void on_ready(struct http_req *http, bool leaving)
 
 static bool open_api(void)
 {
-	struct api_options o = { .credentials = in_home(credentials, "credentials"), .inflight_max = (unsigned)inflight, .ready = on_ready };
+	struct api_options o = { .credentials = in_home(credentials, "credentials"),
+		                 .inflight_max = (unsigned)inflight,
+		                 .ready = on_ready };
 
 	ready = ready_new(&router);
 	router.api = api_new(&router, &o);
@@ -153,8 +166,13 @@ static bool open_api(void)
 
 static bool open_server(void)
 {
-	struct listen_options o = { .where = where, .port_file = in_home(port_file, "port"), .tls_cert = tls_cert, .tls_key = tls_key,
-	                            .tls_password = tls_password, .connections = (unsigned)connections, .guard = &router.guard };
+	struct listen_options o = { .where = where,
+		                    .port_file = in_home(port_file, "port"),
+		                    .tls_cert = tls_cert,
+		                    .tls_key = tls_key,
+		                    .tls_password = tls_password,
+		                    .connections = (unsigned)connections,
+		                    .guard = &router.guard };
 
 	server = listen_open(&d.loop, &o, api_handle, router.api);
 	free((char *)o.port_file);
@@ -162,8 +180,8 @@ static bool open_server(void)
 }
 
 /*
- * Every router has to ask the same ddb-gac, or each would have the whole of a table.  So they take the first one of the file that can be
- * reached, not the nearest.
+ * Every router has to ask the same ddb-gac, or each would have the whole of a table.  So they take the first one of the
+ * file that can be reached, not the nearest.
  */
 static struct net_peer *dial_gac(void)
 {
@@ -212,7 +230,8 @@ static int serve(void)
 		throttle_open(&router, dial_gac());
 	net_on_metrics(d.net, print_metrics, NULL);
 	uv_check_init(&d.loop, &input_read);
-	uv_check_start(&input_read, on_input_read);      /* after the server's: libuv runs the handle first that was started last */
+	/* after the server's: libuv runs the handle first that was started last */
+	uv_check_start(&input_read, on_input_read);
 	router.heat = hot_keys_new();
 	router.tails = op_stream_tails_new();
 	router.readers = op_stream_queue_new(&d.loop, http_counts(server));
@@ -232,7 +251,7 @@ int main(int argc, char **argv)
 	struct buf why = { 0 };
 	int code;
 
-	mem_keep((size_t)32 << 20);                      /* large answers */
+	mem_keep((size_t)32 << 20); /* large answers */
 	log_open("ddb-router");
 	opt_parse(&usage, argc, argv);
 	if ((tls_cert == NULL) != (tls_key == NULL))

@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define REPLICAS 3                               /* of a partition, each in another zone */
-#define NO_GROUP UINT64_MAX                      /* no node has it, so each refuses at once, without its disk */
+#define REPLICAS 3          /* of a partition, each in another zone */
+#define NO_GROUP UINT64_MAX /* no node has it, so each refuses at once, without its disk */
 
 struct zone {
 	struct check *check;
@@ -17,7 +17,7 @@ struct zone {
 };
 
 struct check {
-	struct ready *ready;                     /* NULL: the verdict is given, and only silent nodes are still waited for */
+	struct ready *ready; /* NULL: the verdict is given, and only silent nodes are still waited for */
 	struct zone zone[ROUTER_NODES_MAX];
 	size_t zones, answered;
 	size_t nodes_due;
@@ -26,10 +26,10 @@ struct check {
 
 struct ready {
 	struct router *r;
-	struct http_req **waiting;               /* for the check under way; the server limits their number */
+	struct http_req **waiting; /* for the check under way; the server limits their number */
 	size_t nwaiting;
 	bool leaving;
-	char *why;                               /* the last verdict; NULL: ready */
+	char *why; /* the last verdict; NULL: ready */
 	uint64_t kept_until_ms;
 };
 
@@ -82,7 +82,7 @@ static void give_verdict(struct check *c)
 	free(y->why);
 	y->why = why;
 	y->kept_until_ms = clock_ms() + READY_KEPT_MS;
-	y->waiting = NULL;                       /* an answer may bring the next request of its connection */
+	y->waiting = NULL; /* an answer may bring the next request of its connection */
 	y->nwaiting = 0;
 	c->ready = NULL;
 	for (size_t i = 0; i < n; i++)

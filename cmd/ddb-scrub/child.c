@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define LOOK_MS 100                              /* whether the run is over */
+#define LOOK_MS 100 /* whether the run is over */
 #define IDLE_MS 5000
 #define READ_BYTES 65536
 
@@ -55,7 +55,8 @@ static bool take_lines(struct buf *b, const struct child *c)
 	size_t at = 0;
 	bool more = true;
 
-	for (uint8_t *end; more && at < b->n && (end = memchr(b->p + at, '\n', b->n - at)) != NULL; at = (size_t)(end - b->p) + 1) {
+	for (uint8_t *end; more && at < b->n && (end = memchr(b->p + at, '\n', b->n - at)) != NULL;
+	     at = (size_t)(end - b->p) + 1) {
 		*end = '\0';
 		more = c->line(c->arg, (char *)b->p + at);
 	}

@@ -41,9 +41,13 @@ int cmd_findings(int argc, char **argv)
 		SCRUB_OPTS(o),
 		OPT_FLAG('a', "all", "those that are over, too", &all),
 		OPT_FLAG('j', "json", "one JSON object a line", &l.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-scrub findings", NULL, "list what is wrong", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub findings",
+		.what = "list what is wrong",
+		.opts = opts,
+	};
 	struct scrub s;
 	int code;
 
@@ -58,19 +62,27 @@ int cmd_findings(int argc, char **argv)
 
 /* --- explain ------------------------------------------------------------------------------------------------------ */
 
-static const struct { enum judge_verdict verdict; const char *text; } meanings[] = {
-	{ JUDGE_MEDIA, "A disk gives back something else than was written to it.  The other replicas have the data.\n"
-		"Let the node get it from them: rename the file to FILE.damaged, and end the node's process; ddb up starts it again.\n"
-		"If several nodes are concerned, do so with one after the other, when a run finds the first one sound.\n"
-		"If this happens again, replace the disk.\n" },
-	{ JUDGE_DIVERGED, "One replica has written something else than the others, or has lost a write, though its disk is sound.\n"
-		"This is a bug of ddb, or memory that is damaged.  Keep this text and the node's directory, and report it.\n"
-		"To let the node get everything from the others: stop it, move its directory away, and start it.\n" },
+static const struct {
+	enum judge_verdict verdict;
+	const char *text;
+} meanings[] = {
+	{ JUDGE_MEDIA,
+	  "A disk gives back something else than was written to it.  The other replicas have the data.\n"
+	  "Let the node get it from them: rename the file to FILE.damaged, and end the node's process; ddb up starts "
+	  "it again.\n"
+	  "If several nodes are concerned, do so with one after the other, when a run finds the first one sound.\n"
+	  "If this happens again, replace the disk.\n" },
+	{ JUDGE_DIVERGED,
+	  "One replica has written something else than the others, or has lost a write, though its disk is sound.\n"
+	  "This is a bug of ddb, or memory that is damaged.  Keep this text and the node's directory, and report it.\n"
+	  "To let the node get everything from the others: stop it, move its directory away, and start it.\n" },
 	{ JUDGE_UNCLEAR, "The replicas differ, and neither a majority nor the archive says which is right.\n"
-		"Compare the values below with what you know, and write the right one.\n" },
+	                 "Compare the values below with what you know, and write the right one.\n" },
 	{ JUDGE_ARCHIVE, "All replicas agree, and the archive has something else: a restore would be wrong.\n"
-		"Find damaged objects with `ddb-archive verify`, and take a new snapshot with `ddb-archive snapshot TABLE`.\n" },
-	{ JUDGE_COUNT, "All items are right, but a replica has counted them wrongly.  Only DescribeTable and `ddb status` show that.\n" },
+	                 "Find damaged objects with `ddb-archive verify`, and take a new snapshot with `ddb-archive "
+	                 "snapshot TABLE`.\n" },
+	{ JUDGE_COUNT, "All items are right, but a replica has counted them wrongly.  Only DescribeTable and `ddb "
+	               "status` show that.\n" },
 };
 
 static void explain_one(void *arg, struct bytes item, bool open)
@@ -103,7 +115,14 @@ int cmd_explain(int argc, char **argv)
 {
 	struct scrub_options o = { .home = NULL };
 	const struct opt opts[] = { SCRUB_OPTS(o), OPT_END };
-	const struct opt_usage usage = { "ddb-scrub explain", "ID", "say what a finding means, and what to do", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub explain",
+		.operands = "ID",
+		.what = "say what a finding means, and what to do",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code, n;
 	struct buf out = { 0 };
 	struct scrub s;

@@ -24,7 +24,7 @@ struct run {
 	enum scrub_level level;
 	uint64_t saved_ms;
 	size_t found;
-	int code;                                /* the worst of those that do not end the run */
+	int code; /* the worst of those that do not end the run */
 };
 
 static uint64_t now(void)
@@ -70,8 +70,8 @@ static int check(struct run *r, struct unit *u)
 	u->is.time = began > r->pace.began ? began : r->pace.began;
 	u->is.bytes = bytes;
 	state_note(&r->s.state, &u->is);
-	log_info("%s%s%s: %" PRIu64 " bytes are verified", u->table != NULL ? u->table : "node ", u->table != NULL ? "" : u->is.node,
-		 u->table != NULL && found > 0 ? ", with findings" : "", bytes);
+	log_info("%s%s%s: %" PRIu64 " bytes are verified", u->table != NULL ? u->table : "node ",
+	         u->table != NULL ? "" : u->is.node, u->table != NULL && found > 0 ? ", with findings" : "", bytes);
 	return 0;
 }
 
@@ -140,7 +140,7 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	log_progress("%s", "");
 	saved = scrub_save(&r->s);
 	if (r->found > 0)
-		return DDB_EXIT_NEGATIVE;                /* whatever else there is */
+		return DDB_EXIT_NEGATIVE; /* whatever else there is */
 	return code != 0 ? code : r->code != 0 ? r->code : saved;
 }
 
@@ -153,15 +153,23 @@ int cmd_run(int argc, char **argv)
 	uint64_t rate = 0;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_CHOICE(0, "level", "LEVEL", "sums: replicas; disk: files, too (default); reference: and the archive", &o.level, scrub_levels),
-		OPT_MS(0, "target-interval", "TIME", "verify only what is due, to verify everything once in that time", &interval_ms, 1000, UINT64_MAX / 4),
+		OPT_CHOICE(0, "level", "LEVEL",
+		           "sums: replicas; disk: files, too (default); reference: and the archive", &o.level,
+		           scrub_levels),
+		OPT_MS(0, "target-interval", "TIME", "verify only what is due, to verify everything once in that time",
+		       &interval_ms, 1000, UINT64_MAX / 4),
 		OPT_MS(0, "max-time", "TIME", "end after that, and go on at the next run", &max_ms, 1, UINT64_MAX / 4),
 		OPT_SIZE(0, "limit-rate", "BYTES", "read no more than this a second", &rate, 4096, 1ull << 40),
-		OPT_MS(0, "jitter", "TIME", "begin later by up to this, always the same on one machine", &jitter_ms, 0, 86400000),
+		OPT_MS(0, "jitter", "TIME", "begin later by up to this, always the same on one machine", &jitter_ms, 0,
+		       86400000),
 		OPT_STR(0, "metrics", "FILE", "write the figures there, as Prometheus text", &metrics),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-scrub run", NULL, "verify data", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub run",
+		.what = "verify data",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);

@@ -25,9 +25,18 @@ static void put_time(struct buf *out, uint64_t ms)
 
 static void put_json(const struct report *r, const struct scrub *s, uint64_t finish, struct buf *out)
 {
-	const struct { const char *name; uint64_t v; } numbers[] = {
-		{ "parts", r->parts }, { "verified_parts", r->done }, { "bytes", r->pace.total }, { "verified_bytes", r->pace.done },
-		{ "began_ms", s->state.began }, { "ended_ms", s->state.ended }, { "oldest_ms", r->oldest }, { "finish_ms", finish },
+	const struct {
+		const char *name;
+		uint64_t v;
+	} numbers[] = {
+		{ "parts", r->parts },
+		{ "verified_parts", r->done },
+		{ "bytes", r->pace.total },
+		{ "verified_bytes", r->pace.done },
+		{ "began_ms", s->state.began },
+		{ "ended_ms", s->state.ended },
+		{ "oldest_ms", r->oldest },
+		{ "finish_ms", finish },
 		{ "findings", (uint64_t)r->findings },
 	};
 	struct json_write w = { .b = out };
@@ -43,7 +52,7 @@ static void put_json(const struct report *r, const struct scrub *s, uint64_t fin
 static void put_text(const struct report *r, const struct scrub *s, uint64_t finish, struct buf *out)
 {
 	buf_fmt(out, "verified      %zu of %zu parts, %.0f %% of the data\n", r->done, r->parts,
-		r->pace.total > 0 ? 100.0 * (double)r->pace.done / (double)r->pace.total : 0);
+	        r->pace.total > 0 ? 100.0 * (double)r->pace.done / (double)r->pace.total : 0);
 	buf_str(out, "pass began    "), put_time(out, s->state.began);
 	buf_str(out, "\npass ends     "), put_time(out, finish);
 	buf_str(out, "\nlast ended    "), put_time(out, s->state.ended);
@@ -65,12 +74,18 @@ int cmd_status(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_CHOICE(0, "level", "LEVEL", "that of the runs: reference has passes of its own", &o.level, scrub_levels),
-		OPT_MS(0, "target-interval", "TIME", "that of the runs, to say when this pass ends", &interval_ms, 1000, UINT64_MAX / 4),
+		OPT_CHOICE(0, "level", "LEVEL", "that of the runs: reference has passes of its own", &o.level,
+		           scrub_levels),
+		OPT_MS(0, "target-interval", "TIME", "that of the runs, to say when this pass ends", &interval_ms, 1000,
+		       UINT64_MAX / 4),
 		OPT_FLAG('j', "json", "as JSON", &json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-scrub status", NULL, "show how much is verified, and when all will be", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub status",
+		.what = "show how much is verified, and when all will be",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);
@@ -96,9 +111,13 @@ int cmd_pause(int argc, char **argv)
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
 		OPT_MS(0, "time", "TIME", "for so long (until ddb-scrub resume)", &ms, 1000, UINT64_MAX / 4),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-scrub pause", NULL, "let runs do nothing for a while", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub pause",
+		.what = "let runs do nothing for a while",
+		.opts = opts,
+	};
 	struct buf text = { 0 };
 	struct scrub s;
 	char *path;
@@ -121,7 +140,11 @@ int cmd_resume(int argc, char **argv)
 {
 	struct scrub_options o = { .home = NULL };
 	const struct opt opts[] = { SCRUB_OPTS(o), OPT_END };
-	const struct opt_usage usage = { "ddb-scrub resume", NULL, "end a pause", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb-scrub resume",
+		.what = "end a pause",
+		.opts = opts,
+	};
 	struct scrub s;
 	char *path;
 	int code;

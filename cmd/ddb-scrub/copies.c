@@ -11,10 +11,10 @@
 #include "data/catalogue.h"
 #include "proto/msg.h"
 
-#define PATIENCE_MS 20000                        /* so long a replica may take to get to the barrier */
+#define PATIENCE_MS 20000 /* so long a replica may take to get to the barrier */
 #define AGAIN_MS 20
-#define REST_SHARE 9                             /* without a limit, nodes rest so many times as long as they have worked, */
-#define REST_US_MAX 20000                        /* but no longer than that: what is slow may be slow for other reasons */
+#define REST_SHARE 9      /* without a limit, nodes rest so many times as long as they have worked, */
+#define REST_US_MAX 20000 /* but no longer than that: what is slow may be slow for other reasons */
 
 /* The catalogue is in no map.  Its replicas are on some nodes of the cluster file. */
 static void place_catalogue(struct copies *c)
@@ -22,7 +22,9 @@ static void place_catalogue(struct copies *c)
 	const struct cluster *l = &c->s->cluster;
 	struct location_part *p = mem_new(sizeof *p);
 
-	c->place = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA }, .part = p, .parts = 1 };
+	c->place = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
+		                      .part = p,
+		                      .parts = 1 };
 	p->group = CATALOGUE_GROUP;
 	for (size_t i = 0; i < l->nodes_n && p->replicas < PX_MEMBERS_MAX; i++)
 		p->replica[p->replicas++] = mem_str(l->nodes[i].addr);
@@ -52,8 +54,12 @@ void copies_close(struct copies *c)
 	struct buf q = { 0 }, answer = { 0 };
 
 	if (c->slot > 0)
-		msg_put_sums_read(&q, &(struct msg_sums_read){ .group = c->part->group, .table = c->place.table.id, .slot = c->slot, .release = 1 },
-			MSG_VERSION);
+		msg_put_sums_read(&q,
+		                  &(struct msg_sums_read){ .group = c->part->group,
+		                                           .table = c->place.table.id,
+		                                           .slot = c->slot,
+		                                           .release = 1 },
+		                  MSG_VERSION);
 	for (size_t i = 0; i < c->n; i++) {
 		if (c->slot > 0 && !c->copy[i].away)
 			rpc_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
@@ -113,12 +119,13 @@ int copies_barrier(struct copies *c)
 	enum result r = RESULT_UNKNOWN;
 
 	msg_put_barrier(&q, &(struct msg_barrier){ c->part->group, c->place.table.id }, MSG_VERSION);
-	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++)         /* a barrier too many does no harm */
+	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++) /* a barrier too many does no harm */
 		r = locate_ask(c->s->link, c->part, MSG_barrier, buf_view(&q), &answer);
 	if (r == RESULT_OK && !take_barrier(c, buf_view(&answer)))
 		r = RESULT_INTERNAL;
 	if (r != RESULT_OK)
-		log_err("partition %" PRIu64 ": %s", c->part->group, r == RESULT_UNAVAILABLE ? "no node answers" : result_info(r)->name);
+		log_err("partition %" PRIu64 ": %s", c->part->group,
+		        r == RESULT_UNAVAILABLE ? "no node answers" : result_info(r)->name);
 	list_copies(c);
 	buf_fini(&q);
 	buf_fini(&answer);
@@ -131,7 +138,7 @@ struct asked {
 	struct copies *c;
 	size_t i;
 	enum result result;
-	uint64_t bytes;                          /* of the rows that were read */
+	uint64_t bytes; /* of the rows that were read */
 	void (*each)(void *arg, struct bytes key, struct bytes value);
 	void *arg;
 };
@@ -143,7 +150,8 @@ static void add_buckets(struct asked *a, struct bytes list)
 	struct bytes part;
 
 	while (msg_list_next(&list, &part) && msg_get_bucket(part, &b, MSG_VERSION) && b.number < DIGEST_BUCKETS) {
-		digest_add(&sum->bucket[b.number], &(struct digest_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
+		digest_add(&sum->bucket[b.number],
+		           &(struct digest_bucket){ b.items, b.bytes, b.low, b.high, b.rows, b.all });
 		a->bytes += b.bytes;
 	}
 }
@@ -180,8 +188,14 @@ static void ask(struct asked *a, struct bytes to, enum digest_rows rows)
 	const struct copy *copy = &c->copy[a->i];
 	struct buf q = { 0 };
 
-	msg_put_sums_read(&q, &(struct msg_sums_read){ .group = c->part->group, .table = c->place.table.id, .slot = c->slot,
-		.from = buf_view(&copy->next), .to = to, .rows = (uint8_t)rows }, MSG_VERSION);
+	msg_put_sums_read(&q,
+	                  &(struct msg_sums_read){ .group = c->part->group,
+	                                           .table = c->place.table.id,
+	                                           .slot = c->slot,
+	                                           .from = buf_view(&copy->next),
+	                                           .to = to,
+	                                           .rows = (uint8_t)rows },
+	                  MSG_VERSION);
 	rpc_send(c->s->link, copy->addr, MSG_sums_read, buf_view(&q), on_part, a);
 	buf_fini(&q);
 }
@@ -212,7 +226,8 @@ static bool judge_answer(struct copies *c, const struct asked *a)
 /* Nodes have other things to do, and disks, too. */
 static void rest(struct copies *c, uint64_t began_us, uint64_t bytes)
 {
-	uint64_t took = clock_us() - began_us, rest_us = took * REST_SHARE < REST_US_MAX ? took * REST_SHARE : REST_US_MAX;
+	uint64_t took = clock_us() - began_us,
+		 rest_us = took * REST_SHARE < REST_US_MAX ? took * REST_SHARE : REST_US_MAX;
 
 	if (c->s->bytes_per_s > 0) {
 		uint64_t due = bytes * 1000000 / c->s->bytes_per_s;
@@ -265,8 +280,12 @@ void copies_keep(struct copies *c)
 	struct buf q = { 0 }, answer = { 0 };
 
 	/* There is no key before this one. */
-	msg_put_sums_read(&q, &(struct msg_sums_read){ .group = c->part->group, .table = c->place.table.id, .slot = c->slot, .to = BYTES_LIT("\0") },
-		MSG_VERSION);
+	msg_put_sums_read(&q,
+	                  &(struct msg_sums_read){ .group = c->part->group,
+	                                           .table = c->place.table.id,
+	                                           .slot = c->slot,
+	                                           .to = BYTES_LIT("\0") },
+	                  MSG_VERSION);
 	for (size_t i = 0; i < c->n; i++)
 		if (!c->copy[i].away)
 			rpc_ask(c->s->link, c->copy[i].addr, MSG_sums_read, buf_view(&q), &answer);
@@ -275,7 +294,7 @@ void copies_keep(struct copies *c)
 }
 
 bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to, enum digest_rows rows,
-	void (*each)(void *arg, struct bytes key, struct bytes value), void *arg)
+                 void (*each)(void *arg, struct bytes key, struct bytes value), void *arg)
 {
 	struct asked a = { .c = c, .i = i, .each = each, .arg = arg };
 	struct copy *copy = &c->copy[i];

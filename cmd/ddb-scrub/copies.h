@@ -13,40 +13,46 @@
 #include "judge.h"
 #include "scrub.h"
 
-#define COPIES_CATALOGUE "#catalogue"            /* the name of the table of all tables here */
+#define COPIES_CATALOGUE "#catalogue" /* the name of the table of all tables here */
 
 struct copy {
 	const char *addr, *node;
-	bool away;                               /* it does not answer, or is not at the barrier */
-	bool damaged;                            /* it cannot read its rows */
+	bool away;    /* it does not answer, or is not at the barrier */
+	bool damaged; /* it cannot read its rows */
 	bool done;
 	struct buf next;
-	uint64_t since_ms;                       /* that it is waited for */
+	uint64_t since_ms; /* that it is waited for */
 };
 
 struct copies {
 	struct scrub *s;
 	struct location place;
-	struct location_part *part;                 /* in place */
-	struct bytes low, high;                  /* as of the barrier; owned */
+	struct location_part *part; /* in place */
+	struct bytes low, high;     /* as of the barrier; owned */
 	struct digest_range range;
-	uint64_t slot, time;                     /* of the barrier */
-	uint64_t bytes;                          /* of all copies that were read */
-	size_t n, members;                       /* members: how many replicas there should be */
+	uint64_t slot, time; /* of the barrier */
+	uint64_t bytes;      /* of all copies that were read */
+	size_t n, members;   /* members: how many replicas there should be */
 	struct copy copy[JUDGE_COPIES_MAX];
-	struct judge_copy *sum;                  /* n; owned */
+	struct judge_copy *sum; /* n; owned */
 };
 
-/* The partition of that table that has the key `low`.  Each 0, or an exit code; copies_close is to be called in either case. */
+/*
+ * The partition of that table that has the key `low`.  Each 0, or an exit code; copies_close is to be called in either
+ * case.
+ */
 int copies_open(struct copies *c, struct scrub *s, const char *table, struct bytes low);
 void copies_close(struct copies *c);
 
-int copies_barrier(struct copies *c);            /* have all replicas keep their rows as of now; says why it fails */
-int copies_sum(struct copies *c);                /* DDB_EXIT_INCOMPLETE: the run is over */
-void copies_keep(struct copies *c);              /* they forget them after 30 s, if nobody asks */
+int copies_barrier(struct copies *c); /* have all replicas keep their rows as of now; says why it fails */
+int copies_sum(struct copies *c);     /* DDB_EXIT_INCOMPLETE: the run is over */
+void copies_keep(struct copies *c);   /* they forget them after 30 s, if nobody asks */
 
-/* Rows of one replica with from <= key < to: each is called with the key and what sums.h says of `rows`.  False: not all could be read. */
+/*
+ * Rows of one replica with from <= key < to: each is called with the key and what sums.h says of `rows`.  False: not
+ * all could be read.
+ */
 bool copies_rows(struct copies *c, size_t copy, struct bytes from, struct bytes to, enum digest_rows rows,
-	void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);
+                 void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);
 
 #endif

@@ -14,7 +14,7 @@
 #include "item/item.h"
 #include "json/pjson.h"
 
-#define BYTES_PER_S (32u << 20)                  /* if nothing else is said: the node needs its disk, too */
+#define BYTES_PER_S (32u << 20) /* if nothing else is said: the node needs its disk, too */
 
 struct checking {
 	struct scrub *s;
@@ -61,7 +61,8 @@ static bool take_file(void *arg, char *line)
 	item_build_init(&b);
 	json_read_init(&r, bytes_str(line), JSON_DEPTH_MAX);
 	json_read_next(&r);
-	if (pjson_item(&r, &b, message) && item_get(item_build_view(&b), BYTES_LIT("damaged"), &damaged) && damaged.tag == ITEM_L) {
+	if (pjson_item(&r, &b, message) && item_get(item_build_view(&b), BYTES_LIT("damaged"), &damaged) &&
+	    damaged.tag == ITEM_L) {
 		item = item_build_view(&b);
 		c->bytes += finding_number(item, "bytes");
 		file = mem_fmt("%.*s", (int)finding_text(item, "file").n, (const char *)finding_text(item, "file").p);

@@ -111,7 +111,8 @@ static int load_folder(struct scrub *s, bool open, const char *id, struct loaded
 	return d != NULL || errno == ENOENT ? 0 : -1;
 }
 
-int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(void *arg, struct bytes item, bool open), void *arg)
+int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(void *arg, struct bytes item, bool open),
+                 void *arg)
 {
 	struct loaded **all = NULL;
 	int n = 0, r = load_folder(s, true, id, &all, &n);
@@ -133,7 +134,7 @@ int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(vo
 
 static void hash_more(uint64_t *h, struct bytes v)
 {
-	*h = bytes_fnv(bytes_fnv(*h, v), BYTES_LIT("\xff"));     /* no two lists of parts run together */
+	*h = bytes_fnv(bytes_fnv(*h, v), BYTES_LIT("\xff")); /* no two lists of parts run together */
 }
 
 static void make_id(const struct finding *f, char id[FINDING_ID_MAX])
@@ -246,7 +247,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 
 struct resolving {
 	struct scrub *s;
-	const char *scope;                       /* NULL: those that are not there */
+	const char *scope; /* NULL: those that are not there */
 	uint64_t since;
 	bool (*there)(void *arg, struct bytes scope);
 	void *arg;
@@ -256,7 +257,8 @@ static bool is_over(const struct resolving *r, struct bytes item)
 {
 	struct bytes scope = finding_text(item, "scope");
 
-	return r->scope != NULL ? bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since : !r->there(r->arg, scope);
+	return r->scope != NULL ? bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since
+	                        : !r->there(r->arg, scope);
 }
 
 static void resolve_one(void *arg, struct bytes item, bool open)
@@ -306,7 +308,8 @@ void finding_line(struct buf *out, struct bytes item)
 		put_name(out, item, "node");
 		buf_str(out, ": ");
 		put_name(out, item, "file");
-		buf_fmt(out, " is damaged at bytes %" PRIu64 " to %" PRIu64, finding_number(item, "from"), finding_number(item, "to"));
+		buf_fmt(out, " is damaged at bytes %" PRIu64 " to %" PRIu64, finding_number(item, "from"),
+		        finding_number(item, "to"));
 		return;
 	}
 	buf_str(out, "table ");

@@ -19,7 +19,8 @@ static void add(struct list *l, enum judge_verdict verdict, size_t copy, unsigne
 }
 
 /* How many copies, and the archive, say the same as copy i. */
-static size_t votes(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, unsigned bucket, size_t i)
+static size_t votes(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+                    unsigned bucket, size_t i)
 {
 	size_t n = reference != NULL && digest_same_items(&copy[i].bucket[bucket], &reference[bucket]);
 
@@ -28,7 +29,8 @@ static size_t votes(const struct judge_copy *copy, size_t copies, const struct d
 	return n;
 }
 
-static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, unsigned bucket, struct list *l)
+static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+                         unsigned bucket, struct list *l)
 {
 	size_t best = copies, most = 0, read = 0;
 	bool tie = false;
@@ -58,7 +60,8 @@ static void judge_bucket(const struct judge_copy *copy, size_t copies, const str
 		add(l, JUDGE_ARCHIVE, 0, bucket);
 }
 
-size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX])
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+             struct judge_finding out[JUDGE_FINDINGS_MAX])
 {
 	struct list l = { .v = out };
 
@@ -67,7 +70,8 @@ size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_b
 
 		for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
 			digest_add(&all, &copy[i].bucket[b]);
-		if (copy[i].read && copy[i].items != DIGEST_UNCOUNTED && (all.items != copy[i].items || all.bytes != copy[i].bytes))
+		if (copy[i].read && copy[i].items != DIGEST_UNCOUNTED &&
+		    (all.items != copy[i].items || all.bytes != copy[i].bytes))
 			add(&l, JUDGE_COUNT, i, 0);
 	}
 	for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
@@ -81,7 +85,8 @@ size_t judge_confirm(struct judge_finding *now, size_t n, const struct judge_fin
 
 	for (size_t i = 0; i < n; i++)
 		for (size_t k = 0; k < nbefore; k++)
-			if (now[i].verdict == before[k].verdict && now[i].copy == before[k].copy && now[i].bucket == before[k].bucket) {
+			if (now[i].verdict == before[k].verdict && now[i].copy == before[k].copy &&
+			    now[i].bucket == before[k].bucket) {
 				now[kept++] = now[i];
 				break;
 			}

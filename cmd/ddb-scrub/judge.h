@@ -10,32 +10,33 @@
 #include "proto/paxos.h"
 
 enum judge_verdict {
-	JUDGE_MEDIA,                             /* a replica cannot read what it has stored */
-	JUDGE_DIVERGED,                          /* a replica has other rows than the others */
-	JUDGE_UNCLEAR,                           /* replicas differ, and nothing says which is right */
-	JUDGE_ARCHIVE,                           /* all replicas agree, and the archive has something else */
-	JUDGE_COUNT,                             /* the rows are right, and a replica has counted them wrongly */
+	JUDGE_MEDIA,    /* a replica cannot read what it has stored */
+	JUDGE_DIVERGED, /* a replica has other rows than the others */
+	JUDGE_UNCLEAR,  /* replicas differ, and nothing says which is right */
+	JUDGE_ARCHIVE,  /* all replicas agree, and the archive has something else */
+	JUDGE_COUNT,    /* the rows are right, and a replica has counted them wrongly */
 };
-const char *judge_name(enum judge_verdict v);            /* "media" */
+const char *judge_name(enum judge_verdict v); /* "media" */
 
 #define JUDGE_COPIES_MAX 8
 
-struct judge_copy {                              /* of one replica */
-	bool read;                               /* all of it; else it has no part in this */
+struct judge_copy { /* of one replica */
+	bool read;  /* all of it; else it has no part in this */
 	struct digest_bucket bucket[DIGEST_BUCKETS];
-	uint64_t items, bytes;                   /* as it has counted while it wrote them */
+	uint64_t items, bytes; /* as it has counted while it wrote them */
 };
 
 struct judge_finding {
 	enum judge_verdict verdict;
-	size_t copy;                             /* DIVERGED, COUNT */
-	unsigned bucket;                         /* DIVERGED, UNCLEAR, ARCHIVE */
+	size_t copy;     /* DIVERGED, COUNT */
+	unsigned bucket; /* DIVERGED, UNCLEAR, ARCHIVE */
 };
 
-#define JUDGE_FINDINGS_MAX 64                    /* of one partition; more would say nothing new */
+#define JUDGE_FINDINGS_MAX 64 /* of one partition; more would say nothing new */
 
 /* reference: the items as the archive has them, or NULL.  Returns how many findings there are. */
-size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference, struct judge_finding out[JUDGE_FINDINGS_MAX]);
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+             struct judge_finding out[JUDGE_FINDINGS_MAX]);
 
 /* Leave only those that are in both lists; returns how many. */
 size_t judge_confirm(struct judge_finding *now, size_t n, const struct judge_finding *before, size_t nbefore);

@@ -14,12 +14,12 @@
 
 struct row {
 	UT_hash_handle hh;
-	struct bytes key, value;                 /* owned */
+	struct bytes key, value; /* owned */
 	bool seen;
 };
 
 struct rows {
-	struct row **v;                          /* in key order */
+	struct row **v; /* in key order */
 	size_t n, cap;
 };
 
@@ -132,12 +132,18 @@ static void put_values(struct copies *c, struct bytes key, struct telling *t)
 	buf_fini(&behind);
 }
 
-static int tell(struct copies *c, const char *scope, enum judge_verdict verdict, const char *node, struct bytes key, const struct bytes *archived)
+static int tell(struct copies *c, const char *scope, enum judge_verdict verdict, const char *node, struct bytes key,
+                const struct bytes *archived)
 {
 	char *table = mem_fmt("%.*s", BYTES_ARG(c->place.table.name));
 	struct telling t = { .w = { .b = NULL } };
-	struct finding f = { .verdict = verdict, .scope = scope, .table = table[0] != '\0' ? table : COPIES_CATALOGUE, .partition = c->part->group,
-			     .slot = c->slot, .node = node, .key = key };
+	struct finding f = { .verdict = verdict,
+		             .scope = scope,
+		             .table = table[0] != '\0' ? table : COPIES_CATALOGUE,
+		             .partition = c->part->group,
+		             .slot = c->slot,
+		             .node = node,
+		             .key = key };
 	int code;
 
 	t.w.b = &t.values;
@@ -230,7 +236,7 @@ int keys_of_copies(struct copies *c, const char *scope, const struct judge_findi
 struct checking {
 	struct copies *c;
 	const char *scope;
-	struct row *rows;                        /* uthash by key */
+	struct row *rows; /* uthash by key */
 	size_t *n;
 	int code;
 };

@@ -4,7 +4,7 @@
 
 #include "copies.h"
 
-#define KEYS_MAX 16                              /* findings of one bucket; more would say nothing new */
+#define KEYS_MAX 16 /* findings of one bucket; more would say nothing new */
 
 /* A finding of each key in the bucket that the copies do not agree about, saved and said.  *n: how many were added. */
 int keys_of_copies(struct copies *c, const char *scope, const struct judge_finding *f, size_t *n);

@@ -1,6 +1,6 @@
 /*
- * ddb-scrub: verifies that all replicas have the same data, that disks still hold it, and that the archive has it, too.  See ddb-scrub(8).
- * main: finds the sub-command.
+ * ddb-scrub: verifies that all replicas have the same data, that disks still hold it, and that the archive has it, too.
+ * See ddb-scrub(8). main: finds the sub-command.
  */
 #include "base/log.h"
 #include "base/opt.h"
@@ -13,7 +13,7 @@ static const struct opt_command commands[] = {
 	{ "resume", "end a pause", cmd_resume },
 	{ "run", "verify data", cmd_run },
 	{ "status", "show how much is verified, and when all will be", cmd_status },
-	{ NULL, NULL, NULL }
+	{ NULL, NULL, NULL },
 };
 
 int main(int argc, char **argv)

@@ -23,7 +23,8 @@ bool pace_due(const struct pace *p, uint64_t now)
 
 	if (p->done >= p->total)
 		return false;
-	return p->done == 0 || passed >= p->interval || (double)p->done < (double)p->total * ((double)passed / (double)p->interval);
+	return p->done == 0 || passed >= p->interval ||
+	       (double)p->done < (double)p->total * ((double)passed / (double)p->interval);
 }
 
 uint64_t pace_finish(const struct pace *p, uint64_t now)

@@ -14,7 +14,7 @@
 #include "keys.h"
 #include "reference.h"
 
-#define LOOKS_MAX 4                              /* barriers, if replicas cannot be compared because they move or restart */
+#define LOOKS_MAX 4 /* barriers, if replicas cannot be compared because they move or restart */
 
 struct checking {
 	struct scrub *s;
@@ -50,7 +50,7 @@ static int look(struct checking *k)
 		if (code == 0)
 			reference = k->reference;
 		else if (code == DDB_EXIT_WINDOW)
-			code = 0;                        /* the table is not archived */
+			code = 0; /* the table is not archived */
 	}
 	k->n = code == 0 ? judge(c->sum, c->n, reference, k->finding) : 0;
 	return code;
@@ -80,14 +80,20 @@ static int put_count(struct checking *k, size_t copy)
 	const struct judge_copy *sum = &k->c.sum[copy];
 	struct digest_bucket all = { 0 };
 	struct buf values = { 0 };
-	struct finding f = { .verdict = JUDGE_COUNT, .scope = k->scope, .table = k->u->table, .partition = k->u->group, .slot = k->c.slot,
-			     .node = k->c.copy[copy].node };
+	struct finding f = { .verdict = JUDGE_COUNT,
+		             .scope = k->scope,
+		             .table = k->u->table,
+		             .partition = k->u->group,
+		             .slot = k->c.slot,
+		             .node = k->c.copy[copy].node };
 	int code;
 
 	for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
 		digest_add(&all, &sum->bucket[b]);
-	buf_fmt(&values, "[{\"counted_items\":%" PRIu64 ",\"counted_bytes\":%" PRIu64 ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64 "}]", sum->items,
-		sum->bytes, all.items, all.bytes);
+	buf_fmt(&values,
+	        "[{\"counted_items\":%" PRIu64 ",\"counted_bytes\":%" PRIu64 ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64
+	        "}]",
+	        sum->items, sum->bytes, all.items, all.bytes);
 	f.values = buf_view(&values);
 	code = finding_put(k->s, &f);
 	k->found++;
@@ -121,8 +127,12 @@ static int explain_damage(struct checking *k)
 	int code = 0;
 
 	for (size_t i = 0; i < k->c.n && code == 0; i++) {
-		struct finding f = { .verdict = JUDGE_MEDIA, .scope = k->scope, .table = k->u->table, .partition = k->u->group, .slot = k->c.slot,
-				     .node = k->c.copy[i].node };
+		struct finding f = { .verdict = JUDGE_MEDIA,
+			             .scope = k->scope,
+			             .table = k->u->table,
+			             .partition = k->u->group,
+			             .slot = k->c.slot,
+			             .node = k->c.copy[i].node };
 		uint64_t bytes;
 		size_t n = 0;
 
@@ -169,7 +179,7 @@ int partition_check(struct scrub *s, const struct unit *u, bool archive, bool fi
 	*k = (struct checking){ .s = s, .u = u, .scope = scope, .archive = archive, .files = files };
 	code = copies_open(&k->c, s, u->table, u->is.low);
 	if (code == DDB_EXIT_NEGATIVE) {
-		code = 0;                                /* the table is gone */
+		code = 0; /* the table is gone */
 	} else if (code == 0) {
 		code = check(k);
 		if (code == 0 && away(&k->c) > 0) {

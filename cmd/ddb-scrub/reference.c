@@ -25,8 +25,9 @@ static bool take_sum(void *arg, char *line)
 	struct digest_bucket b = { 0 };
 	unsigned number;
 
-	r->bad = sscanf(line, "%u %" SCNu64 " %" SCNu64 " %" SCNx64 " %" SCNx64, &number, &b.items, &b.bytes, &b.low, &b.high) != 5 ||
-		number >= DIGEST_BUCKETS;
+	r->bad = sscanf(line, "%u %" SCNu64 " %" SCNu64 " %" SCNx64 " %" SCNx64, &number, &b.items, &b.bytes, &b.low,
+	                &b.high) != 5 ||
+	         number >= DIGEST_BUCKETS;
 	if (!r->bad)
 		r->out[number] = b;
 	return !r->bad;
@@ -80,10 +81,17 @@ static char *hex_of(struct bytes key)
 static int run(struct reading *r, int bucket)
 {
 	struct copies *c = r->c;
-	char *value[] = { mem_fmt("%" PRIu64, c->part->group), hex_of(c->low), hex_of(c->high), mem_fmt("%" PRIu64, c->time),
-			  mem_fmt("%.*s", BYTES_ARG(c->place.table.name)), mem_fmt("%d", bucket) };
-	const char *args[] = { "ddb-archive", "sums", "--home", c->s->home, "--partition", value[0], "--low", value[1], "--high", value[2],
-		"--time", value[3], value[4], bucket >= 0 ? "--bucket" : NULL, value[5], NULL };
+	char *value[] = { mem_fmt("%" PRIu64, c->part->group),
+		          hex_of(c->low),
+		          hex_of(c->high),
+		          mem_fmt("%" PRIu64, c->time),
+		          mem_fmt("%.*s", BYTES_ARG(c->place.table.name)),
+		          mem_fmt("%d", bucket) };
+	const char *args[] = {
+		"ddb-archive", "sums",   "--home", c->s->home, "--partition", value[0], "--low",
+		value[1],      "--high", value[2], "--time",   value[3],      value[4], bucket >= 0 ? "--bucket" : NULL,
+		value[5],      NULL
+	};
 	struct child child = { bucket >= 0 ? take_item : take_sum, on_idle, r };
 	int code = child_run(c->s, args, &child);
 
@@ -104,7 +112,8 @@ int reference_sum(struct copies *c, struct digest_bucket out[DIGEST_BUCKETS])
 	return run(&r, -1);
 }
 
-int reference_items(struct copies *c, unsigned bucket, void (*each)(void *arg, struct bytes key, struct bytes item), void *arg)
+int reference_items(struct copies *c, unsigned bucket, void (*each)(void *arg, struct bytes key, struct bytes item),
+                    void *arg)
 {
 	struct reading r = { .c = c, .each = each, .arg = arg };
 

@@ -57,7 +57,8 @@ static void read_last(const char *path, uint64_t *success)
 	*success = 0;
 	if (file_read(path, &text) == 0) {
 		buf_u8(&text, 0);
-		if (sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &code, &ran, success) != 3)
+		if (sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &code, &ran,
+		           success) != 3)
 			*success = 0;
 	}
 	buf_fini(&text);
@@ -78,12 +79,16 @@ int report_end(struct scrub *s, uint64_t interval, const char *metrics, int code
 	buf_clear(&text);
 	if (metrics != NULL) {
 		report_make(s, interval, now, &r);
-		gauge(&text, "ddb_scrub_last_success_seconds", "when a run last ended with 0, since 1970", (double)success / 1000);
+		gauge(&text, "ddb_scrub_last_success_seconds", "when a run last ended with 0, since 1970",
+		      (double)success / 1000);
 		gauge(&text, "ddb_scrub_last_exit_code", "how the last run ended", code);
 		gauge(&text, "ddb_scrub_verified_ratio", "share of all data that this pass has verified",
-			r.pace.total > 0 ? (double)r.pace.done / (double)r.pace.total : 0);
-		gauge(&text, "ddb_scrub_oldest_seconds", "when the data was verified that was not for the longest, since 1970; 0: never", (double)r.oldest / 1000);
-		gauge(&text, "ddb_scrub_finish_seconds", "when this pass will have ended, since 1970; 0: unknown", (double)pace_finish(&r.pace, now) / 1000);
+		      r.pace.total > 0 ? (double)r.pace.done / (double)r.pace.total : 0);
+		gauge(&text, "ddb_scrub_oldest_seconds",
+		      "when the data was verified that was not for the longest, since 1970; 0: never",
+		      (double)r.oldest / 1000);
+		gauge(&text, "ddb_scrub_finish_seconds", "when this pass will have ended, since 1970; 0: unknown",
+		      (double)pace_finish(&r.pace, now) / 1000);
 		gauge(&text, "ddb_scrub_open_findings", "what is wrong", r.findings);
 		ok |= file_replace(metrics, buf_view(&text), false);
 	}

@@ -57,8 +57,11 @@ static int load_state(struct scrub *s)
 
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
-	*s = (struct scrub){ .home = find_home(o->home), .bin = find_bin(), .lock = -1, .stop = { .fd = -1 },
-			     .state_name = o->level == SCRUB_REFERENCE ? "state-reference" : "state" };
+	*s = (struct scrub){ .home = find_home(o->home),
+		             .bin = find_bin(),
+		             .lock = -1,
+		             .stop = { .fd = -1 },
+		             .state_name = o->level == SCRUB_REFERENCE ? "state-reference" : "state" };
 	if (s->home == NULL) {
 		log_err("no home: give --home, or set DDB_HOME");
 		return DDB_EXIT_USAGE;

@@ -11,28 +11,28 @@
 struct scrub_options {
 	const char *home;
 	bool quiet, verbose;
-	int level;                               /* enum scrub_level */
+	int level; /* enum scrub_level */
 };
 
 enum scrub_level { SCRUB_SUMS, SCRUB_DISK, SCRUB_REFERENCE };
-extern const char *const scrub_levels[];         /* for OPT_CHOICE */
+extern const char *const scrub_levels[]; /* for OPT_CHOICE */
 
-#define SCRUB_OPTS(o)                                                                                                  \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                           \
-	OPT_FLAG('q', "quiet", "only errors", &(o).quiet),                                                             \
-	OPT_FLAG('v', "verbose", "say what is done", &(o).verbose)
+#define SCRUB_OPTS(o)                                                                        \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
+		OPT_FLAG('q', "quiet", "only errors", &(o).quiet),                           \
+		OPT_FLAG('v', "verbose", "say what is done", &(o).verbose)
 
 struct scrub {
-	char *home, *dir;                        /* dir: HOME/scrub */
-	char *bin;                               /* where ddb's programs are */
+	char *home, *dir; /* dir: HOME/scrub */
+	char *bin;        /* where ddb's programs are */
 	struct cluster cluster;
 	struct rpc *link;
 	struct state state;
-	const char *state_name;                  /* of its file: what was compared with the archive has one of its own */
+	const char *state_name; /* of its file: what was compared with the archive has one of its own */
 	struct signals stop;
-	int lock;                                /* -1: not taken */
-	uint64_t end_ms;                         /* 0: no limit */
-	uint64_t bytes_per_s;                    /* 0: no limit */
+	int lock;             /* -1: not taken */
+	uint64_t end_ms;      /* 0: no limit */
+	uint64_t bytes_per_s; /* 0: no limit */
 };
 
 /* 0, or an exit code after saying why.  scrub_close is to be called in either case. */
@@ -41,10 +41,11 @@ void scrub_close(struct scrub *s);
 
 /* Before anything is verified: nobody else does, and signals are watched.  DDB_EXIT_BUSY: somebody does. */
 int scrub_take(struct scrub *s);
-bool scrub_over(struct scrub *s);                /* told to end, or out of time */
+bool scrub_over(struct scrub *s); /* told to end, or out of time */
 
-int scrub_save(const struct scrub *s);           /* the state */
-bool scrub_paused(const struct scrub *s, uint64_t now, uint64_t *until);         /* milliseconds since 1970; until: 0 = for good */
+int scrub_save(const struct scrub *s); /* the state */
+/* milliseconds since 1970; until: 0 = for good */
+bool scrub_paused(const struct scrub *s, uint64_t now, uint64_t *until);
 
 /* The name of the node that has this address, or the address. */
 const char *scrub_node(const struct scrub *s, const char *addr);

@@ -34,7 +34,7 @@ void state_print(const struct state *s, struct buf *out)
 
 static struct state_part *add(struct state *s, struct state_part p)
 {
-	if ((s->parts & (s->parts - 1)) == 0)            /* full, at every power of two */
+	if ((s->parts & (s->parts - 1)) == 0) /* full, at every power of two */
 		s->part = mem_resize(s->part, (s->parts > 0 ? 2 * s->parts : 1) * sizeof *s->part);
 	s->part[s->parts] = p;
 	return &s->part[s->parts++];
@@ -60,8 +60,9 @@ static bool parse_range(struct state *s, const char *line)
 {
 	struct state_part *p = add(s, (struct state_part){ .node = NULL });
 	char *low = NULL, *high = NULL;
-	bool ok = sscanf(line, "range %" SCNu64 " %ms %ms %" SCNu64 " %" SCNu64, &p->table, &low, &high, &p->time, &p->bytes) == 5 &&
-		get_key(low, &p->low) && get_key(high, &p->high);
+	bool ok = sscanf(line, "range %" SCNu64 " %ms %ms %" SCNu64 " %" SCNu64, &p->table, &low, &high, &p->time,
+	                 &p->bytes) == 5 &&
+	          get_key(low, &p->low) && get_key(high, &p->high);
 
 	free(low);
 	free(high);
@@ -202,7 +203,8 @@ void state_note(struct state *s, const struct state_part *of)
 {
 	size_t i = first_of(s, of);
 
-	if (i < s->parts && is_of(&s->part[i], of) && bytes_eq(s->part[i].low, of->low) && bytes_eq(s->part[i].high, of->high)) {
+	if (i < s->parts && is_of(&s->part[i], of) && bytes_eq(s->part[i].low, of->low) &&
+	    bytes_eq(s->part[i].high, of->high)) {
 		s->part[i].time = of->time;
 		s->part[i].bytes = of->bytes;
 		return;
@@ -217,7 +219,8 @@ void state_note(struct state *s, const struct state_part *of)
 		state_sort(s->part, s->parts);
 		i = first_of(s, of);
 	}
-	add(s, (struct state_part){ of->node != NULL ? mem_str(of->node) : NULL, of->table, copy(of->low), copy(of->high), of->time, of->bytes });
+	add(s, (struct state_part){ of->node != NULL ? mem_str(of->node) : NULL, of->table, copy(of->low),
+	                            copy(of->high), of->time, of->bytes });
 	state_sort(s->part, s->parts);
 }
 

@@ -12,9 +12,9 @@
 #include "base/bytes.h"
 
 struct state_part {
-	char *node;                              /* NULL: a range */
+	char *node; /* NULL: a range */
 	uint64_t table;
-	struct bytes low, high;                  /* owned, as node is */
+	struct bytes low, high; /* owned, as node is */
 	uint64_t time, bytes;
 };
 
@@ -24,11 +24,14 @@ struct state {
 	size_t parts;
 };
 
-bool state_parse(struct state *s, struct bytes text);    /* false: malformed; then nothing is known */
+bool state_parse(struct state *s, struct bytes text); /* false: malformed; then nothing is known */
 void state_print(const struct state *s, struct buf *out);
 void state_fini(struct state *s);
 
-/* When all of that was verified: the earliest time of what it consists of; 0: not all ever was.  *bytes: how much it was, if not NULL. */
+/*
+ * When all of that was verified: the earliest time of what it consists of; 0: not all ever was.  *bytes: how much it
+ * was, if not NULL.
+ */
 uint64_t state_time(const struct state *s, const struct state_part *of, uint64_t *bytes);
 /* It is verified now (of->time).  What lies inside it is forgotten, and what reaches into it is cut. */
 void state_note(struct state *s, const struct state_part *of);

@@ -14,7 +14,7 @@
 
 static struct unit *add(struct units *u, struct state_part is, const char *table, uint64_t group)
 {
-	if ((u->n & (u->n - 1)) == 0)                    /* full, at every power of two */
+	if ((u->n & (u->n - 1)) == 0) /* full, at every power of two */
 		u->v = mem_resize(u->v, (u->n > 0 ? 2 * u->n : 1) * sizeof *u->v);
 	u->v[u->n] = (struct unit){ .is = is, .table = table != NULL ? mem_str(table) : NULL, .group = group };
 	return &u->v[u->n++];
@@ -60,7 +60,10 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	for (size_t i = 0; i < p.parts; i++)
-		add(u, (struct state_part){ .table = p.table.id, .low = copy(p.part[i].low), .high = copy(p.part[i].high) }, name, p.part[i].group);
+		add(u,
+		    (struct state_part){
+			    .table = p.table.id, .low = copy(p.part[i].low), .high = copy(p.part[i].high) },
+		    name, p.part[i].group);
 	if (name[0] != '#')
 		code = add_indexes(s, u, p.table.definition);
 	locate_fini(&p);
@@ -77,7 +80,8 @@ static int add_tables(struct scrub *s, struct units *u)
 		log_err("ddb-autoadmin does not answer");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE); code == 0 && !c.bad && !cur_done(&c) && !scrub_over(s);) {
+	for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE);
+	     code == 0 && !c.bad && !cur_done(&c) && !scrub_over(s);) {
 		struct bytes name;
 		char *text;
 
@@ -98,7 +102,7 @@ static int by_time(const void *pa, const void *pb)
 
 	if (a->is.time != b->is.time)
 		return a->is.time < b->is.time ? -1 : 1;
-	return (a->table != NULL) - (b->table != NULL);  /* damage of a disk explains much of the rest */
+	return (a->table != NULL) - (b->table != NULL); /* damage of a disk explains much of the rest */
 }
 
 /* The state forgets what is gone, and says when the others were verified. */

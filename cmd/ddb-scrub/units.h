@@ -5,13 +5,13 @@
 #include "scrub.h"
 
 struct unit {
-	struct state_part is;                    /* time: when it was last verified; its keys and node point into this list's memory */
-	char *table;                             /* name; NULL: a node's files */
+	struct state_part is; /* time: when it was last verified; its keys and node point into this list's memory */
+	char *table;          /* name; NULL: a node's files */
 	uint64_t group;
 };
 
 struct units {
-	struct unit *v;                          /* the longest unverified first */
+	struct unit *v; /* the longest unverified first */
 	size_t n;
 };
 

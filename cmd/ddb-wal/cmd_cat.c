@@ -31,16 +31,18 @@ static bool flush(struct cat *c)
 
 static const char *kind_name(uint8_t kind)
 {
-	static const char *const names[] = { "end", "pad", "entry", "promise", "group", "state", "installed", "dropped", "chosen",
-		"node" };
+	static const char *const names[] = { "end",   "pad",       "entry",   "promise", "group",
+		                             "state", "installed", "dropped", "chosen",  "node" };
 
 	return kind < ARRAY_LEN(names) ? names[kind] : "unknown";
 }
 
 static void put_json(struct buf *out, const struct wal_segment_record *r, struct bytes body, bool damaged)
 {
-	buf_fmt(out, "{\"position\":%" PRIu64 ",\"kind\":\"%s\",\"group\":%" PRIu64 ",\"ballot\":\"%" PRIu64 ".%" PRIu64
-	             "\",\"slot\":%" PRIu64, r->position, kind_name(r->kind), r->group, r->ballot >> 24, r->ballot & 0xffffff, r->slot);
+	buf_fmt(out,
+	        "{\"position\":%" PRIu64 ",\"kind\":\"%s\",\"group\":%" PRIu64 ",\"ballot\":\"%" PRIu64 ".%" PRIu64
+	        "\",\"slot\":%" PRIu64,
+	        r->position, kind_name(r->kind), r->group, r->ballot >> 24, r->ballot & 0xffffff, r->slot);
 	if (damaged)
 		buf_str(out, ",\"damaged\":true");
 	else if (r->kind == WAL_SEGMENT_ENTRY) {
@@ -91,9 +93,16 @@ int cmd_cat(int argc, char **argv)
 		OPT_FLAG('j', "json", "for people: one JSON object a line", &c.json),
 		OPT_U64('g', "group", "N", "only this replication group", &c.group, 0, UINT64_MAX),
 		OPT_U64(0, "from-slot", "N", "only records of this slot and later ones", &c.from_slot, 0, UINT64_MAX),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-wal cat", "DIR|SEGMENT...", "print the records of a log", opts, 1, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-wal cat",
+		.operands = "DIR|SEGMENT...",
+		.what = "print the records of a log",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
 	const struct scan_events events = { &c, record, finding, progress };
 	int i = opt_parse(&usage, argc, argv);
 	enum scan_verdict v;

@@ -81,9 +81,16 @@ int cmd_verify(int argc, char **argv)
 	struct verify v = { .json = false };
 	const struct opt opts[] = {
 		OPT_FLAG('j', "json", "findings as one JSON object a line", &v.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb-wal verify", "DIR|SEGMENT...", "check a log; silent if all is well", opts, 1, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb-wal verify",
+		.operands = "DIR|SEGMENT...",
+		.what = "check a log; silent if all is well",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
 	const struct scan_events events = { &v, record, finding, progress };
 	int i = opt_parse(&usage, argc, argv);
 	enum scan_verdict verdict;

@@ -10,7 +10,7 @@
 static const struct opt_command commands[] = {
 	{ "cat", "print the records of a log, or make a stream of them", cmd_cat },
 	{ "verify", "check a log", cmd_verify },
-	{ NULL, NULL, NULL }
+	{ NULL, NULL, NULL },
 };
 
 int main(int argc, char **argv)

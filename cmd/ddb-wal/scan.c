@@ -15,8 +15,8 @@
 struct file {
 	char *path;
 	uint64_t bytes;
-	bool there, good;                        /* header read; header sound, with the number in the file's name */
-	bool recycled;                           /* header sound, but of an older use of the file */
+	bool there, good; /* header read; header sound, with the number in the file's name */
+	bool recycled;    /* header sound, but of an older use of the file */
 	struct wal_segment_header header;
 };
 
@@ -114,7 +114,8 @@ static bool add_paths(struct scanner *s, char **paths, int n)
 	return true;
 }
 
-static void tell(struct scanner *s, const struct file *f, uint64_t position, const char *what, const struct wal_segment_record *r)
+static void tell(struct scanner *s, const struct file *f, uint64_t position, const char *what,
+                 const struct wal_segment_record *r)
 {
 	struct scan_finding finding = { f->path, position, what, r };
 
@@ -143,7 +144,10 @@ static int read_file(const struct file *f, uint8_t *p, size_t n, size_t *got)
 			break;
 		*got += (size_t)r;
 	}
-	/* A recycled file is renamed before its bytes change.  So what was read is valid if the old name is still there. */
+	/*
+	 * A recycled file is renamed before its bytes change.  So what was read is valid if the old name is still
+	 * there.
+	 */
 	if (result == 0 && (fstat(fd, &at) != 0 || stat(f->path, &now) != 0 || at.st_ino != now.st_ino))
 		result = 1;
 	close(fd);
@@ -173,7 +177,8 @@ static enum scan_verdict read_headers(struct scanner *s)
 			continue;
 		v = wal_segment_header_get((struct bytes){ raw, got }, &f->header);
 		if (v == WAL_SEGMENT_NEWER) {
-			log_err("%s: format version %" PRIu32 " needs a reader of version %" PRIu32 "; this program reads up to %u",
+			log_err("%s: format version %" PRIu32 " needs a reader of version %" PRIu32
+			        "; this program reads up to %u",
 			        f->path, f->header.version, f->header.reader_version, WAL_SEGMENT_VERSION);
 			return SCAN_NEWER;
 		}
@@ -199,7 +204,8 @@ static void check_joint(struct scanner *s, const struct file *f)
 }
 
 /* One record or one finding.  False at the end of the segment, or if the scan is to stop. */
-static bool step(struct scanner *s, const struct file *f, struct wal_segment_walk *w, uint64_t bound, uint64_t proven, bool *stop)
+static bool step(struct scanner *s, const struct file *f, struct wal_segment_walk *w, uint64_t bound, uint64_t proven,
+                 bool *stop)
 {
 	uint64_t position = wal_segment_walk_position(w);
 	struct wal_segment_record r;

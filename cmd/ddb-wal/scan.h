@@ -15,18 +15,19 @@ struct scan_finding {
 	const char *file;
 	uint64_t position;
 	const char *what;
-	const struct wal_segment_record *record;         /* NULL if not even a header is left */
+	const struct wal_segment_record *record; /* NULL if not even a header is left */
 };
 
 struct scan_events {
 	void *arg;
 	/* PAD records are left out.  False stops the scan. */
-	bool (*record)(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body, bool damaged);
+	bool (*record)(void *arg, const char *file, const struct wal_segment_record *r, struct bytes body,
+	               bool damaged);
 	void (*finding)(void *arg, const struct scan_finding *f);
-	void (*progress)(void *arg, uint64_t done, uint64_t all);        /* bytes; often */
+	void (*progress)(void *arg, uint64_t done, uint64_t all); /* bytes; often */
 };
 
-enum scan_verdict { SCAN_DONE, SCAN_STOPPED, SCAN_NEWER, SCAN_FAILED };      /* the last two have been logged */
+enum scan_verdict { SCAN_DONE, SCAN_STOPPED, SCAN_NEWER, SCAN_FAILED }; /* the last two have been logged */
 
 /* paths: directories, whose *.seg files are taken, and single segment files. */
 enum scan_verdict scan(char **paths, int n, const struct scan_events *events);

@@ -9,7 +9,7 @@
 #include "client/client.h"
 #include "cmd.h"
 
-#define BODY_BYTES_MAX ((size_t)16 << 20)                /* as the API's own bound */
+#define BODY_BYTES_MAX ((size_t)16 << 20) /* as the API's own bound */
 #define OPERATION_MAX 128
 
 static int read_stdin(struct buf *b)
@@ -47,10 +47,16 @@ int call_run(int argc, char **argv)
 	const struct opt opts[] = {
 		CLIENT_OPTS(o),
 		OPT_FLAG(0, "once", "do not try again", &once),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb call", "OPERATION [JSON | -]", "send one request of the API, and print the answer",
-		opts, 1, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb call",
+		.operands = "OPERATION [JSON | -]",
+		.what = "send one request of the API, and print the answer",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code = 0;
 	struct client_answer a = { 0 };
 	struct client *c = NULL;

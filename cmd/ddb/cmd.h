@@ -4,8 +4,8 @@
 
 int bench_run(int argc, char **argv);
 int call_run(int argc, char **argv);
-int certs_run(int argc, char **argv);                    /* ddb cert */
-int metrics_run(int argc, char **argv);                  /* ddb metrics */
+int certs_run(int argc, char **argv);   /* ddb cert */
+int metrics_run(int argc, char **argv); /* ddb metrics */
 int data_backup_run(int argc, char **argv);
 int data_create_run(int argc, char **argv);
 int data_del_run(int argc, char **argv);
@@ -41,7 +41,7 @@ int split_run(int argc, char **argv);
 int status_run(int argc, char **argv);
 int top_run(int argc, char **argv);
 int up_run(int argc, char **argv);
-int up_local_run(int argc, char **argv);                 /* ddb local */
+int up_local_run(int argc, char **argv); /* ddb local */
 int upgrade_run(int argc, char **argv);
 
 #endif

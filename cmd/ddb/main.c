@@ -55,7 +55,7 @@ static const struct opt_command commands[] = {
 	{ "up", "run a cluster of three zones on this machine", up_run },
 	{ "update", "change an item", data_update_run },
 	{ "upgrade", "say whether all processes are upgraded, and finish the upgrade", upgrade_run },
-	{ NULL, NULL, NULL }
+	{ NULL, NULL, NULL },
 };
 
 static const char *home, *endpoint, *region, *profile;
@@ -65,11 +65,17 @@ static const struct opt opts[] = {
 	OPT_STR(0, "endpoint", "URL", "talk to this server", &endpoint),
 	OPT_STR(0, "region", "NAME", "region to sign for", &region),
 	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &profile),
-	OPT_END
+	OPT_END,
 };
 
 static const struct opt_usage usage = {
-	"ddb", "COMMAND ...", "a DynamoDB of one's own, and a client for any DynamoDB", opts, 1, -1, true,
+	.program = "ddb",
+	.operands = "COMMAND ...",
+	.what = "a DynamoDB of one's own, and a client for any DynamoDB",
+	.opts = opts,
+	.operands_min = 1,
+	.operands_max = -1,
+	.stop = true,
 };
 
 static void put_help(struct buf *out)
@@ -156,7 +162,7 @@ int main(int argc, char **argv)
 	int i;
 
 	log_open_tool("ddb");
-	setlocale(LC_CTYPE, "");                         /* libsmartcols must know which characters are printable */
+	setlocale(LC_CTYPE, ""); /* libsmartcols must know which characters are printable */
 	i = opt_read(&usage, argc, argv, &say);
 	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
 		return help(1, argv);

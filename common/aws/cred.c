@@ -14,12 +14,12 @@
 #include "base/text.h"
 
 struct cred {
-	char *path;                                      /* NULL: of cred_of */
+	char *path; /* NULL: of cred_of */
 	bool own;
-	struct buf text;                                 /* what the keys are views of */
+	struct buf text; /* what the keys are views of */
 	struct cred_key *keys;
 	size_t n;
-	struct stat seen;                                /* the file as it was read */
+	struct stat seen; /* the file as it was read */
 };
 
 static int fail(char *error, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -50,7 +50,7 @@ struct parse {
 	char *error;
 	struct cred_key *keys;
 	size_t n;
-	bool section;                                    /* inside one: keys[n] is being filled */
+	bool section; /* inside one: keys[n] is being filled */
 };
 
 static int section_end(struct parse *p)
@@ -65,9 +65,10 @@ static int section_end(struct parse *p)
 		return fail(p->error, "%s: [%.*s] has no %s", p->path, BYTES_ARG(k->profile),
 		            k->id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
 	for (const struct cred_key *other = p->keys; other < k; other++)
-		if (bytes_eq(other->id, k->id) && !(bytes_eq(other->secret, k->secret) && bytes_eq(other->token, k->token)))
-			return fail(p->error, "%s: [%.*s] has the key id of [%.*s], but another secret or token", p->path,
-			            BYTES_ARG(k->profile), BYTES_ARG(other->profile));
+		if (bytes_eq(other->id, k->id) &&
+		    !(bytes_eq(other->secret, k->secret) && bytes_eq(other->token, k->token)))
+			return fail(p->error, "%s: [%.*s] has the key id of [%.*s], but another secret or token",
+			            p->path, BYTES_ARG(k->profile), BYTES_ARG(other->profile));
 	p->section = false;
 	p->n++;
 	return 0;
@@ -100,8 +101,11 @@ static const char *flaw_of(struct bytes v, size_t max)
 		word.n++;
 	rest = text_trim((struct bytes){ v.p + word.n, v.n - word.n });
 	if (rest.n > 0 && (rest.p[0] == '#' || rest.p[0] == ';'))
-		return "has a comment behind it, which AWS's tools take for a part of it; give the comment a line of its own";
-	return rest.n > 0 ? "has blanks in it" : v.n > max ? "is too long" : "has a character that is not printable ASCII";
+		return "has a comment behind it, which AWS's tools take for a part of it; give the comment a line of "
+		       "its own";
+	return rest.n > 0  ? "has blanks in it"
+	       : v.n > max ? "is too long"
+	                   : "has a character that is not printable ASCII";
 }
 
 static int setting(struct parse *p, const struct profile_lines *l)
@@ -114,7 +118,8 @@ static int setting(struct parse *p, const struct profile_lines *l)
 	if (!l->whole)
 		return fail(p->error, "%s:%u: neither [profile], name = value nor a # comment", p->path, l->number);
 	if (!p->section)
-		return fail(p->error, "%s:%u: a setting before the first profile; write [default] above it", p->path, l->number);
+		return fail(p->error, "%s:%u: a setting before the first profile; write [default] above it", p->path,
+		            l->number);
 	if (profile_is(l, "aws_access_key_id")) {
 		into = &k->id;
 		max = CRED_ID_BYTES_MAX;
@@ -240,7 +245,7 @@ int cred_reload(struct cred *c, char *error)
 		return 0;
 	fresh = cred_open(c->path, c->own, error);
 	if (fresh == NULL) {
-		c->seen = st;                            /* so that the same error is reported only once */
+		c->seen = st; /* so that the same error is reported only once */
 		return -1;
 	}
 	old = *c;
@@ -337,7 +342,7 @@ int cred_create(const char *path, char *error)
 	if (access(path, F_OK) == 0)
 		return 0;
 	temporary = mem_fmt("%s.XXXXXX", path);
-	fd = mkostemp(temporary, O_CLOEXEC);             /* mode 0600 */
+	fd = mkostemp(temporary, O_CLOEXEC); /* mode 0600 */
 	if (fd < 0) {
 		fail(error, "%s: %s", temporary, strerror(errno));
 		free(temporary);
@@ -373,7 +378,8 @@ struct cred *cred_of(struct cred_key key)
 	    (key.token.n > 0 && !plain(key.token, CRED_TOKEN_BYTES_MAX)))
 		return NULL;
 	c = mem_new(sizeof *c);
-	buf_room(&c->text, key.profile.n + key.id.n + key.secret.n + key.token.n);       /* so that growing leaves no copy behind */
+	/* so that growing leaves no copy behind */
+	buf_room(&c->text, key.profile.n + key.id.n + key.secret.n + key.token.n);
 	buf_bytes(&c->text, key.profile);
 	buf_bytes(&c->text, key.id);
 	buf_bytes(&c->text, key.secret);
@@ -399,7 +405,8 @@ static struct cred *from_env(char *error)
 		     id != NULL ? "AWS_SECRET_ACCESS_KEY" : "AWS_ACCESS_KEY_ID");
 		return NULL;
 	}
-	c = cred_of((struct cred_key){ BYTES_LIT("environment"), bytes_str(id), bytes_str(secret), token != NULL ? bytes_str(token) : BYTES_NONE });
+	c = cred_of((struct cred_key){ BYTES_LIT("environment"), bytes_str(id), bytes_str(secret),
+	                               token != NULL ? bytes_str(token) : BYTES_NONE });
 	if (c == NULL)
 		fail(error, "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY or AWS_SESSION_TOKEN is too long or has blanks");
 	return c;
@@ -408,15 +415,18 @@ static struct cred *from_env(char *error)
 static struct cred *from_text(struct bytes text, const char *path, const char *kind, const char *name, char *error)
 {
 	struct cred_key k = { bytes_str(name), profile_find(text, kind, name, "aws_access_key_id"),
-		profile_find(text, kind, name, "aws_secret_access_key"), profile_find(text, kind, name, "aws_session_token") };
+		              profile_find(text, kind, name, "aws_secret_access_key"),
+		              profile_find(text, kind, name, "aws_session_token") };
 	struct cred *c = cred_of(k);
 
 	if (k.id.n == 0 && k.secret.n == 0)
 		fail(error, "%s: no profile [%.100s] with a key in it", path, name);
 	else if (k.id.n == 0 || k.secret.n == 0)
-		fail(error, "%s: [%.100s] has no %s", path, name, k.id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
+		fail(error, "%s: [%.100s] has no %s", path, name,
+		     k.id.n == 0 ? "aws_access_key_id" : "aws_secret_access_key");
 	else if (c == NULL)
-		fail(error, "%s: the key, the secret or the token of [%.100s] is too long or has blanks in it", path, name);
+		fail(error, "%s: the key, the secret or the token of [%.100s] is too long or has blanks in it", path,
+		     name);
 	return c;
 }
 
@@ -431,7 +441,8 @@ struct cred *cred_from(enum profile_file file, const char *profile, char *error)
 	else if (profile_read(file, &text) != 0)
 		fail(error, "%s: %s", path, strerror(errno));
 	else
-		c = from_text(buf_view(&text), path, file == PROFILE_CONFIG ? "profile" : "", profile_name(profile), error);
+		c = from_text(buf_view(&text), path, file == PROFILE_CONFIG ? "profile" : "", profile_name(profile),
+		              error);
 	text_forget(&text);
 	free(path);
 	return c;
@@ -439,7 +450,8 @@ struct cred *cred_from(enum profile_file file, const char *profile, char *error)
 
 bool cred_is_in_env(const char *profile)
 {
-	return profile == NULL && (profile_env("AWS_ACCESS_KEY_ID") != NULL || profile_env("AWS_SECRET_ACCESS_KEY") != NULL);
+	return profile == NULL &&
+	       (profile_env("AWS_ACCESS_KEY_ID") != NULL || profile_env("AWS_SECRET_ACCESS_KEY") != NULL);
 }
 
 struct cred *cred_client(const char *profile, char *error)
@@ -449,7 +461,8 @@ struct cred *cred_client(const char *profile, char *error)
 
 char *cred_client_region(const char *profile)
 {
-	char *region = profile_env("AWS_REGION") == NULL ? profile_env_or("AWS_DEFAULT_REGION", profile, "region") : NULL;
+	char *region = profile_env("AWS_REGION") == NULL ? profile_env_or("AWS_DEFAULT_REGION", profile, "region")
+	                                                 : NULL;
 
 	return region != NULL ? region : mem_str(cred_region());
 }

@@ -6,7 +6,8 @@
  *	aws_secret_access_key = ...
  *	aws_session_token = ...                optional
  *
- * The lines are read as profile.h says.  Other names in a section are ignored, as AWS's tools do; other lines are refused with their number.
+ * The lines are read as profile.h says.  Other names in a section are ignored, as AWS's tools do; other lines are
+ * refused with their number.
  * Does not: log (errors come back as text), print a secret.
  */
 #ifndef COMMON_AWS_CRED_H
@@ -30,7 +31,7 @@ struct cred_key {
 	struct bytes profile, id, secret, token;
 };
 
-struct cred;                                             /* a set of keys */
+struct cred; /* a set of keys */
 
 /*
  * Read a file of keys.
@@ -55,8 +56,10 @@ int cred_reload(struct cred *c, char *error);
  * A profile given as argument wins over the environment's key.  Returns a set whose cred_first is the key, or NULL.
  */
 struct cred *cred_client(const char *profile, char *error);
-bool cred_is_in_env(const char *profile);                /* does cred_client look no further than the environment? */
-/* The key of a profile (NULL: as above) in one of AWS's files, which is read as profile.h says.  NULL with error set. */
+bool cred_is_in_env(const char *profile); /* does cred_client look no further than the environment? */
+/*
+ * The key of a profile (NULL: as above) in one of AWS's files, which is read as profile.h says.  NULL with error set.
+ */
 struct cred *cred_from(enum profile_file file, const char *profile, char *error);
 /* A set with a copy of this key.  NULL: a part of it is missing, too long, or has blanks. */
 struct cred *cred_of(struct cred_key key);
@@ -67,10 +70,10 @@ const char *cred_region(void);
 /* The client's: the same, but before "us-east-1" that of the profile, as above, in AWS's files.  To be freed. */
 char *cred_client_region(const char *profile);
 
-void cred_free(struct cred *c);                          /* wipes the secrets */
+void cred_free(struct cred *c); /* wipes the secrets */
 const struct cred_key *cred_first(const struct cred *c);
-const struct cred_key *cred_find(const struct cred *c, struct bytes id);          /* NULL if unknown */
-const struct cred_key *cred_profile(const struct cred *c, const char *profile);   /* NULL if unknown */
+const struct cred_key *cred_find(const struct cred *c, struct bytes id);        /* NULL if unknown */
+const struct cred_key *cred_profile(const struct cred *c, const char *profile); /* NULL if unknown */
 size_t cred_count(const struct cred *c);
 
 #endif

@@ -28,7 +28,8 @@ static size_t span(struct bytes v, const char *stops)
 
 static bool is_named(struct bytes name, struct bytes wanted)
 {
-	return name.n == wanted.n && name.n > 0 && strncasecmp((const char *)name.p, (const char *)wanted.p, name.n) == 0;
+	return name.n == wanted.n && name.n > 0 &&
+	       strncasecmp((const char *)name.p, (const char *)wanted.p, name.n) == 0;
 }
 
 struct profile_lines profile_lines(struct bytes text)
@@ -120,7 +121,8 @@ const char *profile_name(const char *given)
 
 char *profile_path(enum profile_file file)
 {
-	const char *path = profile_env(file == PROFILE_CONFIG ? "AWS_CONFIG_FILE" : "AWS_SHARED_CREDENTIALS_FILE"), *home = profile_env("HOME");
+	const char *path = profile_env(file == PROFILE_CONFIG ? "AWS_CONFIG_FILE" : "AWS_SHARED_CREDENTIALS_FILE"),
+		   *home = profile_env("HOME");
 
 	if (path != NULL)
 		return home != NULL && strncmp(path, "~/", 2) == 0 ? mem_fmt("%s%s", home, path + 1) : mem_str(path);
@@ -146,7 +148,8 @@ int profile_read(enum profile_file file, struct buf *text)
 static char *get(enum profile_file file, const char *kind, const char *name, const char *setting)
 {
 	struct buf text;
-	struct bytes v = profile_read(file, &text) == 0 ? profile_find(buf_view(&text), kind, name, setting) : BYTES_NONE;
+	struct bytes v = profile_read(file, &text) == 0 ? profile_find(buf_view(&text), kind, name, setting)
+	                                                : BYTES_NONE;
 	char *value = v.n > 0 ? mem_copy(v.p, v.n) : NULL;
 
 	text_forget(&text);
@@ -167,7 +170,8 @@ char *profile_env_or(const char *variable, const char *given, const char *settin
 
 char *profile_service(const char *given, const char *setting)
 {
-	char *section = profile_get(given, "services"), *value = section != NULL ? get(PROFILE_CONFIG, "services", section, setting) : NULL;
+	char *section = profile_get(given, "services"),
+	     *value = section != NULL ? get(PROFILE_CONFIG, "services", section, setting) : NULL;
 
 	free(section);
 	return value;

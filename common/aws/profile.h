@@ -6,9 +6,10 @@
  *	s3 =
  *	  addressing_style = path              asked for as "s3.addressing_style"
  *
- * They are read as botocore reads them: names in any case, "=" or ":", comments that begin with "#" or ";", also behind a section's
- * name.  Mistakes in other sections do not matter.  libinih does not fit: it cuts the names of sections at 49 bytes without a word, and
- * refuses lines as long as a session token's unless a global of Debian's build says otherwise.
+ * They are read as botocore reads them: names in any case, "=" or ":", comments that begin with "#" or ";", also behind
+ * a section's name.  Mistakes in other sections do not matter.  libinih does not fit: it cuts the names of sections at
+ * 49 bytes without a word, and refuses lines as long as a session token's unless a global of Debian's build says
+ * otherwise.
  * Does not: log, know what a setting means, keep a file in memory.
  */
 #ifndef COMMON_AWS_PROFILE_H
@@ -20,8 +21,8 @@
 
 enum profile_file { PROFILE_CREDENTIALS, PROFILE_CONFIG };
 
-const char *profile_env(const char *name);               /* NULL if the variable is unset or empty */
-const char *profile_name(const char *given);             /* given, else AWS_PROFILE, else "default" */
+const char *profile_env(const char *name);   /* NULL if the variable is unset or empty */
+const char *profile_name(const char *given); /* given, else AWS_PROFILE, else "default" */
 /* AWS_SHARED_CREDENTIALS_FILE or AWS_CONFIG_FILE, else the file in ~/.aws; to be freed.  NULL without HOME. */
 char *profile_path(enum profile_file file);
 /* Reads the file into text, which is to be given to text_forget.  0, or -1 with errno set. */
@@ -29,17 +30,19 @@ int profile_read(enum profile_file file, struct buf *text);
 
 /* The lines of a file, but for empty ones and comments: for (l = profile_lines(text); profile_next(&l);) */
 struct profile_lines {
-	enum { PROFILE_SECTION, PROFILE_SETTING, PROFILE_NESTED } kind;      /* nested: indented further than the setting above it */
+	/* nested: indented further than the setting above it */
+	enum { PROFILE_SECTION, PROFILE_SETTING, PROFILE_NESTED } kind;
 	unsigned number;
-	struct bytes name, value;                        /* views of the text; the value of a section is what follows its "]" */
-	bool whole;                                      /* the line has its "]", or its "=" or ":" */
+	struct bytes name, value; /* views of the text; the value of a section is what follows its "]" */
+	bool whole;               /* the line has its "]", or its "=" or ":" */
 	struct bytes rest;
-	size_t depth;                                    /* how far the last setting is indented */
+	size_t depth; /* how far the last setting is indented */
 };
 
 struct profile_lines profile_lines(struct bytes text);
 bool profile_next(struct profile_lines *l);
-bool profile_is(const struct profile_lines *l, const char *setting);     /* the line is that setting, in any case of letters */
+/* the line is that setting, in any case of letters */
+bool profile_is(const struct profile_lines *l, const char *setting);
 
 /*
  * The value of a setting in the section [KIND NAME]; a view of text, empty if there is none.  The last one counts.
@@ -48,8 +51,8 @@ bool profile_is(const struct profile_lines *l, const char *setting);     /* the 
 struct bytes profile_find(struct bytes text, const char *kind, const char *name, const char *setting);
 
 /* These read the files.  To be freed; NULL: there is no such setting. */
-char *profile_get(const char *given, const char *setting);       /* from the file of credentials, else from config */
-char *profile_env_or(const char *variable, const char *given, const char *setting);      /* the environment comes first */
-char *profile_service(const char *given, const char *setting);   /* from the [services] section that the profile names */
+char *profile_get(const char *given, const char *setting); /* from the file of credentials, else from config */
+char *profile_env_or(const char *variable, const char *given, const char *setting); /* the environment comes first */
+char *profile_service(const char *given, const char *setting); /* from the [services] section that the profile names */
 
 #endif

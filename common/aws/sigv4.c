@@ -14,13 +14,13 @@
 
 #define CACHE_SLOTS 64
 #define TAG_MAX (CRED_ID_BYTES_MAX + CRED_SECRET_BYTES_MAX + 2 * SIGV4_SCOPE_BYTES_MAX + 8 + 5)
-#define CANON_MAX ((size_t)128 << 10)                    /* head and query of a request, twice over */
+#define CANON_MAX ((size_t)128 << 10) /* head and query of a request, twice over */
 
 /* The signing key of one (secret, date, region, service), inside a context that is ready to be started again. */
 struct slot {
 	EVP_MAC_CTX *mac;
 	uint8_t tag[TAG_MAX];
-	size_t tag_n;                                    /* 0: empty */
+	size_t tag_n; /* 0: empty */
 };
 
 struct sigv4 {
@@ -77,7 +77,7 @@ static void mac_key(EVP_MAC_CTX *mac, const uint8_t *key, size_t n)
 {
 	char digest[] = "SHA256";
 	OSSL_PARAM params[] = { OSSL_PARAM_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, sizeof digest - 1),
-	                        OSSL_PARAM_END };
+		                OSSL_PARAM_END };
 	int ok = EVP_MAC_init(mac, key, n, params);
 
 	assert(ok);
@@ -115,7 +115,7 @@ static size_t tag_put(uint8_t *tag, size_t n, struct bytes v)
 {
 	if (v.n > 0)
 		memcpy(tag + n, v.p, v.n);
-	tag[n + v.n] = 0;                                /* no part contains a 0 */
+	tag[n + v.n] = 0; /* no part contains a 0 */
 	return n + v.n + 1;
 }
 
@@ -262,7 +262,7 @@ static bool put_query(struct buf *b, struct bytes query)
 	size_t n = 0;
 
 	if (query.n == 0)
-		return true;                             /* and perhaps no pointer to count from */
+		return true; /* and perhaps no pointer to count from */
 	end = at + query.n;
 	for (;;) {
 		const uint8_t *amp = memchr(at, '&', (size_t)(end - at)), *stop = amp != NULL ? amp : end;
@@ -420,7 +420,8 @@ void sigv4_sign(struct sigv4 *s, const struct sigv4_req *r, const struct cred_ke
 	assert(ok);
 	buf_str(out, SIGV4_CORE_ALGORITHM " Credential=");
 	buf_bytes(out, key->id);
-	buf_fmt(out, "/%.8s/%.*s/%.*s/" SIGV4_CORE_TERMINATOR ", SignedHeaders=", date, BYTES_ARG(scope.region), BYTES_ARG(scope.service));
+	buf_fmt(out, "/%.8s/%.*s/%.*s/" SIGV4_CORE_TERMINATOR ", SignedHeaders=", date, BYTES_ARG(scope.region),
+	        BYTES_ARG(scope.service));
 	put_names(out, lines, r->headers_n);
 	buf_str(out, ", Signature=");
 	buf_str(out, signature);

@@ -25,6 +25,6 @@ bool sigv4_core_sign(struct sigv4 *s, const struct sigv4_req *r, const struct si
                      const struct cred_key *key, struct bytes when, struct sigv4_scope scope,
                      char out[SIGV4_HASH_BYTES]);
 
-int64_t sigv4_core_time(struct bytes v);                 /* seconds of exactly YYYYMMDDTHHMMSSZ that exists; else -1 */
+int64_t sigv4_core_time(struct bytes v); /* seconds of exactly YYYYMMDDTHHMMSSZ that exists; else -1 */
 
 #endif

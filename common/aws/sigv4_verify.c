@@ -14,12 +14,12 @@
 
 /* The parts of an Authorization header and of the request that belongs to it. */
 struct claim {
-	struct bytes auth;                               /* the whole header */
+	struct bytes auth; /* the whole header */
 	struct bytes credential, signed_headers, signature;
 	struct bytes id, date, region, service, terminator;
-	const char *dated;                               /* the header that says when: x-amz-date or date */
-	struct bytes when;                               /* its time, in the form of x-amz-date */
-	char when_text[SIGV4_DATE_BYTES];                /* if Date has another */
+	const char *dated;                /* the header that says when: x-amz-date or date */
+	struct bytes when;                /* its time, in the form of x-amz-date */
+	char when_text[SIGV4_DATE_BYTES]; /* if Date has another */
 	struct sigv4_core_line lines[SIGV4_HEADERS_MAX];
 	size_t lines_n;
 };
@@ -90,8 +90,10 @@ static enum sigv4_result parse_part(struct claim *c, struct bytes part, struct s
 	struct bytes name, value, *into = NULL;
 
 	if (eq == NULL || space != NULL) {
-		say(v, "Invalid key=value pair (missing equal-sign) in Authorization header (hashed with SHA-256 and "
-		       "encoded with Base64): '%s'.", fingerprint(c->auth, print));
+		say(v,
+		    "Invalid key=value pair (missing equal-sign) in Authorization header (hashed with SHA-256 and "
+		    "encoded with Base64): '%s'.",
+		    fingerprint(c->auth, print));
 		return SIGV4_INCOMPLETE;
 	}
 	name = (struct bytes){ part.p, (size_t)(eq - part.p) };
@@ -133,8 +135,8 @@ static enum sigv4_result parse_parts(struct claim *c, struct sigv4_verdict *v)
 }
 
 /*
- * "Fri, 24 May 2013 00:00:00 GMT" in the form of x-amz-date; Python calls that zone "-0000".  False if v has another form.  Whether the
- * date exists is for sigv4_core_time to say.
+ * "Fri, 24 May 2013 00:00:00 GMT" in the form of x-amz-date; Python calls that zone "-0000".  False if v has another
+ * form.  Whether the date exists is for sigv4_core_time to say.
  */
 static bool http_date(struct bytes v, char out[SIGV4_DATE_BYTES])
 {
@@ -146,17 +148,21 @@ static bool http_date(struct bytes v, char out[SIGV4_DATE_BYTES])
 	if (v.n >= sizeof text)
 		return false;
 	memcpy(text, v.p, v.n);
-	if (sscanf(text, "%*3[A-Za-z], %2u %3[A-Za-z] %4u %2u:%2u:%2u %5s", &day, month, &year, &hour, &minute, &second, zone) != 7)
+	if (sscanf(text, "%*3[A-Za-z], %2u %3[A-Za-z] %4u %2u:%2u:%2u %5s", &day, month, &year, &hour, &minute, &second,
+	           zone) != 7)
 		return false;
 	at = strstr(months, month);
-	if (at == NULL || strlen(month) != 3 || (at - months) % 3 != 0 || (strcmp(zone, "GMT") != 0 && strcmp(zone, "-0000") != 0))
+	if (at == NULL || strlen(month) != 3 || (at - months) % 3 != 0 ||
+	    (strcmp(zone, "GMT") != 0 && strcmp(zone, "-0000") != 0))
 		return false;
-	snprintf(out, SIGV4_DATE_BYTES, "%04u%02u%02uT%02u%02u%02uZ", year % 10000, (unsigned)(at - months) / 3 % 12 + 1, day % 100,
-	         hour % 100, minute % 100, second % 100);
+	snprintf(out, SIGV4_DATE_BYTES, "%04u%02u%02uT%02u%02u%02uZ", year % 10000,
+	         (unsigned)(at - months) / 3 % 12 + 1, day % 100, hour % 100, minute % 100, second % 100);
 	return true;
 }
 
-/* x-amz-date counts before Date.  Date may be in the form of HTTP, but the signature always has the form of x-amz-date. */
+/*
+ * x-amz-date counts before Date.  Date may be in the form of HTTP, but the signature always has the form of x-amz-date.
+ */
 static bool find_time(const struct sigv4_req *r, struct claim *c)
 {
 	c->dated = "x-amz-date";
@@ -226,7 +232,7 @@ static enum sigv4_result parse_credential(struct claim *c, struct sigv4_verdict 
 	return SIGV4_INCOMPLETE;
 }
 
-#define MISMATCH_TEXT \
+#define MISMATCH_TEXT                                                                                                  \
 	"The request signature we calculated does not match the signature you provided. Check your AWS Secret Access " \
 	"Key and signing method. Consult the service documentation for details."
 
@@ -272,7 +278,8 @@ static enum sigv4_result check_required(const struct claim *c, struct sigv4_scop
 	if (!is_signed(c, "host"))
 		say(v, "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.");
 	else if (!is_signed(c, c->dated))
-		say(v, "'%s' must be a 'SignedHeader' in the AWS Authorization.", c->dated[0] == 'd' ? "Date" : "X-Amz-Date");
+		say(v, "'%s' must be a 'SignedHeader' in the AWS Authorization.",
+		    c->dated[0] == 'd' ? "Date" : "X-Amz-Date");
 	else if (bytes_is(scope.service, "dynamodb") && !is_signed(c, "x-amz-target"))
 		say(v, "'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
 	else
@@ -315,9 +322,10 @@ static enum sigv4_result check_scope(const struct claim *c, struct sigv4_scope s
 		say(v, "Credential should be scoped with a valid terminator: '" SIGV4_CORE_TERMINATOR "', not '%s'. ",
 		    shown(c->terminator, text));
 	if (!bytes_eq(c->date, (struct bytes){ c->when.p, 8 }))
-		say(v, "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP: "
-		       "'%s' != '%s', from '%s'. ", shown(c->date, text), shown((struct bytes){ c->when.p, 8 }, more),
-		    shown(c->when, whole));
+		say(v,
+		    "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP: "
+		    "'%s' != '%s', from '%s'. ",
+		    shown(c->date, text), shown((struct bytes){ c->when.p, 8 }, more), shown(c->when, whole));
 	return v->message[0] == '\0' ? SIGV4_OK : SIGV4_BAD_SCOPE;
 }
 
@@ -386,7 +394,8 @@ static bool is_signature(struct sigv4 *s, const struct sigv4_req *r, const struc
 {
 	char wanted[SIGV4_HASH_BYTES];
 
-	return sigv4_core_sign(s, r, c->lines, c->lines_n, key, c->when, (struct sigv4_scope){ c->region, c->service }, wanted) &&
+	return sigv4_core_sign(s, r, c->lines, c->lines_n, key, c->when, (struct sigv4_scope){ c->region, c->service },
+	                       wanted) &&
 	       bytes_eq_const(c->signature, (struct bytes){ (const uint8_t *)wanted, SIGV4_HASH_BYTES - 1 });
 }
 
@@ -408,7 +417,10 @@ static bool is_signed_by(struct sigv4 *s, const struct sigv4_req *r, const struc
 enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const struct cred *keys,
                                struct sigv4_scope scope, int64_t now_s, struct sigv4_verdict *v)
 {
-	/* An unknown key id costs the same time: its signature is checked with a secret that no client has, and then refused. */
+	/*
+	 * An unknown key id costs the same time: its signature is checked with a secret that no client has, and then
+	 * refused.
+	 */
 	static const struct cred_key nobody = { .secret = { (const uint8_t *)"nobody", 6 } };
 	struct claim c;
 	const struct cred_key *key;
@@ -443,7 +455,9 @@ static struct bytes third_part(struct bytes v)
 	unsigned slashes = 0;
 
 	for (size_t i = 0; i < v.n; i++) {
-		size_t n = v.p[i] == '/' ? 1 : i + 3 <= v.n && strncasecmp((const char *)v.p + i, "%2F", 3) == 0 ? 3 : 0;
+		size_t n = v.p[i] == '/'                                                       ? 1
+		           : i + 3 <= v.n && strncasecmp((const char *)v.p + i, "%2F", 3) == 0 ? 3
+		                                                                               : 0;
 
 		if (n > 0 && ++slashes == 3)
 			return part;

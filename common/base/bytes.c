@@ -302,7 +302,7 @@ void buf_hex(struct buf *b, struct bytes v)
 
 struct cur cur_of(struct bytes v)
 {
-	const uint8_t *p = v.p != NULL ? v.p : (const uint8_t *)"";      /* NULL + 0 is undefined */
+	const uint8_t *p = v.p != NULL ? v.p : (const uint8_t *)""; /* NULL + 0 is undefined */
 
 	return (struct cur){ p, p + v.n, false };
 }
@@ -357,7 +357,7 @@ uint64_t cur_varint(struct cur *c)
 		if (p == NULL)
 			return 0;
 		if ((shift == 63 && *p > 1) || (shift > 0 && *p == 0))
-			break;                           /* more than 64 bits, or not the shortest form */
+			break; /* more than 64 bits, or not the shortest form */
 		v |= (uint64_t)(*p & 0x7f) << shift;
 		if (*p < 0x80)
 			return v;

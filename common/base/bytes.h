@@ -16,22 +16,22 @@ struct bytes {
 	size_t n;
 };
 
-#define BYTES_FNV 0xcbf29ce484222325u                    /* the hash of nothing */
+#define BYTES_FNV 0xcbf29ce484222325u /* the hash of nothing */
 #define BYTES_NONE ((struct bytes){ NULL, 0 })
 #define BYTES_LIT(s) ((struct bytes){ (const uint8_t *)("" s), sizeof(s) - 1 })
 #define BYTES_ARG(b) (int)(b).n, (const char *)(b).p /* the arguments of "%.*s", for a view or a buffer */
 
-struct bytes bytes_str(const char *s);                   /* without the final 0 */
-int bytes_cmp(struct bytes a, struct bytes b);           /* as memcmp; a prefix sorts first */
+struct bytes bytes_str(const char *s);         /* without the final 0 */
+int bytes_cmp(struct bytes a, struct bytes b); /* as memcmp; a prefix sorts first */
 bool bytes_eq(struct bytes a, struct bytes b);
-bool bytes_eq_const(struct bytes a, struct bytes b);     /* time depends on the lengths only */
+bool bytes_eq_const(struct bytes a, struct bytes b); /* time depends on the lengths only */
 bool bytes_is(struct bytes a, const char *s);
 bool bytes_starts(struct bytes a, struct bytes prefix);
-struct bytes bytes_copy(struct bytes a);                 /* mem_copy of a; free((void *)r.p) */
-bool bytes_utf8(struct bytes a);                         /* well-formed UTF-8 (RFC 3629), NUL allowed */
-size_t bytes_char(struct bytes a);                       /* length of the character that a begins with; 0: none of UTF-8 */
-uint64_t bytes_fnv(uint64_t hash, struct bytes a);       /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
-bool bytes_hex(struct bytes hex, uint8_t *out, size_t n);/* exactly 2n lower or upper digits -> n bytes */
+struct bytes bytes_copy(struct bytes a);           /* mem_copy of a; free((void *)r.p) */
+bool bytes_utf8(struct bytes a);                   /* well-formed UTF-8 (RFC 3629), NUL allowed */
+size_t bytes_char(struct bytes a);                 /* length of the character that a begins with; 0: none of UTF-8 */
+uint64_t bytes_fnv(uint64_t hash, struct bytes a); /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
+bool bytes_hex(struct bytes hex, uint8_t *out, size_t n); /* exactly 2n lower or upper digits -> n bytes */
 
 /*
  * A growable buffer.  Invariant: n <= cap <= max.  A put that would pass max sets over and changes nothing, and so does
@@ -40,7 +40,7 @@ bool bytes_hex(struct bytes hex, uint8_t *out, size_t n);/* exactly 2n lower or 
 struct buf {
 	uint8_t *p;
 	size_t n, cap;
-	size_t max;                                      /* 0 means BUF_BYTES_MAX */
+	size_t max; /* 0 means BUF_BYTES_MAX */
 	bool over;
 };
 
@@ -48,13 +48,13 @@ struct buf {
 
 void buf_init(struct buf *b, size_t max);
 void buf_fini(struct buf *b);
-void buf_clear(struct buf *b);                           /* n = 0, over = false; keeps the memory */
-void buf_fit(struct buf *b);                             /* gives memory back that no byte is in; the others may move */
-struct bytes buf_view(const struct buf *b);              /* valid until the next put */
-uint8_t *buf_room(struct buf *b, size_t n);              /* n writable bytes at the end, not yet counted; NULL if over */
-void buf_drop(struct buf *b, size_t n);                  /* removes n bytes at the front, n <= b->n */
+void buf_clear(struct buf *b);              /* n = 0, over = false; keeps the memory */
+void buf_fit(struct buf *b);                /* gives memory back that no byte is in; the others may move */
+struct bytes buf_view(const struct buf *b); /* valid until the next put */
+uint8_t *buf_room(struct buf *b, size_t n); /* n writable bytes at the end, not yet counted; NULL if over */
+void buf_drop(struct buf *b, size_t n);     /* removes n bytes at the front, n <= b->n */
 void buf_put(struct buf *b, const void *p, size_t n);
-void buf_bytes(struct buf *b, struct bytes v);           /* the bytes alone */
+void buf_bytes(struct buf *b, struct bytes v); /* the bytes alone */
 void buf_str(struct buf *b, const char *s);
 void buf_fmt(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void buf_u8(struct buf *b, uint8_t v);
@@ -62,8 +62,8 @@ void buf_u16(struct buf *b, uint16_t v);
 void buf_u32(struct buf *b, uint32_t v);
 void buf_u64(struct buf *b, uint64_t v);
 void buf_varint(struct buf *b, uint64_t v);
-void buf_lenbytes(struct buf *b, struct bytes v);        /* varint length, then the bytes */
-void buf_hex(struct buf *b, struct bytes v);             /* two lower-case digits a byte */
+void buf_lenbytes(struct buf *b, struct bytes v); /* varint length, then the bytes */
+void buf_hex(struct buf *b, struct bytes v);      /* two lower-case digits a byte */
 
 /*
  * A reading cursor over borrowed bytes.  The failure flag is sticky: after a short or malformed read every result is 0
@@ -79,11 +79,11 @@ uint8_t cur_u8(struct cur *c);
 uint16_t cur_u16(struct cur *c);
 uint32_t cur_u32(struct cur *c);
 uint64_t cur_u64(struct cur *c);
-uint64_t cur_varint(struct cur *c);                      /* refuses forms that are not the shortest */
+uint64_t cur_varint(struct cur *c); /* refuses forms that are not the shortest */
 struct bytes cur_bytes(struct cur *c, size_t n);
-struct bytes cur_lenbytes(struct cur *c);                /* varint length, then the bytes */
-struct bytes cur_rest(const struct cur *c);              /* what is left; empty after a failure */
-bool cur_done(const struct cur *c);                      /* nothing failed and nothing is left over */
+struct bytes cur_lenbytes(struct cur *c);   /* varint length, then the bytes */
+struct bytes cur_rest(const struct cur *c); /* what is left; empty after a failure */
+bool cur_done(const struct cur *c);         /* nothing failed and nothing is left over */
 
 /* Little-endian loads and stores at a place that may be unaligned. */
 uint16_t load_u16(const void *p);

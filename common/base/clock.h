@@ -10,11 +10,13 @@
 uint64_t clock_ms(void);
 uint64_t clock_us(void);
 
-uint64_t clock_cpu_ms(void);                             /* that this thread has used */
-uint64_t clock_wall_us(void);                            /* since 1970 (UTC); may jump */
+uint64_t clock_cpu_ms(void);  /* that this thread has used */
+uint64_t clock_wall_us(void); /* since 1970 (UTC); may jump */
 
 #define CLOCK_BOOT_ID_MAX 37
-/* The kernel's boot id, 36 characters; "" if it cannot be read.  Monotonic times of different boots cannot be compared. */
+/*
+ * The kernel's boot id, 36 characters; "" if it cannot be read.  Monotonic times of different boots cannot be compared.
+ */
 void clock_boot_id(char out[CLOCK_BOOT_ID_MAX]);
 
 #endif

@@ -13,6 +13,7 @@ bool diskfree_of(const char *path, struct diskfree *out)
 	if (statvfs(path, &fs) != 0)
 		return false;
 	part = (uint64_t)fs.f_blocks * fs.f_frsize / FLOOR_PART;
-	*out = (struct diskfree){ .free = (uint64_t)fs.f_bavail * fs.f_frsize, .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES };
+	*out = (struct diskfree){ .free = (uint64_t)fs.f_bavail * fs.f_frsize,
+		                  .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES };
 	return true;
 }

@@ -1,6 +1,7 @@
 /*
  * diskfree: the free space of a disk, and when the disk counts as full.
- * While a disk is full, clients cannot write.  The rest of its space is for reads, for the logs, and for deleting tables.
+ * While a disk is full, clients cannot write.  The rest of its space is for reads, for the logs, and for deleting
+ * tables.
  */
 #ifndef COMMON_BASE_DISKFREE_H
 #define COMMON_BASE_DISKFREE_H
@@ -9,11 +10,11 @@
 #include <stdint.h>
 
 struct diskfree {
-	uint64_t free;                           /* bytes */
-	uint64_t floor;                          /* with less than this it is full: 256 MB, or an eighth of a smaller disk */
+	uint64_t free;  /* bytes */
+	uint64_t floor; /* with less than this it is full: 256 MB, or an eighth of a smaller disk */
 };
 
-bool diskfree_of(const char *path, struct diskfree *out);        /* false: errno says why */
+bool diskfree_of(const char *path, struct diskfree *out); /* false: errno says why */
 static inline bool diskfree_is_full(const struct diskfree *r)
 {
 	return r->free < r->floor;

@@ -12,20 +12,27 @@
 #define ENDPOINT_HOST_BYTES 256
 
 struct endpoint {
-	char host[ENDPOINT_HOST_BYTES];                  /* as written, without brackets */
-	int port;                                        /* 0: any free one */
+	char host[ENDPOINT_HOST_BYTES]; /* as written, without brackets */
+	int port;                       /* 0: any free one */
 };
 
-/* False if text, less a "tcp:" before it, is not of the form HOST:PORT.  Whether the host is an address is for endpoint_addr to say. */
+/*
+ * False if text, less a "tcp:" before it, is not of the form HOST:PORT.  Whether the host is an address is for
+ * endpoint_addr to say.
+ */
 bool endpoint_parse(const char *text, struct endpoint *e);
-char *endpoint_text(const char *host, int port);         /* "[::1]:8000"; to be freed */
+char *endpoint_text(const char *host, int port); /* "[::1]:8000"; to be freed */
 
 /* The address to bind to, and its length; 0 if the host is no address.  localhost is 127.0.0.1. */
 socklen_t endpoint_addr(const struct endpoint *e, struct sockaddr_storage *out);
 
-bool endpoint_is_address(const char *host);              /* numeric */
-bool endpoint_is_loopback(const char *host);             /* 127.0.0.0/8, ::1, localhost and names that end in .localhost (RFC 6761) */
-/* The host at which programs of the same machine reach a server that listens at host: itself, unless host is every address. */
+bool endpoint_is_address(const char *host); /* numeric */
+/* 127.0.0.0/8, ::1, localhost and names that end in .localhost (RFC 6761) */
+bool endpoint_is_loopback(const char *host);
+/*
+ * The host at which programs of the same machine reach a server that listens at host: itself, unless host is every
+ * address.
+ */
 const char *endpoint_local(const char *host);
 
 #endif

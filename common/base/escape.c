@@ -32,7 +32,7 @@ size_t escape_next(struct bytes *text, char shown[ESCAPE_CHAR_MAX])
 	}
 	if (p[0] < 0x20 || p[0] == 0x7f)
 		return put_hex(shown, 'u', 4, p[0]);
-	if (p[0] == 0xc2 && p[1] < 0xa0)                 /* U+0080 to U+009F */
+	if (p[0] == 0xc2 && p[1] < 0xa0) /* U+0080 to U+009F */
 		return put_hex(shown, 'u', 4, p[1]);
 	memcpy(shown, p, n);
 	return n;

@@ -1,7 +1,7 @@
 /*
  * escape: makes text from outside safe for a terminal.
- * Control characters (U+0000 to U+001F, U+007F to U+009F) move the cursor, hide text, or make the terminal answer in the
- * user's place.  They become what JSON writes for them: \n, \t, \u001b; so JSON stays JSON and means the same.
+ * Control characters (U+0000 to U+001F, U+007F to U+009F) move the cursor, hide text, or make the terminal answer in
+ * the user's place.  They become what JSON writes for them: \n, \t, \u001b; so JSON stays JSON and means the same.
  * A byte that is no part of UTF-8 becomes \xff.
  * Does not: know what is a terminal (out.h does).
  */

@@ -5,10 +5,10 @@
 const char *exit_name(int code)
 {
 	switch (code) {
-#define CODE(number, name, meaning)                                                                                    \
-	case number:                                                                                                   \
+#define CODE(number, name, meaning) \
+	case number:                \
 		return #name;
-	EXIT_TABLE(CODE)
+		EXIT_TABLE(CODE)
 #undef CODE
 	}
 	return NULL;
@@ -17,10 +17,10 @@ const char *exit_name(int code)
 const char *exit_meaning(int code)
 {
 	switch (code) {
-#define CODE(number, name, meaning)                                                                                    \
-	case number:                                                                                                   \
+#define CODE(number, name, meaning) \
+	case number:                \
 		return meaning;
-	EXIT_TABLE(CODE)
+		EXIT_TABLE(CODE)
 #undef CODE
 	}
 	return NULL;

@@ -17,11 +17,11 @@
 
 struct fault {
 	char name[FAULT_TEXT_MAX], what[FAULT_TEXT_MAX];
-	int err;                                         /* 0: delay or kill */
+	int err; /* 0: delay or kill */
 	uint64_t delay_ms;
 	bool kill;
-	uint64_t from, to;                               /* hits that are struck, inclusive */
-	uint64_t every;                                  /* of these only the multiples of this */
+	uint64_t from, to; /* hits that are struck, inclusive */
+	uint64_t every;    /* of these only the multiples of this */
 	_Atomic uint64_t hits;
 	atomic_bool told;
 };
@@ -101,7 +101,7 @@ int fault_arm(const char *spec)
 		told[sizeof told - 1] = '\0';
 		if (faults_n == FAULT_MAX || !parse_one(&faults[faults_n], one)) {
 			log_err("DDB_FAULT: \"%s\" is %s", told,
-				faults_n == FAULT_MAX ? "one too many" : "not NAME:ERRNO|delay=TIME|kill[:N[+]|:/N]");
+			        faults_n == FAULT_MAX ? "one too many" : "not NAME:ERRNO|delay=TIME|kill[:N[+]|:/N]");
 			faults_n = 0;
 			return -1;
 		}

@@ -24,7 +24,7 @@
 static const char *log_program = "ddb";
 static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
-static _Atomic bool log_passing;                 /* the terminal's last line tells of progress */
+static _Atomic bool log_passing; /* the terminal's last line tells of progress */
 static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
 
 /* An inherited JOURNAL_STREAM says nothing of a stderr that has been redirected since. */
@@ -106,7 +106,7 @@ static size_t put_prefix(char *out, size_t cap, enum log_level level)
 	case STYLE_FILE:
 		strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r(&sec, &tm));
 		n = snprintf(out, cap, "%s.%06uZ %.64s[%d] %s: ", when, (unsigned)(us % 1000000), log_program,
-			     (int)getpid(), level_name(level));
+		             (int)getpid(), level_name(level));
 		break;
 	}
 	return (size_t)n;
@@ -240,14 +240,14 @@ void log_notify(const char *state)
 		return;
 	memcpy(to.sun_path, path, n);
 	if (path[0] == '@')
-		to.sun_path[0] = '\0';                   /* an abstract name */
+		to.sun_path[0] = '\0'; /* an abstract name */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0) {
 		log_warn("NOTIFY_SOCKET: socket: %m");
 		return;
 	}
 	if (sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&to,
-		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
+	           (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
 		log_warn("NOTIFY_SOCKET: %s: %m", path);
 	close(fd);
 }

@@ -16,9 +16,9 @@
 
 enum log_level { LOG_LEVEL_ERR = 3, LOG_LEVEL_WARN = 4, LOG_LEVEL_INFO = 6, LOG_LEVEL_DEBUG = 7 };
 
-void log_open(const char *program);                      /* first in main; program is kept, not copied */
-void log_open_tool(const char *program);                 /* the same for commands: they always print "program: text" */
-void log_limit(enum log_level most);                     /* drop messages of levels beyond `most`; INFO until called */
+void log_open(const char *program);      /* first in main; program is kept, not copied */
+void log_open_tool(const char *program); /* the same for commands: they always print "program: text" */
+void log_limit(enum log_level most);     /* drop messages of levels beyond `most`; INFO until called */
 bool log_wants(enum log_level level);
 
 void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -30,8 +30,8 @@ void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 const char *log_last_error(void);
 
 /*
- * Show the progress of a long command, if stderr is a terminal: one line, which the next output replaces.  An empty text
- * removes the line.  Only one thread may call this.
+ * Show the progress of a long command, if stderr is a terminal: one line, which the next output replaces.  An empty
+ * text removes the line.  Only one thread may call this.
  */
 void log_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

@@ -18,7 +18,10 @@ static void *or_die(void *p)
 	return p;
 }
 
-/* glibc's calloc does not use the thread's cache of small pieces.  With memset here, the compiler would make a calloc of both calls. */
+/*
+ * glibc's calloc does not use the thread's cache of small pieces.  With memset here, the compiler would make a calloc
+ * of both calls.
+ */
 void *mem_new(size_t n)
 {
 	void *p;
@@ -35,7 +38,7 @@ void *mem_huge(size_t n)
 {
 	void *p = or_die(aligned_alloc(MEM_HUGE, n));
 
-	madvise(p, n, MADV_HUGEPAGE);                    /* if the kernel has none, others will do */
+	madvise(p, n, MADV_HUGEPAGE); /* if the kernel has none, others will do */
 	return p;
 }
 
@@ -79,6 +82,6 @@ char *mem_fmt(const char *fmt, ...)
 
 void mem_keep(size_t n)
 {
-	mallopt(M_MMAP_THRESHOLD, 32 << 20);             /* a larger piece goes back at once */
+	mallopt(M_MMAP_THRESHOLD, 32 << 20); /* a larger piece goes back at once */
 	mallopt(M_TRIM_THRESHOLD, (int)n);
 }

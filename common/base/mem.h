@@ -14,23 +14,23 @@
 #define ARRAY_LEN(a) (sizeof(a) / sizeof *(a))
 
 /* Append a value to an array of n elements from mem_resize, or NULL.  The value must not refer to the array or to n. */
-#define MEM_PUSH(array, n, ...) \
-	do { \
+#define MEM_PUSH(array, n, ...)                                           \
+	do {                                                              \
 		(array) = mem_resize(array, ((n) + 1) * sizeof *(array)); \
-		(array)[(n)++] = __VA_ARGS__; \
+		(array)[(n)++] = __VA_ARGS__;                             \
 	} while (0)
 
-void *mem_new(size_t n);                         /* n zeroed bytes; n = 0 gives a unique pointer */
-void *mem_huge(size_t n);                        /* for much memory that is read in any order; n: a multiple of MEM_HUGE; not zeroed */
-void *mem_resize(void *p, size_t n);             /* like realloc; new bytes are not zeroed */
-void *mem_copy(const void *p, size_t n);         /* n bytes of p, followed by one 0 byte that is not counted */
-char *mem_str(const char *s);                    /* a copy of s */
+void *mem_new(size_t n);  /* n zeroed bytes; n = 0 gives a unique pointer */
+void *mem_huge(size_t n); /* for much memory that is read in any order; n: a multiple of MEM_HUGE; not zeroed */
+void *mem_resize(void *p, size_t n);     /* like realloc; new bytes are not zeroed */
+void *mem_copy(const void *p, size_t n); /* n bytes of p, followed by one 0 byte that is not counted */
+char *mem_str(const char *s);            /* a copy of s */
 char *mem_fmt(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 char *mem_vfmt(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 
 /*
- * Up to n bytes that were freed stay with the process.  Where buffers come and go thousands of times a second, giving their pages back to
- * the kernel each time costs a page fault for each of them again.
+ * Up to n bytes that were freed stay with the process.  Where buffers come and go thousands of times a second, giving
+ * their pages back to the kernel each time costs a page fault for each of them again.
  */
 void mem_keep(size_t n);
 

@@ -21,7 +21,7 @@ static size_t bucket_of(uint64_t v)
 		return (size_t)v;
 	if (v >> METRICS_BITS != 0)
 		return METRICS_BUCKETS - 1;
-	top = 63 - (unsigned)__builtin_clzll(v);         /* 4..METRICS_BITS-1 */
+	top = 63 - (unsigned)__builtin_clzll(v); /* 4..METRICS_BITS-1 */
 	return (size_t)(top - 3) * 16 + (size_t)((v >> (top - 4)) & 15);
 }
 
@@ -83,8 +83,9 @@ static void put_name(struct buf *out, const struct metrics_row *r, const char *s
 }
 
 /*
- * One line for each power of two, because dashboards cannot use more.  Every histogram has the same lines, empty or not: a sum over
- * processes is wrong where one of them lacks a line.  The last bucket has no upper bound, so it counts only for +Inf.
+ * One line for each power of two, because dashboards cannot use more.  Every histogram has the same lines, empty or
+ * not: a sum over processes is wrong where one of them lacks a line.  The last bucket has no upper bound, so it counts
+ * only for +Inf.
  * Each bucket is read only once, so the lines add up to _count even while other threads observe values.
  */
 static void print_hist(const struct metrics_row *r, struct buf *out)
@@ -161,7 +162,7 @@ static unsigned open_fds(void)
 	while (readdir(d) != NULL)
 		n++;
 	closedir(d);
-	return n > 3 ? n - 3 : 0;                        /* less ".", ".." and d itself */
+	return n > 3 ? n - 3 : 0; /* less ".", ".." and d itself */
 }
 
 static uint64_t resident_bytes(void)
@@ -192,7 +193,7 @@ static double start_time(void)
 		return 0;
 	got = fgets(line, sizeof line, f) != NULL;
 	fclose(f);
-	p = got ? strrchr(line, ')') : NULL;             /* the name before it may hold anything */
+	p = got ? strrchr(line, ')') : NULL; /* the name before it may hold anything */
 	if (p == NULL || sscanf(p + 1, " %*c" DROP_6 DROP_6 DROP_6 " %llu", &ticks) != 1)
 		return 0;
 	return now - up + (double)ticks / (double)sysconf(_SC_CLK_TCK);

@@ -31,8 +31,8 @@ struct metrics_gauge {
 };
 
 /*
- * Values 0..15 have a bucket each.  Above, every power of two has 16 buckets, so a bucket's width is at most 1/16 of its
- * values.  Values of 2^METRICS_BITS and more are in the last bucket.
+ * Values 0..15 have a bucket each.  Above, every power of two has 16 buckets, so a bucket's width is at most 1/16 of
+ * its values.  Values of 2^METRICS_BITS and more are in the last bucket.
  */
 #define METRICS_BITS 40
 #define METRICS_BUCKETS ((METRICS_BITS - 3) * 16)
@@ -64,35 +64,47 @@ uint64_t metrics_hist_n(const struct metrics_hist *h);
 uint64_t metrics_hist_at(const struct metrics_hist *h, double q);
 
 enum metrics_type { METRICS_TYPE_COUNT, METRICS_TYPE_GAUGE, METRICS_TYPE_HIST, METRICS_TYPE_CALL };
-enum metrics_unit { METRICS_ONE, METRICS_US };           /* METRICS_US: observed in microseconds, printed in seconds */
+enum metrics_unit { METRICS_ONE, METRICS_US }; /* METRICS_US: observed in microseconds, printed in seconds */
 
 struct metrics_row {
 	enum metrics_type type;
-	const char *name;                                /* [a-z0-9_]; counters end in _total, times in _seconds */
-	const char *labels;                              /* "op=\"GetItem\",zone=\"a\"" or NULL */
-	const char *help;                                /* one line */
+	const char *name;   /* [a-z0-9_]; counters end in _total, times in _seconds */
+	const char *labels; /* "op=\"GetItem\",zone=\"a\"" or NULL */
+	const char *help;   /* one line */
 	union {
 		const struct metrics_count *count;
 		const struct metrics_gauge *gauge;
 		const struct metrics_hist *hist;
-		int64_t (*call)(void *arg);              /* a gauge computed while printing */
+		int64_t (*call)(void *arg); /* a gauge computed while printing */
 	} of;
 	void *arg;
 	enum metrics_unit unit;
 };
 
-#define METRICS_COUNT(name, labels, help, value) \
-	{ METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_ONE }
-#define METRICS_TIME(name, labels, help, value)         /* a count of microseconds */ \
-	{ METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_US }
-#define METRICS_GAUGE(name, labels, help, value) \
-	{ METRICS_TYPE_GAUGE, name, labels, help, { .gauge = value }, NULL, METRICS_ONE }
-#define METRICS_HIST(name, labels, help, value, unit) \
-	{ METRICS_TYPE_HIST, name, labels, help, { .hist = value }, NULL, unit }
-#define METRICS_CALL(name, labels, help, fn, arg) \
-	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_ONE }
-#define METRICS_CALL_TIME(name, labels, help, fn, arg)  /* fn returns microseconds */ \
-	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_US }
+#define METRICS_COUNT(name, labels, help, value)                                              \
+	{                                                                                     \
+		METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_ONE \
+	}
+#define METRICS_TIME(name, labels, help, value) /* a count of microseconds */                \
+	{                                                                                    \
+		METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_US \
+	}
+#define METRICS_GAUGE(name, labels, help, value)                                              \
+	{                                                                                     \
+		METRICS_TYPE_GAUGE, name, labels, help, { .gauge = value }, NULL, METRICS_ONE \
+	}
+#define METRICS_HIST(name, labels, help, value, unit)                                \
+	{                                                                            \
+		METRICS_TYPE_HIST, name, labels, help, { .hist = value }, NULL, unit \
+	}
+#define METRICS_CALL(name, labels, help, fn, arg)                                       \
+	{                                                                               \
+		METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_ONE \
+	}
+#define METRICS_CALL_TIME(name, labels, help, fn, arg) /* fn returns microseconds */   \
+	{                                                                              \
+		METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_US \
+	}
 
 void metrics_print(const struct metrics_row *rows, size_t n, struct buf *out);
 

@@ -15,19 +15,20 @@
 #include "base/out.h"
 #include "base/version.h"
 
-#define OPT_HELP_COLUMN 28                               /* help texts start here at the latest */
+#define OPT_HELP_COLUMN 28 /* help texts start here at the latest */
 #define OPT_NAME_MAX 32
-#define OPT_NEAR_MAX 2                                   /* edits between a typing error and what was meant */
+#define OPT_NEAR_MAX 2 /* edits between a typing error and what was meant */
 
 struct unit {
 	const char *name;
 	uint64_t times;
 };
 
-static const struct unit units_ms[] = { { "ms", 1 }, { "s", 1000 }, { "", 1000 }, { "m", 60000 }, { "h", 3600000 },
-	{ "d", 86400000 }, { NULL, 0 } };
-static const struct unit units_size[] = { { "", 1 }, { "B", 1 }, { "K", 1 << 10 }, { "M", 1 << 20 }, { "G", 1 << 30 },
-	{ "T", (uint64_t)1 << 40 }, { NULL, 0 } };
+static const struct unit units_ms[] = { { "ms", 1 },      { "s", 1000 },     { "", 1000 }, { "m", 60000 },
+	                                { "h", 3600000 }, { "d", 86400000 }, { NULL, 0 } };
+static const struct unit units_size[] = { { "", 1 },        { "B", 1 },       { "K", 1 << 10 },
+	                                  { "M", 1 << 20 }, { "G", 1 << 30 }, { "T", (uint64_t)1 << 40 },
+	                                  { NULL, 0 } };
 static const struct unit units_none[] = { { "", 1 }, { NULL, 0 } };
 
 static bool read_number(const char *s, const struct unit *units, uint64_t *v)
@@ -80,7 +81,10 @@ static void put_number(struct buf *out, enum opt_type type, uint64_t v)
 	buf_fmt(out, "%" PRIu64 "%s", v / best->times, best->name);
 }
 
-/* The number of edits (insert, remove, replace, swap neighbours) from a to b; very large if a name is longer than OPT_NAME_MAX. */
+/*
+ * The number of edits (insert, remove, replace, swap neighbours) from a to b; very large if a name is longer than
+ * OPT_NAME_MAX.
+ */
 static unsigned distance(const char *a, const char *b)
 {
 	size_t an = strlen(a), bn = strlen(b);
@@ -167,7 +171,9 @@ static int set_number(const struct opt *o, const char *value, struct buf *say)
 		return 0;
 	}
 	buf_fmt(say, "--%s: \"%s\" is not a %s from ", o->name, value,
-		o->type == OPT_TYPE_MS ? "time" : o->type == OPT_TYPE_SIZE ? "size" : "number");
+	        o->type == OPT_TYPE_MS     ? "time"
+	        : o->type == OPT_TYPE_SIZE ? "size"
+	                                   : "number");
 	put_number(say, o->type, o->min);
 	buf_str(say, " to ");
 	put_number(say, o->type, o->max);
@@ -372,7 +378,7 @@ void opt_help(const struct opt_usage *u, struct buf *out)
 	size_t column = rows(u->opts, NULL, strlen("      --version  "));
 
 	buf_fmt(out, "usage: %s [OPTION...]%s%s\n%s\n\n", u->program, u->operands != NULL ? " " : "",
-		u->operands != NULL ? u->operands : "", u->what);
+	        u->operands != NULL ? u->operands : "", u->what);
 	rows(u->opts, out, column);
 	put_row(out, h ? "  -h, --help" : "      --help", "print this and exit", column);
 	put_row(out, "      --version", "print the version and exit", column);
@@ -451,7 +457,15 @@ void opt_commands(const struct opt_command *table, struct buf *out)
 int opt_run(const char *program, const char *what, const struct opt_command *table, int argc, char **argv)
 {
 	static const struct opt opts[] = { OPT_END };
-	const struct opt_usage usage = { program, "COMMAND ...", what, opts, 1, -1, true };
+	const struct opt_usage usage = {
+		.program = program,
+		.operands = "COMMAND ...",
+		.what = what,
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+		.stop = true,
+	};
 	const struct opt_command *c;
 	struct buf say = { 0 };
 	const char *near;

@@ -8,7 +8,14 @@
  *		OPT_FLAG(0, "typed", "items with their types", &o.typed),
  *		OPT_END
  *	};
- *	static const struct opt_usage usage = { "ddb get", "TABLE KEY [SORT]", "print one item", opts, 2, 3, false };
+ *	static const struct opt_usage usage = {
+	.program = "ddb get",
+	.operands = "TABLE KEY [SORT]",
+	.what = "print one item",
+	.opts = opts,
+	.operands_min = 2,
+	.operands_max = 3,
+};
  *	int i = opt_parse(&usage, argc, argv);           // argv[i]..argv[argc-1] are the operands
  *
  * Accepted: --name value, --name=value, -n value, -nvalue, -xyz for flags, -- ends the options, a lone - is an operand,
@@ -26,7 +33,7 @@
 
 #include "base/bytes.h"
 
-#define OPT_LIST_MAX 64                                  /* how often one OPT_LIST option may be given */
+#define OPT_LIST_MAX 64 /* how often one OPT_LIST option may be given */
 
 struct opt_list {
 	const char *v[OPT_LIST_MAX];
@@ -48,10 +55,10 @@ enum opt_type {
 /* One row.  Write rows with the macros below: they check the target's type. */
 struct opt {
 	enum opt_type type;
-	char letter;                                     /* 0: no one-letter form */
-	const char *name;                                /* without the dashes */
-	const char *arg;                                 /* "FILE"; NULL for a flag */
-	const char *help;                                /* one line; NULL hides the option from --help */
+	char letter;      /* 0: no one-letter form */
+	const char *name; /* without the dashes */
+	const char *arg;  /* "FILE"; NULL for a flag */
+	const char *help; /* one line; NULL hides the option from --help */
 	union {
 		bool *flag;
 		const char **str;
@@ -60,37 +67,58 @@ struct opt {
 		int *choice;
 		const struct opt *table;
 	} to;
-	uint64_t min, max;                               /* numbers, times (ms) and sizes (bytes); both inclusive */
-	const char *const *choices;                      /* NULL ends; the target gets the index */
+	uint64_t min, max;          /* numbers, times (ms) and sizes (bytes); both inclusive */
+	const char *const *choices; /* NULL ends; the target gets the index */
 };
 
 /* The name of a flag may have a value in it, "csv=raw", beside an option csv. */
-#define OPT_FLAG(letter, name, help, target) { OPT_TYPE_FLAG, letter, name, NULL, help, { .flag = target }, 0, 0, NULL }
-#define OPT_STR(letter, name, arg, help, target) \
-	{ OPT_TYPE_STR, letter, name, arg, help, { .str = target }, 0, 0, NULL }
-#define OPT_LIST(letter, name, arg, help, target) \
-	{ OPT_TYPE_LIST, letter, name, arg, help, { .list = target }, 0, 0, NULL }
-#define OPT_U64(letter, name, arg, help, target, min, max) \
-	{ OPT_TYPE_U64, letter, name, arg, help, { .u64 = target }, min, max, NULL }
+#define OPT_FLAG(letter, name, help, target)                                            \
+	{                                                                               \
+		OPT_TYPE_FLAG, letter, name, NULL, help, { .flag = target }, 0, 0, NULL \
+	}
+#define OPT_STR(letter, name, arg, help, target)                                     \
+	{                                                                            \
+		OPT_TYPE_STR, letter, name, arg, help, { .str = target }, 0, 0, NULL \
+	}
+#define OPT_LIST(letter, name, arg, help, target)                                      \
+	{                                                                              \
+		OPT_TYPE_LIST, letter, name, arg, help, { .list = target }, 0, 0, NULL \
+	}
+#define OPT_U64(letter, name, arg, help, target, min, max)                               \
+	{                                                                                \
+		OPT_TYPE_U64, letter, name, arg, help, { .u64 = target }, min, max, NULL \
+	}
 /* 500ms 10s 5m 2h 7d, or a bare number of seconds; the target is in milliseconds, and so are min and max */
-#define OPT_MS(letter, name, arg, help, target, min, max) \
-	{ OPT_TYPE_MS, letter, name, arg, help, { .u64 = target }, min, max, NULL }
+#define OPT_MS(letter, name, arg, help, target, min, max)                               \
+	{                                                                               \
+		OPT_TYPE_MS, letter, name, arg, help, { .u64 = target }, min, max, NULL \
+	}
 /* 4096 16K 16M 1G 1T, powers of 1024; the target is in bytes */
-#define OPT_SIZE(letter, name, arg, help, target, min, max) \
-	{ OPT_TYPE_SIZE, letter, name, arg, help, { .u64 = target }, min, max, NULL }
-#define OPT_CHOICE(letter, name, arg, help, target, choices) \
-	{ OPT_TYPE_CHOICE, letter, name, arg, help, { .choice = target }, 0, 0, choices }
+#define OPT_SIZE(letter, name, arg, help, target, min, max)                               \
+	{                                                                                 \
+		OPT_TYPE_SIZE, letter, name, arg, help, { .u64 = target }, min, max, NULL \
+	}
+#define OPT_CHOICE(letter, name, arg, help, target, choices)                                  \
+	{                                                                                     \
+		OPT_TYPE_CHOICE, letter, name, arg, help, { .choice = target }, 0, 0, choices \
+	}
 /* All rows of another table, so that programs share some. */
-#define OPT_TABLE(more) { OPT_TYPE_TABLE, 0, NULL, NULL, NULL, { .table = more }, 0, 0, NULL }
-#define OPT_END { OPT_TYPE_END, 0, NULL, NULL, NULL, { NULL }, 0, 0, NULL }
+#define OPT_TABLE(more)                                                            \
+	{                                                                          \
+		OPT_TYPE_TABLE, 0, NULL, NULL, NULL, { .table = more }, 0, 0, NULL \
+	}
+#define OPT_END                                                         \
+	{                                                               \
+		OPT_TYPE_END, 0, NULL, NULL, NULL, { NULL }, 0, 0, NULL \
+	}
 
 struct opt_usage {
-	const char *program;                             /* "ddb-node", or "ddb put" for a sub-command */
-	const char *operands;                            /* "TABLE KEY [SORT]"; NULL: none */
-	const char *what;                                /* one line that says what the program does */
+	const char *program;  /* "ddb-node", or "ddb put" for a sub-command */
+	const char *operands; /* "TABLE KEY [SORT]"; NULL: none */
+	const char *what;     /* one line that says what the program does */
 	const struct opt *opts;
-	int operands_min, operands_max;                  /* max < 0: any number */
-	bool stop;                                       /* the first operand ends the options (it is a sub-command) */
+	int operands_min, operands_max; /* max < 0: any number */
+	bool stop;                      /* the first operand ends the options (it is a sub-command) */
 };
 
 /*
@@ -108,8 +136,8 @@ int opt_parse(const struct opt_usage *u, int argc, char **argv);
 #define OPT_BAD (-2)
 int opt_read(const struct opt_usage *u, int argc, char **argv, struct buf *say);
 
-void opt_help(const struct opt_usage *u, struct buf *out);               /* what --help prints */
-void opt_fail(const struct opt_usage *u, const char *fmt, ...)           /* says it as opt_parse does; exits 2 */
+void opt_help(const struct opt_usage *u, struct buf *out);     /* what --help prints */
+void opt_fail(const struct opt_usage *u, const char *fmt, ...) /* says it as opt_parse does; exits 2 */
 	__attribute__((format(printf, 2, 3), noreturn));
 
 /* Whole strings only; false leaves *v unchanged.  No sign, no blanks, no overflow. */
@@ -120,13 +148,13 @@ bool opt_size(const char *s, uint64_t *v);
 /* Sub-commands.  A table is sorted by name (asserted) and ends with a NULL name. */
 struct opt_command {
 	const char *name;
-	const char *what;                                /* one line; NULL hides the command from the list */
-	int (*run)(int argc, char **argv);               /* argv[0] is the command; returns an exit code */
+	const char *what;                  /* one line; NULL hides the command from the list */
+	int (*run)(int argc, char **argv); /* argv[0] is the command; returns an exit code */
 };
 
-const struct opt_command *opt_command(const struct opt_command *table, const char *name);   /* NULL: unknown */
-const char *opt_command_near(const struct opt_command *table, const char *name);   /* a likely meaning, or NULL */
-void opt_commands(const struct opt_command *table, struct buf *out);     /* "  name  what" lines */
+const struct opt_command *opt_command(const struct opt_command *table, const char *name); /* NULL: unknown */
+const char *opt_command_near(const struct opt_command *table, const char *name); /* a likely meaning, or NULL */
+void opt_commands(const struct opt_command *table, struct buf *out);             /* "  name  what" lines */
 /* The main of a program that has nothing but sub-commands: its --help lists them.  Returns an exit code. */
 int opt_run(const char *program, const char *what, const struct opt_command *table, int argc, char **argv);
 

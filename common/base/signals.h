@@ -10,15 +10,15 @@
 #include <stdbool.h>
 
 struct signals {
-	int fd;                                          /* readable from the first signal to signals_asked; -1: not open */
-	int signal;                                      /* the first that came; 0: none yet */
+	int fd;     /* readable from the first signal to signals_asked; -1: not open */
+	int signal; /* the first that came; 0: none yet */
 	sigset_t before;
 };
 
 /* signals: SIGTERM and the like, ended by 0.  0, or an exit code after saying why. */
 int signals_open(struct signals *s, const int *signals);
 void signals_close(struct signals *s);
-bool signals_asked(struct signals *s);                         /* has a signal come?  Does not wait */
+bool signals_asked(struct signals *s); /* has a signal come?  Does not wait */
 /* If a signal came, end the process by that signal.  Else return. */
 void signals_leave(const struct signals *s);
 

@@ -8,13 +8,13 @@
 #include "base/bytes.h"
 
 /*
- * Removes a byte order mark.  If it says UTF-16, as in what PowerShell writes, the text becomes UTF-8.  Text that is not what its mark says
- * stays as it is.  Memory that is given up is wiped, so the text may be a secret.
+ * Removes a byte order mark.  If it says UTF-16, as in what PowerShell writes, the text becomes UTF-8.  Text that is
+ * not what its mark says stays as it is.  Memory that is given up is wiped, so the text may be a secret.
  */
 void text_decode(struct buf *text);
 /* Takes the first line from *rest, which is not empty, and returns it without its end: LF, CR LF or CR. */
 struct bytes text_line(struct bytes *rest);
-struct bytes text_trim(struct bytes v);                  /* without spaces and tabs at its ends */
-void text_forget(struct buf *text);                      /* wipes and frees */
+struct bytes text_trim(struct bytes v); /* without spaces and tabs at its ends */
+void text_forget(struct buf *text);     /* wipes and frees */
 
 #endif

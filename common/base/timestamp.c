@@ -42,9 +42,13 @@ static uint64_t fraction(const char **s)
 
 static bool ago(const char *s, uint64_t now_us, uint64_t *out)
 {
-	static const struct { const char *words; uint64_t us; } units[] = {
-		{ "s sec secs second seconds", SECOND }, { "m min mins minute minutes", 60 * SECOND }, { "h hr hrs hour hours", 3600ull * SECOND },
-		{ "d day days", 86400ull * SECOND }, { "w week weeks", 604800ull * SECOND },
+	static const struct {
+		const char *words;
+		uint64_t us;
+	} units[] = {
+		{ "s sec secs second seconds", SECOND },     { "m min mins minute minutes", 60 * SECOND },
+		{ "h hr hrs hour hours", 3600ull * SECOND }, { "d day days", 86400ull * SECOND },
+		{ "w week weeks", 604800ull * SECOND },
 	};
 	size_t number = strspn(s, "0123456789"), blank = strspn(s + number, " "), word;
 	uint64_t n = strtoull(s, NULL, 10);
@@ -76,7 +80,8 @@ static bool offset(const char *s, int *seconds, bool *here)
 	if (*s != '+' && *s != '-')
 		return false;
 	s++;
-	if (!digits(&s, '\0', 2, &hours) || (*s != '\0' && !digits(&s, ':', 2, &minutes) && !digits(&s, '\0', 2, &minutes)) || *s != '\0' ||
+	if (!digits(&s, '\0', 2, &hours) ||
+	    (*s != '\0' && !digits(&s, ':', 2, &minutes) && !digits(&s, '\0', 2, &minutes)) || *s != '\0' ||
 	    hours > 14 || minutes > 59)
 		return false;
 	*seconds = (hours * 60 + minutes) * 60 * sign;

@@ -1,6 +1,7 @@
 /*
  * timestamp: times as people write them.
- *	2026-12-23T16:00:00Z    also with a fraction, a space for the T, an offset as +01:00, or less precise: 2026-12-23 16:00, 2026-12-23
+ *	2026-12-23T16:00:00Z    also with a fraction, a space for the T, an offset as +01:00, or less precise:
+ *                              2026-12-23 16:00, 2026-12-23
  *	1798041600.5            seconds since 1970; with 13 digits milliseconds, with 16 microseconds
  *	10 minutes ago, 2h ago  s, m, h, d and w, and the words for them
  *	now
@@ -14,9 +15,10 @@
 
 #include "base/bytes.h"
 
-#define TIMESTAMP_MAX 253402300799999999u                                    /* the end of the year 9999 */
+#define TIMESTAMP_MAX 253402300799999999u /* the end of the year 9999 */
 
-bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out);      /* microseconds since 1970, at most TIMESTAMP_MAX */
-void timestamp_print(struct buf *out, uint64_t us);                          /* 2026-12-23T16:00:00.000000Z */
+/* microseconds since 1970, at most TIMESTAMP_MAX */
+bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out);
+void timestamp_print(struct buf *out, uint64_t us); /* 2026-12-23T16:00:00.000000Z */
 
 #endif

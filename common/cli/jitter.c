@@ -24,5 +24,6 @@ void jitter_wait(const struct signals *s, const char *home, const char *command,
 	assert(most_ms <= JITTER_MS_MAX);
 	gethostname(host, sizeof host - 1);
 	if (most_ms > 0)
-		poll(&(struct pollfd){ .fd = s->fd, .events = POLLIN }, 1, (int)jitter_ms(host, home, command, most_ms));
+		poll(&(struct pollfd){ .fd = s->fd, .events = POLLIN }, 1,
+		     (int)jitter_ms(host, home, command, most_ms));
 }

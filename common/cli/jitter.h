@@ -11,7 +11,7 @@
 
 #define JITTER_MS_MAX 86400000
 
-uint64_t jitter_ms(const char *host, const char *home, const char *command, uint64_t most_ms);       /* 0 .. most_ms */
+uint64_t jitter_ms(const char *host, const char *home, const char *command, uint64_t most_ms); /* 0 .. most_ms */
 /* Wait so long on this machine, or until a signal comes.  most_ms: at most JITTER_MS_MAX */
 void jitter_wait(const struct signals *s, const char *home, const char *command, uint64_t most_ms);
 

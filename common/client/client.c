@@ -20,9 +20,9 @@
 #include "cluster/home.h"
 #include "json/json.h"
 
-#define ATTEMPT_MS_MAX 15000                             /* a router gives up after 10 s */
-#define REFUSED_MS_MAX 3000                              /* how long to try again while nobody listens at the port */
-#define PAUSE_MS 50                                      /* the longest pause before the second attempt; doubled each time */
+#define ATTEMPT_MS_MAX 15000 /* a router gives up after 10 s */
+#define REFUSED_MS_MAX 3000  /* how long to try again while nobody listens at the port */
+#define PAUSE_MS 50          /* the longest pause before the second attempt; doubled each time */
 #define PAUSE_MS_MAX 5000
 #define HEADERS 6
 #define ERROR_DEPTH_MAX 32
@@ -31,9 +31,9 @@
 struct client {
 	struct client_place place;
 	uint64_t timeout_ms;
-	bool once;                                       /* no second attempt */
+	bool once; /* no second attempt */
 	struct client_http *http;
-	struct client_curl *curl;                        /* exactly one of http and curl is not NULL */
+	struct client_curl *curl; /* exactly one of http and curl is not NULL */
 	struct sigv4 *sigv4;
 	struct client_http_answer raw;
 	struct buf auth;
@@ -129,8 +129,8 @@ static enum client_http_end attempt(struct client *c, const char *target, struct
 	sign.headers_n = n;
 	sign.body_hash = bytes_str(hash);
 	buf_clear(&c->auth);
-	sigv4_sign(c->sigv4, &sign, key, (struct sigv4_scope){ bytes_str(c->place.region), BYTES_LIT("dynamodb") }, now_s,
-	           &c->auth);
+	sigv4_sign(c->sigv4, &sign, key, (struct sigv4_scope){ bytes_str(c->place.region), BYTES_LIT("dynamodb") },
+	           now_s, &c->auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&c->auth) };
 	r.headers_n = n;
 	*tls = false;
@@ -198,7 +198,7 @@ static void judge(struct client *c, enum client_http_end end, bool tls, struct c
 		copy_text(a->message, sizeof a->message, bytes_str(c->raw.why));
 		return;
 	}
-	a->body = c->raw.body;                           /* swapped: each keeps its memory */
+	a->body = c->raw.body; /* swapped: each keeps its memory */
 	c->raw.body = keep;
 	c->raw.body.max = CLIENT_HTTP_ANSWER_MAX;
 	if (a->status != 200)
@@ -210,14 +210,20 @@ static void judge(struct client *c, enum client_http_end end, bool tls, struct c
 
 bool client_throttled(const struct client_answer *a)
 {
-	static const char *const types[] = { "ProvisionedThroughputExceededException", "ThrottlingException", "Throttling",
-		"RequestLimitExceeded", "TransactionInProgressException", "RequestTimeout", "RequestTimeoutException" };
+	static const char *const types[] = { "ProvisionedThroughputExceededException",
+		                             "ThrottlingException",
+		                             "Throttling",
+		                             "RequestLimitExceeded",
+		                             "TransactionInProgressException",
+		                             "RequestTimeout",
+		                             "RequestTimeoutException" };
 
 	for (size_t i = 0; i < ARRAY_LEN(types); i++)
 		if (strcmp(a->type, types[i]) == 0)
 			return true;
 	/* Other limits, such as that of tables, do not pass by waiting. */
-	return a->status == 429 || (strcmp(a->type, "LimitExceededException") == 0 && strstr(a->message, "Rate exceeded") != NULL);
+	return a->status == 429 ||
+	       (strcmp(a->type, "LimitExceededException") == 0 && strstr(a->message, "Rate exceeded") != NULL);
 }
 
 static bool may_retry(const struct client *c, const struct client_answer *a)
@@ -227,7 +233,9 @@ static bool may_retry(const struct client *c, const struct client_answer *a)
 	return client_throttled(a) || (a->attempts < CLIENT_ATTEMPTS_MAX && (a->status == 0 || a->status >= 500));
 }
 
-/* The home whose cluster should answer there and does not run; to be freed.  Shells with `ddb env` know it by DDB_HOME. */
+/*
+ * The home whose cluster should answer there and does not run; to be freed.  Shells with `ddb env` know it by DDB_HOME.
+ */
 static char *stopped_home(const struct client *c)
 {
 	char *home = NULL;
@@ -285,8 +293,8 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 	for (a->attempts = 1;; a->attempts++) {
 		uint64_t now = clock_ms(), began = now, wait;
 		bool tls;
-		enum client_http_end how =
-			attempt(c, target, body, end < now + ATTEMPT_MS_MAX ? end : now + ATTEMPT_MS_MAX, &tls);
+		enum client_http_end how = attempt(c, target, body,
+		                                   end < now + ATTEMPT_MS_MAX ? end : now + ATTEMPT_MS_MAX, &tls);
 
 		judge(c, how, tls, a);
 		a->unknown = a->unknown && !is_read(op);
@@ -299,7 +307,8 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 		/* An attempt that the timeout cuts short would hide the reason that the server has given. */
 		if (now + wait + (a->status != 0 ? now - began : 0) >= end)
 			break;
-		log_debug("%s: attempt %u: %s %s; again in %u ms", op, a->attempts, a->type, a->message, (unsigned)wait);
+		log_debug("%s: attempt %u: %s %s; again in %u ms", op, a->attempts, a->type, a->message,
+		          (unsigned)wait);
 		nanosleep(&(struct timespec){ (time_t)(wait / 1000), (long)(wait % 1000) * 1000000 }, NULL);
 	}
 	return a->status;

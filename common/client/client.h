@@ -13,10 +13,10 @@
  *	client_close(client);
  *
  * The endpoint is the first of these that is given: --endpoint; the router of --home; AWS_ENDPOINT_URL_DYNAMODB;
- * AWS_ENDPOINT_URL; the router of DDB_HOME; the router of ~/.ddb, if there is a cluster; AWS's own endpoint of the region.
- * The access key is that of --profile.  Without --profile, if --home is given or the router was found through its home,
- * it is the first key of HOME/credentials.  Otherwise it is the one that AWS's tools would use (cred_client), or else, if
- * there is none, that of DDB_HOME or ~/.ddb.
+ * AWS_ENDPOINT_URL; the router of DDB_HOME; the router of ~/.ddb, if there is a cluster; AWS's own endpoint of the
+ * region.  The access key is that of --profile.  Without --profile, if --home is given or the router was found through
+ * its home, it is the first key of HOME/credentials.  Otherwise it is the one that AWS's tools would use (cred_client),
+ * or else, if there is none, that of DDB_HOME or ~/.ddb.
  * The region is --region; else the cluster's, if router or key were found through its home; else AWS_REGION,
  * AWS_DEFAULT_REGION or us-east-1.
  *
@@ -35,60 +35,65 @@
 #include "base/opt.h"
 
 #define CLIENT_TYPE_MAX 96
-#define CLIENT_MESSAGE_MAX 2100                          /* the API's own bound is 2 KB */
+#define CLIENT_MESSAGE_MAX 2100 /* the API's own bound is 2 KB */
 #define CLIENT_ATTEMPTS_MAX 10
 #define CLIENT_URL_MAX 1024
 
 struct client_opts {
 	const char *home, *endpoint, *region, *profile;
-	uint64_t timeout_ms;                             /* of a call, retries included */
+	uint64_t timeout_ms; /* of a call, retries included */
 };
 
-#define CLIENT_OPTS_INIT { .timeout_ms = 30000 }
+#define CLIENT_OPTS_INIT            \
+	{                           \
+		.timeout_ms = 30000 \
+	}
 
-#define CLIENT_OPTS(o)                                                                                                 \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                           \
-	OPT_STR(0, "endpoint", "URL", "talk to this server", &(o).endpoint),                                           \
-	OPT_STR(0, "region", "NAME", "region to sign for", &(o).region),                                               \
-	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &(o).profile),                         \
-	OPT_MS(0, "timeout", "TIME", "give up after that long, retries included (30s)", &(o).timeout_ms, 1, 86400000)
+#define CLIENT_OPTS(o)                                                                                              \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                        \
+		OPT_STR(0, "endpoint", "URL", "talk to this server", &(o).endpoint),                                \
+		OPT_STR(0, "region", "NAME", "region to sign for", &(o).region),                                    \
+		OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &(o).profile),              \
+		OPT_MS(0, "timeout", "TIME", "give up after that long, retries included (30s)", &(o).timeout_ms, 1, \
+	               86400000)
 
 struct client;
 
 /* 0, or an exit code after saying why. */
 int client_open(const struct client_opts *o, struct client **out);
-void client_close(struct client *c);                     /* NULL is harmless */
+void client_close(struct client *c); /* NULL is harmless */
 
-const char *client_endpoint(const struct client *c);     /* "http://127.0.0.1:8000" */
+const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" */
 const char *client_region(const struct client *c);
 const struct cred_key *client_key(const struct client *c);
 
-void client_once(struct client *c);                      /* from now on no call is tried again */
+void client_once(struct client *c); /* from now on no call is tried again */
 
 /* Begin with a zeroed one.  The same one may be used for many calls; so its memory is used again. */
 struct client_answer {
-	int status;                                      /* of HTTP; 0: no answer */
-	struct buf body;                                 /* JSON, if status is 200 */
+	int status;      /* of HTTP; 0: no answer */
+	struct buf body; /* JSON, if status is 200 */
 	/* otherwise: */
-	char type[CLIENT_TYPE_MAX];                      /* "ValidationException": __type without its namespace; or "" */
-	char message[CLIENT_MESSAGE_MAX];                /* from the API, or what happened to the connection */
-	bool unknown;                                    /* a write may have been carried out */
-	bool refused_tls;                                /* the server's certificate is not trusted */
+	char type[CLIENT_TYPE_MAX];       /* "ValidationException": __type without its namespace; or "" */
+	char message[CLIENT_MESSAGE_MAX]; /* from the API, or what happened to the connection */
+	bool unknown;                     /* a write may have been carried out */
+	bool refused_tls;                 /* the server's certificate is not trusted */
 	unsigned attempts;
 };
 
 void client_answer_fini(struct client_answer *a);
 
 /*
- * One operation, signed, with retries and full jitter between them: after 5xx and lost connections, at most CLIENT_ATTEMPTS_MAX
- * attempts inside timeout_ms; while it is throttled, as many as fit in, for a table with few units may need 20 s for the next page.
+ * One operation, signed, with retries and full jitter between them: after 5xx and lost connections, at most
+ * CLIENT_ATTEMPTS_MAX attempts inside timeout_ms; while it is throttled, as many as fit in, for a table with few units
+ * may need 20 s for the next page.
  *   op    "GetItem"; with a dot ("DynamoDBStreams_20120810.ListStreams") it is the whole X-Amz-Target
  *   body  JSON
  * Returns a->status.
  */
 int client_call(struct client *c, const char *op, struct bytes body, struct client_answer *a);
 
-bool client_throttled(const struct client_answer *a);    /* refused for now: the same request may succeed later */
+bool client_throttled(const struct client_answer *a); /* refused for now: the same request may succeed later */
 /* The exit code that fits this answer. */
 int client_exit(const struct client_answer *a);
 /* Says what went wrong, one line, and returns client_exit. */

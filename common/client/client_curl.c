@@ -35,9 +35,9 @@ static bool load(struct client_curl *c)
 		const char *name;
 		void *to;
 	} names[] = { { "curl_global_init", &c->global_init }, { "curl_easy_init", &c->init },
-		{ "curl_easy_setopt", &c->setopt }, { "curl_easy_perform", &c->perform },
-		{ "curl_easy_getinfo", &c->getinfo }, { "curl_easy_cleanup", &c->cleanup },
-		{ "curl_slist_append", &c->append }, { "curl_slist_free_all", &c->free_all } };
+		      { "curl_easy_setopt", &c->setopt },      { "curl_easy_perform", &c->perform },
+		      { "curl_easy_getinfo", &c->getinfo },    { "curl_easy_cleanup", &c->cleanup },
+		      { "curl_slist_append", &c->append },     { "curl_slist_free_all", &c->free_all } };
 
 	c->library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
 	if (c->library == NULL)
@@ -121,8 +121,7 @@ static struct curl_slist *headers_of(struct client_curl *c, const struct client_
 	struct curl_slist *list = c->append(NULL, "Expect:");
 
 	for (size_t i = 0; i < r->headers_n; i++) {
-		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(r->headers[i].name),
-		                     BYTES_ARG(r->headers[i].value));
+		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(r->headers[i].name), BYTES_ARG(r->headers[i].value));
 
 		list = c->append(list, line);
 		free(line);
@@ -160,7 +159,8 @@ enum client_http_end client_curl_do(struct client_curl *c, const struct client_h
 	c->getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
 	c->setopt(c->easy, CURLOPT_HTTPHEADER, NULL);
 	c->free_all(headers);
-	*tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM;
+	*tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
+	       code == CURLE_SSL_CERTPROBLEM;
 	if (code == CURLE_OK) {
 		a->status = (int)status;
 		return CLIENT_HTTP_ANSWERED;

@@ -30,7 +30,8 @@ static bool is_host(const char *p, size_t n)
 /* What may stand in a path (RFC 3986, section 3.3). */
 static bool is_path(const char *p)
 {
-	return strspn(p, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,;=:@%/") == strlen(p);
+	return strspn(p, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,;=:@%/") ==
+	       strlen(p);
 }
 
 bool client_find_url(const char *url, struct client_place *p)
@@ -57,7 +58,8 @@ bool client_find_url(const char *url, struct client_place *p)
 			return false;
 		p->host = mem_copy(host, (size_t)(colon - host));
 	}
-	p->port = colon < end && colon[0] == ':' ? mem_copy(colon + 1, (size_t)(end - colon - 1)) : mem_str(https ? "443" : "80");
+	p->port = colon < end && colon[0] == ':' ? mem_copy(colon + 1, (size_t)(end - colon - 1))
+	                                         : mem_str(https ? "443" : "80");
 	if ((colon < end && colon[0] != ':') || !opt_u64(p->port, &port) || port == 0 || port > 65535)
 		return false;
 	p->https = https;

@@ -7,12 +7,12 @@
 #include "client/client.h"
 
 struct client_place {
-	char *url;                                       /* scheme://host[:port], and the path if there is one */
-	char *path;                                      /* "/" without one */
-	char *host, *port;                               /* host without brackets */
-	char *authority;                                 /* the Host header: host[:port] as in the URL */
+	char *url;         /* scheme://host[:port], and the path if there is one */
+	char *path;        /* "/" without one */
+	char *host, *port; /* host without brackets */
+	char *authority;   /* the Host header: host[:port] as in the URL */
 	bool https;
-	char *home;                                      /* if the router was found through its home, else NULL */
+	char *home; /* if the router was found through its home, else NULL */
 	char *region;
 	struct cred *cred;
 };

@@ -18,7 +18,7 @@
 #include "base/mem.h"
 
 #define READ_BYTES 65536
-#define FIELD_BYTES_MAX 256                              /* of the headers that interest us */
+#define FIELD_BYTES_MAX 256 /* of the headers that interest us */
 
 struct client_http {
 	char *host, *port;
@@ -228,7 +228,7 @@ static int receive(struct client_http *h, uint64_t deadline_ms, struct client_ht
 			return -1;
 		}
 		if (n == 0) {
-			llhttp_finish(&h->parser);           /* an answer without a length ends here */
+			llhttp_finish(&h->parser); /* an answer without a length ends here */
 			if (h->done)
 				break;
 			snprintf(a->why, sizeof a->why, "the connection was closed before the answer was whole");
@@ -259,8 +259,8 @@ static void put_head(const struct client_http_request *r, struct buf *head)
 }
 
 /*
- * Has the server closed the connection while it was idle?  If so the request goes over a new one, and is certainly not sent
- * twice.
+ * Has the server closed the connection while it was idle?  If so the request goes over a new one, and is certainly not
+ * sent twice.
  */
 static bool is_stale(const struct client_http *h)
 {

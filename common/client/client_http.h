@@ -16,26 +16,26 @@
 
 enum client_http_end {
 	CLIENT_HTTP_ANSWERED,
-	CLIENT_HTTP_UNSENT,                              /* the request never left: certainly not carried out */
-	CLIENT_HTTP_LOST,                                /* no whole answer: the request may have been carried out */
+	CLIENT_HTTP_UNSENT, /* the request never left: certainly not carried out */
+	CLIENT_HTTP_LOST,   /* no whole answer: the request may have been carried out */
 };
 
 struct client_http_request {
 	const char *method;
-	const char *path;                                /* "/" */
-	const struct httpmsg_header *headers;            /* Host among them; Content-Length is added */
+	const char *path;                     /* "/" */
+	const struct httpmsg_header *headers; /* Host among them; Content-Length is added */
 	size_t headers_n;
 	struct bytes body;
-	uint64_t deadline_ms;                            /* as clock_ms() */
+	uint64_t deadline_ms; /* as clock_ms() */
 };
 
 struct client_http_answer {
 	int status;
-	struct buf body;                                 /* belongs to the caller; cleared first */
+	struct buf body; /* belongs to the caller; cleared first */
 	bool has_crc;
-	uint32_t crc;                                    /* of x-amz-crc32 */
-	bool refused;                                    /* UNSENT: nobody listens there */
-	char why[CLIENT_HTTP_WHY_MAX];                   /* unless ANSWERED: what went wrong */
+	uint32_t crc;                  /* of x-amz-crc32 */
+	bool refused;                  /* UNSENT: nobody listens there */
+	char why[CLIENT_HTTP_WHY_MAX]; /* unless ANSWERED: what went wrong */
 };
 
 struct client_http;

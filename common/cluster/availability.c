@@ -23,8 +23,9 @@ void availability_put(struct buf *out, const struct availability *a)
 	struct tm tm;
 
 	strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&t, &tm));
-	buf_fmt(out, "%s %s %s %llu %llu %llu %llu %.3f %.3f\n", when, a->zone, a->op, (unsigned long long)a->sent, (unsigned long long)a->failed,
-		(unsigned long long)a->wrong, (unsigned long long)a->refused, (double)a->p50_us / 1000, (double)a->p99_us / 1000);
+	buf_fmt(out, "%s %s %s %llu %llu %llu %llu %.3f %.3f\n", when, a->zone, a->op, (unsigned long long)a->sent,
+	        (unsigned long long)a->failed, (unsigned long long)a->wrong, (unsigned long long)a->refused,
+	        (double)a->p50_us / 1000, (double)a->p99_us / 1000);
 }
 
 bool availability_get(struct bytes line, struct availability *out)
@@ -38,8 +39,10 @@ bool availability_get(struct bytes line, struct availability *out)
 	bool ok;
 
 	*out = (struct availability){ 0 };
-	ok = sscanf(text, "%31s %63s %63s %llu %llu %llu %llu %lf %lf %n", when, out->zone, out->op, &n[0], &n[1], &n[2], &n[3], &p50, &p99, &used) == 9 &&
-	     text[used] == '\0' && (end = strptime(when, "%Y-%m-%dT%H:%M:%SZ", &tm)) != NULL && *end == '\0' && p50 >= 0 && p99 >= 0;
+	ok = sscanf(text, "%31s %63s %63s %llu %llu %llu %llu %lf %lf %n", when, out->zone, out->op, &n[0], &n[1],
+	            &n[2], &n[3], &p50, &p99, &used) == 9 &&
+	     text[used] == '\0' && (end = strptime(when, "%Y-%m-%dT%H:%M:%SZ", &tm)) != NULL && *end == '\0' &&
+	     p50 >= 0 && p99 >= 0;
 	free(text);
 	if (!ok)
 		return false;
@@ -125,8 +128,8 @@ void availability_forget(const char *home, uint64_t now, unsigned days)
 	while (d != NULL && (e = readdir(d)) != NULL) {
 		int year, month, day, n = 0;
 
-		if (sscanf(e->d_name, "%4d-%2d-%2d%n", &year, &month, &day, &n) == 3 && e->d_name[n] == '\0' && strcmp(e->d_name, oldest) < 0 &&
-		    unlinkat(dirfd(d), e->d_name, 0) != 0)
+		if (sscanf(e->d_name, "%4d-%2d-%2d%n", &year, &month, &day, &n) == 3 && e->d_name[n] == '\0' &&
+		    strcmp(e->d_name, oldest) < 0 && unlinkat(dirfd(d), e->d_name, 0) != 0)
 			log_warn("%s/%s: %m", dir, e->d_name);
 	}
 	if (d != NULL)

@@ -4,8 +4,9 @@
  *
  *	2026-12-23T16:05:00Z zone-a get 300 0 0 0 0.612 1.840
  *
- * when the five minutes began, zone, operation, requests sent, failed, answered wrongly, refused, and p50 and p99 in milliseconds.
- * A request that the canary could not send is in no column: fewer than one a second says that something is not known.
+ * when the five minutes began, zone, operation, requests sent, failed, answered wrongly, refused, and p50 and p99 in
+ * milliseconds.  A request that the canary could not send is in no column: fewer than one a second says that something
+ * is not known.
  */
 #ifndef COMMON_CLUSTER_AVAILABILITY_H
 #define COMMON_CLUSTER_AVAILABILITY_H
@@ -21,20 +22,23 @@
 #define AVAILABILITY_NAME_BYTES 64
 
 struct availability {
-	uint64_t begin;                                  /* seconds since 1970 */
+	uint64_t begin; /* seconds since 1970 */
 	char zone[AVAILABILITY_NAME_BYTES], op[AVAILABILITY_NAME_BYTES];
 	uint64_t sent, failed, wrong, refused;
 	uint64_t p50_us, p99_us;
 };
 
 void availability_put(struct buf *out, const struct availability *a);
-bool availability_get(struct bytes line, struct availability *out);      /* line: without its end */
+bool availability_get(struct bytes line, struct availability *out); /* line: without its end */
 
-void availability_date(uint64_t seconds, char out[AVAILABILITY_DATE_BYTES]);     /* the day's name, in UTC */
+void availability_date(uint64_t seconds, char out[AVAILABILITY_DATE_BYTES]); /* the day's name, in UTC */
 
 /* Append lines of one day to its file, as one write.  0, or -1 after saying why. */
 int availability_note(const char *home, uint64_t day, struct bytes lines);
-/* Call each for every line of a day.  Lines that cannot be read are skipped.  0, also if there is no file, or -1 after saying why. */
+/*
+ * Call each for every line of a day.  Lines that cannot be read are skipped.  0, also if there is no file, or -1 after
+ * saying why.
+ */
 int availability_read(const char *home, uint64_t day, void (*each)(void *arg, const struct availability *a), void *arg);
 /* Remove the files of days that are more than `days` before `now`. */
 void availability_forget(const char *home, uint64_t now, unsigned days);

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 
 #define PREFIX "canary-"
-#define FRESH_S 10                                       /* one that has noted nothing for longer is dead or stopped */
+#define FRESH_S 10 /* one that has noted nothing for longer is dead or stopped */
 #define FILE_BYTES_MAX 65536
 
 static char *path_of(const char *home, const char *zone)
@@ -24,7 +24,8 @@ void canaries_note(const char *home, const struct canaries_one *c)
 	char *path = path_of(home, c->zone);
 	struct buf text = { 0 };
 
-	buf_fmt(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n%s\n", c->at, c->sent, c->failed, c->wrong, c->why);
+	buf_fmt(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n%s\n", c->at, c->sent, c->failed, c->wrong,
+	        c->why);
 	file_replace(path, buf_view(&text), false);
 	buf_fini(&text);
 	free(path);
@@ -51,10 +52,12 @@ static bool read_one(const char *home, const char *zone, struct canaries_one *ou
 	good = file_read(path, &text) == 0;
 	buf_u8(&text, 0);
 	good = good && !text.over &&
-	       sscanf((char *)text.p, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 "%n", &out->at, &out->sent, &out->failed, &out->wrong, &n) == 4 &&
+	       sscanf((char *)text.p, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 "%n", &out->at, &out->sent,
+	              &out->failed, &out->wrong, &n) == 4 &&
 	       text.p[n] == '\n';
 	if (good)
-		snprintf(out->why, sizeof out->why, "%.*s", (int)strcspn((char *)text.p + n + 1, "\n"), (char *)text.p + n + 1);
+		snprintf(out->why, sizeof out->why, "%.*s", (int)strcspn((char *)text.p + n + 1, "\n"),
+		         (char *)text.p + n + 1);
 	buf_fini(&text);
 	free(path);
 	return good;
@@ -70,7 +73,8 @@ void canaries_read(const char *home, uint64_t now, struct canaries *out)
 	while (d != NULL && (e = readdir(d)) != NULL) {
 		struct canaries_one c;
 
-		if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 || !read_one(home, e->d_name + strlen(PREFIX), &c) || c.at + FRESH_S < now)
+		if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0 ||
+		    !read_one(home, e->d_name + strlen(PREFIX), &c) || c.at + FRESH_S < now)
 			continue;
 		MEM_PUSH(out->v, out->n, c);
 	}
@@ -103,7 +107,7 @@ struct canaries_one canaries_since(const struct canaries *then, const struct can
 
 		if (was == NULL)
 			continue;
-		if (c->sent < was->sent)                 /* started anew */
+		if (c->sent < was->sent) /* started anew */
 			was = &nothing;
 		sum.sent += c->sent - was->sent;
 		sum.failed += c->failed - was->failed;

@@ -18,21 +18,27 @@
 struct canaries_one {
 	char zone[AVAILABILITY_NAME_BYTES];
 	uint64_t at, sent, failed, wrong;
-	char why[CANARIES_WHY_BYTES];                    /* a line, cut if need be; empty: all was right */
+	char why[CANARIES_WHY_BYTES]; /* a line, cut if need be; empty: all was right */
 };
 
-struct canaries {                                        /* all that run */
+struct canaries { /* all that run */
 	struct canaries_one *v;
 	size_t n;
 };
 
-void canaries_note(const char *home, const struct canaries_one *c);      /* says why if it cannot */
+void canaries_note(const char *home, const struct canaries_one *c); /* says why if it cannot */
 void canaries_leave(const char *home, const char *zone);
 
-/* Those that have noted something in the last seconds before `now`, in seconds since 1970.  Give *out back with canaries_fini. */
+/*
+ * Those that have noted something in the last seconds before `now`, in seconds since 1970.  Give *out back with
+ * canaries_fini.
+ */
 void canaries_read(const char *home, uint64_t now, struct canaries *out);
 void canaries_fini(struct canaries *c);
-/* What they have seen since `then`, all together; why is that of one which saw something wrong.  A canary that has come since is left out. */
+/*
+ * What they have seen since `then`, all together; why is that of one which saw something wrong.  A canary that has come
+ * since is left out.
+ */
 struct canaries_one canaries_since(const struct canaries *then, const struct canaries *now);
 
 #endif

@@ -61,7 +61,8 @@ static bool is_addr(struct bytes v)
 		if (v.p[i] <= ' ' || v.p[i] == 0x7f)
 			return false;
 	return v.n <= CLUSTER_ADDR_MAX && v.n > 5 &&
-	       (bytes_starts(v, BYTES_LIT("unix:")) || bytes_starts(v, BYTES_LIT("tcp:")) || bytes_starts(v, BYTES_LIT("tls:")));
+	       (bytes_starts(v, BYTES_LIT("unix:")) || bytes_starts(v, BYTES_LIT("tcp:")) ||
+	        bytes_starts(v, BYTES_LIT("tls:")));
 }
 
 bool cluster_is_name(const char *name)
@@ -232,8 +233,12 @@ static const char *take_addr(struct parse *p, struct cluster_addrs *a)
 static const char *take_archive(struct parse *p)
 {
 	struct cluster_archive *a = &p->c->archive;
-	const struct { const char *name; char **value; } options[] = {
-		{ "endpoint", &a->endpoint }, { "region", &a->region }, { "profile", &a->profile }, { "cacert", &a->cacert }, { "role", &a->role },
+	const struct {
+		const char *name;
+		char **value;
+	} options[] = {
+		{ "endpoint", &a->endpoint }, { "region", &a->region }, { "profile", &a->profile },
+		{ "cacert", &a->cacert },     { "role", &a->role },
 	};
 	const struct bytes *w = p->word;
 
@@ -252,10 +257,12 @@ static const char *take_archive(struct parse *p)
 		while (k < ARRAY_LEN(options) && !bytes_is(w[i], options[k].name))
 			k++;
 		if (k == ARRAY_LEN(options) || i + 1 == p->words || *options[k].value != NULL)
-			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each";
+			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, "
+			       "role KIND and path-style, once each";
 		*options[k].value = text_of(w[++i]);
 	}
-	if (a->role != NULL && strcmp(a->role, "web-identity") != 0 && strcmp(a->role, "container") != 0 && strcmp(a->role, "instance") != 0)
+	if (a->role != NULL && strcmp(a->role, "web-identity") != 0 && strcmp(a->role, "container") != 0 &&
+	    strcmp(a->role, "instance") != 0)
 		return "role takes web-identity, container or instance";
 	return NULL;
 }
@@ -284,7 +291,8 @@ static const char *take_line(struct parse *p)
 		return take_addr(p, &p->c->gac);
 	if (bytes_is(verb, "archive"))
 		return take_archive(p);
-	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac or archive, and then a blank";
+	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac or archive, and then a "
+	       "blank";
 }
 
 static const char *split(struct parse *p, struct bytes line)
@@ -301,7 +309,7 @@ static const char *split(struct parse *p, struct bytes line)
 			break;
 		if (p->words == WORDS_MAX)
 			return "too many words";
-		if (line.p[i] == '"' && p->words > 0 && bytes_is(p->word[0], "archive")) {       /* a path with blanks */
+		if (line.p[i] == '"' && p->words > 0 && bytes_is(p->word[0], "archive")) { /* a path with blanks */
 			const uint8_t *end = memchr(line.p + i + 1, '"', line.n - i - 1);
 
 			if (end == NULL)
@@ -355,7 +363,9 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 	} else if (take_lines(&p, text, why)) {
 		if (p.has_cluster)
 			return true;
-		buf_str(why, p.has_format ? "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits" : "the file is empty, but for comments");
+		buf_str(why, p.has_format
+		                     ? "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits"
+		                     : "the file is empty, but for comments");
 	}
 	cluster_fini(c);
 	return false;
@@ -369,7 +379,8 @@ static void print_word(const char *word, struct buf *out)
 static void print_archive(const struct cluster_archive *a, struct buf *out)
 {
 	const char *const options[][2] = {
-		{ "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile }, { "cacert", a->cacert }, { "role", a->role },
+		{ "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile },
+		{ "cacert", a->cacert },     { "role", a->role },
 	};
 
 	buf_str(out, "archive");
@@ -387,7 +398,9 @@ void cluster_print(const struct cluster *c, struct buf *out)
 	const struct {
 		const char *verb;
 		const struct cluster_addrs *a;
-	} lists[] = { { "memds", &c->memds }, { "autoadmin", &c->autoadmin }, { "router", &c->router }, { "gac", &c->gac } };
+	} lists[] = {
+		{ "memds", &c->memds }, { "autoadmin", &c->autoadmin }, { "router", &c->router }, { "gac", &c->gac }
+	};
 
 	buf_fmt(out, "format %u\ncluster ", c->level > 0 ? c->level : FORMAT_LEVEL_FIRST);
 	buf_hex(out, (struct bytes){ c->id, sizeof c->id });
@@ -435,7 +448,7 @@ int cluster_load(const char *home, struct cluster *c)
 int cluster_save(const char *home, const struct cluster *c)
 {
 	char *path = mem_fmt("%s/cluster", home), *throttle = mem_fmt("%s/" CLUSTER_THROTTLE, home);
-	struct cluster as = *c;                          /* nothing of it is owned */
+	struct cluster as = *c; /* nothing of it is owned */
 	struct buf text = { 0 };
 	int rc = 0;
 

@@ -19,18 +19,18 @@
 #include "proto/format_level.h"
 
 #define CLUSTER_NODES_MAX 1000
-#define CLUSTER_ADDRS_MAX 64                             /* of each kind */
-#define CLUSTER_NAME_MAX 64                              /* of a node, a zone, a region: letters, digits, - _ . */
+#define CLUSTER_ADDRS_MAX 64 /* of each kind */
+#define CLUSTER_NAME_MAX 64  /* of a node, a zone, a region: letters, digits, - _ . */
 #define CLUSTER_ADDR_MAX 1024
 #define CLUSTER_FILE_BYTES_MAX ((size_t)4 << 20)
-#define CLUSTER_ARCHIVE "unix:run/archive.sock"          /* where ddb-archive answers ddb-router, in every home */
-#define CLUSTER_ROUTER "DDB_ROUTER"                      /* in ddb-archive's environment: the URL of its host's router */
+#define CLUSTER_ARCHIVE "unix:run/archive.sock" /* where ddb-archive answers ddb-router, in every home */
+#define CLUSTER_ROUTER "DDB_ROUTER"             /* in ddb-archive's environment: the URL of its host's router */
 #define CLUSTER_GAC "unix:run/gac.sock"
-#define CLUSTER_THROTTLE "throttle"                      /* this empty file in the home says the same as the line "gac " CLUSTER_GAC */
+#define CLUSTER_THROTTLE "throttle" /* this empty file in the home says the same as the line "gac " CLUSTER_GAC */
 
 struct cluster_node {
-	uint32_t number;                                 /* > 0, distinct, as are names and incarnations */
-	uint32_t incarnation;                            /* > 0 */
+	uint32_t number;      /* > 0, distinct, as are names and incarnations */
+	uint32_t incarnation; /* > 0 */
 	char *name, *zone, *addr;
 };
 
@@ -39,21 +39,21 @@ struct cluster_addrs {
 	size_t n;
 };
 
-struct cluster_archive {                                 /* where ddb-archive keeps what it keeps; repo.h there says what these are */
-	char *url;                                       /* NULL: in the home */
-	char *endpoint, *region, *profile, *cacert;      /* NULL: not said */
-	char *role;                                      /* web-identity, container or instance; NULL: none is used */
+struct cluster_archive { /* where ddb-archive keeps what it keeps; repo.h there says what these are */
+	char *url;       /* NULL: in the home */
+	char *endpoint, *region, *profile, *cacert; /* NULL: not said */
+	char *role;                                 /* web-identity, container or instance; NULL: none is used */
 	bool path_style;
 };
 
-struct cluster {                                         /* owns everything; zeroed is empty */
-	uint32_t level;                                  /* 0 is printed as FORMAT_LEVEL_FIRST */
+struct cluster {        /* owns everything; zeroed is empty */
+	uint32_t level; /* 0 is printed as FORMAT_LEVEL_FIRST */
 	uint8_t id[16];
 	char *region;
-	struct cluster_node *nodes;                      /* in the order of the file */
+	struct cluster_node *nodes; /* in the order of the file */
 	size_t nodes_n;
 	struct cluster_addrs memds, autoadmin, router;
-	struct cluster_addrs gac;                        /* none: tables are not held to their provisioned throughput */
+	struct cluster_addrs gac; /* none: tables are not held to their provisioned throughput */
 	struct cluster_archive archive;
 };
 
@@ -63,9 +63,9 @@ void cluster_fini(struct cluster *c);
 void cluster_set_region(struct cluster *c, const char *region);
 void cluster_add_node(struct cluster *c, uint32_t number, const char *name, const char *zone, const char *addr,
                       uint32_t incarnation);
-bool cluster_is_name(const char *name);                  /* of a node, a zone, a region */
+bool cluster_is_name(const char *name); /* of a node, a zone, a region */
 bool cluster_is_addr(const char *addr);
-void cluster_remove_node(struct cluster *c, const char *name);       /* there is one */
+void cluster_remove_node(struct cluster *c, const char *name); /* there is one */
 void cluster_add_addr(struct cluster_addrs *a, const char *addr);
 
 /* Strict.  False leaves *c empty and says in why, as "line 7: ...", what is wrong. */
@@ -74,25 +74,27 @@ void cluster_print(const struct cluster *c, struct buf *out);
 
 /*
  * Reads HOME/cluster.  0; 1 if there is none, saying nothing; -1 after saying why.
- * Programs of level 1 may not know the line gac.  So the file has none if ddb-gac is where `ddb up` puts it: there is HOME/throttle instead.
+ * Programs of level 1 may not know the line gac.  So the file has none if ddb-gac is where `ddb up` puts it: there is
+ * HOME/throttle instead.
  */
 int cluster_load(const char *home, struct cluster *c);
 /* Replaces HOME/cluster, durably or not at all.  0, or -1 after saying why. */
 int cluster_save(const char *home, const struct cluster *c);
 
 /*
- * Lock the file against everybody else who changes it, and read it into c, which is emptied first.  Returns a descriptor that holds the
- * lock until it is closed, or -1 after saying why.
+ * Lock the file against everybody else who changes it, and read it into c, which is emptied first.  Returns a
+ * descriptor that holds the lock until it is closed, or -1 after saying why.
  */
 int cluster_lock(const char *home, struct cluster *c);
 #define CLUSTER_BUSY (-2)
-int cluster_try_lock(const char *home, struct cluster *c);       /* the same, or at once CLUSTER_BUSY if somebody has the lock */
+/* the same, or at once CLUSTER_BUSY if somebody has the lock */
+int cluster_try_lock(const char *home, struct cluster *c);
 
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);
 
 /* An address of the file as net.h takes it: relative unix paths begin at home.  To be freed. */
 char *cluster_addr(const char *home, const char *addr);
-char *cluster_tls(const char *home);                     /* the directory with this host's certificates; to be freed */
+char *cluster_tls(const char *home); /* the directory with this host's certificates; to be freed */
 
 #endif

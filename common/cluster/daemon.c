@@ -57,7 +57,8 @@ static bool may_open_enough(void)
 	}
 	if (files.rlim_max >= DAEMON_FILES_MIN)
 		return true;
-	log_err("%llu files may be open at once, %d are needed: see `ulimit -n`", (unsigned long long)files.rlim_max, DAEMON_FILES_MIN);
+	log_err("%llu files may be open at once, %d are needed: see `ulimit -n`", (unsigned long long)files.rlim_max,
+	        DAEMON_FILES_MIN);
 	return false;
 }
 

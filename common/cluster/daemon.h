@@ -29,16 +29,16 @@
 #include "net/net.h"
 
 #define DAEMON_DRAIN_MS_MAX 10000
-#define DAEMON_FILES_MIN 128                             /* descriptors that a daemon insists on */
+#define DAEMON_FILES_MIN 128 /* descriptors that a daemon insists on */
 #define DAEMON_FD_NONE UINT64_MAX
 
 struct daemon {
 	/* options */
 	const char *home_wanted;
 	uint64_t ready_fd, life_fd;
-	int log_level;                                   /* index: err, warn, info, debug */
+	int log_level; /* index: err, warn, info, debug */
 	/* from daemon_open on */
-	char *home;                                      /* absolute */
+	char *home; /* absolute */
 	struct cluster cluster;
 	uv_loop_t loop;
 	struct net *net;
@@ -53,13 +53,16 @@ struct daemon {
 	uv_timer_t patience;
 };
 
-#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 }
+#define DAEMON_INIT                                                                   \
+	{                                                                             \
+		.ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 \
+	}
 
-#define DAEMON_OPTS(d)                                                                                                 \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted),                            \
-	OPT_U64(0, "ready-fd", "FD", "write a newline there when serving", &(d).ready_fd, 0, 1 << 20),                 \
-	OPT_U64(0, "life-fd", "FD", "leave when this descriptor closes", &(d).life_fd, 0, 1 << 20),                    \
-	OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
+#define DAEMON_OPTS(d)                                                                                         \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted),                    \
+		OPT_U64(0, "ready-fd", "FD", "write a newline there when serving", &(d).ready_fd, 0, 1 << 20), \
+		OPT_U64(0, "life-fd", "FD", "leave when this descriptor closes", &(d).life_fd, 0, 1 << 20),    \
+		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
 
 extern const char *const daemon_log_levels[];
 
@@ -74,23 +77,28 @@ void daemon_ready(struct daemon *d);
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);
 /* For a drain that waits for so long before it does anything: DAEMON_DRAIN_MS_MAX begins only then. */
 void daemon_linger(struct daemon *d, uint64_t ms);
-void daemon_end(struct daemon *d, int code);             /* the first code counts; any time after daemon_open */
+void daemon_end(struct daemon *d, int code); /* the first code counts; any time after daemon_open */
 /*
- * Closes the net (net_free) and the loop.  Before that, other users of the loop call uv_close for their handles.  Memory
- * that their callbacks use must still be there.
+ * Closes the net (net_free) and the loop.  Before that, other users of the loop call uv_close for their handles.
+ * Memory that their callbacks use must still be there.
  */
 void daemon_close(struct daemon *d);
 
 /* An address of the cluster file, made absolute; to be freed. */
 char *daemon_addr(const struct daemon *d, const char *addr);
-/* Can a process of this host listen at this address of the home's cluster file?  False after saying why, if its name is not known. */
+/*
+ * Can a process of this host listen at this address of the home's cluster file?  False after saying why, if its name is
+ * not known.
+ */
 bool daemon_is_here(const char *home, const char *addr);
-bool daemon_spans_hosts(const char *home, const struct cluster *c);      /* is one of its addresses not here? */
-/* Of the addresses of a kind of process the first at which this host can listen, else the first; NULL if there is none. */
+bool daemon_spans_hosts(const char *home, const struct cluster *c); /* is one of its addresses not here? */
+/*
+ * Of the addresses of a kind of process the first at which this host can listen, else the first; NULL if there is none.
+ */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*
- * Connect to one of several processes that do the same: to this host's own, or, while that cannot be reached, to the others in turn.  NULL if
- * there is no address, or after saying what is wrong with one.
+ * Connect to one of several processes that do the same: to this host's own, or, while that cannot be reached, to the
+ * others in turn.  NULL if there is no address, or after saying what is wrong with one.
  */
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);
 

@@ -24,7 +24,7 @@
 
 #define OPEN_DIRS_MAX 16
 #define LOCK_TRIES_MAX 20
-#define ROOM_MB_MIN 64                                   /* for a segment of each node's log, and some more */
+#define ROOM_MB_MIN 64 /* for a segment of each node's log, and some more */
 
 /* The pid in the file at fd, or 0. */
 static pid_t read_pid(int fd)
@@ -147,7 +147,8 @@ int home_lock(const char *home, int *code)
 			other = read_pid(fd);
 			*code = DDB_EXIT_BUSY;
 			if (other > 0)
-				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other, option);
+				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other,
+				        option);
 			else
 				log_err("%s is in use by another process", home);
 			close(fd);
@@ -186,7 +187,9 @@ int home_running(const char *home, pid_t *pid)
 	free(path);
 	if (fd < 0)
 		return -1;
-	/* Open the pidfd before looking at the lock: if the lock is still held then, the pidfd belongs to its holder. */
+	/*
+	 * Open the pidfd before looking at the lock: if the lock is still held then, the pidfd belongs to its holder.
+	 */
 	*pid = read_pid(fd);
 	if (*pid > 0)
 		pidfd = (int)syscall(SYS_pidfd_open, *pid, 0);
@@ -359,9 +362,12 @@ bool home_say_lost(const char *home, const struct cluster *c)
 		buf_fini(&who);
 		return false;
 	}
-	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, so the cluster cannot "
-	        "serve", BYTES_ARG(who), quorum, zones);
-	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)", home);
+	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, "
+	        "so the cluster cannot "
+	        "serve",
+	        BYTES_ARG(who), quorum, zones);
+	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)",
+	        home);
 	buf_fini(&who);
 	return true;
 }

@@ -62,7 +62,8 @@ static enum result look_up(struct rpc *l, const char *memds, const char *name, s
 	enum result r = RESULT_UNAVAILABLE;
 	struct msg_route m;
 
-	msg_put_lookup(&q, &(struct msg_lookup){ .table = bytes_str(name), .key = from, .limit = MSG_PARTITIONS_MAX }, MSG_VERSION);
+	msg_put_lookup(&q, &(struct msg_lookup){ .table = bytes_str(name), .key = from, .limit = MSG_PARTITIONS_MAX },
+	               MSG_VERSION);
 	if (rpc_ask(l, memds, MSG_lookup, buf_view(&q), &answer) && msg_get_route(buf_view(&answer), &m, MSG_VERSION))
 		r = (enum result)m.result;
 	if (r == RESULT_OK && p->parts == 0 && !table_init(&p->table, m.definition))
@@ -83,7 +84,9 @@ static bool is_whole(const struct location *p)
 static bool is_listed(const struct cluster_addrs *a, const char *program)
 {
 	if (a->n == 0)
-		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see ddb-cluster(5)", program, program);
+		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see "
+		        "ddb-cluster(5)",
+		        program, program);
 	return a->n > 0;
 }
 
@@ -113,7 +116,8 @@ enum result locate_table(struct rpc *l, const struct cluster *c, const char *nam
 	*out = (struct location){ .parts = 0 };
 	if (!is_listed(&c->memds, "memds"))
 		return r;
-	for (size_t turn = 0; !is_whole(out) && r != RESULT_NO_TABLE && r != RESULT_INTERNAL && clock_ms() < end; turn++) {
+	for (size_t turn = 0; !is_whole(out) && r != RESULT_NO_TABLE && r != RESULT_INTERNAL && clock_ms() < end;
+	     turn++) {
 		r = look_up(l, c->memds.v[turn % c->memds.n], name, out);
 		if (r != RESULT_OK && r != RESULT_NO_TABLE)
 			rpc_rest(l, AGAIN_MS);
@@ -163,8 +167,8 @@ static bool has_left(enum result r, const struct location_part *p, struct bytes 
 	cur_u16(&c);
 	cur_lenbytes(&c);
 	partition = cur_lenbytes(&c);
-	return (r == RESULT_NO_GROUP || r == RESULT_NOT_LEADER) && !c.bad && partition.n > 0 && msg_get_partition(partition, &m, MSG_VERSION) &&
-	       m.group != p->group;
+	return (r == RESULT_NO_GROUP || r == RESULT_NOT_LEADER) && !c.bad && partition.n > 0 &&
+	       msg_get_partition(partition, &m, MSG_VERSION) && m.group != p->group;
 }
 
 /* The next replica is asked first from now on. */
@@ -184,7 +188,8 @@ enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, st
 	for (size_t asked = 1;; asked++) {
 		buf_clear(answer);
 		r = RESULT_UNAVAILABLE;
-		if (rpc_ask(l, p->replica[0], type, body, answer) && answer->n >= 2 && load_u16(answer->p) < RESULT_COUNT)
+		if (rpc_ask(l, p->replica[0], type, body, answer) && answer->n >= 2 &&
+		    load_u16(answer->p) < RESULT_COUNT)
 			r = (enum result)load_u16(answer->p);
 		if (has_left(r, p, buf_view(answer)))
 			return RESULT_NO_GROUP;
@@ -197,8 +202,8 @@ enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, st
 	}
 }
 
-enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body, struct buf *answer,
-	struct msg_admin_done *out)
+enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body,
+                         struct buf *answer, struct msg_admin_done *out)
 {
 	uint64_t end = clock_ms() + PATIENCE_MS;
 	enum result r = RESULT_UNAVAILABLE;

@@ -1,6 +1,7 @@
 /*
  * locate: a table's definition, and where its partitions are.
- * A request to a partition goes to the replica that leads it.  If that is another one by now, the request is sent there.
+ * A request to a partition goes to the replica that leads it.  If that is another one by now, the request is sent
+ * there.
  * Does not: say why a request failed; the caller does.
  */
 #ifndef COMMON_CLUSTER_LOCATE_H
@@ -13,14 +14,14 @@
 
 struct location_part {
 	uint64_t group;
-	struct bytes low, high;                  /* owned, as the addresses are */
-	char *replica[PX_MEMBERS_MAX];       /* the one that is asked first comes first */
+	struct bytes low, high;        /* owned, as the addresses are */
+	char *replica[PX_MEMBERS_MAX]; /* the one that is asked first comes first */
 	size_t replicas;
 };
 
 struct location {
 	struct table table;
-	struct location_part *part;                 /* ascending */
+	struct location_part *part; /* ascending */
 	size_t parts;
 };
 
@@ -32,15 +33,16 @@ enum result locate_table(struct rpc *l, const struct cluster *c, const char *nam
 void locate_fini(struct location *p);
 
 /*
- * Ask the leader of a partition, for up to 30 s, until it answers something else than that it cannot now.  All answers of nodes begin with
- * their result.  RESULT_UNAVAILABLE: none came.  RESULT_NO_GROUP: the partition was split, and the key is in another one.  *answer is replaced.
+ * Ask the leader of a partition, for up to 30 s, until it answers something else than that it cannot now.  All answers
+ * of nodes begin with their result.  RESULT_UNAVAILABLE: none came.  RESULT_NO_GROUP: the partition was split, and the
+ * key is in another one.  *answer is replaced.
  */
 enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer);
 
-struct location_part *locate_key(const struct location *p, struct bytes key);    /* the partition that has this key */
+struct location_part *locate_key(const struct location *p, struct bytes key); /* the partition that has this key */
 
 /* A question to autoadmin (common/proto/messages.def, admin); *body points into *answer, which is replaced. */
-enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body, struct buf *answer,
-	struct msg_admin_done *out);
+enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body,
+                         struct buf *answer, struct msg_admin_done *out);
 
 #endif

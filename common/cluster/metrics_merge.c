@@ -11,7 +11,7 @@
 #define UP "# HELP ddb_up 1: the process answers\n# TYPE ddb_up gauge\nddb_up "
 
 struct family {
-	struct bytes name;                               /* owned */
+	struct bytes name; /* owned */
 	struct buf head, samples;
 };
 
@@ -124,7 +124,8 @@ void metrics_merge_print(const struct metrics_merge *c, struct buf *out)
 	}
 }
 
-size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct cluster *cluster, unsigned wait_ms, size_t *all)
+size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct cluster *cluster, unsigned wait_ms,
+                         size_t *all)
 {
 	struct rpc_fanout *asks = rpc_fanout_everyone(home, cluster, MSG_metrics, all);
 	size_t answered = 0;

@@ -8,14 +8,14 @@
 #include "base/clock.h"
 #include "base/mem.h"
 
-#define UP_MS 1000                                       /* so long a connection may take */
+#define UP_MS 1000 /* so long a connection may take */
 #define MISSED_MS 5000
 
 struct link_peer {
 	UT_hash_handle hh;
 	char *addr;
 	struct net_peer *net;
-	uint64_t missed;                                 /* when it was last waited for in vain */
+	uint64_t missed; /* when it was last waited for in vain */
 };
 
 struct asked {
@@ -27,10 +27,10 @@ struct asked {
 struct rpc {
 	char *home;
 	uv_loop_t loop;
-	uv_timer_t clock;                                /* wakes the loop while a peer is not there yet */
+	uv_timer_t clock; /* wakes the loop while a peer is not there yet */
 	struct net *net;
 	struct link_peer *peers;
-	size_t open;                                     /* requests without an answer */
+	size_t open; /* requests without an answer */
 };
 
 static void on_clock(uv_timer_t *t)
@@ -138,7 +138,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	free(a);
 }
 
-void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body, void (*done)(void *arg, struct bytes answer), void *arg)
+void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
+              void (*done)(void *arg, struct bytes answer), void *arg)
 {
 	struct link_peer *p = peer(l, addr);
 	struct asked *a = mem_new(sizeof *a);

@@ -12,21 +12,29 @@
 #include "cluster/cluster.h"
 #include "net/net.h"
 
-#define RPC_MS 10000                            /* an answer that takes longer is not waited for */
+#define RPC_MS 10000 /* an answer that takes longer is not waited for */
 
 struct rpc;
 
 struct rpc *rpc_open(const char *home, const struct cluster *c);
 void rpc_close(struct rpc *l);
 
-bool rpc_reaches(struct rpc *l, const char *addr);     /* somebody answers there within a second */
-unsigned rpc_level(struct rpc *l, const char *addr);   /* the level that they can do (level.h), as far as this program knows; 0: nobody answers */
-/* One request; its answer is appended to *answer.  False: there is none, and the request may have been carried out or not. */
+bool rpc_reaches(struct rpc *l, const char *addr); /* somebody answers there within a second */
+/* the level that they can do (level.h), as far as this program knows; 0: nobody answers */
+unsigned rpc_level(struct rpc *l, const char *addr);
+/*
+ * One request; its answer is appended to *answer.  False: there is none, and the request may have been carried out or
+ * not.
+ */
 bool rpc_ask(struct rpc *l, const char *addr, unsigned type, struct bytes body, struct buf *answer);
 
-/* Several at once: done is called from rpc_wait, once for each; body is valid during the call, and empty if there is no answer. */
-void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body, void (*done)(void *arg, struct bytes answer), void *arg);
-void rpc_wait(struct rpc *l, size_t most);             /* until no more than so many are without an answer */
-void rpc_rest(struct rpc *l, uint64_t ms);             /* do nothing else for so long */
+/*
+ * Several at once: done is called from rpc_wait, once for each; body is valid during the call, and empty if there is no
+ * answer.
+ */
+void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
+              void (*done)(void *arg, struct bytes answer), void *arg);
+void rpc_wait(struct rpc *l, size_t most); /* until no more than so many are without an answer */
+void rpc_rest(struct rpc *l, uint64_t ms); /* do nothing else for so long */
 
 #endif

@@ -11,37 +11,38 @@
 #include "base/mem.h"
 #include "net/net.h"
 
-#define AT_ONCE 64                                       /* processes that are dialled and have not answered */
+#define AT_ONCE 64 /* processes that are dialled and have not answered */
 #define TICK_MS 20
-#define AWAY_MS 100                                      /* when nobody has answered for so long, the next ones are dialled all the same */
+#define AWAY_MS 100 /* when nobody has answered for so long, the next ones are dialled all the same */
 #define NEVER_MS 3600000
 
 /* A connection to a process. */
 struct contact {
 	LIST_ENTRY(contact) next;
 	struct asker *asker;
-	char *addr;                                      /* owned */
-	struct net_peer *peer;                           /* NULL: nobody waits for the answer any more; when its request ends, the contact goes */
-	struct rpc_fanout *ask;                                 /* NULL: it is kept for the next questions */
+	char *addr;            /* owned */
+	struct net_peer *peer; /* NULL: nobody waits for the answer any more; when its request ends, the contact goes */
+	struct rpc_fanout *ask; /* NULL: it is kept for the next questions */
 	bool sent;
-	bool old;                                        /* it was kept, so it may have broken unnoticed */
+	bool old; /* it was kept, so it may have broken unnoticed */
 };
 
 /*
- * A greeting over TLS costs a millisecond of this process's time.  So with a thousand processes a time limit for all of them would end before
- * the first one is heard, and each connection that is kept needs a descriptor.
+ * A greeting over TLS costs a millisecond of this process's time.  So with a thousand processes a time limit for all of
+ * them would end before the first one is heard, and each connection that is kept needs a descriptor.
  */
 struct asker {
 	uv_loop_t loop;
 	struct net *net;
 	uv_timer_t timer;
 	LIST_HEAD(, contact) contacts;
-	size_t keep, kept;                               /* connections that may stay open, and do */
+	size_t keep, kept; /* connections that may stay open, and do */
 	/* of the present questions: */
 	struct rpc_fanout *asks;
-	size_t n, next, open;                            /* dialled: those before next; without an answer: open */
-	bool over;                                       /* the others are not waited for */
-	unsigned quiet_ms, wait_ms;                      /* quiet: so long nobody has answered, by ticks, so time when this process was busy does not count */
+	size_t n, next, open; /* dialled: those before next; without an answer: open */
+	bool over;            /* the others are not waited for */
+	/* quiet: so long nobody has answered, by ticks, so time when this process was busy does not count */
+	unsigned quiet_ms, wait_ms;
 };
 
 static void add(struct rpc_fanout *a, const char *home, char *name, const char *addr, unsigned type)
@@ -84,7 +85,8 @@ static bool runs(const char *home, const char *gac)
 
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n)
 {
-	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 1 + c->router.n + c->gac.n) * sizeof *asks);
+	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 1 + c->router.n + c->gac.n) *
+	                                  sizeof *asks);
 	size_t k = 0;
 
 	for (size_t i = 0; i < c->memds.n; i++)
@@ -122,7 +124,8 @@ struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, u
 	return asks;
 }
 
-void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb, struct bytes body)
+void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
+                           struct bytes body)
 {
 	for (size_t i = 0; i < c->autoadmin.n; i++) {
 		asks[i] = (struct rpc_fanout){ .type = MSG_admin };
@@ -165,7 +168,7 @@ static struct contact *kept(const struct asker *a, const char *addr)
 	return NULL;
 }
 
-static struct contact *new(struct asker *a, const char *addr)
+static struct contact *new (struct asker *a, const char *addr)
 {
 	struct contact *c = mem_new(sizeof *c);
 
@@ -187,7 +190,7 @@ static void begin(struct asker *a, size_t most)
 		struct contact *c = kept(a, ask->addr);
 
 		if (c == NULL)
-			c = new(a, ask->addr);
+			c = new (a, ask->addr);
 		if (c == NULL)
 			continue;
 		c->ask = ask;
@@ -313,7 +316,9 @@ static void give_up(struct asker *a)
 
 void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
 {
-	enum log_level most = log_wants(LOG_LEVEL_INFO) ? LOG_LEVEL_INFO : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN : LOG_LEVEL_ERR;
+	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
+	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
+	                                                  : LOG_LEVEL_ERR;
 
 	a->asks = asks;
 	a->n = n;
@@ -321,14 +326,14 @@ void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsign
 	a->quiet_ms = 0;
 	a->wait_ms = wait_ms;
 	a->over = false;
-	log_limit(LOG_LEVEL_ERR);                        /* the caller reports who did not answer */
+	log_limit(LOG_LEVEL_ERR); /* the caller reports who did not answer */
 	begin(a, AT_ONCE);
 	uv_update_time(&a->loop);
 	uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
 	while (a->open > 0 && !a->over)
 		uv_run(&a->loop, UV_RUN_ONCE);
 	uv_timer_stop(&a->timer);
-	a->next = n;                                     /* late answers begin no further question */
+	a->next = n; /* late answers begin no further question */
 	give_up(a);
 	log_limit(most);
 }

@@ -1,5 +1,6 @@
 /*
- * rpc_fanout: one question to each of several processes of a cluster, at once.  Blocks until all have answered, or nobody has for some time.
+ * rpc_fanout: one question to each of several processes of a cluster, at once.  Blocks until all have answered, or
+ * nobody has for some time.
  * Does not: log who did not answer, try again.
  */
 #ifndef COMMON_CLUSTER_RPC_FANOUT_H
@@ -9,10 +10,10 @@
 #include "proto/msg.h"
 
 struct rpc_fanout {
-	char *name;                                      /* the process's: "node-a"; owned */
-	char *addr;                                      /* owned */
+	char *name; /* the process's: "node-a"; owned */
+	char *addr; /* owned */
 	unsigned type;
-	struct buf body;                                 /* of the question, empty until the caller fills it */
+	struct buf body; /* of the question, empty until the caller fills it */
 	/* set by rpc_fanout_all and rpc_fanout_again: */
 	bool answered;
 	unsigned answer_type;
@@ -20,28 +21,31 @@ struct rpc_fanout {
 };
 
 /*
- * An array with a question for each process of the cluster file, in the order memds, nodes, autoadmin, archive, gac, router.  Free it with
- * rpc_fanout_free.
+ * An array with a question for each process of the cluster file, in the order memds, nodes, autoadmin, archive, gac,
+ * router.  Free it with rpc_fanout_free.
  */
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n);
-struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);       /* only these */
+/* only these */
+struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
 /* Fills in asks, one for each autoadmin.  Most questions only the active one answers. */
-void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb, struct bytes body);
+void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
+                           struct bytes body);
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
 /* wait_ms: how long those that have not answered are waited for after the last one that has */
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms);
 
 /*
- * For whoever asks again and again: connections stay open, up to ASKER_KEEP of them.  If one has broken since the last question, the process is
- * dialled anew; it may get the question twice then.
+ * For whoever asks again and again: connections stay open, up to ASKER_KEEP of them.  If one has broken since the last
+ * question, the process is dialled anew; it may get the question twice then.
  */
 #define ASKER_KEEP 64
 
 struct asker;
 
-struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep);        /* keep: how many connections stay open */
-void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms);           /* as rpc_fanout_all */
-void rpc_fanout_close(struct asker *a);                       /* NULL is harmless */
+/* keep: how many connections stay open */
+struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep);
+void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms); /* as rpc_fanout_all */
+void rpc_fanout_close(struct asker *a);                                                      /* NULL is harmless */
 
 #endif

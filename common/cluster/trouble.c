@@ -11,7 +11,7 @@
 #include "proto/result.h"
 
 #define ASK_MS 5000
-#define FINDING ".json"                          /* the end of its file's name (cmd/ddb-scrub/finding.h) */
+#define FINDING ".json" /* the end of its file's name (cmd/ddb-scrub/finding.h) */
 
 char *trouble_source(const char *home)
 {
@@ -42,8 +42,9 @@ char *trouble_of_scrub(const char *home)
 	if (n == 0)
 		return NULL;
 	source = trouble_source(home);
-	text = mem_fmt("the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes; see `ddb-scrub findings`", n,
-	               n == 1 ? "" : "s", source);
+	text = mem_fmt("the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes; see "
+	               "`ddb-scrub findings`",
+	               n, n == 1 ? "" : "s", source);
 	free(source);
 	return text;
 }
@@ -54,7 +55,8 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 	struct msg_admin_done m;
 
 	t->asking = false;
-	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, net_peer_version(t->autoadmin)))
+	if (outcome != NET_ANSWERED || type != MSG_admin_done ||
+	    !msg_get_admin_done(body, &m, net_peer_version(t->autoadmin)))
 		return;
 	if (m.result == RESULT_NOT_READY)
 		net_elsewhere(t->autoadmin);
@@ -93,7 +95,8 @@ void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *tex
 	put_text(&body, t->kind);
 	put_text(&body, source);
 	put_text(&body, text != NULL ? text : "");
-	msg_put_admin(b, &(struct msg_admin){ .verb = BYTES_LIT("trouble"), .body = buf_view(&body) }, net_peer_version(autoadmin));
+	msg_put_admin(b, &(struct msg_admin){ .verb = BYTES_LIT("trouble"), .body = buf_view(&body) },
+	              net_peer_version(autoadmin));
 	net_requested(autoadmin);
 	buf_fini(&body);
 	free(source);

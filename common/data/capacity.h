@@ -1,4 +1,7 @@
-/* capacity: what requests cost, as the API counts.  In halves of a capacity unit, because an eventually consistent read may cost half of one. */
+/*
+ * capacity: what requests cost, as the API counts.  In halves of a capacity unit, because an eventually consistent read
+ * may cost half of one.
+ */
 #ifndef COMMON_DATA_CAPACITY_H
 #define COMMON_DATA_CAPACITY_H
 

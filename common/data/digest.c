@@ -121,7 +121,8 @@ static bool is_item(struct bytes key, const struct item_head *head)
 {
 	struct tx_lock lock;
 
-	return !key_is_system(key) && key_local(key) == 0 && (head->lock.n == 0 || !tx_lock_get(head->lock, &lock) || lock.exists);
+	return !key_is_system(key) && key_local(key) == 0 &&
+	       (head->lock.n == 0 || !tx_lock_get(head->lock, &lock) || lock.exists);
 }
 
 bool digest_item(struct bytes key, struct bytes row, struct bytes *item)
@@ -142,7 +143,7 @@ void digest_add_row(struct digest_hasher *h, struct digest_bucket *b, struct byt
 	struct item_head head;
 	uint64_t one;
 
-	if (!item_head_get(&c, &head)) {                 /* nothing that a store should have, but it can be compared */
+	if (!item_head_get(&c, &head)) { /* nothing that a store should have, but it can be compared */
 		head = (struct item_head){ 0 };
 		c = cur_of(row);
 	}

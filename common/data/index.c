@@ -52,17 +52,22 @@ static bool read_projection(struct index *x, struct bytes map, size_t *included)
 	return true;
 }
 
-/* Only the item's sort key tells the rows of a local index apart.  So a table without a sort key cannot have local indexes. */
+/*
+ * Only the item's sort key tells the rows of a local index apart.  So a table without a sort key cannot have local
+ * indexes.
+ */
 static bool read_key(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions)
 {
 	struct key_schema *key = &x->key;
 
-	if (!attr_key(map, definitions, key) || key->hash_n > INDEX_KEY_PARTS_MAX || key->n - key->hash_n > INDEX_KEY_PARTS_MAX)
+	if (!attr_key(map, definitions, key) || key->hash_n > INDEX_KEY_PARTS_MAX ||
+	    key->n - key->hash_n > INDEX_KEY_PARTS_MAX)
 		return false;
 	for (size_t i = 0; i < key->n; i++)
 		if (key_repeats(key, i))
 			return false;
-	if (x->local && (base->n != 2 || key->hash_n != 1 || key->n != 2 || !bytes_eq(key->part[0].name, base->part[0].name)))
+	if (x->local &&
+	    (base->n != 2 || key->hash_n != 1 || key->n != 2 || !bytes_eq(key->part[0].name, base->part[0].name)))
 		return false;
 	x->own = key->n;
 	for (size_t i = x->local; i < base->n; i++)
@@ -102,7 +107,8 @@ static bool read_global(struct index *x, struct bytes map)
 	return v.tag == ITEM_B || v.tag == ITEM_NONE;
 }
 
-static bool read_index(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions, size_t *included)
+static bool read_index(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions,
+                       size_t *included)
 {
 	uint64_t id;
 
@@ -110,7 +116,8 @@ static bool read_index(struct index *x, const struct key_schema *base, struct by
 	    !attr_u64(map, "Id", x->local ? LOCAL_ID_MAX : UINT32_MAX, &id) || id == 0)
 		return false;
 	x->id = (uint32_t)id;
-	return read_key(x, base, map, definitions) && read_projection(x, map, included) && (x->local || read_global(x, map));
+	return read_key(x, base, map, definitions) && read_projection(x, map, included) &&
+	       (x->local || read_global(x, map));
 }
 
 static bool read_list(struct index_set *s, const char *name, bool local, struct bytes definitions, size_t *included)
@@ -207,14 +214,14 @@ const struct index *index_set_of(const struct index_set *s, uint32_t id)
 	return NULL;
 }
 
-/* --- what of an item is in a row ------------------------------------------------------------------------------------ */
+/* --- what of an item is in a row ---------------------------------------------------------------------------------- */
 
 /* Walks through the attributes of an item that x projects.  Both lists are sorted by name.  Not for INDEX_ALL. */
 struct walk {
 	const struct index *x;
 	struct item_iter it;
-	size_t at;                                       /* in x->projected */
-	struct bytes name, entry;                        /* entry: all its bytes in the item */
+	size_t at;                /* in x->projected */
+	struct bytes name, entry; /* entry: all its bytes in the item */
 	struct value value;
 };
 
@@ -236,7 +243,7 @@ static bool walk_next(struct walk *w)
 		while (w->at < x->nprojected && (c = bytes_cmp(x->projected[w->at], w->name)) < 0)
 			w->at++;
 		if (c < 0)
-			break;                           /* nothing behind it is projected */
+			break; /* nothing behind it is projected */
 		if (c == 0) {
 			w->entry = (struct bytes){ start, (size_t)(w->it.c.p - start) };
 			return true;
@@ -261,7 +268,8 @@ static size_t row_bytes(const struct index *x, struct bytes item)
 
 /* --- checks ------------------------------------------------------------------------------------------------------- */
 
-static void refuse(struct buf *why, const struct index *x, const struct key_part *p, enum key_result result, uint8_t tag)
+static void refuse(struct buf *why, const struct index *x, const struct key_part *p, enum key_result result,
+                   uint8_t tag)
 {
 	switch (result) {
 	case KEY_WRONG_TYPE:
@@ -271,8 +279,10 @@ static void refuse(struct buf *why, const struct index *x, const struct key_part
 		buf_bytes(why, x->name);
 		return;
 	case KEY_EMPTY:
-		buf_fmt(why, "One or more parameter values are not valid. A value specified for a secondary index key is not supported. "
-		             "The AttributeValue for a key attribute cannot contain an empty %s value. IndexName: ",
+		buf_fmt(why,
+		        "One or more parameter values are not valid. A value specified for a secondary index key is "
+		        "not supported. "
+		        "The AttributeValue for a key attribute cannot contain an empty %s value. IndexName: ",
 		        p->tag == ITEM_B ? "binary" : "string");
 		buf_bytes(why, x->name);
 		buf_str(why, ", IndexKey: ");
@@ -286,8 +296,12 @@ static void refuse(struct buf *why, const struct index *x, const struct key_part
 	}
 }
 
-/* The values of the index's part of the key, in order; ITEM_NONE if one is missing.  *bad is the first invalid one, or x->own. */
-static enum key_result own_values(const struct index *x, struct bytes item, struct value v[KEY_PARTS_MAX], size_t *bad, bool *missing)
+/*
+ * The values of the index's part of the key, in order; ITEM_NONE if one is missing.  *bad is the first invalid one, or
+ * x->own.
+ */
+static enum key_result own_values(const struct index *x, struct bytes item, struct value v[KEY_PARTS_MAX], size_t *bad,
+                                  bool *missing)
 {
 	enum key_result result = KEY_OK;
 	size_t sort_bytes = 0;
@@ -309,8 +323,11 @@ static enum key_result own_values(const struct index *x, struct bytes item, stru
 	return KEY_OK;
 }
 
-/* Source: the API reference, TransactWriteItems, cancellation reasons; it does not have the message for empty values. */
-static void refuse_update(struct buf *why, const struct index *x, const struct key_part *p, enum key_result result, uint8_t tag)
+/*
+ * Source: the API reference, TransactWriteItems, cancellation reasons; it does not have the message for empty values.
+ */
+static void refuse_update(struct buf *why, const struct index *x, const struct key_part *p, enum key_result result,
+                          uint8_t tag)
 {
 	static const char update[] = "The update expression attempted to update ";
 
@@ -319,15 +336,18 @@ static void refuse_update(struct buf *why, const struct index *x, const struct k
 	else if (result == KEY_ITEM_TOO_LARGE)
 		buf_str(why, ITEM_UPDATE_TOO_LARGE);
 	else if (result == KEY_EMPTY)
-		buf_fmt(why, "One or more parameter values are not valid. %sa secondary index key to a value that is not supported. "
-		             "The AttributeValue for a key attribute cannot contain an empty %s value.",
+		buf_fmt(why,
+		        "One or more parameter values are not valid. %sa secondary index key to a value that is not "
+		        "supported. "
+		        "The AttributeValue for a key attribute cannot contain an empty %s value.",
 		        update, p->tag == ITEM_B ? "binary" : "string");
 	else
 		buf_fmt(why, "%sthe secondary index key beyond allowed size limits", update);
 }
 
 static enum key_result check(const struct index_set *s, struct bytes item, struct buf *why,
-                             void (*say)(struct buf *why, const struct index *x, const struct key_part *p, enum key_result result, uint8_t tag))
+                             void (*say)(struct buf *why, const struct index *x, const struct key_part *p,
+                                         enum key_result result, uint8_t tag))
 {
 	size_t item_bytes = s->locals > 0 ? item_size(item) : 0, bytes = item_bytes;
 
@@ -454,7 +474,7 @@ void index_project(const struct index *x, struct bytes item, struct buf *out)
 
 static uint64_t row_units(const struct index *x, struct bytes item)
 {
-	return (row_bytes(x, item) + UNIT_BYTES - 1) / UNIT_BYTES;       /* it has a key, so it is not empty */
+	return (row_bytes(x, item) + UNIT_BYTES - 1) / UNIT_BYTES; /* it has a key, so it is not empty */
 }
 
 static bool same_row(const struct index *x, struct bytes a, struct bytes b)

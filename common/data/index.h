@@ -3,21 +3,24 @@
  * secondary indexes", "Global secondary indexes"; DESIGN, Indexes.
  *
  * Indexes are read from an item: a table's definition (table.h), or the system row of a group that names its indexes
- * (ddb-stream(5)).  LocalSecondaryIndexes and GlobalSecondaryIndexes are lists of maps, as in the API's TableDescription.
- * Used are IndexName, KeySchema and Projection; for global indexes IndexStatus and Backfilling; and what only ddb has:
- *   Id          number, 1..; messages and rows have it instead of the name.  It is never used again, so that rows which are
- *               left of a deleted index cannot become rows of a new index with the same name
+ * (ddb-stream(5)).  LocalSecondaryIndexes and GlobalSecondaryIndexes are lists of maps, as in the API's
+ * TableDescription.  Used are IndexName, KeySchema and Projection; for global indexes IndexStatus and Backfilling; and
+ * what only ddb has:
+ *   Id          number, 1..; messages and rows have it instead of the name.  It is never used again, so that rows which
+ *               are left of a deleted index cannot become rows of a new index with the same name
  *   Table       string, of a global index: the name of the hidden table that holds its rows
  *   Partitions  binary, of a global index, only in the system row: list of `partition` messages of that table
  *
  * A row of an index is an item: the attributes that the index projects.  The key of the row (key.h) is:
  *   local    hash, partition key, KEY_LOCAL | Id, sort key of the index, sort key of the item: in the item's partition
  *   global   hash of the index's partition key, the components of the index's key, the components of the item's key
- * key_decode gives the values of a key in the order of struct index's key: for a local index the partition key, the sort key of
- * the index, the sort key of the item; for a global one the index's key, then the item's.  An attribute may be in both.
+ * key_decode gives the values of a key in the order of struct index's key: for a local index the partition key, the
+ * sort key of the index, the sort key of the item; for a global one the index's key, then the item's.  An attribute may
+ * be in both.
  *
- * The router checks all items of a put or a batch (index_judge) before it sends the first one, because a refused batch must
- * leave nothing behind.  What an update makes of an item is known, and checked, only by the leader (index_check_updated).
+ * The router checks all items of a put or a batch (index_judge) before it sends the first one, because a refused batch
+ * must leave nothing behind.  What an update makes of an item is known, and checked, only by the leader
+ * (index_check_updated).
  * Does not: store rows, send anything.
  */
 #ifndef COMMON_DATA_INDEX_H
@@ -31,8 +34,8 @@
 #define INDEX_GLOBAL_MAX 20
 #define INDEX_MAX (INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX)
 #define INDEX_NAME_MAX 255
-#define INDEX_KEY_PARTS_MAX KEY_HASH_PARTS_MAX           /* of a partition key, and of a sort key */
-#define INDEX_PROJECTED_MAX 100                          /* NonKeyAttributes, over all indexes of a table */
+#define INDEX_KEY_PARTS_MAX KEY_HASH_PARTS_MAX /* of a partition key, and of a sort key */
+#define INDEX_PROJECTED_MAX 100                /* NonKeyAttributes, over all indexes of a table */
 
 /* What index_check and its like begin with where an attribute has another type than a key of an index. */
 #define INDEX_WRONG_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
@@ -44,38 +47,39 @@ struct index {
 	uint32_t id;
 	bool local;
 	struct bytes name;
-	struct key_schema key;                           /* the index's parts, then the table's: the components of a row's key */
-	uint8_t own;                                     /* how many parts of key are the index's; the first key.hash_n are hashed */
+	struct key_schema key; /* the index's parts, then the table's: the components of a row's key */
+	uint8_t own;           /* how many parts of key are the index's; the first key.hash_n are hashed */
 	enum index_projection projection;
-	struct bytes projected[INDEX_PROJECTED_MAX + KEY_PARTS_MAX]; /* attributes of a row; with INDEX_ALL only those of the key */
+	/* attributes of a row; with INDEX_ALL only those of the key */
+	struct bytes projected[INDEX_PROJECTED_MAX + KEY_PARTS_MAX];
 	size_t nprojected;
-	enum index_status status;                        /* ACTIVE for a local one */
+	enum index_status status; /* ACTIVE for a local one */
 	bool backfilling;
-	struct bytes table;                              /* global: the name of the table with its rows */
-	uint64_t read_units, write_units;                /* global: provisioned */
-	uint64_t max_read, max_write;                    /* global, on demand: no more than this; 0: no limit */
-	struct bytes partitions;                         /* global: list of partition; empty in a table's definition */
+	struct bytes table;               /* global: the name of the table with its rows */
+	uint64_t read_units, write_units; /* global: provisioned */
+	uint64_t max_read, max_write;     /* global, on demand: no more than this; 0: no limit */
+	struct bytes partitions;          /* global: list of partition; empty in a table's definition */
 };
 
 struct index_set {
-	uint64_t version;                                /* IndexVersion: the definition's Version when its indexes changed last */
-	struct key_schema base;                          /* of the table */
-	struct index *v;                                 /* owned; by id ascending */
+	uint64_t version;       /* IndexVersion: the definition's Version when its indexes changed last */
+	struct key_schema base; /* of the table */
+	struct index *v;        /* owned; by id ascending */
 	size_t n, locals;
-	struct bytes definition;                         /* owned: what views point into */
+	struct bytes definition; /* owned: what views point into */
 };
 
 /* The definition need not be valid; a copy is made.  False leaves s empty.  Without indexes: n = 0. */
 bool index_set_init(struct index_set *s, struct bytes definition);
 void index_set_fini(struct index_set *s);
-const struct index *index_set_find(const struct index_set *s, struct bytes name);        /* NULL: none */
-const struct index *index_set_of(const struct index_set *s, uint32_t id);                /* NULL: none */
-const char *index_status_name(enum index_status s);      /* "ACTIVE" */
+const struct index *index_set_find(const struct index_set *s, struct bytes name); /* NULL: none */
+const struct index *index_set_of(const struct index_set *s, uint32_t id);         /* NULL: none */
+const char *index_status_name(enum index_status s);                               /* "ACTIVE" */
 
 /*
- * May this item be stored in a table with these indexes?  If an attribute that is a key of an index has a wrong type, is empty or
- * too long, or if the item and its rows in local indexes are too large together: false, and the API's message for RESULT_INVALID is
- * appended to why.
+ * May this item be stored in a table with these indexes?  If an attribute that is a key of an index has a wrong type,
+ * is empty or too long, or if the item and its rows in local indexes are too large together: false, and the API's
+ * message for RESULT_INVALID is appended to why.
  */
 bool index_check(const struct index_set *s, struct bytes item, struct buf *why);
 /* The same check; returns KEY_OK, key_check's result for the wrong attribute, or KEY_ITEM_TOO_LARGE. */
@@ -84,8 +88,8 @@ enum key_result index_judge(const struct index_set *s, struct bytes item, struct
 bool index_check_updated(const struct index_set *s, struct bytes item, struct buf *why);
 
 /*
- * Append the key of the row that item, stored under base, has in x.  False: the item has no row there, because an attribute of the
- * index's key is missing, or has a value that no key may have (then the item is older than the index).
+ * Append the key of the row that item, stored under base, has in x.  False: the item has no row there, because an
+ * attribute of the index's key is missing, or has a value that no key may have (then the item is older than the index).
  */
 bool index_key(const struct index *x, struct key_hasher *h, struct bytes base, struct bytes item, struct buf *out);
 /* Append the row: the attributes of item that x projects. */
@@ -95,8 +99,8 @@ bool index_projects(const struct index *x, struct bytes attribute);
 bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out);
 
 /*
- * Write units that a change of an item costs in x: one a started KB of each row deleted, written or changed, at least 1;
- * a row that stays as it was costs nothing.  n = 0: no item.
+ * Write units that a change of an item costs in x: one a started KB of each row deleted, written or changed, at least
+ * 1; a row that stays as it was costs nothing.  n = 0: no item.
  */
 uint64_t index_write_units(const struct index *x, struct bytes old, struct bytes new);
 

@@ -86,7 +86,8 @@ void key_add_prefix(struct buf *out, struct value v)
 }
 
 /* components: those of v, one behind the other. */
-static void hash_values(struct key_hasher *h, const struct value *v, size_t n, struct bytes components, uint8_t out[KEY_HASH_N])
+static void hash_values(struct key_hasher *h, const struct value *v, size_t n, struct bytes components,
+                        uint8_t out[KEY_HASH_N])
 {
 	hash_bytes(h, n == 1 ? v->body : components, out);
 }
@@ -112,7 +113,8 @@ void key_begin_all(struct buf *out, struct key_hasher *h, const struct value *v,
 	for (size_t i = 0; i < n; i++)
 		key_add(out, v[i]);
 	if (!out->over)
-		hash_values(h, v, n, (struct bytes){ out->p + start + KEY_HASH_N, out->n - start - KEY_HASH_N }, out->p + start);
+		hash_values(h, v, n, (struct bytes){ out->p + start + KEY_HASH_N, out->n - start - KEY_HASH_N },
+		            out->p + start);
 }
 
 void key_begin(struct buf *out, struct key_hasher *h, struct value v)
@@ -135,8 +137,10 @@ enum key_result key_check(const struct key_part *p, struct value v, bool sort)
 
 const char *key_too_large(bool sort)
 {
-	return sort ? "One or more parameter values were invalid: Aggregated size of all range keys has exceeded the size limit of 1024 bytes" :
-		      "One or more parameter values were invalid: Size of hashkey has exceeded the maximum size limit of2048 bytes";
+	return sort ? "One or more parameter values were invalid: Aggregated size of all range keys has exceeded the "
+	              "size limit of 1024 bytes"
+	            : "One or more parameter values were invalid: Size of hashkey has exceeded the maximum size limit "
+	              "of2048 bytes";
 }
 
 enum key_result key_of_item(struct buf *out, struct key_hasher *h, const struct key_schema *s, struct bytes item,

@@ -9,11 +9,11 @@
  * Bytes of keys of one schema compare as the API orders items: by hash, then component by component.
  *
  * The store of a group has two more kinds of keys:
- *   local   the key of a row of a local index has a byte KEY_LOCAL | index id after the first component.  So the row lies
- *           behind the items with the same partition key
+ *   local   the key of a row of a local index has a byte KEY_LOCAL | index id after the first component.  So the row
+ *           lies behind the items with the same partition key
  *   own     the key of a system row (DESIGN, Words) has at most KEY_HASH_N bytes
- * Source: others have observed that the service scans items in the order of MD5 over "Outliers" and the key.  AWS does not
- * promise that order.
+ * Source: others have observed that the service scans items in the order of MD5 over "Outliers" and the key.  AWS does
+ * not promise that order.
  * Does not: read JSON, know tables.
  */
 #ifndef COMMON_DATA_KEY_H
@@ -24,16 +24,16 @@
 #include "item/item_build.h"
 
 #define KEY_HASH_N 16
-#define KEY_LOCAL 0x80                                   /* no component begins with such a byte */
-#define KEY_PARTS_MAX 10                                 /* an index's 4 + 4, then the base key's 2 */
-#define KEY_HASH_PARTS_MAX 4                             /* of these, in a partition key */
-#define KEY_PARTITION_BYTES_MAX 2048                     /* of a partition key attribute */
-#define KEY_SORT_BYTES_MAX 1024                          /* of all sort key attributes */
-#define KEY_BYTES_MAX ((size_t)32 << 10)                 /* of a key: no valid one is longer */
+#define KEY_LOCAL 0x80                   /* no component begins with such a byte */
+#define KEY_PARTS_MAX 10                 /* an index's 4 + 4, then the base key's 2 */
+#define KEY_HASH_PARTS_MAX 4             /* of these, in a partition key */
+#define KEY_PARTITION_BYTES_MAX 2048     /* of a partition key attribute */
+#define KEY_SORT_BYTES_MAX 1024          /* of all sort key attributes */
+#define KEY_BYTES_MAX ((size_t)32 << 10) /* of a key: no valid one is longer */
 
 struct key_part {
 	struct bytes name;
-	uint8_t tag;                                     /* ITEM_S, ITEM_N or ITEM_B */
+	uint8_t tag; /* ITEM_S, ITEM_N or ITEM_B */
 };
 
 /* The first hash_n parts are hashed; a table's schema has hash_n = 1 and n = 1 or 2. */
@@ -49,8 +49,8 @@ enum key_result {
 	KEY_EMPTY,
 	KEY_PARTITION_TOO_LARGE,
 	KEY_SORT_TOO_LARGE,
-	KEY_EXTRA,                                       /* attributes beyond the key's; key_of_exact only */
-	KEY_ITEM_TOO_LARGE,                              /* with its rows in local indexes; index_judge only */
+	KEY_EXTRA,          /* attributes beyond the key's; key_of_exact only */
+	KEY_ITEM_TOO_LARGE, /* with its rows in local indexes; index_judge only */
 };
 
 /* A digest context to reuse; one a thread. */
@@ -78,7 +78,10 @@ enum key_result key_of_item(struct buf *out, struct key_hasher *h, const struct 
                             size_t *part);
 enum key_result key_of_exact(struct buf *out, struct key_hasher *h, const struct key_schema *s, struct bytes item,
                              size_t *part);
-/* Does an earlier part have the name of part i?  The item key in the key of an index's row may repeat attributes of the index. */
+/*
+ * Does an earlier part have the name of part i?  The item key in the key of an index's row may repeat attributes of the
+ * index.
+ */
 bool key_repeats(const struct key_schema *s, size_t i);
 /* The limits on one attribute: type, not empty, partition (sort = false) or sort size. */
 enum key_result key_check(const struct key_part *p, struct value v, bool sort);
@@ -101,8 +104,8 @@ unsigned key_local(struct bytes key);
 
 /*
  * Take a key apart.  Appends the values' encodings to scratch, to which parts then point (until its next put).
- * Returns the number of components, or 0 if key is malformed, not canonical, or has more than max.  A local key has the same
- * components as if it had no KEY_LOCAL in it: partition key, sort key of the index, sort key of the item.
+ * Returns the number of components, or 0 if key is malformed, not canonical, or has more than max.  A local key has the
+ * same components as if it had no KEY_LOCAL in it: partition key, sort key of the index, sort key of the item.
  */
 size_t key_decode(struct bytes key, struct buf *scratch, struct value *parts, size_t max);
 /* The key's attributes under s's names: named entries into an open item or map of b.  False if key is not of s. */

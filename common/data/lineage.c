@@ -15,8 +15,9 @@ bool lineage_next(struct item_iter *it, struct lineage *out)
 {
 	struct value v;
 
-	return item_next_value(it, &v) && v.tag == ITEM_M && attr_u64(v.body, "Group", UINT64_MAX, &out->group) && out->group > 0 &&
-	       attr_u64(v.body, "Parent", UINT64_MAX, &out->parent) && out->parent > 0 && attr_u64(v.body, "Time", UINT64_MAX, &out->time) &&
+	return item_next_value(it, &v) && v.tag == ITEM_M && attr_u64(v.body, "Group", UINT64_MAX, &out->group) &&
+	       out->group > 0 && attr_u64(v.body, "Parent", UINT64_MAX, &out->parent) && out->parent > 0 &&
+	       attr_u64(v.body, "Time", UINT64_MAX, &out->time) &&
 	       attr_u64(v.body, "Slot", UINT64_MAX - 1, &out->slot) &&
 	       attr_u64(v.body, "Token", UINT64_MAX, &out->token);
 }

@@ -108,7 +108,8 @@ static bool get_ttl(struct bytes item, struct bytes *out)
 		return true;
 	if (v.tag != ITEM_M || !item_get(v.body, BYTES_LIT("Enabled"), &enabled))
 		return false;
-	return enabled.tag != ITEM_TRUE || (attr_s(v.body, "AttributeName", out) && out->n >= 1 && out->n <= TABLE_TTL_MAX);
+	return enabled.tag != ITEM_TRUE ||
+	       (attr_s(v.body, "AttributeName", out) && out->n >= 1 && out->n <= TABLE_TTL_MAX);
 }
 
 static bool get_archive(struct bytes item, struct table *t)
@@ -129,7 +130,8 @@ static bool get_all(struct bytes item, struct table *t)
 	unsigned status, billing;
 	uint64_t schema;
 
-	get_pair(item, "OnDemandThroughput", "MaxReadRequestUnits", &t->max_read, "MaxWriteRequestUnits", &t->max_write);
+	get_pair(item, "OnDemandThroughput", "MaxReadRequestUnits", &t->max_read, "MaxWriteRequestUnits",
+	         &t->max_write);
 	if (!attr_u64(item, "Id", UINT64_MAX, &t->id) || !attr_u64(item, "Version", UINT64_MAX, &t->version) ||
 	    !attr_u64(item, "Schema", UINT32_MAX, &schema) || t->id == 0 || t->version == 0 || schema == 0)
 		return false;
@@ -241,9 +243,18 @@ static void put_definitions(struct item_build *b, const struct table *t)
 
 static bool is_ours(struct bytes name)
 {
-	static const char *const ours[] = { "Id", "Version", "Schema", "TableName", "TableStatus", "TableArn",
-		                            "CreationDateTime", "KeySchema", "AttributeDefinitions", "BillingMode",
-		                            "ProvisionedThroughput", "WarmThroughput" };
+	static const char *const ours[] = { "Id",
+		                            "Version",
+		                            "Schema",
+		                            "TableName",
+		                            "TableStatus",
+		                            "TableArn",
+		                            "CreationDateTime",
+		                            "KeySchema",
+		                            "AttributeDefinitions",
+		                            "BillingMode",
+		                            "ProvisionedThroughput",
+		                            "WarmThroughput" };
 
 	for (size_t i = 0; i < COUNT(ours); i++)
 		if (bytes_is(name, ours[i]))

@@ -1,13 +1,14 @@
 /*
- * table: the definition of a table.  In the catalogue, in messages and in caches it is an item (item.h).  Its attributes are
- * those of the API's TableDescription, and Id, Version and Schema (numbers), which only ddb has.
+ * table: the definition of a table.  In the catalogue, in messages and in caches it is an item (item.h).  Its
+ * attributes are those of the API's TableDescription, and Id, Version and Schema (numbers), which only ddb has.
  *   TableName  TableStatus  TableArn  CreationDateTime  KeySchema  AttributeDefinitions  BillingMode
  *   ProvisionedThroughput  WarmThroughput  OnDemandThroughput
- *   TimeToLive, if it was ever set: a map of AttributeName (string), Enabled (boolean) and Changed (number: the time of the
- *   last change, milliseconds since 1970; only ddb has it)
- *   Recovery, if it was ever set: a map of Enabled (boolean), Days (number) and Since (number: when it was enabled, milliseconds since
- *   1970): can the table be restored to any time of the last days?
- *   Restore, while the table is being filled from an archive: a map; nobody else uses the table meanwhile (DESIGN, Archive)
+ *   TimeToLive, if it was ever set: a map of AttributeName (string), Enabled (boolean) and Changed (number: the time of
+ *   the last change, milliseconds since 1970; only ddb has it)
+ *   Recovery, if it was ever set: a map of Enabled (boolean), Days (number) and Since (number: when it was enabled,
+ *   milliseconds since 1970): can the table be restored to any time of the last days?
+ *   Restore, while the table is being filled from an archive: a map; nobody else uses the table meanwhile (DESIGN,
+ *   Archive)
  * Other attributes of the item are passed through, so that those of later versions survive older processes.
  * Does not: read a clock, decide defaults, check the API's rules beyond the bounds here.
  */
@@ -18,34 +19,35 @@
 #include "item/item.h"
 #include "item/item_build.h"
 
-#define TABLE_NAME_MIN 3                                 /* of users; "#ledger" and the like are longer anyway */
+#define TABLE_NAME_MIN 3 /* of users; "#ledger" and the like are longer anyway */
 #define TABLE_NAME_MAX 255
 #define TABLE_ARN_MAX 1024
-#define TABLE_UNITS_MAX ((uint64_t)1 << 53)              /* of any throughput */
-#define TABLE_TTL_MAX 255                                /* bytes of the attribute's name */
-#define TABLE_DEFINITION_MAX ((size_t)256 << 10)         /* bytes of the item */
+#define TABLE_UNITS_MAX ((uint64_t)1 << 53)      /* of any throughput */
+#define TABLE_TTL_MAX 255                        /* bytes of the attribute's name */
+#define TABLE_DEFINITION_MAX ((size_t)256 << 10) /* bytes of the item */
 
 enum table_status { TABLE_CREATING, TABLE_ACTIVE, TABLE_UPDATING, TABLE_DELETING };
 enum table_billing { TABLE_PROVISIONED, TABLE_PAY_PER_REQUEST };
 
 struct table {
-	uint64_t id;                                     /* > 0, never reused */
-	uint64_t version;                                /* > 0, of this definition; grows with every change of it */
-	uint32_t schema;                                 /* > 0; grows when the form of requests changes.  Nodes refuse older requests */
-	struct bytes name;                               /* 1..TABLE_NAME_MAX of a-z A-Z 0-9 _ - ., after a # for a hidden table */
+	uint64_t id;       /* > 0, never reused */
+	uint64_t version;  /* > 0, of this definition; grows with every change of it */
+	uint32_t schema;   /* > 0; grows when the form of requests changes.  Nodes refuse older requests */
+	struct bytes name; /* 1..TABLE_NAME_MAX of a-z A-Z 0-9 _ - ., after a # for a hidden table */
 	enum table_status status;
 	enum table_billing billing;
-	struct key_schema key;                           /* hash_n = 1, n = 1 or 2; of a hidden table up to the maxima of key.h */
-	uint64_t created_ms;                             /* since 1970 */
-	uint64_t read_units, write_units;                /* provisioned */
-	uint64_t warm_read, warm_write;                  /* 0: not asked for */
-	uint64_t max_read, max_write;                    /* on demand: no more than this; 0: no limit.  table_build takes them from definition */
+	struct key_schema key;            /* hash_n = 1, n = 1 or 2; of a hidden table up to the maxima of key.h */
+	uint64_t created_ms;              /* since 1970 */
+	uint64_t read_units, write_units; /* provisioned */
+	uint64_t warm_read, warm_write;   /* 0: not asked for */
+	/* on demand: no more than this; 0: no limit.  table_build takes them from definition */
+	uint64_t max_read, max_write;
 	struct bytes arn;
-	struct bytes ttl;                                /* the attribute that says when an item expires; empty: none does */
-	bool recovery;                                   /* everything that is written is archived */
+	struct bytes ttl; /* the attribute that says when an item expires; empty: none does */
+	bool recovery;    /* everything that is written is archived */
 	bool restoring;
-	struct bytes definition;                         /* the item that the other fields were read from; empty in a new one */
-	bool owned;                                      /* table_fini frees definition */
+	struct bytes definition; /* the item that the other fields were read from; empty in a new one */
+	bool owned;              /* table_fini frees definition */
 };
 
 /* Read a definition, which need not be valid; makes a copy that the views of t point into.  False leaves t zeroed. */
@@ -58,9 +60,9 @@ void table_fini(struct table *t);
  */
 void table_build(struct item_build *b, const struct table *t);
 
-bool table_name_ok(struct bytes name);                   /* as the API wants it: 3..255 characters */
-const char *table_status_name(enum table_status s);      /* "ACTIVE" */
-bool table_name_like(struct bytes name);                 /* not empty, and every character may be in a name */
+bool table_name_ok(struct bytes name);              /* as the API wants it: 3..255 characters */
+const char *table_status_name(enum table_status s); /* "ACTIVE" */
+bool table_name_like(struct bytes name);            /* not empty, and every character may be in a name */
 /* arn:aws:dynamodb:REGION:ACCOUNT:table/NAME, appended. */
 void table_arn(struct buf *out, const char *region, const char *account, struct bytes name);
 

@@ -4,8 +4,8 @@
  *   lock   version u8 = 1, txid 16 bytes, ledger group u64, ledger key (varint length, bytes), timestamp u64,
  *          kind u8, exists u8, image (varint length, bytes)
  *
- * The lock is in the header of the item's row.  The item in the row stays the old, committed one; if there is none, the row has
- * ITEM_EMPTY, and the lock exists = 0.
+ * The lock is in the header of the item's row.  The item in the row stays the old, committed one; if there is none, the
+ * row has ITEM_EMPTY, and the lock exists = 0.
  * Does not: know entries or stores; look into images.
  */
 #ifndef COMMON_DATA_TX_LOCK_H
@@ -20,13 +20,13 @@
 enum tx_lock_kind { TX_LOCK_PUT = 1, TX_LOCK_DELETE = 2, TX_LOCK_CHECK = 3 };
 
 struct tx_lock {
-	struct bytes txid;                               /* TX_LOCK_TXID_N */
+	struct bytes txid; /* TX_LOCK_TXID_N */
 	uint64_t ledger_group;
-	struct bytes ledger_key;                         /* item key of the transaction's row in the ledger, not empty */
-	uint64_t timestamp;                              /* of the transaction */
-	uint8_t kind;                                    /* enum tx_lock_kind: what to do at commit */
-	bool exists;                                     /* the row has an item; false: the key has none */
-	struct bytes image;                              /* TX_LOCK_PUT: the new item; else empty */
+	struct bytes ledger_key; /* item key of the transaction's row in the ledger, not empty */
+	uint64_t timestamp;      /* of the transaction */
+	uint8_t kind;            /* enum tx_lock_kind: what to do at commit */
+	bool exists;             /* the row has an item; false: the key has none */
+	struct bytes image;      /* TX_LOCK_PUT: the new item; else empty */
 };
 
 void tx_lock_put(struct buf *b, const struct tx_lock *l);

@@ -14,25 +14,25 @@
 #include "base/bytes.h"
 #include "data/key.h"
 
-#define EXPR_TEXT_BYTES_MAX     4096            /* of one expression */
-#define EXPR_OPERATORS_MAX      300             /* AND OR NOT = <> < <= > >= BETWEEN IN + -; functions do not count */
-#define EXPR_IN_MAX             100             /* operands of IN, without the one before it */
-#define EXPR_ALIAS_BYTES_MAX    255             /* "#x" or ":x" */
-#define EXPR_SUBST_BYTES_MAX    (2 << 20)       /* all substitutions of a request */
-#define EXPR_PATH_STEPS_MAX     32              /* a.b[1] has three */
-#define EXPR_DEPTH_MAX          300             /* functions inside one another */
-#define EXPR_MESSAGE_BYTES_MAX  (32 << 10)      /* no message is longer: names and values in them are cut */
+#define EXPR_TEXT_BYTES_MAX 4096          /* of one expression */
+#define EXPR_OPERATORS_MAX 300            /* AND OR NOT = <> < <= > >= BETWEEN IN + -; functions do not count */
+#define EXPR_IN_MAX 100                   /* operands of IN, without the one before it */
+#define EXPR_ALIAS_BYTES_MAX 255          /* "#x" or ":x" */
+#define EXPR_SUBST_BYTES_MAX (2 << 20)    /* all substitutions of a request */
+#define EXPR_PATH_STEPS_MAX 32            /* a.b[1] has three */
+#define EXPR_DEPTH_MAX 300                /* functions inside one another */
+#define EXPR_MESSAGE_BYTES_MAX (32 << 10) /* no message is longer: names and values in them are cut */
 #define EXPR_PROJECTION_NAMES_MAX 4096
-#define EXPR_PROGRAM_BYTES_MAX  (4 << 20)
+#define EXPR_PROGRAM_BYTES_MAX (4 << 20)
 
-/* --- substitutions: ExpressionAttributeNames and ExpressionAttributeValues of one request ------------------------ */
+/* --- substitutions: ExpressionAttributeNames and ExpressionAttributeValues of one request ------------------------- */
 
 struct expr_alias {
-	struct bytes alias;                     /* with its # or : */
-	struct bytes to;                        /* the name's bytes, or the value as an item.h binary value; borrowed */
+	struct bytes alias; /* with its # or : */
+	struct bytes to;    /* the name's bytes, or the value as an item.h binary value; borrowed */
 	bool used;
-	uint32_t rank;                          /* names: equal for equal names, and in their order */
-	uint32_t program;                       /* the last program that it is in, and where in its pool */
+	uint32_t rank;    /* names: equal for equal names, and in their order */
+	uint32_t program; /* the last program that it is in, and where in its pool */
 	uint16_t pool;
 };
 
@@ -40,7 +40,7 @@ struct expr_alias {
 struct expr_subst {
 	struct expr_alias *names, *values;
 	size_t names_n, values_n, names_cap, values_cap, bytes;
-	uint32_t program;                       /* counts the programs compiled */
+	uint32_t program; /* counts the programs compiled */
 	bool sealed;
 };
 
@@ -58,7 +58,7 @@ bool expr_subst_seal(struct expr_subst *s, struct buf *err);
  */
 bool expr_unused(const struct expr_subst *s, struct buf *err);
 
-/* --- compiling --------------------------------------------------------------------------------------------------- */
+/* --- compiling ---------------------------------------------------------------------------------------------------- */
 
 /* ConditionExpression of a write. */
 bool expr_compile_condition(struct bytes text, struct expr_subst *s, struct buf *prog, struct buf *err);
@@ -68,14 +68,14 @@ bool expr_compile_condition(struct bytes text, struct expr_subst *s, struct buf 
  *           check the rest before the table is known
  */
 bool expr_compile_filter(struct bytes text, struct expr_subst *s, const struct key_schema *schema, struct buf *prog,
-	struct buf *err);
+                         struct buf *err);
 bool expr_compile_projection(struct bytes text, struct expr_subst *s, struct buf *prog, struct buf *err);
 /*
  * UpdateExpression.
  *   schema  the table's key, whose attributes may not be updated; NULL to check the rest before the table is known
  */
 bool expr_compile_update(struct bytes text, struct expr_subst *s, const struct key_schema *schema, struct buf *prog,
-	struct buf *err);
+                         struct buf *err);
 
 /*
  * A projection of whole top-level attributes (AttributesToGet, an index's projected names): no expression is parsed.
@@ -92,7 +92,10 @@ enum expr_op { EXPR_OP_EQ = 1, EXPR_OP_LT, EXPR_OP_LE, EXPR_OP_GT, EXPR_OP_GE, E
  */
 struct expr_key_condition {
 	struct bytes hash[KEY_PARTS_MAX];
-	struct { enum expr_op op; struct bytes lo, hi; } range[KEY_PARTS_MAX];
+	struct {
+		enum expr_op op;
+		struct bytes lo, hi;
+	} range[KEY_PARTS_MAX];
 	size_t range_n;
 };
 
@@ -101,9 +104,9 @@ struct expr_key_condition {
  *           check what can be before the table is known: out is then left alone
  */
 bool expr_compile_key_condition(struct bytes text, struct expr_subst *s, const struct key_schema *schema,
-	struct expr_key_condition *out, struct buf *err);
+                                struct expr_key_condition *out, struct buf *err);
 
-/* --- for logs and golden files ----------------------------------------------------------------------------------- */
+/* --- for logs and golden files ------------------------------------------------------------------------------------ */
 
 /* The program as text, values like {S:abc}; "<malformed>" for what expr_check (expr_eval.h) refuses. */
 void expr_print(struct bytes prog, struct buf *out);

@@ -11,14 +11,16 @@
 
 #define NO_ATTRIBUTE "The provided expression refers to an attribute that does not exist in the item"
 #define WRONG_PATH "The document path provided in the update expression is invalid for update"
-#define TOO_DEEP                                                                                                       \
-	"Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported "   \
+#define TOO_DEEP                                                                                                     \
+	"Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported " \
 	"limit"
 
 /* Limit for all values that one update computes: enough for any item, but not for doubling a list 200 times. */
 #define SCRATCH_MAX (2 * ITEM_ENCODED_MAX)
 
-/* A value on the right-hand side: a view of the old item or of the program, or a computed value, which is in scratch. */
+/*
+ * A value on the right-hand side: a view of the old item or of the program, or a computed value, which is in scratch.
+ */
 struct made {
 	struct value v;
 	bool scratch;
@@ -26,12 +28,12 @@ struct made {
 };
 
 struct pending {
-	size_t first, steps;                    /* of its path, in update.steps */
+	size_t first, steps; /* of its path, in update.steps */
 	struct made value;
-	bool keep;                              /* false: the attribute goes */
+	bool keep; /* false: the attribute goes */
 };
 
-#define INLINE_ACTIONS 8                        /* more than these, or than these steps, cost an allocation */
+#define INLINE_ACTIONS 8 /* more than these, or than these steps, cost an allocation */
 #define INLINE_STEPS 24
 
 struct update {
@@ -43,7 +45,7 @@ struct update {
 	struct pending *pending, pending_inline[INLINE_ACTIONS];
 	struct item_step *steps, steps_inline[INLINE_STEPS];
 	size_t n, steps_n, steps_cap;
-	bool makes;                             /* an action may add something: SET or ADD */
+	bool makes; /* an action may add something: SET or ADD */
 };
 
 static bool fail(struct update *u, const char *message)
@@ -77,7 +79,7 @@ static bool arith(struct update *u, struct value a, struct value b, bool minus, 
 		return fail(u, EXPR_WRONG_TYPE);
 	r = minus ? num_sub(&x, &x, &y) : num_add(&x, &x, &y);
 	if (r == NUM_TOO_PRECISE)
-		r = NUM_OVERFLOW;               /* in the service's words, as what is stored has no more than 38 digits */
+		r = NUM_OVERFLOW; /* in the service's words, as what is stored has no more than 38 digits */
 	if (r != NUM_OK)
 		return fail(u, num_message(r));
 	item_edit_num(&u->scratch, &x);
@@ -245,7 +247,7 @@ static bool edit(struct update *u, struct bytes base, const struct item_edit *ed
 		return fail(u, WRONG_PATH);
 	case ITEM_EDIT_DEPTH:
 		return fail(u, TOO_DEEP);
-	case ITEM_EDIT_OVERLAP:                 /* the compiler refuses it */
+	case ITEM_EDIT_OVERLAP: /* the compiler refuses it */
 		u->c.bad = true;
 		return false;
 	}
@@ -281,7 +283,7 @@ static bool finish(struct update *u, struct bytes base, struct buf *out)
 _Static_assert(EXPR_PROG_ACTIONS_MAX <= ITEM_EDITS_MAX, "an action makes an edit");
 
 enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct bytes key, struct buf *out,
-	const char **message)
+                                   const char **message)
 {
 	struct update u;
 	enum expr_result r = EXPR_TRUE;
@@ -296,7 +298,10 @@ enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct b
 	if (!expr_prog_open(&u.p, prog, EXPR_KIND_UPDATE))
 		return EXPR_MALFORMED;
 	expr_find_init(&u.old, old);
-	/* An update that only removes does not create an item, and none of its paths can be wrong where there is no item. */
+	/*
+	 * An update that only removes does not create an item, and none of its paths can be wrong where there is no
+	 * item.
+	 */
 	if (!actions(&u) || ((old.n > 0 || u.makes) && !finish(&u, old.n > 0 ? old : key, out)))
 		r = u.c.bad ? EXPR_MALFORMED : EXPR_INVALID;
 	if (r == EXPR_INVALID) {

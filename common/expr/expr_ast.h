@@ -8,52 +8,58 @@
 
 #include "base/bytes.h"
 
-#define EXPR_AST_NODES_MAX UINT16_MAX                   /* and steps, and actions: whoever builds a tree bounds its input to fit */
+#define EXPR_AST_NODES_MAX UINT16_MAX /* and steps, and actions: whoever builds a tree bounds its input to fit */
 
 struct expr_alias;
 
 enum expr_node_kind {
-	EXPR_N_PATH, EXPR_N_VALUE, EXPR_N_FUNCTION,
-	EXPR_N_COMPARE, EXPR_N_BETWEEN, EXPR_N_IN,      /* conditions; a function may be one */
-	EXPR_N_AND, EXPR_N_OR, EXPR_N_NOT,
-	EXPR_N_ARITH,                                   /* + and -, in updates */
+	EXPR_N_PATH,
+	EXPR_N_VALUE,
+	EXPR_N_FUNCTION,
+	EXPR_N_COMPARE,
+	EXPR_N_BETWEEN,
+	EXPR_N_IN, /* conditions; a function may be one */
+	EXPR_N_AND,
+	EXPR_N_OR,
+	EXPR_N_NOT,
+	EXPR_N_ARITH, /* + and -, in updates */
 };
 
 struct expr_node {
 	uint8_t kind;
-	uint8_t op;                                     /* COMPARE, ARITH: the token */
-	bool paren;                                     /* stands in parentheses */
-	bool condition;                                 /* a function that is used as a condition */
-	uint16_t first, last, next, kids;               /* children as a list */
-	uint16_t step, steps;                           /* PATH: where in the array of steps */
-	struct expr_alias *alias;                       /* VALUE: once resolved */
-	struct bytes text;                              /* VALUE: alias; FUNCTION: name; operators: as written */
-	struct bytes to;                                /* VALUE: binary value, once resolved */
+	uint8_t op;                       /* COMPARE, ARITH: the token */
+	bool paren;                       /* stands in parentheses */
+	bool condition;                   /* a function that is used as a condition */
+	uint16_t first, last, next, kids; /* children as a list */
+	uint16_t step, steps;             /* PATH: where in the array of steps */
+	struct expr_alias *alias;         /* VALUE: once resolved */
+	struct bytes text;                /* VALUE: alias; FUNCTION: name; operators: as written */
+	struct bytes to;                  /* VALUE: binary value, once resolved */
 };
 
 struct expr_step {
-	struct bytes name;                              /* as written; once resolved, the attribute's name */
+	struct bytes name; /* as written; once resolved, the attribute's name */
 	uint32_t index;
 	bool is_index, is_alias;
-	struct expr_alias *alias;                       /* once resolved, if is_alias */
+	struct expr_alias *alias; /* once resolved, if is_alias */
 };
 
 enum expr_action_kind { EXPR_A_SET = 1, EXPR_A_REMOVE, EXPR_A_ADD, EXPR_A_DELETE };
 
 struct expr_action {
 	uint8_t kind;
-	uint16_t path, value;                           /* nodes; REMOVE and projections have no value */
+	uint16_t path, value; /* nodes; REMOVE and projections have no value */
 };
 
 struct expr_ast {
 	struct expr_node *nodes;
 	struct expr_step *steps;
-	struct expr_action *actions;                    /* of an update, or a projection's paths; from 0 */
+	struct expr_action *actions; /* of an update, or a projection's paths; from 0 */
 	size_t nodes_n, nodes_cap, steps_n, steps_cap, actions_n, actions_cap;
-	uint16_t root;                                  /* of a condition */
+	uint16_t root; /* of a condition */
 	size_t operators;
-	bool redundant;                                 /* ((x)) was seen */
-	uint8_t section_twice;                          /* action kind of the first section that came twice, or 0 */
+	bool redundant;        /* ((x)) was seen */
+	uint8_t section_twice; /* action kind of the first section that came twice, or 0 */
 };
 
 void expr_ast_init(struct expr_ast *a);

@@ -47,8 +47,8 @@ static void check_test(const struct expr_prog *p, struct cur *c, uint8_t op)
 }
 
 /*
- * have: a complete condition was read; NOT, AND, OR, or the end of the enclosing right side, may follow.  Right sides nest,
- * so their ends are on a stack.
+ * have: a complete condition was read; NOT, AND, OR, or the end of the enclosing right side, may follow.  Right sides
+ * nest, so their ends are on a stack.
  */
 static bool check_condition(const struct expr_prog *p)
 {
@@ -97,8 +97,8 @@ static void check_trie(const struct expr_prog *p, struct cur *c, unsigned depth)
 		expr_prog_step(p, c, &step);
 		if (depth == 0 && step.is_index)
 			c->bad = true;
-		if (i > 0 && (step.is_index != before.is_index
-		    || (step.is_index ? step.index <= before.index : bytes_cmp(step.name, before.name) <= 0)))
+		if (i > 0 && (step.is_index != before.is_index ||
+		              (step.is_index ? step.index <= before.index : bytes_cmp(step.name, before.name) <= 0)))
 			c->bad = true;
 		check_trie(p, c, depth + 1);
 	}
@@ -150,8 +150,8 @@ static void check_update(const struct expr_prog *p, struct cur *c)
 			check_sum(p, c, 0);
 		} else if (kind == EXPR_PROG_ADD || kind == EXPR_PROG_DELETE) {
 			tag = expr_prog_value(p, c).tag;
-			if (tag != ITEM_SS && tag != ITEM_NS && tag != ITEM_BS
-				&& (kind != EXPR_PROG_ADD || tag != ITEM_N))
+			if (tag != ITEM_SS && tag != ITEM_NS && tag != ITEM_BS &&
+			    (kind != EXPR_PROG_ADD || tag != ITEM_N))
 				c->bad = true;
 		} else if (kind != EXPR_PROG_REMOVE) {
 			c->bad = true;

@@ -19,8 +19,8 @@ struct writer {
 	const struct expr_ast *a;
 	struct pool names, values;
 	struct buf code;
-	struct buf *out;                        /* NULL: the pools only count */
-	uint32_t program;                       /* s->program: an alias of this number is in the pool already */
+	struct buf *out;  /* NULL: the pools only count */
+	uint32_t program; /* s->program: an alias of this number is in the pool already */
 };
 
 static void begin(struct writer *w, const struct expr_ast *a, struct expr_subst *s, struct buf *out)
@@ -33,7 +33,10 @@ static size_t program_bytes(const struct writer *w)
 	return HEAD_BYTES + 4 * (w->names.n + w->values.n) + w->names.bytes + w->values.bytes + w->code.n;
 }
 
-/* Each entry of a pool takes a byte of code, and each jump stays within the code: so the limit of the code holds for all that has 16 bits. */
+/*
+ * Each entry of a pool takes a byte of code, and each jump stays within the code: so the limit of the code holds for
+ * all that has 16 bits.
+ */
 static const char *exceeded(const struct writer *w, enum expr_kind kind)
 {
 	if (kind == EXPR_KIND_UPDATE && w->a->actions_n > EXPR_PROG_ACTIONS_MAX)
@@ -45,7 +48,8 @@ static const char *exceeded(const struct writer *w, enum expr_kind kind)
 	return NULL;
 }
 
-_Static_assert(EXPR_PROG_ACTIONS_MAX == 2048 && EXPR_PROG_CODE_MAX == 65535 && EXPR_PROGRAM_BYTES_MAX == 4194304, "the messages above");
+_Static_assert(EXPR_PROG_ACTIONS_MAX == 2048 && EXPR_PROG_CODE_MAX == 65535 && EXPR_PROGRAM_BYTES_MAX == 4194304,
+               "the messages above");
 
 static void put_program(const struct writer *w, enum expr_kind kind, struct buf *out)
 {
@@ -78,7 +82,10 @@ static const char *end(struct writer *w, enum expr_kind kind)
 	return limit;
 }
 
-/* A program has the bytes of an alias only once, however often it is used.  Otherwise 4 KB of text could become megabytes. */
+/*
+ * A program has the bytes of an alias only once, however often it is used.  Otherwise 4 KB of text could become
+ * megabytes.
+ */
 static size_t pool(struct writer *w, struct pool *p, struct expr_alias *alias, struct bytes to)
 {
 	if (alias != NULL && alias->program == w->program)
@@ -115,7 +122,7 @@ static void path(struct writer *w, const struct expr_node *n)
 		step(w, &w->a->steps[n->step + i]);
 }
 
-/* --- conditions -------------------------------------------------------------------------------------------------- */
+/* --- conditions --------------------------------------------------------------------------------------------------- */
 
 static void operand(struct writer *w, uint16_t node)
 {
@@ -176,9 +183,9 @@ static void test(struct writer *w, const struct expr_node *n)
 		operand(w, kid);
 }
 
-_Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXPR_T_EQ == EXPR_C_NE - EXPR_C_EQ
-	&& EXPR_T_LT - EXPR_T_EQ == EXPR_C_LT - EXPR_C_EQ && EXPR_T_GT - EXPR_T_EQ == EXPR_C_GT - EXPR_C_EQ,
-	"comparisons are in the same order in both");
+_Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXPR_T_EQ == EXPR_C_NE - EXPR_C_EQ &&
+                       EXPR_T_LT - EXPR_T_EQ == EXPR_C_LT - EXPR_C_EQ && EXPR_T_GT - EXPR_T_EQ == EXPR_C_GT - EXPR_C_EQ,
+               "comparisons are in the same order in both");
 
 /* As deep as there are operators: at most EXPR_OPERATORS_MAX. */
 static void condition(struct writer *w, uint16_t node)
@@ -211,7 +218,7 @@ const char *expr_code_condition(const struct expr_ast *a, struct expr_subst *s, 
 	return end(&w, EXPR_KIND_CONDITION);
 }
 
-/* --- projections and updates ------------------------------------------------------------------------------------- */
+/* --- projections and updates -------------------------------------------------------------------------------------- */
 
 /* The trie of list[from..to), sorted paths that agree on their first depth steps. */
 static void trie(struct writer *w, const uint16_t *list, size_t from, size_t to, size_t depth)

@@ -1,5 +1,6 @@
 /*
- * expr_code: writes programs (expr_prog.h) from expressions that expr_sem found good.  The limits of a program are checked here alone.
+ * expr_code: writes programs (expr_prog.h) from expressions that expr_sem found good.  The limits of a program are
+ * checked here alone.
  */
 #ifndef COMMON_EXPR_EXPR_CODE_H
 #define COMMON_EXPR_EXPR_CODE_H
@@ -8,8 +9,9 @@
 #include "expr/expr_subst.h"
 
 /*
- * Each appends the program to out and returns NULL.  If the program would exceed a limit of expr_prog.h, each returns the message of a
- * ValidationException, and appends one byte that expr_check refuses: an empty program would stand for no condition at all.
+ * Each appends the program to out and returns NULL.  If the program would exceed a limit of expr_prog.h, each returns
+ * the message of a ValidationException, and appends one byte that expr_check refuses: an empty program would stand for
+ * no condition at all.
  *   s    where the expression's names and values were looked up
  *   out  NULL: only test the limits; no name or value is copied
  */

@@ -25,15 +25,18 @@ static bool understand(struct bytes text, struct expr_subst *s, enum language la
 		return false;
 	}
 	switch (lang) {
-	case CONDITION: return expr_parse_condition(text, a, err) && expr_sem_condition(a, s, err);
-	case UPDATE: return expr_parse_update(text, a, err) && expr_sem_update(a, s, err);
-	default: return expr_parse_projection(text, a, err) && expr_sem_projection(a, s, err);
+	case CONDITION:
+		return expr_parse_condition(text, a, err) && expr_sem_condition(a, s, err);
+	case UPDATE:
+		return expr_parse_update(text, a, err) && expr_sem_update(a, s, err);
+	default:
+		return expr_parse_projection(text, a, err) && expr_sem_projection(a, s, err);
 	}
 }
 
 /* The beginning of the message is written first, and removed again if there is no mistake. */
 static bool parse(struct bytes text, struct expr_subst *s, enum language lang, const char *parameter,
-	struct expr_ast *a, struct buf *err)
+                  struct expr_ast *a, struct buf *err)
 {
 	size_t before = err->n;
 
@@ -53,8 +56,8 @@ static bool coded(const char *limit, const char *parameter, struct buf *err)
 	return limit == NULL;
 }
 
-bool expr_compile_parse(
-	struct bytes text, struct expr_subst *s, const char *parameter, struct expr_ast *a, struct buf *err)
+bool expr_compile_parse(struct bytes text, struct expr_subst *s, const char *parameter, struct expr_ast *a,
+                        struct buf *err)
 {
 	return parse(text, s, CONDITION, parameter, a, err);
 }
@@ -72,15 +75,15 @@ static size_t key_named(const struct expr_ast *a, const struct expr_node *path, 
 bool expr_compile_condition(struct bytes text, struct expr_subst *s, struct buf *prog, struct buf *err)
 {
 	struct expr_ast a;
-	bool ok = expr_compile_parse(text, s, "ConditionExpression", &a, err)
-		&& coded(expr_code_condition(&a, s, prog), "ConditionExpression", err);
+	bool ok = expr_compile_parse(text, s, "ConditionExpression", &a, err) &&
+	          coded(expr_code_condition(&a, s, prog), "ConditionExpression", err);
 
 	expr_ast_fini(&a);
 	return ok;
 }
 
 bool expr_compile_without_key(const struct expr_ast *a, const struct key_schema *schema, const char *what,
-	struct buf *err)
+                              struct buf *err)
 {
 	for (size_t i = 1; schema != NULL && i < a->nodes_n; i++) {
 		size_t part = a->nodes[i].kind == EXPR_N_PATH ? key_named(a, &a->nodes[i], schema) : schema->n;
@@ -95,12 +98,12 @@ bool expr_compile_without_key(const struct expr_ast *a, const struct key_schema 
 }
 
 bool expr_compile_filter(struct bytes text, struct expr_subst *s, const struct key_schema *schema, struct buf *prog,
-	struct buf *err)
+                         struct buf *err)
 {
 	struct expr_ast a;
-	bool ok = expr_compile_parse(text, s, "FilterExpression", &a, err)
-		&& expr_compile_without_key(&a, schema, "Filter Expression", err)
-		&& coded(expr_code_condition(&a, s, prog), "FilterExpression", err);
+	bool ok = expr_compile_parse(text, s, "FilterExpression", &a, err) &&
+	          expr_compile_without_key(&a, schema, "Filter Expression", err) &&
+	          coded(expr_code_condition(&a, s, prog), "FilterExpression", err);
 
 	expr_ast_fini(&a);
 	return ok;
@@ -109,8 +112,8 @@ bool expr_compile_filter(struct bytes text, struct expr_subst *s, const struct k
 bool expr_compile_projection(struct bytes text, struct expr_subst *s, struct buf *prog, struct buf *err)
 {
 	struct expr_ast a;
-	bool ok = parse(text, s, PROJECTION, "ProjectionExpression", &a, err)
-		&& coded(expr_code_projection(&a, s, prog), "ProjectionExpression", err);
+	bool ok = parse(text, s, PROJECTION, "ProjectionExpression", &a, err) &&
+	          coded(expr_code_projection(&a, s, prog), "ProjectionExpression", err);
 
 	expr_ast_fini(&a);
 	return ok;
@@ -132,11 +135,11 @@ bool expr_compile_keeps_key(const struct expr_ast *a, const struct key_schema *s
 }
 
 bool expr_compile_update(struct bytes text, struct expr_subst *s, const struct key_schema *schema, struct buf *prog,
-	struct buf *err)
+                         struct buf *err)
 {
 	struct expr_ast a;
-	bool ok = parse(text, s, UPDATE, "UpdateExpression", &a, err) && expr_compile_keeps_key(&a, schema, err)
-		&& coded(expr_code_update(&a, s, prog), "UpdateExpression", err);
+	bool ok = parse(text, s, UPDATE, "UpdateExpression", &a, err) && expr_compile_keeps_key(&a, schema, err) &&
+	          coded(expr_code_update(&a, s, prog), "UpdateExpression", err);
 
 	expr_ast_fini(&a);
 	return ok;

@@ -44,14 +44,22 @@ static void size_of(struct operand *o)
 	size_t size, len;
 
 	switch (o->v.tag) {
-	case ITEM_S: size = utf16_units(o->v.body); break;
-	case ITEM_B: size = o->v.body.n; break;
+	case ITEM_S:
+		size = utf16_units(o->v.body);
+		break;
+	case ITEM_B:
+		size = o->v.body.n;
+		break;
 	case ITEM_SS:
 	case ITEM_NS:
 	case ITEM_BS:
 	case ITEM_L:
-	case ITEM_M: size = item_count(o->v.body); break;
-	default: o->v = (struct value){ 0 }; return;
+	case ITEM_M:
+		size = item_count(o->v.body);
+		break;
+	default:
+		o->v = (struct value){ 0 };
+		return;
 	}
 	n = num_of_u64(size);
 	len = num_encode(o->made + 2, &n);
@@ -95,10 +103,14 @@ static bool compare(uint8_t op, struct value a, struct value b)
 	if (!ok)
 		return false;
 	switch (op) {
-	case EXPR_C_LT: return order < 0;
-	case EXPR_C_LE: return order <= 0;
-	case EXPR_C_GT: return order > 0;
-	default: return order >= 0;
+	case EXPR_C_LT:
+		return order < 0;
+	case EXPR_C_LE:
+		return order <= 0;
+	case EXPR_C_GT:
+		return order > 0;
+	default:
+		return order >= 0;
 	}
 }
 
@@ -116,8 +128,8 @@ static bool contains(struct machine *m, struct value a, struct value b)
 		return false;
 	if (a.tag == b.tag && (a.tag == ITEM_S || a.tag == ITEM_B))
 		return b.body.n == 0 || memmem(a.body.p, a.body.n, b.body.p, b.body.n) != NULL;
-	if ((a.tag == ITEM_SS && b.tag == ITEM_S) || (a.tag == ITEM_NS && b.tag == ITEM_N)
-	    || (a.tag == ITEM_BS && b.tag == ITEM_B))
+	if ((a.tag == ITEM_SS && b.tag == ITEM_S) || (a.tag == ITEM_NS && b.tag == ITEM_N) ||
+	    (a.tag == ITEM_BS && b.tag == ITEM_B))
 		return expr_find_element(&m->find, a.body, b.body);
 	if (a.tag != ITEM_L)
 		return false;
@@ -165,9 +177,12 @@ static bool test(struct machine *m, uint8_t op)
 	case EXPR_C_BETWEEN:
 		operand(m, &z);
 		return compare(EXPR_C_GE, x.v, y.v) && compare(EXPR_C_LE, x.v, z.v);
-	case EXPR_C_BEGINS: return begins(x.v, y.v);
-	case EXPR_C_CONTAINS: return contains(m, x.v, y.v);
-	default: return compare(op, x.v, y.v);
+	case EXPR_C_BEGINS:
+		return begins(x.v, y.v);
+	case EXPR_C_CONTAINS:
+		return contains(m, x.v, y.v);
+	default:
+		return compare(op, x.v, y.v);
 	}
 }
 

@@ -18,10 +18,10 @@
 enum expr_kind { EXPR_KIND_CONDITION = 1, EXPR_KIND_PROJECTION, EXPR_KIND_UPDATE };
 
 enum expr_result {
-	EXPR_FALSE,                             /* the condition does not hold */
-	EXPR_TRUE,                              /* it holds; an update: done */
-	EXPR_INVALID,                           /* ValidationException with the message given */
-	EXPR_MALFORMED,                         /* not a program: the peer is at fault */
+	EXPR_FALSE,     /* the condition does not hold */
+	EXPR_TRUE,      /* it holds; an update: done */
+	EXPR_INVALID,   /* ValidationException with the message given */
+	EXPR_MALFORMED, /* not a program: the peer is at fault */
 };
 
 /* Is prog a well-formed program of this kind?  Version known, depth and size within bounds, nothing left over. */
@@ -40,8 +40,8 @@ enum expr_result expr_eval_projection(struct bytes prog, struct bytes item, stru
 size_t expr_projection_names(struct bytes prog, struct bytes *names, size_t max);
 
 /*
- * Does the program look into the attribute of this name, as a.b and a[0] look into a?  BYTES_NONE: into any at all.  False if it
- * is malformed.
+ * Does the program look into the attribute of this name, as a.b and a[0] look into a?  BYTES_NONE: into any at all.
+ * False if it is malformed.
  */
 bool expr_within(struct bytes prog, enum expr_kind kind, struct bytes name);
 
@@ -53,14 +53,14 @@ void expr_condition_attributes(struct bytes prog, void (*visit)(void *arg, struc
  *   old      the newest image, or BYTES_NONE: then the update starts from key
  *   key      binary item of the key attributes alone
  *   out      the new binary item is appended; undefined unless EXPR_TRUE is returned.  Nothing is appended if there was
- *            no item and the program only removes, from whatever path: then there is none afterwards either (Developer Guide,
- *            "AttributeUpdates (legacy)", on DELETE; scylladb/scylladb#5862 saw it)
+ *            no item and the program only removes, from whatever path: then there is none afterwards either (Developer
+ *            Guide, "AttributeUpdates (legacy)", on DELETE; scylladb/scylladb#5862 saw it)
  *   message  set for EXPR_INVALID: a constant string, the whole message of the ValidationException
  * All right-hand sides see old (never key).  An update without effect gives bytes equal to old's.
  * Returns EXPR_TRUE, EXPR_INVALID or EXPR_MALFORMED.
  */
 enum expr_result expr_apply_update(struct bytes prog, struct bytes old, struct bytes key, struct buf *out,
-	const char **message);
+                                   const char **message);
 
 /*
  * For ReturnValues UPDATED_OLD and UPDATED_NEW: the projection of item (the old or the new image, or BYTES_NONE) onto

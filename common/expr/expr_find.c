@@ -42,9 +42,11 @@ static struct expr_find_table *table_of(struct expr_find *f, struct value v)
 		t = &f->table[f->turn++ % EXPR_FIND_TABLES_MAX];
 		free(t->at);
 	}
-	/* An element has at least one byte, so the count cannot be larger than the body; it may come from a bad peer. */
+	/*
+	 * An element has at least one byte, so the count cannot be larger than the body; it may come from a bad peer.
+	 */
 	*t = (struct expr_find_table){ .body = v.body.p,
-		.at = mem_new((it.left < v.body.n ? it.left : v.body.n) * sizeof *t->at) };
+		                       .at = mem_new((it.left < v.body.n ? it.left : v.body.n) * sizeof *t->at) };
 	while (t->n < v.body.n) {
 		uint32_t at = (uint32_t)(it.c.p - v.body.p);
 

@@ -19,7 +19,7 @@ struct tests {
 	struct buf *err;
 	struct test test[2 * KEY_PARTS_MAX];
 	size_t n;
-	size_t dropped;                         /* tests for which there was no room: more than any key has */
+	size_t dropped; /* tests for which there was no room: more than any key has */
 };
 
 static bool fail(struct buf *err, const char *message, struct bytes what)
@@ -54,11 +54,16 @@ static bool operator(struct tests *t, const struct expr_node *n, enum expr_op *o
 static enum expr_op mirrored(enum expr_op op)
 {
 	switch (op) {
-	case EXPR_OP_LT: return EXPR_OP_GT;
-	case EXPR_OP_LE: return EXPR_OP_GE;
-	case EXPR_OP_GT: return EXPR_OP_LT;
-	case EXPR_OP_GE: return EXPR_OP_LE;
-	default: return op;
+	case EXPR_OP_LT:
+		return EXPR_OP_GT;
+	case EXPR_OP_LE:
+		return EXPR_OP_GE;
+	case EXPR_OP_GT:
+		return EXPR_OP_LT;
+	case EXPR_OP_GE:
+		return EXPR_OP_LE;
+	default:
+		return op;
 	}
 }
 
@@ -77,22 +82,22 @@ static bool attribute(struct tests *t, const struct expr_node *n, size_t *at)
 			continue;
 		if (found != NULL)
 			return fail(t->err,
-				"Invalid condition in KeyConditionExpression: Multiple attribute names used in one "
-				"condition",
-				BYTES_NONE);
+			            "Invalid condition in KeyConditionExpression: Multiple attribute names used in one "
+			            "condition",
+			            BYTES_NONE);
 		if (k->steps > 1)
 			return fail(t->err, "KeyConditionExpressions cannot have conditions on nested attributes",
-				BYTES_NONE);
+			            BYTES_NONE);
 		found = k;
 		*at = i;
 	}
 	if (found == NULL)
-		return fail(
-			t->err, "Invalid condition in KeyConditionExpression: No key attribute specified", BYTES_NONE);
+		return fail(t->err, "Invalid condition in KeyConditionExpression: No key attribute specified",
+		            BYTES_NONE);
 	if (n->kind == EXPR_N_COMPARE || *at == 0)
 		return true;
-	fail(t->err, "Invalid condition in KeyConditionExpression: ", n->kind == EXPR_N_BETWEEN
-		? BYTES_LIT("BETWEEN") : n->text);
+	fail(t->err, "Invalid condition in KeyConditionExpression: ",
+	     n->kind == EXPR_N_BETWEEN ? BYTES_LIT("BETWEEN") : n->text);
 	return fail(t->err, " operator must have the key attribute as its first operand", BYTES_NONE);
 }
 
@@ -113,8 +118,8 @@ static bool collect(struct tests *t, const struct expr_node *n)
 		test.hi = &t->a->nodes[n->last];
 	for (size_t i = 0; i < t->n; i++)
 		if (bytes_eq(t->a->steps[t->test[i].path->step].name, t->a->steps[test.path->step].name))
-			return fail(
-				t->err, "KeyConditionExpressions must only contain one condition per key", BYTES_NONE);
+			return fail(t->err, "KeyConditionExpressions must only contain one condition per key",
+			            BYTES_NONE);
 	if (t->n == ARRAY_LEN(t->test))
 		t->dropped++;
 	else
@@ -136,17 +141,17 @@ static bool value_ok(const struct tests *t, const struct key_part *part, bool so
 
 	if (v.tag != part->tag)
 		return fail(t->err,
-			"One or more parameter values were invalid: Condition parameter type does not match schema "
-			"type",
-			BYTES_NONE);
+		            "One or more parameter values were invalid: Condition parameter type does not match schema "
+		            "type",
+		            BYTES_NONE);
 	if (v.body.n > (sort ? KEY_SORT_BYTES_MAX : KEY_PARTITION_BYTES_MAX))
 		return fail(t->err, key_too_large(sort), BYTES_NONE);
 	if (v.body.n > 0)
 		return true;
 	buf_fmt(t->err,
-		"One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an "
-		"empty %s value. Key: ",
-		v.tag == ITEM_S ? "string" : "binary");
+	        "One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an "
+	        "empty %s value. Key: ",
+	        v.tag == ITEM_S ? "string" : "binary");
 	return fail(t->err, "", part->name);
 }
 
@@ -170,7 +175,7 @@ static bool hash_parts(struct tests *t, const struct key_schema *schema, struct 
 /* Conditions on sort parts must begin with the first part, leave out none, and be = for all but the last. */
 static bool range_parts(struct tests *t, const struct key_schema *schema, struct expr_key_condition *out)
 {
-	const struct key_part *open = NULL;     /* the first one without = */
+	const struct key_part *open = NULL; /* the first one without = */
 
 	for (size_t i = schema->hash_n; i < schema->n; i++) {
 		struct test *test = test_of(t, schema->part[i].name);
@@ -181,11 +186,14 @@ static bool range_parts(struct tests *t, const struct key_schema *schema, struct
 		}
 		if (open != NULL) {
 			fail(t->err, "RANGE key attributes ", open->name);
-			return fail(t->err, " must have equality conditions specified in the query because a condition is present on "
-				"key attribute ", schema->part[i].name);
+			return fail(t->err,
+			            " must have equality conditions specified in the query because a condition is "
+			            "present on "
+			            "key attribute ",
+			            schema->part[i].name);
 		}
-		if (!value_ok(t, &schema->part[i], true, test->lo)
-		    || (test->hi != NULL && !value_ok(t, &schema->part[i], true, test->hi)))
+		if (!value_ok(t, &schema->part[i], true, test->lo) ||
+		    (test->hi != NULL && !value_ok(t, &schema->part[i], true, test->hi)))
 			return false;
 		test->taken = true;
 		out->range[out->range_n].op = test->op;
@@ -200,8 +208,10 @@ static bool match(struct tests *t, const struct key_schema *schema, struct expr_
 {
 	*out = (struct expr_key_condition){ 0 };
 	if (t->n > schema->n) {
-		buf_fmt(t->err, "The number of query conditions (%zu) exceeds the number of key attributes defined in the schema (%zu)",
-			t->n + t->dropped, (size_t)schema->n);
+		buf_fmt(t->err,
+		        "The number of query conditions (%zu) exceeds the number of key attributes defined in the "
+		        "schema (%zu)",
+		        t->n + t->dropped, (size_t)schema->n);
 		return false;
 	}
 	if (!hash_parts(t, schema, out) || !range_parts(t, schema, out))
@@ -210,19 +220,19 @@ static bool match(struct tests *t, const struct key_schema *schema, struct expr_
 		if (t->test[i].taken)
 			continue;
 		/*
-		 * The condition is on an attribute outside the key.  The service's message names the part of the key that lacks
-		 * a condition.
+		 * The condition is on an attribute outside the key.  The service's message names the part of the key
+		 * that lacks a condition.
 		 */
 		if (out->range_n == 0 && schema->n > schema->hash_n)
-			return fail(t->err, "Query condition missed key schema element: ",
-				schema->part[schema->hash_n].name);
+			return fail(t->err,
+			            "Query condition missed key schema element: ", schema->part[schema->hash_n].name);
 		return fail(t->err, "Query key condition not supported", BYTES_NONE);
 	}
 	return true;
 }
 
 bool expr_compile_range(const struct expr_ast *a, const struct key_schema *schema, struct expr_key_condition *out,
-	struct buf *err)
+                        struct buf *err)
 {
 	struct tests t = { .a = a, .err = err };
 
@@ -230,14 +240,17 @@ bool expr_compile_range(const struct expr_ast *a, const struct key_schema *schem
 }
 
 bool expr_compile_key_condition(struct bytes text, struct expr_subst *s, const struct key_schema *schema,
-	struct expr_key_condition *out, struct buf *err)
+                                struct expr_key_condition *out, struct buf *err)
 {
 	struct expr_ast a;
 	struct tests t = { .a = &a, .err = err };
 	size_t before = err->n;
 	bool ok = expr_compile_parse(text, s, "KeyConditionExpression", &a, err);
 
-	/* Messages about the expression itself begin with "Invalid KeyConditionExpression: "; messages about the key do not. */
+	/*
+	 * Messages about the expression itself begin with "Invalid KeyConditionExpression: "; messages about the key do
+	 * not.
+	 */
 	if (ok) {
 		buf_str(err, "Invalid KeyConditionExpression: ");
 		ok = collect(&t, &a.nodes[a.root]);

@@ -45,8 +45,9 @@ static enum expr_token symbol(struct bytes t, size_t at, size_t *n)
 {
 	uint8_t c = t.p[at], d = at + 1 < t.n ? t.p[at + 1] : 0;
 	static const char one[] = "=()[],.+-";
-	static const enum expr_token kind[] = { EXPR_T_EQ, EXPR_T_LPAREN, EXPR_T_RPAREN, EXPR_T_LBRACKET,
-		EXPR_T_RBRACKET, EXPR_T_COMMA, EXPR_T_DOT, EXPR_T_PLUS, EXPR_T_MINUS };
+	static const enum expr_token kind[] = { EXPR_T_EQ,       EXPR_T_LPAREN,   EXPR_T_RPAREN,
+		                                EXPR_T_LBRACKET, EXPR_T_RBRACKET, EXPR_T_COMMA,
+		                                EXPR_T_DOT,      EXPR_T_PLUS,     EXPR_T_MINUS };
 	const char *p = c != 0 ? strchr(one, c) : NULL;
 
 	*n = 1;

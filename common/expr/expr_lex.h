@@ -15,16 +15,33 @@
 #include "base/bytes.h"
 
 enum expr_token {
-	EXPR_T_EOF, EXPR_T_WORD, EXPR_T_NAME, EXPR_T_VALUE, EXPR_T_NUMBER, EXPR_T_EQ, EXPR_T_NE, EXPR_T_LT, EXPR_T_LE,
-	EXPR_T_GT, EXPR_T_GE, EXPR_T_LPAREN, EXPR_T_RPAREN, EXPR_T_LBRACKET, EXPR_T_RBRACKET, EXPR_T_COMMA, EXPR_T_DOT,
-	EXPR_T_PLUS, EXPR_T_MINUS, EXPR_T_OTHER,
+	EXPR_T_EOF,
+	EXPR_T_WORD,
+	EXPR_T_NAME,
+	EXPR_T_VALUE,
+	EXPR_T_NUMBER,
+	EXPR_T_EQ,
+	EXPR_T_NE,
+	EXPR_T_LT,
+	EXPR_T_LE,
+	EXPR_T_GT,
+	EXPR_T_GE,
+	EXPR_T_LPAREN,
+	EXPR_T_RPAREN,
+	EXPR_T_LBRACKET,
+	EXPR_T_RBRACKET,
+	EXPR_T_COMMA,
+	EXPR_T_DOT,
+	EXPR_T_PLUS,
+	EXPR_T_MINUS,
+	EXPR_T_OTHER,
 };
 
 struct expr_lex {
 	struct bytes text;
-	size_t prev, at, next;                  /* where the last token, this one and what follows it start */
+	size_t prev, at, next; /* where the last token, this one and what follows it start */
 	enum expr_token token;
-	struct bytes word;                      /* this token's text; empty at the end */
+	struct bytes word; /* this token's text; empty at the end */
 };
 
 void expr_lex_init(struct expr_lex *l, struct bytes text); /* stands on the first token */

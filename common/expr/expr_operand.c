@@ -28,8 +28,9 @@ static bool index_step(struct expr_operand *p)
 	for (size_t i = 0; i < p->l.word.n && index <= UINT32_MAX; i++)
 		index = index * 10 + (p->l.word.p[i] - '0');
 	/* An index that is too large stays too large: expr_sem refuses it after the syntax of the rest is checked. */
-	expr_ast_step(p->a, (struct expr_step){ .name = p->l.word, .is_index = true,
-		.index = index <= INT32_MAX ? (uint32_t)index : UINT32_MAX });
+	expr_ast_step(p->a, (struct expr_step){ .name = p->l.word,
+	                                        .is_index = true,
+	                                        .index = index <= INT32_MAX ? (uint32_t)index : UINT32_MAX });
 	expr_lex_next(&p->l);
 	return expr_operand_take(p, EXPR_T_RBRACKET);
 }

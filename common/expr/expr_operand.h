@@ -12,7 +12,7 @@ struct expr_operand {
 	struct expr_lex l;
 	struct expr_ast *a;
 	struct buf *err;
-	const char *const *keywords;            /* words of this language that are no names; ends with NULL */
+	const char *const *keywords; /* words of this language that are no names; ends with NULL */
 	unsigned depth;
 	bool failed;
 };
@@ -21,8 +21,8 @@ bool expr_operand_fail(struct expr_operand *p);                    /* a syntax e
 bool expr_operand_take(struct expr_operand *p, enum expr_token t); /* this token, or a syntax error */
 uint16_t expr_operand_path(struct expr_operand *p);
 uint16_t expr_operand_value(struct expr_operand *p);
-uint16_t expr_operand_primary(struct expr_operand *p);             /* path, value or function: no parentheses */
-uint16_t expr_operand_any(struct expr_operand *p);                 /* with parentheses */
-void expr_operand_paren(struct expr_operand *p, uint16_t node);    /* node was in parentheses */
+uint16_t expr_operand_primary(struct expr_operand *p);          /* path, value or function: no parentheses */
+uint16_t expr_operand_any(struct expr_operand *p);              /* with parentheses */
+void expr_operand_paren(struct expr_operand *p, uint16_t node); /* node was in parentheses */
 
 #endif

@@ -14,7 +14,11 @@ enum pending { PENDING_PAREN, PENDING_OR, PENDING_AND, PENDING_NOT }; /* by prec
 
 struct stack {
 	struct expr_operand p;
-	struct { uint8_t op; uint16_t left; struct bytes text; } *ops;
+	struct {
+		uint8_t op;
+		uint16_t left;
+		struct bytes text;
+	} * ops;
 	size_t n;
 };
 
@@ -169,8 +173,8 @@ static uint16_t condition(struct stack *s)
 	while (node != 0) {
 		bool is_and = expr_lex_is(&s->p.l, "AND");
 
-		if ((s->p.l.token >= EXPR_T_EQ && s->p.l.token <= EXPR_T_GE) || expr_lex_is(&s->p.l, "BETWEEN")
-		    || expr_lex_is(&s->p.l, "IN")) {
+		if ((s->p.l.token >= EXPR_T_EQ && s->p.l.token <= EXPR_T_GE) || expr_lex_is(&s->p.l, "BETWEEN") ||
+		    expr_lex_is(&s->p.l, "IN")) {
 			node = test(s, node);
 		} else if (s->p.l.token == EXPR_T_RPAREN) {
 			node = close_paren(s, node);
@@ -206,7 +210,7 @@ bool expr_parse_condition(struct bytes text, struct expr_ast *a, struct buf *err
 	return a->root != 0;
 }
 
-/* --- updates ----------------------------------------------------------------------------------------------------- */
+/* --- updates ------------------------------------------------------------------------------------------------------ */
 
 static uint16_t sum(struct expr_operand *p)
 {

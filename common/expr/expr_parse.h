@@ -12,7 +12,8 @@
  *   projection  path {, path}
  *
  * Keywords in any case; function names in theirs.  Which functions exist, and everything that needs names or values, is
- * expr_sem's.  Each function returns false with a message to which the caller adds the beginning, "Invalid PARAMETER: ".
+ * expr_sem's.  Each function returns false with a message to which the caller adds the beginning, "Invalid PARAMETER:
+ * ".
  */
 #ifndef COMMON_EXPR_EXPR_PARSE_H
 #define COMMON_EXPR_EXPR_PARSE_H

@@ -58,8 +58,20 @@ static void list(struct printer *w, uint64_t n)
 
 static void test(struct printer *w, uint8_t op)
 {
-	static const char *const name[] = { "", " = ", " <> ", " < ", " <= ", " > ", " >= ", " BETWEEN ", " IN (",
-		"attribute_exists(", "attribute_not_exists(", "attribute_type(", "begins_with(", "contains(" };
+	static const char *const name[] = { "",
+		                            " = ",
+		                            " <> ",
+		                            " < ",
+		                            " <= ",
+		                            " > ",
+		                            " >= ",
+		                            " BETWEEN ",
+		                            " IN (",
+		                            "attribute_exists(",
+		                            "attribute_not_exists(",
+		                            "attribute_type(",
+		                            "begins_with(",
+		                            "contains(" };
 	uint64_t n;
 
 	if (op >= EXPR_C_EXISTS) {
@@ -98,11 +110,16 @@ static void insert(struct buf *out, size_t at, const char *s)
 	out->n += n;
 }
 
-/* The operand of NOT, and the left side of AND and OR, are printed before the operator is read.  So their brackets are
- * inserted afterwards. */
+/*
+ * The operand of NOT, and the left side of AND and OR, are printed before the operator is read.  So their brackets are
+ * inserted afterwards.
+ */
 static void condition(struct printer *w)
 {
-	struct { size_t at; const uint8_t *end; } open[EXPR_OPERATORS_MAX + 2];
+	struct {
+		size_t at;
+		const uint8_t *end;
+	} open[EXPR_OPERATORS_MAX + 2];
 	size_t depth = 0, start = w->out->n;
 
 	for (;;) {

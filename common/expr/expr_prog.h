@@ -39,9 +39,29 @@
 #define EXPR_PROG_ACTIONS_MAX ((size_t)2048)
 
 enum expr_prog_op {
-	EXPR_C_EQ = 1, EXPR_C_NE, EXPR_C_LT, EXPR_C_LE, EXPR_C_GT, EXPR_C_GE, EXPR_C_BETWEEN, EXPR_C_IN, EXPR_C_EXISTS,
-	EXPR_C_ABSENT, EXPR_C_TYPE, EXPR_C_BEGINS, EXPR_C_CONTAINS, EXPR_C_NOT, EXPR_C_AND, EXPR_C_OR,
-	EXPR_C_VALUE = 32, EXPR_C_PATH, EXPR_C_SIZE, EXPR_C_IF_NOT_EXISTS, EXPR_C_APPEND, EXPR_C_PLUS, EXPR_C_MINUS,
+	EXPR_C_EQ = 1,
+	EXPR_C_NE,
+	EXPR_C_LT,
+	EXPR_C_LE,
+	EXPR_C_GT,
+	EXPR_C_GE,
+	EXPR_C_BETWEEN,
+	EXPR_C_IN,
+	EXPR_C_EXISTS,
+	EXPR_C_ABSENT,
+	EXPR_C_TYPE,
+	EXPR_C_BEGINS,
+	EXPR_C_CONTAINS,
+	EXPR_C_NOT,
+	EXPR_C_AND,
+	EXPR_C_OR,
+	EXPR_C_VALUE = 32,
+	EXPR_C_PATH,
+	EXPR_C_SIZE,
+	EXPR_C_IF_NOT_EXISTS,
+	EXPR_C_APPEND,
+	EXPR_C_PLUS,
+	EXPR_C_MINUS,
 };
 
 enum expr_prog_action { EXPR_PROG_SET = 1, EXPR_PROG_REMOVE, EXPR_PROG_ADD, EXPR_PROG_DELETE };
@@ -62,7 +82,7 @@ struct expr_path {
 bool expr_prog_open(struct expr_prog *p, struct bytes prog, enum expr_kind kind);
 struct bytes expr_prog_name(const struct expr_prog *p, struct cur *c, uint64_t i);
 struct bytes expr_prog_value_bytes(const struct expr_prog *p, struct cur *c, uint64_t i);
-struct value expr_prog_value(const struct expr_prog *p, struct cur *c);                    /* varint, looked up */
+struct value expr_prog_value(const struct expr_prog *p, struct cur *c); /* varint, looked up */
 void expr_prog_step(const struct expr_prog *p, struct cur *c, struct item_step *step);
 void expr_prog_path(const struct expr_prog *p, struct cur *c, struct expr_path *path);
 /* The two parts of an update's code; false if it has not two. */

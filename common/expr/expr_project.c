@@ -7,7 +7,7 @@
 
 struct projector {
 	const struct expr_prog *p;
-	struct cur c;                           /* in the trie */
+	struct cur c; /* in the trie */
 	struct buf *out;
 };
 
@@ -59,7 +59,7 @@ static bool project(struct projector *w, struct value v, unsigned depth);
 
 /* Find the element of a step.  Steps have the order of the elements, so the search only goes forward. */
 static bool seek(struct item_iter *it, struct bytes *name, struct value *v, const struct item_step *step, size_t *index,
-	bool *have)
+                 bool *have)
 {
 	for (;;) {
 		int order;

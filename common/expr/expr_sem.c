@@ -15,14 +15,10 @@ struct function {
 };
 
 static const struct function functions[] = {
-	{ "attribute_exists", 1, false },
-	{ "attribute_not_exists", 1, false },
-	{ "attribute_type", 2, false },
-	{ "begins_with", 2, false },
-	{ "contains", 2, false },
-	{ "size", 1, false },
-	{ "if_not_exists", 2, true },
-	{ "list_append", 2, true },
+	{ "attribute_exists", 1, false }, { "attribute_not_exists", 1, false },
+	{ "attribute_type", 2, false },   { "begins_with", 2, false },
+	{ "contains", 2, false },         { "size", 1, false },
+	{ "if_not_exists", 2, true },     { "list_append", 2, true },
 };
 
 static const struct function *function_of(struct bytes name)
@@ -44,15 +40,18 @@ static bool known_functions(struct expr_resolve *r, bool update)
 		if (f == NULL)
 			return expr_resolve_fail(r, "Invalid function name", "function", n->text);
 		if (f->update != update)
-			return expr_resolve_fail(r, update ? "The function is not allowed in an update expression"
-				: "The function is not allowed in a condition expression", "function", n->text);
+			return expr_resolve_fail(r,
+			                         update ? "The function is not allowed in an update expression"
+			                                : "The function is not allowed in a condition expression",
+			                         "function", n->text);
 	}
 	return true;
 }
 
 static bool misused(struct expr_resolve *r, const struct expr_node *function)
 {
-	return expr_resolve_fail(r, "The function is not allowed to be used this way in an expression", "function", function->text);
+	return expr_resolve_fail(r, "The function is not allowed to be used this way in an expression", "function",
+	                         function->text);
 }
 
 /* size gives a number, all others a truth. */
@@ -69,22 +68,22 @@ static bool used_functions(struct expr_resolve *r)
 
 static bool same_path(const struct expr_ast *a, uint16_t x, uint16_t y)
 {
-	return a->nodes[x].kind == EXPR_N_PATH && a->nodes[y].kind == EXPR_N_PATH
-		&& expr_paths_cmp(a, &a->nodes[x], &a->nodes[y]) == 0;
+	return a->nodes[x].kind == EXPR_N_PATH && a->nodes[y].kind == EXPR_N_PATH &&
+	       expr_paths_cmp(a, &a->nodes[x], &a->nodes[y]) == 0;
 }
 
 static bool distinct(struct expr_resolve *r, const struct expr_node *n)
 {
-	if (n->kind != EXPR_N_FUNCTION && n->kind != EXPR_N_COMPARE && n->kind != EXPR_N_BETWEEN
-		&& n->kind != EXPR_N_IN)
+	if (n->kind != EXPR_N_FUNCTION && n->kind != EXPR_N_COMPARE && n->kind != EXPR_N_BETWEEN &&
+	    n->kind != EXPR_N_IN)
 		return true;
 	for (uint16_t kid = r->a->nodes[n->first].next, left = n->kids; left > 1; kid = r->a->nodes[kid].next, left--) {
 		if (!same_path(r->a, n->first, kid))
 			continue;
 		expr_resolve_fail(r,
-			"The first operand must be distinct from the remaining operands for this operator or "
-			"function",
-			"operator", n->text);
+		                  "The first operand must be distinct from the remaining operands for this operator or "
+		                  "function",
+		                  "operator", n->text);
 		buf_str(r->err, ", first operand: ");
 		expr_ast_path_text(r->a, &r->a->nodes[n->first], r->err);
 		return false;
@@ -103,10 +102,10 @@ static bool types_in(struct expr_resolve *r, const struct expr_node *n, size_t f
 	return true;
 }
 
-#define SCALARS "\x01\x02\x03"                  /* ITEM_S ITEM_N ITEM_B */
-#define TEXTS "\x01\x03"                        /* ITEM_S ITEM_B */
-#define SIZED "\x01\x03\x07\x08\x09\x0a\x0b"    /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L ITEM_M */
-#define HOLDERS "\x01\x03\x07\x08\x09\x0a"      /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L */
+#define SCALARS "\x01\x02\x03"               /* ITEM_S ITEM_N ITEM_B */
+#define TEXTS "\x01\x03"                     /* ITEM_S ITEM_B */
+#define SIZED "\x01\x03\x07\x08\x09\x0a\x0b" /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L ITEM_M */
+#define HOLDERS "\x01\x03\x07\x08\x09\x0a"   /* ITEM_S ITEM_B ITEM_SS ITEM_NS ITEM_BS ITEM_L */
 
 _Static_assert(ITEM_S == 1 && ITEM_N == 2 && ITEM_B == 3 && ITEM_SS == 7 && ITEM_M == 11, "the strings above");
 
@@ -117,8 +116,8 @@ static bool attribute_type(struct expr_resolve *r, const struct expr_node *n)
 	struct bytes name;
 
 	if (type->kind != EXPR_N_VALUE) {
-		expr_resolve_fail(
-			r, "Incorrect operand type for operator or function", "operator or function", n->text);
+		expr_resolve_fail(r, "Incorrect operand type for operator or function", "operator or function",
+		                  n->text);
 		buf_str(r->err, ", operand type: {NS,SS,L,BS,N,M,B,BOOL,NULL,S}");
 		return false;
 	}
@@ -190,7 +189,7 @@ static bool counts(struct expr_resolve *r, const struct expr_node *n)
 		return expr_resolve_arity(r, n, function_of(n->text)->arity);
 	if (n->kind == EXPR_N_IN && n->kids > EXPR_IN_MAX + 1) {
 		buf_fmt(r->err, "The IN operator is provided with too many operands; number of operands: %u",
-			n->kids - 1);
+		        n->kids - 1);
 		return false;
 	}
 	return true;
@@ -202,8 +201,8 @@ static bool one_test(struct expr_resolve *r, size_t from, size_t to)
 	for (size_t i = from; i <= to; i++) {
 		struct expr_node *n = &r->a->nodes[i];
 
-		if ((n->kind == EXPR_N_PATH && !expr_resolve_path(r, n))
-			|| (n->kind == EXPR_N_VALUE && !expr_resolve_value(r, n)))
+		if ((n->kind == EXPR_N_PATH && !expr_resolve_path(r, n)) ||
+		    (n->kind == EXPR_N_VALUE && !expr_resolve_value(r, n)))
 			return false;
 	}
 	for (size_t i = from; i <= to; i++)
@@ -223,13 +222,13 @@ bool expr_sem_condition(struct expr_ast *a, struct expr_subst *s, struct buf *er
 	struct expr_resolve r = { a, s, err };
 	size_t from = 1;
 
-	if (!expr_resolve_operators(&r) || !known_functions(&r, false) || !used_functions(&r)
-		|| !expr_resolve_reserved(&r))
+	if (!expr_resolve_operators(&r) || !known_functions(&r, false) || !used_functions(&r) ||
+	    !expr_resolve_reserved(&r))
 		return false;
 	for (size_t i = 1; i < a->nodes_n; i++) {
 		const struct expr_node *n = &a->nodes[i];
-		bool test = n->kind == EXPR_N_COMPARE || n->kind == EXPR_N_BETWEEN || n->kind == EXPR_N_IN
-			|| (n->kind == EXPR_N_FUNCTION && n->condition);
+		bool test = n->kind == EXPR_N_COMPARE || n->kind == EXPR_N_BETWEEN || n->kind == EXPR_N_IN ||
+		            (n->kind == EXPR_N_FUNCTION && n->condition);
 
 		if (!test)
 			continue;
@@ -252,18 +251,20 @@ bool expr_sem_projection(struct expr_ast *a, struct expr_subst *s, struct buf *e
 	return expr_paths_check(a, err);
 }
 
-/* --- updates ----------------------------------------------------------------------------------------------------- */
+/* --- updates ------------------------------------------------------------------------------------------------------ */
 
 static bool action_types(struct expr_resolve *r, const struct expr_action *action)
 {
 	uint8_t tag = expr_resolve_type(&r->a->nodes[action->value]);
 	const char *type = expr_text_type(tag), *section = action->kind == EXPR_A_ADD ? "ADD" : "DELETE";
 
-	if ((action->kind != EXPR_A_ADD && action->kind != EXPR_A_DELETE) || type == NULL
-	    || (action->kind == EXPR_A_ADD && tag == ITEM_N))
+	if ((action->kind != EXPR_A_ADD && action->kind != EXPR_A_DELETE) || type == NULL ||
+	    (action->kind == EXPR_A_ADD && tag == ITEM_N))
 		return true;
-	buf_fmt(r->err, "Incorrect operand type for operator or function; operator: %s, operand type: %s, "
-		"typeSet: ALLOWED_FOR_%s_OPERAND", section, type, section);
+	buf_fmt(r->err,
+	        "Incorrect operand type for operator or function; operator: %s, operand type: %s, "
+	        "typeSet: ALLOWED_FOR_%s_OPERAND",
+	        section, type, section);
 	return false;
 }
 
@@ -309,12 +310,12 @@ bool expr_sem_update(struct expr_ast *a, struct expr_subst *s, struct buf *err)
 	static const char *const section[] = { "", "SET", "REMOVE", "ADD", "DELETE" };
 	struct expr_resolve r = { a, s, err };
 
-	if (!expr_resolve_operators(&r) || !expr_resolve_reserved(&r) || !known_functions(&r, true)
-		|| !appends_once(&r))
+	if (!expr_resolve_operators(&r) || !expr_resolve_reserved(&r) || !known_functions(&r, true) ||
+	    !appends_once(&r))
 		return false;
 	if (a->section_twice != 0) {
 		buf_fmt(err, "The \"%s\" section can only be used once in an update expression;",
-			section[a->section_twice]);
+		        section[a->section_twice]);
 		return false;
 	}
 	if (!update_names(&r) || !expr_paths_check(a, err))

@@ -64,8 +64,10 @@ static bool check(const struct expr_alias *list, size_t n, char first, const cha
 			return false;
 		}
 		if (list[i].alias.n > EXPR_ALIAS_BYTES_MAX) {
-			buf_fmt(err, "%s contains invalid key: The expression attribute map contains a key that is too "
-				"long; key: \"", what);
+			buf_fmt(err,
+			        "%s contains invalid key: The expression attribute map contains a key that is too "
+			        "long; key: \"",
+			        what);
 			expr_text_quote(list[i].alias, err);
 			buf_str(err, "\"");
 			return false;
@@ -80,8 +82,8 @@ static int compare_to(const void *a, const void *b)
 }
 
 /*
- * Paths are compared with each other, and names may have 64 KB and differ only in the last byte.  So the names are compared
- * here, once, and get numbers in their order.
+ * Paths are compared with each other, and names may have 64 KB and differ only in the last byte.  So the names are
+ * compared here, once, and get numbers in their order.
  */
 static void rank(struct expr_alias *list, size_t n)
 {
@@ -98,8 +100,8 @@ static void rank(struct expr_alias *list, size_t n)
 bool expr_subst_seal(struct expr_subst *s, struct buf *err)
 {
 	assert(!s->sealed);
-	if (!check(s->names, s->names_n, '#', "ExpressionAttributeNames", err)
-	    || !check(s->values, s->values_n, ':', "ExpressionAttributeValues", err))
+	if (!check(s->names, s->names_n, '#', "ExpressionAttributeNames", err) ||
+	    !check(s->values, s->values_n, ':', "ExpressionAttributeValues", err))
 		return false;
 	for (size_t i = 0; i < s->names_n; i++) {
 		size_t n = s->names[i].to.n;
@@ -110,14 +112,17 @@ bool expr_subst_seal(struct expr_subst *s, struct buf *err)
 			buf_str(err, ITEM_NAME_TOO_LARGE);
 			return false;
 		}
-		buf_str(err, "ExpressionAttributeNames contains invalid value: Invalid attribute name: An attribute name "
-			"must not be empty; key: ");
+		buf_str(err,
+		        "ExpressionAttributeNames contains invalid value: Invalid attribute name: An attribute name "
+		        "must not be empty; key: ");
 		buf_bytes(err, s->names[i].alias);
 		return false;
 	}
 	if (s->bytes > EXPR_SUBST_BYTES_MAX) {
-		buf_fmt(err, "The total size of expression attribute names and values has exceeded the maximum allowed "
-			"size; size: %zu", s->bytes);
+		buf_fmt(err,
+		        "The total size of expression attribute names and values has exceeded the maximum allowed "
+		        "size; size: %zu",
+		        s->bytes);
 		return false;
 	}
 	if (s->names_n > 0)
@@ -171,6 +176,6 @@ static bool unused(const struct expr_alias *list, size_t n, const char *what, st
 
 bool expr_unused(const struct expr_subst *s, struct buf *err)
 {
-	return unused(s->names, s->names_n, "ExpressionAttributeNames", err)
-		&& unused(s->values, s->values_n, "ExpressionAttributeValues", err);
+	return unused(s->names, s->names_n, "ExpressionAttributeNames", err) &&
+	       unused(s->values, s->values_n, "ExpressionAttributeValues", err);
 }

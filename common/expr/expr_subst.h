@@ -6,7 +6,7 @@
 
 #include "expr/expr.h"
 
-struct expr_alias *expr_subst_find_name(struct expr_subst *s, struct bytes alias);   /* NULL if not defined */
+struct expr_alias *expr_subst_find_name(struct expr_subst *s, struct bytes alias); /* NULL if not defined */
 struct expr_alias *expr_subst_find_value(struct expr_subst *s, struct bytes alias);
 
 #endif

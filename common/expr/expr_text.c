@@ -21,15 +21,23 @@ void expr_text_quote(struct bytes text, struct buf *out)
 const char *expr_text_type(uint8_t tag)
 {
 	switch (tag) {
-	case ITEM_S: return "STRING";
-	case ITEM_N: return "NUMBER";
-	case ITEM_B: return "BINARY";
-	case ITEM_NULL: return "NULL";
+	case ITEM_S:
+		return "STRING";
+	case ITEM_N:
+		return "NUMBER";
+	case ITEM_B:
+		return "BINARY";
+	case ITEM_NULL:
+		return "NULL";
 	case ITEM_FALSE:
-	case ITEM_TRUE: return "BOOLEAN";
-	case ITEM_L: return "LIST";
-	case ITEM_M: return "MAP";
-	default: return NULL;
+	case ITEM_TRUE:
+		return "BOOLEAN";
+	case ITEM_L:
+		return "LIST";
+	case ITEM_M:
+		return "MAP";
+	default:
+		return NULL;
 	}
 }
 
@@ -78,7 +86,7 @@ static void container(struct value v, struct buf *out, size_t end, unsigned dept
 }
 
 _Static_assert(ITEM_NS - ITEM_SS == ITEM_N - ITEM_S && ITEM_BS - ITEM_SS == ITEM_B - ITEM_S,
-	"a set's tag tells its elements'");
+               "a set's tag tells its elements'");
 
 static void value(struct value v, struct buf *out, size_t end, unsigned depth)
 {

@@ -6,7 +6,7 @@
 
 #include "item/item.h"
 
-#define EXPR_TEXT_QUOTE_MAX ((size_t)4096)      /* of one name or value in a message; the rest is cut */
+#define EXPR_TEXT_QUOTE_MAX ((size_t)4096) /* of one name or value in a message; the rest is cut */
 
 void expr_text_quote(struct bytes text, struct buf *out);
 /* {S:abc} {N:1.5} {BOOL:true} {NULL:true} {SS:[a, b]} {L:[{S:x}]} {M:{a={N:1}}}; binary in hexadecimal. */

@@ -9,7 +9,8 @@ struct search {
 	struct cur c;
 	struct bytes name;
 	bool found;
-	void (*visit)(void *arg, struct bytes name);     /* if set, nothing is looked for: it is told the start of every path */
+	/* if set, nothing is looked for: it is told the start of every path */
+	void (*visit)(void *arg, struct bytes name);
 	void *arg;
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 
+/* clang-format off */
 static const char *const words[] = {
 	"ABORT", "ABSOLUTE", "ACTION", "ADD", "AFTER", "AGENT", "AGGREGATE", "ALL", "ALLOCATE", "ALTER", "ANALYZE",
 	"AND", "ANY", "ARCHIVE", "ARE", "ARRAY", "AS", "ASC", "ASCII", "ASENSITIVE", "ASSERTION", "ASYMMETRIC", "AT",
@@ -63,6 +64,7 @@ static const char *const words[] = {
 	"VIEW", "VIEWS", "VIRTUAL", "VOID", "WAIT", "WHEN", "WHENEVER", "WHERE", "WHILE", "WINDOW", "WITH", "WITHIN",
 	"WITHOUT", "WORK", "WRAPPED", "WRITE", "YEAR", "ZONE",
 };
+/* clang-format on */
 
 _Static_assert(ARRAY_LEN(words) == RESERVED_N, "the documentation lists RESERVED_N words");
 

@@ -8,9 +8,9 @@
 #include "base/bytes.h"
 
 #define RESERVED_N 573
-#define RESERVED_BYTES_MAX 16                   /* longer words are not reserved */
+#define RESERVED_BYTES_MAX 16 /* longer words are not reserved */
 
-bool reserved_is(struct bytes word);            /* in any mixture of cases */
-const char *reserved_at(size_t i);              /* the i-th in ascending order, upper case; NULL past the end */
+bool reserved_is(struct bytes word); /* in any mixture of cases */
+const char *reserved_at(size_t i);   /* the i-th in ascending order, upper case; NULL past the end */
 
 #endif

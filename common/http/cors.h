@@ -15,8 +15,8 @@
 /* The browser asks whether it may send the request of a page: method OPTIONS with an Origin. */
 bool cors_preflight(const struct httpmsg *m);
 /*
- * The headers that every answer to m gets, into h; returns how many.  None if m has no Origin, or one that g refuses.  Values
- * are m's.
+ * The headers that every answer to m gets, into h; returns how many.  None if m has no Origin, or one that g refuses.
+ * Values are m's.
  *   g  NULL: no origin is refused
  */
 size_t cors_headers(const struct httpmsg *m, const struct origin_check *g, struct httpmsg_header h[CORS_HEADERS_MAX]);

@@ -16,7 +16,7 @@
 #include "http/http_conn.h"
 
 #define BACKLOG 1024
-#define DESCRIPTORS_OURS 64                              /* for everything that is not a client's connection */
+#define DESCRIPTORS_OURS 64 /* for everything that is not a client's connection */
 #define TICK_MS_MAX 500
 
 /* --- turns and time ----------------------------------------------------------------------------------------------- */
@@ -88,8 +88,10 @@ static void turn_away(struct http_server *s, struct http_conn *c)
 {
 	char refusal[HTTP_CONN_REFUSAL_BYTES], text[512];
 	struct bytes body = http_answer_refusal(refusal, 503, "Too many connections");
-	int n = snprintf(text, sizeof text, "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
-	                 "Content-Type: " HTTP_CONN_REFUSAL_TYPE "\r\nContent-Length: %zu\r\n\r\n%s", body.n, refusal);
+	int n = snprintf(text, sizeof text,
+	                 "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
+	                 "Content-Type: " HTTP_CONN_REFUSAL_TYPE "\r\nContent-Length: %zu\r\n\r\n%s",
+	                 body.n, refusal);
 	uv_buf_t v = uv_buf_init(text, (unsigned)n);
 
 	s->counts.full++;
@@ -138,8 +140,8 @@ static void on_connection(uv_stream_t *listener, int status)
 /* --- listening ---------------------------------------------------------------------------------------------------- */
 
 /*
- * Some clients try only the first address of localhost, which may be [::1].  So the server listens there, too, if the machine
- * has it.
+ * Some clients try only the first address of localhost, which may be [::1].  So the server listens there, too, if the
+ * machine has it.
  */
 static void bind_twin(struct http_server *s)
 {
@@ -175,8 +177,8 @@ static int bind_tcp(struct http_server *s, const struct http_options *o, const c
 		log_err("%s: %s", name, uv_strerror(rc));
 		return -1;
 	}
-	s->port = ntohs(addr.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&addr)->sin6_port :
-	                                             ((struct sockaddr_in *)&addr)->sin_port);
+	s->port = ntohs(addr.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&addr)->sin6_port
+	                                           : ((struct sockaddr_in *)&addr)->sin_port);
 	if (local)
 		bind_twin(s);
 	return 0;
@@ -204,7 +206,7 @@ static int bind_path(struct http_server *s)
 	mode_t mask;
 	int rc;
 
-	if (strlen(s->path) >= sizeof ((struct sockaddr_un *)NULL)->sun_path) {
+	if (strlen(s->path) >= sizeof((struct sockaddr_un *)NULL)->sun_path) {
 		log_err("%s: too long for a socket", s->path);
 		return -1;
 	}
@@ -242,8 +244,8 @@ static void on_handle_closed(uv_handle_t *h)
 
 static void handles_close(struct http_server *s)
 {
-	uv_handle_t *all[] = { &s->listener.handle, (uv_handle_t *)&s->twin, (uv_handle_t *)&s->timer, (uv_handle_t *)&s->prepare,
-	                       (uv_handle_t *)&s->check };
+	uv_handle_t *all[] = { &s->listener.handle, (uv_handle_t *)&s->twin, (uv_handle_t *)&s->timer,
+		               (uv_handle_t *)&s->prepare, (uv_handle_t *)&s->check };
 
 	for (size_t i = 0; i < ARRAY_LEN(all); i++)
 		if (!uv_is_closing(all[i]))

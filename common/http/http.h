@@ -1,7 +1,7 @@
 /*
  * http: an HTTP/1.1 server on one libuv loop.
- * Keep-alive and pipelining with answers in order; Expect: 100-continue; optional TLS; limits, timeouts and backpressure
- * for everything that a client can do.  common/http/httpmsg.h parses requests.
+ * Keep-alive and pipelining with answers in order; Expect: 100-continue; optional TLS; limits, timeouts and
+ * backpressure for everything that a client can do.  common/http/httpmsg.h parses requests.
  * Does not: authenticate, route, unpack bodies by itself (httpmsg_unpack), start threads.
  */
 #ifndef COMMON_HTTP_HTTP_H
@@ -16,37 +16,37 @@
 #include "http/httpmsg.h"
 #include "http/origin_check.h"
 
-#define HTTP_CONNECTIONS_DEFAULT 4096                    /* lowered to what the descriptor limit allows */
+#define HTTP_CONNECTIONS_DEFAULT 4096 /* lowered to what the descriptor limit allows */
 /*
- * A request that is sent just when the server closes its connection is lost.  So clients should close first: the pools of
- * AWS's SDKs for Java and .NET, and of Go, close what was unused for 60 to 90 seconds.
+ * A request that is sent just when the server closes its connection is lost.  So clients should close first: the pools
+ * of AWS's SDKs for Java and .NET, and of Go, close what was unused for 60 to 90 seconds.
  */
 #define HTTP_IDLE_MS_DEFAULT 120000
-#define HTTP_PIPELINE_MAX 16                             /* requests of one connection that wait for their answer */
-#define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)             /* unsent answers of a connection above which it is not read */
-#define HTTP_BODIES_BYTES_MAX ((size_t)512 << 20)        /* request bodies held at once; above it large ones get 503 */
-#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)         /* BatchGetItem: 16 MB at most, as JSON a little more */
-#define HTTP_PACK_BYTES_MIN 4096                         /* larger answers are packed for those who ask */
-#define HTTP_RATE_BYTES_MIN 16384                        /* a second: slower bodies, up or down, are cut off */
+#define HTTP_PIPELINE_MAX 16                      /* requests of one connection that wait for their answer */
+#define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)      /* unsent answers of a connection above which it is not read */
+#define HTTP_BODIES_BYTES_MAX ((size_t)512 << 20) /* request bodies held at once; above it large ones get 503 */
+#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)  /* BatchGetItem: 16 MB at most, as JSON a little more */
+#define HTTP_PACK_BYTES_MIN 4096                  /* larger answers are packed for those who ask */
+#define HTTP_RATE_BYTES_MIN 16384                 /* a second: slower bodies, up or down, are cut off */
 
 struct http_server;
 struct http_req;
 
 struct http_options {
-	const char *host;                                /* numeric, or localhost, which is [::1] as well; NULL is 127.0.0.1 */
-	int port;                                        /* 0 lets the system choose: http_port tells */
-	const char *path;                                /* a Unix socket instead of host and port */
-	const char *tls_cert, *tls_key;                  /* PEM files; both or neither */
-	const char *tls_password;                        /* file whose first line decrypts the key; NULL: it is not encrypted */
-	unsigned connections_max;                        /* 0 is HTTP_CONNECTIONS_DEFAULT */
-	const struct origin_check *guard;                       /* kept; whose pages may read answers; NULL: all */
-	unsigned head_ms, body_ms;                       /* 0 is 10 s, 30 s */
-	unsigned idle_ms;                                /* 0 is HTTP_IDLE_MS_DEFAULT */
+	const char *host;                 /* numeric, or localhost, which is [::1] as well; NULL is 127.0.0.1 */
+	int port;                         /* 0 lets the system choose: http_port tells */
+	const char *path;                 /* a Unix socket instead of host and port */
+	const char *tls_cert, *tls_key;   /* PEM files; both or neither */
+	const char *tls_password;         /* file whose first line decrypts the key; NULL: it is not encrypted */
+	unsigned connections_max;         /* 0 is HTTP_CONNECTIONS_DEFAULT */
+	const struct origin_check *guard; /* kept; whose pages may read answers; NULL: all */
+	unsigned head_ms, body_ms;        /* 0 is 10 s, 30 s */
+	unsigned idle_ms;                 /* 0 is HTTP_IDLE_MS_DEFAULT */
 };
 
 struct http_counts {
 	uint64_t accepted, full, requests, refused, timeouts, bytes_in, bytes_out;
-	size_t unsent_bytes;                             /* of answers that are still in memory */
+	size_t unsent_bytes; /* of answers that are still in memory */
 	unsigned connections;
 };
 
@@ -57,7 +57,7 @@ struct http_counts {
  */
 struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
                                 void (*handler)(struct http_req *req, void *arg), void *arg);
-int http_port(const struct http_server *s);              /* the bound port; 0 for a Unix socket */
+int http_port(const struct http_server *s); /* the bound port; 0 for a Unix socket */
 const struct http_counts *http_counts(const struct http_server *s);
 
 /* Read certificate and key again (SIGHUP).  0, or -1 after logging what is wrong: the old ones stay. */
@@ -72,8 +72,8 @@ void http_free(struct http_server *s);
 
 /* The request, valid until it is answered.  Not const: httpmsg_unpack. */
 struct httpmsg *http_msg(struct http_req *req);
-bool http_gone(const struct http_req *req);              /* the client left; an answer would be dropped */
-void http_last(struct http_req *req);                    /* only in the handler: the connection closes after this request's answer */
+bool http_gone(const struct http_req *req); /* the client left; an answer would be dropped */
+void http_last(struct http_req *req);       /* only in the handler: the connection closes after this request's answer */
 
 /*
  * Answer.  Everything given is copied; body.n <= HTTP_ANSWER_BYTES_MAX.  Adds Date, Content-Length, Connection,

@@ -64,16 +64,21 @@ void http_answer_id(struct http_server *s, char out[HTTP_CONN_ID_BYTES])
 static const char *exception(int status)
 {
 	switch (status) {
-	case 408: return "com.amazon.coral.service#RequestTimeoutException";
-	case 413: return "com.amazon.coral.service#RequestEntityTooLargeException";
-	case 503: return "com.amazonaws.dynamodb.v20120810#ServiceUnavailable";
-	default: return "com.amazon.coral.service#MalformedHttpRequestException";
+	case 408:
+		return "com.amazon.coral.service#RequestTimeoutException";
+	case 413:
+		return "com.amazon.coral.service#RequestEntityTooLargeException";
+	case 503:
+		return "com.amazonaws.dynamodb.v20120810#ServiceUnavailable";
+	default:
+		return "com.amazon.coral.service#MalformedHttpRequestException";
 	}
 }
 
 struct bytes http_answer_refusal(char text[HTTP_CONN_REFUSAL_BYTES], int status, const char *why)
 {
-	int n = snprintf(text, HTTP_CONN_REFUSAL_BYTES, "{\"__type\":\"%s\",\"message\":\"%s\"}", exception(status), why);
+	int n = snprintf(text, HTTP_CONN_REFUSAL_BYTES, "{\"__type\":\"%s\",\"message\":\"%s\"}", exception(status),
+	                 why);
 
 	assert(n < HTTP_CONN_REFUSAL_BYTES);
 	return (struct bytes){ (const uint8_t *)text, (size_t)n };
@@ -82,24 +87,42 @@ struct bytes http_answer_refusal(char text[HTTP_CONN_REFUSAL_BYTES], int status,
 static const char *phrase(int status)
 {
 	switch (status) {
-	case 200: return "OK";
-	case 204: return "No Content";
-	case 400: return "Bad Request";
-	case 403: return "Forbidden";
-	case 404: return "Not Found";
-	case 405: return "Method Not Allowed";
-	case 408: return "Request Timeout";
-	case 413: return "Content Too Large";
-	case 414: return "URI Too Long";
-	case 415: return "Unsupported Media Type";
-	case 417: return "Expectation Failed";
-	case 429: return "Too Many Requests";
-	case 431: return "Request Header Fields Too Large";
-	case 500: return "Internal Server Error";
-	case 501: return "Not Implemented";
-	case 503: return "Service Unavailable";
-	case 505: return "HTTP Version Not Supported";
-	default: return "Answer";
+	case 200:
+		return "OK";
+	case 204:
+		return "No Content";
+	case 400:
+		return "Bad Request";
+	case 403:
+		return "Forbidden";
+	case 404:
+		return "Not Found";
+	case 405:
+		return "Method Not Allowed";
+	case 408:
+		return "Request Timeout";
+	case 413:
+		return "Content Too Large";
+	case 414:
+		return "URI Too Long";
+	case 415:
+		return "Unsupported Media Type";
+	case 417:
+		return "Expectation Failed";
+	case 429:
+		return "Too Many Requests";
+	case 431:
+		return "Request Header Fields Too Large";
+	case 500:
+		return "Internal Server Error";
+	case 501:
+		return "Not Implemented";
+	case 503:
+		return "Service Unavailable";
+	case 505:
+		return "HTTP Version Not Supported";
+	default:
+		return "Answer";
 	}
 }
 

@@ -137,7 +137,10 @@ static void wait_update(struct http_conn *c)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-/* Refuse the request that is being read.  The refusal follows the earlier answers, and is the last one of the connection. */
+/*
+ * Refuse the request that is being read.  The refusal follows the earlier answers, and is the last one of the
+ * connection.
+ */
 static void refuse(struct http_conn *c, int status, const char *why)
 {
 	struct http_req *req = c->reading;
@@ -228,10 +231,10 @@ static void input(struct http_conn *c, struct bytes in)
 	size_t used;
 
 	if (c->stop)
-		return;                                  /* whatever follows a last request is dropped */
+		return; /* whatever follows a last request is dropped */
 	if (c->rest.n > 0) {
 		buf_bytes(&c->rest, in);
-		return;                                  /* its turn comes in http_conn_turn */
+		return; /* its turn comes in http_conn_turn */
 	}
 	used = parse(c, in);
 	if (used < in.n && !c->stop)
@@ -253,7 +256,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	int got;
 
 	if (n == UV_EOF && !c->lingering) {
-		c->eof = true;                           /* as "nc -N" does: the answers are still wanted */
+		c->eof = true; /* as "nc -N" does: the answers are still wanted */
 		http_conn_touch(c);
 		return;
 	}
@@ -273,7 +276,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 		while ((got = tls_read(c->tls, c->server->plain, HTTP_CONN_READ_BYTES)) > 0)
 			input(c, (struct bytes){ c->server->plain, (size_t)got });
 		if (got == TLS_CLOSED) {
-			c->eof = true;                   /* of this direction alone: the answers are still wanted */
+			c->eof = true; /* of this direction alone: the answers are still wanted */
 			uv_read_stop(&c->h.stream);
 		} else if (got < 0) {
 			c->stop = c->ended = true;
@@ -298,7 +301,7 @@ static void on_written(uv_write_t *w, int status)
 
 	c->writing = false;
 	if (c->sent == c->sending.n) {
-		c->again = true;                         /* it does read: whatever comes next has its full time */
+		c->again = true; /* it does read: whatever comes next has its full time */
 		trim(&c->sending);
 		c->sent = 0;
 	}
@@ -315,7 +318,10 @@ static size_t slice(size_t n)
 	return n < HTTP_CONN_SLICE_BYTES ? n : HTTP_CONN_SLICE_BYTES;
 }
 
-/* The next slice of what is in sending.  libuv waits until the kernel takes it, while new answers go into the other buffer. */
+/*
+ * The next slice of what is in sending.  libuv waits until the kernel takes it, while new answers go into the other
+ * buffer.
+ */
 static void write_slice(struct http_conn *c)
 {
 	uv_buf_t v = uv_buf_init((char *)c->sending.p + c->sent, (unsigned)slice(c->sending.n - c->sent));
@@ -326,7 +332,10 @@ static void write_slice(struct http_conn *c)
 		http_conn_close(c);
 }
 
-/* Most answers are written whole.  A large one takes several turns: all that others ask for would have to wait behind it. */
+/*
+ * Most answers are written whole.  A large one takes several turns: all that others ask for would have to wait behind
+ * it.
+ */
 static void write_out(struct http_conn *c)
 {
 	struct buf *b = &c->out, swap;
@@ -383,9 +392,9 @@ static void say_end(struct http_conn *c)
 }
 
 /*
- * The last answer is sent.  If the server closed the connection now, with unread bytes, the connection would be reset, and the
- * client might lose the answer.  So the server ends only its own direction, and drops what the client sends until the client
- * closes.
+ * The last answer is sent.  If the server closed the connection now, with unread bytes, the connection would be reset,
+ * and the client might lose the answer.  So the server ends only its own direction, and drops what the client sends
+ * until the client closes.
  */
 static void linger(struct http_conn *c)
 {
@@ -506,7 +515,7 @@ void http_conn_close(struct http_conn *c)
 		if (req->answered)
 			http_conn_req_free(req);
 		else
-			req->conn = NULL;                /* whoever answers it frees it */
+			req->conn = NULL; /* whoever answers it frees it */
 	}
 	c->reqs_n = 0;
 	uv_close(&c->h.handle, on_closed);
@@ -519,7 +528,8 @@ void http_conn_expire(struct http_conn *c, uint64_t now_ms)
 
 	/* A client that is slow, but not below the least rate, gets another period. */
 	if ((c->wait == HTTP_CONN_BODY && now - c->mark >= least) ||
-	    (c->wait == HTTP_CONN_LINGER && now - c->mark >= least && now < HTTP_CONN_LINGER_BYTES_MAX && !s->draining) ||
+	    (c->wait == HTTP_CONN_LINGER && now - c->mark >= least && now < HTTP_CONN_LINGER_BYTES_MAX &&
+	     !s->draining) ||
 	    (c->wait == HTTP_CONN_WRITE && c->mark - now >= least)) {
 		TAILQ_REMOVE(&s->waits[c->wait], c, link);
 		c->since_ms = now_ms;

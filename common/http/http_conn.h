@@ -3,10 +3,11 @@
  * http.c listens, accepts, times out and drains; http_conn.c reads, parses, queues and writes; http_answer.c answers.
  *
  * The requests of a connection wait for their answers in reqs, in the order of arrival; at most one more is being read.
- * Answers are collected in out.  Once in each iteration of the loop http.c gives every dirty connection a turn, and all its
- * answers are written at once.  If they are large, or the kernel does not take everything, the rest is in sending, and leaves
- * slice by slice in later turns.
- * Every connection is on exactly one list of the server, which says what it waits for; each list is in the order of since_ms.
+ * Answers are collected in out.  Once in each iteration of the loop http.c gives every dirty connection a turn, and all
+ * its answers are written at once.  If they are large, or the kernel does not take everything, the rest is in sending,
+ * and leaves slice by slice in later turns.
+ * Every connection is on exactly one list of the server, which says what it waits for; each list is in the order of
+ * since_ms.
  */
 #ifndef COMMON_HTTP_HTTP_CONN_H
 #define COMMON_HTTP_HTTP_CONN_H
@@ -18,33 +19,35 @@
 #include "tls/tls.h"
 
 #define HTTP_CONN_READ_BYTES ((size_t)64 << 10)
-#define HTTP_CONN_KEEP_BYTES ((size_t)256 << 10)         /* output buffers larger than this are not kept */
-#define HTTP_CONN_SLICE_BYTES ((size_t)64 << 10)         /* written at a time: the loop has nothing else done meanwhile */
-#define HTTP_CONN_SPARE_MAX 256                          /* idle requests kept for reuse */
+#define HTTP_CONN_KEEP_BYTES ((size_t)256 << 10) /* output buffers larger than this are not kept */
+#define HTTP_CONN_SLICE_BYTES ((size_t)64 << 10) /* written at a time: the loop has nothing else done meanwhile */
+#define HTTP_CONN_SPARE_MAX 256                  /* idle requests kept for reuse */
 #define HTTP_CONN_LINGER_MS 2000
-#define HTTP_CONN_OUT_BYTES_MAX ((size_t)512 << 20)      /* HTTP_PIPELINE_MAX of the largest answers */
+#define HTTP_CONN_OUT_BYTES_MAX ((size_t)512 << 20) /* HTTP_PIPELINE_MAX of the largest answers */
 #define HTTP_CONN_ID_BYTES 53
-#define HTTP_CONN_LINGER_BYTES_MAX ((size_t)64 << 20)    /* of a refused request, read into nothing */
+#define HTTP_CONN_LINGER_BYTES_MAX ((size_t)64 << 20) /* of a refused request, read into nothing */
 #define HTTP_CONN_REFUSAL_BYTES 256
 #define HTTP_CONN_REFUSAL_TYPE "application/x-amz-json-1.0"
 
 enum http_conn_wait {
-	HTTP_CONN_HANDLER,                               /* for our own answer: no limit here */
-	HTTP_CONN_HEAD, HTTP_CONN_BODY, HTTP_CONN_IDLE,
-	HTTP_CONN_WRITE,                                 /* for the client to read */
-	HTTP_CONN_LINGER,                                /* for the client to read a refusal, before the connection is closed */
-	HTTP_CONN_WAITS
+	HTTP_CONN_HANDLER, /* for our own answer: no limit here */
+	HTTP_CONN_HEAD,
+	HTTP_CONN_BODY,
+	HTTP_CONN_IDLE,
+	HTTP_CONN_WRITE,  /* for the client to read */
+	HTTP_CONN_LINGER, /* for the client to read a refusal, before the connection is closed */
+	HTTP_CONN_WAITS,
 };
 
 struct http_req {
 	struct httpmsg msg;
 	struct http_server *server;
-	struct http_conn *conn;                          /* NULL: the client left */
+	struct http_conn *conn; /* NULL: the client left */
 	TAILQ_ENTRY(http_req) link;
-	struct buf reply;                                /* an answer that must wait for earlier ones */
-	bool handed, answered, closes;                   /* closes: the last of its connection */
+	struct buf reply;              /* an answer that must wait for earlier ones */
+	bool handed, answered, closes; /* closes: the last of its connection */
 	bool head_done, continue_due;
-	size_t counted;                                  /* of server->bodies_n */
+	size_t counted; /* of server->bodies_n */
 	char id[HTTP_CONN_ID_BYTES];
 };
 
@@ -61,22 +64,22 @@ struct http_conn {
 	struct tls *tls;
 	struct http_conn_reqs reqs;
 	unsigned reqs_n;
-	struct http_req *reading;                        /* the request that is coming */
-	struct buf rest;                                 /* plain input that has to wait */
+	struct http_req *reading; /* the request that is coming */
+	struct buf rest;          /* plain input that has to wait */
 	struct buf out, sending;
-	size_t sent;                                     /* bytes of sending that libuv has had */
-	size_t unsent;                                   /* its part of the server's unsent_bytes */
+	size_t sent;   /* bytes of sending that libuv has had */
+	size_t unsent; /* its part of the server's unsent_bytes */
 	uv_write_t write;
 	bool writing, paused, dirty, closing;
-	bool stop;                                       /* no request is read any more */
-	bool ended;                                      /* the last answer is in out */
-	bool eof;                                        /* the client sends no more, but may still read */
+	bool stop;  /* no request is read any more */
+	bool ended; /* the last answer is in out */
+	bool eof;   /* the client sends no more, but may still read */
 	bool lingering;
-	bool again;                                      /* a request was completed: its time limits start anew */
+	bool again; /* a request was completed: its time limits start anew */
 	enum http_conn_wait wait;
 	uint64_t since_ms;
-	size_t dropped;                                  /* bytes read while lingering */
-	size_t mark;                                     /* progress when the wait began or was last looked at */
+	size_t dropped; /* bytes read while lingering */
+	size_t mark;    /* progress when the wait began or was last looked at */
 	TAILQ_ENTRY(http_conn) link;
 	STAILQ_ENTRY(http_conn) dirty_link;
 };
@@ -91,11 +94,11 @@ struct http_server {
 		uv_tcp_t tcp;
 		uv_pipe_t pipe;
 	} listener;
-	uv_tcp_t twin;                                   /* localhost is [::1], too */
+	uv_tcp_t twin; /* localhost is [::1], too */
 	uv_timer_t timer;
 	uv_prepare_t prepare;
 	uv_check_t check;
-	unsigned handles;                                /* of these five, open ones */
+	unsigned handles; /* of these five, open ones */
 	void (*handler)(struct http_req *req, void *arg);
 	void *arg;
 	char *path;
@@ -110,11 +113,11 @@ struct http_server {
 	STAILQ_HEAD(, http_conn) dirty;
 	struct http_conn_reqs spare;
 	unsigned spare_n;
-	size_t bodies_n;                                 /* bytes of bodies in memory */
-	unsigned held;                                   /* requests handed over and not answered */
+	size_t bodies_n; /* bytes of bodies in memory */
+	unsigned held;   /* requests handed over and not answered */
 	struct http_counts counts;
-	uint8_t *rx, *plain;                             /* HTTP_CONN_READ_BYTES each, of whoever reads just now */
-	z_stream pack[HTTPMSG_DEFLATE + 1];              /* by coding */
+	uint8_t *rx, *plain;                /* HTTP_CONN_READ_BYTES each, of whoever reads just now */
+	z_stream pack[HTTPMSG_DEFLATE + 1]; /* by coding */
 	struct buf packed;
 	uint64_t seed[4];
 	int64_t date_s;
@@ -123,24 +126,24 @@ struct http_server {
 
 /* http_conn.c */
 struct http_conn *http_conn_new(struct http_server *s);
-void http_conn_start(struct http_conn *c);               /* after accepting */
+void http_conn_start(struct http_conn *c); /* after accepting */
 void http_conn_close(struct http_conn *c);
-void http_conn_turn(struct http_conn *c);                /* write, read or close, as far as possible now */
+void http_conn_turn(struct http_conn *c); /* write, read or close, as far as possible now */
 void http_conn_expire(struct http_conn *c, uint64_t now_ms);
-void http_conn_touch(struct http_conn *c);               /* give it a turn before the loop waits again */
-void http_conn_answered(struct http_req *req);           /* its answer is in conn->out (it was first) or in reply */
+void http_conn_touch(struct http_conn *c);     /* give it a turn before the loop waits again */
+void http_conn_answered(struct http_req *req); /* its answer is in conn->out (it was first) or in reply */
 void http_conn_req_free(struct http_req *req);
 
 /* http.c */
-void http_closed(struct http_server *s);                 /* a connection or handle has gone */
+void http_closed(struct http_server *s); /* a connection or handle has gone */
 
 /* http_answer.c */
 void http_answer_init(struct http_server *s);
 void http_answer_fini(struct http_server *s);
 void http_answer_id(struct http_server *s, char out[HTTP_CONN_ID_BYTES]);
 /*
- * The body of a refusal that no operation has seen, for HTTP_CONN_REFUSAL_TYPE.  It has the API's shape, so that SDKs show a name and a
- * text, and know that nothing was done.  Returns what is in text.
+ * The body of a refusal that no operation has seen, for HTTP_CONN_REFUSAL_TYPE.  It has the API's shape, so that SDKs
+ * show a name and a text, and know that nothing was done.  Returns what is in text.
  *   why  needs no escapes in JSON
  */
 struct bytes http_answer_refusal(char text[HTTP_CONN_REFUSAL_BYTES], int status, const char *why);

@@ -24,11 +24,21 @@
  */
 
 #define CHUNK_LINE_MAX 256
-#define KEEP_BYTES_MAX ((size_t)64 << 10)                /* larger buffers are not kept for the next request */
+#define KEEP_BYTES_MAX ((size_t)64 << 10) /* larger buffers are not kept for the next request */
 
 enum {
-	IN_HEAD, IN_BODY, IN_SIZE, IN_EXT, IN_SIZE_LF, IN_DATA, IN_DATA_CR, IN_DATA_LF, IN_LAST_CR, IN_LAST_LF,
-	AT_END, BAD
+	IN_HEAD,
+	IN_BODY,
+	IN_SIZE,
+	IN_EXT,
+	IN_SIZE_LF,
+	IN_DATA,
+	IN_DATA_CR,
+	IN_DATA_LF,
+	IN_LAST_CR,
+	IN_LAST_LF,
+	AT_END,
+	BAD,
 };
 
 struct httpmsg_peer {
@@ -127,7 +137,7 @@ void httpmsg_init(struct httpmsg *m)
 	memset(m, 0, sizeof *m);
 	buf_init(&m->head, HTTPMSG_LINE_BYTES_MAX + HTTPMSG_HEAD_BYTES_MAX);
 	buf_init(&m->store, HTTPMSG_BODY_BYTES_MAX);
-	buf_init(&m->plain, HTTPMSG_BODY_BYTES_MAX + 1);  /* one byte too many says that there are more */
+	buf_init(&m->plain, HTTPMSG_BODY_BYTES_MAX + 1); /* one byte too many says that there are more */
 	m->peer = mem_new(sizeof *m->peer);
 }
 
@@ -399,7 +409,10 @@ struct bytes httpmsg_header(const struct httpmsg *m, const char *name, size_t *c
 	return found;
 }
 
-/* What zlib wants to hear of the format.  "deflate" means the zlib format, but many send the bare stream that this wraps. */
+/*
+ * What zlib wants to hear of the format.  "deflate" means the zlib format, but many send the bare stream that this
+ * wraps.
+ */
 static int window_bits(const struct httpmsg *m)
 {
 	const uint8_t *p = m->body.p;
@@ -430,7 +443,7 @@ int httpmsg_unpack(struct httpmsg *m, struct bytes *out)
 		rc = inflate(&z, Z_NO_FLUSH);
 		m->plain.n += room - z.avail_out;
 		if (rc == Z_STREAM_END && z.avail_in > 0 && m->coding == HTTPMSG_GZIP)
-			rc = inflateReset(&z);           /* a gzip file may have several members */
+			rc = inflateReset(&z); /* a gzip file may have several members */
 	}
 	inflateEnd(&z);
 	if (m->plain.n > HTTPMSG_BODY_BYTES_MAX)

@@ -12,6 +12,6 @@
  */
 bool httpmsg_head_parse(struct httpmsg *m);
 
-bool httpmsg_head_token(uint8_t c);                      /* a character of a token (RFC 9110, section 5.6.2) */
+bool httpmsg_head_token(uint8_t c); /* a character of a token (RFC 9110, section 5.6.2) */
 
 #endif

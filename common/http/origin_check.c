@@ -5,7 +5,9 @@
 
 #include "base/mem.h"
 
-/* The host of "HOST" or "HOST:PORT", without brackets and without the dot that may end a name.  False if it is neither. */
+/*
+ * The host of "HOST" or "HOST:PORT", without brackets and without the dot that may end a name.  False if it is neither.
+ */
 static bool host_of(struct bytes v, char host[ENDPOINT_HOST_BYTES])
 {
 	bool brackets = v.n > 0 && v.p[0] == '[';
@@ -64,7 +66,8 @@ bool origin_check_is_origin(const char *origin)
 bool origin_check_check(const struct origin_check *g, const struct endpoint *at, struct buf *why)
 {
 	if (!g->any_key && g->origins.n + g->names.n > 0) {
-		buf_fmt(why, "--%s says whom --any-key lets in, and that is not given", g->origins.n > 0 ? "origin" : "host-name");
+		buf_fmt(why, "--%s says whom --any-key lets in, and that is not given",
+		        g->origins.n > 0 ? "origin" : "host-name");
 		return false;
 	}
 	if (!g->any_key && (g->any_origin || g->like_local)) {
@@ -73,16 +76,20 @@ bool origin_check_check(const struct origin_check *g, const struct endpoint *at,
 	}
 	for (size_t i = 0; i < g->origins.n; i++)
 		if (!origin_check_is_origin(g->origins.v[i])) {
-			buf_fmt(why, "--origin %s: not of the form http://HOST[:PORT] or https://HOST[:PORT]", g->origins.v[i]);
+			buf_fmt(why, "--origin %s: not of the form http://HOST[:PORT] or https://HOST[:PORT]",
+			        g->origins.v[i]);
 			return false;
 		}
 	for (size_t i = 0; i < g->names.n; i++)
 		if (!is_name(g->names.v[i])) {
-			buf_fmt(why, "--host-name %s: not the name of a host; it takes no port and no *", g->names.v[i]);
+			buf_fmt(why, "--host-name %s: not the name of a host; it takes no port and no *",
+			        g->names.v[i]);
 			return false;
 		}
 	if (g->any_key && !g->open && at != NULL && !endpoint_is_loopback(at->host)) {
-		buf_fmt(why, "--any-key at %s would let every machine of the network read and drop all tables; --open-to-network allows that",
+		buf_fmt(why,
+		        "--any-key at %s would let every machine of the network read and drop all tables; "
+		        "--open-to-network allows that",
 		        at->host);
 		return false;
 	}
@@ -96,7 +103,10 @@ static bool is_under(const char *name, const char *domain)
 	return n > end && strcasecmp(name + n - end, domain) == 0;
 }
 
-/* Is this a name that the public DNS does not give out?  A single label with a dot at its end is a top-level domain there. */
+/*
+ * Is this a name that the public DNS does not give out?  A single label with a dot at its end is a top-level domain
+ * there.
+ */
 static bool is_private(const char *host, struct bytes header)
 {
 	static const char *const domains[] = { ".internal", ".svc", ".cluster.local" };
@@ -115,8 +125,8 @@ bool origin_check_name_ok(const struct origin_check *g, struct bytes v)
 
 	if (!g->any_key)
 		return true;
-	return host_of(v, host) &&
-	       (endpoint_is_address(host) || endpoint_is_loopback(host) || is_private(host, v) || is_listed(&g->names, bytes_str(host)));
+	return host_of(v, host) && (endpoint_is_address(host) || endpoint_is_loopback(host) || is_private(host, v) ||
+	                            is_listed(&g->names, bytes_str(host)));
 }
 
 bool origin_check_origin_ok(const struct origin_check *g, struct bytes origin)

@@ -1,9 +1,10 @@
 /*
  * origin_check: with --any-key a router checks no signatures.  This module decides which requests it still refuses.
  *
- * Without signatures, requests may come from other machines, and from scripts of any web page that a developer opens on this one.
- * A browser sends two headers with each request: Origin, the page that sends it, and Host, the name under which the page found the
- * server.  Host matters because the owner of a web page can let a name point to 127.0.0.1 (DNS rebinding).
+ * Without signatures, requests may come from other machines, and from scripts of any web page that a developer opens on
+ * this one.  A browser sends two headers with each request: Origin, the page that sends it, and Host, the name under
+ * which the page found the server.  Host matters because the owner of a web page can let a name point to 127.0.0.1 (DNS
+ * rebinding).
  * Source: the Fetch standard, "CORS protocol"; RFC 6454 for origins.
  * Does not: look at requests that are signed, answer.
  */
@@ -15,23 +16,25 @@
 #include "base/opt.h"
 
 struct origin_check {
-	bool any_key;                                    /* false: signatures are checked, and this module refuses nothing */
-	bool open;                                       /* other machines may send requests */
-	bool any_origin;                                 /* so may every web page */
-	bool like_local;                                 /* GET is refused, as DynamoDB Local refuses it */
+	bool any_key;    /* false: signatures are checked, and this module refuses nothing */
+	bool open;       /* other machines may send requests */
+	bool any_origin; /* so may every web page */
+	bool like_local; /* GET is refused, as DynamoDB Local refuses it */
 	struct opt_list origins, names;
 };
 
-#define ORIGIN_CHECK_OPTS(g)                                                                                                  \
-	OPT_FLAG(0, "any-key", "take any access key, region and signature, or none: for tests", &(g).any_key),         \
-	OPT_FLAG(0, "open-to-network", "let --any-key serve other machines, too", &(g).open),                          \
-	OPT_LIST(0, "origin", "ORIGIN", "let web pages of https://HOST[:PORT] use --any-key", &(g).origins),           \
-	OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones, for --any-key", &(g).names)
+#define ORIGIN_CHECK_OPTS(g)                                                                                         \
+	OPT_FLAG(0, "any-key", "take any access key, region and signature, or none: for tests", &(g).any_key),       \
+		OPT_FLAG(0, "open-to-network", "let --any-key serve other machines, too", &(g).open),                \
+		OPT_LIST(0, "origin", "ORIGIN", "let web pages of https://HOST[:PORT] use --any-key", &(g).origins), \
+		OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones, for --any-key",        \
+	                 &(g).names)
 
 /* What `ddb local` tells the router. */
-#define ORIGIN_CHECK_LOCAL_OPTS(g)                                                                                            \
-	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin),                                \
-	OPT_FLAG(0, "like-local", "with --any-key, answer GET / with 400, as DynamoDB Local does", &(g).like_local)
+#define ORIGIN_CHECK_LOCAL_OPTS(g)                                                                         \
+	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin),                    \
+		OPT_FLAG(0, "like-local", "with --any-key, answer GET / with 400, as DynamoDB Local does", \
+	                 &(g).like_local)
 
 /* Is this an origin as browsers send it?  One with a path, or a *, would never match. */
 bool origin_check_is_origin(const char *origin);
@@ -44,11 +47,15 @@ bool origin_check_check(const struct origin_check *g, const struct endpoint *at,
 
 /* Both functions return true without any_key. */
 /*
- * May a request with this Host header be served?  Yes, if it is an address, one of names, or a name that no owner of a web page can have:
- * one without a dot, or under .localhost, .internal, .svc or .cluster.local.  Containers reach each other by such names.
+ * May a request with this Host header be served?  Yes, if it is an address, one of names, or a name that no owner of a
+ * web page can have: one without a dot, or under .localhost, .internal, .svc or .cluster.local.  Containers reach each
+ * other by such names.
  */
 bool origin_check_name_ok(const struct origin_check *g, struct bytes host);
-/* May pages of this origin send requests, and read the answers?  Yes, if it is on this machine, or one of origins, or with any_origin. */
+/*
+ * May pages of this origin send requests, and read the answers?  Yes, if it is on this machine, or one of origins, or
+ * with any_origin.
+ */
 bool origin_check_origin_ok(const struct origin_check *g, struct bytes origin);
 
 #endif

@@ -5,11 +5,15 @@
 
 #include "base/mem.h"
 
-/* How far the end of a row has been looked for.  The search goes on from here when more text comes, so it takes linear time. */
+/*
+ * How far the end of a row has been looked for.  The search goes on from here when more text comes, so it takes linear
+ * time.
+ */
 struct search {
 	size_t n;
-	size_t quote;                                    /* where the last cell in quotes begins */
-	enum { AT_CELL, IN_BLANK, IN_PLAIN, IN_QUOTES, AT_QUOTE } place;  /* IN_BLANK: between the bytes of a no-break space */
+	size_t quote; /* where the last cell in quotes begins */
+	/* IN_BLANK: between the bytes of a no-break space */
+	enum { AT_CELL, IN_BLANK, IN_PLAIN, IN_QUOTES, AT_QUOTE } place;
 };
 
 /* The cells of a row, up to its end. */
@@ -76,7 +80,7 @@ static bool is_end_of_line(uint8_t c)
 	return c == '\n' || c == '\r';
 }
 
-/* --- cells --------------------------------------------------------------------------------------------------------- */
+/* --- cells -------------------------------------------------------------------------------------------------------- */
 
 static bool bad(struct reading *x, const uint8_t *at, const char *error)
 {
@@ -112,7 +116,9 @@ static void unescape(struct buf *out, struct bytes cell)
 	static const char letter[] = "tnr\\", meant[] = "\t\n\r\\";
 
 	for (size_t i = 0; i < cell.n; i++) {
-		const char *at = cell.p[i] == '\\' && i + 1 < cell.n && cell.p[i + 1] != 0 ? strchr(letter, cell.p[i + 1]) : NULL;
+		const char *at = cell.p[i] == '\\' && i + 1 < cell.n && cell.p[i + 1] != 0
+		                         ? strchr(letter, cell.p[i + 1])
+		                         : NULL;
 
 		buf_u8(out, at != NULL ? (uint8_t)meant[at - letter] : cell.p[i]);
 		i += at != NULL;
@@ -151,7 +157,8 @@ static bool read_quoted(struct reading *x, const uint8_t *from)
 	for (size_t i = at; i < text->n && !needed && x->style == INPUT_CSV_EITHER; i++)
 		needed = text->p[i] == ',' || text->p[i] == x->separator || is_end_of_line(text->p[i]);
 	if (x->style == INPUT_CSV_EITHER && !needed)
-		return bad(x, from, "quotes that may belong to the text: --format csv takes them off, --format tsv keeps them");
+		return bad(x, from,
+		           "quotes that may belong to the text: --format csv takes them off, --format tsv keeps them");
 	x->row->quotes = true;
 	add_cell(x, from, at);
 	return true;
@@ -171,8 +178,9 @@ static bool read_cell(struct reading *x)
 		x->p++;
 	cell = (struct bytes){ from, (size_t)(x->p - from) };
 	if (x->style == INPUT_CSV_EITHER && has_escape(cell))
-		return bad(x, from, "a backslash that may stand for a tab or the like: so it does with --format tsv, "
-		                    "not with --format csv");
+		return bad(x, from,
+		           "a backslash that may stand for a tab or the like: so it does with --format tsv, "
+		           "not with --format csv");
 	if (x->style == INPUT_CSV_ESCAPES)
 		unescape(&x->row->text, cell);
 	else
@@ -181,7 +189,7 @@ static bool read_cell(struct reading *x)
 	return true;
 }
 
-/* --- rows ---------------------------------------------------------------------------------------------------------- */
+/* --- rows --------------------------------------------------------------------------------------------------------- */
 
 /* Go on to the end of a line that is outside quotes, or of text. */
 static void search_end(struct search *s, struct bytes text, uint8_t separator, bool quotes)
@@ -204,8 +212,8 @@ static void search_end(struct search *s, struct bytes text, uint8_t separator, b
 	}
 }
 
-static enum input_csv_result read_row(struct input_csv_row *row, struct search *s, struct bytes text, bool whole, uint8_t separator,
-                                      enum input_csv_style style)
+static enum input_csv_result read_row(struct input_csv_row *row, struct search *s, struct bytes text, bool whole,
+                                      uint8_t separator, enum input_csv_style style)
 {
 	struct reading x;
 
@@ -213,7 +221,8 @@ static enum input_csv_result read_row(struct input_csv_row *row, struct search *
 	/* A \r at the end may be the first half of \r\n. */
 	if (!whole && (s->n == text.n || (s->n + 1 == text.n && text.p[s->n] == '\r')))
 		return INPUT_CSV_MORE;
-	if (s->place == IN_QUOTES && text.n - s->quote <= INPUT_CSV_SLIP_BYTES_MAX && is_end_of_line(text.p[text.n - 1]))
+	if (s->place == IN_QUOTES && text.n - s->quote <= INPUT_CSV_SLIP_BYTES_MAX &&
+	    is_end_of_line(text.p[text.n - 1]))
 		for (s->n = s->quote; !is_end_of_line(text.p[s->n]); s->n++)
 			;
 	row->length = s->n + (s->n < text.n) + (s->n + 1 < text.n && text.p[s->n] == '\r' && text.p[s->n + 1] == '\n');
@@ -228,7 +237,7 @@ static enum input_csv_result read_row(struct input_csv_row *row, struct search *
 }
 
 enum input_csv_result input_csv_read(struct input_csv_row *row, struct bytes text, bool whole, uint8_t separator,
-                                   enum input_csv_style style)
+                                     enum input_csv_style style)
 {
 	return read_row(row, &(struct search){ 0 }, text, whole, separator, style);
 }
@@ -240,8 +249,8 @@ enum input_csv_result input_csv_peek(struct input_csv_row *row, struct input_win
 
 	for (;;) {
 		struct bytes rest = input_window_rest(w);
-		enum input_csv_result r =
-			read_row(row, &s, (struct bytes){ rest.p + at, rest.n - at }, w->state == INPUT_DECODE_END, separator, style);
+		enum input_csv_result r = read_row(row, &s, (struct bytes){ rest.p + at, rest.n - at },
+		                                   w->state == INPUT_DECODE_END, separator, style);
 
 		if (r != INPUT_CSV_MORE || (!input_window_more(w) && w->state != INPUT_DECODE_END))
 			return r;

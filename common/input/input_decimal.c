@@ -23,7 +23,7 @@ enum num_result input_decimal_parse(struct num *out, struct bytes cell, uint8_t 
 {
 	struct bytes digits = without_sign(cell);
 	uint8_t plain[NUM_TEXT_MAX];
-	size_t n = 0, since = 0, groups = 0;             /* digits since the last separator; separators */
+	size_t n = 0, since = 0, groups = 0; /* digits since the last separator; separators */
 	bool fraction = false, letters = false, ok = digits.n > 0 && cell.n <= sizeof plain;
 
 	if (digits.n < cell.n)
@@ -32,7 +32,8 @@ enum num_result input_decimal_parse(struct num *out, struct bytes cell, uint8_t 
 		size_t separator = separator_at((struct bytes){ digits.p + i, digits.n - i }, mark);
 
 		if (separator > 0) {
-			ok = grouped && !fraction && (groups > 0 ? since == 3 : since >= 1 && since <= 3 && digits.p[0] != '0');
+			ok = grouped && !fraction &&
+			     (groups > 0 ? since == 3 : since >= 1 && since <= 3 && digits.p[0] != '0');
 			groups++;
 			since = 0;
 			i += separator - 1;
@@ -47,7 +48,9 @@ enum num_result input_decimal_parse(struct num *out, struct bytes cell, uint8_t 
 		}
 	}
 	/* The point of 1.5E7 separates no thousands. */
-	return ok && (groups == 0 || (!letters && (fraction || since == 3))) ? num_parse(out, (struct bytes){ plain, n }) : NUM_MALFORMED;
+	return ok && (groups == 0 || (!letters && (fraction || since == 3)))
+	               ? num_parse(out, (struct bytes){ plain, n })
+	               : NUM_MALFORMED;
 }
 
 /* One to three digits, mark, and three digits: mark may separate thousands. */
@@ -64,7 +67,8 @@ static bool may_be_thousands(struct bytes cell, uint8_t mark)
 
 enum input_decimal input_decimal_of(struct bytes cell)
 {
-	bool point = cell.n > 0 && memchr(cell.p, '.', cell.n) != NULL, comma = cell.n > 0 && memchr(cell.p, ',', cell.n) != NULL;
+	bool point = cell.n > 0 && memchr(cell.p, '.', cell.n) != NULL,
+	     comma = cell.n > 0 && memchr(cell.p, ',', cell.n) != NULL;
 	struct num n;
 
 	if ((!point && !comma) || may_be_thousands(cell, ','))

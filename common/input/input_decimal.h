@@ -7,12 +7,15 @@
 
 #include "item/num.h"
 
-/* What a cell shows of the way in which its file writes numbers.  The values are bits, so that those of many cells can be joined. */
+/*
+ * What a cell shows of the way in which its file writes numbers.  The values are bits, so that those of many cells can
+ * be joined.
+ */
 enum input_decimal {
-	INPUT_DECIMAL_NONE = 0,                          /* 12, 1 200, 1,200, or no number */
-	INPUT_DECIMAL_POINT = 1,                         /* 12.5, 0.125, 1234.567, 1,200.5 */
-	INPUT_DECIMAL_COMMA = 2,                         /* 12,5, 1.200,00, 1.200.000 */
-	INPUT_DECIMAL_EITHER = 4,                        /* 1.200: it is 1.2 one way, and 1200 the other */
+	INPUT_DECIMAL_NONE = 0,   /* 12, 1 200, 1,200, or no number */
+	INPUT_DECIMAL_POINT = 1,  /* 12.5, 0.125, 1234.567, 1,200.5 */
+	INPUT_DECIMAL_COMMA = 2,  /* 12,5, 1.200,00, 1.200.000 */
+	INPUT_DECIMAL_EITHER = 4, /* 1.200: it is 1.2 one way, and 1200 the other */
 };
 
 enum input_decimal input_decimal_of(struct bytes cell);

@@ -9,14 +9,15 @@
 
 #include "base/mem.h"
 
-#define MARK_BYTES 4                                     /* what tells an encoding, at most */
-#define GZIP_WINDOW (15 + 16)                            /* zlib: the largest window, and a gzip header */
+#define MARK_BYTES 4          /* what tells an encoding, at most */
+#define GZIP_WINDOW (15 + 16) /* zlib: the largest window, and a gzip header */
 
 bool input_decode_init(struct input_decode *d, int fd, struct bytes text, const char *encoding)
 {
-	*d = (struct input_decode){ .fd = fd, .text = text, .block = INPUT_DECODE_BLOCK, .stop_fd = -1,
-		.encoding = encoding };
-	buf_room(&d->raw, 1);                            /* C allows no offset from NULL, not even 0 */
+	*d = (struct input_decode){
+		.fd = fd, .text = text, .block = INPUT_DECODE_BLOCK, .stop_fd = -1, .encoding = encoding
+	};
+	buf_room(&d->raw, 1); /* C allows no offset from NULL, not even 0 */
 	buf_room(&d->plain, 1);
 	if (encoding == NULL)
 		return true;
@@ -78,8 +79,8 @@ static enum input_decode_result read_raw(struct input_decode *d)
 	if (is_stopped(d))
 		return INPUT_DECODE_STOPPED;
 	do
-		got = d->more != NULL ? d->more(d->more_arg, buf_room(&d->raw, d->block), d->block) :
-			read(d->fd, buf_room(&d->raw, d->block), d->block);
+		got = d->more != NULL ? d->more(d->more_arg, buf_room(&d->raw, d->block), d->block)
+		                      : read(d->fd, buf_room(&d->raw, d->block), d->block);
 	while (got < 0 && errno == EINTR);
 	if (got < 0)
 		return fail(d, strerror(errno));
@@ -107,9 +108,12 @@ static const struct {
 	struct bytes mark;
 	const char *what;
 } foreign[] = {
-	{ BYTES_LIT("PK\x03\x04"), "an Excel workbook or a ZIP archive: save the sheet as CSV UTF-8, or unzip the file first" },
+	{ BYTES_LIT("PK\x03\x04"),
+	  "an Excel workbook or a ZIP archive: save the sheet as CSV UTF-8, or unzip the file first" },
 	{ BYTES_LIT("\xd0\xcf\x11\xe0"), "an old Excel workbook: save the sheet as CSV" },
-	{ BYTES_LIT("\xfd" "7zXZ"), "compressed by xz: xz -dc FILE | ddb ..." },
+	{ BYTES_LIT("\xfd"
+	            "7zXZ"),
+	  "compressed by xz: xz -dc FILE | ddb ..." },
 	{ BYTES_LIT("\xe0\x01\x00\xea"), "Amazon Ion: export the table as DynamoDB JSON" },
 	{ BYTES_LIT(ION), "Amazon Ion: export the table as DynamoDB JSON" },
 	{ BYTES_LIT("PAR1\x15"), "Parquet: convert the file to JSON lines or CSV" },
@@ -214,11 +218,12 @@ static enum input_decode_result unzstd(struct input_decode *d, struct buf *out)
 			return r;
 		left = ZSTD_decompressStream(d->zstd, &to, &from);
 		if (ZSTD_getErrorCode(left) == ZSTD_error_frameParameter_windowTooLarge)
-			return fail(d, "the zstd data has a window of more than 128 MB: zstd -dc --long=31 FILE | ddb ...");
+			return fail(
+				d, "the zstd data has a window of more than 128 MB: zstd -dc --long=31 FILE | ddb ...");
 		if (ZSTD_isError(left))
 			return fail(d, "the zstd data is damaged");
 		d->raw_at += from.pos;
-		d->member = left > 0;                    /* 0: a frame has ended, and another one may follow */
+		d->member = left > 0; /* 0: a frame has ended, and another one may follow */
 		d->full = d->member && to.pos == to.size;
 	}
 	out->n += to.pos;
@@ -245,7 +250,9 @@ static enum input_decode_result read_plain(struct input_decode *d, struct buf *o
 
 /* --- converted ---------------------------------------------------------------------------------------------------- */
 
-/* The encoding that the first bytes tell, and how many of them are a mark.  NULL: UTF-8, or another that has its ASCII. */
+/*
+ * The encoding that the first bytes tell, and how many of them are a mark.  NULL: UTF-8, or another that has its ASCII.
+ */
 static const char *encoding_of(struct bytes head, size_t *mark)
 {
 	static const struct {
@@ -308,8 +315,8 @@ static enum input_decode_result convert(struct input_decode *d, struct buf *out)
 	out->n = (size_t)((uint8_t *)room - out->p);
 	buf_drop(&d->plain, d->plain.n - left);
 	if (rc == (size_t)-1 && errno == EILSEQ && out->n == before)
-		return fail(d, d->encoding != NULL ? "bytes that are not of the encoding that --encoding names" :
-		                                     "bytes that are not UTF-16, as its beginning says");
+		return fail(d, d->encoding != NULL ? "bytes that are not of the encoding that --encoding names"
+		                                   : "bytes that are not UTF-16, as its beginning says");
 	return INPUT_DECODE_MORE;
 }
 
@@ -362,7 +369,8 @@ bool input_decode_blame(struct bytes text, size_t *at, char message[INPUT_DECODE
 		;
 	guess = input_decode_guess(text);
 	if (guess != NULL)
-		snprintf(message, INPUT_DECODE_MESSAGE_MAX, "not UTF-8 but perhaps Windows-1252: --encoding %s reads it", guess);
+		snprintf(message, INPUT_DECODE_MESSAGE_MAX,
+		         "not UTF-8 but perhaps Windows-1252: --encoding %s reads it", guess);
 	else
 		snprintf(message, INPUT_DECODE_MESSAGE_MAX, "not UTF-8: --encoding says what it is");
 	return true;

@@ -7,20 +7,20 @@
 enum look {
 	LOOK_SCALAR,
 	LOOK_NULL,
-	LOOK_TYPED,                                      /* {"S": ..}, of any type */
+	LOOK_TYPED, /* {"S": ..}, of any type */
 	LOOK_OBJECT,
-	LOOK_OBJECTS,                                    /* a list that is empty or begins with an object */
+	LOOK_OBJECTS, /* a list that is empty or begins with an object */
 	LOOK_LIST,
 };
 
 /* What an object has, member by member. */
 struct seen {
 	size_t members, scalars, typed, objects_lists;
-	bool key;                                        /* a member with the name of the table's key, fit to be one */
-	bool table;                                      /* a list with the table's name */
-	bool items, only_of_scan;                        /* "Items", and nothing that scan does not print */
-	struct bytes inside;                             /* a member that only ever stands around items */
-	struct bytes first;                              /* list of objects */
+	bool key;                 /* a member with the name of the table's key, fit to be one */
+	bool table;               /* a list with the table's name */
+	bool items, only_of_scan; /* "Items", and nothing that scan does not print */
+	struct bytes inside;      /* a member that only ever stands around items */
+	struct bytes first;       /* list of objects */
 	const char *refuse;
 };
 
@@ -42,8 +42,15 @@ static bool is_type(struct bytes name)
 /* Beside "Items" in what scan, query and the SDKs' answers to them have. */
 static bool is_of_scan(struct bytes name)
 {
-	static const char *const names[] = { "Items", "Count", "ScannedCount", "ConsumedCapacity", "LastEvaluatedKey",
-		"NextToken", "ResponseMetadata", "$metadata", NULL };
+	static const char *const names[] = { "Items",
+		                             "Count",
+		                             "ScannedCount",
+		                             "ConsumedCapacity",
+		                             "LastEvaluatedKey",
+		                             "NextToken",
+		                             "ResponseMetadata",
+		                             "$metadata",
+		                             NULL };
 
 	return name.n > 0 && (name.p[0] < 'a' || name.p[0] > 'z') && is_one_of(name, names);
 }
@@ -75,7 +82,8 @@ static enum look look(struct json_read *r)
 
 static void note(struct seen *s, struct bytes name, enum look what, const struct input_form_hints *hints)
 {
-	static const char *const around[] = { "Item", "PutRequest", "RequestItems", "UnprocessedItems", "Responses", NULL };
+	static const char *const around[] = { "Item",      "PutRequest", "RequestItems", "UnprocessedItems",
+		                              "Responses", NULL };
 
 	s->members++;
 	s->scalars += what == LOOK_SCALAR;
@@ -111,7 +119,8 @@ static struct input_form none(const char *message)
 
 static struct input_form decide(const struct seen *s, const struct input_form_hints *hints)
 {
-	struct input_form item = { .kind = hints->typed || (s->typed > 0 && s->scalars == 0) ? INPUT_FORM_TYPED : INPUT_FORM_PLAIN };
+	struct input_form item = { .kind = hints->typed || (s->typed > 0 && s->scalars == 0) ? INPUT_FORM_TYPED
+		                                                                             : INPUT_FORM_PLAIN };
 
 	if (s->key)
 		return item;

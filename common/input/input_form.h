@@ -7,8 +7,8 @@
  *	{"people":[{"PutRequest":{"Item":{..}}}, ..]}            a file for batch-write-item
  *	{"Item":{..}}                                            a line of a table's export, and what get-item prints
  *
- * Plain and typed items cannot be confused: every item has a key, which is a string, a number or binary.  So a plain item
- * has at least one member whose value is not an object, and a typed item has none.
+ * Plain and typed items cannot be confused: every item has a key, which is a string, a number or binary.  So a plain
+ * item has at least one member whose value is not an object, and a typed item has none.
  * Does not: read items, look at more than the object.
  */
 #ifndef COMMON_INPUT_INPUT_FORM_H
@@ -21,20 +21,20 @@
 enum input_form_kind {
 	INPUT_FORM_PLAIN,
 	INPUT_FORM_TYPED,
-	INPUT_FORM_AROUND,                               /* it contains items: look into one member, or into all */
-	INPUT_FORM_NONE,                                 /* nothing that can be written: message says why */
+	INPUT_FORM_AROUND, /* it contains items: look into one member, or into all */
+	INPUT_FORM_NONE,   /* nothing that can be written: message says why */
 };
 
 /* What the caller knows of the items; the texts may be NULL. */
 struct input_form_hints {
-	bool typed;                                      /* the user says that items have types */
-	const char *table;                               /* its name */
-	struct bytes key;                                /* the name of its partition key */
+	bool typed;        /* the user says that items have types */
+	const char *table; /* its name */
+	struct bytes key;  /* the name of its partition key */
 };
 
 struct input_form {
 	enum input_form_kind kind;
-	struct bytes member;                             /* AROUND: the one to look into; BYTES_NONE: all of them */
+	struct bytes member; /* AROUND: the one to look into; BYTES_NONE: all of them */
 	char message[INPUT_FORM_MESSAGE_MAX];
 };
 

@@ -58,7 +58,7 @@ static bool find_next(struct input_json *j, uint8_t *c)
 	return false;
 }
 
-/* --- giving out ---------------------------------------------------------------------------------------------------- */
+/* --- giving out --------------------------------------------------------------------------------------------------- */
 
 static void take(struct input_json *j, size_t n)
 {
@@ -96,7 +96,7 @@ static enum input_json_result refuse_item(struct input_json *j, size_t n, bool l
 }
 
 bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char message[INPUT_JSON_MESSAGE_MAX],
-                    bool *located)
+                     bool *located)
 {
 	char why[PJSON_MESSAGE_MAX];
 	struct djson_error e;
@@ -115,7 +115,7 @@ bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char
 		snprintf(message, INPUT_JSON_MESSAGE_MAX, "%s", *located ? r->error : e.message);
 		return false;
 	}
-	refusal = item_refusal(item_build_view(b));      /* json_read has checked the UTF-8 */
+	refusal = item_refusal(item_build_view(b)); /* json_read has checked the UTF-8 */
 	if (refusal == NULL)
 		return true;
 	size = item_size(item_build_view(b));
@@ -126,22 +126,22 @@ bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char
 	return false;
 }
 
-/* --- where things end ---------------------------------------------------------------------------------------------- */
+/* --- where things end --------------------------------------------------------------------------------------------- */
 
 enum end {
-	END_WHOLE,                                       /* its brackets are closed */
-	END_MISSING,                                     /* they cannot be, or the input ends */
-	END_DEEP,                                        /* either, and it has more than INPUT_JSON_DEPTH_MAX levels */
-	END_FAR,                                         /* not within INPUT_WINDOW_BYTES_MAX */
+	END_WHOLE,   /* its brackets are closed */
+	END_MISSING, /* they cannot be, or the input ends */
+	END_DEEP,    /* either, and it has more than INPUT_JSON_DEPTH_MAX levels */
+	END_FAR,     /* not within INPUT_WINDOW_BYTES_MAX */
 };
 
 /* A value with brackets that begins where the window stands. */
 struct reach {
-	size_t n;                                        /* of its bytes looked at */
-	size_t next;                                     /* where the first line begins with an object, if there is one */
+	size_t n;    /* of its bytes looked at */
+	size_t next; /* where the first line begins with an object, if there is one */
 	unsigned depth;
 	bool quoted, escaped, deep, whole, broken;
-	uint8_t last, before;                            /* the last character; the last one that is not blank */
+	uint8_t last, before; /* the last character; the last one that is not blank */
 };
 
 /* An object begins a line inside the value.  Is that correct JSON so far, or is the value's end missing? */
@@ -211,7 +211,10 @@ static struct bytes want_some(struct input_json *j)
 	return input_window_want_line(j->window, INPUT_DECODE_BLOCK);
 }
 
-/* Past what is too long for the window: a value with brackets, so that no object inside it becomes an item, or else a line. */
+/*
+ * Past what is too long for the window: a value with brackets, so that no object inside it becomes an item, or else a
+ * line.
+ */
 static enum input_json_result refuse_long(struct input_json *j)
 {
 	struct input_window *w = j->window;
@@ -233,13 +236,14 @@ static enum input_json_result refuse_long(struct input_json *j)
 		passed += part.n;
 	} while (!over && passed <= INPUT_JSON_PASS_BYTES_MAX && input_window_more(w));
 	if (!over && w->state == INPUT_DECODE_MORE)
-		input_window_give_up(w, "what begins in line %" PRIu64 " has no end within %zu MB", j->line, INPUT_JSON_PASS_BYTES_MAX >> 20);
+		input_window_give_up(w, "what begins in line %" PRIu64 " has no end within %zu MB", j->line,
+		                     INPUT_JSON_PASS_BYTES_MAX >> 20);
 	snprintf(j->message, sizeof j->message, "more than %zu MB", w->max >> 20);
 	j->text = BYTES_LIT("(a line of more than 16 MB)");
 	return INPUT_JSON_REFUSED;
 }
 
-/* --- what stands around items -------------------------------------------------------------------------------------- */
+/* --- what stands around items ------------------------------------------------------------------------------------- */
 
 static enum input_json_result enter(struct input_json *j, bool list, struct bytes member)
 {
@@ -248,7 +252,7 @@ static enum input_json_result enter(struct input_json *j, bool list, struct byte
 		return INPUT_JSON_END;
 	}
 	j->frames[j->depth++] = (struct input_json_frame){ list, member.n > 0 ? mem_copy(member.p, member.n) : NULL,
-		j->window->line };
+		                                           j->window->line };
 	input_window_skip(j->window, 1);
 	return INPUT_JSON_ITEM;
 }
@@ -276,7 +280,8 @@ static enum input_json_result refuse_other(struct input_json *j, struct item_bui
 			uint8_t c = rest.p[n];
 
 			quoted ^= c == '"';
-			ended = c == j->window->newline || (j->depth > 0 && !quoted && n > 0 && (c == ',' || c == ']' || c == '}'));
+			ended = c == j->window->newline ||
+			        (j->depth > 0 && !quoted && n > 0 && (c == ',' || c == ']' || c == '}'));
 		}
 	} while (!ended && input_window_more(j->window));
 	if (!ended && !input_window_has_room(j->window))
@@ -346,7 +351,7 @@ static bool is_empty(struct bytes object)
 	return true;
 }
 
-/* --- items --------------------------------------------------------------------------------------------------------- */
+/* --- items -------------------------------------------------------------------------------------------------------- */
 
 /* An item that is all in text, and whose first member tells its form, as most do. */
 static bool read_quickly(struct input_json *j, struct bytes text, struct item_build *b)
@@ -383,7 +388,8 @@ static enum input_json_result read_object(struct input_json *j, struct item_buil
 	if (*found)
 		return INPUT_JSON_ITEM;
 	form = input_form_of(&j->read, seen, &j->hints);
-	if (form.kind == INPUT_FORM_PLAIN && end == END_WHOLE && j->depth > 0 && !j->frames[j->depth - 1].list && is_empty(seen))
+	if (form.kind == INPUT_FORM_PLAIN && end == END_WHOLE && j->depth > 0 && !j->frames[j->depth - 1].list &&
+	    is_empty(seen))
 		return enter(j, false, BYTES_NONE);
 	/* What is too deep to be read would be followed again for each level around it. */
 	if (form.kind == INPUT_FORM_AROUND && j->read.depth < INPUT_JSON_DEPTH_MAX)
@@ -404,7 +410,8 @@ static enum input_json_result read_object(struct input_json *j, struct item_buil
 /* No item and no mistake: a comment, or what frames a text in chats and in Markdown. */
 static bool is_remark(struct bytes line)
 {
-	return bytes_starts(line, BYTES_LIT("//")) || bytes_starts(line, BYTES_LIT("#")) || bytes_starts(line, BYTES_LIT("```"));
+	return bytes_starts(line, BYTES_LIT("//")) || bytes_starts(line, BYTES_LIT("#")) ||
+	       bytes_starts(line, BYTES_LIT("```"));
 }
 
 static void pass_remark(struct input_json *j)

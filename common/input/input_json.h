@@ -1,11 +1,12 @@
 /*
- * input_json: reads the items of a JSON text of any length.  They may follow each other, and be in lists or in the objects
- * that input_form.h knows.
+ * input_json: reads the items of a JSON text of any length.  They may follow each other, and be in lists or in the
+ * objects that input_form.h knows.
  *
  * White space or commas separate items.  A malformed object, or one that is not an item, is returned as REFUSED, and
- * reading continues after it.  If its closing bracket is missing, it is cut at the next line that begins with an object.
- * Where the next item cannot be found, the input ends as FAILED: behind too many levels around items, and in too long a value.
- * Memory: one item; and up to INPUT_WINDOW_BYTES_MAX of an object that contains items, to find out what it is.
+ * reading continues after it.  If its closing bracket is missing, it is cut at the next line that begins with an
+ * object.  Where the next item cannot be found, the input ends as FAILED: behind too many levels around items, and in
+ * too long a value.  Memory: one item; and up to INPUT_WINDOW_BYTES_MAX of an object that contains items, to find out
+ * what it is.
  */
 #ifndef COMMON_INPUT_INPUT_JSON_H
 #define COMMON_INPUT_INPUT_JSON_H
@@ -15,15 +16,16 @@
 #include "item/item_build.h"
 
 #define INPUT_JSON_MESSAGE_MAX 600
-#define INPUT_JSON_DEPTH_MAX 128                         /* 32 levels, typed, and what is around */
-#define INPUT_JSON_PASS_BYTES_MAX ((size_t)64 << 20)     /* of a value that is too long for the window, and is passed over */
-#define INPUT_JSON_FRAMES_MAX 16                         /* lists and objects around items */
+#define INPUT_JSON_DEPTH_MAX 128 /* 32 levels, typed, and what is around */
+/* of a value that is too long for the window, and is passed over */
+#define INPUT_JSON_PASS_BYTES_MAX ((size_t)64 << 20)
+#define INPUT_JSON_FRAMES_MAX 16 /* lists and objects around items */
 
 /* A list or an object that contains the next item. */
 struct input_json_frame {
 	bool list;
-	char *member;                                    /* in an object, the only member to look into; NULL: all.  Owned */
-	uint64_t line;                                   /* where it begins */
+	char *member;  /* in an object, the only member to look into; NULL: all.  Owned */
+	uint64_t line; /* where it begins */
 };
 
 struct input_json {
@@ -32,19 +34,19 @@ struct input_json {
 	struct json_read read;
 	struct input_json_frame frames[INPUT_JSON_FRAMES_MAX];
 	size_t depth;
-	bool due;                                        /* the value of a member to look into is next */
+	bool due; /* the value of a member to look into is next */
 
-	struct bytes text;                               /* of the last item; valid until the next call */
-	uint64_t line;                                   /* where that begins */
-	uint64_t where;                                  /* after REFUSED: the line that is wrong */
-	char message[INPUT_JSON_MESSAGE_MAX];            /* and why */
-	bool partial;                                    /* a scan's answer says that its table has more */
+	struct bytes text;                    /* of the last item; valid until the next call */
+	uint64_t line;                        /* where that begins */
+	uint64_t where;                       /* after REFUSED: the line that is wrong */
+	char message[INPUT_JSON_MESSAGE_MAX]; /* and why */
+	bool partial;                         /* a scan's answer says that its table has more */
 };
 
 enum input_json_result {
 	INPUT_JSON_ITEM,
 	INPUT_JSON_REFUSED,
-	INPUT_JSON_END,                                  /* of the input; or reading failed or was stopped: window->state says which */
+	INPUT_JSON_END, /* of the input; or reading failed or was stopped: window->state says which */
 };
 
 void input_json_init(struct input_json *j, struct input_window *w);
@@ -58,8 +60,11 @@ bool input_json_peek(struct input_json *j, struct bytes *object);
 /* The next object, whatever it is; text has it. */
 enum input_json_result input_json_object(struct input_json *j);
 
-/* The value that r stands on as an item that PutItem takes.  False with a message, at byte json_read_where(r) if *located. */
+/*
+ * The value that r stands on as an item that PutItem takes.  False with a message, at byte json_read_where(r) if
+ * *located.
+ */
 bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char message[INPUT_JSON_MESSAGE_MAX],
-                    bool *located);
+                     bool *located);
 
 #endif

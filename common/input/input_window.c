@@ -9,7 +9,7 @@ bool input_window_init(struct input_window *w, int fd, struct bytes text, const 
 {
 	*w = (struct input_window){ .max = INPUT_WINDOW_BYTES_MAX, .line = 1 };
 	buf_init(&w->buf, 5 * INPUT_WINDOW_BYTES_MAX / 4);
-	buf_room(&w->buf, 1);                            /* C allows no offset from NULL, not even 0 */
+	buf_room(&w->buf, 1); /* C allows no offset from NULL, not even 0 */
 	return input_decode_init(&w->source, fd, text, encoding);
 }
 
@@ -43,7 +43,8 @@ void input_window_give_up(struct input_window *w, const char *fmt, ...)
 /* What ends the lines of a text that begins so.  A \r at its very end may be the first half of \r\n. */
 static uint8_t newline_of(struct bytes text)
 {
-	return text.n > 1 && memchr(text.p, '\n', text.n) == NULL && memchr(text.p, '\r', text.n - 1) != NULL ? '\r' : '\n';
+	return text.n > 1 && memchr(text.p, '\n', text.n) == NULL && memchr(text.p, '\r', text.n - 1) != NULL ? '\r'
+	                                                                                                      : '\n';
 }
 
 bool input_window_more(struct input_window *w)
@@ -118,7 +119,8 @@ void input_window_tell_lines(const struct input_window *w, struct bytes text, ch
 		text.n--;
 	input_window_locate(w, text, text.n, &last, &column);
 	if (last > w->line)
-		snprintf(message + used, size - used, " (lines %" PRIu64 " to %" PRIu64 " are left out)", w->line, last);
+		snprintf(message + used, size - used, " (lines %" PRIu64 " to %" PRIu64 " are left out)", w->line,
+		         last);
 }
 
 void input_window_skip(struct input_window *w, size_t n)

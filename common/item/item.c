@@ -4,11 +4,13 @@
 
 const char *item_type_name(uint8_t tag)
 {
+	/* clang-format off */
 	static const char *const names[] = {
 		[ITEM_S] = "S",       [ITEM_N] = "N",      [ITEM_B] = "B",   [ITEM_NULL] = "NULL",
 		[ITEM_FALSE] = "BOOL", [ITEM_TRUE] = "BOOL", [ITEM_SS] = "SS", [ITEM_NS] = "NS",
 		[ITEM_BS] = "BS",     [ITEM_L] = "L",      [ITEM_M] = "M",
 	};
+	/* clang-format on */
 
 	assert(tag >= ITEM_S && tag <= ITEM_M);
 	return names[tag];
@@ -79,7 +81,7 @@ struct item_iter item_iter(struct bytes body)
 	struct item_iter it = { cur_of(body), 0 };
 
 	it.left = get_varint(&it.c);
-	if (it.left > body.n)                            /* each entry takes a byte at least */
+	if (it.left > body.n) /* each entry takes a byte at least */
 		it.c.bad = true, it.left = 0;
 	return it;
 }
@@ -252,7 +254,7 @@ static bool reaches(struct value v, unsigned levels)
 
 	if (levels == 0)
 		return true;
-	if (v.tag < ITEM_L || v.raw.n < 3 * levels)      /* each level has a tag, a length and a count */
+	if (v.tag < ITEM_L || v.raw.n < 3 * levels) /* each level has a tag, a length and a count */
 		return false;
 	it = item_iter(v.body);
 	while (v.tag == ITEM_M ? item_next_pair(&it, &name, &inner) : item_next_value(&it, &inner))
@@ -281,8 +283,8 @@ const char *item_refusal(struct bytes item)
 /* --- size and order ----------------------------------------------------------------------------------------------- */
 
 /*
- * "1 byte per two significant digits, plus 1": the pairs are aligned to the decimal point, as the encoding has them between
- * its first and its last byte.  The service counts one byte more for negative numbers, as others have observed.
+ * "1 byte per two significant digits, plus 1": the pairs are aligned to the decimal point, as the encoding has them
+ * between its first and its last byte.  The service counts one byte more for negative numbers, as others have observed.
  */
 static size_t size_num(struct bytes v)
 {

@@ -22,19 +22,21 @@
 #include "base/bytes.h"
 #include "item/num.h"
 
-#define ITEM_BYTES_MAX ((size_t)400 << 10)               /* of item_size: the API's accounting */
-#define ITEM_ENCODED_MAX ((size_t)4 << 20)               /* of the binary form; our own control rows too */
-#define ITEM_DEPTH_MAX 32                                /* lists, maps in one another, the item not counted */
+#define ITEM_BYTES_MAX ((size_t)400 << 10) /* of item_size: the API's accounting */
+#define ITEM_ENCODED_MAX ((size_t)4 << 20) /* of the binary form; our own control rows too */
+#define ITEM_DEPTH_MAX 32                  /* lists, maps in one another, the item not counted */
 #define ITEM_NAME_MAX ((size_t)65535)
 /* As the service says it: */
 #define ITEM_TOO_LARGE "Item size has exceeded the maximum allowed size"
 #define ITEM_UPDATE_TOO_LARGE "Item size to update has exceeded the maximum allowed size"
 #define ITEM_NAME_EMPTY "One or more parameter values were invalid: An attribute name must not be empty"
-#define ITEM_TOO_DEEP "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit"
+#define ITEM_TOO_DEEP                                                                                                \
+	"Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported " \
+	"limit"
 #define ITEM_NAME_TOO_LARGE "Attribute name is too large, must be less than 65536 bytes"
 
 enum item_tag {
-	ITEM_NONE = 0,                                   /* no value; never in an encoding */
+	ITEM_NONE = 0, /* no value; never in an encoding */
 	ITEM_S = 1,
 	ITEM_N = 2,
 	ITEM_B = 3,
@@ -49,9 +51,9 @@ enum item_tag {
 };
 
 struct value {
-	uint8_t tag;                                     /* enum item_tag; ITEM_NONE: no value */
-	struct bytes raw;                                /* the whole encoding, from the tag on */
-	struct bytes body;                               /* S B N: the bytes; sets L M: count, elements; else empty */
+	uint8_t tag;       /* enum item_tag; ITEM_NONE: no value */
+	struct bytes raw;  /* the whole encoding, from the tag on */
+	struct bytes body; /* S B N: the bytes; sets L M: count, elements; else empty */
 };
 
 /* The API's name of a type: "S", "N", .., "BOOL" for both booleans, "NULL". */
@@ -60,11 +62,11 @@ const char *item_type_name(uint8_t tag);
 /* An item of no attributes, and a map value of no entries. */
 #define ITEM_EMPTY BYTES_LIT("\0")
 
-bool item_value_get(struct cur *c, struct value *out);   /* the next value; false, c->bad and ITEM_NONE if malformed */
-struct value item_value(struct bytes raw);               /* of a whole encoding; ITEM_NONE if malformed or left over */
-bool item_value_num(struct value v, struct num *out);    /* false unless a well-formed N */
+bool item_value_get(struct cur *c, struct value *out); /* the next value; false, c->bad and ITEM_NONE if malformed */
+struct value item_value(struct bytes raw);             /* of a whole encoding; ITEM_NONE if malformed or left over */
+bool item_value_num(struct value v, struct num *out);  /* false unless a well-formed N */
 
-size_t item_count(struct bytes body);                    /* of a set, a list, a map or an item */
+size_t item_count(struct bytes body); /* of a set, a list, a map or an item */
 
 /* Attribute by name, in an item or an M's body; false and ITEM_NONE if absent. */
 bool item_get(struct bytes item, struct bytes name, struct value *out);
@@ -94,9 +96,10 @@ bool item_check(struct bytes item);
 bool item_check_value(struct bytes raw);
 
 /*
- * Why the API does not store this item, in the service's words; NULL: it does.  PutItem and every reader of files ask here.
- * The rules are narrower than the format: no attribute has an empty name, no value is inside ITEM_DEPTH_MAX lists and maps,
- * and the size is at most ITEM_BYTES_MAX.  Imports of earlier versions have stored items that break the first two.
+ * Why the API does not store this item, in the service's words; NULL: it does.  PutItem and every reader of files ask
+ * here.  The rules are narrower than the format: no attribute has an empty name, no value is inside ITEM_DEPTH_MAX
+ * lists and maps, and the size is at most ITEM_BYTES_MAX.  Imports of earlier versions have stored items that break the
+ * first two.
  */
 const char *item_refusal(struct bytes item);
 
@@ -112,10 +115,10 @@ int item_value_cmp(struct value a, struct value b, bool *ok);
  * What a store keeps in front of an item: version u8 = 1, flags u8, time u64, slot u64, lock (varint length, bytes).
  */
 struct item_head {
-	uint8_t flags;                                   /* 0 for now; unknown flags are refused */
-	uint64_t time_us;                                /* hybrid timestamp, microseconds */
-	uint64_t slot;                                   /* log slot that wrote the item */
-	struct bytes lock;                               /* of a transaction (lock.h); empty for none */
+	uint8_t flags;     /* 0 for now; unknown flags are refused */
+	uint64_t time_us;  /* hybrid timestamp, microseconds */
+	uint64_t slot;     /* log slot that wrote the item */
+	struct bytes lock; /* of a transaction (lock.h); empty for none */
 };
 
 #define ITEM_HEAD_VERSION 1

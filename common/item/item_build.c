@@ -94,7 +94,7 @@ static void begin_value(struct item_build *b)
 	struct item_build_level *l = innermost(b);
 
 	if (l == NULL)
-		assert(b->out.n == 0 || b->bad);         /* one value, or one item */
+		assert(b->out.n == 0 || b->bad); /* one value, or one item */
 	else if (l->tag == ITEM_L)
 		l->count++;
 	else
@@ -170,8 +170,8 @@ void item_build_raw(struct item_build *b, struct bytes raw)
 }
 
 /*
- * Lengths and counts are known at close, and then written in front of the content.  One byte each is reserved, which mostly
- * suffices.
+ * Lengths and counts are known at close, and then written in front of the content.  One byte each is reserved, which
+ * mostly suffices.
  */
 static void push(struct item_build *b, uint8_t tag, size_t reserved)
 {

@@ -18,20 +18,20 @@
 
 #include "item/item.h"
 
-#define ITEM_BUILD_REFS_MAX ((size_t)1 << 19)            /* map entries and elements in hand: 400 KB has fewer */
+#define ITEM_BUILD_REFS_MAX ((size_t)1 << 19) /* map entries and elements in hand: 400 KB has fewer */
 
-struct item_build_ref {                                  /* one entry of an open map or set */
-	uint32_t at, n;                                  /* where it starts in out, bytes in all */
-	uint32_t name_at, name_n;                        /* its name; of a set, the element */
+struct item_build_ref {           /* one entry of an open map or set */
+	uint32_t at, n;           /* where it starts in out, bytes in all */
+	uint32_t name_at, name_n; /* its name; of a set, the element */
 };
 
 struct item_build_level {
-	size_t start;                                    /* where the container's tag, or the item, starts in out */
-	size_t content;                                  /* where its entries start */
-	size_t refs;                                     /* its first entry in refs; a list has none there */
+	size_t start;   /* where the container's tag, or the item, starts in out */
+	size_t content; /* where its entries start */
+	size_t refs;    /* its first entry in refs; a list has none there */
 	size_t count;
-	uint8_t tag;                                     /* ITEM_L, ITEM_M, a set, or ITEM_NONE for the item itself */
-	bool sorted;                                     /* so far */
+	uint8_t tag; /* ITEM_L, ITEM_M, a set, or ITEM_NONE for the item itself */
+	bool sorted; /* so far */
 };
 
 struct item_build {
@@ -39,14 +39,14 @@ struct item_build {
 	struct item_build_ref *refs;
 	size_t refs_n, refs_cap;
 	struct item_build_level level[ITEM_DEPTH_MAX + 3];
-	unsigned depth;                                  /* open containers */
-	bool named;                                      /* item_build_name was called and its value is due */
-	bool bad;                                        /* sticky: duplicates, empty set, too deep, too many */
+	unsigned depth; /* open containers */
+	bool named;     /* item_build_name was called and its value is due */
+	bool bad;       /* sticky: duplicates, empty set, too deep, too many */
 };
 
 void item_build_init(struct item_build *b);
 void item_build_fini(struct item_build *b);
-void item_build_reset(struct item_build *b);             /* forgets everything, keeps the memory */
+void item_build_reset(struct item_build *b); /* forgets everything, keeps the memory */
 
 /* Start an item; or call any of the value functions first, to build one value. */
 void item_build_item(struct item_build *b);
@@ -56,7 +56,7 @@ void item_build_s(struct item_build *b, struct bytes s);
 void item_build_b(struct item_build *b, struct bytes v);
 uint8_t *item_build_b_room(struct item_build *b, size_t n); /* a B for the caller to fill; NULL if over */
 void item_build_n(struct item_build *b, const struct num *n);
-void item_build_u64(struct item_build *b, uint64_t v);   /* an N */
+void item_build_u64(struct item_build *b, uint64_t v); /* an N */
 void item_build_bool(struct item_build *b, bool v);
 void item_build_null(struct item_build *b);
 void item_build_raw(struct item_build *b, struct bytes raw); /* a valid encoded value, copied */
@@ -73,7 +73,10 @@ bool item_build_close(struct item_build *b);
 /* Is what was built whole and valid?  Too deep, too large and false closes make it not. */
 bool item_build_ok(const struct item_build *b);
 struct bytes item_build_view(const struct item_build *b); /* valid until the next call but the two above */
-/* For readers of files, who have closed an item: why PutItem would not store it (item_check, item_refusal); NULL: it would. */
+/*
+ * For readers of files, who have closed an item: why PutItem would not store it (item_check, item_refusal); NULL: it
+ * would.
+ */
 const char *item_build_refusal(const struct item_build *b);
 
 /*

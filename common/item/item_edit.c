@@ -66,7 +66,7 @@ static struct run run_take(struct run *run)
 
 static bool run_is_leaf(struct run run)
 {
-	return run.edit[0]->steps_n == run.d + 1;        /* and then run.n is 1, as paths do not overlap */
+	return run.edit[0]->steps_n == run.d + 1; /* and then run.n is 1, as paths do not overlap */
 }
 
 /* Values inside one another in v, itself included. */
@@ -88,8 +88,8 @@ static unsigned value_depth(struct value v)
 }
 
 /*
- * One entry of a container.  old is its old value (ITEM_NONE: none), run has the edits at or below it.  If the entry has a new
- * value, append the name (if the container has names) and the value, and count it.
+ * One entry of a container.  old is its old value (ITEM_NONE: none), run has the edits at or below it.  If the entry
+ * has a new value, append the name (if the container has names) and the value, and count it.
  */
 static enum item_edit_result edit_entry(struct buf *out, const struct bytes *name, struct value old, struct run run,
                                         uint64_t *count)
@@ -132,7 +132,7 @@ static enum item_edit_result edit_map(struct buf *out, struct bytes body, struct
 			buf_bytes(out, v.raw);
 			++*count;
 		} else {
-			const struct bytes *added = &run_step(run)->name;       /* before run_take moves on */
+			const struct bytes *added = &run_step(run)->name; /* before run_take moves on */
 
 			r = edit_entry(out, added, c == 0 ? v : none, run_take(&run), count);
 		}

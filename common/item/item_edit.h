@@ -18,16 +18,16 @@ struct item_step {
 };
 
 struct item_edit {
-	const struct item_step *steps;                   /* the first is a name */
-	size_t steps_n;                                  /* 1..ITEM_DEPTH_MAX + 1 */
-	struct bytes raw;                                /* the new value's encoding; empty: remove */
+	const struct item_step *steps; /* the first is a name */
+	size_t steps_n;                /* 1..ITEM_DEPTH_MAX + 1 */
+	struct bytes raw;              /* the new value's encoding; empty: remove */
 };
 
 enum item_edit_result {
 	ITEM_EDIT_OK,
-	ITEM_EDIT_PATH,                                  /* "The document path provided .. is invalid for update" */
-	ITEM_EDIT_OVERLAP,                               /* one path is, or is inside, another */
-	ITEM_EDIT_DEPTH,                                 /* the result would nest too deep */
+	ITEM_EDIT_PATH,    /* "The document path provided .. is invalid for update" */
+	ITEM_EDIT_OVERLAP, /* one path is, or is inside, another */
+	ITEM_EDIT_DEPTH,   /* the result would nest too deep */
 };
 
 /* Value at a path; false and ITEM_NONE if there is none. */

@@ -13,17 +13,49 @@
 #define MAGNITUDE_MIN (-129)
 #define MAGNITUDE_MAX 126
 
-#define PAIRS_MAX 20                             /* 38 digits, not aligned to pairs */
-#define SCALE_BIAS 64                            /* scale, the magnitude in pairs, runs from -64 to 63 */
+#define PAIRS_MAX 20  /* 38 digits, not aligned to pairs */
+#define SCALE_BIAS 64 /* scale, the magnitude in pairs, runs from -64 to 63 */
 
 static const u128 power[NUM_DIGITS_MAX + 1] = {
-	1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000, 10000000000, 100000000000,
-	1000000000000, 10000000000000, 100000000000000, 1000000000000000, 10000000000000000, 100000000000000000, TEN18,
-	TEN19, (u128)TEN18 * 100, (u128)TEN18 * 1000, (u128)TEN18 * 10000, (u128)TEN18 * 100000, (u128)TEN18 * 1000000,
-	(u128)TEN18 * 10000000, (u128)TEN18 * 100000000, (u128)TEN18 * 1000000000, (u128)TEN18 * 10000000000,
-	(u128)TEN18 * 100000000000, (u128)TEN18 * 1000000000000, (u128)TEN18 * 10000000000000,
-	(u128)TEN18 * 100000000000000, (u128)TEN18 * 1000000000000000, (u128)TEN18 * 10000000000000000,
-	(u128)TEN18 * 100000000000000000, (u128)TEN18 * TEN18, (u128)TEN18 * TEN19, (u128)TEN18 * TEN19 * 10,
+	1,
+	10,
+	100,
+	1000,
+	10000,
+	100000,
+	1000000,
+	10000000,
+	100000000,
+	1000000000,
+	10000000000,
+	100000000000,
+	1000000000000,
+	10000000000000,
+	100000000000000,
+	1000000000000000,
+	10000000000000000,
+	100000000000000000,
+	TEN18,
+	TEN19,
+	(u128)TEN18 * 100,
+	(u128)TEN18 * 1000,
+	(u128)TEN18 * 10000,
+	(u128)TEN18 * 100000,
+	(u128)TEN18 * 1000000,
+	(u128)TEN18 * 10000000,
+	(u128)TEN18 * 100000000,
+	(u128)TEN18 * 1000000000,
+	(u128)TEN18 * 10000000000,
+	(u128)TEN18 * 100000000000,
+	(u128)TEN18 * 1000000000000,
+	(u128)TEN18 * 10000000000000,
+	(u128)TEN18 * 100000000000000,
+	(u128)TEN18 * 1000000000000000,
+	(u128)TEN18 * 10000000000000000,
+	(u128)TEN18 * 100000000000000000,
+	(u128)TEN18 *TEN18,
+	(u128)TEN18 *TEN19,
+	(u128)TEN18 *TEN19 * 10,
 };
 
 static int count_digits(u128 v)
@@ -75,7 +107,8 @@ static bool parse_exponent(const uint8_t *p, const uint8_t *end, int64_t *out)
 	if (p == end)
 		return false;
 	for (*out = 0; p < end; p++)
-		if (*p < '0' || *p > '9' || __builtin_mul_overflow(*out, 10, out) || __builtin_add_overflow(*out, sign * (*p - '0'), out))
+		if (*p < '0' || *p > '9' || __builtin_mul_overflow(*out, 10, out) ||
+		    __builtin_add_overflow(*out, sign * (*p - '0'), out))
 			return false;
 	return true;
 }
@@ -87,7 +120,9 @@ static enum num_result check_range(int64_t exponent, int shift, bool narrow)
 		return NUM_MALFORMED;
 	if (narrow && exponent + shift > INT32_MAX)
 		return NUM_UNDERFLOW;
-	return exponent > MAGNITUDE_MAX - shift ? NUM_OVERFLOW : exponent < MAGNITUDE_MIN - shift ? NUM_UNDERFLOW : NUM_OK;
+	return exponent > MAGNITUDE_MAX - shift   ? NUM_OVERFLOW
+	       : exponent < MAGNITUDE_MIN - shift ? NUM_UNDERFLOW
+	                                          : NUM_OK;
 }
 
 static enum num_result parse(struct num *out, struct bytes text, bool narrow)
@@ -113,7 +148,7 @@ static enum num_result parse(struct num *out, struct bytes text, bool narrow)
 		any = true;
 		fraction += point;
 		if (*p == '0') {
-			zeros += significant > 0;        /* significant only if another digit follows */
+			zeros += significant > 0; /* significant only if another digit follows */
 			continue;
 		}
 		significant += zeros + 1;
@@ -126,7 +161,7 @@ static enum num_result parse(struct num *out, struct bytes text, bool narrow)
 	if (p < end && ((*p != 'e' && *p != 'E') || !parse_exponent(p + 1, end, &exponent)))
 		return NUM_MALFORMED;
 	*out = (struct num){ 0, 0, false };
-	if (significant == 0)                            /* for a zero the written exponent is checked, as if the digit were 1 */
+	if (significant == 0) /* for a zero the written exponent is checked, as if the digit were 1 */
 		return check_range(exponent, 1, narrow);
 	result = check_range(exponent, significant + zeros - fraction, narrow);
 	if (result != NUM_OK)

@@ -13,14 +13,14 @@
 #include "base/bytes.h"
 
 #define NUM_DIGITS_MAX 38
-#define NUM_TEXT_MAX ((size_t)4096)                      /* longer input is NUM_MALFORMED */
-#define NUM_PRINT_MAX 192                                /* what num_print may need, with its final 0 */
-#define NUM_BYTES_MAX 22                                 /* of an encoding; the shortest has 2 */
+#define NUM_TEXT_MAX ((size_t)4096) /* longer input is NUM_MALFORMED */
+#define NUM_PRINT_MAX 192           /* what num_print may need, with its final 0 */
+#define NUM_BYTES_MAX 22            /* of an encoding; the shortest has 2 */
 
 enum num_result {
 	NUM_OK,
 	NUM_MALFORMED,
-	NUM_TOO_PRECISE,                                 /* more than 38 significant digits */
+	NUM_TOO_PRECISE, /* more than 38 significant digits */
 	NUM_OVERFLOW,
 	NUM_UNDERFLOW,
 };
@@ -39,8 +39,8 @@ struct num {
  */
 enum num_result num_parse(struct num *out, struct bytes text);
 /*
- * The same numbers, with the refusals of the service's older parser, which computes in 32 bits: an exponent of magnitude 2^31 or
- * more is NUM_MALFORMED, and 1e2147483647 wraps around to NUM_UNDERFLOW.
+ * The same numbers, with the refusals of the service's older parser, which computes in 32 bits: an exponent of
+ * magnitude 2^31 or more is NUM_MALFORMED, and 1e2147483647 wraps around to NUM_UNDERFLOW.
  */
 enum num_result num_parse_32(struct num *out, struct bytes text);
 
@@ -57,7 +57,7 @@ bool num_to_u64(const struct num *n, uint64_t *out);
 /* Plain decimal digits, never an exponent, 0-terminated; returns the length without the 0. */
 size_t num_print(char out[NUM_PRINT_MAX], const struct num *n);
 
-int num_cmp(const struct num *a, const struct num *b);   /* < 0, 0, > 0 */
+int num_cmp(const struct num *a, const struct num *b); /* < 0, 0, > 0 */
 
 /*
  * Exact sum and difference.  NUM_TOO_PRECISE, NUM_OVERFLOW, or NUM_UNDERFLOW (of two that are close and near the least)
@@ -72,8 +72,8 @@ enum num_result num_sub(struct num *out, const struct num *a, const struct num *
  */
 size_t num_encode(uint8_t out[NUM_BYTES_MAX], const struct num *n);
 void num_put(struct buf *b, const struct num *n);
-bool num_get(struct cur *c, struct num *out);            /* one, up to its own end; false, c->bad if not canonical */
-bool num_decode(struct bytes v, struct num *out);        /* the whole of v */
-size_t num_digits(struct bytes v);                       /* significant digits of a valid encoding; 0 for zero */
+bool num_get(struct cur *c, struct num *out);     /* one, up to its own end; false, c->bad if not canonical */
+bool num_decode(struct bytes v, struct num *out); /* the whole of v */
+size_t num_digits(struct bytes v);                /* significant digits of a valid encoding; 0 for zero */
 
 #endif

@@ -12,9 +12,9 @@ struct reading {
 	struct item_build *b;
 	struct djson_error *e;
 	enum djson_words words;
-	bool stored;                                     /* djson_stored */
-	struct buf binary;                               /* an element of a BS, decoded */
-	unsigned depth;                                  /* lists and maps around the value at hand */
+	bool stored;       /* djson_stored */
+	struct buf binary; /* an element of a BS, decoded */
+	unsigned depth;    /* lists and maps around the value at hand */
 };
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
@@ -25,7 +25,7 @@ static void vset_error(struct djson_error *e, enum djson_result result, const ch
 	size_t kept = strlen(e->message);
 
 	e->result = result;
-	if (n >= (int)sizeof e->message)                 /* cut, so perhaps inside a character */
+	if (n >= (int)sizeof e->message) /* cut, so perhaps inside a character */
 		while (kept > 0 && !bytes_utf8((struct bytes){ (const uint8_t *)e->message, kept }))
 			e->message[--kept] = '\0';
 }
@@ -186,8 +186,11 @@ static uint8_t tag_of(struct bytes name)
 			return ITEM_NONE;
 		}
 	case 2:
-		return name.p[1] != 'S' ? ITEM_NONE :
-		       name.p[0] == 'S' ? ITEM_SS : name.p[0] == 'N' ? ITEM_NS : name.p[0] == 'B' ? ITEM_BS : ITEM_NONE;
+		return name.p[1] != 'S'   ? ITEM_NONE
+		       : name.p[0] == 'S' ? ITEM_SS
+		       : name.p[0] == 'N' ? ITEM_NS
+		       : name.p[0] == 'B' ? ITEM_BS
+		                          : ITEM_NONE;
 	default:
 		return bytes_is(name, "BOOL") ? ITEM_TRUE : bytes_is(name, "NULL") ? ITEM_NULL : ITEM_NONE;
 	}
@@ -282,8 +285,9 @@ static void duplicates(struct reading *x, uint8_t tag, struct bytes text)
 	struct buf list = { 0 };
 
 	if (tag == ITEM_NS) {
-		invalid(x, "%s", x->words == DJSON_OLDER ? "Input collection contains duplicates" :
-		                                           DJSON_PREFIX "Input collection contains duplicates.");
+		invalid(x, "%s",
+		        x->words == DJSON_OLDER ? "Input collection contains duplicates"
+		                                : DJSON_PREFIX "Input collection contains duplicates.");
 		return;
 	}
 	djson_repeat_list(&list, text, tag == ITEM_BS, x->words);
@@ -308,8 +312,9 @@ static bool read_set(struct reading *x, uint8_t tag)
 		return false;
 	if (n == 0)
 		invalid(x, DJSON_PREFIX "%s",
-		        tag == ITEM_SS   ? "An string set  may not be empty" :
-		        tag == ITEM_NS ? "An number set  may not be empty" : "Binary sets should not be empty");
+		        tag == ITEM_SS   ? "An string set  may not be empty"
+		        : tag == ITEM_NS ? "An number set  may not be empty"
+		                         : "Binary sets should not be empty");
 	bad = x->b->bad;
 	if (!item_build_close(x->b) && !bad && x->e->result == DJSON_OK)
 		duplicates(x, tag, (struct bytes){ start, (size_t)(x->r->p - start) });
@@ -385,8 +390,8 @@ static bool too_deep(struct reading *x)
 static bool read_typed(struct reading *x, uint8_t tag)
 {
 	static const uint8_t wanted[] = {
-		[ITEM_S] = JSON_STRING, [ITEM_N] = JSON_STRING, [ITEM_B] = JSON_STRING, [ITEM_SS] = JSON_ARRAY,
-		[ITEM_NS] = JSON_ARRAY, [ITEM_BS] = JSON_ARRAY, [ITEM_L] = JSON_ARRAY,  [ITEM_M] = JSON_KEY,
+		[ITEM_S] = JSON_STRING,  [ITEM_N] = JSON_STRING,  [ITEM_B] = JSON_STRING, [ITEM_SS] = JSON_ARRAY,
+		[ITEM_NS] = JSON_ARRAY,  [ITEM_BS] = JSON_ARRAY,  [ITEM_L] = JSON_ARRAY,  [ITEM_M] = JSON_KEY,
 		[ITEM_TRUE] = JSON_TRUE, [ITEM_NULL] = JSON_TRUE,
 	};
 	bool truth = false;
@@ -394,8 +399,9 @@ static bool read_typed(struct reading *x, uint8_t tag)
 
 	if (x->depth == ITEM_DEPTH_MAX && (!x->stored || tag == ITEM_L || tag == ITEM_M))
 		return too_deep(x);
-	if (wanted[tag] == JSON_TRUE     ? djson_bool(x->r, &truth, x->e) != DJSON_OK :
-	    wanted[tag] == JSON_STRING ? !want_text(x, tag) : !want(x, wanted[tag]))
+	if (wanted[tag] == JSON_TRUE     ? djson_bool(x->r, &truth, x->e) != DJSON_OK
+	    : wanted[tag] == JSON_STRING ? !want_text(x, tag)
+	                                 : !want(x, wanted[tag]))
 		return false;
 	switch (tag) {
 	case ITEM_S:
@@ -492,7 +498,8 @@ static enum djson_result end(struct reading *x, bool read)
 	return x->e->result;
 }
 
-enum djson_result djson_item_as(enum djson_words words, struct json_read *r, struct item_build *b, struct djson_error *e)
+enum djson_result djson_item_as(enum djson_words words, struct json_read *r, struct item_build *b,
+                                struct djson_error *e)
 {
 	struct reading x = begin(words, r, b, e);
 
@@ -507,7 +514,8 @@ enum djson_result djson_stored(struct json_read *r, struct item_build *b, struct
 	return end(&x, read_item(&x));
 }
 
-enum djson_result djson_value_as(enum djson_words words, struct json_read *r, struct item_build *b, struct djson_error *e)
+enum djson_result djson_value_as(enum djson_words words, struct json_read *r, struct item_build *b,
+                                 struct djson_error *e)
 {
 	struct reading x = begin(words, r, b, e);
 

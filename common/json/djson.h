@@ -20,19 +20,19 @@
 /* The service has two wordings for bad numbers and for sets with a member twice.  Both refuse the same values. */
 enum djson_words {
 	DJSON_CURRENT,
-	DJSON_OLDER,                                     /* of Scan and PartiQL */
+	DJSON_OLDER, /* of Scan and PartiQL */
 };
 
 enum djson_result {
 	DJSON_OK,
-	DJSON_SYNTAX,                                    /* not JSON: see r->error; SerializationException */
-	DJSON_SERIALIZATION,                             /* SerializationException: a wrong JSON type */
-	DJSON_VALIDATION,                                /* ValidationException */
+	DJSON_SYNTAX,        /* not JSON: see r->error; SerializationException */
+	DJSON_SERIALIZATION, /* SerializationException: a wrong JSON type */
+	DJSON_VALIDATION,    /* ValidationException */
 };
 
 struct djson_error {
 	enum djson_result result;
-	char message[DJSON_MESSAGE_MAX];                 /* UTF-8, cut to fit; empty for OK and SYNTAX */
+	char message[DJSON_MESSAGE_MAX]; /* UTF-8, cut to fit; empty for OK and SYNTAX */
 };
 
 /*
@@ -43,14 +43,20 @@ struct djson_error {
 enum djson_result djson_item(struct json_read *r, struct item_build *b, struct djson_error *e);
 enum djson_result djson_value(struct json_read *r, struct item_build *b, struct djson_error *e);
 /* These two have the current words; the same with a choice: */
-enum djson_result djson_item_as(enum djson_words words, struct json_read *r, struct item_build *b, struct djson_error *e);
-enum djson_result djson_value_as(enum djson_words words, struct json_read *r, struct item_build *b, struct djson_error *e);
-/* djson_item for an item in a server's answer.  It may be one that item_refusal refuses, which an earlier version has imported. */
+enum djson_result djson_item_as(enum djson_words words, struct json_read *r, struct item_build *b,
+                                struct djson_error *e);
+enum djson_result djson_value_as(enum djson_words words, struct json_read *r, struct item_build *b,
+                                 struct djson_error *e);
+/*
+ * djson_item for an item in a server's answer.  It may be one that item_refusal refuses, which an earlier version has
+ * imported.
+ */
 enum djson_result djson_stored(struct json_read *r, struct item_build *b, struct djson_error *e);
 
 /*
  * Fills in e for a JSON token where another was wanted: SERIALIZATION with the service's wording.  want is JSON_STRING,
- * JSON_TRUE (any boolean), JSON_ARRAY, JSON_OBJECT (a structure) or JSON_KEY (a map).  For the router's other members too.
+ * JSON_TRUE (any boolean), JSON_ARRAY, JSON_OBJECT (a structure) or JSON_KEY (a map).  For the router's other members
+ * too.
  */
 enum djson_result djson_mismatch(struct djson_error *e, enum json_token got, enum json_token want);
 /* The same where a number was wanted; type is what the service calls it, "Integer" or "Long". */
@@ -59,10 +65,13 @@ enum djson_result djson_mismatch_number(struct djson_error *e, enum json_token g
 /* A boolean into out: true, false, or a string that says so; "yes", "no", "1" and "0" are such, in capitals, too. */
 enum djson_result djson_bool(const struct json_read *r, bool *out, struct djson_error *e);
 
-/* For other members of requests: the next element of an array, or member of an object; false at its end, or at a syntax error. */
+/*
+ * For other members of requests: the next element of an array, or member of an object; false at its end, or at a syntax
+ * error.
+ */
 bool djson_more(struct json_read *r);
-enum djson_result djson_ended(const struct json_read *r, struct djson_error *e);     /* which of the two it was */
-enum djson_result djson_skip(struct json_read *r, struct djson_error *e);            /* over the value that begins here */
+enum djson_result djson_ended(const struct json_read *r, struct djson_error *e); /* which of the two it was */
+enum djson_result djson_skip(struct json_read *r, struct djson_error *e);        /* over the value that begins here */
 
 /* Write an item as an attribute map, one value as an AttributeValue. */
 void djson_write_item(struct json_write *w, struct bytes item);

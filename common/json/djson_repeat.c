@@ -5,8 +5,8 @@
 #include "base/mem.h"
 
 struct member {
-	struct bytes text, bytes;                        /* as sent, and what that stands for */
-	size_t at;                                       /* its place in the request */
+	struct bytes text, bytes; /* as sent, and what that stands for */
+	size_t at;                /* its place in the request */
 };
 
 static int by_place(const void *x, const void *y)

@@ -4,7 +4,7 @@
 
 #include "json/djson.h"
 
-#define DJSON_REPEAT_BYTES_MAX (DJSON_MESSAGE_MAX - 128)         /* leaves room for the words around the list */
+#define DJSON_REPEAT_BYTES_MAX (DJSON_MESSAGE_MAX - 128) /* leaves room for the words around the list */
 
 /*
  * Append the members, without brackets.  "..." stands for those that do not fit DJSON_REPEAT_BYTES_MAX.

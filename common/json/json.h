@@ -24,13 +24,13 @@
 
 #include "base/bytes.h"
 
-#define JSON_BYTES_MAX ((size_t)64 << 20)                /* longer texts are refused */
-#define JSON_DEPTH_MAX 256                               /* a usual depth_max; the greatest is JSON_DEPTH_LIMIT */
+#define JSON_BYTES_MAX ((size_t)64 << 20) /* longer texts are refused */
+#define JSON_DEPTH_MAX 256                /* a usual depth_max; the greatest is JSON_DEPTH_LIMIT */
 #define JSON_DEPTH_LIMIT 2048
 
 enum json_token {
 	JSON_ERROR,
-	JSON_END,                                        /* after the one top-level value */
+	JSON_END, /* after the one top-level value */
 	JSON_OBJECT,
 	JSON_OBJECT_END,
 	JSON_ARRAY,
@@ -44,15 +44,15 @@ enum json_token {
 };
 
 struct json_read {
-	enum json_token token;                           /* the last one read */
-	struct bytes str;                                /* JSON_KEY, JSON_STRING: decoded; JSON_NUMBER: verbatim */
-	const char *error;                               /* after JSON_ERROR: what is wrong, a short phrase */
-	size_t error_at;                                 /* and at which byte of the text */
-	unsigned depth;                                  /* open objects and arrays */
-	unsigned deepest;                                /* the most that were open at once */
+	enum json_token token; /* the last one read */
+	struct bytes str;      /* JSON_KEY, JSON_STRING: decoded; JSON_NUMBER: verbatim */
+	const char *error;     /* after JSON_ERROR: what is wrong, a short phrase */
+	size_t error_at;       /* and at which byte of the text */
+	unsigned depth;        /* open objects and arrays */
+	unsigned deepest;      /* the most that were open at once */
 
 	/* private */
-	const uint8_t *text, *p, *end, *start;           /* start: of the last token */
+	const uint8_t *text, *p, *end, *start; /* start: of the last token */
 	unsigned depth_max;
 	int expect;
 	uint8_t *arena;
@@ -74,7 +74,10 @@ enum json_token json_read_next(struct json_read *r);
 
 /* Consumes the value that r->token starts; false on an error. */
 bool json_read_skip(struct json_read *r);
-/* The value whose first token began at that byte (json_read_where), once its last token was read: as it stands in the text. */
+/*
+ * The value whose first token began at that byte (json_read_where), once its last token was read: as it stands in the
+ * text.
+ */
 struct bytes json_read_text(const struct json_read *r, size_t from);
 /* How many bytes of the text were read: up to the end of the last token. */
 size_t json_read_done(const struct json_read *r);
@@ -91,7 +94,7 @@ bool json_read_raw(struct json_read *r, struct bytes *out);
  */
 struct json_write {
 	struct buf *b;
-	bool comma;                                      /* the next key or value needs one in front */
+	bool comma; /* the next key or value needs one in front */
 };
 
 void json_write_object(struct json_write *w);
@@ -99,7 +102,7 @@ void json_write_object_end(struct json_write *w);
 void json_write_array(struct json_write *w);
 void json_write_array_end(struct json_write *w);
 void json_write_key(struct json_write *w, struct bytes key);
-void json_write_name(struct json_write *w, const char *key); /* a key that needs no escapes */
+void json_write_name(struct json_write *w, const char *key);  /* a key that needs no escapes */
 void json_write_string(struct json_write *w, struct bytes s); /* s is UTF-8 */
 void json_write_str(struct json_write *w, const char *s);
 void json_write_number(struct json_write *w, struct bytes digits); /* verbatim */
@@ -108,10 +111,11 @@ void json_write_double(struct json_write *w, double v, unsigned decimals); /* fi
 void json_write_bool(struct json_write *w, bool v);
 void json_write_null(struct json_write *w);
 void json_write_base64(struct json_write *w, struct bytes v); /* a string */
-void json_write_raw(struct json_write *w, struct bytes json); /* a whole value, or several with commas between them, verbatim */
+/* a whole value, or several with commas between them, verbatim */
+void json_write_raw(struct json_write *w, struct bytes json);
 
 /* Strict base64 (RFC 4648, padded, no spaces, zero trailing bits). */
-size_t json_base64_size(struct bytes text);              /* bytes that a well-formed text decodes to, at most */
+size_t json_base64_size(struct bytes text); /* bytes that a well-formed text decodes to, at most */
 bool json_base64_decode(struct bytes text, uint8_t *out, size_t *n); /* out has room for json_base64_size */
 
 #endif

@@ -13,7 +13,10 @@
 
 #define JSON_SCAN_WIDE 64
 
-/* Are the next JSON_SCAN_WIDE bytes ASCII that needs no escape?  Without a branch in the loop, compilers use vector instructions. */
+/*
+ * Are the next JSON_SCAN_WIDE bytes ASCII that needs no escape?  Without a branch in the loop, compilers use vector
+ * instructions.
+ */
 static inline bool json_scan_is_plain(const uint8_t *p)
 {
 	uint8_t special = 0;
@@ -46,7 +49,7 @@ static inline const uint8_t *json_scan(const uint8_t *p, const uint8_t *end, uin
 		if (hit != 0)
 			return p + __builtin_ctzll(hit) / 8;
 		p += 8;
-		if (p - start == JSON_SCAN_WIDE)         /* the string is a long one */
+		if (p - start == JSON_SCAN_WIDE) /* the string is a long one */
 			while (end - p >= JSON_SCAN_WIDE && json_scan_is_plain(p))
 				p += JSON_SCAN_WIDE;
 	}

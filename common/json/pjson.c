@@ -30,9 +30,10 @@ static bool read_number(struct reading *x)
 	enum num_result r = num_parse(&n, x->r->str);
 
 	if (r != NUM_OK)
-		return refuse(x, r == NUM_TOO_PRECISE ? "number of more than 38 significant digits" :
-		                 r == NUM_OVERFLOW  ? "number too large" :
-		                 r == NUM_UNDERFLOW ? "number too small" : "number too long");
+		return refuse(x, r == NUM_TOO_PRECISE ? "number of more than 38 significant digits"
+		                 : r == NUM_OVERFLOW  ? "number too large"
+		                 : r == NUM_UNDERFLOW ? "number too small"
+		                                      : "number too long");
 	item_build_n(x->b, &n);
 	return true;
 }

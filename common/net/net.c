@@ -18,8 +18,8 @@
 #include "tls/tls.h"
 
 #define ACCEPTS_A_TURN 64
-#define TLS_ACCEPTS_A_TURN 4                             /* a handshake may take milliseconds, and heartbeats must not wait for many */
-#define ACCEPT_PAUSE_MS 100                              /* without descriptors a ready listener would spin */
+#define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, and heartbeats must not wait for many */
+#define ACCEPT_PAUSE_MS 100  /* without descriptors a ready listener would spin */
 
 /* --- the process's net */
 
@@ -181,8 +181,8 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
 	struct metrics_gauge conns = { (int64_t)n->conns_n }, calls = { (int64_t)n->calls };
 	struct metrics_gauge end = { n->tls != NULL ? tls_ctx_end(n->tls) : 0 };
-	const struct metrics_row end_row =
-		METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL, "when this host's certificate expires, since 1970", &end);
+	const struct metrics_row end_row = METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL,
+	                                                 "when this host's certificate expires, since 1970", &end);
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_net_frames_total", "way=\"in\"", "frames between processes", &frames_in),
 		METRICS_COUNT("ddb_net_frames_total", "way=\"out\"", NULL, &frames_out),

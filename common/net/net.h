@@ -2,8 +2,8 @@
  * net: framed connections between the processes of a cluster, on a libuv loop.  Format: ddb-protocol(5).
  * Addresses: unix:path, tcp:host:port, tls:host:port (names are resolved once, at start).  The first frame each way is
  * hello / welcome or refuse: cluster id and protocol version must fit.  On unix: the peer's uid must be ours
- * (SO_PEERCRED); tcp: takes only loopback addresses.  On tls: both sides show certificates (cert.h), and each must permit
- * what its owner says it is.  A new certificate in the directory counts from the next connection on.
+ * (SO_PEERCRED); tcp: takes only loopback addresses.  On tls: both sides show certificates (cert.h), and each must
+ * permit what its owner says it is.  A new certificate in the directory counts from the next connection on.
  * Writes of one turn of the loop leave in one system call: they go when the prepare handles of the loop run.  Prepare
  * handles started after net_new may still write; those started before must not.
  * With "net" in the environment's DDB_TRACE every frame is printed to stderr.
@@ -31,17 +31,17 @@
 
 enum net_role { NET_NODE = 1, NET_ROUTER, NET_MEMDS, NET_AUTOADMIN, NET_TOOL, NET_GAC };
 
-struct net;                          /* one a process */
-struct net_server;                   /* a listening address */
-struct net_peer;                     /* somebody we dial, again and again until net_hangup */
-struct net_conn;                     /* an accepted connection; valid during a callback */
+struct net;        /* one a process */
+struct net_server; /* a listening address */
+struct net_peer;   /* somebody we dial, again and again until net_hangup */
+struct net_conn;   /* an accepted connection; valid during a callback */
 
 struct net_identity {
 	uint8_t cluster[16];
 	enum net_role role;
-	uint32_t incarnation;        /* of a node; 0: none or none yet */
-	const char *name;            /* at most NET_NAME_MAX bytes count; of a node "node-" and its name */
-	const char *tls;             /* directory with ca.pem and host.pem, for tls:; NULL: none */
+	uint32_t incarnation; /* of a node; 0: none or none yet */
+	const char *name;     /* at most NET_NAME_MAX bytes count; of a node "node-" and its name */
+	const char *tls;      /* directory with ca.pem and host.pem, for tls:; NULL: none */
 };
 
 struct net *net_new(uv_loop_t *loop, const struct net_identity *id);
@@ -51,7 +51,7 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id);
  * back the memory.
  */
 void net_free(struct net *n);
-void net_set_incarnation(struct net *n, uint32_t incarnation);   /* for later hellos and welcomes */
+void net_set_incarnation(struct net *n, uint32_t incarnation); /* for later hellos and welcomes */
 
 /*
  * Any process answers MSG_metrics with what print appends, the connections' own metrics and the process's.
@@ -60,7 +60,7 @@ void net_set_incarnation(struct net *n, uint32_t incarnation);   /* for later he
 void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
 void net_metrics(struct net *n, struct buf *out);
 
-void net_flush(struct net *n);                           /* send now what would leave at the end of the turn; not from a callback of n */
+void net_flush(struct net *n); /* send now what would leave at the end of the turn; not from a callback of n */
 
 /* --- serving */
 
@@ -75,20 +75,21 @@ struct net_server *net_listen(struct net *n, const char *addr,
                                               struct bytes body),
                               void *arg);
 /*
- * The process is about to end.  Nothing that clients send is read any more, and they learn which of their requests never were, so that they
- * can send these again.
+ * The process is about to end.  Nothing that clients send is read any more, and they learn which of their requests
+ * never were, so that they can send these again.
  */
 void net_leave(struct net *n);
-void net_unlisten(struct net_server *s);                 /* stop accepting, unlink the socket; connections go on */
-uint64_t net_conn_id(const struct net_conn *c);          /* never reused in this process, never 0 */
+void net_unlisten(struct net_server *s);        /* stop accepting, unlink the socket; connections go on */
+uint64_t net_conn_id(const struct net_conn *c); /* never reused in this process, never 0 */
 enum net_role net_conn_role(const struct net_conn *c);
 uint32_t net_conn_incarnation(const struct net_conn *c); /* of a node that dialled us */
-uint32_t net_conn_number(const struct net_conn *c);      /* of a node that dialled us over tls:, as its certificate says; else 0 */
+/* of a node that dialled us over tls:, as its certificate says; else 0 */
+uint32_t net_conn_number(const struct net_conn *c);
 unsigned net_conn_version(const struct net_conn *c);     /* protocol version agreed on, for msg_get and msg_put */
 void net_conn_drop(struct net_conn *c, const char *why); /* it broke the rules: count, log, close */
 /* Begin a frame to a connection; write the body into the buffer; finish.  NULL if it is gone or its queue is full. */
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
-void net_answered(struct net *n, uint64_t conn);         /* finish the frame begun by net_answer */
+void net_answered(struct net *n, uint64_t conn); /* finish the frame begun by net_answer */
 
 /* --- dialling */
 
@@ -97,21 +98,26 @@ void net_answered(struct net *n, uint64_t conn);         /* finish the frame beg
  *   up   NULL, or called from the loop whenever net_is_up changes, except by net_hangup and net_free
  */
 struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
-/* Right after net_dial: what answers there is to be such a process, as its certificate says if there is one.  NULL is harmless. */
+/*
+ * Right after net_dial: what answers there is to be such a process, as its certificate says if there is one.  NULL is
+ * harmless.
+ */
 void net_expect(struct net_peer *p, enum net_role role);
 /*
- * The same service is at another address, too, as memds on several hosts.  When p cannot be reached where it was last tried, the next
- * address gets its turn.  False after saying why (a bad address).
+ * The same service is at another address, too, as memds on several hosts.  When p cannot be reached where it was last
+ * tried, the next address gets its turn.  False after saying why (a bad address).
  */
 bool net_also(struct net_peer *p, const char *addr);
-/* p answers, but somebody else is in charge: dial the next address, unless there is none or a request is outstanding. */
+/*
+ * p answers, but somebody else is in charge: dial the next address, unless there is none or a request is outstanding.
+ */
 void net_elsewhere(struct net_peer *p);
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */
 bool net_is_up(const struct net_peer *p);                /* connected and welcomed */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* as net_conn_version; while down the lowest */
 
-uint64_t net_peer_heard(const struct net_peer *p);       /* how many answers have come from it: from one that hangs, none */
+uint64_t net_peer_heard(const struct net_peer *p); /* how many answers have come from it: from one that hangs, none */
 /* Give the connection up and dial again.  Outstanding requests end from the loop, as NET_UNSENT or NET_LOST. */
 void net_redial(struct net_peer *p);
 
@@ -124,8 +130,8 @@ void net_sent(struct net_peer *p);
 
 enum net_outcome {
 	NET_ANSWERED,
-	NET_UNSENT,                  /* never left this process: certainly not carried out */
-	NET_LOST,                    /* the connection broke, or the deadline passed, after it left: unknown */
+	NET_UNSENT, /* never left this process: certainly not carried out */
+	NET_LOST,   /* the connection broke, or the deadline passed, after it left: unknown */
 };
 
 /*
@@ -138,8 +144,9 @@ struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg);
 void net_requested(struct net_peer *p);
 /*
- * In the place of net_requested, if nobody waits for the answer.  While NET_BUSY_REQUESTS requests to other peers are outstanding, such
- * requests gather, and leave together: when they are NET_GATHERED_MAX, with the next ordinary frame to p, or within 40 ms.
+ * In the place of net_requested, if nobody waits for the answer.  While NET_BUSY_REQUESTS requests to other peers are
+ * outstanding, such requests gather, and leave together: when they are NET_GATHERED_MAX, with the next ordinary frame
+ * to p, or within 40 ms.
  */
 void net_requested_lazily(struct net_peer *p);
 

@@ -145,7 +145,10 @@ static int tcp_options(int fd)
 {
 	int on = 1, quiet_ms = 10000, idle_s = 5, every_s = 2, count = 3;
 
-	/* If a host vanishes, its connections end after this time, and not after the kernel's default of several minutes. */
+	/*
+	 * If a host vanishes, its connections end after this time, and not after the kernel's default of several
+	 * minutes.
+	 */
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &quiet_ms, sizeof quiet_ms);
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);

@@ -15,13 +15,13 @@
 #include <sys/stat.h>
 
 #define NET_ADDR_TEXT_MAX (PATH_MAX + 8)
-#define NET_ADDR_NAME_MAX 80                             /* of a socket file, when its path is longer than sun_path */
+#define NET_ADDR_NAME_MAX 80 /* of a socket file, when its path is longer than sun_path */
 
 struct net_addr {
-	char *text;                                      /* owned: as it was written */
-	const char *path;                                /* unix: in text; else NULL */
-	char *host;                                      /* tls: owned, as it was written, without brackets; else NULL */
-	struct sockaddr_storage sock;                    /* tcp, tls */
+	char *text;                   /* owned: as it was written */
+	const char *path;             /* unix: in text; else NULL */
+	char *host;                   /* tls: owned, as it was written, without brackets; else NULL */
+	struct sockaddr_storage sock; /* tcp, tls */
 	socklen_t sock_n;
 };
 
@@ -42,6 +42,6 @@ void net_addr_unlink(const struct net_addr *a, const struct stat *file); /* if i
 /* May the process at the other end of this connected socket be spoken to?  unix: its uid is ours.  Others: yes. */
 bool net_addr_trusts(const struct net_addr *a, int fd);
 
-bool net_addr_is_here(const struct net_addr *a);         /* can this machine listen there?  Another process may already do so */
+bool net_addr_is_here(const struct net_addr *a); /* can this machine listen there?  Another process may already do so */
 
 #endif

@@ -8,8 +8,8 @@
 #include "base/mem.h"
 #include "net/net_core.h"
 
-#define INDEX_BITS 16                                    /* of a request id; the rest is a serial number */
-#define STEADY_MS 1000                                   /* a connection that lived so long is retried at once again */
+#define INDEX_BITS 16  /* of a request id; the rest is a serial number */
+#define STEADY_MS 1000 /* a connection that lived so long is retried at once again */
 
 _Static_assert(NET_REQUESTS_MAX <= 1 << INDEX_BITS, "a request id has room for every index");
 
@@ -168,10 +168,14 @@ static void retry_later(struct net_peer *p, const char *why)
 {
 	unsigned wait = p->retry_ms / 2 + (unsigned)(net_random(p->net) % (p->retry_ms / 2 + 1));
 
-	/* While processes start, they cannot be reached for a moment.  That is not logged.  A tool says by itself what it could not do. */
+	/*
+	 * While processes start, they cannot be reached for a moment.  That is not logged.  A tool says by itself what
+	 * it could not do.
+	 */
 	if (p->retry_ms == NET_RETRY_MS_MAX && !p->said) {
 		p->said = true;
-		(p->net->id.role == NET_TOOL ? log_info : log_warn)("%s: cannot connect: %s; going on trying", p->addr.text, why);
+		(p->net->id.role == NET_TOOL ? log_info : log_warn)("%s: cannot connect: %s; going on trying",
+		                                                    p->addr.text, why);
 	}
 	p->retry_ms = 2 * p->retry_ms < NET_RETRY_MS_MAX ? 2 * p->retry_ms : NET_RETRY_MS_MAX;
 	net_set_timer(p->net, &p->retry, clock_ms() + wait, on_retry);

@@ -12,75 +12,75 @@
 #include "net/net_stream.h"
 #include "net/net_timer.h"
 
-#define NET_GREETING_MS 5000                             /* for the first frame of a connection */
+#define NET_GREETING_MS 5000 /* for the first frame of a connection */
 #define NET_GREETING_BYTES_MAX 4096
 #define NET_RETRY_MS_MIN 10
 #define NET_RETRY_MS_MAX 1000
-#define NET_ELSEWHERE_MS 100                             /* so long at most until the next address is dialled */
-#define NET_PLACES_MAX 64                                /* addresses of a peer */
+#define NET_ELSEWHERE_MS 100 /* so long at most until the next address is dialled */
+#define NET_PLACES_MAX 64    /* addresses of a peer */
 
-#define NET_FROM_MAX 64                                  /* "[IPv6]:PORT" */
+#define NET_FROM_MAX 64 /* "[IPv6]:PORT" */
 
-#define NET_OF(p, type, member) ((type *)((char *)(p) - offsetof(type, member)))
+#define NET_OF(p, type, member) ((type *)((char *)(p)-offsetof(type, member)))
 
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 
 struct net_conn {
-	struct net_stream stream;                        /* first */
+	struct net_stream stream; /* first */
 	struct net *net;
-	uint64_t id;                                     /* 0: not in the table any more */
-	struct net_peer *peer;                           /* dialled; NULL: accepted */
+	uint64_t id;           /* 0: not in the table any more */
+	struct net_peer *peer; /* dialled; NULL: accepted */
 	void (*handler)(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 	void *arg;
 	enum net_state state;
 	enum net_role role;
 	uint32_t incarnation;
 	uint16_t version;
-	uint32_t number;                                 /* of a node, from its certificate */
-	char name[NET_NAME_MAX + 1];                     /* of the other side, for logs */
-	char from[NET_FROM_MAX];                         /* accepted over tls: its address, for logs */
+	uint32_t number;             /* of a node, from its certificate */
+	char name[NET_NAME_MAX + 1]; /* of the other side, for logs */
+	char from[NET_FROM_MAX];     /* accepted over tls: its address, for logs */
 	struct net_timer greeting;
-	uint64_t read;                                   /* accepted: the highest request that was read */
-	uint64_t frame_rid;                              /* of the frame under construction */
+	uint64_t read;      /* accepted: the highest request that was read */
+	uint64_t frame_rid; /* of the frame under construction */
 	unsigned frame_type;
-	bool frame_lazy;                                 /* it may wait for others */
-	unsigned gathered;                               /* lazy frames since the last flush */
-	struct net_timer gathering;                      /* set while there are some */
-	bool dirty;                                      /* in net.dirty */
+	bool frame_lazy;            /* it may wait for others */
+	unsigned gathered;          /* lazy frames since the last flush */
+	struct net_timer gathering; /* set while there are some */
+	bool dirty;                 /* in net.dirty */
 	TAILQ_ENTRY(net_conn) dirty_link;
 };
 
 struct net_call {
 	struct net_timer timer;
-	struct net_peer *peer;                           /* NULL once it ended */
+	struct net_peer *peer; /* NULL once it ended */
 	uint64_t rid;
-	uint64_t end;                                    /* stream offset behind its frame */
+	uint64_t end; /* stream offset behind its frame */
 	void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
 	void *arg;
 	enum net_outcome outcome;
-	TAILQ_ENTRY(net_call) link;                      /* in net.ended */
+	TAILQ_ENTRY(net_call) link; /* in net.ended */
 };
 
 struct net_peer {
 	struct net *net;
-	struct net_addr addr;                            /* that is being tried: a copy of places[place] */
-	struct net_addr *places;                         /* owned */
+	struct net_addr addr;    /* that is being tried: a copy of places[place] */
+	struct net_addr *places; /* owned */
 	size_t place, places_n;
-	enum net_role expected;                          /* 0: any */
+	enum net_role expected; /* 0: any */
 	void (*up)(void *arg, bool up);
 	void *arg;
-	struct net_conn *conn;                           /* NULL: waiting to retry */
+	struct net_conn *conn; /* NULL: waiting to retry */
 	bool is_up;
-	bool said;                                       /* that it cannot be reached */
-	uint64_t up_ms;                                  /* since when */
+	bool said;      /* that it cannot be reached */
+	uint64_t up_ms; /* since when */
 	unsigned retry_ms;
 	struct net_timer retry;
-	struct net_call **calls;                         /* by the low bits of the request id */
-	uint32_t *vacant;                                /* indexes of calls, a stack */
+	struct net_call **calls; /* by the low bits of the request id */
+	uint32_t *vacant;        /* indexes of calls, a stack */
 	size_t calls_n, calls_cap;
 	uint64_t serial;
-	uint64_t heard;                                  /* answers, late ones too */
-	uint64_t deadline_ms;                            /* of the request under construction */
+	uint64_t heard;       /* answers, late ones too */
+	uint64_t deadline_ms; /* of the request under construction */
 	struct net_call *building;
 	LIST_ENTRY(net_peer) link;
 };
@@ -92,7 +92,7 @@ struct net_server {
 	int fd;
 	uv_poll_t poll;
 	bool polling;
-	struct net_timer pause;                          /* after running out of descriptors */
+	struct net_timer pause; /* after running out of descriptors */
 	void (*handler)(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 	void *arg;
 	LIST_ENTRY(net_server) link;
@@ -102,34 +102,34 @@ struct net {
 	uv_loop_t *loop;
 	struct net_identity id;
 	char name[NET_NAME_MAX + 1];
-	struct tls_ctx *tls;                             /* NULL until an address needs it */
+	struct tls_ctx *tls; /* NULL until an address needs it */
 	bool trace, freeing;
 	uint64_t random;
 	uv_prepare_t prepare;
 	uv_timer_t timer;
 	bool ticking;
-	size_t handles;                                  /* not closed yet */
+	size_t handles; /* not closed yet */
 	struct net_wheel wheel;
-	struct net_conn **conns;                         /* by the low bits of the connection id */
+	struct net_conn **conns; /* by the low bits of the connection id */
 	uint32_t *vacant;
 	size_t conns_n, conns_cap;
 	uint64_t serial;
 	TAILQ_HEAD(, net_conn) dirty;
 	TAILQ_HEAD(, net_call) ended;
-	LIST_HEAD(, net_peer) peers, dead;               /* dead: freed at the end of the turn */
+	LIST_HEAD(, net_peer) peers, dead; /* dead: freed at the end of the turn */
 	LIST_HEAD(, net_server) servers;
 	void (*metrics)(void *arg, struct buf *out);
 	void *metrics_arg;
 	struct net_stream_totals totals;
-	size_t calls;                                    /* outstanding */
+	size_t calls; /* outstanding */
 	uint64_t accepted, bad, lost, unsent, late, oversized, refused;
 };
 
 /* net.c */
-uint64_t net_random(struct net *n);                      /* for jitter alone */
+uint64_t net_random(struct net *n); /* for jitter alone */
 void net_handle_closed(struct net *n);
 
-bool net_can_use(struct net *n, const struct net_addr *a);       /* false after saying which certificate is missing */
+bool net_can_use(struct net *n, const struct net_addr *a); /* false after saying which certificate is missing */
 
 /* net_link.c */
 /* p: who is dialled; NULL: accepted at the address `at`. */
@@ -139,20 +139,20 @@ void net_link_break(struct net_conn *c, int error, const char *why);
 struct buf *net_link_begin(struct net_conn *c, uint64_t rid, unsigned type);
 bool net_link_end(struct net_conn *c);
 void net_link_flush(struct net_conn *c);
-void net_link_leave(struct net_conn *c);                 /* tell the client what was read; no more is */
+void net_link_leave(struct net_conn *c); /* tell the client what was read; no more is */
 
 /* net_call.c */
 struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
-void net_call_free(struct net_peer *p);                  /* at the end of the turn */
-void net_call_bury(struct net_peer *p);                  /* now */
+void net_call_free(struct net_peer *p); /* at the end of the turn */
+void net_call_bury(struct net_peer *p); /* now */
 void net_call_welcomed(struct net_peer *p);
 void net_call_broken(struct net_peer *p, const char *why);
-void net_call_left(struct net_peer *p, uint64_t read);   /* it ends, and has read requests up to this one */
+void net_call_left(struct net_peer *p, uint64_t read); /* it ends, and has read requests up to this one */
 void net_call_answered(struct net_peer *p, const struct net_frame *f);
 struct buf *net_call_begin(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                            void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body),
                            void *arg);
 void net_call_end(struct net_peer *p);
-void net_call_deliver(struct net *n);                    /* ended requests learn of it */
+void net_call_deliver(struct net *n); /* ended requests learn of it */
 
 #endif

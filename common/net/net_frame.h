@@ -13,12 +13,12 @@
 #include "base/bytes.h"
 
 #define NET_FRAME_HEAD_BYTES 18u
-#define NET_FRAME_BYTES_MAX (18u << 20)                  /* head included */
+#define NET_FRAME_BYTES_MAX (18u << 20) /* head included */
 
 struct net_frame {
 	uint64_t rid;
 	uint16_t type;
-	struct bytes body;                               /* points into what was taken from */
+	struct bytes body; /* points into what was taken from */
 };
 
 enum net_frame_result { NET_FRAME_WHOLE, NET_FRAME_SHORT, NET_FRAME_BAD };

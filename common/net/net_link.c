@@ -16,7 +16,7 @@
 #include "tls/cert.h"
 #include "tls/tls.h"
 
-#define INDEX_BITS 16                                    /* of a connection id; the rest is a serial number */
+#define INDEX_BITS 16 /* of a connection id; the rest is a serial number */
 
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
@@ -32,7 +32,7 @@ static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
 	return text;
 }
 
-#define who(c) who_in(c, (char[WHO_BYTES]){ 0 })         /* lives as long as the block around it */
+#define who(c) who_in(c, (char[WHO_BYTES]){ 0 }) /* lives as long as the block around it */
 
 static void trace(const struct net_conn *c, char way, uint64_t rid, unsigned type, struct bytes body)
 {
@@ -171,7 +171,8 @@ static void say_hello(struct net_conn *c)
 
 static void say_welcome(struct net_conn *c)
 {
-	struct msg_welcome m = { .version = c->version, .incarnation = c->net->id.incarnation,
+	struct msg_welcome m = { .version = c->version,
+		                 .incarnation = c->net->id.incarnation,
 		                 .name = bytes_str(c->net->name) };
 
 	msg_put_welcome(net_link_begin(c, 0, MSG_welcome), &m, MSG_VERSION_MIN);
@@ -200,12 +201,17 @@ static void refuse(struct net_conn *c, const char *why)
 /* NULL, or why the other side's certificate does not let it be what it says it is.  name is that of its greeting. */
 static const char *forbids(struct net_conn *c, enum net_role role, struct bytes name)
 {
-	static const char *const roles[] = { [NET_NODE] = "node", [NET_ROUTER] = "router", [NET_MEMDS] = "memds",
-	                                     [NET_AUTOADMIN] = "autoadmin", [NET_TOOL] = "tool", [NET_GAC] = "gac" };
+	static const char *const roles[] = {
+		[NET_NODE] = "node",           [NET_ROUTER] = "router", [NET_MEMDS] = "memds",
+		[NET_AUTOADMIN] = "autoadmin", [NET_TOOL] = "tool",     [NET_GAC] = "gac"
+	};
 	static const char *const why[] = {
-		[NET_NODE] = "the certificate is not for a node of this name", [NET_ROUTER] = "the certificate is not for a router",
-		[NET_MEMDS] = "the certificate is not for a memds", [NET_AUTOADMIN] = "the certificate is not for an autoadmin",
-		[NET_TOOL] = "the certificate is not for a tool", [NET_GAC] = "the certificate is not for a gac",
+		[NET_NODE] = "the certificate is not for a node of this name",
+		[NET_ROUTER] = "the certificate is not for a router",
+		[NET_MEMDS] = "the certificate is not for a memds",
+		[NET_AUTOADMIN] = "the certificate is not for an autoadmin",
+		[NET_TOOL] = "the certificate is not for a tool",
+		[NET_GAC] = "the certificate is not for a gac",
 	};
 	const uint8_t *cluster = c->net->id.cluster;
 	const struct x509_st *x = c->stream.tls != NULL ? tls_peer(c->stream.tls) : NULL;
@@ -282,8 +288,8 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 		net_link_break(c, 0, why);
 		return;
 	}
-	if (f->type != MSG_welcome || !msg_get_welcome(f->body, &w, MSG_VERSION_MIN) ||
-	    w.version < MSG_VERSION_MIN || w.version > MSG_VERSION) {
+	if (f->type != MSG_welcome || !msg_get_welcome(f->body, &w, MSG_VERSION_MIN) || w.version < MSG_VERSION_MIN ||
+	    w.version > MSG_VERSION) {
 		net_link_break(c, 0, "not a greeting");
 		return;
 	}
@@ -403,7 +409,7 @@ static void on_greeting_late(struct net_timer *t)
 	struct net_conn *c = NET_OF(t, struct net_conn, greeting);
 
 	if (c->peer != NULL)
-		net_link_break(c, ETIMEDOUT, NULL);      /* it hangs: no rule is broken */
+		net_link_break(c, ETIMEDOUT, NULL); /* it hangs: no rule is broken */
 	else
 		net_link_break(c, 0, "no greeting");
 }
@@ -427,9 +433,11 @@ static void say_from(int fd, char out[NET_FROM_MAX])
 	if (getpeername(fd, (struct sockaddr *)&sock, &n) != 0)
 		return;
 	if (sock.ss_family == AF_INET6)
-		snprintf(out, NET_FROM_MAX, "[%s]:%u", inet_ntop(AF_INET6, &six->sin6_addr, host, sizeof host), ntohs(six->sin6_port));
+		snprintf(out, NET_FROM_MAX, "[%s]:%u", inet_ntop(AF_INET6, &six->sin6_addr, host, sizeof host),
+		         ntohs(six->sin6_port));
 	else
-		snprintf(out, NET_FROM_MAX, "%s:%u", inet_ntop(AF_INET, &four->sin_addr, host, sizeof host), ntohs(four->sin_port));
+		snprintf(out, NET_FROM_MAX, "%s:%u", inet_ntop(AF_INET, &four->sin_addr, host, sizeof host),
+		         ntohs(four->sin_port));
 }
 
 struct net_conn *net_link_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at)

@@ -11,15 +11,19 @@
 #include "base/mem.h"
 #include "tls/tls.h"
 
-#define IN_BYTES ((size_t)64 << 10)                      /* of the receive buffer, unless a frame needs more */
-#define IN_BYTES_KEPT ((size_t)256 << 10)                /* a receive buffer that a frame needed stays up to this size: more such may come */
-#define OUT_BYTES_KEPT ((size_t)1 << 20)                 /* an empty send buffer larger than this is given back */
-#define CODED_BYTES ((size_t)256 << 10)                  /* that are encrypted at a time */
-#define READS_A_TURN 8                                   /* then others have theirs */
+#define IN_BYTES ((size_t)64 << 10) /* of the receive buffer, unless a frame needs more */
+/* a receive buffer that a frame needed stays up to this size: more such may come */
+#define IN_BYTES_KEPT ((size_t)256 << 10)
+#define OUT_BYTES_KEPT ((size_t)1 << 20) /* an empty send buffer larger than this is given back */
+#define CODED_BYTES ((size_t)256 << 10)  /* that are encrypted at a time */
+#define READS_A_TURN 8                   /* then others have theirs */
 
 static void on_poll(uv_poll_t *handle, int status, int events);
 
-/* Each change of events makes libuv register the socket with the kernel again.  So the events are only changed if they differ. */
+/*
+ * Each change of events makes libuv register the socket with the kernel again.  So the events are only changed if they
+ * differ.
+ */
 static void poll_for(struct net_stream *s, int events)
 {
 	if (events == s->events || s->closed)
@@ -57,7 +61,10 @@ void net_stream_open(struct net_stream *s, uv_loop_t *loop, int fd, struct tls *
 		.in = mem_resize(NULL, IN_BYTES),
 		.in_cap = IN_BYTES,
 	};
-	/* A frame may always be begun below the queue's limit and then grow to its own.  As much again may be sent and not forgotten yet. */
+	/*
+	 * A frame may always be begun below the queue's limit and then grow to its own.  As much again may be sent and
+	 * not forgotten yet.
+	 */
 	buf_init(&s->out, 2 * (NET_STREAM_QUEUE_BYTES_MAX + NET_FRAME_BYTES_MAX) + 1);
 	uv_poll_init(loop, &s->poll, fd);
 	poll_again(s);
@@ -131,7 +138,10 @@ static void forget_sent(struct net_stream *s)
 	}
 }
 
-/* What the socket is to have next.  Frames wait while the handshake lasts, or after a failure that tls_read will report. */
+/*
+ * What the socket is to have next.  Frames wait while the handshake lasts, or after a failure that tls_read will
+ * report.
+ */
 static struct bytes next(struct net_stream *s)
 {
 	size_t n = plain_waiting(s);
@@ -140,7 +150,8 @@ static struct bytes next(struct net_stream *s)
 	if (s->tls == NULL)
 		return plain;
 	plain.n = n < CODED_BYTES ? n : CODED_BYTES;
-	if (n > 0 && s->coded == 0 && tls_is_open(s->tls) && tls_out(s->tls)->n < CODED_BYTES && tls_write(s->tls, plain) == 0) {
+	if (n > 0 && s->coded == 0 && tls_is_open(s->tls) && tls_out(s->tls)->n < CODED_BYTES &&
+	    tls_write(s->tls, plain) == 0) {
 		s->out_at += plain.n;
 		s->coded = plain.n;
 	}
@@ -211,8 +222,9 @@ static void in_resize(struct net_stream *s, size_t bytes)
 }
 
 /*
- * Returns false when the stream was closed, broke, or keeps frames back.  Small requests may have large answers.  So received
- * frames are kept back while too many answers wait to be sent, and handed out when the socket is writable again.
+ * Returns false when the stream was closed, broke, or keeps frames back.  Small requests may have large answers.  So
+ * received frames are kept back while too many answers wait to be sent, and handed out when the socket is writable
+ * again.
  */
 static bool hand_out(struct net_stream *s)
 {
@@ -220,9 +232,8 @@ static bool hand_out(struct net_stream *s)
 	struct net_frame f;
 	size_t at = 0, bytes = 0;
 
-	while (!(s->held = must_pause(s)) &&
-	       (r = net_frame_take((struct bytes){ s->in + at, s->in_n - at }, s->frame_max, &f, &bytes)) ==
-	       NET_FRAME_WHOLE) {
+	while (!(s->held = must_pause(s)) && (r = net_frame_take((struct bytes){ s->in + at, s->in_n - at },
+	                                                         s->frame_max, &f, &bytes)) == NET_FRAME_WHOLE) {
 		at += bytes;
 		s->totals->frames_in++;
 		s->ops->frame(s, &f);
@@ -284,7 +295,7 @@ static bool decode(struct net_stream *s)
 		refuse(s);
 	else if (n == TLS_CLOSED)
 		s->ops->broken(s, 0, NULL);
-	else if (tls_out(s->tls)->n > 0)                 /* of a handshake */
+	else if (tls_out(s->tls)->n > 0) /* of a handshake */
 		net_stream_flush(s);
 	return n == 0 && !s->closed;
 }
@@ -354,7 +365,7 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 		s->connecting = false;
 		s->ops->connected(s);
 		if (!s->closed && s->tls != NULL)
-			decode(s);                       /* begins the handshake */
+			decode(s); /* begins the handshake */
 	}
 	if (!s->closed && (events & UV_WRITABLE))
 		net_stream_flush(s);

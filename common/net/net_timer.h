@@ -1,6 +1,6 @@
 /*
- * net_timer: a timer of net's wheel, for whoever sets one with every request and hardly ever needs it.  It costs less than one of libuv, and
- * fires up to NET_WHEEL_STEP_MS late.
+ * net_timer: a timer of net's wheel, for whoever sets one with every request and hardly ever needs it.  It costs less
+ * than one of libuv, and fires up to NET_WHEEL_STEP_MS late.
  */
 #ifndef COMMON_NET_NET_TIMER_H
 #define COMMON_NET_NET_TIMER_H
@@ -10,6 +10,6 @@
 struct net;
 
 void net_set_timer(struct net *n, struct net_timer *t, uint64_t at_ms, void (*fire)(struct net_timer *t));
-void net_unset_timer(struct net *n, struct net_timer *t);        /* harmless if it is not set */
+void net_unset_timer(struct net *n, struct net_timer *t); /* harmless if it is not set */
 
 #endif

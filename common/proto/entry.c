@@ -8,7 +8,7 @@
 
 #include "item/item.h"
 
-enum { HEAD_TIMESTAMP = 2, HEAD_ORIGIN = 10, HEAD_END = 18 };        /* offsets */
+enum { HEAD_TIMESTAMP = 2, HEAD_ORIGIN = 10, HEAD_END = 18 }; /* offsets */
 
 static bool get_row(struct cur *c, struct entry_row *row)
 {
@@ -17,9 +17,11 @@ static bool get_row(struct cur *c, struct entry_row *row)
 	memset(row, 0, sizeof *row);
 	row->flags = cur_u8(c);
 	what = row->flags & (ENTRY_ROW_PUT | ENTRY_ROW_DELETE);
-	if ((row->flags & ~(ENTRY_ROW_PUT | ENTRY_ROW_DELETE | ENTRY_ROW_OLD | ENTRY_ROW_EXPIRED | ENTRY_ROW_LOCK)) != 0
-	    || (what != ENTRY_ROW_PUT && what != ENTRY_ROW_DELETE) || ((row->flags & ENTRY_ROW_EXPIRED) != 0 && what == ENTRY_ROW_PUT)
-	    || ((row->flags & ENTRY_ROW_LOCK) != 0 && what != ENTRY_ROW_PUT))
+	if ((row->flags & ~(ENTRY_ROW_PUT | ENTRY_ROW_DELETE | ENTRY_ROW_OLD | ENTRY_ROW_EXPIRED | ENTRY_ROW_LOCK)) !=
+	            0 ||
+	    (what != ENTRY_ROW_PUT && what != ENTRY_ROW_DELETE) ||
+	    ((row->flags & ENTRY_ROW_EXPIRED) != 0 && what == ENTRY_ROW_PUT) ||
+	    ((row->flags & ENTRY_ROW_LOCK) != 0 && what != ENTRY_ROW_PUT))
 		return false;
 	row->key = cur_lenbytes(c);
 	if (what == ENTRY_ROW_PUT)
@@ -28,9 +30,9 @@ static bool get_row(struct cur *c, struct entry_row *row)
 		row->old = cur_lenbytes(c);
 	if ((row->flags & ENTRY_ROW_LOCK) != 0)
 		row->lock = cur_lenbytes(c);
-	return !c->bad && row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX && (what != ENTRY_ROW_PUT || row->image.n > 0)
-	       && ((row->flags & ENTRY_ROW_OLD) == 0 || row->old.n > 0)
-	       && ((row->flags & ENTRY_ROW_LOCK) == 0 || (row->lock.n > 0 && row->lock.n <= ITEM_LOCK_MAX));
+	return !c->bad && row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX &&
+	       (what != ENTRY_ROW_PUT || row->image.n > 0) && ((row->flags & ENTRY_ROW_OLD) == 0 || row->old.n > 0) &&
+	       ((row->flags & ENTRY_ROW_LOCK) == 0 || (row->lock.n > 0 && row->lock.n <= ITEM_LOCK_MAX));
 }
 
 static bool get_write(struct cur *c, struct entry *out)
@@ -72,8 +74,8 @@ static bool get_split(struct cur *c, struct entry *out)
 	out->child = cur_u64(c);
 	out->low = cur_lenbytes(c);
 	out->high = cur_lenbytes(c);
-	return !c->bad && out->child != 0 && out->low.n >= 1 && out->low.n <= ENTRY_KEY_BYTES_MAX && out->high.n <= ENTRY_KEY_BYTES_MAX &&
-	       get_config(c, out);
+	return !c->bad && out->child != 0 && out->low.n >= 1 && out->low.n <= ENTRY_KEY_BYTES_MAX &&
+	       out->high.n <= ENTRY_KEY_BYTES_MAX && get_config(c, out);
 }
 
 bool entry_get(struct bytes raw, struct entry *out)
@@ -154,8 +156,8 @@ void entry_put_config(struct buf *b, uint64_t timestamp, const struct entry_memb
 	put_members(b, m, n);
 }
 
-void entry_put_split(struct buf *b, uint64_t timestamp, uint64_t child, struct bytes low, struct bytes high, const struct entry_member *m,
-		     uint32_t n)
+void entry_put_split(struct buf *b, uint64_t timestamp, uint64_t child, struct bytes low, struct bytes high,
+                     const struct entry_member *m, uint32_t n)
 {
 	assert(child != 0 && low.n >= 1 && low.n <= ENTRY_KEY_BYTES_MAX && high.n <= ENTRY_KEY_BYTES_MAX);
 	put_head(b, ENTRY_SPLIT, timestamp);
@@ -177,7 +179,8 @@ struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint64_t comm
 	size_t head = commit > 0 ? HEAD_END + sizeof commit : HEAD_END, count = nrows < 0x80 ? 1 : 2;
 	uint8_t *p = b->p + ENTRY_WRITE_ROOM - head - count;
 
-	assert(nrows >= 1 && nrows <= ENTRY_ROWS_MAX && b->n > ENTRY_WRITE_ROOM && !b->over && (commit == 0 || commit < timestamp));
+	assert(nrows >= 1 && nrows <= ENTRY_ROWS_MAX && b->n > ENTRY_WRITE_ROOM && !b->over &&
+	       (commit == 0 || commit < timestamp));
 	p[0] = commit > 0 ? ENTRY_VERSION_COMMIT : ENTRY_VERSION;
 	p[1] = ENTRY_WRITE;
 	store_u64(p + HEAD_TIMESTAMP, timestamp);
@@ -197,7 +200,8 @@ void entry_put_row(struct buf *b, const struct entry_row *row)
 	bool put = (row->flags & ENTRY_ROW_PUT) != 0, old = (row->flags & ENTRY_ROW_OLD) != 0;
 	bool lock = (row->flags & ENTRY_ROW_LOCK) != 0;
 
-	assert(put != ((row->flags & ENTRY_ROW_DELETE) != 0) && (put == (row->image.n > 0)) && (old == (row->old.n > 0)));
+	assert(put != ((row->flags & ENTRY_ROW_DELETE) != 0) && (put == (row->image.n > 0)) &&
+	       (old == (row->old.n > 0)));
 	assert(row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX && !(put && (row->flags & ENTRY_ROW_EXPIRED) != 0));
 	assert(lock == (row->lock.n > 0) && (put || !lock));
 	buf_u8(b, row->flags);
@@ -251,7 +255,8 @@ static void json_members(struct buf *out, const struct entry *e)
 {
 	buf_str(out, ",\"members\":[");
 	for (uint32_t i = 0; i < e->nmembers; i++)
-		buf_fmt(out, "%s{\"replica\":%" PRIu32 ",\"role\":%u}", i > 0 ? "," : "", e->member[i].replica, e->member[i].role);
+		buf_fmt(out, "%s{\"replica\":%" PRIu32 ",\"role\":%u}", i > 0 ? "," : "", e->member[i].replica,
+		        e->member[i].role);
 	buf_str(out, "]");
 }
 
@@ -286,7 +291,9 @@ void entry_json(struct bytes raw, struct buf *out)
 	buf_str(out, "}");
 }
 
-/* To fetch SHA-256 from OpenSSL costs more than to hash an entry.  So the first thread that needs it fetches it once. */
+/*
+ * To fetch SHA-256 from OpenSSL costs more than to hash an entry.  So the first thread that needs it fetches it once.
+ */
 static const EVP_MD *sha256(void)
 {
 	static _Atomic(EVP_MD *) known;
@@ -311,8 +318,8 @@ void entry_hash_next(struct entry_hash *h, uint64_t slot, struct bytes raw)
 	memcpy(head, h->b, sizeof h->b);
 	store_u64(head + sizeof h->b, slot);
 	assert(ctx != NULL);
-	good = EVP_DigestInit_ex(ctx, sha256(), NULL) == 1 && EVP_DigestUpdate(ctx, head, sizeof head) == 1
-	       && EVP_DigestUpdate(ctx, raw.p, raw.n) == 1 && EVP_DigestFinal_ex(ctx, out, NULL) == 1;
+	good = EVP_DigestInit_ex(ctx, sha256(), NULL) == 1 && EVP_DigestUpdate(ctx, head, sizeof head) == 1 &&
+	       EVP_DigestUpdate(ctx, raw.p, raw.n) == 1 && EVP_DigestFinal_ex(ctx, out, NULL) == 1;
 	assert(good);
 	memcpy(h->b, out, sizeof h->b);
 	EVP_MD_CTX_free(ctx);

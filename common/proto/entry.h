@@ -2,19 +2,22 @@
  * entry: the content of a slot in a group's log, byte for byte the same on every replica (DESIGN, D6).
  * On disk it is the body of a record, which also has the ballot and checksums: common/proto/wal_segment.h.
  *
- * Bytes: u8 format version (1 or 2), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a group's log),
- * u64 origin (ballot of the leader that proposed it first), then
- * in version 2, which only a WRITE has that commits a transaction: u64 commit timestamp, not 0 and earlier than the entry's.  Then
+ * Bytes: u8 format version (1 or 2), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a
+ * group's log), u64 origin (ballot of the leader that proposed it first), then in version 2, which only a WRITE has
+ * that commits a transaction: u64 commit timestamp, not 0 and earlier than the entry's.  Then
  *   NOOP    u64 before: the origin of the entry in the slot before
- *   WRITE   varint rows (1..ENTRY_ROWS_MAX), then each: u8 flags, key, [new image], [old image], [lock]  (varint length + bytes)
+ *   WRITE   varint rows (1..ENTRY_ROWS_MAX), then each: u8 flags, key, [new image], [old image], [lock]  (varint length
+ *   + bytes)
  *           rows of items, each followed by its rows in local indexes; system rows (ddb-stream(5))
  *   CONFIG  varint members (1..7), then each: u32 replica, u8 role
  *   BARRIER nothing: all replicas keep the state at this slot for a while, so that they can be compared
- *   SPLIT   u64 child, its first key, the first key behind it (varint length + bytes; empty: to the end), members as of CONFIG: from here
- *           on the group `child` has these keys, on these replicas.  Its log goes on behind this slot; the entry's origin is its first ballot
- * The first entry of a leader is a NOOP.  So an entry of another type always follows, in the slot before, an entry of the same origin.
- * If a replica has an entry of another origin in that slot, the leader has lost the slot, and the entry behind it was never chosen.
- * The other types are reserved, so that their numbers are never used for something else; a reader refuses them.
+ *   SPLIT   u64 child, its first key, the first key behind it (varint length + bytes; empty: to the end), members as of
+ *           CONFIG: from here on the group `child` has these keys, on these replicas.  Its log goes on behind this
+ *           slot; the entry's origin is its first ballot
+ * The first entry of a leader is a NOOP.  So an entry of another type always follows, in the slot before, an entry of
+ * the same origin.  If a replica has an entry of another origin in that slot, the leader has lost the slot, and the
+ * entry behind it was never chosen.  The other types are reserved, so that their numbers are never used for something
+ * else; a reader refuses them.
  */
 #ifndef COMMON_PROTO_ENTRY_H
 #define COMMON_PROTO_ENTRY_H
@@ -23,29 +26,29 @@
 #include "proto/paxos.h"
 
 #define ENTRY_VERSION 1
-#define ENTRY_VERSION_COMMIT 2           /* needs FORMAT_LEVEL_COMMIT_TIMES */
-#define ENTRY_OPS_MAX 100                /* changes of items that one entry makes */
-#define ENTRY_INDEX_ROWS_MAX 10          /* of an item: an old row and a new one in each local index */
+#define ENTRY_VERSION_COMMIT 2  /* needs FORMAT_LEVEL_COMMIT_TIMES */
+#define ENTRY_OPS_MAX 100       /* changes of items that one entry makes */
+#define ENTRY_INDEX_ROWS_MAX 10 /* of an item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */
-#define ENTRY_BYTES_MAX (5u << 20)       /* 100 rows of a transaction are at most 4 MB */
-#define ENTRY_KEY_BYTES_MAX 32768        /* KEY_BYTES_MAX */
+#define ENTRY_BYTES_MAX (5u << 20)                                      /* 100 rows of a transaction are at most 4 MB */
+#define ENTRY_KEY_BYTES_MAX 32768                                       /* KEY_BYTES_MAX */
 
 enum entry_type {
 	ENTRY_NOOP = 1,
 	ENTRY_WRITE = 2,
 	ENTRY_CONFIG = 3,
-	ENTRY_SEAL = 4,                  /* reserved: archive cut */
+	ENTRY_SEAL = 4, /* reserved: archive cut */
 	ENTRY_BARRIER = 5,
 	ENTRY_SPLIT = 6,
-	ENTRY_PREPARE = 7,               /* reserved; transactions prepare by a WRITE of rows with locks */
-	ENTRY_COMMIT = 8,                /* reserved; they commit by a WRITE of the new images, without locks */
-	ENTRY_ABORT = 9,                 /* reserved; they cancel by a WRITE of the old images */
-	ENTRY_INDEX = 10,                /* reserved; changes of indexes are rows of a WRITE (DESIGN, Indexes) */
+	ENTRY_PREPARE = 7, /* reserved; transactions prepare by a WRITE of rows with locks */
+	ENTRY_COMMIT = 8,  /* reserved; they commit by a WRITE of the new images, without locks */
+	ENTRY_ABORT = 9,   /* reserved; they cancel by a WRITE of the old images */
+	ENTRY_INDEX = 10,  /* reserved; changes of indexes are rows of a WRITE (DESIGN, Indexes) */
 };
 
 /*
- * Row flags.  OLD: the old image follows.  EXPIRED, with DELETE: the item expired, and no client deleted it.  LOCK, with PUT: the new
- * lock of the row (lock.h) follows.
+ * Row flags.  OLD: the old image follows.  EXPIRED, with DELETE: the item expired, and no client deleted it.  LOCK,
+ * with PUT: the new lock of the row (lock.h) follows.
  */
 enum { ENTRY_ROW_PUT = 1, ENTRY_ROW_DELETE = 2, ENTRY_ROW_OLD = 4, ENTRY_ROW_EXPIRED = 8, ENTRY_ROW_LOCK = 16 };
 
@@ -53,7 +56,7 @@ enum { ENTRY_ROW_PUT = 1, ENTRY_ROW_DELETE = 2, ENTRY_ROW_OLD = 4, ENTRY_ROW_EXP
 
 struct entry_row {
 	uint8_t flags;
-	struct bytes key, image, old;    /* image: a binary item (common/item/item.h), empty for a delete */
+	struct bytes key, image, old; /* image: a binary item (common/item/item.h), empty for a delete */
 	struct bytes lock;
 };
 
@@ -65,13 +68,13 @@ struct entry_member {
 struct entry {
 	enum entry_type type;
 	uint64_t timestamp;
-	uint64_t origin, before;         /* before: the origin that the entry in the slot before must have */
-	uint64_t commit;                 /* WRITE: the commit timestamp of the transaction that it commits; 0: none */
-	uint32_t nrows;                  /* WRITE */
-	struct bytes rows;               /* WRITE: encoded; walk with entry_row_next */
-	uint64_t child;                  /* SPLIT */
-	struct bytes low, high;          /* SPLIT */
-	uint32_t nmembers;               /* CONFIG, SPLIT */
+	uint64_t origin, before; /* before: the origin that the entry in the slot before must have */
+	uint64_t commit;         /* WRITE: the commit timestamp of the transaction that it commits; 0: none */
+	uint32_t nrows;          /* WRITE */
+	struct bytes rows;       /* WRITE: encoded; walk with entry_row_next */
+	uint64_t child;          /* SPLIT */
+	struct bytes low, high;  /* SPLIT */
+	uint32_t nmembers;       /* CONFIG, SPLIT */
 	struct entry_member member[PX_MEMBERS_MAX];
 };
 
@@ -84,21 +87,23 @@ bool entry_row_next(struct bytes *rest, struct entry_row *row);
 void entry_put_noop(struct buf *b, uint64_t timestamp);
 void entry_put_barrier(struct buf *b, uint64_t timestamp);
 void entry_put_config(struct buf *b, uint64_t timestamp, const struct entry_member *m, uint32_t n);
-void entry_put_split(struct buf *b, uint64_t timestamp, uint64_t child, struct bytes low, struct bytes high, const struct entry_member *m,
-		     uint32_t n);
-void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows);     /* then nrows of: */
+void entry_put_split(struct buf *b, uint64_t timestamp, uint64_t child, struct bytes low, struct bytes high,
+                     const struct entry_member *m, uint32_t n);
+void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows); /* then nrows of: */
 void entry_put_row(struct buf *b, const struct entry_row *row);
 /*
- * The same when the number of rows was not known before: b has ENTRY_WRITE_ROOM unused bytes, then nrows rows.  Returns the entry, which
- * is a part of b.  commit: as in struct entry.
+ * The same when the number of rows was not known before: b has ENTRY_WRITE_ROOM unused bytes, then nrows rows.  Returns
+ * the entry, which is a part of b.  commit: as in struct entry.
  */
 struct bytes entry_write_around(struct buf *b, uint64_t timestamp, uint64_t commit, uint32_t nrows);
-void entry_stamp(struct buf *b, uint64_t origin, uint64_t before);           /* the one entry in b; before: of a NOOP */
+void entry_stamp(struct buf *b, uint64_t origin, uint64_t before); /* the one entry in b; before: of a NOOP */
 /* One JSON object without a newline, for people; keys and images in hexadecimal. */
 void entry_json(struct bytes raw, struct buf *out);
 
 /* The chained state hash: after slot s, hash = first 16 bytes of SHA-256 over (hash before, slot, entry). */
-struct entry_hash { uint8_t b[16]; };
+struct entry_hash {
+	uint8_t b[16];
+};
 void entry_hash_next(struct entry_hash *h, uint64_t slot, struct bytes raw);
 
 #endif

@@ -74,35 +74,35 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 	return p + v.n;
 }
 
-#define MSG(number, name)                                                                                              \
-	static inline size_t size_##name(const struct msg_##name *m, unsigned version)                                 \
-	{                                                                                                              \
-		size_t n = 0;                                                                                          \
+#define MSG(number, name)                                                              \
+	static inline size_t size_##name(const struct msg_##name *m, unsigned version) \
+	{                                                                              \
+		size_t n = 0;                                                          \
 		(void)m, (void)version;
-#define F(since, type, name)                                                                                           \
-	if (version >= since)                                                                                          \
+#define F(since, type, name)  \
+	if (version >= since) \
 		n += size_##type(m->name);
-#define END(name)                                                                                                      \
-	return n;                                                                                                      \
+#define END(name) \
+	return n; \
 	}
 #include "proto/messages.def"
 #undef MSG
 #undef F
 #undef END
 
-#define MSG(number, name)                                                                                              \
-	void msg_put_##name(struct buf *b, const struct msg_##name *m, unsigned version)                               \
-	{                                                                                                              \
-		size_t n = size_##name(m, version);                                                                    \
-		uint8_t *p = buf_room(b, n);                                                                           \
-		if (p == NULL)                                                                                         \
-			return;                                                                                        \
+#define MSG(number, name)                                                                \
+	void msg_put_##name(struct buf *b, const struct msg_##name *m, unsigned version) \
+	{                                                                                \
+		size_t n = size_##name(m, version);                                      \
+		uint8_t *p = buf_room(b, n);                                             \
+		if (p == NULL)                                                           \
+			return;                                                          \
 		b->n += n;
-#define F(since, type, name)                                                                                           \
-	if (version >= since)                                                                                          \
+#define F(since, type, name)  \
+	if (version >= since) \
 		p = put_##type(p, m->name);
-#define END(name)                                                                                                      \
-	(void)p;                                                                                                       \
+#define END(name) \
+	(void)p;  \
 	}
 #include "proto/messages.def"
 #undef MSG
@@ -115,17 +115,17 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 #define get_u64 cur_u64
 #define get_bytes cur_lenbytes
 
-#define MSG(number, name)                                                                                              \
-	bool msg_get_##name(struct bytes raw, struct msg_##name *m, unsigned version)                                  \
-	{                                                                                                              \
-		struct cur c = cur_of(raw);                                                                            \
-		memset(m, 0, sizeof *m);                                                                               \
+#define MSG(number, name)                                                             \
+	bool msg_get_##name(struct bytes raw, struct msg_##name *m, unsigned version) \
+	{                                                                             \
+		struct cur c = cur_of(raw);                                           \
+		memset(m, 0, sizeof *m);                                              \
 		(void)version;
-#define F(since, type, name)                                                                                           \
-	if (version >= since)                                                                                          \
+#define F(since, type, name)  \
+	if (version >= since) \
 		m->name = get_##type(&c);
-#define END(name)                                                                                                      \
-	return cur_done(&c);                                                                                           \
+#define END(name)            \
+	return cur_done(&c); \
 	}
 #include "proto/messages.def"
 #undef MSG
@@ -152,7 +152,9 @@ size_t msg_list_begin(struct buf *list)
 	return list->n;
 }
 
-/* One byte was reserved for the length, because nearly all parts are shorter than 128 bytes.  A longer part is moved. */
+/*
+ * One byte was reserved for the length, because nearly all parts are shorter than 128 bytes.  A longer part is moved.
+ */
 void msg_list_end(struct buf *list, size_t mark)
 {
 	uint8_t length[10];

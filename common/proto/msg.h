@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 
-#define MSG_VERSION 4u               /* the highest protocol version we speak */
+#define MSG_VERSION 4u         /* the highest protocol version we speak */
 #define MSG_PARTITIONS_MAX 128 /* in one answer to a lookup */
 #define MSG_VERSION_MIN 1u
 
@@ -25,23 +25,27 @@ enum msg_returns {
 	MSG_RETURN_UPDATED_NEW,
 };
 
-/* get.consistent and scan.consistent.  LAST_RESORT: eventually consistent, and only to a replica that has passed the same read on. */
+/*
+ * get.consistent and scan.consistent.  LAST_RESORT: eventually consistent, and only to a replica that has passed the
+ * same read on.
+ */
 enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
-#define MSG_PASSED_ON "may be behind, at slot "  /* and a number: the text with which a replica passes an eventually consistent read on */
+/* and a number: the text with which a replica passes an eventually consistent read on */
+#define MSG_PASSED_ON "may be behind, at slot "
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
-enum msg_hot_advice {            /* for a partition that uses nearly all that it may */
-	MSG_HOT_UNKNOWN,         /* too little is known of its keys */
-	MSG_HOT_SPLIT,           /* a split makes it cooler */
-	MSG_HOT_ONE_ITEM,        /* it does not: one item has most of the load, or */
-	MSG_HOT_GROWING,         /* one partition key, to which items with ever higher sort keys are added, or */
-	MSG_HOT_ONE_KEY,         /* one partition key otherwise */
+enum msg_hot_advice {                   /* for a partition that uses nearly all that it may */
+	              MSG_HOT_UNKNOWN,  /* too little is known of its keys */
+	              MSG_HOT_SPLIT,    /* a split makes it cooler */
+	              MSG_HOT_ONE_ITEM, /* it does not: one item has most of the load, or */
+	              MSG_HOT_GROWING,  /* one partition key, to which items with ever higher sort keys are added, or */
+	              MSG_HOT_ONE_KEY,  /* one partition key otherwise */
 };
 enum msg_clock_verdict {
-	MSG_CLOCK_GOOD,          /* the node's wall clock agrees with the majority's, or it knows no other one */
-	MSG_CLOCK_FAR,           /* a majority agrees on another time */
+	MSG_CLOCK_GOOD, /* the node's wall clock agrees with the majority's, or it knows no other one */
+	MSG_CLOCK_FAR,  /* a majority agrees on another time */
 	MSG_CLOCK_NO_MAJORITY,
-	MSG_CLOCK_UNSETTLED,     /* only in clock_state: the verdict may be about to change */
+	MSG_CLOCK_UNSETTLED, /* only in clock_state: the verdict may be about to change */
 };
 enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
 
@@ -53,7 +57,9 @@ enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
 #define MSG_TYPE_bytes struct bytes
 #define MSG(number, name) struct msg_##name {
 #define F(version, type, name) MSG_TYPE_##type name;
-#define END(name) };
+#define END(name) \
+	}         \
+	;
 #include "proto/messages.def"
 #undef MSG
 #undef F
@@ -69,8 +75,8 @@ enum msg_type {
 #undef END
 };
 
-#define MSG(number, name)                                                                                              \
-	void msg_put_##name(struct buf *b, const struct msg_##name *m, unsigned version);                              \
+#define MSG(number, name)                                                                 \
+	void msg_put_##name(struct buf *b, const struct msg_##name *m, unsigned version); \
 	bool msg_get_##name(struct bytes raw, struct msg_##name *m, unsigned version);
 #define F(version, type, name)
 #define END(name)
@@ -79,19 +85,19 @@ enum msg_type {
 #undef F
 #undef END
 
-const char *msg_name(unsigned type);                     /* "unknown" for a type not in the table */
+const char *msg_name(unsigned type); /* "unknown" for a type not in the table */
 /* Prints any message for people: `beat{from=1 to=2 ...}`.  Bytes as text or hex, shortened; lists part by part. */
 void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out);
 /* Takes the next part of a list field.  False at its end or when it is malformed (then *rest is not empty). */
 bool msg_list_next(struct bytes *rest, struct bytes *part);
 /* Appends one nested message to a list under construction:  MSG_LIST_PUT(&list, member, &m, version). */
-#define MSG_LIST_PUT(list, name, m, version)                                                                           \
-	do {                                                                                                           \
-		size_t msg_mark = msg_list_begin(list);                                                                \
-		msg_put_##name(list, m, version);                                                                      \
-		msg_list_end(list, msg_mark);                                                                          \
+#define MSG_LIST_PUT(list, name, m, version)            \
+	do {                                            \
+		size_t msg_mark = msg_list_begin(list); \
+		msg_put_##name(list, m, version);       \
+		msg_list_end(list, msg_mark);           \
 	} while (0)
 size_t msg_list_begin(struct buf *list);
-void msg_list_end(struct buf *list, size_t mark);        /* puts the length in front (moves the part if need be) */
+void msg_list_end(struct buf *list, size_t mark); /* puts the length in front (moves the part if need be) */
 
 #endif

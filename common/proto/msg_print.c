@@ -1,14 +1,14 @@
 #include "proto/msg.h"
 
-#define PRINT_TEXT_MAX 48                                /* bytes shown of a field */
+#define PRINT_TEXT_MAX 48 /* bytes shown of a field */
 #define PRINT_HEX_MAX 24
-#define PRINT_PARTS_MAX 8                                /* parts shown of a list */
+#define PRINT_PARTS_MAX 8 /* parts shown of a list */
 
 const char *msg_name(unsigned type)
 {
 	switch (type) {
-#define MSG(number, name)                                                                                              \
-	case number:                                                                                                   \
+#define MSG(number, name) \
+	case number:      \
 		return #name;
 #define F(since, type, name)
 #define END(name)
@@ -93,27 +93,27 @@ static void print_malformed(struct bytes raw, struct buf *out)
 	buf_str(out, "}");
 }
 
-#define MSG(number, name)                                                                                              \
-	static void print_##name(struct bytes raw, unsigned version, struct buf *out)                                  \
-	{                                                                                                              \
-		struct msg_##name m;                                                                                   \
-		const char *gap = "";                                                                                  \
-		buf_str(out, #name "{");                                                                               \
-		if (!msg_get_##name(raw, &m, version)) {                                                               \
-			print_malformed(raw, out);                                                                     \
-			return;                                                                                        \
+#define MSG(number, name)                                                             \
+	static void print_##name(struct bytes raw, unsigned version, struct buf *out) \
+	{                                                                             \
+		struct msg_##name m;                                                  \
+		const char *gap = "";                                                 \
+		buf_str(out, #name "{");                                              \
+		if (!msg_get_##name(raw, &m, version)) {                              \
+			print_malformed(raw, out);                                    \
+			return;                                                       \
 		}
-#define FIELD(since, name, printing)                                                                                   \
-	if (version >= since) {                                                                                        \
-		buf_str(out, gap), buf_str(out, #name "=");                                                            \
-		printing;                                                                                              \
-		gap = " ";                                                                                             \
+#define FIELD(since, name, printing)                        \
+	if (version >= since) {                             \
+		buf_str(out, gap), buf_str(out, #name "="); \
+		printing;                                   \
+		gap = " ";                                  \
 	}
 #define F(since, type, name) FIELD(since, name, print_##type(out, m.name))
 #define L(since, part, name) FIELD(since, name, print_list(out, m.name, version, print_##part))
-#define END(name)                                                                                                      \
-	(void)gap;                                                                                                     \
-	buf_str(out, "}");                                                                                             \
+#define END(name)          \
+	(void)gap;         \
+	buf_str(out, "}"); \
 	}
 #include "proto/messages.def"
 #undef MSG
@@ -124,9 +124,9 @@ static void print_malformed(struct bytes raw, struct buf *out)
 void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out)
 {
 	switch (type) {
-#define MSG(number, name)                                                                                              \
-	case number:                                                                                                   \
-		print_##name(raw, version, out);                                                                       \
+#define MSG(number, name)                        \
+	case number:                             \
+		print_##name(raw, version, out); \
 		return;
 #define F(since, type, name)
 #define END(name)

@@ -5,16 +5,37 @@
 #include <string.h>
 
 static const char header_magic[8] = { 'd', 'd', 'b', 'w', 'a', 'l', '1', '\n' };
-#define RECORD_MAGIC 0x31526c77u                         /* "wlR1" */
+#define RECORD_MAGIC 0x31526c77u /* "wlR1" */
 
-enum {                                                   /* offsets in a segment header */
-	H_VERSION = 8, H_READER = 12, H_CLUSTER = 16, H_NODE = 32, H_INCARNATION = 36, H_SEQUENCE = 40, H_FIRST = 48,
-	H_SALT = 56, H_CHAIN = 64, H_CRC = 68, H_END = 72,
+enum { /* offsets in a segment header */
+       H_VERSION = 8,
+       H_READER = 12,
+       H_CLUSTER = 16,
+       H_NODE = 32,
+       H_INCARNATION = 36,
+       H_SEQUENCE = 40,
+       H_FIRST = 48,
+       H_SALT = 56,
+       H_CHAIN = 64,
+       H_CRC = 68,
+       H_END = 72,
 };
 
-enum {                                                   /* offsets in a record */
-	R_MAGIC = 0, R_KIND = 4, R_FLAGS = 5, R_ZERO = 6, R_BODY_BYTES = 8, R_BODY_CRC = 12, R_POSITION = 16, R_GROUP = 24,
-	R_BALLOT = 32, R_SLOT = 40, R_SALT = 48, R_DURABLE = 56, R_CHAIN = 64, R_CRC = 68,
+enum { /* offsets in a record */
+       R_MAGIC = 0,
+       R_KIND = 4,
+       R_FLAGS = 5,
+       R_ZERO = 6,
+       R_BODY_BYTES = 8,
+       R_BODY_CRC = 12,
+       R_POSITION = 16,
+       R_GROUP = 24,
+       R_BALLOT = 32,
+       R_SLOT = 40,
+       R_SALT = 48,
+       R_DURABLE = 56,
+       R_CHAIN = 64,
+       R_CRC = 68,
 };
 
 static uint32_t checksum(uint32_t before, const uint8_t *p, size_t n)
@@ -43,7 +64,8 @@ enum wal_segment_verdict wal_segment_header_get(struct bytes raw, struct wal_seg
 	memset(out, 0, sizeof *out);
 	if (raw.n < WAL_SEGMENT_HEADER_BYTES)
 		return WAL_SEGMENT_SHORT;
-	if (memcmp(raw.p, header_magic, sizeof header_magic) != 0 || load_u32(raw.p + H_CRC) != checksum(0, raw.p, H_CRC))
+	if (memcmp(raw.p, header_magic, sizeof header_magic) != 0 ||
+	    load_u32(raw.p + H_CRC) != checksum(0, raw.p, H_CRC))
 		return WAL_SEGMENT_BAD_HEADER;
 	out->version = load_u32(raw.p + H_VERSION);
 	out->reader_version = load_u32(raw.p + H_READER);
@@ -95,14 +117,15 @@ void wal_segment_record_put(uint8_t out[WAL_SEGMENT_RECORD_BYTES], struct wal_se
 	store_u32(out + R_CRC, checksum(0, out, R_CRC));
 }
 
-enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t *salt, const uint64_t *position, struct wal_segment_record *out)
+enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t *salt, const uint64_t *position,
+                                                struct wal_segment_record *out)
 {
 	if (raw.n < WAL_SEGMENT_RECORD_BYTES)
 		return WAL_SEGMENT_SHORT;
 	/* Cheap comparisons first: a scan of an unused tail asks this of every block. */
-	if (load_u32(raw.p + R_MAGIC) != RECORD_MAGIC || (salt != NULL && load_u64(raw.p + R_SALT) != *salt)
-	    || (position != NULL && load_u64(raw.p + R_POSITION) != *position)
-	    || load_u32(raw.p + R_CRC) != checksum(0, raw.p, R_CRC))
+	if (load_u32(raw.p + R_MAGIC) != RECORD_MAGIC || (salt != NULL && load_u64(raw.p + R_SALT) != *salt) ||
+	    (position != NULL && load_u64(raw.p + R_POSITION) != *position) ||
+	    load_u32(raw.p + R_CRC) != checksum(0, raw.p, R_CRC))
 		return WAL_SEGMENT_BAD_HEADER;
 	out->kind = raw.p[R_KIND];
 	out->flags = raw.p[R_FLAGS];
@@ -115,8 +138,8 @@ enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t
 	out->salt = load_u64(raw.p + R_SALT);
 	out->durable = load_u64(raw.p + R_DURABLE);
 	out->chain = load_u32(raw.p + R_CHAIN);
-	if (out->kind < WAL_SEGMENT_PAD || out->kind > WAL_SEGMENT_NODE || (out->flags & ~WAL_SEGMENT_FIRST) != 0 || load_u16(raw.p + R_ZERO) != 0
-	    || out->body_bytes > WAL_SEGMENT_BODY_BYTES_MAX)
+	if (out->kind < WAL_SEGMENT_PAD || out->kind > WAL_SEGMENT_NODE || (out->flags & ~WAL_SEGMENT_FIRST) != 0 ||
+	    load_u16(raw.p + R_ZERO) != 0 || out->body_bytes > WAL_SEGMENT_BODY_BYTES_MAX)
 		return WAL_SEGMENT_BAD_HEADER;
 	return WAL_SEGMENT_OK;
 }
@@ -136,7 +159,8 @@ static struct bytes from(struct bytes image, uint64_t off)
 	return off < image.n ? (struct bytes){ image.p + off, image.n - off } : BYTES_NONE;
 }
 
-enum wal_segment_verdict wal_segment_walk_next(struct wal_segment_walk *w, struct wal_segment_record *r, struct bytes *body)
+enum wal_segment_verdict wal_segment_walk_next(struct wal_segment_walk *w, struct wal_segment_record *r,
+                                               struct bytes *body)
 {
 	struct bytes raw = from(w->image, w->off);
 	uint64_t position = wal_segment_walk_position(w);
@@ -161,7 +185,8 @@ bool wal_segment_walk_skip(struct wal_segment_walk *w)
 {
 	struct wal_segment_record r;
 
-	for (uint64_t off = (w->off / WAL_SEGMENT_BLOCK + 1) * WAL_SEGMENT_BLOCK; off < w->image.n; off += WAL_SEGMENT_BLOCK) {
+	for (uint64_t off = (w->off / WAL_SEGMENT_BLOCK + 1) * WAL_SEGMENT_BLOCK; off < w->image.n;
+	     off += WAL_SEGMENT_BLOCK) {
 		uint64_t position = w->first + off - WAL_SEGMENT_HEADER_BYTES;
 
 		if (wal_segment_record_get(from(w->image, off), &w->salt, &position, &r) == WAL_SEGMENT_OK) {
@@ -205,7 +230,8 @@ bool wal_segment_any(struct bytes image, const uint64_t *position)
 	for (uint64_t off = WAL_SEGMENT_HEADER_BYTES; off < image.n; off += WAL_SEGMENT_BLOCK) {
 		uint64_t here = position != NULL ? *position + off - WAL_SEGMENT_HEADER_BYTES : 0;
 
-		if (wal_segment_record_get(from(image, off), NULL, position != NULL ? &here : NULL, &r) == WAL_SEGMENT_OK)
+		if (wal_segment_record_get(from(image, off), NULL, position != NULL ? &here : NULL, &r) ==
+		    WAL_SEGMENT_OK)
 			return true;
 	}
 	return false;

@@ -2,21 +2,26 @@
  * wal_segment: the bytes of a log segment: header and records (man page ddb-wal(5)).
  * Does not: do I/O.
  *
- * A segment is a 4 KiB header and then batches, each padded to a multiple of WAL_SEGMENT_BLOCK with a PAD record.  All integers little-endian.
- * A record's position is first_position + its offset in the file - WAL_SEGMENT_HEADER_BYTES.  A segment's first position is where the segment
- * before ends: records that the older segment has from that position on are invalid (a torn tail, or an older use of the file).
+ * A segment is a 4 KiB header and then batches, each padded to a multiple of WAL_SEGMENT_BLOCK with a PAD record.  All
+ * integers little-endian.  A record's position is first_position + its offset in the file - WAL_SEGMENT_HEADER_BYTES.
+ * A segment's first position is where the segment before ends: records that the older segment has from that position on
+ * are invalid (a torn tail, or an older use of the file).
  *
- * Header: magic "ddbwal1\n", u32 format version, u32 minimum reader version, cluster id 16, u32 node, u32 incarnation, u64 sequence,
- *   u64 first position, u64 salt, u32 chain (the last value of the segment before), u32 checksum of all before; zeros to 4 KiB.
+ * Header: magic "ddbwal1\n", u32 format version, u32 minimum reader version, cluster id 16, u32 node, u32 incarnation,
+ * u64 sequence,
+ *   u64 first position, u64 salt, u32 chain (the last value of the segment before), u32 checksum of all before; zeros
+ *   to 4 KiB.
  * Record: 72 bytes of header and a body, padded with zeros to a multiple of 8:
- *   u32 magic, u8 kind, u8 flags, u16 zero, u32 body length, u32 body checksum, u64 position, u64 group, u64 ballot, u64 slot,
- *   u64 salt, u64 durable (the highest position known to be synced when this was written), u32 chain, u32 header checksum
+ *   u32 magic, u8 kind, u8 flags, u16 zero, u32 body length, u32 body checksum, u64 position, u64 group, u64 ballot,
+ *   u64 slot, u64 salt, u64 durable (the highest position known to be synced when this was written), u32 chain, u32
+ *   header checksum
  * chain = crc32(previous chain value, this header up to chain).  Checksums are zlib's crc32.
- * A batch is written only when the batch before it is synced.  So a valid record that begins a batch proves that all positions before
- * its own were synced.  The durable field of a valid record proves it for all positions below that.
+ * A batch is written only when the batch before it is synced.  So a valid record that begins a batch proves that all
+ * positions before its own were synced.  The durable field of a valid record proves it for all positions below that.
  *
- * A record is valid if and only if its magic, its salt (that of its segment), its position (where it stands) and its header
- * checksum are right; then its length can be trusted.  It is sound if also its body checksum and its chain are right.
+ * A record is valid if and only if its magic, its salt (that of its segment), its position (where it stands) and its
+ * header checksum are right; then its length can be trusted.  It is sound if also its body checksum and its chain are
+ * right.
  */
 #ifndef COMMON_PROTO_WAL_SEGMENT_H
 #define COMMON_PROTO_WAL_SEGMENT_H
@@ -30,16 +35,18 @@
 #define WAL_SEGMENT_BODY_BYTES_MAX (6u << 20)
 
 enum wal_segment_kind {
-	WAL_SEGMENT_PAD = 1,                 /* fills a batch up to WAL_SEGMENT_BLOCK */
-	WAL_SEGMENT_ENTRY = 2,               /* accepted: group, ballot, slot, entry */
-	WAL_SEGMENT_PROMISE = 3,             /* group, ballot */
-	WAL_SEGMENT_GROUP = 4,               /* a group exists here from now on; body: its description */
-	WAL_SEGMENT_STATE = 5,               /* promise and configuration of a group, written again before its older records are deleted; body */
-	WAL_SEGMENT_INSTALLED = 6,           /* a snapshot up to slot is about to replace the store.  If the store has that slot, earlier records of
+	WAL_SEGMENT_PAD = 1,     /* fills a batch up to WAL_SEGMENT_BLOCK */
+	WAL_SEGMENT_ENTRY = 2,   /* accepted: group, ballot, slot, entry */
+	WAL_SEGMENT_PROMISE = 3, /* group, ballot */
+	WAL_SEGMENT_GROUP = 4,   /* a group exists here from now on; body: its description */
+	/* promise and configuration of a group, written again before its older records are deleted; body */
+	WAL_SEGMENT_STATE = 5,
+	WAL_SEGMENT_INSTALLED =
+		6, /* a snapshot up to slot is about to replace the store.  If the store has that slot, earlier records of
 	                              * entries up to it are invalid; body */
-	WAL_SEGMENT_DROPPED = 7,             /* the group was dropped on this node */
-	WAL_SEGMENT_CHOSEN = 8,              /* hint: slots up to slot are chosen */
-	WAL_SEGMENT_NODE = 9,                /* node-wide state: fencing epoch, clean stop with the lease still granted; body */
+	WAL_SEGMENT_DROPPED = 7, /* the group was dropped on this node */
+	WAL_SEGMENT_CHOSEN = 8,  /* hint: slots up to slot are chosen */
+	WAL_SEGMENT_NODE = 9,    /* node-wide state: fencing epoch, clean stop with the lease still granted; body */
 };
 
 struct wal_segment_header {
@@ -57,15 +64,15 @@ struct wal_segment_record {
 	uint32_t chain;
 };
 
-enum { WAL_SEGMENT_FIRST = 1 };              /* flags: this record begins a batch */
+enum { WAL_SEGMENT_FIRST = 1 }; /* flags: this record begins a batch */
 
 enum wal_segment_verdict {
 	WAL_SEGMENT_OK,
-	WAL_SEGMENT_BAD_HEADER,              /* not a header, or not the one that belongs here */
-	WAL_SEGMENT_BAD_BODY,                /* a valid record; its body is not what was written */
-	WAL_SEGMENT_BAD_CHAIN,               /* a valid record, but the records before it are not those that were written there */
-	WAL_SEGMENT_SHORT,                   /* the bytes end */
-	WAL_SEGMENT_NEWER,                   /* a segment header that asks for a newer reader */
+	WAL_SEGMENT_BAD_HEADER, /* not a header, or not the one that belongs here */
+	WAL_SEGMENT_BAD_BODY,   /* a valid record; its body is not what was written */
+	WAL_SEGMENT_BAD_CHAIN,  /* a valid record, but the records before it are not those that were written there */
+	WAL_SEGMENT_SHORT,      /* the bytes end */
+	WAL_SEGMENT_NEWER,      /* a segment header that asks for a newer reader */
 };
 
 /* The whole first block of a segment.  Versions come from h. */
@@ -73,12 +80,16 @@ void wal_segment_header_put(uint8_t out[WAL_SEGMENT_HEADER_BYTES], const struct 
 /* WAL_SEGMENT_OK, WAL_SEGMENT_SHORT, WAL_SEGMENT_BAD_HEADER, or WAL_SEGMENT_NEWER with only the versions of out set. */
 enum wal_segment_verdict wal_segment_header_get(struct bytes raw, struct wal_segment_header *out);
 
-size_t wal_segment_record_bytes(size_t body_bytes);              /* what a record takes: header, body, padding */
+size_t wal_segment_record_bytes(size_t body_bytes); /* what a record takes: header, body, padding */
 /* Writes r's header, computing chain (also into r->chain) from the chain value before it. */
 void wal_segment_record_put(uint8_t out[WAL_SEGMENT_RECORD_BYTES], struct wal_segment_record *r, uint32_t chain_before);
 uint32_t wal_segment_body_crc(struct bytes body);
-/* Checks a header: WAL_SEGMENT_OK (valid), WAL_SEGMENT_SHORT or WAL_SEGMENT_BAD_HEADER.  salt or position NULL: any will do. */
-enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t *salt, const uint64_t *position, struct wal_segment_record *out);
+/*
+ * Checks a header: WAL_SEGMENT_OK (valid), WAL_SEGMENT_SHORT or WAL_SEGMENT_BAD_HEADER.  salt or position NULL: any
+ * will do.
+ */
+enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t *salt, const uint64_t *position,
+                                                struct wal_segment_record *out);
 uint32_t wal_segment_chain(uint32_t before, const uint8_t raw[WAL_SEGMENT_RECORD_BYTES]);
 
 /*
@@ -89,19 +100,23 @@ uint32_t wal_segment_chain(uint32_t before, const uint8_t raw[WAL_SEGMENT_RECORD
 struct wal_segment_walk {
 	struct bytes image;
 	uint64_t salt, first;
-	uint64_t off;                /* of the record that next gives */
-	uint32_t chain;              /* before that record */
-	bool chained;                /* chain is known; false behind a gap */
+	uint64_t off;   /* of the record that next gives */
+	uint32_t chain; /* before that record */
+	bool chained;   /* chain is known; false behind a gap */
 };
 
 void wal_segment_walk_init(struct wal_segment_walk *w, struct bytes image, const struct wal_segment_header *h);
 uint64_t wal_segment_walk_position(const struct wal_segment_walk *w);
 /*
- * The next record, PAD included.  WAL_SEGMENT_OK, WAL_SEGMENT_BAD_BODY and WAL_SEGMENT_BAD_CHAIN give r and body and go on behind it.  WAL_SEGMENT_BAD_HEADER and
- * WAL_SEGMENT_SHORT stay where they are.
+ * The next record, PAD included.  WAL_SEGMENT_OK, WAL_SEGMENT_BAD_BODY and WAL_SEGMENT_BAD_CHAIN give r and body and go
+ * on behind it.  WAL_SEGMENT_BAD_HEADER and WAL_SEGMENT_SHORT stay where they are.
  */
-enum wal_segment_verdict wal_segment_walk_next(struct wal_segment_walk *w, struct wal_segment_record *r, struct bytes *body);
-/* After WAL_SEGMENT_BAD_HEADER: go to the next block in which a valid record begins.  False, without moving, if there is none. */
+enum wal_segment_verdict wal_segment_walk_next(struct wal_segment_walk *w, struct wal_segment_record *r,
+                                               struct bytes *body);
+/*
+ * After WAL_SEGMENT_BAD_HEADER: go to the next block in which a valid record begins.  False, without moving, if there
+ * is none.
+ */
 bool wal_segment_walk_skip(struct wal_segment_walk *w);
 /* All positions below the result are proven by this image to have been synced (header.first_position at least). */
 uint64_t wal_segment_proven(struct bytes image, const struct wal_segment_header *h);

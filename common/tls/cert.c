@@ -12,11 +12,11 @@
 #include <string.h>
 #include <time.h>
 
-#define EARLY_S 86400                                    /* valid since yesterday: clocks differ */
+#define EARLY_S 86400 /* valid since yesterday: clocks differ */
 #define DAY_S 86400
 #define SERIAL_BYTES 16
 #define PREFIX "ddb:"
-#define PREFIX_BYTES (sizeof PREFIX - 1 + 32 + 1)        /* with the cluster's identity and a slash */
+#define PREFIX_BYTES (sizeof PREFIX - 1 + 32 + 1) /* with the cluster's identity and a slash */
 
 bool cert_name_ok(const char *name)
 {
@@ -25,7 +25,8 @@ bool cert_name_ok(const char *name)
 
 	if (inet_pton(AF_INET, name, address) == 1 || inet_pton(AF_INET6, name, address) == 1)
 		return true;
-	return n > 0 && n <= CERT_NAME_MAX && name[0] != '-' && name[0] != '.' && name[n - 1] != '.' && strstr(name, "..") == NULL &&
+	return n > 0 && n <= CERT_NAME_MAX && name[0] != '-' && name[0] != '.' && name[n - 1] != '.' &&
+	       strstr(name, "..") == NULL &&
 	       strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.") == n;
 }
 
@@ -60,7 +61,8 @@ static X509 *begin(EVP_PKEY *key, const char *unit, const char *name, unsigned d
 
 	assert(x != NULL && serial != NULL && RAND_bytes(random, sizeof random) == 1);
 	random[0] &= 0x7f;
-	assert(BN_bin2bn(random, sizeof random, serial) != NULL && BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(x)) != NULL);
+	assert(BN_bin2bn(random, sizeof random, serial) != NULL &&
+	       BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(x)) != NULL);
 	BN_free(serial);
 	assert(X509_set_version(x, X509_VERSION_3) == 1 && X509_set_pubkey(x, key) == 1);
 	assert(X509_gmtime_adj(X509_getm_notBefore(x), -EARLY_S) != NULL);
@@ -154,7 +156,8 @@ static void put_names(const uint8_t cluster[16], const struct cert_host *h, stru
 
 	prefix(cluster, uri);
 	for (size_t i = 0; i < h->names_n; i++) {
-		bool ip = inet_pton(AF_INET, h->names[i], address) == 1 || inet_pton(AF_INET6, h->names[i], address) == 1;
+		bool ip = inet_pton(AF_INET, h->names[i], address) == 1 ||
+		          inet_pton(AF_INET6, h->names[i], address) == 1;
 
 		assert(cert_name_ok(h->names[i]));
 		buf_fmt(out, "%s%s:%s", i > 0 ? "," : "", ip ? "IP" : "DNS", h->names[i]);
@@ -176,7 +179,8 @@ static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf 
 		buf_str(why, "the authority's certificate is none");
 	else if (key == NULL || X509_check_private_key(ca, key) != 1)
 		buf_str(why, "the authority's key does not belong to its certificate");
-	else if (X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_organizationalUnitName, is, sizeof is) < 0 || strcmp(is, unit) != 0)
+	else if (X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_organizationalUnitName, is, sizeof is) < 0 ||
+	         strcmp(is, unit) != 0)
 		buf_str(why, "this is another cluster's authority");
 	else if (X509_cmp_current_time(X509_get0_notAfter(ca)) < 0)
 		buf_str(why, "the authority's certificate has expired");
@@ -191,8 +195,8 @@ static void shorten(X509 *x, const X509 *ca)
 		assert(X509_set1_notAfter(x, X509_get0_notAfter(ca)) == 1);
 }
 
-bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16], const struct cert_host *h,
-                unsigned days, struct buf *pem, struct buf *why)
+bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16],
+                const struct cert_host *h, unsigned days, struct buf *pem, struct buf *why)
 {
 	X509 *ca = get_cert(authority), *x = NULL;
 	EVP_PKEY *ca_key = get_key(authority_key), *key = NULL;
@@ -253,7 +257,8 @@ static void put_name(const GENERAL_NAME *g, struct buf *out)
 	} else if (g->type == GEN_IPADD) {
 		struct bytes ip = text_of(g->d.iPAddress);
 
-		if ((ip.n == 4 || ip.n == 16) && inet_ntop(ip.n == 4 ? AF_INET : AF_INET6, ip.p, text, sizeof text) != NULL)
+		if ((ip.n == 4 || ip.n == 16) &&
+		    inet_ntop(ip.n == 4 ? AF_INET : AF_INET6, ip.p, text, sizeof text) != NULL)
 			buf_fmt(out, "%s%s", out->n > 0 ? " " : "", text);
 	}
 }
@@ -335,7 +340,8 @@ static bool search(const X509 *x, const uint8_t cluster[16], const char *role, c
 	return found;
 }
 
-bool cert_permits(const struct x509_st *x, const uint8_t cluster[16], const char *role, const char *name, uint32_t *number)
+bool cert_permits(const struct x509_st *x, const uint8_t cluster[16], const char *role, const char *name,
+                  uint32_t *number)
 {
 	return search(x, cluster, role, name, number);
 }

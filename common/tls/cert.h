@@ -2,10 +2,10 @@
  * cert: the certificates of a cluster's hosts.
  * The cluster's own authority issues them.  The certificate of a host names the host, as names and addresses, and says
  * which processes of which cluster may run there, as URIs:
- *	ddb:CLUSTER/node/NUMBER/NAME    ddb:CLUSTER/memds    ddb:CLUSTER/autoadmin    ddb:CLUSTER/router    ddb:CLUSTER/gac
- *	ddb:CLUSTER/tool
- * CLUSTER is the cluster's identity, 32 hexadecimal digits.  A certificate and its key are in one text of PEM, so that a
- * file with both is replaced as a whole.
+ *	ddb:CLUSTER/node/NUMBER/NAME    ddb:CLUSTER/memds    ddb:CLUSTER/autoadmin    ddb:CLUSTER/router
+ *      ddb:CLUSTER/gac ddb:CLUSTER/tool
+ * CLUSTER is the cluster's identity, 32 hexadecimal digits.  A certificate and its key are in one text of PEM, so that
+ * a file with both is replaced as a whole.
  * Does not: read or write files, check signatures (tls.h does).
  */
 #ifndef COMMON_TLS_CERT_H
@@ -13,19 +13,19 @@
 
 #include "base/bytes.h"
 
-#define CERT_ROLE_MAX 128                                /* bytes of "node/NUMBER/NAME" */
-#define CERT_NAME_MAX 253                                /* of a host */
+#define CERT_ROLE_MAX 128 /* bytes of "node/NUMBER/NAME" */
+#define CERT_NAME_MAX 253 /* of a host */
 
-struct x509_st;                                          /* OpenSSL's X509 */
+struct x509_st; /* OpenSSL's X509 */
 
 struct cert_host {
-	const char *const *names;                        /* "b.example", "10.0.0.2", "fd00::2" */
-	size_t names_n;                                  /* at least one; the first is what people call the host */
-	const char *const *roles;                        /* "node/2/b", "router" */
+	const char *const *names; /* "b.example", "10.0.0.2", "fd00::2" */
+	size_t names_n;           /* at least one; the first is what people call the host */
+	const char *const *roles; /* "node/2/b", "router" */
 	size_t roles_n;
 };
 
-bool cert_name_ok(const char *name);                     /* an IP address, or a name made of letters, digits, dots and - */
+bool cert_name_ok(const char *name); /* an IP address, or a name made of letters, digits, dots and - */
 
 /* Append the certificate and the key of a new authority. */
 void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, struct buf *key);
@@ -34,14 +34,14 @@ void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, s
  * Append the certificate of a host and its new key to pem.  False, with a reason in why, if the authority's own are not
  * what cert_authority has made, or the certificate is another cluster's.
  */
-bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16], const struct cert_host *h,
-                unsigned days, struct buf *pem, struct buf *why);
+bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16],
+                const struct cert_host *h, unsigned days, struct buf *pem, struct buf *why);
 
 /* What a certificate says, for people. */
 struct cert {
 	uint8_t cluster[16];
-	int64_t from, until;                             /* seconds since 1970 */
-	struct buf names, roles;                         /* separated by blanks */
+	int64_t from, until;     /* seconds since 1970 */
+	struct buf names, roles; /* separated by blanks */
 };
 
 /* The first certificate of a text of PEM.  False if there is none; then there is nothing to free. */
@@ -54,7 +54,8 @@ void cert_fini(struct cert *c);
  *   name    of the node, without which any will do; NULL for others
  *   number  NULL, or gets the node's number
  */
-bool cert_permits(const struct x509_st *x, const uint8_t cluster[16], const char *role, const char *name, uint32_t *number);
+bool cert_permits(const struct x509_st *x, const uint8_t cluster[16], const char *role, const char *name,
+                  uint32_t *number);
 /* Does it say anything of this cluster? */
 bool cert_is_of(const struct x509_st *x, const uint8_t cluster[16]);
 

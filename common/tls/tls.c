@@ -17,24 +17,24 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define CIPHER_BYTES_MAX ((size_t)1 << 30)               /* more than http.c ever gathers */
-#define CHAIN_BYTES_MAX 16384                            /* that a stranger may send as its certificate */
+#define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever gathers */
+#define CHAIN_BYTES_MAX 16384              /* that a stranger may send as its certificate */
 #define RECORD_BYTES 16384
-#define KEY_RECORDS_MAX (1u << 23)                       /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
-#define SOON_S (30 * 86400)                              /* a certificate that ends within this time is warned of */
+#define KEY_RECORDS_MAX (1u << 23) /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
+#define SOON_S (30 * 86400)        /* a certificate that ends within this time is warned of */
 
 struct tls_ctx {
 	SSL_CTX *ssl;
-	char *cert, *key, *password;                     /* files; password may be NULL */
-	char *authority;                                 /* file; NULL: a server for HTTPS */
-	struct stat seen[2];                             /* cert and authority, at the last look */
+	char *cert, *key, *password; /* files; password may be NULL */
+	char *authority;             /* file; NULL: a server for HTTPS */
+	struct stat seen[2];         /* cert and authority, at the last look */
 };
 
 struct tls {
 	SSL *ssl;
-	BIO *in, *out;                                   /* owned by ssl */
+	BIO *in, *out; /* owned by ssl */
 	struct buf cipher;
-	uint64_t records;                                /* sent under the present key, about */
+	uint64_t records; /* sent under the present key, about */
 	char why[160];
 };
 
@@ -61,7 +61,7 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *o
 
 /* Of an encrypted key. */
 struct password {
-	char text[PEM_BUFSIZE];                          /* as long as OpenSSL takes them */
+	char text[PEM_BUFSIZE]; /* as long as OpenSSL takes them */
 	size_t n;
 	bool asked;
 };
@@ -100,7 +100,9 @@ static bool load_key(SSL_CTX *ssl, const char *key, struct password *p)
 	if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ssl) == 1)
 		return true;
 	if (p->asked && p->n == 0)
-		log_err("%s: the key is encrypted: name a file with its password (--tls-password), or decrypt it (openssl pkey)", key);
+		log_err("%s: the key is encrypted: name a file with its password (--tls-password), or decrypt it "
+		        "(openssl pkey)",
+		        key);
 	else if (p->asked)
 		log_err("%s: the password does not decrypt the key", key);
 	else
@@ -175,7 +177,8 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-		snprintf(t->why, sizeof t->why, "its certificate is of another cluster: this one's authority has not issued it");
+		snprintf(t->why, sizeof t->why,
+		         "its certificate is of another cluster: this one's authority has not issued it");
 		break;
 	default:
 		snprintf(t->why, sizeof t->why, "its certificate: %s", X509_verify_cert_error_string(error));
@@ -198,8 +201,8 @@ static SSL_CTX *load_mutual(const char *authority, const char *own)
 	SSL_CTX_set_default_passwd_cb_userdata(ssl, &none);
 	if (SSL_CTX_load_verify_locations(ssl, authority, NULL) != 1)
 		wrong = authority;
-	else if (SSL_CTX_use_certificate_chain_file(ssl, own) != 1 || SSL_CTX_use_PrivateKey_file(ssl, own, SSL_FILETYPE_PEM) != 1 ||
-	         SSL_CTX_check_private_key(ssl) != 1)
+	else if (SSL_CTX_use_certificate_chain_file(ssl, own) != 1 ||
+	         SSL_CTX_use_PrivateKey_file(ssl, own, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
 		wrong = own;
 	SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
 	if (wrong == NULL)
@@ -219,7 +222,8 @@ int64_t tls_ctx_end(const struct tls_ctx *c)
 {
 	struct tm tm;
 
-	return ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(c->ssl)), &tm) == 1 ? (int64_t)timegm(&tm) : 0;
+	return ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(c->ssl)), &tm) == 1 ? (int64_t)timegm(&tm)
+	                                                                                       : 0;
 }
 
 static void look(struct tls_ctx *c, struct stat seen[2])
@@ -234,12 +238,13 @@ static void look(struct tls_ctx *c, struct stat seen[2])
 
 int tls_ctx_reload(struct tls_ctx *c)
 {
-	SSL_CTX *ssl = c->authority != NULL ? load_mutual(c->authority, c->cert) : load_https(c->cert, c->key, c->password);
+	SSL_CTX *ssl = c->authority != NULL ? load_mutual(c->authority, c->cert)
+	                                    : load_https(c->cert, c->key, c->password);
 	int64_t left;
 
 	if (ssl == NULL)
 		return -1;
-	SSL_CTX_free(c->ssl);                            /* connections hold it by reference */
+	SSL_CTX_free(c->ssl); /* connections hold it by reference */
 	c->ssl = ssl;
 	left = tls_ctx_end(c) - (int64_t)time(NULL);
 	if (c->authority != NULL && left < SOON_S)
@@ -281,10 +286,11 @@ void tls_ctx_look(struct tls_ctx *c)
 	look(c, now);
 	for (size_t i = 0; i < 2; i++)
 		same &= now[i].st_ino == c->seen[i].st_ino && now[i].st_size == c->seen[i].st_size &&
-		        now[i].st_mtim.tv_sec == c->seen[i].st_mtim.tv_sec && now[i].st_mtim.tv_nsec == c->seen[i].st_mtim.tv_nsec;
+		        now[i].st_mtim.tv_sec == c->seen[i].st_mtim.tv_sec &&
+		        now[i].st_mtim.tv_nsec == c->seen[i].st_mtim.tv_nsec;
 	if (same)
 		return;
-	memcpy(c->seen, now, sizeof now);                /* a bad file is reported once */
+	memcpy(c->seen, now, sizeof now); /* a bad file is reported once */
 	if (tls_ctx_reload(c) == 0)
 		log_info("%s: has a new certificate", c->cert);
 }
@@ -311,7 +317,7 @@ static struct tls *begin(struct tls_ctx *c)
 	t->in = BIO_new(BIO_s_mem());
 	t->out = BIO_new(BIO_s_mem());
 	assert(t->ssl != NULL && t->in != NULL && t->out != NULL);
-	BIO_set_mem_eof_return(t->in, -1);               /* empty means "later", not "closed" */
+	BIO_set_mem_eof_return(t->in, -1); /* empty means "later", not "closed" */
 	SSL_set_bio(t->ssl, t->in, t->out);
 	SSL_set_app_data(t->ssl, t);
 	buf_init(&t->cipher, CIPHER_BYTES_MAX);
@@ -332,7 +338,7 @@ struct tls *tls_dial(struct tls_ctx *c, const char *host)
 	X509_VERIFY_PARAM *p = SSL_get0_param(t->ssl);
 
 	X509_VERIFY_PARAM_set_hostflags(p, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS);
-	if (X509_VERIFY_PARAM_set1_ip_asc(p, host) != 1)         /* not an address, so a name */
+	if (X509_VERIFY_PARAM_set1_ip_asc(p, host) != 1) /* not an address, so a name */
 		assert(X509_VERIFY_PARAM_set1_host(p, host, 0) == 1);
 	ERR_clear_error();
 	SSL_set_connect_state(t->ssl);

@@ -12,9 +12,9 @@
 
 #include "base/bytes.h"
 
-struct x509_st;                                          /* OpenSSL's X509 */
-struct tls_ctx;                                          /* certificate and key of a listener, or of a process */
-struct tls;                                              /* one connection */
+struct x509_st; /* OpenSSL's X509 */
+struct tls_ctx; /* certificate and key of a listener, or of a process */
+struct tls;     /* one connection */
 
 /*
  * Read PEM files (the certificate may be followed by its chain).  NULL after logging what is wrong.
@@ -29,28 +29,28 @@ struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *passw
 struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own);
 /* Read the files again.  0, or -1 after logging: the old ones stay.  Connections keep what they began with. */
 int tls_ctx_reload(struct tls_ctx *c);
-void tls_ctx_look(struct tls_ctx *c);                    /* the same, if a file is another one than at the last look */
-int64_t tls_ctx_end(const struct tls_ctx *c);            /* when this side's certificate ends, in seconds since 1970 */
+void tls_ctx_look(struct tls_ctx *c);         /* the same, if a file is another one than at the last look */
+int64_t tls_ctx_end(const struct tls_ctx *c); /* when this side's certificate ends, in seconds since 1970 */
 void tls_ctx_free(struct tls_ctx *c);
 
-struct tls *tls_new(struct tls_ctx *c);                  /* the accepting end */
+struct tls *tls_new(struct tls_ctx *c); /* the accepting end */
 /* The dialling end.  host: a name or an address that the other side's certificate must have. */
 struct tls *tls_dial(struct tls_ctx *c, const char *host);
 void tls_free(struct tls *t);
 
-void tls_feed(struct tls *t, struct bytes cipher);       /* what came from the socket */
+void tls_feed(struct tls *t, struct bytes cipher); /* what came from the socket */
 enum { TLS_CLOSED = -1, TLS_BROKEN = -2 };
 /*
- * Plain bytes into p.  How many; 0 if more must be fed first; TLS_CLOSED if the peer sends no more, but may still read; TLS_BROKEN if it
- * broke the protocol.
+ * Plain bytes into p.  How many; 0 if more must be fed first; TLS_CLOSED if the peer sends no more, but may still read;
+ * TLS_BROKEN if it broke the protocol.
  */
 int tls_read(struct tls *t, uint8_t *p, size_t n);
-const char *tls_why(const struct tls *t);                /* after TLS_BROKEN: what is wrong, for logs */
-bool tls_is_open(const struct tls *t);                   /* the handshake is done, as far as this side knows */
-struct x509_st *tls_peer(const struct tls *t);           /* the other side's certificate; valid as long as t; NULL: none yet */
+const char *tls_why(const struct tls *t);      /* after TLS_BROKEN: what is wrong, for logs */
+bool tls_is_open(const struct tls *t);         /* the handshake is done, as far as this side knows */
+struct x509_st *tls_peer(const struct tls *t); /* the other side's certificate; valid as long as t; NULL: none yet */
 /* Only when tls_is_open, as it is after tls_read gave something.  0, or -1 if the connection is broken. */
 int tls_write(struct tls *t, struct bytes plain);
-void tls_close(struct tls *t);                           /* say goodbye: one more record in tls_out */
-struct buf *tls_out(struct tls *t);                      /* what must go to the socket; the caller empties it */
+void tls_close(struct tls *t);      /* say goodbye: one more record in tls_out */
+struct buf *tls_out(struct tls *t); /* what must go to the socket; the caller empties it */
 
 #endif

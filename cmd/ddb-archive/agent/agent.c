@@ -40,7 +40,9 @@ void agent_fail(const struct asker *q, int code)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
 	char *text = mem_fmt("The archive cannot be used: %s. %s; ddb-archive probe tries it", log_last_error(),
-		away ? "Its server does not answer" : "Give ddb-archive the right and the room to write there, or name another archive in the cluster file");
+	                     away ? "Its server does not answer"
+	                          : "Give ddb-archive the right and the room to write there, or name another archive "
+	                            "in the cluster file");
 
 	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text), BYTES_NONE, false);
 	free(text);

@@ -30,7 +30,10 @@ void agent_know_table(struct agent *g, uint64_t table, struct bytes name)
 	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
 }
 
-/* By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier table may have had. */
+/*
+ * By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier
+ * table may have had.
+ */
 static int find_table(struct agent *g, struct bytes name, uint64_t id, struct pitr *out)
 {
 	struct agent_table *k;
@@ -84,7 +87,8 @@ void agent_window(const struct asker *q, const struct msg_admin *m)
 	}
 	item_build_reset(&g->build);
 	item_build_item(&g->build);
-	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_begins(&g->a, &p, &begins) == 0 && begins <= p.reach) {
+	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_begins(&g->a, &p, &begins) == 0 &&
+	    begins <= p.reach) {
 		object_put_u64(&g->build, "Earliest", begins);
 		object_put_u64(&g->build, "Latest", p.reach);
 	}
@@ -124,7 +128,8 @@ static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build) : DDB_EXIT_NEGATIVE;
+	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build)
+	                                                     : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn))
 		return true;
@@ -135,7 +140,7 @@ static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 	return false;
 }
 
-static void delete(const struct asker *q, struct bytes arn)
+static void delete (const struct asker *q, struct bytes arn)
 {
 	char id[JOB_STATE_ID_MAX];
 	int code;
@@ -153,7 +158,8 @@ static void delete(const struct asker *q, struct bytes arn)
 
 static bool is_wanted(struct agent *g, const char *id, void *arg)
 {
-	struct bytes wanted = *(struct bytes *)arg, table = object_bytes(wanted, "TableName"), type = object_bytes(wanted, "Type"), is;
+	struct bytes wanted = *(struct bytes *)arg, table = object_bytes(wanted, "TableName"),
+		     type = object_bytes(wanted, "Type"), is;
 	uint64_t until = object_u64(wanted, "Until"), created;
 
 	if (backup_get(&g->a, id, false, &g->build) != 0)
@@ -172,11 +178,16 @@ void agent_backup(const struct asker *q, const struct msg_admin *m)
 	if (bytes_is(m->verb, "backup-create"))
 		create(q, wanted);
 	else if (bytes_is(m->verb, "backup-delete"))
-		delete(q, m->name);
+		delete (q, m->name);
 	else if (bytes_is(m->verb, "backup-pending"))
-		agent_answer(q, job_works_on(q->g->jobs, JOB_BACKUP, m->name) ? RESULT_BACKUP_IN_USE : RESULT_OK, BYTES_NONE, BYTES_NONE, false);
+		agent_answer(q, job_works_on(q->g->jobs, JOB_BACKUP, m->name) ? RESULT_BACKUP_IN_USE : RESULT_OK,
+		             BYTES_NONE, BYTES_NONE, false);
 	else if (bytes_is(m->verb, "backup-list"))
-		agent_list(q, &(struct agent_list){ .kind = BACKUP_KIND, .after = m->name, .limit = m->limit, .get = is_wanted, .arg = &wanted });
+		agent_list(q, &(struct agent_list){ .kind = BACKUP_KIND,
+		                                    .after = m->name,
+		                                    .limit = m->limit,
+		                                    .get = is_wanted,
+		                                    .arg = &wanted });
 	else if (find_backup(q, m->name, false))
 		agent_answer_built(q);
 }
@@ -187,7 +198,8 @@ void agent_backup(const struct asker *q, const struct msg_admin *m)
 static void created(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table)
 {
 	(void)id, (void)table;
-	agent_answer(q, m->result == RESULT_IN_USE ? RESULT_TABLE_EXISTS : (enum result)m->result, m->text, m->body, false);
+	agent_answer(q, m->result == RESULT_IN_USE ? RESULT_TABLE_EXISTS : (enum result)m->result, m->text, m->body,
+	             false);
 }
 
 /* Where a restore takes the table from: a backup, or a table as of some time.  False: it is refused. */
@@ -217,18 +229,23 @@ static bool find_source(const struct asker *q, struct bytes body, struct pitr *p
 		code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
-		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME, BYTES_LIT("The table's definition in the archive is damaged, "
-			"missing or not written yet. If the table is still there, ddb-archive push TABLE writes it"), BYTES_NONE, false);
+		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME,
+		             BYTES_LIT("The table's definition in the archive is damaged, "
+		                       "missing or not written yet. If the table is still there, ddb-archive push "
+		                       "TABLE writes it"),
+		             BYTES_NONE, false);
 	else if (code != 0)
 		agent_fail(q, code);
 	if (code != 0)
 		return false;
 	if (backup.n > 0)
-		return true;                             /* what it needs is kept, however old it is */
+		return true; /* what it needs is kept, however old it is */
 	if (*time == 0)
 		*time = p->reach;
 	if (pitr_begins(&g->a, p, &begins) != 0 || *time < begins || *time > p->reach) {
-		agent_answer(q, RESULT_RESTORE_TIME, BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE, false);
+		agent_answer(q, RESULT_RESTORE_TIME,
+		             BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE,
+		             false);
 		return false;
 	}
 	return true;
@@ -246,7 +263,9 @@ void agent_restore(const struct asker *q, const struct msg_admin *m)
 		return;
 	}
 	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
-		restore_schema_restore(&g->build, definition, &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"), time, NULL });
+		restore_schema_restore(&g->build, definition,
+		                       &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"), time,
+		                                                        NULL });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), created, "");
 	}
 	pitr_fini(&p);

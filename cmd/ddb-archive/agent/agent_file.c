@@ -9,28 +9,34 @@
 #include "format/object.h"
 #include "format/restore_schema.h"
 
-#define TOKEN_MS (8 * 3600000u)                  /* for so long a client token names what was asked for with it */
+#define TOKEN_MS (8 * 3600000u) /* for so long a client token names what was asked for with it */
 
 struct kind {
-	const char *name;                        /* of records, verbs and the sub-command */
-	const char *arn;                         /* attribute */
+	const char *name; /* of records, verbs and the sub-command */
+	const char *arn;  /* attribute */
 	enum job_queue queue;
 	enum result none, conflict;
 	const char *not_found;
 };
 
-static const struct kind exports = { "export", "ExportArn", JOB_EXPORT, RESULT_NO_EXPORT, RESULT_EXPORT_CONFLICT,
-	"Export not found: Export not found" };    /* twice, as the service says it */
-static const struct kind imports = { "import", "ImportArn", JOB_IMPORT, RESULT_NO_IMPORT, RESULT_IMPORT_CONFLICT, "Import not found" };
+static const struct kind exports = { "export",
+	                             "ExportArn",
+	                             JOB_EXPORT,
+	                             RESULT_NO_EXPORT,
+	                             RESULT_EXPORT_CONFLICT,
+	                             "Export not found: Export not found" }; /* twice, as the service says it */
+static const struct kind imports = {
+	"import", "ImportArn", JOB_IMPORT, RESULT_NO_IMPORT, RESULT_IMPORT_CONFLICT, "Import not found"
+};
 
 /* --- asked for before? -------------------------------------------------------------------------------------------- */
 
 struct twin {
 	struct agent *g;
 	const struct kind *kind;
-	struct bytes asked;                      /* with a ClientToken */
-	char id[JOB_STATE_ID_MAX];                  /* of the one that was asked for with the same token */
-	bool same;                               /* and in the same words */
+	struct bytes asked;        /* with a ClientToken */
+	char id[JOB_STATE_ID_MAX]; /* of the one that was asked for with the same token */
+	bool same;                 /* and in the same words */
 };
 
 /* Whatever is asked for now was asked for then. */
@@ -118,7 +124,9 @@ static void table_made(const struct asker *q, const struct msg_admin_done *m, co
 	agent_answer(q, (enum result)m->result, m->text, BYTES_NONE, false);
 }
 
-/* The table of an import is made at once, so it is CREATING and its name is taken while the import waits for its turn. */
+/*
+ * The table of an import is made at once, so it is CREATING and its name is taken while the import waits for its turn.
+ */
 static void begin(const struct asker *q, const struct kind *k, struct bytes table, struct bytes asked)
 {
 	struct agent *g = q->g;
@@ -143,8 +151,12 @@ static void create(const struct asker *q, const struct kind *k, struct bytes tab
 	if (code != 0)
 		agent_fail(q, code);
 	else if (t.id[0] != '\0' && !t.same)
-		agent_answer(q, k->conflict, k == &exports ? BYTES_LIT("Export conflict: Duplicate request detected with conflicting parameters") :
-			     BYTES_LIT("Import conflict: Duplicate request detected with conflicting parameters"), BYTES_NONE, false);
+		agent_answer(
+			q, k->conflict,
+			k == &exports
+				? BYTES_LIT("Export conflict: Duplicate request detected with conflicting parameters")
+				: BYTES_LIT("Import conflict: Duplicate request detected with conflicting parameters"),
+			BYTES_NONE, false);
 	else if (t.id[0] != '\0')
 		show(q, k, t.id);
 	else if (agent_has_room(q, k->queue))
@@ -157,7 +169,8 @@ static void get(const struct asker *q, const struct kind *k, struct bytes arn)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build) : DDB_EXIT_NEGATIVE;
+	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build)
+	                                                 : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn))
 		agent_answer_built(q);
@@ -188,7 +201,12 @@ static void handle(const struct asker *q, const struct kind *k, const struct msg
 	if (bytes_is(verb, "create"))
 		create(q, k, m->name, body);
 	else if (bytes_is(verb, "list"))
-		agent_list(q, &(struct agent_list){ .kind = k->name, .after = m->name, .limit = m->limit, .newest = true, .get = is_wanted, .arg = &w });
+		agent_list(q, &(struct agent_list){ .kind = k->name,
+		                                    .after = m->name,
+		                                    .limit = m->limit,
+		                                    .newest = true,
+		                                    .get = is_wanted,
+		                                    .arg = &w });
 	else
 		get(q, k, m->name);
 }

@@ -31,16 +31,16 @@ struct agent {
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
 	struct health *health;
-	char *options[ARCHIVE_ARGS_MAX];         /* of every job; owned */
+	char *options[ARCHIVE_ARGS_MAX]; /* of every job; owned */
 	uv_timer_t look, prune, mend;
 	uint64_t mend_ms;
-	uv_prepare_t end;                        /* while stopping: is everything over? */
-	uint64_t at_once;                        /* jobs of each queue */
-	size_t creating[JOB_QUEUES];             /* jobs whose table autoadmin is making: they are in no queue yet */
-	size_t unseen;                           /* restores that have begun since the last look */
-	uint64_t max_bytes;                      /* of the archive; 0: no limit */
-	struct agent_table *tables;              /* uthash by name: those with point-in-time recovery */
-	struct item_build build;                 /* scratch */
+	uv_prepare_t end;            /* while stopping: is everything over? */
+	uint64_t at_once;            /* jobs of each queue */
+	size_t creating[JOB_QUEUES]; /* jobs whose table autoadmin is making: they are in no queue yet */
+	size_t unseen;               /* restores that have begun since the last look */
+	uint64_t max_bytes;          /* of the archive; 0: no limit */
+	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
+	struct item_build build;     /* scratch */
 };
 
 struct asker {
@@ -51,12 +51,12 @@ struct asker {
 /* --- agent.c */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 void agent_answer(const struct asker *q, enum result r, struct bytes text, struct bytes body, bool more);
-void agent_refuse(const struct asker *q, enum result r, const char *what, struct bytes name);    /* "WHAT: NAME" */
-void agent_answer_built(const struct asker *q);          /* what is in g->build */
-void agent_fail(const struct asker *q, int code);        /* an exit code of the archive's functions, which have said why */
+void agent_refuse(const struct asker *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
+void agent_answer_built(const struct asker *q);                                               /* what is in g->build */
+void agent_fail(const struct asker *q, int code); /* an exit code of the archive's functions, which have said why */
 
 /* ARN is that of a record if it ends with /KIND/ID. */
-const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]);     /* NULL: it is none */
+const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: it is none */
 
 /*
  * Answer with a list of records.
@@ -65,7 +65,7 @@ const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID
  */
 struct agent_list {
 	const char *kind;
-	struct bytes after;                      /* ARN; empty: from the beginning */
+	struct bytes after; /* ARN; empty: from the beginning */
 	uint32_t limit;
 	bool newest;
 	bool (*get)(struct agent *g, const char *id, void *arg);
@@ -74,17 +74,20 @@ struct agent_list {
 void agent_list(const struct asker *q, const struct agent_list *l);
 
 /* --- agent_queue.c */
-bool agent_has_room(const struct asker *q, enum job_queue queue);        /* if not, q has been refused */
-void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);     /* queue the job of a record */
-void agent_go_on(struct agent *g);                       /* with what was asked for before the agent ended */
+bool agent_has_room(const struct asker *q, enum job_queue queue); /* if not, q has been refused */
+/* queue the job of a record */
+void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
+void agent_go_on(struct agent *g); /* with what was asked for before the agent ended */
 /*
  * Have autoadmin make the table that a job of this queue will fill.  id: of the job's record, or empty.
  * done is called once; m's result is UNAVAILABLE if nobody has answered.
  */
 void agent_create(const struct asker *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table), const char *id);
+                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id,
+                               struct bytes table),
+                  const char *id);
 
-struct agent_closed {                                    /* a table that waits to be filled */
+struct agent_closed { /* a table that waits to be filled */
 	uint64_t id;
 	struct bytes name;
 };
@@ -95,11 +98,11 @@ void agent_fill(struct agent *g, struct agent_closed *table, size_t n);
 void agent_know_table(struct agent *g, uint64_t table, struct bytes name);
 void agent_forget_tables(struct agent *g);
 void agent_window(const struct asker *q, const struct msg_admin *m);
-void agent_backup(const struct asker *q, const struct msg_admin *m);     /* verbs backup-* */
+void agent_backup(const struct asker *q, const struct msg_admin *m); /* verbs backup-* */
 void agent_restore(const struct asker *q, const struct msg_admin *m);
 
 /* --- agent_file.c */
-void agent_export(const struct asker *q, const struct msg_admin *m);     /* verbs export-* */
-void agent_import(const struct asker *q, const struct msg_admin *m);     /* verbs import-* */
+void agent_export(const struct asker *q, const struct msg_admin *m); /* verbs export-* */
+void agent_import(const struct asker *q, const struct msg_admin *m); /* verbs import-* */
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * Which jobs wait, and how many may.  Records sort by age, and so do the ids of tables: the queues have the same order after a restart.
+ * Which jobs wait, and how many may.  Records sort by age, and so do the ids of tables: the queues have the same order
+ * after a restart.
  * Source of the limits: the service's quotas.  It has none for backups; theirs is that of operations on tables.
  */
 #include <stdio.h>
@@ -21,17 +22,26 @@
 
 bool agent_has_room(const struct asker *q, enum job_queue queue)
 {
-	static const struct { size_t most; const char *what; } limits[JOB_QUEUES] = {
-		[JOB_BACKUP] = { BACKUPS_MAX, "backups" }, [JOB_LAST_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
-		[JOB_EXPORT] = { EXPORTS_MAX, "exports" }, [JOB_IMPORT] = { IMPORTS_MAX, "imports" }, [JOB_RESTORE] = { RESTORES_MAX, "restores" },
+	static const struct {
+		size_t most;
+		const char *what;
+	} limits[JOB_QUEUES] = {
+		[JOB_BACKUP] = { BACKUPS_MAX, "backups" },
+		[JOB_LAST_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
+		[JOB_EXPORT] = { EXPORTS_MAX, "exports" },
+		[JOB_IMPORT] = { IMPORTS_MAX, "imports" },
+		[JOB_RESTORE] = { RESTORES_MAX, "restores" },
 	};
 	const struct agent *g = q->g;
 	char text[160];
 
-	if (job_count(g->jobs, queue) + g->creating[queue] + (queue == JOB_RESTORE ? g->unseen : 0) < limits[queue].most)
+	if (job_count(g->jobs, queue) + g->creating[queue] + (queue == JOB_RESTORE ? g->unseen : 0) <
+	    limits[queue].most)
 		return true;
-	snprintf(text, sizeof text, "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has ended",
-		 limits[queue].most, limits[queue].what);
+	snprintf(text, sizeof text,
+	         "Subscriber limit exceeded: Only %zu %s can be in progress at once. Please retry when one of them has "
+	         "ended",
+	         limits[queue].most, limits[queue].what);
 	agent_answer(q, RESULT_LIMIT, bytes_str(text), BYTES_NONE, false);
 	return false;
 }
@@ -51,14 +61,16 @@ static bool go_on_backup(void *arg, const char *id)
 	struct bytes is = backup_get(&g->a, id, false, &g->build) == 0 ? item_build_view(&g->build) : ITEM_EMPTY;
 
 	if (bytes_is(object_bytes(is, "Status"), "CREATING"))
-		agent_start(g, bytes_is(object_bytes(is, "Type"), "SYSTEM") ? JOB_LAST_BACKUP : JOB_BACKUP, id, object_bytes(is, "TableName"));
+		agent_start(g, bytes_is(object_bytes(is, "Type"), "SYSTEM") ? JOB_LAST_BACKUP : JOB_BACKUP, id,
+		            object_bytes(is, "TableName"));
 	return true;
 }
 
 /* Builds the record. */
 static bool is_in_progress(struct agent *g, const char *kind, const char *id)
 {
-	return job_state_get(&g->a, kind, id, &g->build) == 0 && bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
+	return job_state_get(&g->a, kind, id, &g->build) == 0 &&
+	       bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
 }
 
 static bool go_on_export(void *arg, const char *id)
@@ -75,7 +87,8 @@ static bool go_on_import(void *arg, const char *id)
 	struct agent *g = arg;
 
 	if (is_in_progress(g, IMPORT_KIND, id))
-		agent_start(g, JOB_IMPORT, id, object_bytes(object_bytes(item_build_view(&g->build), "Definition"), "TableName"));
+		agent_start(g, JOB_IMPORT, id,
+		            object_bytes(object_bytes(item_build_view(&g->build), "Definition"), "TableName"));
 	return true;
 }
 
@@ -93,7 +106,7 @@ struct creation {
 	enum job_queue queue;
 	void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table);
 	char id[JOB_STATE_ID_MAX];
-	struct bytes table;                      /* owned */
+	struct bytes table; /* owned */
 };
 
 static void created(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
@@ -114,13 +127,17 @@ static void created(void *arg, enum net_outcome outcome, unsigned type, struct b
 }
 
 void agent_create(const struct asker *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table), const char *id)
+                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id,
+                               struct bytes table),
+                  const char *id)
 {
 	struct creation *c = mem_new(sizeof *c);
 	struct agent *g = q->g;
 	struct buf *b;
 
-	*c = (struct creation){ .q = *q, .queue = queue, .done = done, .table = bytes_copy(object_bytes(definition, "TableName")) };
+	*c = (struct creation){
+		.q = *q, .queue = queue, .done = done, .table = bytes_copy(object_bytes(definition, "TableName"))
+	};
 	snprintf(c->id, sizeof c->id, "%s", id);
 	g->creating[queue]++;
 	b = net_request(g->autoadmin, MSG_admin, clock_ms() + CREATE_MS, created, c);
@@ -140,14 +157,14 @@ static int by_id(const void *a, const void *b)
 }
 
 /*
- * Autoadmin does not say which tables are those of imports, so nothing is queued while one may lack its job.  An import that this agent has
- * not queued, as a killed `ddb-archive import`, goes on as a restore.
+ * Autoadmin does not say which tables are those of imports, so nothing is queued while one may lack its job.  An import
+ * that this agent has not queued, as a killed `ddb-archive import`, goes on as a restore.
  */
 void agent_fill(struct agent *g, struct agent_closed *table, size_t n)
 {
 	if (g->creating[JOB_IMPORT] > 0)
 		return;
-	job_clear(g->jobs, JOB_RESTORE);                 /* some may have been dropped */
+	job_clear(g->jobs, JOB_RESTORE); /* some may have been dropped */
 	g->unseen = 0;
 	if (n > 0)
 		qsort(table, n, sizeof *table, by_id);
@@ -155,7 +172,8 @@ void agent_fill(struct agent *g, struct agent_closed *table, size_t n)
 		char *name = mem_copy(table[i].name.p, table[i].name.n);
 
 		if (!job_works_on(g->jobs, JOB_IMPORT, table[i].name))
-			job_enqueue(g->jobs, JOB_RESTORE, table[i].name, (const char *const[]){ "restore", "--fill", "--", name, NULL });
+			job_enqueue(g->jobs, JOB_RESTORE, table[i].name,
+			            (const char *const[]){ "restore", "--fill", "--", name, NULL });
 		free(name);
 	}
 }

@@ -20,21 +20,22 @@
 #include "pitr/pitr.h"
 #include "push/push.h"
 
-struct export {
+struct export
+{
 	struct job_state *r;
 	struct export_target bucket;
 	struct pitr past;
-	char *root, *dir;                        /* PREFIX/AWSDynamoDB, and that of this export in it */
+	char *root, *dir; /* PREFIX/AWSDynamoDB, and that of this export in it */
 	const char *id;
 	bool ion, changes, old_images;
-	uint64_t from, time;                     /* from: of an incremental export */
-	uint64_t version;                        /* of the definition whose partitions are the steps */
+	uint64_t from, time; /* from: of an incremental export */
+	uint64_t version;    /* of the definition whose partitions are the steps */
 	struct export_file file;
 	struct item_build build;
-	struct bytes key, filter, projection;    /* programs of expr_eval.h; empty: none */
+	struct bytes key, filter, projection; /* programs of expr_eval.h; empty: none */
 	struct buf projected;
 	uint64_t items, bytes, ended;
-	struct buf files;                        /* manifest-files.json */
+	struct buf files; /* manifest-files.json */
 };
 
 static bool asks(const struct export *e, const char *name, const char *value)
@@ -71,8 +72,8 @@ static int fix_times(struct export *e, const char *table)
 	if (e->time == 0)
 		e->time = e->past.reach;
 	if (e->time > e->past.reach || e->from > e->time)
-		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "table %s: the archive does not reach the time that is asked for",
-			table);
+		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
+		                      "table %s: the archive does not reach the time that is asked for", table);
 	item_build_init(&b);
 	item_build_item(&b);
 	object_put_u64(&b, "From", e->from);
@@ -124,7 +125,8 @@ static struct bytes project(struct export *e, struct bytes item)
 	if (e->projection.n == 0)
 		return item;
 	buf_clear(&e->projected);
-	return expr_eval_projection(e->projection, item, &e->projected) == EXPR_TRUE ? buf_view(&e->projected) : ITEM_EMPTY;
+	return expr_eval_projection(e->projection, item, &e->projected) == EXPR_TRUE ? buf_view(&e->projected)
+	                                                                             : ITEM_EMPTY;
 }
 
 static int add_item(void *arg, struct bytes item)
@@ -187,8 +189,8 @@ static int export_part(struct export *e, size_t i)
 	item_build_name(&b, BYTES_LIT("Files")), item_build_open(&b, ITEM_L);
 	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
 	if (code == 0)
-		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e) :
-			pitr_items(e->r->a, &e->past, i, e->time, add_item, e);
+		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e)
+		                  : pitr_items(e->r->a, &e->past, i, e->time, add_item, e);
 	if (code == 0)
 		code = export_file_end(&e->file);
 	export_file_fini(&e->file);
@@ -247,7 +249,7 @@ static void put_time(struct json_write *w, const char *name, uint64_t us)
 	struct buf text = { 0 };
 
 	timestamp_print(&text, us);
-	text.n -= 4;                                     /* microseconds, and the Z */
+	text.n -= 4; /* microseconds, and the Z */
 	buf_u8(&text, 'Z');
 	json_write_name(w, name), json_write_string(w, buf_view(&text));
 	buf_fini(&text);
@@ -289,7 +291,8 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	json_write_name(&w, "itemCount"), json_write_u64(&w, e->items);
 	json_write_name(&w, "outputFormat"), json_write_str(&w, e->ion ? "ION" : "DYNAMODB_JSON");
 	if (e->changes)
-		json_write_name(&w, "outputView"), json_write_str(&w, e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
+		json_write_name(&w, "outputView"),
+			json_write_str(&w, e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
 	json_write_name(&w, "exportType"), json_write_str(&w, e->changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	json_write_object_end(&w);
 	buf_u8(out, '\n');
@@ -365,12 +368,13 @@ static bool read_filter(struct export *e)
 	e->key = object_bytes(e->r->asked, "KeyCondition");
 	e->filter = object_bytes(e->r->asked, "Filter");
 	e->projection = object_bytes(e->r->asked, "Projection");
-	return (e->key.n == 0 || expr_check(e->key, EXPR_KIND_CONDITION)) && (e->filter.n == 0 || expr_check(e->filter, EXPR_KIND_CONDITION)) &&
+	return (e->key.n == 0 || expr_check(e->key, EXPR_KIND_CONDITION)) &&
+	       (e->filter.n == 0 || expr_check(e->filter, EXPR_KIND_CONDITION)) &&
 	       (e->projection.n == 0 || expr_check(e->projection, EXPR_KIND_PROJECTION));
 }
 
 struct source {
-	struct bytes uuid;                       /* the TableId that was asked for */
+	struct bytes uuid; /* the TableId that was asked for */
 	uint64_t table;
 };
 
@@ -404,11 +408,13 @@ static int run(struct export *e, const struct archive_options *o, char *table)
 	int code = find_source(e, table, &reach);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name", table);
+		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name",
+		                      table);
 	if (reach > 0)
 		e->past.reach = reach;
 	if (code == 0 && !read_filter(e))
-		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter", "table %s: the filter is of another version of ddb", table);
+		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
+		                      "table %s: the filter is of another version of ddb", table);
 	if (code == 0)
 		code = fix_times(e, table);
 	if (code == 0)

@@ -1,8 +1,10 @@
 /*
- * export: writes a table as it was at some time, or what has changed between two times, to a bucket, in the files that DynamoDB writes.
+ * export: writes a table as it was at some time, or what has changed between two times, to a bucket, in the files that
+ * DynamoDB writes.
  * Source: Amazon DynamoDB Developer Guide, "DynamoDB table export output format".
  *
- *	PREFIX/AWSDynamoDB/ID/_started, manifest-summary.json, manifest-files.json, a .md5 and a .checksum of each, data/...
+ *	PREFIX/AWSDynamoDB/ID/_started, manifest-summary.json, manifest-files.json, a .md5 and a .checksum of each,
+ *      data/...
  * The data files of incremental exports are in PREFIX/AWSDynamoDB/data.
  * All comes from the archive; the cluster is asked for nothing but the log that is not archived yet.
  * Fault point: export.part.

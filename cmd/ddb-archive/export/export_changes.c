@@ -9,23 +9,23 @@
 #include "base/mem.h"
 #include "base/out.h"
 
-#define PARTS 256                                /* with 24 GB of changes a part has 100 MB */
-#define PART_BYTES ((size_t)128 << 10)           /* of a part in memory, before it goes to its file */
+#define PARTS 256                      /* with 24 GB of changes a part has 100 MB */
+#define PART_BYTES ((size_t)128 << 10) /* of a part in memory, before it goes to its file */
 #define PART_BYTES_MAX ((size_t)4 << 30)
 
 struct part {
-	struct buf rest;                         /* what is not in the file */
-	int fd;                                  /* -1: there is none yet */
-	size_t bytes;                            /* in the file */
+	struct buf rest; /* what is not in the file */
+	int fd;          /* -1: there is none yet */
+	size_t bytes;    /* in the file */
 };
 
 struct changes {
 	const struct pitr *p;
 	struct key_hasher *hasher;
-	struct last_version *changed;                  /* when each was last written */
+	struct last_version *changed; /* when each was last written */
 	struct buf key;
-	const char *dir;                         /* for temporary files, which have no name */
-	bool later;                              /* the items that come now are as of the later time */
+	const char *dir; /* for temporary files, which have no name */
+	bool later;      /* the items that come now are as of the later time */
 	struct part part[PARTS];
 };
 
@@ -141,7 +141,8 @@ static size_t read_versions(struct bytes all, struct version **out)
 }
 
 /* Sorted versions: one or two of each key. */
-static int compare(const struct version *v, size_t n, int (*each)(void *arg, const struct export_change *change), void *arg)
+static int compare(const struct version *v, size_t n, int (*each)(void *arg, const struct export_change *change),
+                   void *arg)
 {
 	int code = 0;
 
@@ -181,7 +182,7 @@ static int compare_all(struct changes *c, int (*each)(void *arg, const struct ex
 }
 
 int export_changes_read(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
-	int (*each)(void *arg, const struct export_change *change), void *arg)
+                        int (*each)(void *arg, const struct export_change *change), void *arg)
 {
 	struct changes *c = mem_new(sizeof *c);
 	int code;

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "format/object.h"
 
-#define TEXT_BYTES (24u << 20)                   /* a file is full then; one line more is at most 3 MB */
+#define TEXT_BYTES (24u << 20) /* a file is full then; one line more is at most 3 MB */
 #define LEVEL 6
 
 void export_file_md5(struct bytes data, uint8_t out[16])
@@ -35,7 +35,7 @@ struct leftover {
 	enum repo_result result;
 };
 
-static bool delete(void *arg, const char *name, uint64_t bytes)
+static bool delete (void *arg, const char *name, uint64_t bytes)
 {
 	struct leftover *l = arg;
 
@@ -44,13 +44,17 @@ static bool delete(void *arg, const char *name, uint64_t bytes)
 	return l->result == REPO_OK;
 }
 
-int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list)
+int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion,
+                      struct item_build *list)
 {
 	struct leftover l = { bucket, REPO_OK };
 	enum repo_result result;
 
-	*f = (struct export_file){ .record = r, .bucket = bucket, .list = list, .stem = mem_fmt("%s-", stem),
-		.suffix = ion ? "ion.gz" : "json.gz" };
+	*f = (struct export_file){ .record = r,
+		                   .bucket = bucket,
+		                   .list = list,
+		                   .stem = mem_fmt("%s-", stem),
+		                   .suffix = ion ? "ion.gz" : "json.gz" };
 	result = repo_list(bucket, f->stem, NULL, delete, &l);
 	if (result == REPO_OK)
 		result = l.result;

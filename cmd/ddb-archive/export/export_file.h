@@ -15,15 +15,19 @@
 struct export_file {
 	struct job_state *record;
 	struct repo *bucket;
-	struct item_build *list;                 /* gets a map for each file: Key, Items, and Md5 */
-	char *stem;                              /* names are STEM-NUMBER.json.gz */
+	struct item_build *list; /* gets a map for each file: Key, Items, and Md5 */
+	char *stem;              /* names are STEM-NUMBER.json.gz */
 	const char *suffix;
-	struct buf text;                         /* lines that are not in a file yet */
+	struct buf text; /* lines that are not in a file yet */
 	uint64_t items, files;
 };
 
-/* list: an open L.  What a process that was killed has left under these names is deleted.  0, or an exit code after saying why, as all are. */
-int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion, struct item_build *list);
+/*
+ * list: an open L.  What a process that was killed has left under these names is deleted.  0, or an exit code after
+ * saying why, as all are.
+ */
+int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion,
+                      struct item_build *list);
 int export_file_line(struct export_file *f);
 int export_file_end(struct export_file *f);
 void export_file_fini(struct export_file *f);

@@ -24,7 +24,9 @@ static void put_text(struct buf *out, struct bytes s, uint8_t quote)
 	buf_u8(out, quote);
 }
 
-/* A name without quotes: letters, digits, _ and $; no word of Ion's own, and no $10, which is the number of a symbol. */
+/*
+ * A name without quotes: letters, digits, _ and $; no word of Ion's own, and no $10, which is the number of a symbol.
+ */
 static bool is_plain(struct bytes name)
 {
 	static const char *const words[] = { "null", "true", "false", "nan" };
@@ -128,7 +130,7 @@ static void put_value(struct buf *out, struct value v)
 		buf_u8(out, '[');
 		for (it = item_iter(v.body); item_next_value(&it, &inner); comma = ",") {
 			buf_str(out, comma);
-			put_value(out, inner);           /* at most ITEM_DEPTH_MAX deep */
+			put_value(out, inner); /* at most ITEM_DEPTH_MAX deep */
 		}
 		buf_u8(out, ']');
 		break;

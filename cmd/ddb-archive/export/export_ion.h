@@ -7,6 +7,6 @@
 
 #include "item/item.h"
 
-void export_ion_item(struct buf *out, struct bytes item);        /* a struct: {Id:103.,Title:"Book 103 Title"} */
+void export_ion_item(struct buf *out, struct bytes item); /* a struct: {Id:103.,Title:"Book 103 Title"} */
 
 #endif

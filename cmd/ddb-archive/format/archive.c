@@ -12,7 +12,7 @@
 #include "format/object.h"
 #include "run/health.h"
 
-#define LOCK_NAME_MAX 200                        /* of a table in a file's name; a longer one is cut, and its hash follows */
+#define LOCK_NAME_MAX 200 /* of a table in a file's name; a longer one is cut, and its hash follows */
 
 static char *find_home(const char *wanted)
 {
@@ -33,10 +33,12 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 		.endpoint = o->endpoint != NULL ? o->endpoint : c->endpoint,
 		.region = o->region != NULL ? o->region : c->region,
 		.profile = o->profile != NULL ? o->profile : c->profile,
-		.role = o->profile == NULL ? c->role : NULL, .router = a->router,
+		.role = o->profile == NULL ? c->role : NULL,
+		.router = a->router,
 		.cacert = o->cacert != NULL ? o->cacert : c->cacert,
 		.path_style = o->path_style || c->path_style,
-		.bytes_per_s = o->bytes_per_s, .retry_ms = o->retry_ms,
+		.bytes_per_s = o->bytes_per_s,
+		.retry_ms = o->retry_ms,
 	};
 }
 
@@ -163,8 +165,10 @@ char *archive_group(const struct archive *a, uint64_t table, uint64_t group)
 
 int archive_lock_file(const struct archive *a, const char *kind, const char *table)
 {
-	char *path = strlen(table) <= LOCK_NAME_MAX ? mem_fmt("%s/run/%s-%s.lock", a->home, kind, table) :
-		mem_fmt("%s/run/%s-%.*s-%016" PRIx64 ".lock", a->home, kind, LOCK_NAME_MAX, table, bytes_fnv(BYTES_FNV, bytes_str(table)));
+	char *path = strlen(table) <= LOCK_NAME_MAX
+	                     ? mem_fmt("%s/run/%s-%s.lock", a->home, kind, table)
+	                     : mem_fmt("%s/run/%s-%.*s-%016" PRIx64 ".lock", a->home, kind, LOCK_NAME_MAX, table,
+	                               bytes_fnv(BYTES_FNV, bytes_str(table)));
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	free(path);
@@ -191,9 +195,11 @@ int archive_failed(const struct archive *a, const char *name, enum repo_result r
 	}
 }
 
-enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw, struct bytes *head)
+enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
+                              struct bytes *head)
 {
-	enum repo_result r = repo_get_part(a->repo, name, 0, bytes < OBJECT_PEEK_BYTES ? bytes : OBJECT_PEEK_BYTES, raw);
+	enum repo_result r = repo_get_part(a->repo, name, 0, bytes < OBJECT_PEEK_BYTES ? bytes : OBJECT_PEEK_BYTES,
+	                                   raw);
 
 	if (r != REPO_OK || !object_peek(buf_view(raw), head))
 		*head = BYTES_NONE;

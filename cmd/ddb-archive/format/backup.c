@@ -16,7 +16,8 @@ static void copy(struct item_build *b, struct bytes from, const char *name, cons
 	}
 }
 
-int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type, char id[JOB_STATE_ID_MAX])
+int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type,
+               char id[JOB_STATE_ID_MAX])
 {
 	struct buf arn = { 0 };
 	struct item_build b;
@@ -101,9 +102,12 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 		if (!bytes_is(name, "Status"))
 			item_build_name(out, name), item_build_raw(out, v.raw);
 	if (lost.n > 0)
-		item_build_name(out, BYTES_LIT("Lost")), item_build_s(out, bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
+		item_build_name(out, BYTES_LIT("Lost")),
+			item_build_s(out, bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
 	item_build_name(out, BYTES_LIT("Status"));
-	item_build_s(out, bytes_str(deleted || lost.n > 0 ? "DELETED" : object_u64(record, "Time") > 0 ? "AVAILABLE" : "CREATING"));
+	item_build_s(out, bytes_str(deleted || lost.n > 0            ? "DELETED"
+	                            : object_u64(record, "Time") > 0 ? "AVAILABLE"
+	                                                             : "CREATING"));
 	item_build_close(out);
 }
 

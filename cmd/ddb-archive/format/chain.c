@@ -11,7 +11,7 @@
 
 /* --- what is there ------------------------------------------------------------------------------------------------ */
 
-struct names {                                   /* numbers at the end of names, ascending */
+struct names { /* numbers at the end of names, ascending */
 	uint64_t *v;
 	size_t n, cap;
 };
@@ -86,7 +86,7 @@ static bool follow(struct chain *c, struct bytes raw)
 	return true;
 }
 
-struct segments {                                /* those since a snapshot */
+struct segments { /* those since a snapshot */
 	struct names slots;
 	uint64_t bytes;
 };
@@ -125,7 +125,7 @@ static int load_last(struct archive *a, const char *group, uint64_t from, struct
 		free(name);
 	}
 	if (s.slots.n > 0 && s.slots.v[0] != from && c->whole <= from)
-		c->whole = s.slots.v[0];                 /* the snapshot is of a process that has archived nothing behind it */
+		c->whole = s.slots.v[0]; /* the snapshot is of a process that has archived nothing behind it */
 	free(s.slots.v);
 	free(prefix);
 	free(after);
@@ -180,7 +180,7 @@ int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t
 struct segment {
 	uint64_t last, whole, quiet;
 	uint64_t first_time, last_time;
-	struct bytes entries;                    /* none: a gap */
+	struct bytes entries; /* none: a gap */
 };
 
 bool chain_is_gap(struct bytes head)
@@ -288,7 +288,8 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
 	if (!measure(&s, c->next)) {
-		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group, c->next);
+		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group,
+		        c->next);
 		return DDB_EXIT_NEGATIVE;
 	}
 	return put(a, c, &s);
@@ -298,7 +299,8 @@ int chain_lose(struct archive *a, struct chain *c, uint64_t slot, uint64_t after
 {
 	uint64_t time = after > c->time ? after : c->time;
 
-	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64 " any more; a new snapshot follows", c->group, c->next,
-		slot - 1);
+	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
+	         " any more; a new snapshot follows",
+	         c->group, c->next, slot - 1);
 	return put(a, c, &(struct segment){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
 }

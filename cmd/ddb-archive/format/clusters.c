@@ -11,7 +11,7 @@
 struct clusters {
 	bool own;
 	unsigned others;
-	struct buf ids;                          /* of the others, with commas between them */
+	struct buf ids; /* of the others, with commas between them */
 };
 
 static bool take_first(void *arg, const char *name, uint64_t bytes)
@@ -28,7 +28,8 @@ static int list(struct archive *a, struct clusters *c)
 	enum repo_result r;
 
 	while ((r = repo_list(a->repo, "", after, take_first, &first)) == REPO_OK && first != NULL) {
-		bool is_one = strspn(first, "0123456789abcdef") == CLUSTERS_ID_DIGITS && first[CLUSTERS_ID_DIGITS] == '/';
+		bool is_one = strspn(first, "0123456789abcdef") == CLUSTERS_ID_DIGITS &&
+		              first[CLUSTERS_ID_DIGITS] == '/';
 
 		if (is_one && strncmp(first, a->id, CLUSTERS_ID_DIGITS) == 0)
 			c->own = true;
@@ -64,8 +65,10 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 	if (code == 0 && o->repo != NULL)
 		code = list(a, &c);
 	if (code == 0 && !c.own && c.others > 0) {
-		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see what it has with "
-			"ddb-archive recover --dry-run", o->repo, BYTES_ARG(c.ids));
+		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
+		        "what it has with "
+		        "ddb-archive recover --dry-run",
+		        o->repo, BYTES_ARG(c.ids));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&c.ids);
@@ -79,7 +82,9 @@ int clusters_find_other(struct archive *a, const struct archive_options *o, char
 
 	if (code == 0 && c.others == 0) {
 		if (o->repo != NULL)
-			log_err("--repo %s has no archive of another cluster; the right place has a folder whose name is 32 hexadecimal digits", o->repo);
+			log_err("--repo %s has no archive of another cluster; the right place has a folder whose name "
+			        "is 32 hexadecimal digits",
+			        o->repo);
 		else
 			log_err("the repository has no other cluster's archive: name the lost one's with --repo");
 		code = DDB_EXIT_NEGATIVE;

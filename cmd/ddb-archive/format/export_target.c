@@ -34,7 +34,10 @@ int export_target_failed(struct job_state *r, struct repo *bucket, enum repo_res
 
 /* --- the archive's prefix */
 
-/* The path without empty parts, "." and "..".  A last part without a slash stays: it may be the beginning of a longer one. */
+/*
+ * The path without empty parts, "." and "..".  A last part without a slash stays: it may be the beginning of a longer
+ * one.
+ */
 static char *resolve(const char *path)
 {
 	char *out = mem_str(path);
@@ -85,9 +88,11 @@ static char *real_folder(const char *path)
 }
 
 /* archive: the URL of a directory, or NULL. */
-static int find_directory(struct job_state *r, const char *archive, const char *name, bool make, struct export_target *b)
+static int find_directory(struct job_state *r, const char *archive, const char *name, bool make,
+                          struct export_target *b)
 {
-	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name), *here = mem_fmt("%s/archive", r->a->home);
+	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name),
+	     *here = mem_fmt("%s/archive", r->a->home);
 	int code = 0;
 
 	if (make && ((mkdir(all, 0700) != 0 && errno != EEXIST) || (mkdir(path, 0700) != 0 && errno != EEXIST)))
@@ -112,7 +117,8 @@ static char *asked(const struct job_state *r, const char *name)
 
 static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct export_target *b)
 {
-	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = asked(r, "BucketOwner"), *key = asked(r, "SseKey");
+	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = asked(r, "BucketOwner"),
+	     *key = asked(r, "SseKey");
 	struct bytes algorithm = object_bytes(r->asked, "SseAlgorithm");
 	struct buf why = { 0 };
 	int code = 0;
@@ -134,7 +140,8 @@ static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct
 	return code;
 }
 
-int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write, struct export_target *out)
+int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write,
+                       struct export_target *out)
 {
 	struct repo_options archive = archive_repo_options(r->a, o);
 	bool s3 = archive.url != NULL && bytes_starts(bytes_str(archive.url), BYTES_LIT(S3));
@@ -143,7 +150,8 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 
 	*out = (struct export_target){ .repo = NULL };
 	if (name == NULL || !s3_place_is_bucket(name)) {
-		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name", name != NULL ? name : "");
+		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name",
+		                      name != NULL ? name : "");
 	} else if (s3) {
 		out->path = mem_fmt("%s/", name);
 		out->archive = mem_fmt("%s/", archive.url + strlen(S3));
@@ -151,8 +159,10 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 		code = find_directory(r, archive.url, name, write, out);
 	}
 	if (code == 0 && export_target_is_archives(out, prefix))
-		code = job_state_fail(r, DDB_EXIT_REFUSED, DENIED, "the cluster keeps its archive at this place of the bucket %s; name another "
-			"prefix or another bucket", name);
+		code = job_state_fail(r, DDB_EXIT_REFUSED, DENIED,
+		                      "the cluster keeps its archive at this place of the bucket %s; name another "
+		                      "prefix or another bucket",
+		                      name);
 	free(name);
 	return code == 0 ? open_repo(r, archive, s3, out) : code;
 }

@@ -1,7 +1,8 @@
 /*
- * export_target: where exports go and imports come from: a bucket at the endpoint of the archive, or, if the archive is in a directory, the directory
- * HOME/buckets/NAME.
- * Requests are signed with the archive's key, and any client of the API may name a bucket.  So the archive's own prefix is closed to them.
+ * export_target: where exports go and imports come from: a bucket at the endpoint of the archive, or, if the archive is
+ * in a directory, the directory HOME/buckets/NAME.
+ * Requests are signed with the archive's key, and any client of the API may name a bucket.  So the archive's own prefix
+ * is closed to them.
  */
 #ifndef ARCHIVE_FORMAT_EXPORT_TARGET_H
 #define ARCHIVE_FORMAT_EXPORT_TARGET_H
@@ -10,14 +11,15 @@
 
 struct export_target {
 	struct repo *repo;
-	char *path, *archive;                    /* of the bucket and of the archive, on one server or disk; both end with a slash */
+	char *path, *archive; /* of the bucket and of the archive, on one server or disk; both end with a slash */
 };
 
 /*
  * Open the bucket that the record asks for, with its owner and its encryption, to use names that begin with prefix.
  * write: a directory that is not there is made.  0, or an exit code after saying why.  export_target_close in any case.
  */
-int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write, struct export_target *out);
+int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write,
+                       struct export_target *out);
 void export_target_close(struct export_target *b);
 /* Is this name the archive's, also for a server that resolves "//", "." and ".." in names? */
 bool export_target_is_archives(const struct export_target *b, const char *name);

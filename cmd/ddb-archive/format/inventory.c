@@ -77,7 +77,8 @@ static bool number(const char **s, size_t digits, const char *then, uint64_t *ou
 {
 	uint8_t raw[8] = { 0 };
 
-	if (strnlen(*s, digits) < digits || !bytes_hex((struct bytes){ (const uint8_t *)*s, digits }, raw + 8 - digits / 2, digits / 2) ||
+	if (strnlen(*s, digits) < digits ||
+	    !bytes_hex((struct bytes){ (const uint8_t *)*s, digits }, raw + 8 - digits / 2, digits / 2) ||
 	    strncmp(*s + digits, then, strlen(then)) != 0)
 		return false;
 	*out = load_be64(raw);
@@ -125,7 +126,8 @@ static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
 	if (strncmp(s, "snap/", 5) != 0)
 		return false;
 	s += 5;
-	if (!number(&s, NUMBER_DIGITS, "/", &at) || (strcmp(s, "end") != 0 && (!number(&s, PART_DIGITS, "", &part) || *s != '\0')))
+	if (!number(&s, NUMBER_DIGITS, "/", &at) ||
+	    (strcmp(s, "end") != 0 && (!number(&s, PART_DIGITS, "", &part) || *s != '\0')))
 		return false;
 	snap = snapshot_of(group_of(i, group), at);
 	if (*s != '\0') {
@@ -140,7 +142,10 @@ static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
 
 static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 {
-	const struct { const char *dir; uint64_t *to; } times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->told } };
+	const struct {
+		const char *dir;
+		uint64_t *to;
+	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->told } };
 	uint64_t v;
 
 	if (strncmp(s, "g/", 2) == 0)
@@ -167,7 +172,7 @@ static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 
 struct reading {
 	struct inventory *i;
-	size_t skip;                             /* CLUSTER/t/TABLE/ */
+	size_t skip; /* CLUSTER/t/TABLE/ */
 };
 
 static bool take(void *arg, const char *name, uint64_t bytes)
@@ -196,7 +201,7 @@ static int read_definition(struct archive *a, struct inventory *i)
 		struct bytes head, is;
 
 		if (r == REPO_FAILED)
-			archive_failed(a, name, r);      /* it says why; an earlier definition still has the name */
+			archive_failed(a, name, r); /* it says why; an earlier definition still has the name */
 		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
@@ -256,7 +261,8 @@ static int read_end(struct archive *a, const struct inventory *i, uint64_t group
 	struct bytes head;
 
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
-		s->read = object_u64(head, "Parts") == s->parts && (object_u64(head, "Bytes") == 0 || object_u64(head, "Bytes") == s->bytes);
+		s->read = object_u64(head, "Parts") == s->parts &&
+		          (object_u64(head, "Bytes") == 0 || object_u64(head, "Bytes") == s->bytes);
 		s->begins = chain_begins(head);
 		s->time = object_u64(head, "Time");
 		s->items = object_u64(head, "Items");
@@ -306,8 +312,8 @@ const struct inventory_snapshot *inventory_at(const struct inventory_group *g, u
 	return NULL;
 }
 
-int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t segment,
-	struct inventory_times *out)
+int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
+                            size_t segment, struct inventory_times *out)
 {
 	char *name = inventory_segment_name(a, i->table, g->group, g->segment[segment].first);
 	struct buf raw = { 0 };
@@ -319,15 +325,16 @@ int inventory_segment_times(struct archive *a, const struct inventory *i, const 
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
-		*out = (struct inventory_times){ object_u64(head, "Last"), object_u64(head, "FirstTime"), object_u64(head, "LastTime"),
-			object_u64(head, "Number") };
+		*out = (struct inventory_times){ object_u64(head, "Last"), object_u64(head, "FirstTime"),
+			                         object_u64(head, "LastTime"), object_u64(head, "Number") };
 	}
 	buf_fini(&raw);
 	free(name);
 	return code;
 }
 
-int inventory_later(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin, uint64_t time, size_t *out)
+int inventory_later(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
+                    uint64_t time, size_t *out)
 {
 	size_t low = begin, high = g->segments;
 	int code = 0;
@@ -356,7 +363,8 @@ static bool is_wanted(const char *name, char *const *names, size_t n, bool *foun
 	return n == 0;
 }
 
-int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i), void *arg)
+int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
+                   void *arg)
 {
 	bool *found = mem_new(n + 1);
 	struct watermark *reach = NULL;

@@ -64,7 +64,7 @@ static int get(struct archive *a, const char *dir, const char *which, struct buf
 	int code = r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, name, r);
 
 	if (code == 0)
-		object_mend_text(raw);           /* earlier versions wrote messages that are not UTF-8 */
+		object_mend_text(raw); /* earlier versions wrote messages that are not UTF-8 */
 	if (code == 0 && !object_open(buf_view(raw), head, NULL)) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_IO;
@@ -209,7 +209,7 @@ int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, 
 
 int job_state_delete(struct archive *a, const char *kind, const char *id)
 {
-	static const char *const parts[] = { ASKED, DONE };      /* without the first there is no record */
+	static const char *const parts[] = { ASKED, DONE }; /* without the first there is no record */
 	char *dir = dir_of(a, kind, id);
 	int code = 0;
 
@@ -283,7 +283,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 void job_state_close(struct job_state *r)
 {
 	if (r->lock >= 0) {
-		unlink(r->lock_path);                    /* who has opened it before finds that all is done */
+		unlink(r->lock_path); /* who has opened it before finds that all is done */
 		close(r->lock);
 	}
 	free(r->lock_path);
@@ -383,9 +383,13 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 	object_put_u64(more, "Ended", clock_wall_us() / 1000);
 	item_build_name(more, BYTES_LIT("Status")), item_build_s(more, bytes_str(worked ? "COMPLETED" : "FAILED"));
 	if (!worked) {
-		item_build_name(more, BYTES_LIT("FailureCode")), item_build_s(more, bytes_str(r->code[0] != '\0' ? r->code : "InternalError"));
+		item_build_name(more, BYTES_LIT("FailureCode")),
+			item_build_s(more, bytes_str(r->code[0] != '\0' ? r->code : "InternalError"));
 		item_build_name(more, BYTES_LIT("FailureMessage"));
-		item_build_s(more, r->why.n > 0 ? buf_view(&r->why) : bytes_str(said[0] != '\0' ? said : meaning != NULL ? meaning : "unknown"));
+		item_build_s(more, r->why.n > 0 ? buf_view(&r->why)
+		                                : bytes_str(said[0] != '\0'   ? said
+		                                            : meaning != NULL ? meaning
+		                                                              : "unknown"));
 	}
 	item_build_close(more);
 	code = put(r->a, r->dir, DONE, more);

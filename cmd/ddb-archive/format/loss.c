@@ -16,7 +16,8 @@ static void tell(struct archive *a, struct bytes name, const struct loss *l)
 	struct buf text = { 0 }, answer = { 0 };
 	struct msg_admin_done m;
 
-	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ", BYTES_ARG(name), l->group);
+	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ",
+	        BYTES_ARG(name), l->group);
 	timestamp_print(&text, l->from);
 	buf_str(&text, " to ");
 	timestamp_print(&text, l->to);
@@ -67,8 +68,8 @@ static bool take(void *arg, const char *id)
 		return false;
 	is = item_build_view(&l->one);
 	if (object_u64(is, "Table") == l->table)
-		l->code = l->each(l->arg, &(struct loss){ l->table, object_u64(is, "Group"), object_u64(is, "From"), object_u64(is, "To"),
-			object_bytes(is, "Why") });
+		l->code = l->each(l->arg, &(struct loss){ l->table, object_u64(is, "Group"), object_u64(is, "From"),
+		                                          object_u64(is, "To"), object_bytes(is, "Why") });
 	return l->code == 0;
 }
 

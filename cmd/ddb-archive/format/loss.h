@@ -1,4 +1,7 @@
-/* loss: records (record.h) of the times to which a partition cannot be restored, because an object was damaged or missing. */
+/*
+ * loss: records (record.h) of the times to which a partition cannot be restored, because an object was damaged or
+ * missing.
+ */
 #ifndef ARCHIVE_FORMAT_LOSS_H
 #define ARCHIVE_FORMAT_LOSS_H
 
@@ -6,7 +9,7 @@
 
 struct loss {
 	uint64_t table, group;
-	uint64_t from, to;                       /* the times between these are lost */
+	uint64_t from, to; /* the times between these are lost */
 	struct bytes why;
 };
 

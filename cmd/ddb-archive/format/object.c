@@ -7,7 +7,7 @@
 
 #define MAGIC "ddb archive 1\n"
 #define MAGIC_BYTES (sizeof MAGIC - 1)
-#define LEVEL 4                                  /* of compression: 100 MB a second on one core */
+#define LEVEL 4 /* of compression: 100 MB a second on one core */
 
 static void put_sum(struct buf *b, size_t from)
 {

@@ -19,8 +19,10 @@ static bool is_gone(struct bytes index)
 /* What the new table's catalogue row gives an index anew is left out. */
 static void put_indexes(struct item_build *b, struct bytes list, bool global)
 {
-	static const char *const kept[] = { "IndexName", "KeySchema", "Projection", "ProvisionedThroughput", "OnDemandThroughput",
-		"WarmThroughput", NULL };
+	static const char *const kept[] = {
+		"IndexName",          "KeySchema",      "Projection", "ProvisionedThroughput",
+		"OnDemandThroughput", "WarmThroughput", NULL
+	};
 	struct item_iter it = item_iter(list);
 	struct value index;
 
@@ -45,9 +47,15 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global)
 
 void restore_schema_like(struct item_build *b, struct bytes definition, struct bytes name, bool whole)
 {
-	static const char *const never[] = { "TableName", "NextIndex", "IndexVersion", "ItemCount", "TableSizeBytes", "Restore", NULL };
-	static const char *const settings[] = { "Tags", "TimeToLive", "StreamSpecification", "LatestStreamLabel", "Recovery",
-		"DeletionProtectionEnabled", NULL };
+	static const char *const never[] = { "TableName", "NextIndex", "IndexVersion", "ItemCount", "TableSizeBytes",
+		                             "Restore",   NULL };
+	static const char *const settings[] = { "Tags",
+		                                "TimeToLive",
+		                                "StreamSpecification",
+		                                "LatestStreamLabel",
+		                                "Recovery",
+		                                "DeletionProtectionEnabled",
+		                                NULL };
 	struct item_iter it = item_iter(definition);
 	struct bytes attribute;
 	struct value v;

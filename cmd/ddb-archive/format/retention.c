@@ -54,7 +54,8 @@ bool retention_any(const struct retention *k, uint64_t group)
 const struct retention_range *retention_of(const struct retention *k, uint64_t group, uint64_t slot)
 {
 	for (size_t i = 0; i < k->n; i++)
-		if (k->v[i].group == group && k->v[i].from <= slot && (k->v[i].next == 0 || slot < k->v[i].next || slot == k->v[i].from))
+		if (k->v[i].group == group && k->v[i].from <= slot &&
+		    (k->v[i].next == 0 || slot < k->v[i].next || slot == k->v[i].from))
 			return &k->v[i];
 	return NULL;
 }
@@ -128,7 +129,8 @@ int retention_load(struct archive *a, uint64_t table, uint64_t time, struct rete
 	}
 	if (code == 0)
 		for (struct item_iter it = item_iter(v.body); item_next_value(&it, &one);)
-			retention_add(out, object_u64(one.body, "Group"), object_u64(one.body, "From"), object_u64(one.body, "Next"));
+			retention_add(out, object_u64(one.body, "Group"), object_u64(one.body, "From"),
+			              object_u64(one.body, "Next"));
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -139,10 +141,11 @@ bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint
 	struct retention k = { .n = 0 };
 	const struct retention_range *range;
 	uint64_t time;
-	bool pruned = watermark_pruned(a, table, &time) == 0 && time > 0 && retention_load(a, table, time, &k) == 0 && retention_any(&k, group);
+	bool pruned = watermark_pruned(a, table, &time) == 0 && time > 0 && retention_load(a, table, time, &k) == 0 &&
+	              retention_any(&k, group);
 
 	range = retention_of(&k, group, slot);
-	pruned &= range == NULL || range->next == slot;          /* a range may be a snapshot alone */
+	pruned &= range == NULL || range->next == slot; /* a range may be a snapshot alone */
 	retention_fini(&k);
 	return pruned;
 }

@@ -91,17 +91,19 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 	if (r == REPO_OK && last != NULL)
 		r = repo_get(a->repo, last, &raw);
 	if (r == REPO_ABSENT)
-		code = watermark_get(a, out, n);             /* it was replaced meanwhile */
+		code = watermark_get(a, out, n); /* it was replaced meanwhile */
 	else if (r != REPO_OK)
 		code = archive_failed(a, last != NULL ? last : prefix, r);
-	else if (last != NULL && object_open(buf_view(&raw), &head, NULL) && item_get(head, BYTES_LIT("Tables"), &list) && list.tag == ITEM_L) {
+	else if (last != NULL && object_open(buf_view(&raw), &head, NULL) &&
+	         item_get(head, BYTES_LIT("Tables"), &list) && list.tag == ITEM_L) {
 		*out = mem_new(item_count(list.body) * sizeof **out + 1);
 		for (it = item_iter(list.body); item_next_value(&it, &v);)
 			if (v.tag == ITEM_M) {
 				bool followed = item_get(v.body, BYTES_LIT("Followed"), &list) && list.tag == ITEM_TRUE;
 
-				(*out)[(*n)++] = (struct watermark){ object_u64(v.body, "Table"), object_u64(v.body, "Time"), followed,
-					object_u64(v.body, "Slots") };
+				(*out)[(*n)++] = (struct watermark){ object_u64(v.body, "Table"),
+					                             object_u64(v.body, "Time"), followed,
+					                             object_u64(v.body, "Slots") };
 			}
 	}
 	free(last);
@@ -152,8 +154,9 @@ int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *
 	struct bytes head;
 
 	*slot = 0;
-	if (code == 0 && time > 0 && repo_get(a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
-	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)
+	if (code == 0 && time > 0 && repo_get(a->repo, name, &raw) == REPO_OK &&
+	    object_open(buf_view(&raw), &head, NULL) && item_get(head, BYTES_LIT("Partitions"), &parts) &&
+	    parts.tag == ITEM_L)
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			if (one.tag == ITEM_M && object_u64(one.body, "Group") == group)
 				*slot = object_u64(one.body, "Next");

@@ -20,19 +20,19 @@
 #include "restore/bulk_load.h"
 #include "restore/restore.h"
 
-#define PART_BYTES ((size_t)8 << 20)             /* of a file, fetched at a time */
+#define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
 #define PIECE_BYTES ((size_t)8 << 20)
-#define TOLD_MAX 100                             /* refused items, a line each */
+#define TOLD_MAX 100 /* refused items, a line each */
 
-struct source {                                  /* an object in the bucket */
+struct source { /* an object in the bucket */
 	char *name;
 	uint64_t bytes;
 };
 
-struct download {                                /* of a source */
+struct download { /* of a source */
 	struct repo *bucket;
 	const struct source *source;
-	uint64_t at;                             /* bytes that were fetched so far */
+	uint64_t at; /* bytes that were fetched so far */
 	struct buf part;
 	size_t part_at;
 	enum repo_result result;
@@ -57,11 +57,11 @@ struct import {
 	uint64_t number;
 
 	/* as steps have it */
-	size_t file;                             /* how many are read */
-	uint64_t records;                        /* and of the next one these */
+	size_t file;      /* how many are read */
+	uint64_t records; /* and of the next one these */
 	uint64_t read, errors, bytes;
-	bool over;                               /* all is written */
-	char *first;                             /* the first refused item */
+	bool over;   /* all is written */
+	char *first; /* the first refused item */
 };
 
 /* --- the bucket --------------------------------------------------------------------------------------------------- */
@@ -69,8 +69,9 @@ struct import {
 /* What an export has beside its items. */
 static bool is_manifest(const char *name)
 {
-	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json", "manifest-files.md5", "manifest-summary.checksum",
-		"manifest-summary.json", "manifest-summary.md5" };
+	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json",
+		                             "manifest-files.md5",      "manifest-summary.checksum",
+		                             "manifest-summary.json",   "manifest-summary.md5" };
 	const char *slash = strrchr(name, '/');
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
@@ -102,8 +103,10 @@ static int find_sources(struct import *m, const struct archive_options *o)
 		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
 		if (listed != REPO_OK)
 			code = export_target_failed(m->r, m->bucket.repo, listed);
-		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))    /* the API makes an empty table */
-			code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey", "the bucket has no files whose names begin with \"%s\"", prefix);
+		/* the API makes an empty table */
+		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))
+			code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey",
+			                      "the bucket has no files whose names begin with \"%s\"", prefix);
 		else if (m->r->steps == 0)
 			code = import_manifest_check(m->r, &m->bucket, prefix);
 	}
@@ -141,10 +144,11 @@ static const char *id_of(const struct import *m)
 	return strrchr(m->r->dir, '/') + 1;
 }
 
-static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer, struct msg_admin_done *done)
+static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer,
+                             struct msg_admin_done *done)
 {
-	return locate_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table), body != NULL ? item_build_view(body) : BYTES_NONE, answer,
-		done);
+	return locate_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table),
+	                    body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
 }
 
 /* Is the table there, and only for this import? */
@@ -169,8 +173,9 @@ static int make_table(struct import *m)
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
 		code = DDB_EXIT_UNAVAILABLE;
 	else if (result != RESULT_OK && !(result == RESULT_IN_USE && is_ours(m)))
-		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
-			"table %s cannot be created: %.*s", m->table, BYTES_ARG(done.text));
+		code = job_state_fail(m->r, DDB_EXIT_NEGATIVE,
+		                      result == RESULT_IN_USE ? "TableAlreadyExists" : "ValidationError",
+		                      "table %s cannot be created: %.*s", m->table, BYTES_ARG(done.text));
 	item_build_fini(&b);
 	buf_fini(&answer);
 	if (code == 0 && locate_table(m->r->a->link, &m->r->a->cluster, m->table, &m->to) != RESULT_OK)
@@ -285,7 +290,10 @@ static const char *judge(struct import *m, struct bytes item)
 	r = key_of_item(&m->key, m->hasher, s, item, &part);
 	if (r != KEY_OK)
 		buf_fmt(&m->why, "the key %.*s %s", BYTES_ARG(s->part[part].name),
-			r == KEY_MISSING ? "is missing" : r == KEY_WRONG_TYPE ? "has another type" : r == KEY_EMPTY ? "is empty" : "is too long");
+		        r == KEY_MISSING      ? "is missing"
+		        : r == KEY_WRONG_TYPE ? "has another type"
+		        : r == KEY_EMPTY      ? "is empty"
+		                              : "is too long");
 	else if (index_check(&m->indexes, item, &m->why))
 		return NULL;
 	buf_u8(&m->why, 0);
@@ -335,10 +343,11 @@ static int read_file(struct import *m, const struct source *s)
 	int code = 0;
 
 	if (!import_file_open(&f, &m->format, download, &d))
-		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s", m->encoding);
+		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s",
+		                      m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
 		if (seen++ < skip)
-			continue;                        /* an earlier process has dealt with it */
+			continue; /* an earlier process has dealt with it */
 		m->records++;
 		why = r == IMPORT_FILE_REFUSED ? f.message : judge(m, item_build_view(&m->item));
 		if (++m->read % 1000 == 0)
@@ -352,11 +361,14 @@ static int read_file(struct import *m, const struct source *s)
 		code = export_target_failed(m->r, m->bucket.repo, d.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
-		refuse(m, s->name, f.line, f.message);   /* the rest of the file */
+		refuse(m, s->name, f.line, f.message); /* the rest of the file */
 	}
 	if (f.doubtful > 0)
-		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as the service does; if its point separates thousands, "
-			"use ddb load --decimal-comma", s->name, f.doubtful);
+		log_warn(
+			"%s, line %" PRIu64
+			": a key like 1.200 is imported as 1.2, as the service does; if its point separates thousands, "
+			"use ddb load --decimal-comma",
+			s->name, f.doubtful);
 	import_file_close(&f);
 	buf_fini(&d.part);
 	return code;
@@ -401,14 +413,19 @@ bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 
 static bool read_request(struct import *m)
 {
-	struct bytes asked = m->r->asked, separator = object_bytes(asked, "Delimiter"), form = object_bytes(asked, "Format"),
-		encoding = object_bytes(asked, "Encoding"), name = object_bytes(object_bytes(asked, "Definition"), "TableName");
+	struct bytes asked = m->r->asked, separator = object_bytes(asked, "Delimiter"),
+		     form = object_bytes(asked, "Format"), encoding = object_bytes(asked, "Encoding"),
+		     name = object_bytes(object_bytes(asked, "Definition"), "TableName");
 	struct value v;
 
 	m->table = mem_copy(name.p, name.n);
 	m->encoding = encoding.n > 0 ? mem_copy(encoding.p, encoding.n) : NULL;
-	m->format = (struct import_format){ .encoding = m->encoding, .separator = separator.n > 0 ? separator.p[0] : ',', .headers = ITEM_EMPTY,
-		.form = bytes_is(form, "CSV") ? IMPORT_CSV : bytes_is(form, "ION") ? IMPORT_ION : IMPORT_JSON };
+	m->format = (struct import_format){ .encoding = m->encoding,
+		                            .separator = separator.n > 0 ? separator.p[0] : ',',
+		                            .headers = ITEM_EMPTY,
+		                            .form = bytes_is(form, "CSV")   ? IMPORT_CSV
+		                                    : bytes_is(form, "ION") ? IMPORT_ION
+		                                                            : IMPORT_JSON };
 	if (item_get(asked, BYTES_LIT("Headers"), &v) && v.tag == ITEM_L)
 		m->format.headers = v.body;
 	return item_check(object_bytes(asked, "Definition")) && name.n > 0;
@@ -422,7 +439,8 @@ static int run(struct import *m, const struct archive_options *o)
 	if (code != 0 || m->over)
 		return code;
 	code = find_sources(m, o);
-	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && restore_end_import(m->r) != 0)   /* the agent has made the table ahead */
+	/* the agent has made the table ahead */
+	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && restore_end_import(m->r) != 0)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
 		code = make_table(m);
@@ -430,7 +448,8 @@ static int run(struct import *m, const struct archive_options *o)
 		return code;
 	if (!index_set_init(&m->indexes, m->to.table.definition) ||
 	    !item_get(m->to.table.definition, BYTES_LIT("AttributeDefinitions"), &types))
-		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition makes no sense", m->table);
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError",
+		                      "table %s: its definition makes no sense", m->table);
 	m->format.types = types.body;
 	m->format.key = &m->to.table.key;
 	return read_all(m);
@@ -445,10 +464,13 @@ int import_run(struct job_state *r, const struct archive_options *o)
 	item_build_init(&m.item);
 	item_build_init(&end);
 	item_build_item(&end);
-	code = read_request(&m) ? run(&m, o) : job_state_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
+	code = read_request(&m)
+	               ? run(&m, o)
+	               : job_state_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
 	if (code == 0 && m.errors > 0)
-		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError", "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors,
-			m.read, m.first);
+		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError",
+		                      "%" PRIu64 " of %" PRIu64 " items were refused; the first: %s", m.errors, m.read,
+		                      m.first);
 	if (code != DDB_EXIT_UNAVAILABLE) {
 		opened = open_table(&m, &end);
 		code = opened != 0 ? opened : code;

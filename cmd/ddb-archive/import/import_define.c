@@ -9,8 +9,8 @@
 
 static bool is_kept(struct bytes name)
 {
-	static const char *const kept[] = { "AttributeDefinitions", "GlobalSecondaryIndexes", "KeySchema", "LocalSecondaryIndexes",
-		"OnDemandThroughput", "TableClass" };
+	static const char *const kept[] = { "AttributeDefinitions",  "GlobalSecondaryIndexes", "KeySchema",
+		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass" };
 
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (bytes_is(name, kept[i]))
@@ -96,12 +96,15 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 		buf_fmt(why, "no JSON: %s", message[0] != '\0' ? message : r.error);
 	asked = fine ? item_build_view(&read) : ITEM_EMPTY;
 	if (item_get(asked, BYTES_LIT("Table"), &v) && v.tag == ITEM_M)
-		asked = v.body;                          /* what describe-table prints */
+		asked = v.body; /* what describe-table prints */
 	if (fine) {
 		build(&full, asked, true);
-		fine = has_objects(asked, "GlobalSecondaryIndexes") && has_objects(asked, "LocalSecondaryIndexes") && table_name_ok(object_bytes(asked, "TableName")) && item_build_ok(&full) && table_init(&t, item_build_view(&full));
+		fine = has_objects(asked, "GlobalSecondaryIndexes") && has_objects(asked, "LocalSecondaryIndexes") &&
+		       table_name_ok(object_bytes(asked, "TableName")) && item_build_ok(&full) &&
+		       table_init(&t, item_build_view(&full));
 		if (!fine)
-			buf_str(why, "TableName, KeySchema and AttributeDefinitions are needed, as `aws dynamodb create-table` takes them");
+			buf_str(why, "TableName, KeySchema and AttributeDefinitions are needed, as `aws dynamodb "
+			             "create-table` takes them");
 	}
 	if (fine) {
 		build(&full, asked, false);

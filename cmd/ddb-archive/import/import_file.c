@@ -7,9 +7,10 @@
 #include "base/mem.h"
 #include "input/input_decimal.h"
 
-#define NAME_SHOWN_MAX 100                       /* bytes of a column's name in a message */
+#define NAME_SHOWN_MAX 100 /* bytes of a column's name in a message */
 
-bool import_file_open(struct import_file *f, const struct import_format *format, ssize_t (*more)(void *arg, void *to, size_t n), void *arg)
+bool import_file_open(struct import_file *f, const struct import_format *format,
+                      ssize_t (*more)(void *arg, void *to, size_t n), void *arg)
 {
 	bool known;
 
@@ -51,15 +52,19 @@ static enum import_file_result ended(struct import_file *f)
 	return IMPORT_FILE_FAILED;
 }
 
-/* As input_decode_blame, with advice that also holds for ImportTable, which cannot name an encoding.  NULL: text is UTF-8. */
+/*
+ * As input_decode_blame, with advice that also holds for ImportTable, which cannot name an encoding.  NULL: text is
+ * UTF-8.
+ */
 static const char *blame(struct bytes text, size_t *at)
 {
 	char unused[INPUT_DECODE_MESSAGE_MAX];
 
 	if (!input_decode_blame(text, at, unused))
 		return NULL;
-	return input_decode_guess(text) != NULL ? "not UTF-8 but perhaps Windows-1252: convert the file with iconv -f cp1252 -t utf-8" :
-		"not UTF-8: convert the file with iconv";
+	return input_decode_guess(text) != NULL
+	               ? "not UTF-8 but perhaps Windows-1252: convert the file with iconv -f cp1252 -t utf-8"
+	               : "not UTF-8: convert the file with iconv";
 }
 
 /* text begins at f->line; what is wrong is at byte at of it. */
@@ -81,7 +86,8 @@ static enum import_file_result refuse(struct import_file *f, struct bytes text, 
 /* {"Item":{..}}, and nothing else. */
 static bool read_object(struct import_file *f, struct item_build *b, size_t *at)
 {
-	static const char needed[] = "an object whose only member is Item is needed, as {\"Item\":{\"id\":{\"S\":\"1\"}}}";
+	static const char needed[] =
+		"an object whose only member is Item is needed, as {\"Item\":{\"id\":{\"S\":\"1\"}}}";
 	struct json_read *r = &f->read;
 	bool located;
 
@@ -92,7 +98,8 @@ static bool read_object(struct import_file *f, struct item_build *b, size_t *at)
 			*at = located ? json_read_where(r) : 0;
 			return false;
 		}
-		if (r->token == JSON_OBJECT_END && json_read_next(r) == JSON_OBJECT_END && json_read_next(r) == JSON_END)
+		if (r->token == JSON_OBJECT_END && json_read_next(r) == JSON_OBJECT_END &&
+		    json_read_next(r) == JSON_END)
 			return true;
 	}
 	*at = json_read_where(r);
@@ -115,11 +122,15 @@ static enum import_file_result next_object(struct import_file *f, struct item_bu
 
 /* --- Ion ---------------------------------------------------------------------------------------------------------- */
 
-/* import_ion cannot go on in the middle of an item.  So the window is filled at once, and no item is read more than twice. */
+/*
+ * import_ion cannot go on in the middle of an item.  So the window is filled at once, and no item is read more than
+ * twice.
+ */
 static void fill_window(struct input_window *w)
 {
 	if (!input_window_has_room(w))
-		input_window_give_up(w, "an item or a comment of more than %zu MB; perhaps it is not closed", w->max >> 20);
+		input_window_give_up(w, "an item or a comment of more than %zu MB; perhaps it is not closed",
+		                     w->max >> 20);
 	while (input_window_more(w))
 		;
 }
@@ -173,7 +184,8 @@ static void add_column(struct import_file *f, struct bytes name)
 /* Blanks are text.  But a line of nothing else is no row where rows have several cells. */
 static bool is_empty(const struct import_file *f)
 {
-	return f->row.error == NULL && (f->row.text.n == 0 || (f->row.n == 1 && f->columns != 1 && input_csv_is_empty(&f->row)));
+	return f->row.error == NULL &&
+	       (f->row.text.n == 0 || (f->row.n == 1 && f->columns != 1 && input_csv_is_empty(&f->row)));
 }
 
 /* The next row that is not empty, and its text; false: there is none. */
@@ -232,8 +244,11 @@ static enum import_file_result check_header(struct import_file *f)
 		return bad_header(f, "two columns have the same name");
 	for (size_t i = 0; i < key->n; i++) {
 		if (!has_column(f, key->part[i].name)) {
-			snprintf(f->message, sizeof f->message, "the header does not name the key %.*s; perhaps it has another delimiter, or there is no header; "
-				"the name must stand alone, without blanks or a type", BYTES_ARG(key->part[i].name));
+			snprintf(f->message, sizeof f->message,
+			         "the header does not name the key %.*s; perhaps it has another delimiter, or there is "
+			         "no header; "
+			         "the name must stand alone, without blanks or a type",
+			         BYTES_ARG(key->part[i].name));
 			return IMPORT_FILE_FAILED;
 		}
 	}
@@ -308,12 +323,15 @@ static bool read_row(struct import_file *f, struct item_build *b, size_t *cell)
 			continue;
 		if (c->name.n == 0 || !add_cell(c, text, b)) {
 			snprintf(f->message, sizeof f->message, "column %zu %.*s: %s", *cell + 1,
-				(int)(c->name.n < NAME_SHOWN_MAX ? c->name.n : NAME_SHOWN_MAX), (const char *)c->name.p,
-				c->name.n == 0 ? "it has no name; name it in the header, or remove it" : c->tag == ITEM_N ? "not a number, as the key needs it" :
-				"not base64, as the key needs it");
+			         (int)(c->name.n < NAME_SHOWN_MAX ? c->name.n : NAME_SHOWN_MAX),
+			         (const char *)c->name.p,
+			         c->name.n == 0     ? "it has no name; name it in the header, or remove it"
+			         : c->tag == ITEM_N ? "not a number, as the key needs it"
+			                            : "not base64, as the key needs it");
 			return false;
 		}
-		if (c->tag == ITEM_N && f->format->separator == ';' && f->doubtful == 0 && input_decimal_of(input_csv_trim(text)) == INPUT_DECIMAL_EITHER)
+		if (c->tag == ITEM_N && f->format->separator == ';' && f->doubtful == 0 &&
+		    input_decimal_of(input_csv_trim(text)) == INPUT_DECIMAL_EITHER)
 			f->doubtful = f->line;
 	}
 	item_build_close(b);

@@ -4,7 +4,8 @@
  *
  *	{"Item":{"id":{"S":"1"}}}       JSON: an object each, on one line or several, in a list or not
  *	$ion_1_0 {Item:{id:"1"}}        Ion: see import_ion.h
- *	id,name                         CSV: attributes are strings, but for those in a key.  An empty cell is no attribute.  A file whose
+ *	id,name                         CSV: attributes are strings, but for those in a key.  An empty cell is no
+ *                                      attribute.  A file whose
 	                                header does not name the table's key is refused as a whole
  * Each item has passed item_refusal.  Nothing of a file is left out without a result REFUSED or FAILED.
  * Does not: know buckets, check keys, hold more than one item and what is being read.
@@ -19,22 +20,22 @@
 
 struct import_format {
 	enum { IMPORT_JSON, IMPORT_ION, IMPORT_CSV } form;
-	const char *encoding;                    /* NULL: as the text's beginning tells */
-	uint8_t separator;                       /* of CSV */
-	struct bytes headers;                    /* of CSV: body of a list of strings; empty: the first row of each file */
-	struct bytes types;                      /* body of AttributeDefinitions */
+	const char *encoding; /* NULL: as the text's beginning tells */
+	uint8_t separator;    /* of CSV */
+	struct bytes headers; /* of CSV: body of a list of strings; empty: the first row of each file */
+	struct bytes types;   /* body of AttributeDefinitions */
 	const struct key_schema *key;
 };
 
 struct import_column {
-	struct bytes name;                       /* owned */
-	uint8_t tag;                             /* ITEM_S, ITEM_N or ITEM_B */
+	struct bytes name; /* owned */
+	uint8_t tag;       /* ITEM_S, ITEM_N or ITEM_B */
 };
 
 struct import_file {
-	uint64_t line;                           /* where the last item begins, or what is wrong with it */
-	char message[INPUT_JSON_MESSAGE_MAX];    /* after REFUSED and FAILED; it may be cut inside a character */
-	uint64_t doubtful;                       /* the first line in which a key like 1.200, between semicolons, became 1.2; 0: none */
+	uint64_t line;                        /* where the last item begins, or what is wrong with it */
+	char message[INPUT_JSON_MESSAGE_MAX]; /* after REFUSED and FAILED; it may be cut inside a character */
+	uint64_t doubtful; /* the first line in which a key like 1.200, between semicolons, became 1.2; 0: none */
 
 	/* private */
 	const struct import_format *format;
@@ -43,14 +44,18 @@ struct import_file {
 	struct json_read read;
 	struct import_ion ion;
 	struct input_csv_row row;
-	struct import_column *column;            /* NULL: the header is still to be read */
+	struct import_column *column; /* NULL: the header is still to be read */
 	size_t columns;
 };
 
 enum import_file_result { IMPORT_FILE_ITEM, IMPORT_FILE_REFUSED, IMPORT_FILE_END, IMPORT_FILE_FAILED };
 
-/* more(arg, ..) gives the file's bytes, as read(2).  False: iconv does not know the encoding.  format is borrowed; close in any case. */
-bool import_file_open(struct import_file *f, const struct import_format *format, ssize_t (*more)(void *arg, void *to, size_t n), void *arg);
+/*
+ * more(arg, ..) gives the file's bytes, as read(2).  False: iconv does not know the encoding.  format is borrowed;
+ * close in any case.
+ */
+bool import_file_open(struct import_file *f, const struct import_format *format,
+                      ssize_t (*more)(void *arg, void *to, size_t n), void *arg);
 void import_file_close(struct import_file *f);
 enum import_file_result import_file_next(struct import_file *f, struct item_build *b);
 

@@ -8,7 +8,7 @@
 
 struct reading {
 	const uint8_t *p, *end;
-	bool whole, more;                        /* more: the end came too early, and may not be the input's */
+	bool whole, more; /* more: the end came too early, and may not be the input's */
 	const char *error;
 	const uint8_t *error_at;
 	unsigned depth;
@@ -126,7 +126,8 @@ static bool put_character(struct reading *r, uint32_t c)
 	} else if (c < 0x800) {
 		buf_u8(b, (uint8_t)(0xc0 | c >> 6)), buf_u8(b, (uint8_t)(0x80 | (c & 63)));
 	} else if (c < 0x10000) {
-		buf_u8(b, (uint8_t)(0xe0 | c >> 12)), buf_u8(b, (uint8_t)(0x80 | (c >> 6 & 63))), buf_u8(b, (uint8_t)(0x80 | (c & 63)));
+		buf_u8(b, (uint8_t)(0xe0 | c >> 12)), buf_u8(b, (uint8_t)(0x80 | (c >> 6 & 63))),
+			buf_u8(b, (uint8_t)(0x80 | (c & 63)));
 	} else {
 		buf_u8(b, (uint8_t)(0xf0 | c >> 18)), buf_u8(b, (uint8_t)(0x80 | (c >> 12 & 63)));
 		buf_u8(b, (uint8_t)(0x80 | (c >> 6 & 63))), buf_u8(b, (uint8_t)(0x80 | (c & 63)));
@@ -163,7 +164,7 @@ static bool read_escape(struct reading *r)
 	case 'u':
 		if (!read_code(r, 4, &c))
 			return false;
-		if (c >= 0xd800 && c < 0xdc00 && follows(r, "\\u")) {    /* two halves, as in JSON */
+		if (c >= 0xd800 && c < 0xdc00 && follows(r, "\\u")) { /* two halves, as in JSON */
 			r->p += 2;
 			if (!read_code(r, 4, &low))
 				return false;
@@ -486,7 +487,10 @@ static bool read_word(struct reading *r, unsigned annotations)
 
 	if (!read_symbol(r, &word))
 		return false;
-	set = bytes_is(word, "$dynamodb_SS") ? ITEM_SS : bytes_is(word, "$dynamodb_NS") ? ITEM_NS : bytes_is(word, "$dynamodb_BS") ? ITEM_BS : 0;
+	set = bytes_is(word, "$dynamodb_SS")   ? ITEM_SS
+	      : bytes_is(word, "$dynamodb_NS") ? ITEM_NS
+	      : bytes_is(word, "$dynamodb_BS") ? ITEM_BS
+	                                       : 0;
 	if (!skip(r) && !r->whole)
 		return ended(r);
 	if (follows(r, "::")) {
@@ -514,7 +518,7 @@ static bool read_value(struct reading *r, unsigned annotations)
 	struct num n;
 
 	if (r->end - r->p < 3 && !r->whole)
-		return ended(r);                         /* {{ and ''' must be told from { and ' */
+		return ended(r); /* {{ and ''' must be told from { and ' */
 	if (*r->p == '"' || follows(r, "'''")) {
 		if (!read_string(r, &text))
 			return false;
@@ -586,7 +590,9 @@ static void pass_token(struct reading *r)
 	}
 }
 
-/* Go from the beginning of an item with a mistake to where the next one may begin.  False: that is not within the text. */
+/*
+ * Go from the beginning of an item with a mistake to where the next one may begin.  False: that is not within the text.
+ */
 static bool pass_item(struct reading *r)
 {
 	size_t structs = 0, lists = 0;
@@ -595,7 +601,8 @@ static bool pass_item(struct reading *r)
 	for (const uint8_t *behind = r->p; skip(r); behind = r->p) {
 		uint8_t c = *r->p;
 		bool inside = before == ':' || (lists > 0 && (before == '[' || before == ','));
-		bool begins_line = memchr(behind, '\n', (size_t)(r->p - behind)) != NULL || memchr(behind, '\r', (size_t)(r->p - behind)) != NULL;
+		bool begins_line = memchr(behind, '\n', (size_t)(r->p - behind)) != NULL ||
+		                   memchr(behind, '\r', (size_t)(r->p - behind)) != NULL;
 
 		if (!r->whole && (size_t)(r->end - r->p) < sizeof MARKER)
 			return false;
@@ -640,7 +647,8 @@ enum import_ion_result import_ion_read(struct import_ion *x, struct bytes text, 
 	if (!found && r.error == NULL)
 		return whole ? IMPORT_ION_END : IMPORT_ION_MORE;
 	if (found && read_item(&r)) {
-		refusal = bytes_utf8((struct bytes){ from, (size_t)(r.p - from) }) ? item_build_refusal(b) : "not UTF-8";
+		refusal = bytes_utf8((struct bytes){ from, (size_t)(r.p - from) }) ? item_build_refusal(b)
+		                                                                   : "not UTF-8";
 		if (refusal != NULL)
 			fail(&r, from, refusal);
 	} else if (r.more) {

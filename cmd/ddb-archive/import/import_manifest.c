@@ -14,10 +14,10 @@
 #define DATA "data/"
 #define MANIFEST "manifest-files"
 #define MD5_BYTES 16
-#define PART_BYTES ((size_t)8 << 20)             /* of a file, fetched at a time */
+#define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
 
 struct listed {
-	char *name;                              /* in the bucket; owned */
+	char *name; /* in the bucket; owned */
 	uint8_t md5[MD5_BYTES];
 	bool seen;
 };
@@ -26,16 +26,18 @@ struct checking {
 	struct job_state *r;
 	const struct export_target *bucket;
 	const char *prefix;
-	char *dir;                               /* of the export at hand, with its slash; NULL: none yet */
-	struct listed *file;                     /* those with the prefix, by name */
+	char *dir;           /* of the export at hand, with its slash; NULL: none yet */
+	struct listed *file; /* those with the prefix, by name */
 	size_t files;
 	int code;
 };
 
 static int differs(const struct checking *c, const char *name, const char *how)
 {
-	return job_state_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch", "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
-		"files as they are", name, how, c->dir);
+	return job_state_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch",
+	                      "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
+	                      "files as they are",
+	                      name, how, c->dir);
 }
 
 /* In base64, or in hexadecimal digits. */
@@ -58,7 +60,8 @@ static bool read_md5(struct bytes text, uint8_t md5[MD5_BYTES])
 static int fetch(const struct checking *c, const char *suffix, struct buf *out)
 {
 	char *name = mem_fmt("%s" MANIFEST ".%s", c->dir, suffix);
-	enum repo_result r = export_target_is_archives(c->bucket, name) ? REPO_ABSENT : repo_get(c->bucket->repo, name, out);
+	enum repo_result r = export_target_is_archives(c->bucket, name) ? REPO_ABSENT
+	                                                                : repo_get(c->bucket->repo, name, out);
 
 	free(name);
 	return r == REPO_UNAVAILABLE ? export_target_failed(c->r, c->bucket->repo, r) : 0;
@@ -153,7 +156,8 @@ static int check_file(const struct checking *c, const struct listed *f, uint64_t
 		abort();
 	for (uint64_t at = 0; at < bytes && r == REPO_OK; at += PART_BYTES) {
 		buf_clear(&part);
-		r = repo_get_part(c->bucket->repo, f->name, at, bytes - at < PART_BYTES ? (size_t)(bytes - at) : PART_BYTES, &part);
+		r = repo_get_part(c->bucket->repo, f->name, at,
+		                  bytes - at < PART_BYTES ? (size_t)(bytes - at) : PART_BYTES, &part);
 		EVP_DigestUpdate(md, part.p, part.n);
 	}
 	EVP_DigestFinal_ex(md, is, NULL);
@@ -161,7 +165,9 @@ static int check_file(const struct checking *c, const struct listed *f, uint64_t
 	buf_fini(&part);
 	if (r != REPO_OK)
 		return export_target_failed(c->r, c->bucket->repo, r);
-	return memcmp(is, f->md5, MD5_BYTES) == 0 ? 0 : differs(c, f->name, "does not have the MD5 that its manifest lists");
+	return memcmp(is, f->md5, MD5_BYTES) == 0
+	               ? 0
+	               : differs(c, f->name, "does not have the MD5 that its manifest lists");
 }
 
 /* Is the name DIR/data/NAME?  *n: the length of DIR/, which may be 0. */

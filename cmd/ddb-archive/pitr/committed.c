@@ -8,17 +8,17 @@
 #include "data/tx_lock.h"
 #include "pitr/last_version.h"
 
-struct held {                                    /* a locked item */
+struct held { /* a locked item */
 	UT_hash_handle hh;
-	struct bytes key, old, image;            /* owned.  image: as it is after a commit; empty: deleted */
+	struct bytes key, old, image; /* owned.  image: as it is after a commit; empty: deleted */
 	uint8_t txid[TX_LOCK_TXID_N];
 };
 
 struct committed {
 	uint64_t time;
-	struct held *held;                       /* by key */
-	struct last_version *images;                   /* enum committed_image by key */
-	struct last_version *found;                    /* txids */
+	struct held *held;           /* by key */
+	struct last_version *images; /* enum committed_image by key */
+	struct last_version *found;  /* txids */
 	bool by_txid;
 };
 
@@ -110,7 +110,7 @@ void committed_row(struct committed *c, const struct entry *e, const struct entr
 		release(c, h);
 	} else if (row->lock.n > 0 && e->timestamp <= c->time) {
 		if (h != NULL)
-			release(c, h);           /* the transaction was prepared again */
+			release(c, h); /* the transaction was prepared again */
 		hold(c, row);
 	}
 }

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 
-struct place_in {                                /* number 0: free */
+struct place_in { /* number 0: free */
 	uint64_t a, b, number;
 };
 
@@ -14,7 +14,7 @@ struct last_version {
 	EVP_MD *sha;
 	EVP_MD_CTX *ctx;
 	struct place_in *v;
-	size_t n, cap;                           /* cap: a power of two, at most two thirds full */
+	size_t n, cap; /* cap: a power of two, at most two thirds full */
 };
 
 struct last_version *last_version_new(void)

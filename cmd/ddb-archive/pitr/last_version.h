@@ -10,8 +10,9 @@
 struct last_version;
 
 struct last_version *last_version_new(void);
-void last_version_free(struct last_version *n);              /* NULL is fine */
-void last_version_note(struct last_version *n, struct bytes key, uint64_t number);  /* number > 0; it replaces the one before */
-uint64_t last_version_of(struct last_version *n, struct bytes key);                 /* 0: the key never came */
+void last_version_free(struct last_version *n); /* NULL is fine */
+/* number > 0; it replaces the one before */
+void last_version_note(struct last_version *n, struct bytes key, uint64_t number);
+uint64_t last_version_of(struct last_version *n, struct bytes key); /* 0: the key never came */
 
 #endif

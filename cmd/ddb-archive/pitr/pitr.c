@@ -17,7 +17,7 @@
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
 
-#define LOCKED_US 5000000u                       /* few locks are older */
+#define LOCKED_US 5000000u /* few locks are older */
 
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
 
@@ -45,7 +45,8 @@ static bool take_definition(struct pitr *out, struct bytes head)
 	struct value v, g;
 
 	pitr_fini(out);
-	if (!table_init(&out->table, object_bytes(head, "Definition")) || !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
+	if (!table_init(&out->table, object_bytes(head, "Definition")) ||
+	    !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
 		return false;
 	out->committed = committed_new(true);
 	out->group = mem_new(item_count(v.body) * sizeof *out->group + 1);
@@ -182,7 +183,8 @@ static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *tim
 
 	*time = 0;
 	for (size_t i = 0; i < p->groups && code == 0; i++) {
-		char *dir = archive_group(a, p->table.id, p->group[i]), *prefix = mem_fmt("%s/snap/", dir), *first = NULL;
+		char *dir = archive_group(a, p->table.id, p->group[i]), *prefix = mem_fmt("%s/snap/", dir),
+		     *first = NULL;
 		enum repo_result r = repo_list(a->repo, prefix, NULL, take_end, &first);
 		struct buf raw = { 0 };
 		struct lineage l;
@@ -228,16 +230,16 @@ void pitr_fini(struct pitr *p)
 /* --- items -------------------------------------------------------------------------------------------------------- */
 
 /*
- * The log is gone through twice, because a table's changes may be too many for the memory: first to learn which version of each key is the
- * last, then to give out these.  What fits into the memory is read once.
+ * The log is gone through twice, because a table's changes may be too many for the memory: first to learn which version
+ * of each key is the last, then to give out these.  What fits into the memory is read once.
  */
 struct items {
 	struct archive *a;
 	const struct pitr *p;
 	struct replay log;
-	uint64_t number;                         /* versions seen so far */
+	uint64_t number; /* versions seen so far */
 	struct last_version *newest;
-	struct committed *own;                   /* by the log of this partition; NULL: locked items stay as they are */
+	struct committed *own; /* by the log of this partition; NULL: locked items stay as they are */
 	struct key_hasher *hasher;
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
@@ -275,11 +277,11 @@ static bool commit_waits(void *arg)
 /*
  * Look for the snapshot to begin with; use returns DDB_EXIT_WINDOW if the log behind it has a gap.
  *
- * A snapshot shows no locks.  Those of earlier versions may be as of a time at which there were some.  So one that is a little older than
- * log->time is better: then the log has the locks of that time.
+ * A snapshot shows no locks.  Those of earlier versions may be as of a time at which there were some.  So one that is a
+ * little older than log->time is better: then the log has the locks of that time.
  */
 static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest,
-	int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
+                            int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
 {
 	const uint64_t latest[] = { newest > LOCKED_US ? newest - LOCKED_US : 0, newest };
 	char *dir = archive_group(log->a, log->table, log->group);
@@ -306,15 +308,19 @@ static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest
 	return code;
 }
 
-/* A partition that came from a split has no snapshot from before.  Then that of its parent is taken, and the logs of both. */
+/*
+ * A partition that came from a split has no snapshot from before.  Then that of its parent is taken, and the logs of
+ * both.
+ */
 static int with_snapshot(struct items *i, const struct pitr *p, struct replay *log,
-	int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
+                         int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
 {
 	uint64_t newest = log->time;
 	int code = with_snapshot_of(i, log, newest, use);
 	struct lineage l;
 
-	while (code == DDB_EXIT_WINDOW && log->splits < REPLAY_SPLITS_MAX && lineage_of(p->table.definition, log->group, &l)) {
+	while (code == DDB_EXIT_WINDOW && log->splits < REPLAY_SPLITS_MAX &&
+	       lineage_of(p->table.definition, log->group, &l)) {
 		log->split[log->splits++] = (struct replay_split){ log->group, l.time, l.slot + 1 };
 		log->group = l.parent;
 		newest = l.time < newest ? l.time : newest;
@@ -326,7 +332,12 @@ static int with_snapshot(struct items *i, const struct pitr *p, struct replay *l
 /* The log of a partition, up to that time. */
 static struct replay log_of(struct archive *a, const struct pitr *p, size_t group, uint64_t time)
 {
-	return (struct replay){ .a = a, .table = p->table.id, .group = p->group[group], .time = time, .low = p->low[group], .high = p->high[group] };
+	return (struct replay){ .a = a,
+		                .table = p->table.id,
+		                .group = p->group[group],
+		                .time = time,
+		                .low = p->low[group],
+		                .high = p->high[group] };
 }
 
 static int read_commits(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
@@ -338,7 +349,9 @@ static int read_commits(struct items *i, struct replay *log, uint64_t slot, stru
 	return code;
 }
 
-/* For a lock whose end has no commit timestamp.  The first one that asks has the log of all partitions read for that. */
+/*
+ * For a lock whose end has no commit timestamp.  The first one that asks has the log of all partitions read for that.
+ */
 static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 {
 	struct committed *c = i->p->committed;
@@ -379,7 +392,7 @@ static int emit_row(void *arg, const struct entry *e, const struct entry_row *ro
 			image = l.image;
 	}
 	if (code != 0 || image.n == 0 || item_count(image) == 0)
-		return code;                             /* without an item the row only says that a key is locked */
+		return code; /* without an item the row only says that a key is locked */
 	return i->each(i->arg, image);
 }
 
@@ -431,8 +444,8 @@ static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 	return code;
 }
 
-static int replay(struct items *i, uint64_t slot, int (*row)(void *arg, const struct entry *e, const struct entry_row *row),
-	bool (*goes_on)(void *arg))
+static int replay(struct items *i, uint64_t slot,
+                  int (*row)(void *arg, const struct entry *e, const struct entry_row *row), bool (*goes_on)(void *arg))
 {
 	i->number = 0;
 	i->log.row = row;
@@ -461,9 +474,12 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	return code;
 }
 
-int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time, int (*each)(void *arg, struct bytes item), void *arg)
+int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,
+               int (*each)(void *arg, struct bytes item), void *arg)
 {
-	struct items i = { .a = a, .p = p, .log = log_of(a, p, group, time), .each = each, .arg = arg, .hasher = key_hasher_new() };
+	struct items i = {
+		.a = a, .p = p, .log = log_of(a, p, group, time), .each = each, .arg = arg, .hasher = key_hasher_new()
+	};
 	struct buf text = { 0 };
 	int code;
 
@@ -472,8 +488,9 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 	code = with_snapshot(&i, p, &i.log, read_items);
 	if (code == DDB_EXIT_WINDOW) {
 		timestamp_print(&text, time);
-		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a segment; see ddb-archive verify",
-			BYTES_ARG(p->table.name), BYTES_ARG(text));
+		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
+		        "segment; see ddb-archive verify",
+		        BYTES_ARG(p->table.name), BYTES_ARG(text));
 	}
 	buf_fini(&text);
 	committed_free(i.own);
@@ -486,7 +503,10 @@ struct changed {
 	struct last_version *out;
 };
 
-/* An item that is locked at `from` may be committed before `until`, and finished after it.  Then no entry between the two has it. */
+/*
+ * An item that is locked at `from` may be committed before `until`, and finished after it.  Then no entry between the
+ * two has it.
+ */
 static int note_change(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct changed *c = arg;
@@ -506,11 +526,12 @@ static int read_changed(struct items *i, struct replay *log, uint64_t slot, stru
 
 	(void)head;
 	all.time = c->until;
-	all.newest = false;                              /* before `from`, but not before `until` */
+	all.newest = false; /* before `from`, but not before `until` */
 	return replay_run(&all, slot);
 }
 
-int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until, struct last_version *out)
+int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
+                 struct last_version *out)
 {
 	struct changed c = { from, until, out };
 	struct replay log = log_of(a, p, group, from);
@@ -520,6 +541,7 @@ int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t
 	log.arg = &c;
 	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
 	if (code == DDB_EXIT_WINDOW)
-		log_err("table %.*s: the archive begins later, or has a gap between these times", BYTES_ARG(p->table.name));
+		log_err("table %.*s: the archive begins later, or has a gap between these times",
+		        BYTES_ARG(p->table.name));
 	return code;
 }

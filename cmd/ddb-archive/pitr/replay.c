@@ -17,7 +17,7 @@ bool replay_has(const struct replay *r, struct bytes key)
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-struct replay_segment {                          /* names ascend */
+struct replay_segment { /* names ascend */
 	char *name;
 	struct buf raw;
 };
@@ -41,7 +41,8 @@ static int by_name(const void *name, const void *segment)
 static enum repo_result read_segment(struct replay *r, const char *name, struct buf *raw, struct bytes *out)
 {
 	struct replay_kept *k = r->kept;
-	const struct replay_segment *known = k != NULL && k->n > 0 ? bsearch(name, k->v, k->n, sizeof *k->v, by_name) : NULL;
+	const struct replay_segment *known = k != NULL && k->n > 0 ? bsearch(name, k->v, k->n, sizeof *k->v, by_name)
+	                                                           : NULL;
 	enum repo_result got;
 
 	if (known != NULL) {
@@ -50,7 +51,8 @@ static enum repo_result read_segment(struct replay *r, const char *name, struct 
 	}
 	got = repo_get(r->a->repo, name, raw);
 	*out = buf_view(raw);
-	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_KEPT_BYTES || (k->n > 0 && by_name(name, &k->v[k->n - 1]) <= 0))
+	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_KEPT_BYTES ||
+	    (k->n > 0 && by_name(name, &k->v[k->n - 1]) <= 0))
 		return got;
 	if (k->n == k->cap) {
 		k->cap = k->cap > 0 ? 2 * k->cap : 64;
@@ -79,7 +81,8 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 		struct bytes raw = cur_lenbytes(&c), rest;
 
 		if (c.bad || !entry_get(raw, &e)) {
-			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archive has no such entry", r->group, slot);
+			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archive has no such entry", r->group,
+			        slot);
 			return DDB_EXIT_NEGATIVE;
 		}
 		if (slot < r->next)
@@ -114,11 +117,14 @@ static bool has_all(const struct replay *r)
 	return r->seen >= r->time && !is_wanted(r, UINT64_MAX);
 }
 
-/* The next entry of that log is missing.  known: it is later than that.  What a backup needs is never pruned, but may have been lost. */
+/*
+ * The next entry of that log is missing.  known: it is later than that.  What a backup needs is never pruned, but may
+ * have been lost.
+ */
 static void gap(struct replay *r, uint64_t of, uint64_t known)
 {
 	r->over = r->until <= known || r->seen == r->parted || has_all(r) ||
-		(r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
+	          (r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
@@ -145,7 +151,7 @@ static bool take_segment(void *arg, const char *name, uint64_t bytes)
 		} else if (last >= r->next) {
 			r->code = take_entries(r, buf_view(&entries), first);
 			r->next = last + 1;
-			r->over |= has_all(r);   /* the next segment may be damaged */
+			r->over |= has_all(r); /* the next segment may be damaged */
 		}
 	}
 	buf_fini(&raw);
@@ -167,7 +173,7 @@ static void take_segments(struct replay *r, const char *group, uint64_t slot)
 	free(after);
 }
 
-struct before {                                  /* the last segments that begin before a slot; the n-th is at n % CHAIN_WRITERS_MAX */
+struct before { /* the last segments that begin before a slot; the n-th is at n % CHAIN_WRITERS_MAX */
 	uint64_t slot, first[CHAIN_WRITERS_MAX];
 	uint64_t bytes[CHAIN_WRITERS_MAX];
 	size_t n;
@@ -204,12 +210,13 @@ static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uin
 }
 
 /*
- * The next entry is in no segment that begins at the slot or later.  If two processes archived the partition, it may be in one that begins before.
- * That one is read, and what follows it.
+ * The next entry is in no segment that begins at the slot or later.  If two processes archived the partition, it may be
+ * in one that begins before.  That one is read, and what follows it.
  */
 static void take_earlier(struct replay *r, const char *group, uint64_t slot, uint64_t since)
 {
-	char *prefix = mem_fmt("%s/log/", group), *after = since > 0 ? mem_fmt("%s/log/%016" PRIx64, group, since - 1) : NULL;
+	char *prefix = mem_fmt("%s/log/", group),
+	     *after = since > 0 ? mem_fmt("%s/log/%016" PRIx64, group, since - 1) : NULL;
 	struct before b = { .slot = slot };
 	enum repo_result got = repo_list(r->a->repo, prefix, after, take_before, &b);
 
@@ -249,7 +256,10 @@ static void look_behind(struct replay *r, uint64_t of, const char *group)
 	free(after);
 }
 
-/* The log ends.  If the archive has said that it goes further, its last segments are missing, or were written a moment ago. */
+/*
+ * The log ends.  If the archive has said that it goes further, its last segments are missing, or were written a moment
+ * ago.
+ */
 static void look_at_end(struct replay *r, uint64_t of, const char *group, uint64_t since)
 {
 	uint64_t told;
@@ -295,7 +305,7 @@ int replay_run(struct replay *r, uint64_t slot)
 	r->seen = 0;
 	run(r, r->group, slot, r->since, left);
 	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1)) {
-		r->seen = r->split[left].time;           /* later entries of the parent say nothing about this log */
+		r->seen = r->split[left].time; /* later entries of the parent say nothing about this log */
 		run(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
 	}
 	return r->code;

@@ -22,20 +22,20 @@
 #include "run/mark.h"
 
 #define EVERY_MS 10000
-#define LOOK_MS 100                              /* whether a snapshot has ended */
-#define FAILURES_MAX 3                           /* rounds in a row; a split or an election costs one */
+#define LOOK_MS 100    /* whether a snapshot has ended */
+#define FAILURES_MAX 3 /* rounds in a row; a split or an election costs one */
 #define ARGS_MAX 24
-#define KEPT_US (36 * 86400000000ull)            /* nobody can go back further */
+#define KEPT_US (36 * 86400000000ull) /* nobody can go back further */
 
 struct followed {
 	UT_hash_handle hh;
 	char *name;
 	struct push p;
-	bool begun;                              /* p is */
-	bool wanted;                             /* as of the last list */
-	unsigned failures;                       /* of the last rounds */
-	pid_t snapshot;                          /* the process that takes one; 0: none */
-	uint64_t table, reach, slots;            /* its id, and how far it is complete (reach.h), once that is known */
+	bool begun;                   /* p is */
+	bool wanted;                  /* as of the last list */
+	unsigned failures;            /* of the last rounds */
+	pid_t snapshot;               /* the process that takes one; 0: none */
+	uint64_t table, reach, slots; /* its id, and how far it is complete (reach.h), once that is known */
 };
 
 static struct followed *find_or_add(struct followed **all, struct bytes name)
@@ -72,7 +72,8 @@ static bool read_list(struct archive *a, struct followed **all)
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	struct followed *f, *next;
-	bool ok = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE, a->everything ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
+	bool ok = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE,
+	                       a->everything ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;
@@ -85,7 +86,7 @@ static bool read_list(struct archive *a, struct followed **all)
 			continue;
 		f = find_or_add(all, name);
 		f->wanted = true;
-		if (f->table != table) {         /* it was deleted, and made anew */
+		if (f->table != table) { /* it was deleted, and made anew */
 			end_push(f);
 			f->reach = 0;
 		}
@@ -101,10 +102,10 @@ static bool read_list(struct archive *a, struct followed **all)
 /* --- up to which time each table is complete ---------------------------------------------------------------------- */
 
 struct reached {
-	struct watermark *v;                         /* also of tables that were followed once */
+	struct watermark *v; /* also of tables that were followed once */
 	size_t n;
-	uint64_t last;                           /* of watermark_put */
-	char mark[JOB_STATE_ID_MAX];                /* of the archive that all this is about */
+	uint64_t last;               /* of watermark_put */
+	char mark[JOB_STATE_ID_MAX]; /* of the archive that all this is about */
 };
 
 static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t slots)
@@ -212,7 +213,8 @@ static uint64_t newest_of_all(const struct followed *all)
 	return time;
 }
 
-static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options, const struct signals *stop)
+static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options,
+                             const struct signals *stop)
 {
 	int code = 0;
 
@@ -233,7 +235,7 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 			f->slots += f->p.chain[i].next;
 	}
 	if (code != 0)
-		end_push(f);                     /* the table may be gone, or have other partitions */
+		end_push(f); /* the table may be gone, or have other partitions */
 	f->failures = code != 0 ? f->failures + 1 : 0;
 }
 
@@ -243,7 +245,9 @@ static void tell_agent(const struct followed *f)
 
 	while (f != NULL && f->failures < FAILURES_MAX)
 		f = f->hh.next;
-	why = f != NULL ? mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why", f->name, f->failures) : NULL;
+	why = f != NULL ? mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why",
+	                          f->name, f->failures)
+	                : NULL;
 	health_note(why != NULL ? HEALTH_STALLED : HEALTH_FOLLOWS, why != NULL ? why : "");
 	free(why);
 }

@@ -22,7 +22,9 @@ enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *tim
 	struct buf q = { 0 }, answer = { 0 };
 	enum result r;
 
-	msg_put_log_read(&q, &(struct msg_log_read){ .group = l->part->group, .table = l->table, .from = keep, .consistent = 1 }, MSG_VERSION);
+	msg_put_log_read(
+		&q, &(struct msg_log_read){ .group = l->part->group, .table = l->table, .from = keep, .consistent = 1 },
+		MSG_VERSION);
 	r = locate_ask(l->link, l->part, MSG_log_read, buf_view(&q), &answer);
 	if (r == RESULT_OK && !msg_get_log_part(buf_view(&answer), &m, MSG_VERSION))
 		r = RESULT_INTERNAL;

@@ -7,7 +7,7 @@
 
 #include "cluster/locate.h"
 
-#define LEADER_LOCK_MS 60000                     /* a lock that stays for so long waits for a ledger that does not answer */
+#define LEADER_LOCK_MS 60000 /* a lock that stays for so long waits for a ledger that does not answer */
 
 struct leader {
 	struct rpc *link;
@@ -21,8 +21,8 @@ struct leader {
  */
 enum result leader_advance(const struct leader *l, uint64_t time, uint64_t *newest);
 /*
- * *time: no write and no commit timestamp up to then is still to come; 0: ask again.  The log is kept from slot `keep` on.
- * RESULT_NO_GROUP: the partition was split, so some of its locks are another one's.
+ * *time: no write and no commit timestamp up to then is still to come; 0: ask again.  The log is kept from slot `keep`
+ * on.  RESULT_NO_GROUP: the partition was split, so some of its locks are another one's.
  */
 enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *time);
 

@@ -14,8 +14,8 @@
 #include "format/loss.h"
 #include "pitr/pitr.h"
 
-#define SETTLE_US 5000000u                       /* for so long after a snapshot, a restore prefers the one before (past.c) */
-#define DAMAGE_READS 2                           /* an object that prune has just deleted is not needed the next time */
+#define SETTLE_US 5000000u /* for so long after a snapshot, a restore prefers the one before (past.c) */
+#define DAMAGE_READS 2     /* an object that prune has just deleted is not needed the next time */
 
 /* --- reading as a restore does ------------------------------------------------------------------------------------ */
 
@@ -33,7 +33,10 @@ static bool is_damage(int code)
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
 }
 
-/* One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0 is never. */
+/*
+ * One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0
+ * is never.
+ */
 static int read_part(struct archive *a, const struct pitr *past, size_t i, uint64_t time, uint64_t until_ms)
 {
 	for (unsigned damaged = 0, failed = 0;;) {
@@ -69,16 +72,16 @@ static int read_table(struct archive *a, uint64_t table, uint64_t time)
 
 struct damage {
 	uint64_t group;
-	char *why;                               /* owned */
-	uint64_t from;                           /* the partition cannot be restored to later times; 0: unknown */
-	bool lost;                               /* an object is damaged or missing; else it only cannot be read at present */
-	bool renewed;                            /* it gets a new snapshot without being asked */
+	char *why;     /* owned */
+	uint64_t from; /* the partition cannot be restored to later times; 0: unknown */
+	bool lost;     /* an object is damaged or missing; else it only cannot be read at present */
+	bool renewed;  /* it gets a new snapshot without being asked */
 };
 
 struct mend {
 	struct archive *a;
 	struct push *p;
-	uint64_t time;                           /* as of which the table is to be restored */
+	uint64_t time; /* as of which the table is to be restored */
 	struct damage *damage;
 	size_t damages;
 };
@@ -121,7 +124,10 @@ static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 	return code;
 }
 
-/* The last time that the newest snapshot and the segments behind it give without a break.  *time stays if there is no break. */
+/*
+ * The last time that the newest snapshot and the segments behind it give without a break.  *time stays if there is no
+ * break.
+ */
 static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 {
 	uint64_t next = c->snapshot, sound = c->snapshot_time;
@@ -163,7 +169,9 @@ static int mend_part(struct mend *m, struct damage *d)
 	c->due = true;
 	c->broken = d->lost;
 	if (!d->lost) {
-		log_warn("partition %" PRIu64 ": its archive cannot be read; a new snapshot follows, and the earlier times are kept", d->group);
+		log_warn("partition %" PRIu64
+		         ": its archive cannot be read; a new snapshot follows, and the earlier times are kept",
+		         d->group);
 		return 0;
 	}
 	code = read_snapshot(m->a, c, &sound);
@@ -171,7 +179,7 @@ static int mend_part(struct mend *m, struct damage *d)
 		code = find_break(m->a, c, &d->from);
 	else if (code == 0)
 		d->from = c->snapshot_time;
-	return code == DDB_EXIT_IO ? 0 : code;           /* the snapshot is needed, wherever the damage begins */
+	return code == DDB_EXIT_IO ? 0 : code; /* the snapshot is needed, wherever the damage begins */
 }
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
@@ -191,21 +199,26 @@ static int find_damage(struct mend *m, uint64_t read_ms)
 		code = read_part(m->a, &past, i, m->time, until_ms);
 		if (!is_damage(code) && code != DDB_EXIT_IO)
 			continue;
-		add_damage(m, (struct damage){ .group = past.group[i], .why = mem_str(log_last_error()), .lost = is_damage(code) });
+		add_damage(m, (struct damage){ .group = past.group[i],
+		                               .why = mem_str(log_last_error()),
+		                               .lost = is_damage(code) });
 		code = 0;
 	}
 	pitr_fini(&past);
 	return code == DDB_EXIT_INCOMPLETE ? 0 : code;
 }
 
-/* Take the snapshots, and choose a time for which a restore begins with them.  Waiting for it keeps the logs' time from running ahead. */
+/*
+ * Take the snapshots, and choose a time for which a restore begins with them.  Waiting for it keeps the logs' time from
+ * running ahead.
+ */
 static int settle(struct mend *m)
 {
 	uint64_t least;
 	int code;
 
 	fault_hit("mend.snapshot");
-	m->p->wanted = push_newest(m->p) + 1;            /* one more entry, so that no new snapshot has the name of an old one */
+	m->p->wanted = push_newest(m->p) + 1; /* one more entry, so that no new snapshot has the name of an old one */
 	m->p->final = true;
 	code = push_run(m->a, m->p);
 	if (code != 0)
@@ -228,7 +241,9 @@ static int write_off(struct mend *m, uint64_t floor)
 
 	for (const struct damage *d = m->damage; d < m->damage + m->damages && code == 0; d++)
 		if (d->lost)
-			code = loss_note(m->a, t->name, &(struct loss){ t->id, d->group, d->from > 0 ? d->from : floor, m->time, bytes_str(d->why) });
+			code = loss_note(m->a, t->name,
+			                 &(struct loss){ t->id, d->group, d->from > 0 ? d->from : floor, m->time,
+			                                 bytes_str(d->why) });
 	return code == 0 ? push_floor(m->a, m->p, m->time) : code;
 }
 
@@ -243,8 +258,10 @@ int mend_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_
 	/* The push takes these snapshots by itself. */
 	for (size_t i = 0; i < p->place.parts && floor > 0; i++)
 		if (p->chain[i].next == 0)
-			add_damage(&m, (struct damage){ .group = p->chain[i].group, .why = mem_str("the end of its snapshot is damaged or missing"),
-				.lost = true, .renewed = true });
+			add_damage(&m, (struct damage){ .group = p->chain[i].group,
+			                                .why = mem_str("the end of its snapshot is damaged or missing"),
+			                                .lost = true,
+			                                .renewed = true });
 	code = push_settle(a, p, &m.time);
 	if (code == 0)
 		code = find_damage(&m, read_ms);
@@ -260,7 +277,8 @@ int mend_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_
 	if (code == 0 && lost)
 		code = write_off(&m, floor);
 	if (code == 0 && lost)
-		mend_backups(a, p->place.table.id, false, &backups_lost);        /* the table can be restored, whatever becomes of this */
+		/* the table can be restored, whatever becomes of this */
+		mend_backups(a, p->place.table.id, false, &backups_lost);
 	for (size_t k = 0; k < m.damages; k++)
 		free(m.damage[k].why);
 	free(m.damage);

@@ -18,8 +18,8 @@
 #include "push/snapshot.h"
 
 #define AGAIN_MS_MAX 200
-#define SPLIT_MS 30000                           /* in which memds learns of a split */
-#define LAG_US 10000000u                         /* so much a partition may be behind until the next push_run */
+#define SPLIT_MS 30000   /* in which memds learns of a split */
+#define LAG_US 10000000u /* so much a partition may be behind until the next push_run */
 
 static void put_partitions(const struct location *p, struct item_build *b)
 {
@@ -102,7 +102,7 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 	object_make(&head, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
 	if (r == REPO_EXISTS)
-		r = REPO_OK;                             /* another process says the same */
+		r = REPO_OK; /* another process says the same */
 	if (r == REPO_OK && *old > 0 && *old != time)
 		r = repo_delete(a->repo, before);
 	if (r == REPO_OK)
@@ -162,7 +162,9 @@ static int newest_time(struct archive *a, const struct push *p, const char *what
 	return code;
 }
 
-/* Does the archive have a partition's items as of that time?  Perhaps as a part of another one, which was split then. */
+/*
+ * Does the archive have a partition's items as of that time?  Perhaps as a part of another one, which was split then.
+ */
 static int has_past(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
 {
 	char *dir = archive_group(a, t->id, group);
@@ -254,7 +256,8 @@ static int look_again(struct archive *a, struct push *p)
 		code = load_chains(a, p, old, n);
 		free(old);
 	} else {
-		log_err("table %s: %s", name, code == DDB_EXIT_NEGATIVE ? "it was deleted" : "the cluster does not answer");
+		log_err("table %s: %s", name,
+		        code == DDB_EXIT_NEGATIVE ? "it was deleted" : "the cluster does not answer");
 	}
 	free(name);
 	return code;
@@ -303,8 +306,13 @@ static int run_once(struct archive *a, struct push *p)
 		code = put_definition(a, p);
 	p->due = false;
 	p->confirmed = 0;
-	/* Snapshots take a while, and clocks differ.  So some partitions may be archived up to an earlier time than others have entries of. */
-	for (int pass = 0; pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p) || reach + LAG_US < p->wanted); pass++) {
+	/*
+	 * Snapshots take a while, and clocks differ.  So some partitions may be archived up to an earlier time than
+	 * others have entries of.
+	 */
+	for (int pass = 0;
+	     pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p) || reach + LAG_US < p->wanted);
+	     pass++) {
 		code = push_parts(a, p, &reach);
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
@@ -330,8 +338,9 @@ int push_run(struct archive *a, struct push *p)
 			end = clock_ms() + SPLIT_MS;
 		version = p->version;
 		if (clock_ms() >= end) {
-			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows whether autoadmin is active",
-				BYTES_ARG(p->place.table.name));
+			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows "
+			        "whether autoadmin is active",
+			        BYTES_ARG(p->place.table.name));
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		rpc_rest(a->link, AGAIN_MS_MAX);
@@ -403,7 +412,10 @@ static int run_until(struct archive *a, struct push *p, bool any)
 	}
 }
 
-/* An acknowledged write is chosen, and so are all entries of an acknowledged transaction.  So after one push the archive has their times. */
+/*
+ * An acknowledged write is chosen, and so are all entries of an acknowledged transaction.  So after one push the
+ * archive has their times.
+ */
 static int choose_time(struct archive *a, struct push *p, uint64_t *time)
 {
 	int code = run_until(a, p, true);
@@ -427,7 +439,7 @@ int push_settle(struct archive *a, struct push *p, uint64_t *time)
 		p->final = true;
 		if (code == 0)
 			code = run_until(a, p, false);
-	} while (code == 0 && choose && *time < p->floor);       /* there was a gap meanwhile */
+	} while (code == 0 && choose && *time < p->floor); /* there was a gap meanwhile */
 	return code;
 }
 
@@ -435,8 +447,9 @@ uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t
 {
 	char *name = mem_fmt("%.*s", BYTES_ARG(table));
 	struct push p = { .reach = 0 };
-	bool done = locate_is_reached(a->link, &a->cluster) && locate_table(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
-		(id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
+	bool done = locate_is_reached(a->link, &a->cluster) &&
+	            locate_table(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
+	            (id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
 
 	push_end(&p);
 	free(name);

@@ -11,35 +11,42 @@
 #include "push/snapshot.h"
 
 #define READ_BYTES (512u << 10)
-#define SNAPSHOT_AFTER_US 86400000000u           /* a day: whoever restores applies no longer a log */
-#define SNAPSHOT_AFTER_BYTES (256u << 20)        /* of segments, or half of what the last snapshot had */
+#define SNAPSHOT_AFTER_US 86400000000u    /* a day: whoever restores applies no longer a log */
+#define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half of what the last snapshot had */
 #define SNAPSHOT_TRIES 5
-#define ELSEWHERE_MS 20000                       /* a node that was killed has started again by then */
+#define ELSEWHERE_MS 20000 /* a node that was killed has started again by then */
 #define AGAIN_MS 100
 
 static int no_answer(const struct push_part *o, enum result r)
 {
 	log_err("table %.*s, partition %" PRIu64 ": %s", BYTES_ARG(o->p->place.table.name), o->at->group,
-		leader_why(r));
+	        leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
 
 static int no_answer_elsewhere(const struct push_part *o, uint64_t from)
 {
-	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64 ", and a replica that may have it does not answer",
-		BYTES_ARG(o->p->place.table.name), o->at->group, from);
+	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
+	        ", and a replica that may have it does not answer",
+	        BYTES_ARG(o->p->place.table.name), o->at->group, from);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
 /* --- the log ------------------------------------------------------------------------------------------------------ */
 
-static enum result read_log(const struct push_part *o, uint64_t from, uint32_t bytes, struct buf *answer, struct msg_log_part *m)
+static enum result read_log(const struct push_part *o, uint64_t from, uint32_t bytes, struct buf *answer,
+                            struct msg_log_part *m)
 {
 	struct buf q = { 0 };
 	enum result r;
 
-	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = bytes,
-		.consistent = 1 }, MSG_VERSION);
+	msg_put_log_read(&q,
+	                 &(struct msg_log_read){ .group = o->at->group,
+	                                         .table = o->p->place.table.id,
+	                                         .from = from,
+	                                         .bytes_max = bytes,
+	                                         .consistent = 1 },
+	                 MSG_VERSION);
 	r = locate_ask(o->a->link, o->at, MSG_log_read, buf_view(&q), answer);
 	if (r == RESULT_OK && !msg_get_log_part(buf_view(answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
@@ -48,7 +55,8 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 }
 
 /* Asks the other replicas once.  *lost: all of them have answered, and none has the slot. */
-static bool ask_others(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer, struct msg_log_part *m, bool *lost)
+static bool ask_others(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer,
+                       struct msg_log_part *m, bool *lost)
 {
 	*lost = true;
 	for (size_t i = 1; i < o->at->replicas; i++) {
@@ -56,7 +64,7 @@ static bool ask_others(const struct push_part *o, uint64_t from, struct bytes qu
 
 		buf_clear(answer);
 		told = rpc_ask(o->a->link, o->at->replica[i], MSG_log_read, question, answer) &&
-			msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
+		       msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
 		if (told && m->first == from && m->entries.n > 0)
 			return true;
 		*lost &= told && m->chosen >= from;
@@ -65,17 +73,22 @@ static bool ask_others(const struct push_part *o, uint64_t from, struct bytes qu
 }
 
 /*
- * The leader's log lacks that slot.  Another replica may have it; it tells only what it knows to be chosen.  While one does not answer, as it is
- * just starting again, nobody knows whether the slot is lost.
+ * The leader's log lacks that slot.  Another replica may have it; it tells only what it knows to be chosen.  While one
+ * does not answer, as it is just starting again, nobody knows whether the slot is lost.
  */
-static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m, bool *lost)
+static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m,
+                           bool *lost)
 {
 	uint64_t end = clock_ms() + ELSEWHERE_MS;
 	struct buf q = { 0 };
 	bool found;
 
-	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = from, .bytes_max = READ_BYTES },
-		MSG_VERSION);
+	msg_put_log_read(&q,
+	                 &(struct msg_log_read){ .group = o->at->group,
+	                                         .table = o->p->place.table.id,
+	                                         .from = from,
+	                                         .bytes_max = READ_BYTES },
+	                 MSG_VERSION);
 	while (!(found = ask_others(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
 		rpc_rest(o->a->link, AGAIN_MS);
 	buf_fini(&q);
@@ -92,7 +105,9 @@ static void keep_logs(const struct push_part *o)
 {
 	struct buf q = { 0 };
 
-	msg_put_log_read(&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = o->c->next }, MSG_VERSION);
+	msg_put_log_read(
+		&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = o->c->next },
+		MSG_VERSION);
 	for (size_t i = 1; i < o->at->replicas; i++)
 		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
 	rpc_wait(o->a->link, 0);
@@ -101,10 +116,10 @@ static void keep_logs(const struct push_part *o)
 
 struct reading {
 	struct buf entries;
-	uint64_t upto;                           /* what was chosen at the first question; later entries can wait */
-	uint64_t time;                           /* with these, the log is complete up to then */
-	uint64_t lost;                           /* no log has the entries behind these, up to that slot; 0: they have */
-	bool split;                              /* some of the keys are another partition's, which is not known yet */
+	uint64_t upto; /* what was chosen at the first question; later entries can wait */
+	uint64_t time; /* with these, the log is complete up to then */
+	uint64_t lost; /* no log has the entries behind these, up to that slot; 0: they have */
+	bool split;    /* some of the keys are another partition's, which is not known yet */
 };
 
 static uint64_t count(struct bytes entries)
@@ -134,8 +149,10 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			break;
 		}
 		if (m.chosen + 1 < from) {
-			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, which must be an older copy of itself; give "
-				"it another --repo", o->at->group);
+			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, which must be "
+			        "an older copy of itself; give "
+			        "it another --repo",
+			        o->at->group);
 			code = DDB_EXIT_NEGATIVE;
 			break;
 		}
@@ -168,7 +185,10 @@ static int lose(const struct push_part *o, uint64_t slot)
 	return code == 0 ? chain_lose(o->a, o->c, slot, reach > o->p->reach ? reach : o->p->reach) : code;
 }
 
-/* All entries that are chosen by now.  *reach: nothing earlier is still to come; 0: who knows, because the partition was split. */
+/*
+ * All entries that are chosen by now.  *reach: nothing earlier is still to come; 0: who knows, because the partition
+ * was split.
+ */
 static int push_log(const struct push_part *o, uint64_t *reach)
 {
 	struct reading r = { .upto = 0 };
@@ -187,8 +207,9 @@ static int push_log(const struct push_part *o, uint64_t *reach)
 }
 
 /*
- * Is the log the one that was archived?  It is not if the cluster's directory was replaced by an older copy, and others have written since:
- * then the last entry of the archive has another time there.  If the archive ends with a snapshot, the entry before it is too late.
+ * Is the log the one that was archived?  It is not if the cluster's directory was replaced by an older copy, and others
+ * have written since: then the last entry of the archive has another time there.  If the archive ends with a snapshot,
+ * the entry before it is too late.
  */
 int push_part_check(const struct push_part *o)
 {
@@ -207,9 +228,12 @@ int push_part_check(const struct push_part *o)
 	} else if (m.first == o->c->next - 1 && m.entries.n > 0) {
 		struct cur list = cur_of(m.entries);
 
-		if (!entry_get(cur_lenbytes(&list), &e) || (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
-			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, which must have been an older copy of itself; "
-				"give it another --repo", o->at->group);
+		if (!entry_get(cur_lenbytes(&list), &e) ||
+		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
+			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, which must have "
+			        "been an older copy of itself; "
+			        "give it another --repo",
+			        o->at->group);
 			code = DDB_EXIT_NEGATIVE;
 		}
 	}
@@ -217,7 +241,10 @@ int push_part_check(const struct push_part *o)
 	return code;
 }
 
-/* Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader, whose clock is behind. */
+/*
+ * Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader,
+ * whose clock is behind.
+ */
 static bool is_behind(const struct push_part *o, uint64_t reach)
 {
 	return o->c->time < o->p->wanted && (o->p->final || reach < o->p->wanted);
@@ -226,7 +253,8 @@ static bool is_behind(const struct push_part *o, uint64_t reach)
 static int advance(const struct push_part *o, uint64_t *reach)
 {
 	uint64_t newest;
-	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->place.table.id, o->at }, o->p->wanted, &newest);
+	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->place.table.id, o->at }, o->p->wanted,
+	                               &newest);
 
 	return r == RESULT_OK ? push_log(o, reach) : no_answer(o, r);
 }
@@ -240,7 +268,8 @@ static bool is_due(const struct push_part *o, uint64_t now)
 	uint64_t most = c->snapshot_bytes / 2 > SNAPSHOT_AFTER_BYTES ? c->snapshot_bytes / 2 : SNAPSHOT_AFTER_BYTES;
 	bool wanted = o->p->snapshot || now > c->snapshot_time + SNAPSHOT_AFTER_US;
 
-	return c->due || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most || (c->next > c->snapshot + c->quiet && wanted);
+	return c->due || c->snapshot == 0 || c->whole > c->snapshot || c->bytes > most ||
+	       (c->next > c->snapshot + c->quiet && wanted);
 }
 
 static int push_meanwhile(void *arg)
@@ -271,7 +300,9 @@ static int take_snapshot(const struct push_part *o)
 			code = no_answer(o, r);
 	}
 	buf_fini(&answer);
-	/* If another process takes one from the same slot, and has found other items, there are later entries by now. */
+	/*
+	 * If another process takes one from the same slot, and has found other items, there are later entries by now.
+	 */
 	for (unsigned i = 0; i < SNAPSHOT_TRIES && code == 0; i++) {
 		code = push_meanwhile(&m);
 		if (code == 0)

@@ -11,17 +11,17 @@
 #include "push/leader.h"
 
 #define PAGE_BYTES (1u << 20)
-#define STALLED_TRIES 50                         /* about a second */
+#define STALLED_TRIES 50 /* about a second */
 
 struct taking {
 	struct archive *a;
 	const struct location *p;
 	struct location_part *part;
-	uint64_t slot, previous;                 /* previous: the slot of the snapshot before; 0: none */
-	uint8_t before[OBJECT_SUM_BYTES];        /* of the chain when this began, as is: */
+	uint64_t slot, previous;          /* previous: the slot of the snapshot before; 0: none */
+	uint8_t before[OBJECT_SUM_BYTES]; /* of the chain when this began, as is: */
 	uint64_t number;
-	bool begins;                             /* there is a gap between the last snapshot and this one, or no last one */
-	char *dir;                               /* GROUP/snap/SLOT */
+	bool begins; /* there is a gap between the last snapshot and this one, or no last one */
+	char *dir;   /* GROUP/snap/SLOT */
 	struct buf items, last, answer;
 	uint64_t parts, count, bytes;
 	int (*between)(void *arg);
@@ -33,7 +33,7 @@ static int fail(const struct taking *t, enum result r)
 	if (r == RESULT_NO_GROUP)
 		return SNAPSHOT_SPLIT;
 	log_err("table %.*s, partition %" PRIu64 ": a snapshot ends early: %s", BYTES_ARG(t->p->table.name),
-		t->part->group, leader_why(r));
+	        t->part->group, leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -87,8 +87,16 @@ static enum result read_page(struct taking *t, struct msg_page *m)
 	struct buf q = { 0 };
 	enum result r;
 
-	msg_put_scan(&q, &(struct msg_scan){ .group = t->part->group, .table = t->p->table.id, .schema = t->p->table.schema, .consistent = 1,
-		.from = buf_view(&t->last), .to = t->part->high, .from_exclusive = t->last.n > 0, .bytes_max = PAGE_BYTES }, MSG_VERSION_MIN);
+	msg_put_scan(&q,
+	             &(struct msg_scan){ .group = t->part->group,
+	                                 .table = t->p->table.id,
+	                                 .schema = t->p->table.schema,
+	                                 .consistent = 1,
+	                                 .from = buf_view(&t->last),
+	                                 .to = t->part->high,
+	                                 .from_exclusive = t->last.n > 0,
+	                                 .bytes_max = PAGE_BYTES },
+	             MSG_VERSION_MIN);
 	r = locate_ask(t->a->link, t->part, MSG_scan, buf_view(&q), &t->answer);
 	if (r == RESULT_OK && !msg_get_page(buf_view(&t->answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
@@ -121,8 +129,8 @@ static int read_all(struct taking *t)
 }
 
 /*
- * A time that no item here is newer than.  From then on, the snapshot can be brought to any moment.  It shows no locks, so it waits until all
- * that were taken before its slot have ended.
+ * A time that no item here is newer than.  From then on, the snapshot can be brought to any moment.  It shows no locks,
+ * so it waits until all that were taken before its slot have ended.
  */
 static enum result read_time(struct taking *t, uint64_t *time)
 {
@@ -132,7 +140,7 @@ static enum result read_time(struct taking *t, uint64_t *time)
 
 	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
 		rpc_rest(t->a->link, i);
-		if (i == STALLED_TRIES)                  /* the next leader may have an earlier time */
+		if (i == STALLED_TRIES) /* the next leader may have an earlier time */
 			r = leader_advance(&l, newest, time);
 		if (r == RESULT_OK)
 			r = clock_ms() < end ? leader_complete(&l, t->slot, &complete) : RESULT_CONFLICT;
@@ -165,10 +173,11 @@ static int end(struct taking *t, uint64_t *time)
 	item_build_close(&head);
 	code = put(t, "end", &head);
 	item_build_fini(&head);
-	return code == SNAPSHOT_TAKEN ? 0 : code;        /* the other process found the same items */
+	return code == SNAPSHOT_TAKEN ? 0 : code; /* the other process found the same items */
 }
 
-int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c, int (*between)(void *arg), void *arg)
+int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c,
+                  int (*between)(void *arg), void *arg)
 {
 	struct taking t = { .a = a, .p = p, .part = part, .slot = c->next, .between = between, .arg = arg };
 	char *group = archive_group(a, p->table.id, part->group);
@@ -191,7 +200,7 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 		c->snapshot_time = time;
 		c->bytes -= bytes;
 		log_info("table %.*s, partition %" PRIu64 ": a snapshot of %" PRIu64 " items", BYTES_ARG(p->table.name),
-			 part->group, t.count);
+		         part->group, t.count);
 	}
 	buf_fini(&t.items);
 	buf_fini(&t.last);

@@ -25,7 +25,9 @@
 #define KEYS_MAX 100
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 
-_Static_assert(MAGIC_BYTES + ID_BYTES + NONCE_BYTES == ENCRYPT_HEAD_BYTES && ENCRYPT_HEAD_BYTES + TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES, "the format");
+_Static_assert(MAGIC_BYTES + ID_BYTES + NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
+                       ENCRYPT_HEAD_BYTES + TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
+               "the format");
 
 /* For each purpose another key is derived from that of the file. */
 struct key {
@@ -191,7 +193,8 @@ static void make_nonce(const struct key *k, const char *name, struct bytes objec
 }
 
 /* Encrypts, or decrypts, n bytes.  tag: made, or compared; NULL: it is not there. */
-static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *name, struct bytes from, uint8_t *to, uint8_t *tag, bool encrypt)
+static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *name, struct bytes from, uint8_t *to,
+                       uint8_t *tag, bool encrypt)
 {
 	EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
 	uint8_t rest[TAG_BYTES];
@@ -205,7 +208,8 @@ static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *na
 		abort();
 	ok = tag == NULL || encrypt || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, TAG_BYTES, tag) == 1;
 	if (tag != NULL && ok)
-		ok = EVP_CipherFinal_ex(c, rest, &more) == 1 && (!encrypt || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, TAG_BYTES, tag) == 1);
+		ok = EVP_CipherFinal_ex(c, rest, &more) == 1 &&
+		     (!encrypt || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, TAG_BYTES, tag) == 1);
 	EVP_CIPHER_CTX_free(c);
 	return ok;
 }
@@ -264,7 +268,7 @@ enum encrypt_result encrypt_take(const struct encrypt_keys *s, const char *name,
 	cipher = (struct bytes){ raw.p + ENCRYPT_HEAD_BYTES, raw.n - ENCRYPT_BYTES };
 	room = buf_room(out, cipher.n + 1);
 	if (room == NULL)
-		return ENCRYPT_DAMAGED;                     /* nothing that we write is so large */
+		return ENCRYPT_DAMAGED; /* nothing that we write is so large */
 	memcpy(tag, cipher.p + cipher.n, sizeof tag);
 	if (!run_cipher(k, raw.p + MAGIC_BYTES + ID_BYTES, name, cipher, room, tag, false))
 		return ENCRYPT_DAMAGED;

@@ -34,7 +34,8 @@ static bool is_path(const char *name, bool any)
 	for (;;) {
 		struct bytes part = { (const uint8_t *)name, strcspn(name, "/") };
 
-		if (part.n == 0 || part.n > REPO_PART_BYTES_MAX || bytes_is(part, ".") || bytes_is(part, "..") || (!any && bytes_is(part, "_tmp")))
+		if (part.n == 0 || part.n > REPO_PART_BYTES_MAX || bytes_is(part, ".") || bytes_is(part, "..") ||
+		    (!any && bytes_is(part, "_tmp")))
 			return false;
 		if (name[part.n] == '\0')
 			return true;
@@ -107,8 +108,9 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
 			r->turns = o->turns != NULL ? write_lock_new(o->turns) : NULL;
-			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL, .optional = o->key_optional,
-				.careful = o->careful };
+			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
+				                      .optional = o->key_optional,
+				                      .careful = o->careful };
 			if (read_keys(r) == REPO_OK)
 				return r;
 			buf_str(why, r->why);
@@ -152,8 +154,11 @@ static enum repo_result opened(struct repo *r, const char *name, enum encrypt_re
 	switch (result) {
 	case ENCRYPT_NO_KEY:
 		encrypt_id_of(raw, id);
-		return repo_fail(r, REPO_SEALED, r->keys.seal != NULL ? "%s is encrypted with the key %s, which the key file does not have" :
-			"%s is encrypted with the key %s, and there is no key file", name, id);
+		return repo_fail(r, REPO_SEALED,
+		                 r->keys.seal != NULL
+		                         ? "%s is encrypted with the key %s, which the key file does not have"
+		                         : "%s is encrypted with the key %s, and there is no key file",
+		                 name, id);
 	case ENCRYPT_DAMAGED:
 		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 	default:
@@ -170,7 +175,8 @@ static enum repo_result get_sealed(struct repo *r, const char *name, size_t n, s
 
 	result = r->kind->get(r, name, 0, n, &raw);
 	if (result == REPO_OK) {
-		taken = n > 0 ? encrypt_peek(r->keys.seal, buf_view(&raw), out) : encrypt_take(r->keys.seal, name, buf_view(&raw), out);
+		taken = n > 0 ? encrypt_peek(r->keys.seal, buf_view(&raw), out)
+		              : encrypt_take(r->keys.seal, name, buf_view(&raw), out);
 		if (taken == ENCRYPT_NONE)
 			buf_bytes(out, buf_view(&raw));
 		result = opened(r, name, taken, buf_view(&raw));
@@ -197,8 +203,9 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	} else {
 		result = r->kind->get(r, name, from, n, out);
 		if (result == REPO_OK && from == 0)
-			result = opened(r, name, encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
-				(struct bytes){ out->p + before, out->n - before });
+			result = opened(r, name,
+			                encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
+			                (struct bytes){ out->p + before, out->n - before });
 	}
 	if (result == REPO_OK && n > 0 && r->keys.seal == NULL && out->n - before != n)
 		result = repo_fail(r, REPO_FAILED, "%s: %zu bytes came instead of %zu", name, out->n - before, n);
@@ -307,7 +314,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_erase(struct repo *r, const char *name)
 {
-	enum repo_result result = r->kind->delete(r, name);
+	enum repo_result result = r->kind->delete (r, name);
 
 	return result == REPO_OK && r->marked ? r->kind->purge(r, name) : result;
 }
@@ -319,11 +326,11 @@ enum repo_result repo_delete(struct repo *r, const char *name)
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	return repo_takes(r, name) ? r->kind->delete(r, name) : bad_name(r, name);
+	return repo_takes(r, name) ? r->kind->delete (r, name) : bad_name(r, name);
 }
 
-enum repo_result repo_list(struct repo *r, const char *prefix, const char *after, bool (*each)(void *arg, const char *name, uint64_t bytes),
-	void *arg)
+enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
+                           bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
 {
 	const char *last = strrchr(prefix, '/');
 	char *folder = last != NULL ? mem_copy(prefix, (size_t)(last - prefix)) : NULL;
@@ -344,7 +351,8 @@ uint64_t repo_kept(const struct repo *r, const char **why)
 	return r->kept;
 }
 
-enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg)
+enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
+                                   void *arg)
 {
 	return r->kind->list_deleted != NULL ? r->kind->list_deleted(r, prefix, each, arg) : REPO_OK;
 }
@@ -380,9 +388,12 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 		return result;
 	result = repo_put(r, name, second);
 	if (result == REPO_OK)
-		return repo_fail(r, REPO_FAILED, turns != NULL && write_lock_are_taken(turns) ?
-			"an object that exists can be overwritten: only writers with the same home, who take turns, are safe from each other" :
-			"an object that exists can be overwritten: two writers could destroy each other's archive");
+		return repo_fail(r, REPO_FAILED,
+		                 turns != NULL && write_lock_are_taken(turns)
+		                         ? "an object that exists can be overwritten: only writers with the same home, "
+		                           "who take turns, are safe from each other"
+		                         : "an object that exists can be overwritten: two writers could destroy each "
+		                           "other's archive");
 	if (result != REPO_EXISTS)
 		return result;
 	result = repo_put(r, name, first);
@@ -406,13 +417,13 @@ enum repo_result repo_probe(struct repo *r)
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
 		return repo_fail(r, REPO_FAILED, "no random numbers: %m");
 	name = mem_fmt("probe/%016llx", (unsigned long long)random);
-	r->turns = NULL;                                 /* what counts is what the server does */
+	r->turns = NULL; /* what counts is what the server does */
 	result = probe_rules(r, name, turns);
 	r->turns = turns;
 	memcpy(why, r->why, sizeof why);
 	deleted = repo_delete(r, name);
 	if (result != REPO_OK) {
-		memcpy(r->why, why, sizeof why);         /* the first thing that went wrong matters */
+		memcpy(r->why, why, sizeof why); /* the first thing that went wrong matters */
 	} else if (deleted != REPO_OK) {
 		result = deleted;
 	} else {

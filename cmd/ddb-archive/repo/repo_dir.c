@@ -1,9 +1,9 @@
 /*
  * A repository in a directory: an object is a file of the same name.
  *
- * A put writes a file in _tmp, syncs it, links it to its name, which fails if the name is taken, and syncs the directories above.  While
- * it does that, it holds a flock on the file.  So what a killed put has left in _tmp is known by its free lock, and the first put
- * of another process removes it.  No name in an archive has a part "_tmp".
+ * A put writes a file in _tmp, syncs it, links it to its name, which fails if the name is taken, and syncs the
+ * directories above.  While it does that, it holds a flock on the file.  So what a killed put has left in _tmp is known
+ * by its free lock, and the first put of another process removes it.  No name in an archive has a part "_tmp".
  */
 #include <dirent.h>
 #include <errno.h>
@@ -29,16 +29,18 @@
 struct dir {
 	struct repo repo;
 	char *path;
-	int fd;                                  /* -1: there is no directory yet */
-	bool wrote;                              /* _tmp exists, and is rid of old files */
-	char synced[REPO_NAME_BYTES_MAX + 1];    /* the names of this directory and of all above it are known to survive a power cut */
+	int fd;     /* -1: there is no directory yet */
+	bool wrote; /* _tmp exists, and is rid of old files */
+	/* the names of this directory and of all above it are known to survive a power cut */
+	char synced[REPO_NAME_BYTES_MAX + 1];
 };
 
 static enum repo_result fail(struct dir *d, const char *name, const char *what)
 {
 	bool refused = errno == EACCES || errno == EPERM || errno == EROFS;
 
-	return repo_fail(&d->repo, refused ? REPO_REFUSED : REPO_FAILED, "%s/%s: %s: %s", d->path, name, what, strerror(errno));
+	return repo_fail(&d->repo, refused ? REPO_REFUSED : REPO_FAILED, "%s/%s: %s: %s", d->path, name, what,
+	                 strerror(errno));
 }
 
 /* --- opening */
@@ -47,7 +49,8 @@ static bool is_replaced(const struct dir *d)
 {
 	struct stat opened, named;
 
-	return fstat(d->fd, &opened) != 0 || stat(d->path, &named) != 0 || opened.st_dev != named.st_dev || opened.st_ino != named.st_ino;
+	return fstat(d->fd, &opened) != 0 || stat(d->path, &named) != 0 || opened.st_dev != named.st_dev ||
+	       opened.st_ino != named.st_ino;
 }
 
 /* Opens the directory that has the path now, as a new process would.  -1 with errno set if there is none. */
@@ -174,7 +177,10 @@ static int make_temporary(struct dir *d, char name[TEMPORARY_NAME_MAX])
 				continue;
 			return -1;
 		}
-		/* Before it was locked, another process may have taken it for an old one.  File systems without locks do without. */
+		/*
+		 * Before it was locked, another process may have taken it for an old one.  File systems without locks
+		 * do without.
+		 */
 		flock(fd, LOCK_EX);
 		if (fstat(fd, &st) == 0 && st.st_nlink > 0)
 			return fd;
@@ -239,7 +245,8 @@ static int sync_dirs(struct dir *d, const char *name)
 
 	for (;;) {
 		char *dir = n > 0 ? mem_copy(name, n) : mem_str(".");
-		int fd = openat(d->fd, dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = fd >= 0 ? strike("repo.sync") : -1;
+		int fd = openat(d->fd, dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+		    rc = fd >= 0 ? strike("repo.sync") : -1;
 
 		free(dir);
 		if (rc == 0)
@@ -267,7 +274,7 @@ static int name_it(struct dir *d, const char *temporary, const char *name)
 		return 0;
 	if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS)
 		return -1;
-	return renameat2(d->fd, temporary, d->fd, name, RENAME_NOREPLACE);      /* a file system without links */
+	return renameat2(d->fd, temporary, d->fd, name, RENAME_NOREPLACE); /* a file system without links */
 }
 
 static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
@@ -312,13 +319,15 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 	size_t left = 0;
 
 	if (fd < 0)
-		return is_none(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: there is none", d->path, name) : fail(d, name, "open");
+		return is_none(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: there is none", d->path, name)
+		                      : fail(d, name, "open");
 	if (fstat(fd, &st) != 0)
 		result = fail(d, name, "stat");
 	else if (!S_ISREG(st.st_mode))
 		result = repo_fail(r, REPO_ABSENT, "%s/%s: not a file", d->path, name);
 	else if ((left = n > 0 ? n : (size_t)st.st_size) > REPO_OBJECT_BYTES_MAX || (buf_room(out, left), out->over))
-		result = repo_fail(r, REPO_FAILED, "%s/%s: %lld bytes are more than expected", d->path, name, (long long)st.st_size);
+		result = repo_fail(r, REPO_FAILED, "%s/%s: %lld bytes are more than expected", d->path, name,
+		                   (long long)st.st_size);
 	while (result == REPO_OK && left > 0) {
 		ssize_t got = strike("repo.read") == 0 ? pread(fd, out->p + out->n, left, (off_t)from) : -1;
 
@@ -348,7 +357,7 @@ static enum repo_result dir_delete(struct repo *r, const char *name)
 /* --- list */
 
 struct entry {
-	char *name;                              /* of a directory: with a / behind it, so that names sort as the whole names do */
+	char *name; /* of a directory: with a / behind it, so that names sort as the whole names do */
 	uint64_t bytes;
 	bool is_dir;
 };
@@ -386,7 +395,7 @@ static int entry_read(const struct list *l, int fd, const char *folder, const ch
 	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(name)))
 		return 0;
 	if (fstatat(fd, name, &st, 0) != 0)
-		return errno == ENOENT ? 0 : -1;         /* deleted meanwhile */
+		return errno == ENOENT ? 0 : -1; /* deleted meanwhile */
 	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode))
 		return 0;
 	e->is_dir = S_ISDIR(st.st_mode);
@@ -441,7 +450,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 }
 
 static enum repo_result dir_list(struct repo *r, const char *prefix, const char *after,
-	bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+                                 bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
 {
 	struct dir *d = (struct dir *)r;
 	struct list l = { d, prefix, after, each, arg, false };
@@ -462,4 +471,5 @@ static void dir_about(struct repo *r, struct buf *out)
 	buf_fmt(out, "directory %s\n", ((struct dir *)r)->path);
 }
 
-const struct repo_kind repo_dir = { "dir:", dir_open, dir_close, dir_put, dir_get, dir_delete, dir_list, dir_about, NULL, NULL };
+const struct repo_kind repo_dir = { "dir:",     dir_open, dir_close, dir_put, dir_get,
+	                            dir_delete, dir_list, dir_about, NULL,    NULL };

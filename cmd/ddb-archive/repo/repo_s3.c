@@ -11,11 +11,11 @@
 #include "repo/s3_versions.h"
 #include "repo/s3_xml.h"
 
-#define IDLE_PAGES_MAX 100                               /* pages in a row that bring nothing new */
+#define IDLE_PAGES_MAX 100 /* pages in a row that bring nothing new */
 
 struct s3 {
 	struct repo repo;
-	char *prefix;                                    /* "" or "backups/ddb/" */
+	char *prefix; /* "" or "backups/ddb/" */
 	struct s3_http *http;
 };
 
@@ -56,8 +56,8 @@ static enum repo_result ask(struct s3 *s, const struct s3_http_request *r, struc
 	return result == REPO_OK ? REPO_OK : repo_fail(&s->repo, result, "%s", s3_http_why(s->http));
 }
 
-static enum repo_result ask_object(struct repo *r, const char *method, const char *name, struct bytes body, uint64_t from, size_t n,
-	struct buf *out)
+static enum repo_result ask_object(struct repo *r, const char *method, const char *name, struct bytes body,
+                                   uint64_t from, size_t n, struct buf *out)
 {
 	struct s3 *s = (struct s3 *)r;
 	char *key = mem_fmt("%s%s", s->prefix, name);
@@ -122,7 +122,8 @@ static bool take_deleted(void *arg, const char *key)
 	return !repo_takes(&d->s->repo, name) || d->each(d->arg, name);
 }
 
-static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name), void *arg)
+static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
+                                        void *arg)
 {
 	struct s3 *s = (struct s3 *)r;
 	char *whole = mem_fmt("%s%s", s->prefix, prefix);
@@ -166,7 +167,8 @@ static void take_object(struct page *p)
 
 	if (key == NULL) {
 		p->bad = true;
-	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->s->prefix, n) == 0 && repo_takes(&p->s->repo, key + n)) {
+	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->s->prefix, n) == 0 &&
+	           repo_takes(&p->s->repo, key + n)) {
 		if (p->n == p->cap) {
 			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
 			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
@@ -225,12 +227,16 @@ static bool has(const struct page *p, const char *name)
 /* SeaweedFS has the objects below "a/" before "a-b", because it sorts folders by their names. */
 static enum repo_result out_of_order(struct s3 *s, const char *prefix)
 {
-	return repo_fail(&s->repo, REPO_FAILED, "s3: the server does not list what begins with \"%s%s\" in the order of the names; a prefix that "
-		"names one folder, with the slash, may help", s->prefix, prefix);
+	return repo_fail(
+		&s->repo, REPO_FAILED,
+		"s3: the server does not list what begins with \"%s%s\" in the order of the names; a prefix that "
+		"names one folder, with the slash, may help",
+		s->prefix, prefix);
 }
 
 /* token: what the page before gave, or NULL for the first page. */
-static enum repo_result read_page(struct s3 *s, const char *prefix, const char *after, const char *token, struct page *p)
+static enum repo_result read_page(struct s3 *s, const char *prefix, const char *after, const char *token,
+                                  struct page *p)
 {
 	char *whole = mem_fmt("%s%s", s->prefix, prefix), *start = mem_fmt("%s%s", s->prefix, after);
 	struct buf query = { 0 }, answer;
@@ -245,8 +251,10 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	if (after[0] != '\0' && token == NULL)
 		s3_http_param(&query, "start-after", start);
 	buf_u8(&query, 0);
-	result = ask(s, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p }, &answer);
-	if (result == REPO_OK && (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
+	result = ask(s, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p },
+	             &answer);
+	if (result == REPO_OK &&
+	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
 		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is no list of objects");
 	else if (result == REPO_OK && p->disorder)
 		result = out_of_order(s, prefix);
@@ -258,7 +266,7 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 }
 
 static enum repo_result s3_list(struct repo *r, const char *prefix, const char *after,
-	bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
+                                bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg)
 {
 	struct s3 *s = (struct s3 *)r;
 	struct page before = { .n = 0 };
@@ -304,4 +312,5 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_about(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://", s3_open, s3_close, s3_put, s3_get, s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };
+const struct repo_kind repo_s3 = { "s3://",   s3_open, s3_close, s3_put,          s3_get,
+	                           s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };

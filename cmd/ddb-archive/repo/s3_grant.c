@@ -13,9 +13,12 @@ enum field { ID, SECRET, TOKEN, EXPIRATION, VERSION, FIELDS };
 
 static void take(struct buf field[FIELDS], struct bytes name, struct bytes value)
 {
-	static const struct { const char *name; enum field field; } names[] = {
-		{ "AccessKeyId", ID }, { "SecretAccessKey", SECRET }, { "SessionToken", TOKEN }, { "Token", TOKEN }, { "Expiration", EXPIRATION },
-		{ "Version", VERSION },
+	static const struct {
+		const char *name;
+		enum field field;
+	} names[] = {
+		{ "AccessKeyId", ID }, { "SecretAccessKey", SECRET }, { "SessionToken", TOKEN },
+		{ "Token", TOKEN },    { "Expiration", EXPIRATION },  { "Version", VERSION },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
@@ -58,7 +61,8 @@ static bool read_time(struct buf *text, uint64_t *us)
 	if (text->n == 0)
 		return true;
 	buf_u8(text, 0);
-	return text->p[0] >= '0' && text->p[0] <= '9' && strchr((const char *)text->p, '-') != NULL && timestamp_parse((const char *)text->p, 0, us);
+	return text->p[0] >= '0' && text->p[0] <= '9' && strchr((const char *)text->p, '-') != NULL &&
+	       timestamp_parse((const char *)text->p, 0, us);
 }
 
 bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from, struct s3_grant *out, char *error)
@@ -75,8 +79,8 @@ bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from,
 		wrong = "the answer has no AccessKeyId or no SecretAccessKey";
 	else if (!read_time(&field[EXPIRATION], &out->expires_us))
 		wrong = "the answer's Expiration is no time like 2026-12-23T16:00:00Z";
-	else if ((out->cred = cred_of((struct cred_key){ bytes_str(from), buf_view(&field[ID]), buf_view(&field[SECRET]),
-			buf_view(&field[TOKEN]) })) == NULL)
+	else if ((out->cred = cred_of((struct cred_key){ bytes_str(from), buf_view(&field[ID]),
+	                                                 buf_view(&field[SECRET]), buf_view(&field[TOKEN]) })) == NULL)
 		wrong = "the answer's key, secret or token is too long or has blanks";
 	if (wrong != NULL)
 		snprintf(error, CRED_ERROR_MAX, "%.200s: %s", from, wrong);

@@ -1,6 +1,7 @@
 /*
  * s3_grant: a key as a credential_process, a container's agent, an instance's metadata service or STS hands it out.
- * Sources: AWS SDKs and Tools Reference Guide, "Process credential provider"; STS API Reference, AssumeRoleWithWebIdentity.
+ * Sources: AWS SDKs and Tools Reference Guide, "Process credential provider"; STS API Reference,
+ * AssumeRoleWithWebIdentity.
  * Does not: do I/O, put a part of the text into an error, since that may be a secret.
  */
 #ifndef ARCHIVE_REPO_S3_GRANT_H
@@ -11,14 +12,14 @@
 #define S3_GRANT_BYTES_MAX ((size_t)64 << 10)
 
 enum s3_grant_form {
-	S3_GRANT_PROCESS,                                /* JSON with Version 1 */
-	S3_GRANT_METADATA,                               /* JSON */
-	S3_GRANT_STS,                                    /* XML */
+	S3_GRANT_PROCESS,  /* JSON with Version 1 */
+	S3_GRANT_METADATA, /* JSON */
+	S3_GRANT_STS,      /* XML */
 };
 
 struct s3_grant {
-	struct cred *cred;                               /* cred_first is the key */
-	uint64_t expires_us;                             /* since 1970; 0: never */
+	struct cred *cred;   /* cred_first is the key */
+	uint64_t expires_us; /* since 1970; 0: never */
 };
 
 /* from: who gave it, for people.  False with error set, CRED_ERROR_MAX bytes; out->cred is NULL then. */

@@ -19,10 +19,10 @@
 #include "repo/s3_xml.h"
 
 #define RETRY_MS 30000
-#define PAUSE_MS 100                                     /* the longest pause after the first attempt; it doubles with each */
+#define PAUSE_MS 100 /* the longest pause after the first attempt; it doubles with each */
 #define PAUSE_MS_MAX 5000
 #define CONNECT_MS_MAX 10000
-#define SILENCE_S_MAX 30                                 /* without a byte in either direction */
+#define SILENCE_S_MAX 30 /* without a byte in either direction */
 #define CLOCK_WRONG_S 300
 #define ERROR_BYTES_MAX ((size_t)64 << 10)
 #define WHY_BYTES_MAX 1000
@@ -34,11 +34,11 @@ struct s3_http {
 	struct s3_place place;
 	struct s3_key *key;
 	char *cacert;
-	char *owner, *encryption, *kms_key;              /* NULL: the header is not sent */
-	uint64_t retry_ms, bytes_per_s, free_ms;         /* free_ms: when the limit allows the next request */
-	int64_t ahead_s;                                 /* the server's clock less ours */
+	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
+	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the limit allows the next request */
+	int64_t ahead_s;                         /* the server's clock less ours */
 	uint64_t dice;
-	struct buf error;                                /* the body of an answer that is not 2xx */
+	struct buf error; /* the body of an answer that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
 
@@ -148,7 +148,8 @@ static uint64_t server_us(const struct s3_http *h)
 }
 
 /* The headers of r as libcurl wants them, signed at this moment. */
-static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key, const char *path, bool put)
+static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
+                               const char *path, bool put)
 {
 	int64_t now_s = (int64_t)(server_us(h) / 1000000);
 	char date[SIGV4_DATE_BYTES], hash[SIGV4_HASH_BYTES], sum[25];
@@ -172,18 +173,22 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
 	}
 	if (put && h->encryption != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"), bytes_str(h->encryption) };
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),
+			                                bytes_str(h->encryption) };
 	if (put && h->kms_key != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption-aws-kms-key-id"), bytes_str(h->kms_key) };
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption-aws-kms-key-id"),
+			                                bytes_str(h->kms_key) };
 	if (h->owner != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-expected-bucket-owner"), bytes_str(h->owner) };
 	if (r->n > 0) {
-		snprintf(range, sizeof range, "bytes=%llu-%llu", (unsigned long long)r->from, (unsigned long long)(r->from + r->n - 1));
+		snprintf(range, sizeof range, "bytes=%llu-%llu", (unsigned long long)r->from,
+		         (unsigned long long)(r->from + r->n - 1));
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Range"), bytes_str(range) };
 	}
 	signs.headers_n = n;
 	signs.body_hash = bytes_str(hash);
-	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->place.region), BYTES_LIT("s3") }, now_s, &auth);
+	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->place.region), BYTES_LIT("s3") }, now_s,
+	           &auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&auth) };
 	for (size_t i = 0; i < n; i++) {
 		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(headers[i].name), BYTES_ARG(headers[i].value));
@@ -207,7 +212,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 
 	curl_easy_getinfo(a->h->curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 != 2) {
-		buf_put(&a->h->error, at, one * n);      /* of a longer one the rest does not matter */
+		buf_put(&a->h->error, at, one * n); /* of a longer one the rest does not matter */
 		return one * n;
 	}
 	buf_put(a->out, at, one * n);
@@ -231,14 +236,16 @@ bool s3_http_marked(struct s3_http *h)
 /* What to do after an attempt. */
 enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK, AGAIN_WITH_A_NEW_KEY, AGAIN_IN_ITS_REGION };
 
-static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result, enum repo_result what, const char *why)
+static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result,
+                      enum repo_result what, const char *why)
 {
 	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->place.server, h->place.root, r->key, why);
 	*result = what;
 	return what == REPO_UNAVAILABLE ? AGAIN : DONE;
 }
 
-static enum next judge_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over, enum repo_result *result)
+static enum next judge_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over,
+                             enum repo_result *result)
 {
 	const char *why = h->curl_error[0] != '\0' ? h->curl_error : curl_easy_strerror(code);
 
@@ -283,11 +290,13 @@ void s3_http_about(struct s3_http *h, struct buf *out)
 	else if (ahead_s >= -1 && ahead_s <= 1)
 		buf_str(out, "clocks agree\n");
 	else
-		buf_fmt(out, "the server's clock is %lld s %s\n", (long long)(ahead_s < 0 ? -ahead_s : ahead_s), ahead_s < 0 ? "behind" : "ahead");
+		buf_fmt(out, "the server's clock is %lld s %s\n", (long long)(ahead_s < 0 ? -ahead_s : ahead_s),
+		        ahead_s < 0 ? "behind" : "ahead");
 }
 
 /* The key may have expired, or our clock may be wrong. */
-static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why, enum repo_result *result)
+static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why,
+                               enum repo_result *result)
 {
 	int64_t ahead_s = clock_error(h);
 
@@ -299,16 +308,18 @@ static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *
 }
 
 /* A redirect, or a request that the server finds wrong. */
-static enum next judge_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e, const char *what,
-	enum repo_result *result)
+static enum next judge_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e,
+                              const char *what, enum repo_result *result)
 {
 	const char *told = header(h, "x-amz-bucket-region"), *region = told != NULL ? told : e->region;
 	char why[WHY_BYTES_MAX / 2 + 200];
 
 	if (region[0] != '\0' && strcmp(region, h->place.region) != 0)
-		snprintf(why, sizeof why, "%.300s; the bucket is in the region %.64s, not %.64s", what, region, h->place.region);
+		snprintf(why, sizeof why, "%.300s; the bucket is in the region %.64s, not %.64s", what, region,
+		         h->place.region);
 	else if (strcmp(e->code, "AuthorizationHeaderMalformed") == 0)
-		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what, h->place.region);
+		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what,
+		         h->place.region);
 	else
 		return fail(h, r, result, REPO_FAILED, what);
 	fail(h, r, result, REPO_FAILED, why);
@@ -321,28 +332,32 @@ static enum next judge_status(struct s3_http *h, const struct s3_http_request *r
 	struct s3_xml_error e;
 
 	s3_xml_error(buf_view(&h->error), &e);
-	snprintf(why, sizeof why, "%ld %s%s%s", status, e.code[0] != '\0' ? e.code : "without S3's reason", e.message[0] != '\0' ? ": " : "",
-	         e.message);
+	snprintf(why, sizeof why, "%ld %s%s%s", status, e.code[0] != '\0' ? e.code : "without S3's reason",
+	         e.message[0] != '\0' ? ": " : "", e.message);
 	if (status == 412)
 		return fail(h, r, result, REPO_EXISTS, why);
 	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
 		return fail(h, r, result, REPO_NO_BUCKET, why);
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
 		return fail(h, r, result, REPO_ABSENT, "there is none");
-	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 || strcmp(e.code, "TokenRefreshRequired") == 0) {
-		snprintf(why, sizeof why, "%ld %s: the session is over; ddb-archive(8) says which keys can be renewed", status, e.code);
+	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 ||
+	    strcmp(e.code, "TokenRefreshRequired") == 0) {
+		snprintf(why, sizeof why, "%ld %s: the session is over; ddb-archive(8) says which keys can be renewed",
+		         status, e.code);
 		fail(h, r, result, REPO_REFUSED, why);
 		return AGAIN_WITH_A_NEW_KEY;
 	}
 	if (status == 401 || status == 403)
 		return judge_refusal(h, r, why, result);
-	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 || strcmp(e.code, "RequestTimeout") == 0)
+	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
+	    strcmp(e.code, "RequestTimeout") == 0)
 		return fail(h, r, result, REPO_UNAVAILABLE, why);
 	return judge_region(h, r, &e, why, result);
 }
 
 /* S3 sends the status before it has made the list, and may fail later. */
-static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, struct bytes list, enum repo_result *result)
+static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, struct bytes list,
+                            enum repo_result *result)
 {
 	char why[WHY_BYTES_MAX / 2];
 	struct s3_xml_error e;
@@ -353,7 +368,8 @@ static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, 
 	return e.code[0] != '\0' ? fail(h, r, result, REPO_UNAVAILABLE, why) : DONE;
 }
 
-static void set(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url, struct curl_slist *headers, bool put)
+static void set(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,
+                struct curl_slist *headers, bool put)
 {
 	uint64_t silence_s = h->retry_ms / 1000 + 1;
 	CURL *c = h->curl;
@@ -368,7 +384,8 @@ static void set(struct s3_http *h, const struct s3_http_request *r, struct answe
 	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
 	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(c, CURLOPT_WRITEDATA, a);
-	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)(h->retry_ms < CONNECT_MS_MAX ? h->retry_ms : CONNECT_MS_MAX));
+	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
+	                 (long)(h->retry_ms < CONNECT_MS_MAX ? h->retry_ms : CONNECT_MS_MAX));
 	curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
 	if (h->cacert != NULL)
@@ -381,8 +398,8 @@ static void set(struct s3_http *h, const struct s3_http_request *r, struct answe
 		curl_easy_setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
 		curl_easy_setopt(c, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
 		/*
-		 * libcurl silently sends a request again if a connection that it has kept was closed without an answer.  The server may have
-		 * stored the object all the same.
+		 * libcurl silently sends a request again if a connection that it has kept was closed without an answer.
+		 * The server may have stored the object all the same.
 		 */
 		curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
@@ -400,10 +417,12 @@ static char *path_of(const struct s3_http *h, const char *key)
 	return (char *)path.p;
 }
 
-static enum next attempt(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key, struct buf *out, enum repo_result *result)
+static enum next attempt(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
+                         struct buf *out, enum repo_result *result)
 {
 	bool put = strcmp(r->method, "PUT") == 0;
-	char *path = path_of(h, r->key), *url = mem_fmt("%s%s%s%s", h->place.server, path, r->query[0] != '\0' ? "?" : "", r->query);
+	char *path = path_of(h, r->key),
+	     *url = mem_fmt("%s%s%s%s", h->place.server, path, r->query[0] != '\0' ? "?" : "", r->query);
 	struct curl_slist *headers = sign(h, r, key, path, put);
 	struct answer a = { .h = h, .out = out };
 	enum next next = DONE;
@@ -462,7 +481,8 @@ static enum next blame_key(struct s3_http *h, bool refused, enum repo_result *re
 }
 
 /* DONE or AGAIN, after each remedy was tried once at most. */
-static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_request *r, struct buf *out, enum repo_result *result)
+static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_request *r, struct buf *out,
+                                       enum repo_result *result)
 {
 	unsigned tried = 0;
 	size_t n = out->n;

@@ -11,13 +11,13 @@
 
 #define EARLY_MS 600000
 #define FILES_MS 60000
-#define AGAIN_MS 10000                                   /* after a search that brought no key, or one that seems to have expired */
+#define AGAIN_MS 10000 /* after a search that brought no key, or one that seems to have expired */
 #define PROCESS_MS_MAX 30000
 
 struct s3_key {
 	char *profile, *role, *region, *cacert, *router; /* as in repo_options */
 	struct cred *cred;                               /* NULL: none was found so far */
-	uint64_t due_ms;                                 /* when to search again; not by the wall clock, which may step */
+	uint64_t due_ms; /* when to search again; not by the wall clock, which may step */
 	enum repo_result trouble;
 	char why[CRED_ERROR_MAX];
 };
@@ -31,8 +31,11 @@ struct s3_key *s3_key_new(const struct repo_options *o)
 {
 	struct s3_key *k = mem_new(sizeof *k);
 
-	*k = (struct s3_key){ .profile = copy(o->profile), .role = copy(o->role), .region = copy(o->region), .cacert = copy(o->cacert),
-		.router = copy(o->router) };
+	*k = (struct s3_key){ .profile = copy(o->profile),
+		              .role = copy(o->role),
+		              .region = copy(o->region),
+		              .cacert = copy(o->cacert),
+		              .router = copy(o->router) };
 	return k;
 }
 
@@ -64,11 +67,16 @@ static void advise(struct s3_key *k)
 	const char *name = profile_name(k->profile);
 
 	if (has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
-		snprintf(k->why, sizeof k->why, "the profile %.100s has no key; a web identity is used only if the archive line of the cluster file "
-			"says: role web-identity", name);
+		snprintf(k->why, sizeof k->why,
+		         "the profile %.100s has no key; a web identity is used only if the archive line of the "
+		         "cluster file "
+		         "says: role web-identity",
+		         name);
 	else if (has(k, "role_arn") || has(k, "sso_session") || has(k, "sso_start_url"))
-		snprintf(k->why, sizeof k->why, "the profile %.100s needs AssumeRole or single sign-on; name another profile that has: "
-			"credential_process = aws configure export-credentials --profile %.100s", name, name);
+		snprintf(k->why, sizeof k->why,
+		         "the profile %.100s needs AssumeRole or single sign-on; name another profile that has: "
+		         "credential_process = aws configure export-credentials --profile %.100s",
+		         name, name);
 }
 
 /* *lasts_ms: for how long a key that does not expire is to be used. */
@@ -78,8 +86,12 @@ static enum repo_result search(struct s3_key *k, struct s3_grant *g, uint64_t *l
 	enum repo_result result;
 
 	if (k->role != NULL)
-		return s3_role_ask(&(struct repo_options){ .profile = k->profile, .role = k->role, .region = k->region, .cacert = k->cacert,
-			.router = k->router }, g, k->why);
+		return s3_role_ask(&(struct repo_options){ .profile = k->profile,
+		                                           .role = k->role,
+		                                           .region = k->region,
+		                                           .cacert = k->cacert,
+		                                           .router = k->router },
+		                   g, k->why);
 	g->cred = cred_client(k->profile, k->why);
 	if (g->cred != NULL || cred_is_in_env(k->profile))
 		return g->cred != NULL ? REPO_OK : REPO_REFUSED;

@@ -1,10 +1,11 @@
 /*
  * s3_key: the key with which requests to a bucket are signed, found and renewed as AWS's tools do.
  *
- * With a role in the options it is that role's (s3_role.h).  Otherwise it is the first of: the environment's, unless the options name a
- * profile; the profile's in the file of credentials; what the profile's credential_process prints; the profile's in the file config.
- * A key that expires is renewed ten minutes before, or after half its life if that is later.  Files are read again every minute.
- * While no new key can be had, the old one is used: the server knows best whether that has expired.
+ * With a role in the options it is that role's (s3_role.h).  Otherwise it is the first of: the environment's, unless
+ * the options name a profile; the profile's in the file of credentials; what the profile's credential_process prints;
+ * the profile's in the file config.  A key that expires is renewed ten minutes before, or after half its life if that
+ * is later.  Files are read again every minute.  While no new key can be had, the old one is used: the server knows
+ * best whether that has expired.
  */
 #ifndef ARCHIVE_REPO_S3_KEY_H
 #define ARCHIVE_REPO_S3_KEY_H
@@ -14,8 +15,8 @@
 
 struct s3_key;
 
-struct s3_key *s3_key_new(const struct repo_options *o);         /* o: with a region.  Looks for nothing yet */
-void s3_key_free(struct s3_key *k);                              /* NULL is fine */
+struct s3_key *s3_key_new(const struct repo_options *o); /* o: with a region.  Looks for nothing yet */
+void s3_key_free(struct s3_key *k);                      /* NULL is fine */
 
 /*
  * The key, renewed if that is due; valid until the next call.  NULL: there is none, see s3_key_trouble.

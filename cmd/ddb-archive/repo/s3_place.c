@@ -14,20 +14,22 @@ bool s3_place_is_bucket(const char *s)
 {
 	size_t n = strlen(s);
 
-	return n >= 3 && n <= 63 && strspn(s, "abcdefghijklmnopqrstuvwxyz0123456789.-") == n && s[0] != '.' && s[0] != '-';
+	return n >= 3 && n <= 63 && strspn(s, "abcdefghijklmnopqrstuvwxyz0123456789.-") == n && s[0] != '.' &&
+	       s[0] != '-';
 }
 
 static bool is_region(const char *s)
 {
 	size_t n = strlen(s);
 
-	return n > 0 && n <= SIGV4_SCOPE_BYTES_MAX && strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == n;
+	return n > 0 && n <= SIGV4_SCOPE_BYTES_MAX &&
+	       strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-") == n;
 }
 
 /* --- endpoints */
 
 struct endpoint {
-	char *scheme, *host, *port;                      /* port: NULL where it is the scheme's own */
+	char *scheme, *host, *port; /* port: NULL where it is the scheme's own */
 };
 
 /* False unless the URL has nothing but these three.  endpoint_fini in either case. */
@@ -38,10 +40,13 @@ static bool endpoint_init(struct endpoint *e, const char *url)
 	bool fine;
 
 	*e = (struct endpoint){ .scheme = NULL };
-	fine = u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK && curl_url_get(u, CURLUPART_SCHEME, &e->scheme, 0) == CURLUE_OK &&
-	       (strcmp(e->scheme, "http") == 0 || strcmp(e->scheme, "https") == 0) && curl_url_get(u, CURLUPART_PATH, &path, 0) == CURLUE_OK &&
-	       strcmp(path, "/") == 0 && curl_url_get(u, CURLUPART_USER, &user, 0) == CURLUE_NO_USER &&
-	       curl_url_get(u, CURLUPART_QUERY, &query, 0) == CURLUE_NO_QUERY && curl_url_get(u, CURLUPART_HOST, &e->host, 0) == CURLUE_OK;
+	fine = u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+	       curl_url_get(u, CURLUPART_SCHEME, &e->scheme, 0) == CURLUE_OK &&
+	       (strcmp(e->scheme, "http") == 0 || strcmp(e->scheme, "https") == 0) &&
+	       curl_url_get(u, CURLUPART_PATH, &path, 0) == CURLUE_OK && strcmp(path, "/") == 0 &&
+	       curl_url_get(u, CURLUPART_USER, &user, 0) == CURLUE_NO_USER &&
+	       curl_url_get(u, CURLUPART_QUERY, &query, 0) == CURLUE_NO_QUERY &&
+	       curl_url_get(u, CURLUPART_HOST, &e->host, 0) == CURLUE_OK;
 	if (fine)
 		curl_url_get(u, CURLUPART_PORT, &e->port, CURLU_NO_DEFAULT_PORT);
 	curl_free(path);
@@ -66,7 +71,8 @@ static const char *host_of(const struct endpoint *e)
 static bool is_same_server(const char *url, const char *other)
 {
 	struct endpoint a, b = { .scheme = NULL };
-	bool same = endpoint_init(&a, url) && other != NULL && endpoint_init(&b, other) && strcasecmp(host_of(&a), host_of(&b)) == 0 &&
+	bool same = endpoint_init(&a, url) && other != NULL && endpoint_init(&b, other) &&
+	            strcasecmp(host_of(&a), host_of(&b)) == 0 &&
 	            strcmp(a.port != NULL ? a.port : "", b.port != NULL ? b.port : "") == 0;
 
 	endpoint_fini(&a);
@@ -77,7 +83,8 @@ static bool is_same_server(const char *url, const char *other)
 /* Takes ownership of url, which may be NULL. */
 static char *unless_dynamodb(const struct repo_options *o, char *url)
 {
-	if (url == NULL || (!is_same_server(url, profile_env("AWS_ENDPOINT_URL_DYNAMODB")) && !is_same_server(url, o->router)))
+	if (url == NULL ||
+	    (!is_same_server(url, profile_env("AWS_ENDPOINT_URL_DYNAMODB")) && !is_same_server(url, o->router)))
 		return url;
 	free(url);
 	return NULL;
@@ -98,7 +105,8 @@ char *s3_place_configured(const struct repo_options *o, const char *service)
 	const char *shared = profile_env("AWS_ENDPOINT_URL");
 	char *setting, *url;
 
-	if (says(profile_env_or("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", o->profile, "ignore_configured_endpoint_urls"), "true"))
+	if (says(profile_env_or("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", o->profile, "ignore_configured_endpoint_urls"),
+	         "true"))
 		return NULL;
 	if (own != NULL)
 		return mem_str(own);
@@ -139,11 +147,12 @@ static bool find_server(struct s3_place *p)
 
 	if (fine) {
 		/* The star of a wildcard certificate stands for no name with a dot. */
-		bool in_path = p->path_style || is_address(e.host) || (strcmp(e.scheme, "https") == 0 && strchr(p->bucket, '.') != NULL);
+		bool in_path = p->path_style || is_address(e.host) ||
+		               (strcmp(e.scheme, "https") == 0 && strchr(p->bucket, '.') != NULL);
 
 		forget_server(p);
-		p->host = mem_fmt("%s%s%s%s%s", in_path ? "" : p->bucket, in_path ? "" : ".", e.host, e.port != NULL ? ":" : "",
-			e.port != NULL ? e.port : "");
+		p->host = mem_fmt("%s%s%s%s%s", in_path ? "" : p->bucket, in_path ? "" : ".", e.host,
+		                  e.port != NULL ? ":" : "", e.port != NULL ? e.port : "");
 		p->server = mem_fmt("%s://%s", e.scheme, p->host);
 		p->root = in_path ? mem_fmt("/%s", p->bucket) : mem_str("");
 	}
@@ -155,7 +164,8 @@ static bool find_server(struct s3_place *p)
 bool s3_place_init(struct s3_place *p, const struct repo_options *o, const char *bucket, struct buf *why)
 {
 	*p = (struct s3_place){
-		.bucket = mem_str(bucket), .region = o->region != NULL ? mem_str(o->region) : cred_client_region(o->profile),
+		.bucket = mem_str(bucket),
+		.region = o->region != NULL ? mem_str(o->region) : cred_client_region(o->profile),
 		.endpoint = o->endpoint != NULL ? mem_str(o->endpoint) : s3_place_configured(o, "s3"),
 		.path_style = o->path_style || says(profile_get(o->profile, "s3.addressing_style"), "path"),
 	};
@@ -164,7 +174,8 @@ bool s3_place_init(struct s3_place *p, const struct repo_options *o, const char 
 	else if (!is_region(p->region))
 		buf_fmt(why, "%.100s: no region can have this name", p->region);
 	else if (!find_server(p))
-		buf_fmt(why, "%.200s: an endpoint is https://HOST or https://HOST:PORT", p->endpoint != NULL ? p->endpoint : p->region);
+		buf_fmt(why, "%.200s: an endpoint is https://HOST or https://HOST:PORT",
+		        p->endpoint != NULL ? p->endpoint : p->region);
 	else
 		return true;
 	return false;

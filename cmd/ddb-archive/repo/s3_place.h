@@ -1,6 +1,7 @@
 /*
  * s3_place: where a bucket is: its server, its region, and whether its name is in the host or in the path.
- * What the options leave open is looked for as AWS's tools do.  Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
+ * What the options leave open is looked for as AWS's tools do.  Source: AWS SDKs and Tools Reference Guide,
+ * "Service-specific endpoints".
  * Does not: contact anybody.
  */
 #ifndef ARCHIVE_REPO_S3_PLACE_H
@@ -9,23 +10,23 @@
 #include "repo/repo.h"
 
 struct s3_place {
-	char *server, *host, *root;                      /* "http://host:port", the Host header, "" or "/bucket" */
+	char *server, *host, *root; /* "http://host:port", the Host header, "" or "/bucket" */
 	char *region;
 
 	/* private */
-	char *bucket, *endpoint;                         /* endpoint NULL: AWS's own for the region */
+	char *bucket, *endpoint; /* endpoint NULL: AWS's own for the region */
 	bool path_style;
 };
 
-bool s3_place_is_bucket(const char *name);               /* can a bucket have this name? */
+bool s3_place_is_bucket(const char *name); /* can a bucket have this name? */
 
 /* False: bucket or options make no sense; one line is appended to why.  s3_place_fini in either case. */
 bool s3_place_init(struct s3_place *p, const struct repo_options *o, const char *bucket, struct buf *why);
 void s3_place_fini(struct s3_place *p);
 
 /*
- * The server says that the bucket is in this region.  AWS's own endpoint changes with it; any other stays, so no answer can send requests
- * to a host of its choice.  False: that is no region, or the same one.
+ * The server says that the bucket is in this region.  AWS's own endpoint changes with it; any other stays, so no answer
+ * can send requests to a host of its choice.  False: that is no region, or the same one.
  */
 bool s3_place_move(struct s3_place *p, const char *region);
 
@@ -34,6 +35,6 @@ bool s3_place_move(struct s3_place *p, const char *region);
  * One that is given for all services is passed over if it is DynamoDB's: AWS_ENDPOINT_URL_DYNAMODB, or o->router.
  */
 char *s3_place_configured(const struct repo_options *o, const char *service);
-char *s3_place_of_aws(const char *service, const char *region);          /* AWS's own endpoint; to be freed */
+char *s3_place_of_aws(const char *service, const char *region); /* AWS's own endpoint; to be freed */
 
 #endif

@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define LOOK_MS 20                                       /* how often to look whether it has ended; a child of it may keep the pipe open */
+#define LOOK_MS 20 /* how often to look whether it has ended; a child of it may keep the pipe open */
 
 /* In a process group of its own.  0, or an errno. */
 static int start(const char *command, int output, pid_t *pid)
@@ -73,7 +73,8 @@ static bool finish(pid_t pid, int fd, uint64_t end_ms, struct buf *text, int *st
 	return false;
 }
 
-enum repo_result s3_process_run(const char *profile, const char *command, uint64_t most_ms, struct s3_grant *out, char *error)
+enum repo_result s3_process_run(const char *profile, const char *command, uint64_t most_ms, struct s3_grant *out,
+                                char *error)
 {
 	char *from = mem_fmt("credential_process of the profile %.100s", profile);
 	struct buf text = { .max = S3_GRANT_BYTES_MAX };
@@ -81,7 +82,8 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 	int fd[2] = { -1, -1 }, status = 0, failed;
 	pid_t pid = 0;
 
-	failed = pipe2(fd, O_CLOEXEC) == 0 && fcntl(fd[0], F_SETFL, O_NONBLOCK) == 0 ? start(command, fd[1], &pid) : errno;
+	failed = pipe2(fd, O_CLOEXEC) == 0 && fcntl(fd[0], F_SETFL, O_NONBLOCK) == 0 ? start(command, fd[1], &pid)
+	                                                                             : errno;
 	if (fd[1] >= 0)
 		close(fd[1]);
 	if (failed != 0) {
@@ -92,8 +94,9 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 	} else if (text.over) {
 		snprintf(error, CRED_ERROR_MAX, "%s: the command prints far more than a key", from);
 	} else if (status != 0) {
-		snprintf(error, CRED_ERROR_MAX, "%s: the command ended with %s %d", from, WIFEXITED(status) ? "code" : "signal",
-			WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+		snprintf(error, CRED_ERROR_MAX, "%s: the command ended with %s %d", from,
+		         WIFEXITED(status) ? "code" : "signal",
+		         WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 	} else if (s3_grant_read(buf_view(&text), S3_GRANT_PROCESS, from, out, error)) {
 		result = REPO_OK;
 	}

@@ -26,16 +26,17 @@
 struct asking {
 	const struct repo_options *o;
 	char *error;
-	struct buf token, answer;                        /* token: proves who asks; ends with a 0 */
+	struct buf token, answer; /* token: proves who asks; ends with a 0 */
 };
 
 struct request {
 	const char *method, *url;
-	const char *header, *value;                      /* value NULL: none */
-	const char *form;                                /* NULL: none, and the server is on this machine or its link */
+	const char *header, *value; /* value NULL: none */
+	const char *form;           /* NULL: none, and the server is on this machine or its link */
 };
 
-static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 
 static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...)
 {
@@ -65,9 +66,13 @@ static enum repo_result judge(struct asking *a, const char *url, long status)
 	if (status == 200)
 		return REPO_OK;
 	s3_xml_error(buf_view(&a->answer), &e);
-	return fail(a, status >= 500 || status == 429 || strcmp(e.code, "IDPCommunicationError") == 0 || strcmp(e.code, "Throttling") == 0 ?
-		REPO_UNAVAILABLE : REPO_REFUSED, "%.150s: %ld%s%s%s%s", url, status, e.code[0] != '\0' ? " " : "", e.code,
-		e.message[0] != '\0' ? ": " : "", e.message);
+	return fail(a,
+	            status >= 500 || status == 429 || strcmp(e.code, "IDPCommunicationError") == 0 ||
+	                            strcmp(e.code, "Throttling") == 0
+	                    ? REPO_UNAVAILABLE
+	                    : REPO_REFUSED,
+	            "%.150s: %ld%s%s%s%s", url, status, e.code[0] != '\0' ? " " : "", e.code,
+	            e.message[0] != '\0' ? ": " : "", e.message);
 }
 
 static enum repo_result send_request(struct asking *a, struct request r)
@@ -103,8 +108,12 @@ static enum repo_result send_request(struct asking *a, struct request r)
 	free(line);
 	if (code == CURLE_OK)
 		return judge(a, r.url, status);
-	return fail(a, code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL ? REPO_REFUSED :
-		REPO_UNAVAILABLE, "%.150s: %s", r.url, curl_easy_strerror(code));
+	return fail(a,
+	            code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT ||
+	                            code == CURLE_UNSUPPORTED_PROTOCOL
+	                    ? REPO_REFUSED
+	                    : REPO_UNAVAILABLE,
+	            "%.150s: %s", r.url, curl_easy_strerror(code));
 }
 
 /* Ends the text with a 0 in the place of its last line's end.  False unless it is one line, which a header can have. */
@@ -131,7 +140,8 @@ static enum repo_result read_token(struct asking *a, const char *path)
 
 static enum repo_result ask_sts(struct asking *a, const char *arn)
 {
-	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"), *url = s3_place_configured(a->o, "sts");
+	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"),
+	     *url = s3_place_configured(a->o, "sts");
 	struct buf form = { 0 };
 	enum repo_result result;
 
@@ -158,7 +168,9 @@ static enum repo_result web_identity(struct asking *a)
 	enum repo_result result = REPO_REFUSED;
 
 	if (path == NULL || arn == NULL)
-		fail(a, result, "set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or web_identity_token_file and role_arn in the profile");
+		fail(a, result,
+		     "set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or web_identity_token_file and role_arn in the "
+		     "profile");
 	else if (read_token(a, path) == REPO_OK)
 		result = ask_sts(a, arn);
 	free(path);
@@ -176,7 +188,8 @@ bool s3_role_is_agent(const char *url)
 	struct in_addr v4;
 	bool is = false;
 
-	if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK && curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+	if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+	    curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
 	    curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
 		is = inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == 127;
 		for (size_t i = 0; i < ARRAY_LEN(hosts); i++)
@@ -191,29 +204,38 @@ bool s3_role_is_agent(const char *url)
 
 static enum repo_result read_containers_token(struct asking *a)
 {
-	const char *path = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"), *token = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+	const char *path = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+		   *token = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
 
 	if (path != NULL)
 		return read_token(a, path);
 	if (token == NULL)
 		return REPO_OK;
 	buf_str(&a->token, token);
-	return make_line(&a->token) ? REPO_OK : fail(a, REPO_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
+	return make_line(&a->token)
+	               ? REPO_OK
+	               : fail(a, REPO_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
 }
 
 static enum repo_result container(struct asking *a)
 {
-	const char *relative = profile_env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), *full = profile_env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+	const char *relative = profile_env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
+		   *full = profile_env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
 	enum repo_result result = REPO_REFUSED;
 	char *url;
 
 	if (relative == NULL && full == NULL)
-		return fail(a, result, "neither AWS_CONTAINER_CREDENTIALS_RELATIVE_URI nor AWS_CONTAINER_CREDENTIALS_FULL_URI is set");
+		return fail(
+			a, result,
+			"neither AWS_CONTAINER_CREDENTIALS_RELATIVE_URI nor AWS_CONTAINER_CREDENTIALS_FULL_URI is set");
 	url = relative != NULL ? mem_fmt("http://" ECS_AGENT "%s", relative) : mem_str(full);
 	if (!s3_role_is_agent(url))
-		fail(a, result, "%.200s: the URL must begin with https://, or name a loopback address or the agent of ECS or EKS", url);
+		fail(a, result,
+		     "%.200s: the URL must begin with https://, or name a loopback address or the agent of ECS or EKS",
+		     url);
 	else if (read_containers_token(a) == REPO_OK)
-		result = send_request(a, (struct request){ "GET", url, "Authorization", (const char *)a->token.p, NULL });
+		result = send_request(a,
+		                      (struct request){ "GET", url, "Authorization", (const char *)a->token.p, NULL });
 	free(url);
 	return result;
 }
@@ -223,8 +245,10 @@ static enum repo_result container(struct asking *a)
 static enum repo_result ask_metadata(struct asking *a, struct bytes service, const char *path)
 {
 	char *url = mem_fmt("%.*s%s", BYTES_ARG(service), path);
-	enum repo_result result = send_request(a, a->token.n == 0 ? (struct request){ "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds", "60", NULL } :
-		(struct request){ "GET", url, "X-aws-ec2-metadata-token", (const char *)a->token.p, NULL });
+	enum repo_result result = send_request(
+		a, a->token.n == 0 ? (struct request){ "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds", "60", NULL }
+				   : (struct request){ "GET", url, "X-aws-ec2-metadata-token", (const char *)a->token.p,
+	                                               NULL });
 
 	free(url);
 	return result;
@@ -261,7 +285,9 @@ static enum repo_result instance(struct asking *a)
 	char *given;
 
 	if (disabled != NULL && strcasecmp(disabled, "true") == 0)
-		return fail(a, REPO_REFUSED, "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it for ddb-archive and `ddb up`");
+		return fail(a, REPO_REFUSED,
+		            "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it for ddb-archive and "
+		            "`ddb up`");
 	given = profile_env_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", a->o->profile, "ec2_metadata_service_endpoint");
 	service = bytes_str(given != NULL ? given : METADATA_SERVICE);
 	service.n -= service.n > 0 && service.p[service.n - 1] == '/';
@@ -276,8 +302,9 @@ enum repo_result s3_role_ask(const struct repo_options *o, struct s3_grant *out,
 		const char *name;
 		enum repo_result (*ask)(struct asking *a);
 		enum s3_grant_form form;
-	} roles[] = { { "web-identity", web_identity, S3_GRANT_STS }, { "container", container, S3_GRANT_METADATA },
-		{ "instance", instance, S3_GRANT_METADATA } };
+	} roles[] = { { "web-identity", web_identity, S3_GRANT_STS },
+		      { "container", container, S3_GRANT_METADATA },
+		      { "instance", instance, S3_GRANT_METADATA } };
 	struct asking a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
 	enum repo_result result = fail(&a, REPO_REFUSED, "there are only web-identity, container and instance");
 	char *from = mem_fmt("role %s", o->role);

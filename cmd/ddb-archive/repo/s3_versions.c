@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "repo/s3_xml.h"
 
-#define PURGE_PAGES_MAX 100                              /* of one key's versions; the others go the next time */
+#define PURGE_PAGES_MAX 100 /* of one key's versions; the others go the next time */
 
 /* --- a page */
 
@@ -105,7 +105,10 @@ static enum repo_result read_page(struct s3_http *h, const char *prefix, const c
 	s3_http_param(&query, "prefix", prefix);
 	s3_http_param(&query, "versions", "");
 	buf_u8(&query, 0);
-	result = s3_http_do(h, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p, .optional = true }, &answer);
+	result = s3_http_do(h,
+	                    &(struct s3_http_request){
+				    .method = "GET", .key = "", .query = (const char *)query.p, .optional = true },
+	                    &answer);
 	if (result == REPO_OK && !s3_versions_page_init(p, buf_view(&answer)))
 		result = s3_http_fail(h, "the answer is no list of versions");
 	buf_fini(&query);
@@ -113,14 +116,17 @@ static enum repo_result read_page(struct s3_http *h, const char *prefix, const c
 	return result;
 }
 
-static enum repo_result delete(struct s3_http *h, const struct s3_version *v)
-{
-	struct buf query = { 0 }, none = { 0 };
-	enum repo_result result;
+static enum repo_result delete (struct s3_http *h, const struct s3_version *v) {
+	struct buf query = { 0 }, none = { 0 }; enum repo_result result;
 
 	s3_http_param(&query, "versionId", v->id);
 	buf_u8(&query, 0);
-	result = s3_http_do(h, &(struct s3_http_request){ .method = "DELETE", .key = v->key, .query = (const char *)query.p, .optional = true }, &none);
+	result = s3_http_do(h,
+	                    &(struct s3_http_request){ .method = "DELETE",
+	                                               .key = v->key,
+	                                               .query = (const char *)query.p,
+	                                               .optional = true },
+	                    &none);
 	buf_fini(&query);
 	buf_fini(&none);
 	return result == REPO_ABSENT ? REPO_OK : result;
@@ -137,11 +143,11 @@ static enum repo_result purge_page(struct s3_http *h, const char *key, const str
 		if (strcmp(p->v[i].key, key) != 0)
 			*done = true;
 		else if (!p->v[i].latest)
-			result = delete(h, &p->v[i]);
+			result = delete (h, &p->v[i]);
 		else if (p->v[i].marker)
 			marker = &p->v[i];
 	}
-	return result == REPO_OK && *done && marker != NULL ? delete(h, marker) : result;
+	return result == REPO_OK && *done && marker != NULL ? delete (h, marker) : result;
 }
 
 enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
@@ -163,7 +169,8 @@ enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
 }
 
 /* A key's newest version comes first, so a page may begin with the next key. */
-enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key), void *arg)
+enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
+                                     void *arg)
 {
 	enum repo_result result = REPO_OK;
 	char *after = mem_str("");
@@ -177,7 +184,8 @@ enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool
 		for (size_t i = 0; i < p.n && result == REPO_OK && wanted; i++) {
 			if (strcmp(p.v[i].key, last) > 0)
 				last = p.v[i].key;
-			if (p.v[i].latest && p.v[i].marker && strcmp(p.v[i].key, after) > 0 && bytes_starts(bytes_str(p.v[i].key), bytes_str(prefix)))
+			if (p.v[i].latest && p.v[i].marker && strcmp(p.v[i].key, after) > 0 &&
+			    bytes_starts(bytes_str(p.v[i].key), bytes_str(prefix)))
 				wanted = each(arg, p.v[i].key);
 		}
 		more = wanted && p.more;

@@ -1,5 +1,6 @@
 /*
- * s3_versions: what a versioned bucket keeps of deleted objects.  There a DELETE only adds a delete marker, and frees nothing.
+ * s3_versions: what a versioned bucket keeps of deleted objects.  There a DELETE only adds a delete marker, and frees
+ * nothing.
  * Source: Amazon S3 API Reference, ListObjectVersions and DeleteObject.
  * Whatever is not REPO_OK has its reason in s3_http_why.
  */
@@ -9,20 +10,24 @@
 #include "repo/s3_http.h"
 
 /*
- * Delete all versions and delete markers of the key, except its current version if somebody has put the object again.  The newest marker
- * goes last, so that the object never comes back.
+ * Delete all versions and delete markers of the key, except its current version if somebody has put the object again.
+ * The newest marker goes last, so that the object never comes back.
  */
 enum repo_result s3_versions_purge(struct s3_http *h, const char *key);
 
-/* The keys with this prefix whose newest version is a delete marker, in order, until each returns false.  each may use h. */
-enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key), void *arg);
+/*
+ * The keys with this prefix whose newest version is a delete marker, in order, until each returns false.  each may use
+ * h.
+ */
+enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
+                                     void *arg);
 
 /* One answer to ListObjectVersions. */
 struct s3_versions_page {
 	struct s3_version {
 		char *key, *id;
 		bool latest, marker;
-	} *v;
+	} * v;
 	size_t n;
 	bool more;
 };

@@ -12,7 +12,7 @@ struct reader {
 	XML_Parser parser;
 	void (*value)(void *arg, const char *parent, const char *name, const char *text);
 	void *arg;
-	char names[DEPTH_MAX + 1][NAME_BYTES_MAX];       /* of the open elements; the first is "" */
+	char names[DEPTH_MAX + 1][NAME_BYTES_MAX]; /* of the open elements; the first is "" */
 	size_t depth;
 	char text[S3_XML_TEXT_BYTES_MAX + 1];
 	size_t text_n;
@@ -59,13 +59,15 @@ static void XMLCALL on_end(void *arg, const XML_Char *name)
 	r->text_n = 0;
 }
 
-static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *system, const XML_Char *public, int internal)
+static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *system, const XML_Char *public,
+                               int internal)
 {
 	(void)name, (void)system, (void)public, (void)internal;
 	stop(arg);
 }
 
-bool s3_xml_read(struct bytes xml, void (*value)(void *arg, const char *parent, const char *name, const char *text), void *arg)
+bool s3_xml_read(struct bytes xml, void (*value)(void *arg, const char *parent, const char *name, const char *text),
+                 void *arg)
 {
 	struct reader r = { .parser = XML_ParserCreate(NULL), .value = value, .arg = arg };
 	bool fine;

@@ -47,7 +47,7 @@ static enum repo_result find_server(struct write_lock *t, struct repo *r)
 		return result;
 	t->server = result == REPO_EXISTS ? SERVER_REFUSES : SERVER_OVERWRITES;
 	if (t->server == SERVER_OVERWRITES)
-		repo_erase(r, WRITE_LOCK_OBJECT);             /* a versioned bucket would gain two versions with each process */
+		repo_erase(r, WRITE_LOCK_OBJECT); /* a versioned bucket would gain two versions with each process */
 	return REPO_OK;
 }
 
@@ -61,7 +61,7 @@ static bool look(void *arg, const char *name, uint64_t bytes)
 	struct looking *l = arg;
 
 	(void)bytes;
-	l->found = strcmp(name, l->name) == 0;           /* a longer name comes later */
+	l->found = strcmp(name, l->name) == 0; /* a longer name comes later */
 	return false;
 }
 
@@ -86,7 +86,8 @@ static enum repo_result put_in_turn(const struct write_lock *t, struct repo *r, 
 			locked = flock(fd, LOCK_EX);
 		while (locked != 0 && errno == EINTR);
 	}
-	result = locked == 0 ? put_if_absent(r, name, data) : repo_fail(r, REPO_FAILED, "%s: %s", t->path, strerror(errno));
+	result = locked == 0 ? put_if_absent(r, name, data)
+	                     : repo_fail(r, REPO_FAILED, "%s: %s", t->path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return result;
@@ -101,7 +102,9 @@ enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char
 	if (t->server == SERVER_REFUSES)
 		return r->kind->put(r, name, data);
 	if (!write_lock_are_taken(t))
-		return repo_fail(r, REPO_FAILED, "the server lets objects be overwritten, and the cluster has several hosts, which would destroy each "
-			"other's archive: keep it in another server, as ddb-archive(8) says");
+		return repo_fail(r, REPO_FAILED,
+		                 "the server lets objects be overwritten, and the cluster has several hosts, which "
+		                 "would destroy each "
+		                 "other's archive: keep it in another server, as ddb-archive(8) says");
 	return put_in_turn(t, r, name, data);
 }

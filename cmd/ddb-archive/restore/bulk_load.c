@@ -9,22 +9,22 @@
 #include "base/mem.h"
 #include "data/key.h"
 
-#define OPS_MAX 100                              /* as many as an entry of the log takes */
+#define OPS_MAX 100 /* as many as an entry of the log takes */
 #define BATCH_BYTES (512u << 10)
-#define AT_ONCE 12                               /* batches under way */
+#define AT_ONCE 12 /* batches under way */
 
 struct batch {
 	struct bulk_load *fill;
 	struct location_part *part;
-	struct buf ops;                          /* list of op; while it is under way: the whole request */
+	struct buf ops; /* list of op; while it is under way: the whole request */
 	size_t n;
-	struct batch *next;                      /* that failed */
+	struct batch *next; /* that failed */
 };
 
 struct bulk_load {
 	struct rpc *link;
 	const struct location *to;
-	struct batch **open;                     /* one a partition; NULL: none */
+	struct batch **open; /* one a partition; NULL: none */
 	struct batch *failed;
 	struct key_hasher *hasher;
 	struct buf key;
@@ -77,16 +77,20 @@ static int send_again(struct bulk_load *f)
 		struct batch *b = f->failed;
 		enum result r;
 
-		f->failed = b->next;                     /* others may fail meanwhile */
+		f->failed = b->next; /* others may fail meanwhile */
 		r = locate_ask(f->link, b->part, MSG_write, buf_view(&b->ops), &answer);
 		if (r != RESULT_OK) {
 			bool told = msg_get_written(buf_view(&answer), &m, MSG_VERSION) && m.text.n > 0;
-			const char *why = r == RESULT_DISK_FULL ? "the disks are full; make room, as by dropping a table, and try again" :
-				result_info(r)->name;
+			const char *why =
+				r == RESULT_DISK_FULL
+					? "the disks are full; make room, as by dropping a table, and try again"
+					: result_info(r)->name;
 
-			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group, (int)(told ? m.text.n : strlen(why)),
-				told ? (const char *)m.text.p : why);
-			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO : is_final(r) ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group,
+			        (int)(told ? m.text.n : strlen(why)), told ? (const char *)m.text.p : why);
+			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO
+			       : is_final(r)         ? DDB_EXIT_NEGATIVE
+			                             : DDB_EXIT_UNAVAILABLE;
 		}
 		free_batch(b);
 	}
@@ -98,8 +102,12 @@ static int send_batch(struct bulk_load *f, struct batch *b)
 {
 	struct buf request = { 0 };
 
-	msg_put_write(&request, &(struct msg_write){ .group = b->part->group, .table = f->to->table.id, .schema = f->to->table.schema,
-	                                             .ops = buf_view(&b->ops) }, MSG_VERSION_MIN);
+	msg_put_write(&request,
+	              &(struct msg_write){ .group = b->part->group,
+	                                   .table = f->to->table.id,
+	                                   .schema = f->to->table.schema,
+	                                   .ops = buf_view(&b->ops) },
+	              MSG_VERSION_MIN);
 	buf_fini(&b->ops);
 	b->ops = request;
 	rpc_send(f->link, b->part->replica[0], MSG_write, buf_view(&b->ops), on_written, b);
@@ -126,7 +134,8 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 		(*at)->part = part;
 	}
 	b = *at;
-	MSG_LIST_PUT(&b->ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&f->key), .item = item }), MSG_VERSION);
+	MSG_LIST_PUT(&b->ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&f->key), .item = item }),
+	             MSG_VERSION);
 	if (++b->n < OPS_MAX && b->ops.n < BATCH_BYTES)
 		return 0;
 	*at = NULL;

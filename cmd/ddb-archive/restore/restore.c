@@ -27,7 +27,8 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 	item_build_init(&like);
 	item_build_init(&b);
 	restore_schema_like(&like, p->table.definition, bytes_str(name), whole);
-	restore_schema_restore(&b, item_build_view(&like), &(struct restore_schema_source){ .table = &p->table, .time = time, .cluster = a->id });
+	restore_schema_restore(&b, item_build_view(&like),
+	                       &(struct restore_schema_source){ .table = &p->table, .time = time, .cluster = a->id });
 	result = locate_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
@@ -37,7 +38,10 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 	return result == RESULT_OK ? 0 : result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
-/* Would another attempt end in the same way?  A full disk counts: the half-filled table itself takes room that others need. */
+/*
+ * Would another attempt end in the same way?  A full disk counts: the half-filled table itself takes room that others
+ * need.
+ */
 static bool is_final(int code)
 {
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO || code == DDB_EXIT_REFUSED;
@@ -45,7 +49,8 @@ static bool is_final(int code)
 
 /*
  * The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it.
- * The request names the table's version, because somebody may drop the table at any moment, and give the name to another one.
+ * The request names the table's version, because somebody may drop the table at any moment, and give the name to
+ * another one.
  */
 static int finish(struct archive *a, const char *name, const struct table *t, int code, const char *why)
 {
@@ -68,9 +73,10 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 	if (code != 0)
 		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);
-	result = locate_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name), item_build_view(&change), &answer, &m);
+	result = locate_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
+	                      item_build_view(&change), &answer, &m);
 	if (result == RESULT_STALE_SCHEMA && live_table(a, name, t->id) == LIVE_THERE)
-		result = RESULT_OK;                      /* an attempt whose answer was lost has opened it */
+		result = RESULT_OK; /* an attempt whose answer was lost has opened it */
 	if (result != RESULT_OK)
 		log_err("table %s: %s", name, result_info(result)->name);
 	item_build_fini(&change);
@@ -78,7 +84,9 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 	return result == RESULT_OK || (code != 0 && result == RESULT_NO_TABLE) ? code : DDB_EXIT_UNAVAILABLE;
 }
 
-/* One process fills a table.  Another one would go on when the table is open already, and overwrite what clients write. */
+/*
+ * One process fills a table.  Another one would go on when the table is open already, and overwrite what clients write.
+ */
 static int lock(struct archive *a, const char *name, int *fd)
 {
 	*fd = archive_lock_file(a, "restore", name);
@@ -95,7 +103,7 @@ static int lock(struct archive *a, const char *name, int *fd)
 struct filling {
 	struct bulk_load *fill;
 	uint64_t items;
-	int code;                                /* of writing */
+	int code; /* of writing */
 };
 
 static int take_item(void *arg, struct bytes item)
@@ -120,7 +128,8 @@ static void settle(struct archive *a, struct bytes restore)
 {
 	struct pitr p = { .groups = 0 };
 
-	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 && pitr_table(a, object_u64(restore, "Table"), &p) == 0)
+	if (is_from_here(a, restore) && object_bytes(restore, "Backup").n == 0 &&
+	    pitr_table(a, object_u64(restore, "Table"), &p) == 0)
 		push_until(a, p.table.name, p.table.id, object_u64(restore, "Time"));
 	pitr_fini(&p);
 }
@@ -138,7 +147,8 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 		memcpy(from.id, cluster.p, cluster.n);
 	code = pitr_table(&from, object_u64(restore, "Table"), &p);
 	if (code == DDB_EXIT_NEGATIVE)
-		log_err("table %.*s: the definition of its source in the archive is damaged or missing", BYTES_ARG(to->table.name));
+		log_err("table %.*s: the definition of its source in the archive is damaged or missing",
+		        BYTES_ARG(to->table.name));
 	if (code == 0) {
 		fault_hit("restore.fill");
 		f.fill = bulk_load_begin(a->link, to);
@@ -150,7 +160,8 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 			bulk_load_abandon(f.fill);
 		log_progress("%s", "");
 	}
-	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) && is_from_here(a, restore);
+	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&
+	           is_from_here(a, restore);
 	pitr_fini(&p);
 	return code;
 }
@@ -258,7 +269,8 @@ int restore_end_import(struct job_state *r)
 	int code = found == RESULT_OK || found == RESULT_NO_TABLE ? 0 : DDB_EXIT_UNAVAILABLE;
 
 	if (found == RESULT_OK) {
-		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) && bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1))
+		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) &&
+		    bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1))
 			code = finish(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
 		locate_fini(&to);
 	}

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 
-#define SUFFIX_MAX 21                            /* a hyphen and an id */
+#define SUFFIX_MAX 21 /* a hyphen and an id */
 
 uint64_t salvage_common(const struct salvage *v, size_t n)
 {
@@ -60,7 +60,8 @@ static bool has_successor(const struct salvage *s, const struct salvage *end)
 
 void salvage_plan(struct salvage *v, size_t n, const struct salvage_wish *wish)
 {
-	uint64_t most = wish->time > 0 ? wish->time : UINT64_MAX, common = wish->time > 0 ? wish->time : salvage_common(v, n);
+	uint64_t most = wish->time > 0 ? wish->time : UINT64_MAX,
+		 common = wish->time > 0 ? wish->time : salvage_common(v, n);
 
 	for (size_t i = 0; i < n; i++)
 		choose_time(&v[i], most, !wish->apart && (v[i].followed || wish->time > 0) ? common : 0);
@@ -68,7 +69,8 @@ void salvage_plan(struct salvage *v, size_t n, const struct salvage_wish *wish)
 		if (s->time == 0)
 			continue;
 		s->earlier = has_successor(s, v + n);
-		s->as = s->earlier ? mem_fmt("%.*s-%" PRIu64, TABLE_NAME_MAX - SUFFIX_MAX, s->name, s->id) : mem_str(s->name);
+		s->as = s->earlier ? mem_fmt("%.*s-%" PRIu64, TABLE_NAME_MAX - SUFFIX_MAX, s->name, s->id)
+		                   : mem_str(s->name);
 	}
 }
 

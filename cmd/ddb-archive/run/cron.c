@@ -41,7 +41,12 @@ static int take(int fd, off_t byte, short type)
 
 static int lock(struct cron *c, const char *path, unsigned use)
 {
-	static const struct { unsigned use; off_t byte; short type; const char *other; } ways[] = {
+	static const struct {
+		unsigned use;
+		off_t byte;
+		short type;
+		const char *other;
+	} ways[] = {
 		{ CRON_PUSH, 0, F_WRLCK, "another push" },
 		{ CRON_VERIFY, 1, F_WRLCK, "another verify" },
 		{ CRON_READ, 2, F_RDLCK, "prune" },
@@ -115,7 +120,8 @@ static bool read_last(const char *path, struct cron_past *out)
 	bool ok = file_read(path, &text) == 0;
 
 	buf_u8(&text, 0);
-	ok = ok && sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &out->code, &out->ran, &out->done) == 3;
+	ok = ok && sscanf((const char *)text.p, "exit %" SCNu64 "\nran %" SCNu64 "\ndone %" SCNu64, &out->code,
+	                  &out->ran, &out->done) == 3;
 	buf_fini(&text);
 	return ok;
 }

@@ -15,11 +15,11 @@
 #include "run/cron.h"
 #include "run/mark.h"
 
-#define PIPE "DDB_ARCHIVE_HEALTH"                /* its descriptor, in the environment */
-#define PROBE_MS 3000                            /* between probes */
+#define PIPE "DDB_ARCHIVE_HEALTH" /* its descriptor, in the environment */
+#define PROBE_MS 3000             /* between probes */
 #define ROOM_BYTES_MIN (1u << 20)
 
-struct note {                                    /* less than PIPE_BUF, so those of several processes do not mix */
+struct note { /* less than PIPE_BUF, so those of several processes do not mix */
 	char news;
 	char why[511];
 };
@@ -31,13 +31,13 @@ struct health {
 	uv_timer_t timer;
 	int pipe[2];
 	struct trouble trouble;
-	struct note last;                        /* the newest failure: the probe's, if that has failed */
-	struct note round;                       /* the last one of push --follow */
-	bool doubted, unwritable;                /* doubted: no probe has ended since a failure */
+	struct note last;         /* the newest failure: the probe's, if that has failed */
+	struct note round;        /* the last one of push --follow */
+	bool doubted, unwritable; /* doubted: no probe has ended since a failure */
 	uint64_t probe_at, failing_until;
-	struct trouble loss;                     /* has another source, so that both make events */
-	char *state;                             /* that source: the directory of the notice */
-	uint64_t lost_at;                        /* of mark.h */
+	struct trouble loss; /* has another source, so that both make events */
+	char *state;         /* that source: the directory of the notice */
+	uint64_t lost_at;    /* of mark.h */
 };
 
 void health_note(enum health_news news, const char *why)
@@ -85,20 +85,27 @@ static bool looks_unwritable(const char *dir)
 
 static void tell(struct health *h, uint64_t now)
 {
-	const struct note *n = h->unwritable || now < h->failing_until ? &h->last : h->round.news == HEALTH_STALLED ? &h->round : NULL;
+	const struct note *n = h->unwritable || now < h->failing_until ? &h->last
+	                       : h->round.news == HEALTH_STALLED       ? &h->round
+	                                                               : NULL;
 	char *source, *text = NULL;
 
 	if (n != NULL) {
 		source = trouble_source(h->a->home);
-		text = mem_fmt("the archive %s %s, so backups and point-in-time recovery fall behind: %.*s; `ddb-archive probe` tries it",
-		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof n->why, n->why);
+		text = mem_fmt("the archive %s %s, so backups and point-in-time recovery fall behind: %.*s; "
+		               "`ddb-archive probe` tries it",
+		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof n->why,
+		               n->why);
 		free(source);
 	}
 	trouble_tell(&h->trouble, h->autoadmin, text);
 	free(text);
 }
 
-/* A bucket is always followed, and the follower looks.  A snapshot that was under way may lack its first parts, so the tables are mended. */
+/*
+ * A bucket is always followed, and the follower looks.  A snapshot that was under way may lack its first parts, so the
+ * tables are mended.
+ */
 static void look_for_loss(struct health *h)
 {
 	char id[JOB_STATE_ID_MAX], *text;
@@ -135,7 +142,9 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 	struct health *h = mem_new(sizeof *h);
 	char fd[16];
 
-	*h = (struct health){ .a = a, .jobs = jobs, .autoadmin = autoadmin, .trouble = { .kind = "archive", .home = a->home } };
+	*h = (struct health){
+		.a = a, .jobs = jobs, .autoadmin = autoadmin, .trouble = { .kind = "archive", .home = a->home }
+	};
 	if (pipe2(h->pipe, O_NONBLOCK | O_CLOEXEC) != 0) {
 		log_err("pipe: %m");
 		free(h);
@@ -143,7 +152,7 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 	}
 	h->state = mem_fmt("%s/" CRON_DIR, a->home);
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
-	fcntl(h->pipe[1], F_SETFD, 0);           /* jobs inherit it */
+	fcntl(h->pipe[1], F_SETFD, 0); /* jobs inherit it */
 	snprintf(fd, sizeof fd, "%d", h->pipe[1]);
 	setenv(PIPE, fd, 1);
 	uv_timer_init(loop, &h->timer);

@@ -12,23 +12,23 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define AGAIN_FACTOR_MAX 60                      /* the pause is doubled each time, up to so many times the first */
+#define AGAIN_FACTOR_MAX 60 /* the pause is doubled each time, up to so many times the first */
 #define OPTIONS_MAX 24
-#define LEADER "DDB_ARCHIVE_LEADER"              /* the pid of who starts jobs, in their environment */
+#define LEADER "DDB_ARCHIVE_LEADER" /* the pid of who starts jobs, in their environment */
 
 struct job {
 	struct jobs *all;
-	char *args[JOB_ARGS_MAX + 1];            /* owned */
-	enum job_queue queue;                    /* JOB_QUEUES: none */
-	struct bytes table;                      /* owned */
+	char *args[JOB_ARGS_MAX + 1]; /* owned */
+	enum job_queue queue;         /* JOB_QUEUES: none */
+	struct bytes table;           /* owned */
 	uv_process_t process;
 	uv_timer_t again;
 	uint64_t again_ms;
-	enum { WAITING, RUNNING, RESTING } state;        /* for its turn; for its end; for the timer */
+	enum { WAITING, RUNNING, RESTING } state; /* for its turn; for its end; for the timer */
 	bool wanted;
-	int code, signal;                        /* how it ended; code -1: by a signal */
+	int code, signal; /* how it ended; code -1: by a signal */
 	unsigned attempts, deaths, tries;
-	char *give_up;                           /* why; NULL: it goes on */
+	char *give_up; /* why; NULL: it goes on */
 	TAILQ_ENTRY(job) next;
 };
 
@@ -38,7 +38,7 @@ struct jobs {
 	char *const *options;
 	uint64_t again_ms;
 	size_t at_once, running[JOB_QUEUES + 1];
-	TAILQ_HEAD(, job) list;                  /* oldest first */
+	TAILQ_HEAD(, job) list; /* oldest first */
 	bool stopping;
 };
 
@@ -118,21 +118,23 @@ static void later(struct job *job)
 /* Would the same job fail in the same way?  Its last line in the log says why. */
 static bool is_final(int code)
 {
-	return code == DDB_EXIT_DONE || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_USAGE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_LINES;
+	return code == DDB_EXIT_DONE || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_USAGE ||
+	       code == DDB_EXIT_WINDOW || code == DDB_EXIT_LINES;
 }
 
 /* Count a failed attempt.  Returns why there is to be no other, to be freed; or NULL. */
 static char *judge(struct job *job)
 {
 	const char *meaning = job->code < 0 ? strsignal(job->signal) : exit_meaning(job->code);
-	bool passing = job->code == DDB_EXIT_UNAVAILABLE || job->code == DDB_EXIT_REFUSED || job->code == DDB_EXIT_INCOMPLETE;
+	bool passing = job->code == DDB_EXIT_UNAVAILABLE || job->code == DDB_EXIT_REFUSED ||
+	               job->code == DDB_EXIT_INCOMPLETE;
 
 	if (job->queue == JOB_QUEUES || job->queue == JOB_PUSH || job->code == DDB_EXIT_BUSY)
 		return NULL;
 	if (passing ? job->queue == JOB_RESTORE || ++job->tries < JOB_TRIES_MAX : ++job->deaths < JOB_DEATHS_MAX)
 		return NULL;
-	return mem_fmt("ddb-archive has given up after %u attempts (%s); log/archive.log in the home tells more", job->deaths + job->tries,
-		meaning != NULL ? meaning : "unknown exit code");
+	return mem_fmt("ddb-archive has given up after %u attempts (%s); log/archive.log in the home tells more",
+	               job->deaths + job->tries, meaning != NULL ? meaning : "unknown exit code");
 }
 
 static void on_gone(uv_handle_t *h)
@@ -144,8 +146,8 @@ static void on_gone(uv_handle_t *h)
 	j->running[job->queue]--;
 	if (!job->wanted || is_final(job->code)) {
 		if (!j->stopping && job->code > DDB_EXIT_DONE)
-			log_warn("%s %s ended with code %d (%s)", job->args[0], job->args[1] != NULL ? job->args[1] : "", job->code,
-				 meaning != NULL ? meaning : "?");
+			log_warn("%s %s ended with code %d (%s)", job->args[0],
+			         job->args[1] != NULL ? job->args[1] : "", job->code, meaning != NULL ? meaning : "?");
 		forget(job);
 	} else if (job->give_up == NULL && (job->give_up = judge(job)) != NULL) {
 		job->state = WAITING;
@@ -167,11 +169,14 @@ static void on_exit_of(uv_process_t *p, int64_t code, int signal)
 static void start(struct job *job)
 {
 	struct jobs *j = job->all;
-	uv_stdio_container_t io[3] = { { .flags = UV_IGNORE }, { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
-				       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO } };
+	uv_stdio_container_t io[3] = { { .flags = UV_IGNORE },
+		                       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
+		                       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO } };
 	char *args[JOB_ARGS_MAX + OPTIONS_MAX + 4], give_up[] = "--give-up";
 	size_t n = 0;
-	uv_process_options_t o = { .exit_cb = on_exit_of, .file = j->program, .args = args, .stdio = io, .stdio_count = 3 };
+	uv_process_options_t o = {
+		.exit_cb = on_exit_of, .file = j->program, .args = args, .stdio = io, .stdio_count = 3
+	};
 	int r;
 
 	args[n++] = j->program;
@@ -213,7 +218,12 @@ void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const
 	if (j->stopping || find(j, args) != NULL)
 		return;
 	job = mem_new(sizeof *job);
-	*job = (struct job){ .all = j, .queue = queue, .table = bytes_copy(table), .again_ms = j->again_ms, .state = WAITING, .wanted = true };
+	*job = (struct job){ .all = j,
+		             .queue = queue,
+		             .table = bytes_copy(table),
+		             .again_ms = j->again_ms,
+		             .state = WAITING,
+		             .wanted = true };
 	for (size_t i = 0; args[i] != NULL && i < JOB_ARGS_MAX; i++)
 		job->args[i] = mem_str(args[i]);
 	uv_timer_init(j->loop, &job->again);

@@ -1,11 +1,11 @@
 /*
  * job: processes of ddb-archive that its agent starts, each for one piece of work.
- * A job is named by its arguments: the same one never runs twice at once.  One that fails is started again, later each time, until it ends
- * with a code that says that this would not help.  Jobs end with the agent.
+ * A job is named by its arguments: the same one never runs twice at once.  One that fails is started again, later each
+ * time, until it ends with a code that says that this would not help.  Jobs end with the agent.
  *
- * What clients ask for waits in a queue.  Each kind of work has its own, so a long import does not hold up a backup.  Of each queue the
- * oldest jobs run; one that waits for its next attempt lets others pass.  A queued job that has failed too often is started with
- * "--give-up WHY" in place of its next attempt, and then only writes down its failure.
+ * What clients ask for waits in a queue.  Each kind of work has its own, so a long import does not hold up a backup.
+ * Of each queue the oldest jobs run; one that waits for its next attempt lets others pass.  A queued job that has
+ * failed too often is started with "--give-up WHY" in place of its next attempt, and then only writes down its failure.
  * Does not: store the queues.  The agent fills them again from the records and the catalogue.
  */
 #ifndef ARCHIVE_RUN_JOB_H
@@ -18,32 +18,32 @@
 #include "base/bytes.h"
 
 #define JOB_ARGS_MAX 8
-#define JOB_DEATHS_MAX 5                         /* attempts that end by a signal or with an I/O error */
-#define JOB_TRIES_MAX 60                         /* attempts that find nobody, or are refused: about an hour */
+#define JOB_DEATHS_MAX 5 /* attempts that end by a signal or with an I/O error */
+#define JOB_TRIES_MAX 60 /* attempts that find nobody, or are refused: about an hour */
 
 enum job_queue {
 	JOB_BACKUP,
-	JOB_LAST_BACKUP,                         /* DeleteTable waits for it */
+	JOB_LAST_BACKUP, /* DeleteTable waits for it */
 	JOB_EXPORT,
 	JOB_IMPORT,
-	JOB_RESTORE,                             /* not bound by JOB_TRIES_MAX: dropping the table ends it */
-	JOB_PUSH,                                /* never given up */
-	JOB_QUEUES
+	JOB_RESTORE, /* not bound by JOB_TRIES_MAX: dropping the table ends it */
+	JOB_PUSH,    /* never given up */
+	JOB_QUEUES,
 };
 
 struct jobs;
 
 struct job_options {
-	const char *program;                     /* what jobs run */
-	char *const *options;                    /* those that every job gets, NULL ends; kept */
-	size_t at_once;                          /* so many jobs of each queue run */
-	uint64_t again_ms;                       /* the pause after a first failure */
+	const char *program;  /* what jobs run */
+	char *const *options; /* those that every job gets, NULL ends; kept */
+	size_t at_once;       /* so many jobs of each queue run */
+	uint64_t again_ms;    /* the pause after a first failure */
 };
 
 struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o);
-void job_stop(struct jobs *j);                   /* SIGTERM to all; none is started any more */
+void job_stop(struct jobs *j); /* SIGTERM to all; none is started any more */
 bool job_over(const struct jobs *j);
-void job_list_free(struct jobs *j);              /* after the loop has closed its handles */
+void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 
 /* args: the sub-command and its operands, NULL ends.  Does nothing if such a job is there. */
 void job_start(struct jobs *j, const char *const *args);
@@ -56,12 +56,12 @@ void job_cancel(struct jobs *j, const char *const *args);
 /* Take the jobs out of a queue that have never run. */
 void job_clear(struct jobs *j, enum job_queue queue);
 
-size_t job_count(const struct jobs *j, enum job_queue queue);    /* running and waiting */
+size_t job_count(const struct jobs *j, enum job_queue queue); /* running and waiting */
 bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table);
 
 /* In the process of a job: end when the one that started it does. */
 void job_follow(void);
-bool job_is_one(void);                           /* is this process a job? */
-void job_lead(void);                             /* processes that this one starts from now on end with it */
+bool job_is_one(void); /* is this process a job? */
+void job_lead(void);   /* processes that this one starts from now on end with it */
 
 #endif

@@ -9,10 +9,12 @@
 
 bool live_is_up(struct archive *a)
 {
-	enum log_level most = log_wants(LOG_LEVEL_INFO) ? LOG_LEVEL_INFO : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN : LOG_LEVEL_ERR;
+	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
+	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
+	                                                  : LOG_LEVEL_ERR;
 	bool up;
 
-	log_limit(LOG_LEVEL_ERR);                        /* that it is down is no mistake */
+	log_limit(LOG_LEVEL_ERR); /* that it is down is no mistake */
 	up = locate_admin_is_reached(a->link, &a->cluster);
 	log_limit(most);
 	return up;

@@ -37,8 +37,11 @@ char *mark_notice(const struct archive *a, uint64_t lost_at)
 	struct buf when = { 0 };
 
 	timestamp_print(&when, lost_at);
-	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: the backups that it had are lost, and so are the earlier times of "
-		"all tables; archiving goes on in its place; put the old one back or make new backups, and then delete %s", BYTES_ARG(when), path);
+	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: the backups that it had are lost, "
+	               "and so are the earlier times of "
+	               "all tables; archiving goes on in its place; put the old one back or make new backups, and then "
+	               "delete %s",
+	               BYTES_ARG(when), path);
 	buf_fini(&when);
 	free(path);
 	return text;
@@ -80,7 +83,7 @@ void mark_keep(struct archive *a, char id[JOB_STATE_ID_MAX])
 
 	if (!mark_check(a, id) || id[0] != '\0')
 		return;
-	free(cron_file(a, KIND));                        /* makes the directory */
+	free(cron_file(a, KIND)); /* makes the directory */
 	path = path_of(a, KIND);
 	job_state_id(made);
 	item_build_init(&empty);
@@ -88,7 +91,7 @@ void mark_keep(struct archive *a, char id[JOB_STATE_ID_MAX])
 	item_build_close(&empty);
 	if (job_state_ask(a, KIND, made, &empty) == 0) {
 		if (repo_key(a->repo) != NULL)
-			repo_note_key(a->repo);          /* an archive that begins anew lacks that, too */
+			repo_note_key(a->repo); /* an archive that begins anew lacks that, too */
 		if (file_replace(path, bytes_str(made), false) == 0)
 			snprintf(id, JOB_STATE_ID_MAX, "%s", made);
 		else

@@ -14,17 +14,20 @@ struct purge {
 	struct archive *a;
 	struct cron *cron;
 	uint64_t *left;
-	const struct inventory *i;               /* NULL: the objects are those of CLUSTER/reach */
+	const struct inventory *i; /* NULL: the objects are those of CLUSTER/reach */
 	struct retention keep;
-	uint64_t newest;                         /* of CLUSTER/reach */
-	size_t skip;                             /* the prefix */
+	uint64_t newest; /* of CLUSTER/reach */
+	size_t skip;     /* the prefix */
 	int code;
 };
 
 /* name: below the table's folder. */
 static bool is_pruned(const struct purge *p, const char *name)
 {
-	const struct { const char *dir; uint64_t newest; } times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->told } };
+	const struct {
+		const char *dir;
+		uint64_t newest;
+	} times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->told } };
 	uint64_t group, number;
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
@@ -72,7 +75,8 @@ int purge_table(struct archive *a, struct cron *cron, const struct inventory *i,
 	struct purge p = { .a = a, .cron = cron, .left = left, .i = i };
 	int code = a->everything && i->pruned > 0 ? retention_load(a, i->table, i->pruned, &p.keep) : 0;
 
-	if (code == 0 || code == DDB_EXIT_NEGATIVE)      /* without its note nothing is known to be pruned, and prune may write a new one */
+	/* without its note nothing is known to be pruned, and prune may write a new one */
+	if (code == 0 || code == DDB_EXIT_NEGATIVE)
 		code = purge(&p, prefix);
 	retention_fini(&p.keep);
 	free(prefix);

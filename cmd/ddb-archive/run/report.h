@@ -12,9 +12,9 @@ enum report_form { REPORT_TEXT, REPORT_NUMBER, REPORT_BYTES, REPORT_TIME, REPORT
 struct report_value {
 	const char *name;
 	enum report_form form;
-	const char *text;                        /* REPORT_TEXT */
-	uint64_t number;                         /* TIME: microseconds since 1970; 0: there is none */
-	bool none;                               /* there is no value */
+	const char *text; /* REPORT_TEXT */
+	uint64_t number;  /* TIME: microseconds since 1970; 0: there is none */
+	bool none;        /* there is no value */
 };
 
 struct report {
@@ -24,9 +24,9 @@ struct report {
 };
 
 void report_begin(struct report *r, bool json);
-int report_row(struct report *r, const struct report_value *v, size_t n);        /* 0, or an exit code after saying why */
-int report_end(struct report *r);                /* the same; prints the table, ordered by its first column */
+int report_row(struct report *r, const struct report_value *v, size_t n); /* 0, or an exit code after saying why */
+int report_end(struct report *r); /* the same; prints the table, ordered by its first column */
 
-void report_bytes(struct buf *out, uint64_t bytes);      /* "12.3M", as `ls -h` */
+void report_bytes(struct buf *out, uint64_t bytes); /* "12.3M", as `ls -h` */
 
 #endif

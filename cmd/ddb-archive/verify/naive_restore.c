@@ -17,7 +17,7 @@
 #include "format/retention.h"
 #include "proto/entry.h"
 
-#define LOCKED_US 5000000u                       /* a snapshot shows no locks, and few of them are held for longer */
+#define LOCKED_US 5000000u /* a snapshot shows no locks, and few of them are held for longer */
 
 void naive_restore_add(struct tally *t, struct bytes item)
 {
@@ -27,17 +27,20 @@ void naive_restore_add(struct tally *t, struct bytes item)
 		abort();
 	t->items++;
 	for (size_t i = 0; i < 4; i++)
-		t->sum[i] += load_u64(hash + 8 * i);     /* a sum, not an exclusive or: that would not see an item that is there twice */
+		/* a sum, not an exclusive or: that would not see an item that is there twice */
+		t->sum[i] += load_u64(hash + 8 * i);
 }
 
 /* --- the tables of SQLite ----------------------------------------------------------------------------------------- */
 
 /*
- * item has a row for each key that has an item or is locked; what is missing is NULL.  txid: of the transaction that has locked it, and after:
- * the item as that one leaves it.  waits: the end of that lock is yet to come.  committed: the transactions of which some item is seen to have
- * become what they wanted in time, or has a commit timestamp that is in time.
+ * item has a row for each key that has an item or is locked; what is missing is NULL.  txid: of the transaction that
+ * has locked it, and after: the item as that one leaves it.  waits: the end of that lock is yet to come.  committed:
+ * the transactions of which some item is seen to have become what they wanted in time, or has a commit timestamp that
+ * is in time.
  */
-static const char schema[] = "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
+static const char schema[] =
+	"PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
 	"CREATE TABLE item (key BLOB PRIMARY KEY, item BLOB, txid BLOB, after BLOB, waits INT) WITHOUT ROWID;"
 	"CREATE INDEX waiting ON item (key) WHERE waits;"
 	"CREATE TABLE committed (txid BLOB PRIMARY KEY) WITHOUT ROWID; BEGIN";
@@ -45,24 +48,26 @@ static const char schema[] = "PRAGMA journal_mode = OFF; PRAGMA synchronous = OF
 enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
 
 static const char *const statements[STATEMENTS] = {
-	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND item IS NOT ?2",
+	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND "
+	"item IS NOT ?2",
 	"REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
 	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
 	"UPDATE item SET waits = 0 WHERE key = ?1",
 	"SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
 };
 
-static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE item END AS now FROM item)"
-	" WHERE now NOTNULL";
+static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
+			     "item END AS now FROM item)"
+			     " WHERE now NOTNULL";
 
 struct replay {
 	struct archive *a;
 	const struct inventory *i;
 	const struct inventory_group *g;
 	const struct pitr *p;
-	struct bytes low, high;                  /* of the partition: its parent's log has other keys, too */
-	uint64_t time, next;                     /* next: the slot that is to be applied */
-	uint64_t parted;                         /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
+	struct bytes low, high; /* of the partition: its parent's log has other keys, too */
+	uint64_t time, next;    /* next: the slot that is to be applied */
+	uint64_t parted;        /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
 	sqlite3 *db;
 	sqlite3_stmt *s[STATEMENTS];
 	struct key_hasher *hasher;
@@ -119,7 +124,8 @@ static int count(struct replay *r, struct tally *out)
 
 	if (rc == SQLITE_OK)
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW)
-			naive_restore_add(out, (struct bytes){ sqlite3_column_blob(s, 0), (size_t)sqlite3_column_bytes(s, 0) });
+			naive_restore_add(out, (struct bytes){ sqlite3_column_blob(s, 0),
+			                                       (size_t)sqlite3_column_bytes(s, 0) });
 	sqlite3_finalize(s);
 	return rc == SQLITE_DONE ? 0 : failed(r);
 }
@@ -127,7 +133,8 @@ static int count(struct replay *r, struct tally *out)
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
 /* needed: damage is a failure; otherwise a damaged object is passed over. */
-static int read_object(struct replay *r, char *name, bool needed, int (*take)(struct replay *r, struct bytes head, struct bytes data))
+static int read_object(struct replay *r, char *name, bool needed,
+                       int (*take)(struct replay *r, struct bytes head, struct bytes data))
 {
 	struct buf raw = { 0 }, data = { 0 };
 	enum repo_result got = repo_get(r->a->repo, name, &raw);
@@ -210,7 +217,7 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 		struct entry e;
 
 		if (slot < r->next)
-			continue;                        /* also in the segment before */
+			continue; /* also in the segment before */
 		if (!entry_get(raw, &e)) {
 			log_err("table %s: the log has a malformed entry", r->i->name);
 			return DDB_EXIT_NEGATIVE;
@@ -227,8 +234,8 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 /* --- a partition -------------------------------------------------------------------------------------------------- */
 
 /*
- * An earlier snapshot than the last one, and one that is old enough to show no locks of that time; unless there is a gap between them, or prune
- * has left one.
+ * An earlier snapshot than the last one, and one that is old enough to show no locks of that time; unless there is a
+ * gap between them, or prune has left one.
  */
 static int choose(const struct replay *r, const struct inventory_snapshot **out)
 {
@@ -237,8 +244,9 @@ static int choose(const struct replay *r, const struct inventory_snapshot **out)
 	struct retention keep = { .n = 0 };
 	int code = r->i->pruned > 0 ? retention_load(r->a, r->i->table, r->i->pruned, &keep) : 0;
 
-	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > time) && !s->begins && s > r->g->snapshot && s[-1].read &&
-	       s[-1].slot == s->previous && retention_of(&keep, r->g->group, s[-1].slot) == retention_of(&keep, r->g->group, s->slot))
+	while (code == 0 && s != NULL && (s == last || s->time + LOCKED_US > time) && !s->begins &&
+	       s > r->g->snapshot && s[-1].read && s[-1].slot == s->previous &&
+	       retention_of(&keep, r->g->group, s[-1].slot) == retention_of(&keep, r->g->group, s->slot))
 		s--;
 	*out = s;
 	retention_fini(&keep);
@@ -292,17 +300,19 @@ static int replay(struct replay *r)
 		char last[20];
 
 		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), true, take_items);
+		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), true,
+		                   take_items);
 	}
 	r->next = slot;
 	r->over = false;
 	for (size_t k = begin_of(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
-		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first), r->g->segment[k].first >= slot,
-			take_log);
+		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first),
+		                   r->g->segment[k].first >= slot, take_log);
 	return code;
 }
 
-int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time, struct tally *out)
+int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
+                        struct tally *out)
 {
 	struct replay r = { .a = a, .i = i, .p = p, .time = time, .parted = UINT64_MAX, .hasher = key_hasher_new() };
 	int code = open_tables(&r);

@@ -1,6 +1,7 @@
 /*
- * naive_restore: the items of a table as they were at some time, found in the plainest way: every change is applied, in order, to a table of
- * SQLite that begins as a snapshot.  It is slow, and shares little code with past, which it is compared with.
+ * naive_restore: the items of a table as they were at some time, found in the plainest way: every change is applied, in
+ * order, to a table of SQLite that begins as a snapshot.  It is slow, and shares little code with past, which it is
+ * compared with.
  * Where it can, it begins with an earlier snapshot than past does, so that the later one is tested as well.
  */
 #ifndef ARCHIVE_VERIFY_NAIVE_RESTORE_H
@@ -9,7 +10,7 @@
 #include "format/inventory.h"
 #include "pitr/pitr.h"
 
-struct tally {                                   /* of items in any order; equal for equal items */
+struct tally { /* of items in any order; equal for equal items */
 	uint64_t items, sum[4];
 };
 
@@ -19,6 +20,7 @@ void naive_restore_add(struct tally *t, struct bytes item);
  * i: of the table, after inventory_times; p: the same table.
  * 0, or an exit code after saying why: DDB_EXIT_NEGATIVE if an object is damaged or missing.
  */
-int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time, struct tally *out);
+int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
+                        struct tally *out);
 
 #endif

@@ -21,16 +21,16 @@
 
 #define FLOOR_LOOK_MS 100
 #define FLOOR_LOOKS 30
-#define FLOOR_RECENT_US 60000000u                /* an archive that has gone no further for so long has no push under way */
+#define FLOOR_RECENT_US 60000000u /* an archive that has gone no further for so long has no push under way */
 
-#define FINDINGS_MAX 1000                        /* lines; whoever has more knows enough */
-#define READ_MIN 2                               /* objects, however little time there is: a segment and the one that follows it */
+#define FINDINGS_MAX 1000 /* lines; whoever has more knows enough */
+#define READ_MIN 2        /* objects, however little time there is: a segment and the one that follows it */
 
-struct told {                                    /* what the archive said of a partition; 0: nothing */
-	uint64_t next, snapshot;                 /* it has all slots before next, and a snapshot */
+struct told {                    /* what the archive said of a partition; 0: nothing */
+	uint64_t next, snapshot; /* it has all slots before next, and a snapshot */
 };
 
-struct group {                                   /* that is being checked */
+struct group { /* that is being checked */
 	struct verify *c;
 	const struct inventory *i;
 	const struct inventory_group *g;
@@ -64,9 +64,12 @@ static bool is_chosen(const struct verify *c, const char *name)
 	return ((hash >> 20) + c->of - c->turn % c->of) % c->of < c->some;
 }
 
-/* Sound, and of this table.  False: it is not, which is said, or it is gone meanwhile.  *code: nothing can be read any more. */
-static bool read_object(struct verify *c, const struct inventory *i, const char *name, struct buf *raw, struct bytes *head, struct buf *data,
-	int *code)
+/*
+ * Sound, and of this table.  False: it is not, which is said, or it is gone meanwhile.  *code: nothing can be read any
+ * more.
+ */
+static bool read_object(struct verify *c, const struct inventory *i, const char *name, struct buf *raw,
+                        struct bytes *head, struct buf *data, int *code)
 {
 	enum repo_result r;
 
@@ -94,7 +97,7 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 
 /* --- the log of a partition --------------------------------------------------------------------------------------- */
 
-struct link {                                    /* a segment, and what the next one must fit; not known if it overlaps the one before */
+struct link { /* a segment, and what the next one must fit; not known if it overlaps the one before */
 	uint64_t last;
 	uint8_t sum[OBJECT_SUM_BYTES];
 	bool known;
@@ -109,7 +112,8 @@ static bool is_whole(struct bytes head, struct bytes entries)
 	if (chain_is_gap(head))
 		return entries.n == 0;
 	for (; !c.bad && !cur_done(&c); slot++)
-		if (!entry_get(cur_lenbytes(&c), &e) || (slot == object_u64(head, "First") && e.timestamp != object_u64(head, "FirstTime")))
+		if (!entry_get(cur_lenbytes(&c), &e) ||
+		    (slot == object_u64(head, "First") && e.timestamp != object_u64(head, "FirstTime")))
 			return false;
 	return !c.bad && slot == object_u64(head, "Last") + 1 && e.timestamp == object_u64(head, "LastTime");
 }
@@ -118,7 +122,8 @@ static void say_missing(void *arg, uint64_t from, uint64_t to)
 {
 	const struct group *g = arg;
 
-	found(g->c, "table %s, partition %" PRIu64 ": slots %" PRIu64 " to %" PRIu64 " are missing", g->i->name, g->g->group, from, to);
+	found(g->c, "table %s, partition %" PRIu64 ": slots %" PRIu64 " to %" PRIu64 " are missing", g->i->name,
+	      g->g->group, from, to);
 }
 
 /* Is nothing archived right before the slot, as the snapshot there says? */
@@ -130,7 +135,10 @@ static bool begins_at(const struct inventory_group *g, uint64_t slot)
 	return false;
 }
 
-/* Does a segment before the s-th one have all up to the slot?  Only a few processes archive a partition at the same time. */
+/*
+ * Does a segment before the s-th one have all up to the slot?  Only a few processes archive a partition at the same
+ * time.
+ */
 static bool is_covered(const struct group *g, size_t s, uint64_t next)
 {
 	bool covered = false;
@@ -140,8 +148,8 @@ static bool is_covered(const struct group *g, size_t s, uint64_t next)
 		struct buf raw = { 0 };
 		struct bytes head;
 
-		covered = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) && !chain_is_gap(head) &&
-			  object_u64(head, "Last") + 1 >= next;
+		covered = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
+		          !chain_is_gap(head) && object_u64(head, "Last") + 1 >= next;
 		buf_fini(&raw);
 		free(name);
 	}
@@ -149,8 +157,8 @@ static bool is_covered(const struct group *g, size_t s, uint64_t next)
 }
 
 /*
- * Segment s must begin at slot `at`, or, if the range has no such segment, nothing may be missing behind `at`.  Segments may overlap: two
- * processes that begin to archive a table at the same time do not begin at the same slot.
+ * Segment s must begin at slot `at`, or, if the range has no such segment, nothing may be missing behind `at`.
+ * Segments may overlap: two processes that begin to archive a table at the same time do not begin at the same slot.
  */
 static void check_follows(struct group *g, const struct retention_range *range, size_t s, uint64_t at)
 {
@@ -167,7 +175,8 @@ static bool continues(struct bytes head, const struct link *before)
 	static const uint8_t none[OBJECT_SUM_BYTES];
 	struct bytes sum = object_bytes(head, "Before");
 
-	return bytes_eq(sum, (struct bytes){ before->sum, sizeof before->sum }) || bytes_eq(sum, (struct bytes){ none, sizeof none });
+	return bytes_eq(sum, (struct bytes){ before->sum, sizeof before->sum }) ||
+	       bytes_eq(sum, (struct bytes){ none, sizeof none });
 }
 
 /* Segments of two such processes may end at the same slot.  The next one continues only one of them. */
@@ -181,7 +190,8 @@ static bool continues_earlier(const struct group *g, size_t s, struct bytes head
 		struct bytes its;
 
 		is = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &its, NULL) &&
-		     object_u64(its, "Last") + 1 == g->g->segment[s].first && bytes_eq(object_sum(buf_view(&raw)), object_bytes(head, "Before"));
+		     object_u64(its, "Last") + 1 == g->g->segment[s].first &&
+		     bytes_eq(object_sum(buf_view(&raw)), object_bytes(head, "Before"));
 		buf_fini(&raw);
 		free(name);
 	}
@@ -199,16 +209,19 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 	g->c->far++;
 	if (read_object(g->c, g->i, name, &raw, &head, &entries, &code)) {
 		if (object_u64(head, "Group") != g->g->group || object_u64(head, "First") != first)
-			found(g->c, "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on", g->i->name, name,
-				object_u64(head, "Group"), object_u64(head, "First"));
+			found(g->c, "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
+			      g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
 		else if (!is_whole(head, buf_view(&entries)))
 			found(g->c, "table %s: %s has other entries than it says", g->i->name, name);
 		else {
-			link = (struct link){ .last = object_u64(head, "Last"), .known = !before->known || before->last < first };
+			link = (struct link){ .last = object_u64(head, "Last"),
+				              .known = !before->known || before->last < first };
 			memcpy(link.sum, object_sum(buf_view(&raw)).p, sizeof link.sum);
-			if (before->known && before->last + 1 == first && !continues(head, before) && !continues_earlier(g, s, head))
+			if (before->known && before->last + 1 == first && !continues(head, before) &&
+			    !continues_earlier(g, s, head))
 				found(g->c, "table %s: %s does not continue the segment before it", g->i->name, name);
-			check_follows(g, retention_of(g->keep, g->g->group, first), s + 1, object_u64(head, "Last") + 1);
+			check_follows(g, retention_of(g->keep, g->g->group, first), s + 1,
+			              object_u64(head, "Last") + 1);
 		}
 	}
 	*before = link;
@@ -236,7 +249,8 @@ static int count_segments(struct group *g)
 	for (size_t s = 0, end; s < g->g->segments && code == 0; s = end) {
 		const struct retention_range *range = retention_of(g->keep, g->g->group, g->g->segment[s].first);
 
-		for (end = s + 1; end < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[end].first) == range;)
+		for (end = s + 1;
+		     end < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[end].first) == range;)
 			end++;
 		if (range != NULL)
 			code = verify_count(g->c, g->i, g->g, s, end, say_missing, g);
@@ -254,8 +268,8 @@ static int check_log(struct group *g)
 		char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[s].first);
 		bool newest = s + 1 == g->g->segments;
 
-		if (retention_of(g->keep, g->g->group, g->g->segment[s].first) == NULL || (g->c->from != NULL && strcmp(name, g->c->from) < 0) ||
-		    (!newest && !is_chosen(g->c, name)))
+		if (retention_of(g->keep, g->g->group, g->g->segment[s].first) == NULL ||
+		    (g->c->from != NULL && strcmp(name, g->c->from) < 0) || (!newest && !is_chosen(g->c, name)))
 			before.known = false;
 		else if (is_over(g->c))
 			code = stop(g->c, before.known ? last : name);
@@ -306,7 +320,8 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 		} else if (g->c->far++, !read_object(g->c, g->i, name, &raw, &head, &data, &code)) {
 			*all = false;
 		} else if (!is_of(g, s, head) || object_u64(head, "Number") != s->part[k].number + 1) {
-			found(g->c, "table %s: %s has items of another snapshot, or another part of this one", g->i->name, name);
+			found(g->c, "table %s: %s has items of another snapshot, or another part of this one",
+			      g->i->name, name);
 			*all = false;
 		} else {
 			n = count(buf_view(&data));
@@ -336,13 +351,18 @@ static int check_snapshot(const struct group *g, const struct inventory_snapshot
 	if (!is_of(g, s, head))
 		found(g->c, "table %s: %s belongs to another snapshot", g->i->name, name);
 	else if (object_u64(head, "Parts") != s->parts || object_u64(head, "Bytes") != s->bytes)
-		found(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %zu parts with %" PRIu64 " bytes instead of %" PRIu64
-			" with %" PRIu64, g->i->name, g->g->group, s->slot, s->parts, s->bytes, object_u64(head, "Parts"), object_u64(head, "Bytes"));
+		found(g->c,
+		      "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %zu parts with %" PRIu64
+		      " bytes instead of %" PRIu64 " with %" PRIu64,
+		      g->i->name, g->g->group, s->slot, s->parts, s->bytes, object_u64(head, "Parts"),
+		      object_u64(head, "Bytes"));
 	else {
 		code = check_parts(g, s, &items, &all);
 		if (code == 0 && all && items != object_u64(head, "Items"))
-			found(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %" PRIu64 " items instead of %" PRIu64,
-				g->i->name, g->g->group, s->slot, items, object_u64(head, "Items"));
+			found(g->c,
+			      "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %" PRIu64
+			      " items instead of %" PRIu64,
+			      g->i->name, g->g->group, s->slot, items, object_u64(head, "Items"));
 	}
 out:
 	buf_fini(&raw);
@@ -360,7 +380,8 @@ static void check_beginnings(struct group *g)
 
 		while (k < g->g->segments && g->g->segment[k].first < slot)
 			k++;
-		if (g->g->snapshot[s].whole && range != NULL && (k == 0 || retention_of(g->keep, g->g->group, g->g->segment[k - 1].first) != range))
+		if (g->g->snapshot[s].whole && range != NULL &&
+		    (k == 0 || retention_of(g->keep, g->g->group, g->g->segment[k - 1].first) != range))
 			check_follows(g, range, k, slot);
 	}
 }
@@ -373,12 +394,13 @@ static void check_there(const struct group *g, uint64_t slot)
 	for (size_t s = 0; s < g->g->snapshots && !there; s++)
 		there = g->g->snapshot[s].slot == slot && g->g->snapshot[s].whole;
 	if (!there)
-		found(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " is missing", g->i->name, g->g->group, slot);
+		found(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " is missing", g->i->name,
+		      g->g->group, slot);
 }
 
 static int check_group(struct group *g)
 {
-	struct lineage l;                                /* a partition that came from a split can be restored without a snapshot of its own */
+	struct lineage l; /* a partition that came from a split can be restored without a snapshot of its own */
 	bool whole = lineage_of(g->i->definition, g->g->group, &l);
 	int code;
 
@@ -420,14 +442,17 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 		struct table t;
 
 		if (read_object(c, i, name, &raw, &head, NULL, &code)) {
-			if (!table_init(&t, object_bytes(head, "Definition")) || !item_get(head, BYTES_LIT("Partitions"), &parts) || parts.tag != ITEM_L)
+			if (!table_init(&t, object_bytes(head, "Definition")) ||
+			    !item_get(head, BYTES_LIT("Partitions"), &parts) || parts.tag != ITEM_L)
 				found(c, "table %s: %s has no definition", i->name, name);
 			else if (t.version != i->version[k])
-				found(c, "table %s: %s has version %" PRIu64 " of the definition", i->name, name, t.version);
+				found(c, "table %s: %s has version %" PRIu64 " of the definition", i->name, name,
+				      t.version);
 			else if (k + 1 == i->versions && i->reach > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
-						found(c, "table %s, partition %" PRIu64 ": nothing is there", i->name, object_u64(one.body, "Group"));
+						found(c, "table %s, partition %" PRIu64 ": nothing is there", i->name,
+						      object_u64(one.body, "Group"));
 			table_fini(&t);
 		}
 		free(name);
@@ -437,8 +462,12 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 	return code;
 }
 
-/* An object whose name is a time; *head is empty if it is not as it should be, which is said.  The first ones do not repeat the time. */
-static int read_time(struct verify *c, const struct inventory *i, const char *what, uint64_t time, struct buf *raw, struct bytes *head)
+/*
+ * An object whose name is a time; *head is empty if it is not as it should be, which is said.  The first ones do not
+ * repeat the time.
+ */
+static int read_time(struct verify *c, const struct inventory *i, const char *what, uint64_t time, struct buf *raw,
+                     struct bytes *head)
 {
 	char *dir = archive_table(c->a, i->table), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
 	int code = 0;
@@ -455,13 +484,16 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	return code;
 }
 
-/* A push says how far the archive goes, and right after it where it begins.  Whoever comes between the two looks again. */
+/*
+ * A push says how far the archive goes, and right after it where it begins.  Whoever comes between the two looks again.
+ */
 static int await_floor(struct verify *c, const struct inventory *i, uint64_t *floor)
 {
 	int code = 0;
 
 	for (unsigned n = 0; n < FLOOR_LOOKS && code == 0 && *floor == 0; n++) {
-		nanosleep(&(struct timespec){ 0, FLOOR_LOOK_MS * 1000000 }, NULL);       /* there may be no cluster to listen to */
+		/* there may be no cluster to listen to */
+		nanosleep(&(struct timespec){ 0, FLOOR_LOOK_MS * 1000000 }, NULL);
 		code = watermark_floor(c->a, i->table, floor);
 	}
 	return code;
@@ -481,7 +513,8 @@ static int read_times(struct verify *c, const struct inventory *i, struct told *
 	if (code == 0 && floor == 0 && reach + FLOOR_RECENT_US > clock_wall_us())
 		code = await_floor(c, i, &floor);
 	if (code == 0 && (floor == 0) != (reach == 0))
-		found(c, "table %s: the archive does not say %s which time it goes", i->name, floor == 0 ? "from" : "up to");
+		found(c, "table %s: the archive does not say %s which time it goes", i->name,
+		      floor == 0 ? "from" : "up to");
 	if (code == 0)
 		code = read_time(c, i, "floor", floor, &raw, &head);
 	if (code == 0)
@@ -490,7 +523,8 @@ static int read_times(struct verify *c, const struct inventory *i, struct told *
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			for (size_t g = 0; g < i->groups; g++)
 				if (i->group[g].group == object_u64(one.body, "Group"))
-					told[g] = (struct told){ object_u64(one.body, "Next"), object_u64(one.body, "Snapshot") };
+					told[g] = (struct told){ object_u64(one.body, "Next"),
+						                 object_u64(one.body, "Snapshot") };
 	buf_fini(&raw);
 	return code;
 }
@@ -564,7 +598,7 @@ int verify_table(struct verify *c, struct inventory *i)
 	int code = read_keep(c, i, &keep);
 
 	if (code == DDB_EXIT_NEGATIVE) {
-		c->findings++;                           /* it is said */
+		c->findings++; /* it is said */
 		code = 0;
 	}
 	for (size_t k = 0; k < i->stranges; k++)

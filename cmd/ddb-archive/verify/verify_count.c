@@ -19,7 +19,10 @@ static struct inventory_times look(struct counting *n, size_t segment)
 	return t;
 }
 
-/* The first of the segments begin .. end - 1 with a higher number than `number`, to which each segment behind `begin` adds `each`; end: none. */
+/*
+ * The first of the segments begin .. end - 1 with a higher number than `number`, to which each segment behind `begin`
+ * adds `each`; end: none.
+ */
 static size_t find(struct counting *n, size_t begin, size_t end, uint64_t number, uint64_t each)
 {
 	size_t low = begin, high = end;
@@ -36,7 +39,7 @@ static size_t find(struct counting *n, size_t begin, size_t end, uint64_t number
 }
 
 int verify_count(struct verify *c, const struct inventory *i, const struct inventory_group *g, size_t begin, size_t end,
-	void (*missing)(void *arg, uint64_t from, uint64_t to), void *arg)
+                 void (*missing)(void *arg, uint64_t from, uint64_t to), void *arg)
 {
 	struct counting n = { c, i, g, 0 };
 	uint64_t last = begin < end ? look(&n, end - 1).number : 0, number;
@@ -55,6 +58,6 @@ int verify_count(struct verify *c, const struct inventory *i, const struct inven
 	}
 	if (n.code != DDB_EXIT_NEGATIVE)
 		return n.code;
-	c->findings++;                                   /* a segment is damaged, and that is said */
+	c->findings++; /* a segment is damaged, and that is said */
 	return 0;
 }

@@ -44,7 +44,7 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 	if (r == REPO_OK && !is_sound(buf_view(&raw))) {
 		c->findings++;
 		log_err("verify: %s is damaged", name);
-	} else if (r != REPO_OK && r != REPO_ABSENT) {   /* absent: it was deleted meanwhile */
+	} else if (r != REPO_OK && r != REPO_ABSENT) { /* absent: it was deleted meanwhile */
 		k->code = archive_failed(c->a, name, r);
 	}
 	buf_fini(&raw);

@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 
-static char path[PATH_MAX];                      /* "": none was opened; static, because a signal handler may spend it */
+static char path[PATH_MAX]; /* "": none was opened; static, because a signal handler may spend it */
 
 static uint64_t size(const struct reserve *r)
 {
@@ -39,7 +39,7 @@ bool reserve_spend(void)
 bool reserve_check(struct reserve *r, uint64_t owed)
 {
 	if (!diskfree_of(r->dir, &r->room))
-		return false;                            /* whoever writes will say why */
+		return false; /* whoever writes will say why */
 	if (!r->never && r->room.free >= r->room.floor + 2 * size(r) && access(path, F_OK) != 0)
 		take(r);
 	r->full = r->room.free < r->room.floor + owed + (r->full ? size(r) : 0);

@@ -8,40 +8,41 @@
 #include "base/mem.h"
 #include "log/wal_recover.h"
 
-#define KEEP_BYTES (1u << 20)            /* a batch's memory is kept for the next one up to this size */
+#define KEEP_BYTES (1u << 20) /* a batch's memory is kept for the next one up to this size */
 
 /*
- * A batch is a run of positions.  Its place in a file is chosen when it is submitted; so are salt, durable, chain and header
- * checksum of its records, which append leaves out.
+ * A batch is a run of positions.  Its place in a file is chosen when it is submitted; so are salt, durable, chain and
+ * header checksum of its records, which append leaves out.
  */
 struct batch {
 	TAILQ_ENTRY(batch) link;
 	uint64_t first;
 	struct buf bytes;
-	bool closed;                     /* padded: nothing can be added */
+	bool closed; /* padded: nothing can be added */
 };
 
-enum flight { FLIGHT_NONE, FLIGHT_HEADER, FLIGHT_BATCH, FLIGHT_OVER };    /* OVER: written, and the disk rests */
+enum flight { FLIGHT_NONE, FLIGHT_HEADER, FLIGHT_BATCH, FLIGHT_OVER }; /* OVER: written, and the disk rests */
 
 struct wal {
 	struct wal_io io;
 	struct wal_options options;
-	TAILQ_HEAD(batches, batch) batches;      /* the first is in flight if flight is FLIGHT_BATCH; only the last can be open */
+	/* the first is in flight if flight is FLIGHT_BATCH; only the last can be open */
+	TAILQ_HEAD(batches, batch) batches;
 	struct batch *spare;
-	size_t batch_bytes;              /* of the last one that was written: so much the next one gets room for at once */
-	size_t waiting;                  /* bytes of all batches but the one in flight */
-	uint64_t end;                    /* where the last batch ends, or the next begins */
+	size_t batch_bytes; /* of the last one that was written: so much the next one gets room for at once */
+	size_t waiting;     /* bytes of all batches but the one in flight */
+	uint64_t end;       /* where the last batch ends, or the next begins */
 	uint64_t durable;
 
 	/* Invariant: segments[n - 1] is the one written to; its header is durable if born. */
 	struct wal_segment *segments;
 	size_t n, room;
 	bool born;
-	uint64_t bytes, used;            /* its size; where the next batch goes */
+	uint64_t bytes, used; /* its size; where the next batch goes */
 	uint32_t chain;
 	uint8_t *header;
 	enum flight flight;
-	bool wanted;                     /* flushed while something was in flight */
+	bool wanted; /* flushed while something was in flight */
 	uint64_t rest_us;
 	bool lost;
 };
@@ -77,8 +78,8 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	struct wal *w;
 
 	assert(options->first_bytes % WAL_SEGMENT_BLOCK == 0 && options->first_bytes >= 2 * WAL_SEGMENT_BLOCK);
-	assert(options->segment_bytes % WAL_SEGMENT_BLOCK == 0 && options->segment_bytes >= 4 * WAL_SEGMENT_BLOCK
-	       && options->segment_bytes >= options->first_bytes && options->segment_bytes <= WAL_SEGMENT_BYTES_MAX);
+	assert(options->segment_bytes % WAL_SEGMENT_BLOCK == 0 && options->segment_bytes >= 4 * WAL_SEGMENT_BLOCK &&
+	       options->segment_bytes >= options->first_bytes && options->segment_bytes <= WAL_SEGMENT_BYTES_MAX);
 	wal_recover(io, options, visit, arg, &found);
 	*verdict = found.verdict;
 	if (found.verdict == WAL_FAILED) {
@@ -132,9 +133,14 @@ void wal_free(struct wal *w)
 static void put_record(struct batch *b, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body)
 {
 	struct wal_segment_record r = {
-		.kind = kind, .flags = b->bytes.n == 0 ? WAL_SEGMENT_FIRST : 0, .body_bytes = (uint32_t)body.n,
-		.body_crc = wal_segment_body_crc(body), .position = b->first + b->bytes.n,
-		.group = group, .ballot = ballot, .slot = slot,
+		.kind = kind,
+		.flags = b->bytes.n == 0 ? WAL_SEGMENT_FIRST : 0,
+		.body_bytes = (uint32_t)body.n,
+		.body_crc = wal_segment_body_crc(body),
+		.position = b->first + b->bytes.n,
+		.group = group,
+		.ballot = ballot,
+		.slot = slot,
 	};
 	size_t n = wal_segment_record_bytes(body.n);
 	uint8_t *p = buf_room(&b->bytes, n);
@@ -163,7 +169,7 @@ static size_t padded(size_t n)
 /* Pads b to whole blocks: the next batch then never rewrites a block that was acknowledged. */
 static void close_batch(struct wal *w, struct batch *b)
 {
-	static const uint8_t zeros[WAL_SEGMENT_BLOCK];                 /* the most is WAL_SEGMENT_BLOCK + 64, header included */
+	static const uint8_t zeros[WAL_SEGMENT_BLOCK]; /* the most is WAL_SEGMENT_BLOCK + 64, header included */
 	size_t left = padding(b->bytes.n);
 
 	if (left > 0) {
@@ -218,7 +224,8 @@ static void seal(struct wal *w, struct batch *b)
 		uint8_t *p = b->bytes.p + off;
 		uint64_t none = 0, position = b->first + off;
 		struct wal_segment_record r;
-		enum wal_segment_verdict v = wal_segment_record_get((struct bytes){ p, b->bytes.n - off }, &none, &position, &r);
+		enum wal_segment_verdict v = wal_segment_record_get((struct bytes){ p, b->bytes.n - off }, &none,
+		                                                    &position, &r);
 
 		assert(v == WAL_SEGMENT_OK);
 		r.salt = salt;
@@ -233,8 +240,13 @@ static void submit_header(struct wal *w)
 {
 	const struct wal_segment *s = active(w);
 	struct wal_segment_header h = {
-		.version = WAL_SEGMENT_VERSION, .reader_version = WAL_SEGMENT_VERSION, .node = w->options.node,
-		.incarnation = w->options.incarnation, .sequence = s->seq, .first_position = s->first, .salt = s->salt,
+		.version = WAL_SEGMENT_VERSION,
+		.reader_version = WAL_SEGMENT_VERSION,
+		.node = w->options.node,
+		.incarnation = w->options.incarnation,
+		.sequence = s->seq,
+		.first_position = s->first,
+		.salt = s->salt,
 		.chain = w->chain,
 	};
 
@@ -255,7 +267,10 @@ static void advance(struct wal *w)
 	if (w->born && padded(b->bytes.n) > w->bytes - w->used)
 		start_segment(w, active(w)->seq + 1, w->options.segment_bytes, b->first);
 	if (!w->born) {
-		/* The header has a sync of its own.  So if it is bad, and sound records follow, it was not torn when the file was made. */
+		/*
+		 * The header has a sync of its own.  So if it is bad, and sound records follow, it was not torn when
+		 * the file was made.
+		 */
 		w->wanted = true;
 		submit_header(w);
 		return;
@@ -358,8 +373,10 @@ static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64
 
 		if (position < b->first || position >= b->first + b->bytes.n)
 			continue;
-		if (wal_segment_record_get((struct bytes){ b->bytes.p + (position - b->first), b->bytes.n - (position - b->first) }, NULL,
-		                   &position, &r) != WAL_SEGMENT_OK || r.group != group || r.slot != slot)
+		if (wal_segment_record_get((struct bytes){ b->bytes.p + (position - b->first),
+		                                           b->bytes.n - (position - b->first) },
+		                           NULL, &position, &r) != WAL_SEGMENT_OK ||
+		    r.group != group || r.slot != slot)
 			return false;
 		buf_put(out, b->bytes.p + (position - b->first) + WAL_SEGMENT_RECORD_BYTES, r.body_bytes);
 		return !out->over;
@@ -391,12 +408,13 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
 	off = WAL_SEGMENT_HEADER_BYTES + (position - s->first);
 	if (w->io.read(w->io.ctx, s->seq, off, raw, sizeof raw) != (long)sizeof raw)
 		return false;
-	if (wal_segment_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, &r) != WAL_SEGMENT_OK || r.group != group
-	    || r.slot != slot)
+	if (wal_segment_record_get((struct bytes){ raw, sizeof raw }, &s->salt, &position, &r) != WAL_SEGMENT_OK ||
+	    r.group != group || r.slot != slot)
 		return false;
 	p = buf_room(out, r.body_bytes);
-	if (p == NULL || w->io.read(w->io.ctx, s->seq, off + WAL_SEGMENT_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes
-	    || wal_segment_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
+	if (p == NULL ||
+	    w->io.read(w->io.ctx, s->seq, off + WAL_SEGMENT_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes ||
+	    wal_segment_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
 		return false;
 	out->n += r.body_bytes;
 	return true;

@@ -17,8 +17,8 @@ struct recovery {
 	void *arg;
 	struct wal_found *out;
 	uint64_t *seqs;
-	struct wal_segment_header *headers;      /* of seqs */
-	size_t n, born;                  /* files; those of them with a header of their own: all, or all but the last */
+	struct wal_segment_header *headers; /* of seqs */
+	size_t n, born; /* files; those of them with a header of their own: all, or all but the last */
 	uint8_t *image;
 	size_t image_room;
 };
@@ -30,7 +30,8 @@ static void give_up(struct recovery *r, enum wal_verdict verdict)
 
 static bool lost(struct recovery *r, uint64_t seq, uint64_t position, const char *what)
 {
-	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; what stood there is not known", seq, position, what);
+	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; what stood there is not known", seq, position,
+	        what);
 	give_up(r, WAL_LOST);
 	return false;
 }
@@ -39,7 +40,8 @@ static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_h
 {
 	const struct wal_options *o = r->options;
 
-	if (memcmp(h->cluster, o->cluster, sizeof o->cluster) == 0 && h->node == o->node && h->incarnation == o->incarnation)
+	if (memcmp(h->cluster, o->cluster, sizeof o->cluster) == 0 && h->node == o->node &&
+	    h->incarnation == o->incarnation)
 		return false;
 	log_err("log segment %" PRIu64 ": belongs to another replica: node %" PRIu32 " incarnation %" PRIu32
 	        ", not node %" PRIu32 " incarnation %" PRIu32 " of this cluster",
@@ -127,7 +129,8 @@ static bool load(struct recovery *r, uint64_t seq, struct bytes *image)
 
 static void show(struct recovery *r, const struct wal_segment_record *record, struct bytes body, bool damaged)
 {
-	struct wal_record give = { record->kind, record->group, record->ballot, record->slot, record->position, body, damaged };
+	struct wal_record give = { record->kind,     record->group, record->ballot, record->slot,
+		                   record->position, body,          damaged };
 
 	if (record->kind == WAL_SEGMENT_PAD)
 		return;
@@ -145,8 +148,8 @@ static void tail(const struct wal_segment_walk *at, enum wal_segment_verdict v, 
 	struct wal_segment_walk w = *at;
 
 	if (v == WAL_SEGMENT_BAD_BODY || w.off % WAL_SEGMENT_BLOCK != 0 || wal_segment_walk_skip(&w))
-		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged: left behind", seq,
-		         wal_segment_walk_position(at));
+		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged: left behind",
+		         seq, wal_segment_walk_position(at));
 }
 
 static bool read_segment(struct recovery *r, size_t i)

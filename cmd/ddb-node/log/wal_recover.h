@@ -13,12 +13,12 @@ struct wal_segment {
 
 struct wal_found {
 	enum wal_verdict verdict;
-	struct wal_segment *segments;    /* oldest first; the caller frees it */
+	struct wal_segment *segments; /* oldest first; the caller frees it */
 	size_t n;
-	uint64_t end;                    /* position behind the last sound record */
-	uint32_t chain;                  /* its chain value */
-	uint64_t next_seq;               /* of the segment to write next */
-	bool next_there;                 /* a file of that name exists, never written to under it */
+	uint64_t end;      /* position behind the last sound record */
+	uint32_t chain;    /* its chain value */
+	uint64_t next_seq; /* of the segment to write next */
+	bool next_there;   /* a file of that name exists, never written to under it */
 };
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,

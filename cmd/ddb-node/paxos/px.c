@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <string.h>
 
-#define TRIES_MAX 7u                 /* after which the election timeout grows no longer */
-#define ASK_RETRIES_MAX 5u           /* the longest interval between two questions, in retry_us */
+#define TRIES_MAX 7u       /* after which the election timeout grows no longer */
+#define ASK_RETRIES_MAX 5u /* the longest interval between two questions, in retry_us */
 
-/* --- small things that all files share ----------------------------------------------------------------------- */
+/* --- small things that all files share ---------------------------------------------------------------------------- */
 
 struct px_action *px_emit(struct px_actions *out, enum px_action_type type)
 {
@@ -128,8 +128,11 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 	memcpy(px->config, start->config, sizeof px->config);
 	px->random = now ^ (uint64_t)px->self << 32;
 	px->since = now;
-	/* The leader of before goes first, so that nobody gets in its way, and leaderships stay spread over the nodes. */
-	px->wait = PX_BALLOT_REPLICA(px->promised) == px->self ? px_jitter(px) / 4 : options->election_us + px_jitter(px);
+	/*
+	 * The leader of before goes first, so that nobody gets in its way, and leaderships stay spread over the nodes.
+	 */
+	px->wait = PX_BALLOT_REPLICA(px->promised) == px->self ? px_jitter(px) / 4
+	                                                       : options->election_us + px_jitter(px);
 	if (px->nconfig == 2) {
 		assert(px->config[0].slot < px->config[1].slot && px->config[1].slot <= px->top);
 		px->match = px_max(px->match, px_min(px->config[1].slot + start->config_passed, lost) - 1);
@@ -275,7 +278,8 @@ static void greet(struct px *px, uint64_t now, struct px_actions *out)
 static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 {
 	const struct px_lease *l = px->covered != 0 ? px_lease_of(px, PX_BALLOT_REPLICA(px->covered)) : NULL;
-	uint64_t healthy_until = px_max(px_max(px->honoured_until, px->silent_until), px_max(px->since, px->leader_seen));
+	uint64_t healthy_until = px_max(px_max(px->honoured_until, px->silent_until),
+	                                px_max(px->since, px->leader_seen));
 
 	if (!px->greeted && px_ask_again(px, now))
 		greet(px, now, out);

@@ -35,7 +35,7 @@ void px_commit(struct px *px, uint64_t upto, struct px_actions *out)
 	assert(upto <= px->match);
 	px->committed = upto;
 	px_emit(out, PX_DO_CHOSEN)->last = upto;
-	if (px->state == PX_PREPARING)           /* slots one window later use the same places in the ring */
+	if (px->state == PX_PREPARING) /* slots one window later use the same places in the ring */
 		for (uint64_t s = from + 1; s <= upto && s <= from + PX_WINDOW; s++)
 			px->ring[s % PX_WINDOW] = 0;
 	if (px->nconfig == 2 && px->config[1].slot <= upto)
@@ -70,9 +70,12 @@ bool px_healthy(const struct px *px, uint64_t now)
 
 bool px_can_campaign(const struct px *px, uint64_t now)
 {
-	bool member = px_is_member(&px->config[0], px->self) || (px->nconfig == 2 && px_is_member(&px->config[1], px->self));
+	bool member = px_is_member(&px->config[0], px->self) ||
+	              (px->nconfig == 2 && px_is_member(&px->config[1], px->self));
 
-	/* A replica that gets a configuration without the slots before it does not know which quorum has chosen these. */
+	/*
+	 * A replica that gets a configuration without the slots before it does not know which quorum has chosen these.
+	 */
 	return px->role == PX_STORAGE && member && !silent(px, now) && px->config[0].slot <= px->committed;
 }
 
@@ -118,8 +121,9 @@ static bool holds_lease(const struct px *px, uint32_t replica)
 }
 
 /*
- * We have joined after the configuration that we know was chosen, and have none of the slots before it; if we were a member earlier, we
- * have forgotten what we accepted then.  A candidate that does not know this configuration might count on just that.
+ * We have joined after the configuration that we know was chosen, and have none of the slots before it; if we were a
+ * member earlier, we have forgotten what we accepted then.  A candidate that does not know this configuration might
+ * count on just that.
  */
 static bool has_forgotten(const struct px *px, const struct px_msg *m)
 {
@@ -163,7 +167,7 @@ void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct p
 
 		px_raise(px, m->ballot);
 		px_step_down(px, 0, now, out);
-		px->leader_seen = now;           /* it does not lead yet, but an election now would disturb it */
+		px->leader_seen = now; /* it does not lead yet, but an election now would disturb it */
 		a = px_emit(out, PX_DO_PERSIST_PROMISE);
 		a->ballot = px->promised;
 		a->token = ++px->token;
@@ -180,7 +184,7 @@ static bool take_entries(struct px *px, const struct px_msg *m, struct px_action
 	if (px->nconfig == 2 && px->config[1].slot > px->match && px->config[1].slot <= m->last)
 		px->nconfig = 1;
 	if (config && px->nconfig == 2)
-		return false;                    /* a leader proposes no second configuration before the first is chosen */
+		return false; /* a leader proposes no second configuration before the first is chosen */
 	if (config) {
 		px->config[1] = *m->config;
 		px->nconfig = 2;

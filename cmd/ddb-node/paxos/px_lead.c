@@ -29,8 +29,10 @@ void px_peers(struct px *px)
 			while (k < n && old[k].replica != replica)
 				k++;
 			/* What a member has accepted is a guess until it answers; its gap answers correct it. */
-			px->peer[px->npeers++] = k < n ? old[k] :
-				(struct px_progress){ .replica = replica, .match = px->committed, .next = px->committed + 1 };
+			px->peer[px->npeers++] = k < n ? old[k]
+			                               : (struct px_progress){ .replica = replica,
+				                                               .match = px->committed,
+				                                               .next = px->committed + 1 };
 		}
 }
 
@@ -94,7 +96,7 @@ enum px_verdict px_propose(struct px *px, const struct px_config *config, uint64
 		px->config[1].slot = *slot;
 		px->nconfig = 2;
 		px_peers(px);
-		if (px->committed < px->match) {         /* px_progress logs it when it may */
+		if (px->committed < px->match) { /* px_progress logs it when it may */
 			px->next_slot++;
 			return PX_OK;
 		}
@@ -161,7 +163,7 @@ static void lead_on(struct px *px, uint64_t now, struct px_actions *out)
 			px_release(px, 0, now, out);
 			return;
 		}
-		px_noop(px, out);                /* proves that the new configuration works, and allows the next one */
+		px_noop(px, out); /* proves that the new configuration works, and allows the next one */
 		return;
 	}
 	if (px->draining && all)
@@ -182,8 +184,10 @@ void px_progress(struct px *px, uint64_t now, struct px_actions *out)
 	} while (px->match > match && (px->state == PX_LEADER || px->state == PX_PREPARING) && !px->more);
 }
 
-/* An ACCEPT makes its receiver leave the old leader without asking about leases, so a candidate, which may not have a
- * quorum's promises yet, sends none but to those who gave theirs. */
+/*
+ * An ACCEPT makes its receiver leave the old leader without asking about leases, so a candidate, which may not have a
+ * quorum's promises yet, sends none but to those who gave theirs.
+ */
 static bool may_accept(const struct px *px, const struct px_progress *p)
 {
 	return p->replica != px->self && (px->state == PX_LEADER || p->ok);
@@ -236,8 +240,8 @@ static void send_accept(struct px *px, struct px_progress *p, uint64_t first, ui
 }
 
 /*
- * Members hear with the next entries what is chosen.  While there are none they are told at once, even if other entries are under way: these
- * may wait for a slow disk, and eventual reads would be late for as long.
+ * Members hear with the next entries what is chosen.  While there are none they are told at once, even if other entries
+ * are under way: these may wait for a slow disk, and eventual reads would be late for as long.
  */
 static bool is_untold(const struct px *px, const struct px_progress *p)
 {
@@ -273,7 +277,8 @@ bool px_wants_flush(const struct px *px)
 	if (!proposing(px))
 		return false;
 	for (uint32_t i = 0; i < px->npeers; i++)
-		if (open_to(px, &px->peer[i]) && (px->peer[i].next <= send_upto(px, &px->peer[i]) || is_untold(px, &px->peer[i])))
+		if (open_to(px, &px->peer[i]) &&
+		    (px->peer[i].next <= send_upto(px, &px->peer[i]) || is_untold(px, &px->peer[i])))
 			return true;
 	return px->more;
 }
@@ -299,7 +304,9 @@ void px_accepted(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 	if (!m->ok) {
 		if (m->promised <= px->ballot)
 			return;
-		/* Another replica has campaigned.  Members that still follow us must not wait for the end of our lease. */
+		/*
+		 * Another replica has campaigned.  Members that still follow us must not wait for the end of our lease.
+		 */
 		px_step_down(px, 0, now, out);
 		if (px_can_campaign(px, now))
 			px_inquire(px, now, out);
@@ -351,7 +358,8 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 			}
 			continue;
 		}
-		if (p->heard != 0 && p->next < px->base && (!p->snapshot || now >= p->snapshot_at + 20 * px->options->retry_us)) {
+		if (p->heard != 0 && p->next < px->base &&
+		    (!p->snapshot || now >= p->snapshot_at + 20 * px->options->retry_us)) {
 			px_emit(out, PX_DO_SNAPSHOT)->replica = p->replica;
 			p->snapshot = true;
 			p->snapshot_at = now;
@@ -454,7 +462,7 @@ void px_release(struct px *px, uint32_t target, uint64_t now, struct px_actions 
 			px_send(px, PX_RELEASE, px->peer[i].replica, 0, out)->target = target;
 	px->released = px->ballot;
 	px_step_down(px, 0, now, out);
-	px->wait = 4 * px->options->election_us;         /* the target campaigns first */
+	px->wait = 4 * px->options->election_us; /* the target campaigns first */
 }
 
 void px_handoff(struct px *px, uint32_t target, uint64_t now, struct px_actions *out)
@@ -489,7 +497,8 @@ bool px_wants_tick(const struct px *px, uint64_t now)
 		return true;
 	if (px->state == PX_FOLLOWER)
 		return px->role == PX_STORAGE && !px_lease_stands(px, now) &&
-		       (px_is_member(&px->config[0], px->self) || (px->nconfig == 2 && px_is_member(&px->config[1], px->self)));
+		       (px_is_member(&px->config[0], px->self) ||
+		        (px->nconfig == 2 && px_is_member(&px->config[1], px->self)));
 	if (px->state != PX_LEADER || px->draining || !px->ready || px->more || px_lease_until(px) <= now)
 		return true;
 	for (uint32_t i = 0; i < px->npeers; i++)

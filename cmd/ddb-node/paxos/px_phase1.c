@@ -1,15 +1,15 @@
 /*
  * From a silent leader to a new one: inquiry (pre-vote), PREPARE, paged promises, and the inherited slots proposed
  * anew.
- * Source: "Paxos Made Simple", section 3: a new leader runs phase 1 for all slots at once.  For each slot px checks whether a
- * quorum of the configuration that governs it has reported.  So there may be more slots than the ring holds.
+ * Source: "Paxos Made Simple", section 3: a new leader runs phase 1 for all slots at once.  For each slot px checks
+ * whether a quorum of the configuration that governs it has reported.  So there may be more slots than the ring holds.
  */
 #include "paxos/px_impl.h"
 
 #include <assert.h>
 #include <string.h>
 
-#define STAGE_ACTIONS_MAX 48         /* no-ops are staged while a step has fewer actions than this */
+#define STAGE_ACTIONS_MAX 48 /* no-ops are staged while a step has fewer actions than this */
 
 static void rewait(struct px *px, enum px_state state, uint64_t now)
 {
@@ -69,7 +69,7 @@ void px_inquire_tick(struct px *px, uint64_t now, struct px_actions *out)
 		rewait(px, PX_FOLLOWER, now);
 	} else if (now >= px->since + px->wait) {
 		px->tries++;
-		px_inquire(px, now, out);        /* old answers do not count */
+		px_inquire(px, now, out); /* old answers do not count */
 	} else if (px_ask_again(px, now)) {
 		px->asked = now;
 		for (uint32_t i = 0; i < px->npeers; i++)
@@ -90,7 +90,10 @@ static void ask(struct px *px, struct px_progress *p, struct px_actions *out)
 		px_page(px, px->self, first, out);
 		return;
 	}
-	/* The candidate's own promise must be durable first.  After a crash it might otherwise use the same ballot again. */
+	/*
+	 * The candidate's own promise must be durable first.  After a crash it might otherwise use the same ballot
+	 * again.
+	 */
 	m = px_send(px, PX_PREPARE, p->replica, px->promise_token, out);
 	m->first = first;
 	m->promised = px->vouched;
@@ -199,7 +202,9 @@ static void learn(struct px *px, const struct px_msg *m, struct px_actions *out)
 	px_commit(px, end, out);
 }
 
-/* Stage the entries of this page that were accepted in the highest ballot so far.  Returns the last slot that was read. */
+/*
+ * Stage the entries of this page that were accepted in the highest ballot so far.  Returns the last slot that was read.
+ */
 static uint64_t stage(struct px *px, const struct px_msg *m, struct px_actions *out)
 {
 	uint64_t last = px_min(m->last, px->committed + PX_WINDOW), s = px_max(m->first, px->match + 1);
@@ -236,21 +241,22 @@ static void take_page(struct px *px, const struct px_msg *m, uint64_t now, struc
 
 	learn(px, m, out);
 	upto = stage(px, m, out);
-	p = px_peer(px, m->from);                /* a configuration may have moved or removed peers */
+	p = px_peer(px, m->from); /* a configuration may have moved or removed peers */
 	if (p == NULL)
 		return;
 	if (upto > p->upto) {
 		p->upto = upto;
 		px->since = now;
 	}
-	p->held_back = !reported(px, p);         /* px_ask_on, if there is room */
+	p->held_back = !reported(px, p); /* px_ask_on, if there is room */
 }
 
 void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
 {
 	struct px_progress *p = px_peer(px, m->from);
 
-	if (px->state != PX_PREPARING || m->ballot != px->ballot || p == NULL || m->first == 0 || m->last < m->first - 1)
+	if (px->state != PX_PREPARING || m->ballot != px->ballot || p == NULL || m->first == 0 ||
+	    m->last < m->first - 1)
 		return;
 	if (!m->ok) {
 		refused(px, m, now, out);
@@ -298,7 +304,8 @@ static bool settled(struct px *px, uint64_t slot)
 
 static bool may_pass_config(const struct px *px, uint64_t slot)
 {
-	return px->nconfig == 1 || slot < px->config[1].slot || (slot == px->config[1].slot && px->committed + 1 == slot);
+	return px->nconfig == 1 || slot < px->config[1].slot ||
+	       (slot == px->config[1].slot && px->committed + 1 == slot);
 }
 
 void px_advance(struct px *px, uint64_t now, struct px_actions *out)
@@ -327,9 +334,9 @@ void px_advance(struct px *px, uint64_t now, struct px_actions *out)
 		px_persist(px, slot - 1, out);
 	if (!done)
 		return;
-	px->nconfig = 1;                         /* a quorum has nothing at its slot, so our configuration there was never chosen */
+	px->nconfig = 1; /* a quorum has nothing at its slot, so our configuration there was never chosen */
 	if (px_is_member(&px->config[0], px->self))
 		px_lead(px, now, out);
 	else
-		px_release(px, 0, now, out);     /* we are not a member any more, and only had to finish the recovery */
+		px_release(px, 0, now, out); /* we are not a member any more, and only had to finish the recovery */
 }

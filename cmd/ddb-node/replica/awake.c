@@ -36,7 +36,7 @@ struct group *awake_take(struct node *n)
 	struct group *g = TAILQ_FIRST(&n->awake);
 
 	if (n->awake_left == 0 && n->awake_taken == 0)
-		n->awake_left = n->awake_n;              /* a new round */
+		n->awake_left = n->awake_n; /* a new round */
 	if (g == NULL || n->awake_left == 0 || n->awake_taken == AWAKE_TICK_MAX)
 		return NULL;
 	n->awake_left--;

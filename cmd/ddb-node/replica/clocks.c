@@ -3,12 +3,12 @@
 #include <stddef.h>
 
 #define ROUND_US 1000000u
-#define ROUND_ALONE_US 100000u                   /* while no other clock is known */
-#define QUICK_US 20000u                          /* a round trip that may be taken to be as long each way */
-#define STEP_US 1000000                          /* our clock was set if its offset has changed by more */
-#define MISSED_MAX 5u                            /* rounds after which a silent peer does not count any more, */
-#define MISSED_ALL_MAX 30u                       /* or if all are silent: then it is probably this node that is cut off */
-#define WALL_US_MAX ((uint64_t)1 << 60)          /* so that differences of offsets fit their type */
+#define ROUND_ALONE_US 100000u          /* while no other clock is known */
+#define QUICK_US 20000u                 /* a round trip that may be taken to be as long each way */
+#define STEP_US 1000000                 /* our clock was set if its offset has changed by more */
+#define MISSED_MAX 5u                   /* rounds after which a silent peer does not count any more, */
+#define MISSED_ALL_MAX 30u              /* or if all are silent: then it is probably this node that is cut off */
+#define WALL_US_MAX ((uint64_t)1 << 60) /* so that differences of offsets fit their type */
 
 static uint64_t apart(int64_t a, int64_t b)
 {
@@ -38,9 +38,11 @@ static unsigned vacancy(const struct clocks *c, uint32_t replica)
 	return replica < c->peer[highest].replica ? highest : CLOCKS_PEERS_MAX;
 }
 
-/* --- the majority --------------------------------------------------------------------------------------------------- */
+/* --- the majority ------------------------------------------------------------------------------------------------- */
 
-/* Our offset, and those of the peers that have answered a question of `since` or later, ascending.  Returns how many. */
+/*
+ * Our offset, and those of the peers that have answered a question of `since` or later, ascending.  Returns how many.
+ */
 static unsigned sorted(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_PEERS_MAX + 1])
 {
 	unsigned n = 1;
@@ -58,7 +60,10 @@ static unsigned sorted(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_
 	return n;
 }
 
-/* Without a majority the earliest clock is the safe one: timestamps cannot be taken back, nor can the deletion of an item. */
+/*
+ * Without a majority the earliest clock is the safe one: timestamps cannot be taken back, nor can the deletion of an
+ * item.
+ */
 static enum msg_clock_verdict vote(const struct clocks *c, uint64_t since, int64_t *agreed)
 {
 	int64_t v[CLOCKS_PEERS_MAX + 1];
@@ -79,7 +84,7 @@ static void judge(struct clocks *c, uint64_t now, uint64_t wall)
 	enum msg_clock_verdict state;
 
 	if (apart(own, c->own) > STEP_US)
-		c->ask_at = now;                 /* perhaps all clocks were set */
+		c->ask_at = now; /* perhaps all clocks were set */
 	c->own = own;
 	state = vote(c, 0, &c->agreed);
 	if (state != c->latest) {
@@ -87,11 +92,12 @@ static void judge(struct clocks *c, uint64_t now, uint64_t wall)
 		c->since = now;
 	}
 	/* What silent peers said earlier accuses nobody: their clocks may have been set, too. */
-	if (state != c->state && now >= c->since + CLOCKS_SETTLE_US && (state == MSG_CLOCK_GOOD || vote(c, c->since, &unused) != MSG_CLOCK_GOOD))
+	if (state != c->state && now >= c->since + CLOCKS_SETTLE_US &&
+	    (state == MSG_CLOCK_GOOD || vote(c, c->since, &unused) != MSG_CLOCK_GOOD))
 		c->state = state;
 }
 
-/* --- questions and answers ------------------------------------------------------------------------------------------ */
+/* --- questions and answers ---------------------------------------------------------------------------------------- */
 
 static void forget_silent(struct clocks *c)
 {
@@ -117,8 +123,8 @@ bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall)
 }
 
 /*
- * The peer read its clock between question and answer, which proves that its offset lies from low to high.  A slow answer changes what
- * we believed no more than it must.
+ * The peer read its clock between question and answer, which proves that its offset lies from low to high.  A slow
+ * answer changes what we believed no more than it must.
  */
 static int64_t estimate(int64_t believed, int64_t low, int64_t high)
 {
@@ -141,11 +147,12 @@ void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t to
 	if (at == CLOCKS_PEERS_MAX)
 		return;
 	c->n += at == c->n;
-	c->peer[at] = (struct clocks_peer){ replica, estimate(believed, (int64_t)(told - now), (int64_t)(told - asked)), asked, 0 };
+	c->peer[at] = (struct clocks_peer){ replica, estimate(believed, (int64_t)(told - now), (int64_t)(told - asked)),
+		                            asked, 0 };
 	judge(c, now, wall);
 }
 
-/* --- what is known -------------------------------------------------------------------------------------------------- */
+/* --- what is known ------------------------------------------------------------------------------------------------ */
 
 bool clocks_wants(const struct clocks *c, uint32_t replica)
 {

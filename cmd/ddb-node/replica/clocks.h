@@ -2,8 +2,8 @@
  * clocks: what the wall clocks of the other nodes show, and what time it is by the majority.
  * Source: DESIGN, Clocks; Cristian, "Probabilistic clock synchronization", for what one question and its answer prove.
  *
- * Every wall clock is kept as an offset: what it shows, less this node's monotonic clock.  So a step of this node's own wall clock
- * changes nothing that is known of the others, and the very next reading shows it.
+ * Every wall clock is kept as an offset: what it shows, less this node's monotonic clock.  So a step of this node's own
+ * wall clock changes nothing that is known of the others, and the very next reading shows it.
  * Does not: send, read a clock, set one.  All times are microseconds; now is monotonic, wall is this node's wall clock.
  */
 #ifndef NODE_REPLICA_CLOCKS_H
@@ -11,27 +11,27 @@
 
 #include "proto/msg.h"
 
-#define CLOCKS_PEERS_MAX 14                      /* of a larger cluster those with the lowest incarnations count */
-#define CLOCKS_FAR_US 5000000                    /* clocks that are further apart disagree */
-#define CLOCKS_SETTLE_US 2000000u                /* clocks that are all being set may disagree for so long */
+#define CLOCKS_PEERS_MAX 14       /* of a larger cluster those with the lowest incarnations count */
+#define CLOCKS_FAR_US 5000000     /* clocks that are further apart disagree */
+#define CLOCKS_SETTLE_US 2000000u /* clocks that are all being set may disagree for so long */
 
 struct clocks_peer {
 	uint32_t replica;
 	int64_t offset;
-	uint64_t asked;                          /* when the question left that it has answered last */
-	unsigned missed;                         /* rounds of questions since */
+	uint64_t asked;  /* when the question left that it has answered last */
+	unsigned missed; /* rounds of questions since */
 };
 
 /* All zero: nothing is known. */
 struct clocks {
 	struct clocks_peer peer[CLOCKS_PEERS_MAX];
 	unsigned n;
-	int64_t own;                             /* offset of this node's clock, as last seen */
-	int64_t agreed;                          /* the median of all offsets; without a majority the lowest */
-	enum msg_clock_verdict latest;           /* as last seen, */
-	uint64_t since;                          /* and since when */
-	enum msg_clock_verdict state;            /* what has lasted for CLOCKS_SETTLE_US */
-	uint64_t ask_at;                         /* when the next round of questions is due */
+	int64_t own;                   /* offset of this node's clock, as last seen */
+	int64_t agreed;                /* the median of all offsets; without a majority the lowest */
+	enum msg_clock_verdict latest; /* as last seen, */
+	uint64_t since;                /* and since when */
+	enum msg_clock_verdict state;  /* what has lasted for CLOCKS_SETTLE_US */
+	uint64_t ask_at;               /* when the next round of questions is due */
 };
 
 /* The time to decide by: wall, unless that disagrees with the majority. */
@@ -47,9 +47,10 @@ bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall);
 /* A question left at `asked`, and the answer has come now: replica's clock showed `told`.  Nonsense is ignored. */
 void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now, uint64_t wall);
 
-bool clocks_wants(const struct clocks *c, uint32_t replica);     /* its clock is not known, and would count */
-bool clocks_trusts(const struct clocks *c, uint32_t replica);    /* its clock agrees with the majority's, or is not among those that count */
-int64_t clocks_ahead_us(const struct clocks *c);                 /* this node's clock, of the agreed time; negative: it is behind */
-uint64_t clocks_spread_us(const struct clocks *c);               /* from the earliest clock to the latest */
+bool clocks_wants(const struct clocks *c, uint32_t replica); /* its clock is not known, and would count */
+/* its clock agrees with the majority's, or is not among those that count */
+bool clocks_trusts(const struct clocks *c, uint32_t replica);
+int64_t clocks_ahead_us(const struct clocks *c);   /* this node's clock, of the agreed time; negative: it is behind */
+uint64_t clocks_spread_us(const struct clocks *c); /* from the earliest clock to the latest */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Nodes compare their wall clocks, and one whose clock is far from the majority's hands over what it leads.  Source: DESIGN, Clocks.
- * clocks.h decides; this file asks, answers and acts.
+ * Nodes compare their wall clocks, and one whose clock is far from the majority's hands over what it leads.  Source:
+ * DESIGN, Clocks. clocks.h decides; this file asks, answers and acts.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
@@ -17,8 +17,10 @@ static void ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
 {
 	struct buf b = { 0 };
 
-	msg_put_clock_ask(&b, &(struct msg_clock_ask){ .from = n->self, .life = n->list_life, .asked = n->now, .in_return = in_return },
-			  MSG_VERSION);
+	msg_put_clock_ask(&b,
+	                  &(struct msg_clock_ask){
+				  .from = n->self, .life = n->list_life, .asked = n->now, .in_return = in_return },
+	                  MSG_VERSION);
 	turn_send(n, replica, MSG_clock_ask, buf_view(&b), end);
 	buf_fini(&b);
 }
@@ -38,8 +40,10 @@ void compare_asked(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	msg_put_clock_told(&b, &(struct msg_clock_told){ .from = n->self, .life = m.life, .asked = m.asked, .wall = own_wall_us(n) },
-			   MSG_VERSION);
+	msg_put_clock_told(&b,
+	                   &(struct msg_clock_told){
+				   .from = n->self, .life = m.life, .asked = m.asked, .wall = own_wall_us(n) },
+	                   MSG_VERSION);
 	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
 	buf_fini(&b);
 	if (!m.in_return && clocks_wants(&n->clocks, m.from))
@@ -82,11 +86,13 @@ static void log_state(const struct clocks *c)
 	double ahead = (double)clocks_ahead_us(c) / 1e6;
 
 	if (c->state == MSG_CLOCK_FAR)
-		log_warn("the clock is %.1f s %s the majority's: other nodes are to lead, and no items expire here; set the clock of this host",
-			 ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+		log_warn("the clock is %.1f s %s the majority's: other nodes are to lead, and no items expire here; "
+		         "set the clock of this host",
+		         ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (c->state == MSG_CLOCK_NO_MAJORITY)
-		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: the earliest one counts; set the clocks of the hosts",
-			 (double)clocks_spread_us(c) / 1e6);
+		log_warn("the nodes' clocks are %.1f s apart, and no majority agrees: the earliest one counts; set the "
+		         "clocks of the hosts",
+		         (double)clocks_spread_us(c) / 1e6);
 	else
 		log_info("the clock agrees with the majority's again");
 }

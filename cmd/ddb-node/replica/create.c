@@ -26,8 +26,9 @@ static const char *check(const struct node *n, const struct msg_group_create *m,
 }
 
 /*
- * Are these keys still those of another group here?  Then that one has not heard yet that it was split.  When it does, it makes the replica, with
- * its rows.  One that was made before would have none, and perhaps only one node would have them.
+ * Are these keys still those of another group here?  Then that one has not heard yet that it was split.  When it does,
+ * it makes the replica, with its rows.  One that was made before would have none, and perhaps only one node would have
+ * them.
  */
 static bool is_to_be_split(const struct node *n, const struct msg_group_create *m)
 {
@@ -38,8 +39,8 @@ static bool is_to_be_split(const struct node *n, const struct msg_group_create *
 }
 
 /*
- * The record comes first, and nothing is said before it is durable: an appointed leader that forgot its creation after it had sent
- * proposals would, created again, propose other values in the same ballot.
+ * The record comes first, and nothing is said before it is durable: an appointed leader that forgot its creation after
+ * it had sent proposals would, created again, propose other values in the same ballot.
  */
 static struct group *create(struct node *n, const struct msg_group_create *m, const struct px_config *c, bool log_only)
 {
@@ -48,8 +49,13 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 	uint64_t left = drop_left(n, m->group), promised = left > m->ballot ? left : m->ballot;
 	struct buf b = { 0 };
 
-	*start = (struct px_start){ .self = n->self, .role = PX_STORAGE, .promised = promised, .base = 1, .unknown_first = 1, .nconfig = 1,
-				    .lead = m->ballot != 0 && PX_BALLOT_REPLICA(m->ballot) == n->self };
+	*start = (struct px_start){ .self = n->self,
+		                    .role = PX_STORAGE,
+		                    .promised = promised,
+		                    .base = 1,
+		                    .unknown_first = 1,
+		                    .nconfig = 1,
+		                    .lead = m->ballot != 0 && PX_BALLOT_REPLICA(m->ballot) == n->self };
 	for (uint32_t i = 0; i < c->n; i++)
 		if (c->m[i].replica == n->self)
 			start->role = c->m[i].role;
@@ -84,7 +90,7 @@ static struct group *create_or_find(struct node *n, const struct msg_group_creat
 	if (*why != NULL)
 		return NULL;
 	log_info("group %llu: created for table %llu%s", (unsigned long long)m->group, (unsigned long long)m->table,
-		 log_only ? ", for its log" : "");
+	         log_only ? ", for its log" : "");
 	return create(n, m, &c, log_only);
 }
 
@@ -104,7 +110,7 @@ void create_durable(struct node *n)
 	for (struct group *g = n->creating > 0 ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g)) {
 		if (g->ready || wal_durable(n->wal) < g->last_end)
 			continue;
-		if (g->split.unborn) {                   /* its parent may apply the split now */
+		if (g->split.unborn) { /* its parent may apply the split now */
 			if (turn_find(n, g->split.parent) != NULL)
 				turn_changed(n, turn_find(n, g->split.parent));
 			continue;
@@ -117,7 +123,8 @@ void create_durable(struct node *n)
 		free(g->start);
 		g->start = NULL;
 		n->env.changed(n->env.ctx, g->id);
-		if (g->split.parent != 0 && g->px.state == PX_FOLLOWER) {        /* the leader may have spoken before we could listen */
+		/* the leader may have spoken before we could listen */
+		if (g->split.parent != 0 && g->px.state == PX_FOLLOWER) {
 			px_tick(&g->px, n->now, n->env.random(n->env.ctx), &n->actions);
 			group_act(n, g, NULL);
 		}

@@ -1,6 +1,6 @@
 /*
- * A group goes at once, its store only when the log says durably that it went.  A group that came back after a power cut without its
- * store would find a gap before what is left of its log.
+ * A group goes at once, its store only when the log says durably that it went.  A group that came back after a power
+ * cut without its store would find a gap before what is left of its log.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 
 struct dropped {
 	STAILQ_ENTRY(dropped) next;
-	uint64_t end, group;                     /* the log says so once it is durable up to end */
+	uint64_t end, group; /* the log says so once it is durable up to end */
 };
 
 uint64_t drop_group(struct node *n, struct group *g)
@@ -30,22 +30,23 @@ uint64_t drop_group(struct node *n, struct group *g)
 	return d->end;
 }
 
-/* --- groups of a deleted table that stay for its stream ------------------------------------------------------------- */
+/* --- groups of a deleted table that stay for its stream ----------------------------------------------------------- */
 
 static bool is_deleted(struct node *n, struct group *g)
 {
 	struct system_key key = system_row_indexes();
 	struct image im = { 0 };
 	struct value v;
-	bool is = image_look(n, g, system_row_view(&key), g->meta.applied, &im) && im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
+	bool is = image_look(n, g, system_row_view(&key), g->meta.applied, &im) && im.found &&
+	          item_get(im.item, BYTES_LIT("Deleted"), &v);
 
 	buf_fini(&im.row);
 	return is;
 }
 
 /*
- * Each replica does this by itself, without an entry: nobody reads or compares the items any more.  They may come back, by a power cut, a
- * snapshot or a transaction that ends late, and then go again.
+ * Each replica does this by itself, without an entry: nobody reads or compares the items any more.  They may come back,
+ * by a power cut, a snapshot or a transaction that ends late, and then go again.
  */
 void drop_items(struct node *n, struct group *g)
 {
@@ -109,9 +110,9 @@ void drop_found(struct node *n, struct bytes list)
 
 uint64_t drop_leave(struct node *n, struct group *g)
 {
-	drop_returned(n, g->id);                         /* a crash may have undone that it was left before */
+	drop_returned(n, g->id); /* a crash may have undone that it was left before */
 	add_left(n, g->id, g->px.promised);
-	replica_record(n, false);                        /* it comes before the record that the group went */
+	replica_record(n, false); /* it comes before the record that the group went */
 	return drop_group(n, g);
 }
 

@@ -2,11 +2,11 @@
 
 #include "replica/replica_impl.h"
 
-#define RENEW_US 250000u                         /* between two questions */
-#define NOTE_SOON_US 200000u                     /* from then on a note joins other records on their way to the disk */
-#define NOTE_US 500000u                          /* then it gets a sync of its own; the rest of FRESH_US is for the disk */
+#define RENEW_US 250000u     /* between two questions */
+#define NOTE_SOON_US 200000u /* from then on a note joins other records on their way to the disk */
+#define NOTE_US 500000u      /* then it gets a sync of its own; the rest of FRESH_US is for the disk */
 
-/* --- what a replica can prove --------------------------------------------------------------------------------------- */
+/* --- what a replica can prove ------------------------------------------------------------------------------------- */
 
 /* Until when it is fresh, if it had all that was chosen at `at`. */
 static uint64_t good_until(const struct node *n, uint64_t at)
@@ -16,7 +16,8 @@ static uint64_t good_until(const struct node *n, uint64_t at)
 
 static uint64_t fresh_until(const struct group *g)
 {
-	return g->chosen >= g->fresh.wanted && g->fresh.then_until > g->fresh.until ? g->fresh.then_until : g->fresh.until;
+	return g->chosen >= g->fresh.wanted && g->fresh.then_until > g->fresh.until ? g->fresh.then_until
+	                                                                            : g->fresh.until;
 }
 
 bool fresh_is(const struct node *n, const struct group *g)
@@ -42,7 +43,7 @@ void fresh_heard(struct node *n, struct group *g, uint64_t chosen)
 	g->fresh.told_at = n->now;
 }
 
-/* --- asking the leader ---------------------------------------------------------------------------------------------- */
+/* --- asking the leader -------------------------------------------------------------------------------------------- */
 
 void fresh_renew(struct node *n, struct group *g)
 {
@@ -51,7 +52,9 @@ void fresh_renew(struct node *n, struct group *g)
 	if (g->px.leader == 0 || g->px.leader == n->self || n->now < g->fresh.ask_at)
 		return;
 	g->fresh.ask_at = n->now + RENEW_US;
-	msg_put_chosen_ask(&b, &(struct msg_chosen_ask){ .group = g->id, .from = n->self, .life = n->list_life, .asked = n->now }, MSG_VERSION);
+	msg_put_chosen_ask(
+		&b, &(struct msg_chosen_ask){ .group = g->id, .from = n->self, .life = n->list_life, .asked = n->now },
+		MSG_VERSION);
 	turn_send(n, g->px.leader, MSG_chosen_ask, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -70,7 +73,9 @@ void fresh_asked(struct node *n, struct bytes body)
 	g = turn_find(n, m.group);
 	if (g == NULL || !g->ready || !px_may_serve(&g->px, n->now))
 		return;
-	msg_put_chosen_told(&b, &(struct msg_chosen_told){ .group = g->id, .life = m.life, .asked = m.asked, .chosen = g->chosen }, MSG_VERSION);
+	msg_put_chosen_told(
+		&b, &(struct msg_chosen_told){ .group = g->id, .life = m.life, .asked = m.asked, .chosen = g->chosen },
+		MSG_VERSION);
 	turn_send(n, m.from, MSG_chosen_told, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -93,7 +98,7 @@ void fresh_told(struct node *n, struct bytes body)
 	fresh_heard(n, g, m.chosen);
 }
 
-/* --- what the log knows to be chosen -------------------------------------------------------------------------------- */
+/* --- what the log knows to be chosen ------------------------------------------------------------------------------ */
 
 void fresh_chosen(struct node *n, struct group *g)
 {

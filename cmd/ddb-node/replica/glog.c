@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 
-#define SLOT_BYTES 64                            /* about what a message or a store adds to an entry */
+#define SLOT_BYTES 64 /* about what a message or a store adds to an entry */
 
 void glog_init(struct glog *l, uint64_t base)
 {

@@ -6,7 +6,8 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low, struct bytes high)
+struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
+                        struct bytes high)
 {
 	struct group *g = mem_new(sizeof *g);
 
@@ -77,11 +78,22 @@ void group_describe(const struct group *g, struct buf *out)
 	struct buf config = { 0 };
 
 	wire_config_to_entry(&config, &g->config, 0);
-	msg_put_group_desc(out, &(struct msg_group_desc){
-		.table = g->table, .schema = g->schema, .low = g->low, .high = g->high, .promised = g->px.promised,
-		.committed = g->px.committed, .config_slot = g->config.slot, .config = buf_view(&config),
-		.log_only = g->log_only == NULL ? 0 : g->install.transfer != 0 ? 2 : 1,
-	}, g->log_only != NULL ? 2 : 1);         /* earlier versions of ddb cannot have log replicas, and must not read their logs */
+	/* earlier versions of ddb cannot have log replicas, and must not read their logs */
+	msg_put_group_desc(out,
+	                   &(struct msg_group_desc){
+				   .table = g->table,
+				   .schema = g->schema,
+				   .low = g->low,
+				   .high = g->high,
+				   .promised = g->px.promised,
+				   .committed = g->px.committed,
+				   .config_slot = g->config.slot,
+				   .config = buf_view(&config),
+				   .log_only = g->log_only == NULL        ? 0
+	                                       : g->install.transfer != 0 ? 2
+	                                                                  : 1,
+			   },
+	                   g->log_only != NULL ? 2 : 1);
 	buf_fini(&config);
 }
 
@@ -101,7 +113,7 @@ uint64_t group_reached(struct node *n, struct group *g)
 
 	if (glog_top(&g->log) <= g->chosen) {
 		if (wall > g->clock)
-			g->clock = wall;                 /* so it stays true if the wall clock is set back */
+			g->clock = wall; /* so it stays true if the wall clock is set back */
 		time = g->clock;
 	} else if (group_entry(n, g, g->chosen, &scratch, &raw) && entry_get(raw, &e)) {
 		time = e.timestamp;
@@ -184,23 +196,26 @@ static uint64_t origin_of(struct node *n, struct group *g, uint64_t slot)
 	if (slot == g->logged)
 		return g->logged_origin;
 	ok = wire_entry(n, g, slot, &scratch, &raw);
-	assert(ok);                              /* the slot before our own proposal is chosen, or was logged just now */
+	assert(ok); /* the slot before our own proposal is chosen, or was logged just now */
 	origin = wire_origin(raw);
 	buf_fini(&scratch);
 	return origin;
 }
 
-/* The appointed first leader of a group has asked nobody for a vote, so it may not have compared its clock with any other. */
+/*
+ * The appointed first leader of a group has asked nobody for a vote, so it may not have compared its clock with any
+ * other.
+ */
 static uint64_t noop_time(struct node *n, struct group *g, uint64_t slot)
 {
 	return slot == 1 && n->clocks.n == 0 && g->config.n > 1 ? g->clock + 1 : group_timestamp(n, g);
 }
 
 /*
- * An inherited write was made for the entry that stood before it then.  If another entry stands there now, a leader in between did
- * not see the write.  So no quorum had accepted it, and it was never chosen.  It must become a no-op: its condition was true of a
- * state that never existed (Junqueira et al., "Zab", call this order primary order).  A configuration is exempt, because everything
- * before it is chosen when it is logged.
+ * An inherited write was made for the entry that stood before it then.  If another entry stands there now, a leader in
+ * between did not see the write.  So no quorum had accepted it, and it was never chosen.  It must become a no-op: its
+ * condition was true of a state that never existed (Junqueira et al., "Zab", call this order primary order).  A
+ * configuration is exempt, because everything before it is chosen when it is logged.
  */
 static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t ballot)
 {
@@ -214,7 +229,8 @@ static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t
 	assert(ok);
 	orphan = !s->fresh && e.before != before && e.type != ENTRY_CONFIG;
 	if (orphan || (s->fresh && e.type == ENTRY_NOOP))
-		stage_noop(g, slot, noop_time(n, g, slot));      /* later than that of the slot before, which may be new, too */
+		/* later than that of the slot before, which may be new, too */
+		stage_noop(g, slot, noop_time(n, g, slot));
 	if (s->fresh)
 		entry_stamp(&(struct buf){ .p = s->entry->bytes, .n = s->entry->n }, ballot, before);
 	log_entry(n, g, slot, ballot, s->entry);
@@ -262,7 +278,8 @@ static void chosen(struct node *n, struct group *g, uint64_t last)
 
 static void follow(struct node *n, struct group *g, const struct px_action *a)
 {
-	log_debug("group %llu: follows %u in ballot %llx", (unsigned long long)g->id, a->replica, (unsigned long long)a->ballot);
+	log_debug("group %llu: follows %u in ballot %llx", (unsigned long long)g->id, a->replica,
+	          (unsigned long long)a->ballot);
 	rows_retract(n, g);
 	wait_fail(n, g);
 	drop_staged(g);
@@ -275,10 +292,11 @@ static void configured(struct node *n, struct group *g, const struct px_config *
 {
 	g->config = *c;
 	g->px.role = recover_role(g, n->self);
-	awake_add(n, g);                         /* a log replica may have become a storage replica, which needs rows */
+	awake_add(n, g); /* a log replica may have become a storage replica, which needs rows */
 	heartbeat_members(n, c);
 	n->env.changed(n->env.ctx, g->id);
-	log_info("group %llu: configuration of slot %llu governs", (unsigned long long)g->id, (unsigned long long)c->slot);
+	log_info("group %llu: configuration of slot %llu governs", (unsigned long long)g->id,
+	         (unsigned long long)c->slot);
 }
 
 static void act(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
@@ -301,7 +319,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 		stage(g, a->first, in->entry[a->first - in->m.first], false);
 		break;
 	case PX_DO_STAGE_NOOP:
-		stage_noop(g, a->first, 0);      /* the no-op gets its timestamp when it is logged */
+		stage_noop(g, a->first, 0); /* the no-op gets its timestamp when it is logged */
 		break;
 	case PX_DO_CHOSEN:
 		chosen(n, g, a->last);
@@ -376,7 +394,8 @@ static enum result result_of(enum px_verdict v)
 	return RESULT_OVERLOADED;
 }
 
-static enum result propose(struct node *n, struct group *g, struct bytes entry, const struct px_config *config, uint64_t *slot)
+static enum result propose(struct node *n, struct group *g, struct bytes entry, const struct px_config *config,
+                           uint64_t *slot)
 {
 	enum px_verdict v = px_propose(&g->px, config, n->now, slot, &n->actions);
 
@@ -399,7 +418,7 @@ enum result group_advance(struct node *n, struct group *g, uint64_t time, uint64
 
 	if (time > g->clock)
 		g->clock = time - 1;
-	entry_put_noop(&entry, 0);                       /* it gets its timestamp when it is logged */
+	entry_put_noop(&entry, 0); /* it gets its timestamp when it is logged */
 	r = group_propose(n, g, buf_view(&entry), slot);
 	buf_fini(&entry);
 	return r;

@@ -155,10 +155,17 @@ void group_partition(const struct group *g, struct buf *out)
 	struct buf members = { 0 };
 
 	put_members(&g->config, &members);
-	msg_put_partition(out, &(struct msg_partition){
-		.group = g->id, .low = g->low, .high = g->high, .ballot = g->px.promised, .leader = g->px.leader,
-		.config_slot = g->config.slot, .members = buf_view(&members),
-	}, MSG_VERSION);
+	msg_put_partition(out,
+	                  &(struct msg_partition){
+				  .group = g->id,
+				  .low = g->low,
+				  .high = g->high,
+				  .ballot = g->px.promised,
+				  .leader = g->px.leader,
+				  .config_slot = g->config.slot,
+				  .members = buf_view(&members),
+			  },
+	                  MSG_VERSION);
 	buf_fini(&members);
 }
 
@@ -174,10 +181,20 @@ void group_state(const struct node *n, const struct group *g, struct msg_group_s
 {
 	put_members(&g->config, members);
 	*out = (struct msg_group_state){
-		.group = g->id, .table = g->table, .role = g->px.role,
-		.leading = g->px.state != PX_LEADER ? 0 : px_may_serve(&g->px, n->now) ? 2 : 1,
-		.ballot = g->px.promised, .leader = g->px.leader, .committed = g->chosen, .applied = g->meta.applied,
-		.rows = g->meta.rows, .bytes = g->meta.bytes, .config_slot = g->config.slot, .members = buf_view(members),
+		.group = g->id,
+		.table = g->table,
+		.role = g->px.role,
+		.leading = g->px.state != PX_LEADER       ? 0
+		           : px_may_serve(&g->px, n->now) ? 2
+		                                          : 1,
+		.ballot = g->px.promised,
+		.leader = g->px.leader,
+		.committed = g->chosen,
+		.applied = g->meta.applied,
+		.rows = g->meta.rows,
+		.bytes = g->meta.bytes,
+		.config_slot = g->config.slot,
+		.members = buf_view(members),
 		.hash = { g->meta.hash.b, sizeof g->meta.hash.b },
 	};
 }

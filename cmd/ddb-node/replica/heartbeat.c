@@ -1,9 +1,10 @@
 /*
  * Heartbeats.  Source: DESIGN, D4: leases are renewed per pair of nodes, however many groups they share.
  *
- * A node numbers the changes of its list of leaderships: a group comes in, with a ballot, or goes.  A heartbeat brings the changes that the
- * peer has not confirmed.  The answer grants a lease for the whole list as of a change, but for groups that it names: those where the peer
- * has not promised that ballot, or has promised a higher one.  So what happens to one group never costs another its lease.
+ * A node numbers the changes of its list of leaderships: a group comes in, with a ballot, or goes.  A heartbeat brings
+ * the changes that the peer has not confirmed.  The answer grants a lease for the whole list as of a change, but for
+ * groups that it names: those where the peer has not promised that ballot, or has promised a higher one.  So what
+ * happens to one group never costs another its lease.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -52,7 +53,10 @@ static void free_peer(struct heartbeat_peer *p)
 	free(p->uncovered);
 }
 
-/* A place for one more peer: wiped disks come back as other replicas, so that in time there are more than fit.  -1: none. */
+/*
+ * A place for one more peer: wiped disks come back as other replicas, so that in time there are more than fit.  -1:
+ * none.
+ */
 static int vacancy(struct node *n)
 {
 	if (n->leases.n < REPLICA_PEERS_MAX)
@@ -94,7 +98,7 @@ static bool next_cover(struct bytes *rest, struct msg_cover *c, bool *ok)
 	return *ok;
 }
 
-/* --- our list ------------------------------------------------------------------------------------------------------- */
+/* --- our list ----------------------------------------------------------------------------------------------------- */
 
 static void list(struct node *n, struct group *g)
 {
@@ -127,15 +131,23 @@ static void beat(struct node *n, struct heartbeat_peer *p)
 {
 	struct buf b = { 0 }, changes = { 0 };
 
-	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken; g = TAILQ_PREV(g, listed, listed_next))
+	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken;
+	     g = TAILQ_PREV(g, listed, listed_next))
 		if (g->listed != 0 || p->taken != 0)
 			MSG_LIST_PUT(&changes, cover, (&(struct msg_cover){ g->id, g->listed }), MSG_VERSION);
 	p->nonce = n->env.random(n->env.ctx) | 1;
 	p->nonce_at = n->now;
 	p->sent = n->list_upto;
-	msg_put_heartbeat(&b, &(struct msg_heartbeat){
-		.from = n->self, .to = p->replica, .nonce = p->nonce, .lease_us = n->opt.lease_us, .life = n->list_life, .after = p->taken,
-		.upto = n->list_upto, .list = buf_view(&changes) }, MSG_VERSION);
+	msg_put_heartbeat(&b,
+	                  &(struct msg_heartbeat){ .from = n->self,
+	                                           .to = p->replica,
+	                                           .nonce = p->nonce,
+	                                           .lease_us = n->opt.lease_us,
+	                                           .life = n->list_life,
+	                                           .after = p->taken,
+	                                           .upto = n->list_upto,
+	                                           .list = buf_view(&changes) },
+	                  MSG_VERSION);
 	turn_send(n, p->replica, MSG_heartbeat, buf_view(&b), 0);
 	buf_fini(&b);
 	buf_fini(&changes);
@@ -183,14 +195,15 @@ static bool take_answer(struct node *n, struct heartbeat_peer *p, uint64_t upto,
 	struct msg_cover c;
 	bool ok;
 
-	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken; g = TAILQ_PREV(g, listed, listed_next))
+	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken;
+	     g = TAILQ_PREV(g, listed, listed_next))
 		set_covers(n, p, g->id, upto, true);
 	for (size_t i = 0; i < p->nuncovered; i++)
 		set_covers(n, p, p->uncovered[i], upto, true);
 	p->nuncovered = 0;
 	while (next_cover(&uncovered, &c, &ok)) {
 		set_covers(n, p, c.group, UINT64_MAX, false);
-		if ((p->nuncovered & (p->nuncovered + 1)) == 0)          /* it grows at 2^n - 1 */
+		if ((p->nuncovered & (p->nuncovered + 1)) == 0) /* it grows at 2^n - 1 */
 			p->uncovered = mem_resize(p->uncovered, 2 * (p->nuncovered + 1) * sizeof *p->uncovered);
 		p->uncovered[p->nuncovered++] = c.group;
 	}
@@ -206,12 +219,12 @@ void heartbeat_answered(struct node *n, struct bytes body)
 
 	if (!msg_get_heartbeat_ack(body, &m, MSG_VERSION) || m.to != n->self || (p = find(n, m.from)) == NULL ||
 	    m.nonce != p->nonce || m.nonce == 0)
-		return;                                  /* late or repeated: it confirms nothing */
+		return; /* late or repeated: it confirms nothing */
 	p->nonce = 0;
 	p->full = m.full != 0;
 	if (m.upto < p->taken || m.upto == 0 || m.upto > n->list_upto) {
 		if (p->taken != 0)
-			p->sent = 0;                     /* it came back, and gets the whole list at once */
+			p->sent = 0; /* it came back, and gets the whole list at once */
 		p->taken = 0;
 		return;
 	}
@@ -229,7 +242,7 @@ void heartbeat_answered(struct node *n, struct bytes body)
 		wait_run(n, g);
 }
 
-/* --- a peer's list -------------------------------------------------------------------------------------------------- */
+/* --- a peer's list ------------------------------------------------------------------------------------------------ */
 
 static void claim(struct heartbeat_peer *p, uint64_t group, uint64_t ballot)
 {
@@ -344,9 +357,14 @@ void heartbeat_take(struct node *n, struct bytes body)
 		if (until > lease_of(n, p)->granted_until)
 			lease_of(n, p)->granted_until = until;
 	}
-	msg_put_heartbeat_ack(&b, &(struct msg_heartbeat_ack){
-		.from = n->self, .to = m.from, .nonce = m.nonce, .upto = upto, .full = n->env.disk_full(n->env.ctx),
-		.uncovered = buf_view(&uncovered) }, MSG_VERSION);
+	msg_put_heartbeat_ack(&b,
+	                      &(struct msg_heartbeat_ack){ .from = n->self,
+	                                                   .to = m.from,
+	                                                   .nonce = m.nonce,
+	                                                   .upto = upto,
+	                                                   .full = n->env.disk_full(n->env.ctx),
+	                                                   .uncovered = buf_view(&uncovered) },
+	                      MSG_VERSION);
 	turn_send(n, m.from, MSG_heartbeat_ack, buf_view(&b), n->alive_end);
 	buf_fini(&b);
 	buf_fini(&uncovered);
@@ -382,7 +400,7 @@ uint64_t heartbeat_due(const struct node *n)
 	return due;
 }
 
-/* --- groups change -------------------------------------------------------------------------------------------------- */
+/* --- groups change ------------------------------------------------------------------------------------------------ */
 
 void heartbeat_moved(struct node *n, struct group *g)
 {
@@ -407,7 +425,7 @@ void heartbeat_forget(struct node *n, struct group *g)
 		struct heartbeat_peer *p = &n->peer[i];
 
 		if (p->taken != 0 && (g->listed != 0 || p->taken < g->listed_at))
-			p->taken = p->sent = p->nonce = 0;       /* a change that nobody can name any more */
+			p->taken = p->sent = p->nonce = 0; /* a change that nobody can name any more */
 	}
 	n->list_n -= g->listed != 0;
 	n->list_upto += g->listed != 0;

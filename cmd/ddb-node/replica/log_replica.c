@@ -1,11 +1,13 @@
 /*
- * Log replicas: members that have only the recent log.  One takes the place of a storage replica that is away, so that three disks have each
- * new write while the rows need not be copied.  Source: ATC'22 paper, section 5.1.
+ * Log replicas: members that have only the recent log.  One takes the place of a storage replica that is away, so that
+ * three disks have each new write while the rows need not be copied.  Source: ATC'22 paper, section 5.1.
  *
- * A log replica is a replica without rows (group.rowless) whose role is PX_LOG: it votes, and neither leads nor answers.  Its log begins
- * behind a slot that the leader names; all storage replicas know that everything up to there is chosen.  From there on it keeps each entry
- * until the stores of all storage replicas have it, because it may be the only one left that has it.
- * If a configuration makes it a storage replica, it gets a snapshot, as after a damage of its store, and votes meanwhile.
+ * A log replica is a replica without rows (group.rowless) whose role is PX_LOG: it votes, and neither leads nor
+ * answers.  Its log begins behind a slot that the leader names; all storage replicas know that everything up to there
+ * is chosen.  From there on it keeps each entry until the stores of all storage replicas have it, because it may be the
+ * only one left that has it.
+ * If a configuration makes it a storage replica, it gets a snapshot, as after a damage of its store, and votes
+ * meanwhile.
  */
 #include <stdlib.h>
 
@@ -72,11 +74,11 @@ uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t rep
 	return replica;
 }
 
-/* --- the storage replicas' side --------------------------------------------------------------------------------------- */
+/* --- the storage replicas' side ----------------------------------------------------------------------------------- */
 
 /*
- * Everything up to there is chosen, and all storage replicas that can be heard know it.  They know it even after a restart, if they have
- * accepted the configuration behind it.  What has gone from our own log is in our store only.
+ * Everything up to there is chosen, and all storage replicas that can be heard know it.  They know it even after a
+ * restart, if they have accepted the configuration behind it.  What has gone from our own log is in our store only.
  */
 static uint64_t beginning(const struct group *g, uint32_t replica)
 {
@@ -86,7 +88,8 @@ static uint64_t beginning(const struct group *g, uint32_t replica)
 	for (uint32_t i = 0; i < px->npeers; i++) {
 		const struct px_progress *p = &px->peer[i];
 
-		if (p->replica != px->self && p->replica != replica && !log_replica_named(g, p->replica) && p->committed < slot)
+		if (p->replica != px->self && p->replica != replica && !log_replica_named(g, p->replica) &&
+		    p->committed < slot)
 			slot = p->committed;
 	}
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
@@ -98,18 +101,26 @@ static void tell(struct node *n, const struct group *g, uint32_t replica, bool b
 
 	if (begin)
 		wire_config_to_entry(&config, &g->px.config[0], 0);
-	msg_put_log_told(&b, &(struct msg_log_told){
-		.group = g->id, .from = n->self, .to = replica, .stored = g->rowless ? 0 : g->checkpointed, .begin = begin,
-		.slot = begin ? beginning(g, replica) : 0, .config_slot = g->px.config[0].slot, .config = buf_view(&config),
-	}, MSG_VERSION);
+	msg_put_log_told(&b,
+	                 &(struct msg_log_told){
+				 .group = g->id,
+				 .from = n->self,
+				 .to = replica,
+				 .stored = g->rowless ? 0 : g->checkpointed,
+				 .begin = begin,
+				 .slot = begin ? beginning(g, replica) : 0,
+				 .config_slot = g->px.config[0].slot,
+				 .config = buf_view(&config),
+			 },
+	                 MSG_VERSION);
 	turn_send(n, replica, MSG_log_told, buf_view(&b), 0);
 	buf_fini(&config);
 	buf_fini(&b);
 }
 
 /*
- * The log is short if it begins at the configuration that names the replica, and what the others know is known.  Both takes some milliseconds,
- * unless the configuration cannot be chosen without this very replica.
+ * The log is short if it begins at the configuration that names the replica, and what the others know is known.  Both
+ * takes some milliseconds, unless the configuration cannot be chosen without this very replica.
  */
 static bool is_early(const struct node *n, struct group *g, uint32_t replica)
 {
@@ -118,7 +129,8 @@ static bool is_early(const struct node *n, struct group *g, uint32_t replica)
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
 		const struct px_progress *p = &g->px.peer[i];
 
-		early |= p->replica != n->self && p->replica != replica && !log_replica_named(g, p->replica) && p->heard == 0;
+		early |= p->replica != n->self && p->replica != replica && !log_replica_named(g, p->replica) &&
+		         p->heard == 0;
 	}
 	if (n->now > g->log_wanted + 3 * n->opt.lease_us)
 		g->log_wanted = n->now;
@@ -145,19 +157,20 @@ void log_replica_want(struct node *n, struct bytes body)
 	if (g == NULL || !g->ready)
 		return;
 	/*
-	 * It may have become a storage replica before it had begun: then it learns that from the log.  And nobody may be ready before the
-	 * configuration with the log replica is chosen.
+	 * It may have become a storage replica before it had begun: then it learns that from the log.  And nobody may
+	 * be ready before the configuration with the log replica is chosen.
 	 */
-	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) && px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
+	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) &&
+	        px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
 	if (m.begun)
-		log_trim_checkpoint(n, g);                /* so that it may delete more the next time */
+		log_trim_checkpoint(n, g); /* so that it may delete more the next time */
 	if (m.begun)
 		tell(n, g, m.from, false);
 	else if (leads)
 		log_replica_begin(n, g, m.from);
 }
 
-/* --- the log replica's side ------------------------------------------------------------------------------------------- */
+/* --- the log replica's side --------------------------------------------------------------------------------------- */
 
 void log_replica_ask(struct node *n, struct group *g)
 {
@@ -171,7 +184,8 @@ void log_replica_ask(struct node *n, struct group *g)
 
 		if (c->m[i].replica == n->self || c->m[i].role != PX_STORAGE)
 			continue;
-		msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, c->m[i].replica, g->log_only->begun }, MSG_VERSION);
+		msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, c->m[i].replica, g->log_only->begun },
+		                 MSG_VERSION);
 		turn_send(n, c->m[i].replica, MSG_log_want, buf_view(&b), 0);
 		buf_fini(&b);
 	}
@@ -221,7 +235,8 @@ static void note_stored(struct node *n, struct group *g, uint32_t replica, uint6
 }
 
 /*
- * Entries up to the slot do not count any more, as with a snapshot.  The record says so: without it, recovery would find a gap in the log.
+ * Entries up to the slot do not count any more, as with a snapshot.  The record says so: without it, recovery would
+ * find a gap in the log.
  */
 static void begin(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
 {
@@ -242,7 +257,8 @@ void log_replica_told(struct node *n, struct bytes body)
 	struct px_config c;
 	struct group *g;
 
-	if (!msg_get_log_told(body, &m, MSG_VERSION) || (m.begin && !wire_config_of_entry(m.config, m.config_slot, &c))) {
+	if (!msg_get_log_told(body, &m, MSG_VERSION) ||
+	    (m.begin && !wire_config_of_entry(m.config, m.config_slot, &c))) {
 		replica_bad_message(n);
 		return;
 	}

@@ -1,20 +1,20 @@
 /*
- * Deletes old log: what checkpoints of the stores have, and other replicas do not need.  A replica that lags by more than the
- * watermark gets a snapshot, so it does not keep the log from being deleted.  An archive that is away for too long has a gap, and needs a
- * snapshot, too.  Source: DESIGN, invariant 5.
+ * Deletes old log: what checkpoints of the stores have, and other replicas do not need.  A replica that lags by more
+ * than the watermark gets a snapshot, so it does not keep the log from being deleted.  An archive that is away for too
+ * long has a gap, and needs a snapshot, too.  Source: DESIGN, invariant 5.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
 #define COLLECT_EVERY_US 500000u
-#define START_US 600000000u                      /* in which an archive says what it has yet to read */
-#define START_SHRINK_US 30000000u                /* the same after a drop from a full disk: three turns of an archive that runs */
-#define SHRINK_US 120000000u                     /* for so long the log tries to shrink; what others need for longer goes later */
-#define SHRINK_BYTES (1u << 20)                  /* when groups with so much were dropped, the log keeps only what is needed, once */
+#define START_US 600000000u       /* in which an archive says what it has yet to read */
+#define START_SHRINK_US 30000000u /* the same after a drop from a full disk: three turns of an archive that runs */
+#define SHRINK_US 120000000u      /* for so long the log tries to shrink; what others need for longer goes later */
+#define SHRINK_BYTES (1u << 20)   /* when groups with so much were dropped, the log keeps only what is needed, once */
 
 /*
- * Does the log begin behind the last checkpoint?  Recovery may have left out damaged records of applied entries.  Until the next
- * checkpoint a power cut could take these entries from the store, too.
+ * Does the log begin behind the last checkpoint?  Recovery may have left out damaged records of applied entries.  Until
+ * the next checkpoint a power cut could take these entries from the store, too.
  */
 bool log_trim_is_ahead(const struct group *g)
 {
@@ -37,7 +37,10 @@ static uint64_t dispensable(const struct node *n, const struct group *g)
 	return log_replica_is(n, g) ? g->log_only->released : 0;
 }
 
-/* The lowest position of an entry that is still needed.  The group's description does not count: it can be written again. */
+/*
+ * The lowest position of an entry that is still needed.  The group's description does not count: it can be written
+ * again.
+ */
 static uint64_t needed(const struct node *n, const struct group *g, bool peers)
 {
 	uint64_t first = dispensable(n, g) + 1, lagging = group_lagging(g), keep = UINT64_MAX;
@@ -80,8 +83,8 @@ static uint64_t start_wait(const struct node *n)
 }
 
 /*
- * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is deleted that was there
- * then, unless the log grows too long meanwhile.
+ * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is
+ * deleted that was there then, unless the log grows too long meanwhile.
  */
 static bool is_short(const struct node *n)
 {
@@ -103,10 +106,14 @@ void log_trim_dropped(struct node *n, const struct group *g)
 	n->shrinks++;
 }
 
-/* After a start the log may have what an archive needs and has not asked for yet.  Only a full disk is worth a gap in the archive. */
+/*
+ * After a start the log may have what an archive needs and has not asked for yet.  Only a full disk is worth a gap in
+ * the archive.
+ */
 static bool is_shrinking(const struct node *n)
 {
-	uint64_t from = n->started_bytes == 0 ? 0 : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_wait(n));
+	uint64_t from = n->started_bytes == 0 ? 0
+	                                      : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_wait(n));
 
 	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && n->now >= from &&
 	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;

@@ -10,7 +10,7 @@
 #include "replica/replica_impl.h"
 #include "store/change_log_id.h"
 
-struct applied {                                 /* a store found at start */
+struct applied { /* a store found at start */
 	UT_hash_handle hh;
 	uint64_t group;
 	struct store_meta meta;
@@ -24,12 +24,12 @@ struct found {
 	uint64_t promised, committed;
 	uint64_t unknown_first, unknown_last;
 	bool described;
-	bool damaged;                            /* the record of its description or promise is damaged */
-	bool installed;                          /* its last description was made before a snapshot, which may know of splits */
-	bool log_only;                           /* it was a log replica last, and needs no store */
+	bool damaged;   /* the record of its description or promise is damaged */
+	bool installed; /* its last description was made before a snapshot, which may know of splits */
+	bool log_only;  /* it was a log replica last, and needs no store */
 };
 
-struct birth {                                   /* the log has a split that makes this child */
+struct birth { /* the log has a split that makes this child */
 	uint64_t parent, slot, child;
 };
 
@@ -40,8 +40,8 @@ struct recovery {
 	struct applied *applied;
 	struct found *found;
 	bool clean, failed;
-	bool left_lost;                          /* the last record of the node is damaged, and had promises in groups that it has left */
-	bool foreign;                            /* the log has a sound record that this program cannot read */
+	bool left_lost; /* the last record of the node is damaged, and had promises in groups that it has left */
+	bool foreign;   /* the log has a sound record that this program cannot read */
 	uint64_t granted_until;
 	bool same_boot;
 };
@@ -64,7 +64,9 @@ static struct found *find(struct recovery *r, uint64_t id)
 	return f;
 }
 
-/* Deleting old log writes the description of a group anew, at the end.  So other records of the group may come first. */
+/*
+ * Deleting old log writes the description of a group anew, at the end.  So other records of the group may come first.
+ */
 static struct found *meet(struct recovery *r, uint64_t id)
 {
 	struct found *f = find(r, id);
@@ -83,7 +85,7 @@ static void describe(struct found *f, const struct msg_group_desc *d)
 {
 	struct group *g = f->g;
 
-	f->described = true;                             /* the newest one counts: a split makes the range smaller */
+	f->described = true; /* the newest one counts: a split makes the range smaller */
 	g->table = d->table;
 	g->schema = d->schema;
 	free((void *)g->low.p);
@@ -100,8 +102,9 @@ static void forget(struct recovery *r, struct found *f)
 }
 
 /*
- * A snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there do not count.  A damaged store may
- * have had it, too; that everything up to there is chosen is true in any case.  For a log replica (log_only) the record is enough.
+ * A snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there do not count.  A
+ * damaged store may have had it, too; that everything up to there is chosen is true in any case.  For a log replica
+ * (log_only) the record is enough.
  */
 static void replaced(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
@@ -132,7 +135,7 @@ static void described(struct recovery *r, const struct wal_record *rec)
 		else if (f != NULL)
 			f->damaged = true;
 		else
-			r->failed = true;                /* the group has no other record */
+			r->failed = true; /* the group has no other record */
 		return;
 	}
 	f = meet(r, rec->group);
@@ -164,7 +167,10 @@ static void accepted(struct recovery *r, struct found *f, const struct wal_recor
 	if (rec->slot < g->log.base) {
 		if (rec->slot == 0 || (a != NULL && rec->slot <= a->meta.applied))
 			return;
-		/* The entry was accepted again in a later ballot.  Its first record, before that of the next slot, was deleted. */
+		/*
+		 * The entry was accepted again in a later ballot.  Its first record, before that of the next slot, was
+		 * deleted.
+		 */
 		if (g->log.n > 0)
 			glog_lower(&g->log, rec->slot);
 		else
@@ -224,10 +230,11 @@ static void visit(void *arg, const struct wal_record *rec)
 	struct recovery *r = arg;
 	struct found *f = find(r, rec->group);
 
-	if (f == NULL && (rec->kind == WAL_SEGMENT_ENTRY || rec->kind == WAL_SEGMENT_PROMISE || rec->kind == WAL_SEGMENT_CHOSEN))
+	if (f == NULL &&
+	    (rec->kind == WAL_SEGMENT_ENTRY || rec->kind == WAL_SEGMENT_PROMISE || rec->kind == WAL_SEGMENT_CHOSEN))
 		f = meet(r, rec->group);
 	if (rec->kind != WAL_SEGMENT_NODE && rec->kind != WAL_SEGMENT_PAD)
-		r->clean = false;                        /* a clean mark counts only as the last record */
+		r->clean = false; /* a clean mark counts only as the last record */
 	switch (rec->kind) {
 	case WAL_SEGMENT_GROUP:
 	case WAL_SEGMENT_STATE:
@@ -263,7 +270,7 @@ static void adopt_store(struct found *f, const struct store_meta *m)
 	struct px_config c;
 
 	g->meta = *m;
-	g->checkpointed = 0;                     /* what the former process applied may not have reached the disk */
+	g->checkpointed = 0; /* what the former process applied may not have reached the disk */
 	g->submitted.slot = m->applied;
 	g->submitted.clock = m->clock;
 	g->submitted.origin = wire_origin((struct bytes){ m->config, m->config_bytes });
@@ -283,8 +290,8 @@ static void adopt_store(struct found *f, const struct store_meta *m)
 }
 
 /*
- * Entries that are applied need no repair if they are damaged or missing.  But the log then begins behind them: a promise that
- * leaves them out would tell a candidate that nothing was accepted there.
+ * Entries that are applied need no repair if they are damaged or missing.  But the log then begins behind them: a
+ * promise that leaves them out would tell a candidate that nothing was accepted there.
  */
 static void pass_applied(struct group *g)
 {
@@ -300,7 +307,9 @@ static void pass_applied(struct group *g)
 	}
 }
 
-/* Find the range of slots whose newest record is damaged.  A later sound record of a slot makes its entry known again. */
+/*
+ * Find the range of slots whose newest record is damaged.  A later sound record of a slot makes its entry known again.
+ */
 static void find_unknown(struct found *f)
 {
 	const struct glog *l = &f->g->log;
@@ -381,9 +390,9 @@ uint8_t recover_role(const struct group *g, uint32_t self)
 }
 
 /*
- * The store is damaged, or there is none (lacks_rows).  If the log of a storage replica reaches back to the first
- * slot, the rows are made again from it.  Otherwise everything before the log is chosen, and the store had applied it, or needs not: the
- * replica has forgotten rows, but no vote.
+ * The store is damaged, or there is none (lacks_rows).  If the log of a storage replica reaches back to the first slot,
+ * the rows are made again from it.  Otherwise everything before the log is chosen, and the store had applied it, or
+ * needs not: the replica has forgotten rows, but no vote.
  */
 static void go_on_without_rows(struct node *n, struct found *f, bool log_only)
 {
@@ -400,12 +409,13 @@ static void go_on_without_rows(struct node *n, struct found *f, bool log_only)
 	if (f->committed < g->submitted.slot)
 		f->committed = g->submitted.slot;
 	if (!log_only)
-		log_warn("group %llu: its store was damaged or is missing; fetching the rows from another replica", (unsigned long long)g->id);
+		log_warn("group %llu: its store was damaged or is missing; fetching the rows from another replica",
+		         (unsigned long long)g->id);
 }
 
 /*
- * The split that made the group, if its parent's store has not applied it: the group's rows are still there.  Its own log is whole, because
- * nothing is deleted before its first checkpoint.
+ * The split that made the group, if its parent's store has not applied it: the group's rows are still there.  Its own
+ * log is whole, because nothing is deleted before its first checkpoint.
  */
 static const struct birth *birth_of(const struct recovery *r, const struct found *f)
 {
@@ -428,8 +438,9 @@ static const struct birth *birth_of(const struct recovery *r, const struct found
 }
 
 /*
- * Is the log all that the replica has?  a: its store, if it has one.  A group that a split made has no store if its parent got a snapshot
- * before it applied the split (split.c, orphan).  Such a group is not the first of its table, and the node has other stores.
+ * Is the log all that the replica has?  a: its store, if it has one.  A group that a split made has no store if its
+ * parent got a snapshot before it applied the split (split.c, orphan).  Such a group is not the first of its table, and
+ * the node has other stores.
  */
 static bool lacks_rows(const struct recovery *r, const struct found *f, const struct applied *a)
 {
@@ -479,8 +490,10 @@ static void start_group(struct recovery *r, struct found *f)
 	if (f->unknown_first <= f->unknown_last) {
 		start.unknown_first = f->unknown_first;
 		start.unknown_last = f->unknown_last;
-		log_warn("group %llu: log records of slots %llu..%llu are damaged; fetching them from the other replicas",
-			 (unsigned long long)g->id, (unsigned long long)f->unknown_first, (unsigned long long)f->unknown_last);
+		log_warn("group %llu: log records of slots %llu..%llu are damaged; fetching them from the other "
+		         "replicas",
+		         (unsigned long long)g->id, (unsigned long long)f->unknown_first,
+		         (unsigned long long)f->unknown_last);
 	}
 	start.role = recover_role(g, n->self);
 	heartbeat_members(n, &start.config[0]);
@@ -503,7 +516,7 @@ static void start_group(struct recovery *r, struct found *f)
 	}
 	g->ready = true;
 	if (g->chosen > noted)
-		fresh_chosen(n, g);                      /* only the store knows it, and a power cut may take that */
+		fresh_chosen(n, g); /* only the store knows it, and a power cut may take that */
 	px_init(&g->px, &n->px_options, &n->leases, &start, n->now, &n->actions);
 	group_act(n, g, NULL);
 	split_chosen(n, g);
@@ -511,8 +524,8 @@ static void start_group(struct recovery *r, struct found *f)
 }
 
 /*
- * Log and store together must hold every entry that was accepted here.  If a store is missing, or older than the beginning of the
- * log, the replica has forgotten votes, as if its disk had been wiped.
+ * Log and store together must hold every entry that was accepted here.  If a store is missing, or older than the
+ * beginning of the log, the replica has forgotten votes, as if its disk had been wiped.
  */
 static bool gap(struct recovery *r, const struct found *f)
 {
@@ -560,7 +573,8 @@ static void clear(struct recovery *r)
 		if (g != NULL && of > 0)
 			change_log_found(r->n, g, a->group, &a->meta);
 		else if (g == NULL)
-			r->n->store.ops->drop(r->n->store.ctx, a->group);  /* the group was dropped just before the stop */
+			/* the group was dropped just before the stop */
+			r->n->store.ops->drop(r->n->store.ctx, a->group);
 		HASH_DEL(r->applied, a);
 		free(a);
 	}
@@ -595,7 +609,8 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
 		if (gap(&r, f)) {
-			log_err("group %llu: its store does not reach what is left of its log", (unsigned long long)f->id);
+			log_err("group %llu: its store does not reach what is left of its log",
+			        (unsigned long long)f->id);
 			*lost = true;
 		}
 		*lost |= f->damaged;
@@ -606,7 +621,10 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		silence(&r);
 		for (struct found *f = r.found; f != NULL; f = f->hh.next)
 			start_group(&r, f);
-		/* Leases are granted without a record.  So the clean mark must end now: after a crash it would deny them. */
+		/*
+		 * Leases are granted without a record.  So the clean mark must end now: after a crash it would deny
+		 * them.
+		 */
 		if (r.clean) {
 			replica_record(n, false);
 			n->alive_end = wal_end(n->wal);

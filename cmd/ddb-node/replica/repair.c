@@ -1,12 +1,13 @@
 /*
  * Rows that every replica has lost, each other ones.
  *
- * A replica whose store was damaged gets a snapshot from the leader.  If all have lost rows, nobody can lead.  Then a replica puts the rows
- * together again: its own, where they are left, and those of other members where they are not.  It takes the result like a snapshot.
+ * A replica whose store was damaged gets a snapshot from the leader.  If all have lost rows, nobody can lead.  Then a
+ * replica puts the rows together again: its own, where they are left, and those of other members where they are not.
+ * It takes the result like a snapshot.
  *
- * The rows of another member must be as of the slot of our own, or of a later one.  Our log has what was chosen since then, and entries hold
- * images; so when it is applied, all rows are of one moment.  A leader serves only when it knows all that is chosen, so its clients see nothing
- * else.  Whoever had applied the least can use the rows of all others.
+ * The rows of another member must be as of the slot of our own, or of a later one.  Our log has what was chosen since
+ * then, and entries hold images; so when it is applied, all rows are of one moment.  A leader serves only when it knows
+ * all that is chosen, so its clients see nothing else.  Whoever had applied the least can use the rows of all others.
  */
 #include <stdlib.h>
 
@@ -14,26 +15,26 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-#define LEADERLESS_US 3000000u                   /* before that, somebody who has all rows may only be restarting */
-#define LOST_US 5000000u                         /* between questions for rows that nobody has: a member may still come back */
+#define LEADERLESS_US 3000000u /* before that, somebody who has all rows may only be restarting */
+#define LOST_US 5000000u       /* between questions for rows that nobody has: a member may still come back */
 
 struct repair {
-	uint64_t since;                          /* nobody leads */
-	uint64_t transfer;                       /* 0: not begun */
+	uint64_t since;    /* nobody leads */
+	uint64_t transfer; /* 0: not begun */
 	uint32_t seq;
-	struct store_meta meta;                  /* as of which our own rows are */
-	struct buf at;                           /* keys before it are done */
-	uint64_t asked;                          /* when a member was last asked for the rows from there on */
-	uint32_t member;                         /* which, by its place in the configuration */
-	uint32_t lost;                           /* those that have lost them, too: a bit each */
+	struct store_meta meta; /* as of which our own rows are */
+	struct buf at;          /* keys before it are done */
+	uint64_t asked;         /* when a member was last asked for the rows from there on */
+	uint32_t member;        /* which, by its place in the configuration */
+	uint32_t lost;          /* those that have lost them, too: a bit each */
 	bool told;
 };
 
 /* Rows that are left somewhere. */
 struct part {
-	struct buf rows;                         /* a list of `row` */
-	struct buf next;                         /* they are all those before this key; nothing: all there are */
-	bool lost;                               /* there are none, because they are lost */
+	struct buf rows; /* a list of `row` */
+	struct buf next; /* they are all those before this key; nothing: all there are */
+	bool lost;       /* there are none, because they are lost */
 };
 
 static void part_fini(struct part *p)
@@ -42,7 +43,10 @@ static void part_fini(struct part *p)
 	buf_fini(&p->next);
 }
 
-/* The rows from `key` on, as far as they are left here, and as one message takes.  False: nothing is known of them, or they are too old. */
+/*
+ * The rows from `key` on, as far as they are left here, and as one message takes.  False: nothing is known of them, or
+ * they are too old.
+ */
 static bool read_left(struct node *n, const struct group *g, uint64_t slot, struct bytes key, struct part *out)
 {
 	struct store_left left = { .rows = NULL };
@@ -54,7 +58,8 @@ static bool read_left(struct node *n, const struct group *g, uint64_t slot, stru
 	fit = left.meta.applied > 0 && left.meta.applied >= slot;
 	out->lost = left.rows == NULL;
 	buf_bytes(&out->next, left.until);
-	while (fit && !out->lost && n->store.ops->next(left.rows, &k, &row) && (left.until.n == 0 || bytes_cmp(k, left.until) < 0)) {
+	while (fit && !out->lost && n->store.ops->next(left.rows, &k, &row) &&
+	       (left.until.n == 0 || bytes_cmp(k, left.until) < 0)) {
 		if (out->rows.n >= n->opt.snapshot_bytes) {
 			buf_clear(&out->next);
 			buf_bytes(&out->next, k);
@@ -98,8 +103,8 @@ static bool begin(struct node *n, struct group *g)
 		return false;
 	a->meta = left.meta;
 	a->transfer = n->env.random(n->env.ctx) | 1;
-	log_warn("group %llu: every replica has lost rows; putting together what is left of them, as of slot %llu", (unsigned long long)g->id,
-		 (unsigned long long)a->meta.applied);
+	log_warn("group %llu: every replica has lost rows; putting together what is left of them, as of slot %llu",
+	         (unsigned long long)g->id, (unsigned long long)a->meta.applied);
 	return true;
 }
 
@@ -108,7 +113,12 @@ static void take(struct node *n, struct group *g, const struct part *p)
 {
 	struct repair *a = g->gather;
 	const struct store_meta *meta = &a->meta;
-	struct msg_snap_rows m = { .group = g->id, .from = n->self, .to = n->self, .transfer = a->transfer, .seq = a->seq++, .rows = buf_view(&p->rows) };
+	struct msg_snap_rows m = { .group = g->id,
+		                   .from = n->self,
+		                   .to = n->self,
+		                   .transfer = a->transfer,
+		                   .seq = a->seq++,
+		                   .rows = buf_view(&p->rows) };
 	struct buf b = { 0 };
 
 	if (p->next.n == 0) {
@@ -148,7 +158,10 @@ static void ask(struct node *n, struct group *g)
 		if (may_have_rows(n, &c->m[a->member]))
 			break;
 	}
-	msg_put_rows_want(&b, &(struct msg_rows_want){ g->id, n->self, c->m[a->member].replica, a->meta.applied, buf_view(&a->at) }, MSG_VERSION);
+	msg_put_rows_want(&b,
+	                  &(struct msg_rows_want){ g->id, n->self, c->m[a->member].replica, a->meta.applied,
+	                                           buf_view(&a->at) },
+	                  MSG_VERSION);
 	turn_send(n, c->m[a->member].replica, MSG_rows_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -170,7 +183,7 @@ bool repair_tick(struct node *n, struct group *g)
 	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin(n, g)))
 		return false;
 	if (a->seq > 0 && g->install.transfer != a->transfer) {
-		repair_free(g);                          /* a snapshot has come in between, or we were too slow */
+		repair_free(g); /* a snapshot has come in between, or we were too slow */
 		return false;
 	}
 	g->install.heard = n->now;
@@ -196,8 +209,10 @@ void repair_want(struct node *n, struct bytes body)
 		return;
 	g = turn_find(n, m.group);
 	if (g != NULL && g->ready && read_left(n, g, m.slot, m.key, &p)) {
-		msg_put_rows_left(&b, &(struct msg_rows_left){ m.group, n->self, m.from, m.key, p.lost, buf_view(&p.next), buf_view(&p.rows) },
-			MSG_VERSION);
+		msg_put_rows_left(&b,
+		                  &(struct msg_rows_left){ m.group, n->self, m.from, m.key, p.lost, buf_view(&p.next),
+		                                           buf_view(&p.rows) },
+		                  MSG_VERSION);
 		turn_send(n, m.from, MSG_rows_left, buf_view(&b), 0);
 	}
 	part_fini(&p);
@@ -223,8 +238,10 @@ static void note_lost(const struct node *n, struct group *g, uint32_t from)
 	a->told = true;
 	buf_hex(&key, buf_view(&a->at));
 	buf_u8(&key, 0);
-	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so nobody can lead; what to do says ddb-node(8), "
-		"DAMAGED EVERYWHERE", (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
+	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so nobody can lead; "
+	        "what to do says ddb-node(8), "
+	        "DAMAGED EVERYWHERE",
+	        (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
 	buf_fini(&key);
 }
 
@@ -247,7 +264,10 @@ void repair_left(struct node *n, struct bytes body)
 	} else {
 		struct part p = { .lost = false };
 
-		/* The member may have applied deletes that are only in our log.  A missing row does not show when it went. */
+		/*
+		 * The member may have applied deletes that are only in our log.  A missing row does not show when it
+		 * went.
+		 */
 		if (g->clock > a->meta.deleted_clock)
 			a->meta.deleted_clock = g->clock;
 		buf_bytes(&p.rows, m.rows);

@@ -8,27 +8,40 @@
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u
-#define REST_US_MAX 500000u                      /* of the log, when the stores are as far behind as they may be */
-#define CAMPAIGNS_MAX 256u                       /* groups that look for a leader at the same time, through this node */
-#define STOP_GRACE_US 150000u                    /* peers' releases may still be on their way */
+#define REST_US_MAX 500000u   /* of the log, when the stores are as far behind as they may be */
+#define CAMPAIGNS_MAX 256u    /* groups that look for a leader at the same time, through this node */
+#define STOP_GRACE_US 150000u /* peers' releases may still be on their way */
 
 void replica_options_default(struct replica_options *o)
 {
 	*o = (struct replica_options){
-		.lease_us = 1000000, .drift_permille = 100, .election_us = 300000, .retry_us = 200000, .heartbeat_us = 200000,
-		.apply_delay_us = 100000, .apply_rows = STORE_BATCH_ROWS, .apply_bytes = STORE_BATCH_BYTES,
-		.overlay_bytes_max = 128u << 20, .collect_bytes = 48u << 20, .watermark_bytes = 256u << 20,
-		.archive_bytes = (uint64_t)1 << 30, .archive_us = 3600000000,
-		.snapshot_bytes = 256u << 10, .waiter_us = 10000000, .hold_us = 30000000,
-		.stream_us = 86400000000, .stream_bytes = (uint64_t)8 << 30, .boot_id = "",
+		.lease_us = 1000000,
+		.drift_permille = 100,
+		.election_us = 300000,
+		.retry_us = 200000,
+		.heartbeat_us = 200000,
+		.apply_delay_us = 100000,
+		.apply_rows = STORE_BATCH_ROWS,
+		.apply_bytes = STORE_BATCH_BYTES,
+		.overlay_bytes_max = 128u << 20,
+		.collect_bytes = 48u << 20,
+		.watermark_bytes = 256u << 20,
+		.archive_bytes = (uint64_t)1 << 30,
+		.archive_us = 3600000000,
+		.snapshot_bytes = 256u << 10,
+		.waiter_us = 10000000,
+		.hold_us = 30000000,
+		.stream_us = 86400000000,
+		.stream_bytes = (uint64_t)8 << 30,
+		.boot_id = "",
 	};
 }
 
-/* --- lifecycle ------------------------------------------------------------------------------------------------------ */
+/* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
-struct node *replica_new(const struct node_env *env, const struct replica_options *options, const struct replica_events *events,
-                         void *owner, const struct wal_io *io, const struct wal_options *wal, const struct store *store,
-                         uint64_t now, bool *lost)
+struct node *replica_new(const struct node_env *env, const struct replica_options *options,
+                         const struct replica_events *events, void *owner, const struct wal_io *io,
+                         const struct wal_options *wal, const struct store *store, uint64_t now, bool *lost)
 {
 	struct node *n = mem_new(sizeof *n);
 
@@ -86,7 +99,7 @@ struct wal *replica_wal(struct node *n)
 	return n->wal;
 }
 
-/* --- store events --------------------------------------------------------------------------------------------------- */
+/* --- store events ------------------------------------------------------------------------------------------------- */
 
 static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 {
@@ -122,14 +135,16 @@ static void on_installed(void *arg, uint64_t group, const struct store_meta *met
 
 struct store_events replica_store_events(struct node *n)
 {
-	return (struct store_events){ .arg = n, .applied = on_applied, .checkpointed = on_checkpointed, .installed = on_installed };
+	return (struct store_events){
+		.arg = n, .applied = on_applied, .checkpointed = on_checkpointed, .installed = on_installed
+	};
 }
 
-/* --- messages ------------------------------------------------------------------------------------------------------- */
+/* --- messages ----------------------------------------------------------------------------------------------------- */
 
 /*
- * It takes memory that is not there.  Whoever leads tries again, and the quorum does without us; what we have is chosen, so the store will
- * have it.
+ * It takes memory that is not there.  Whoever leads tries again, and the quorum does without us; what we have is
+ * chosen, so the store will have it.
  */
 static bool is_too_much(const struct node *n, const struct px_msg *m)
 {
@@ -151,9 +166,13 @@ static void on_px(struct node *n, struct bytes body)
 		if (is_too_much(n, &in->m))
 			return;
 		if (in->m.type == PX_RELEASE && n->stopping > 0)
-			in->m.target = 0;                /* we are leaving, too: somebody else may lead */
-		/* What a snapshot is about to replace does not vote meanwhile.  Without a beginning no log can be continued. */
-		if (g != NULL && g->ready && !g->install.complete && !(in->m.type == PX_ACCEPT && log_replica_waits(g))) {
+			in->m.target = 0; /* we are leaving, too: somebody else may lead */
+		/*
+		 * What a snapshot is about to replace does not vote meanwhile.  Without a beginning no log can be
+		 * continued.
+		 */
+		if (g != NULL && g->ready && !g->install.complete &&
+		    !(in->m.type == PX_ACCEPT && log_replica_waits(g))) {
 			px_message(&g->px, &in->m, n->now, n->env.random(n->env.ctx), &n->actions);
 			group_act(n, g, in);
 			if (in->m.type == PX_ACCEPTED)
@@ -222,7 +241,7 @@ void replica_bad_message(struct node *n)
 	metrics_add(&n->metrics.bad_messages, 1);
 }
 
-/* --- time ----------------------------------------------------------------------------------------------------------- */
+/* --- time --------------------------------------------------------------------------------------------------------- */
 
 void replica_written(struct node *n)
 {
@@ -237,12 +256,13 @@ void replica_written(struct node *n)
 }
 
 /*
- * Nobody waits for the stores.  So that they are not outrun, the log takes its time as they fall behind, and with it all who write:
- * 2 ms between its syncs at a quarter of what may be behind, 30 ms at half, and REST_US_MAX when writes are about to be refused.
+ * Nobody waits for the stores.  So that they are not outrun, the log takes its time as they fall behind, and with it
+ * all who write: 2 ms between its syncs at a quarter of what may be behind, 30 ms at half, and REST_US_MAX when writes
+ * are about to be refused.
  */
 static void survey(struct node *n)
 {
-	uint64_t u;                                      /* per mille of what may be behind */
+	uint64_t u; /* per mille of what may be behind */
 
 	n->cached = n->behind = 0;
 	for (const struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
@@ -258,12 +278,13 @@ static bool is_campaigning(const struct node *n, const struct group *g)
 {
 	const struct px *px = &g->px;
 
-	return px->state != PX_FOLLOWER && (px->state != PX_LEADER || !px->ready) && n->now < px->since + 2 * n->opt.lease_us;
+	return px->state != PX_FOLLOWER && (px->state != PX_LEADER || !px->ready) &&
+	       n->now < px->since + 2 * n->opt.lease_us;
 }
 
 /*
- * After a start thousands of groups want a leader.  If all campaigned at once, the loops of the nodes would be busy for so long that
- * heartbeats came too late, and the leaders would lose their leases again.
+ * After a start thousands of groups want a leader.  If all campaigned at once, the loops of the nodes would be busy for
+ * so long that heartbeats came too late, and the leaders would lose their leases again.
  */
 static bool may_campaign(const struct node *n)
 {
@@ -281,15 +302,16 @@ void replica_tick_group(struct node *n, struct group *g)
 	}
 	n->counted += is_campaigning(n, g);
 	wait_expire(n, g);
-	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL || px_wants_flush(&g->px))
+	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL ||
+	    px_wants_flush(&g->px))
 		turn_changed(n, g);
 }
 
 bool replica_rests(const struct node *n, const struct group *g)
 {
-	return g->ready && !g->changed && !snap_is_due(n, g) && !log_replica_waits(g) && STAILQ_EMPTY(&g->writes) && STAILQ_EMPTY(&g->checks) &&
-	       !px_wants_tick(&g->px, n->now) && !px_wants_flush(&g->px) && apply_rests(g) && !log_trim_is_ahead(g) &&
-	       (g->px.state == PX_LEADER || g->px.covered != 0);
+	return g->ready && !g->changed && !snap_is_due(n, g) && !log_replica_waits(g) && STAILQ_EMPTY(&g->writes) &&
+	       STAILQ_EMPTY(&g->checks) && !px_wants_tick(&g->px, n->now) && !px_wants_flush(&g->px) &&
+	       apply_rests(g) && !log_trim_is_ahead(g) && (g->px.state == PX_LEADER || g->px.covered != 0);
 }
 
 /* While no group is awake, ticks are for heartbeats, leases, and what can wait as long as a heartbeat. */
@@ -340,7 +362,7 @@ void replica_flush_group(struct node *n, struct group *g)
 {
 	if (px_wants_flush(&g->px)) {
 		px_flush(&g->px, n->now, &n->actions);
-		n->flushing = g;                         /* what it wants now can wait for its next event */
+		n->flushing = g; /* what it wants now can wait for its next event */
 		group_act(n, g, NULL);
 		n->flushing = NULL;
 	}
@@ -354,9 +376,12 @@ void replica_flush(struct node *n)
 	wal_flush(n->wal);
 }
 
-/* --- stopping ------------------------------------------------------------------------------------------------------- */
+/* --- stopping ----------------------------------------------------------------------------------------------------- */
 
-/* Hands over what we lead.  A leadership that is not ready has served nobody: it may just end.  True while some is left. */
+/*
+ * Hands over what we lead.  A leadership that is not ready has served nobody: it may just end.  True while some is
+ * left.
+ */
 static bool hand_over(struct node *n)
 {
 	bool leading = false;
@@ -402,7 +427,7 @@ bool replica_stopped(const struct node *n)
 	return n->clean_end > 0 && wal_durable(n->wal) >= n->clean_end;
 }
 
-/* --- what holds for all groups -------------------------------------------------------------------------------------- */
+/* --- what holds for all groups ------------------------------------------------------------------------------------ */
 
 void replica_record(struct node *n, bool clean)
 {
@@ -411,10 +436,15 @@ void replica_record(struct node *n, bool clean)
 	for (size_t i = 0; i < n->nleft; i++)
 		MSG_LIST_PUT(&left, cover, &n->left[i], MSG_VERSION);
 	/* Earlier versions of ddb can read a log until the node leaves its first group. */
-	msg_put_node_desc(&b, &(struct msg_node_desc){
-		.epoch = n->epoch, .clean = clean, .boot_id = bytes_str(n->opt.boot_id), .granted_until = heartbeat_granted_until(n),
-		.left = buf_view(&left),
-	}, n->nleft > 0 ? 2 : 1);
+	msg_put_node_desc(&b,
+	                  &(struct msg_node_desc){
+				  .epoch = n->epoch,
+				  .clean = clean,
+				  .boot_id = bytes_str(n->opt.boot_id),
+				  .granted_until = heartbeat_granted_until(n),
+				  .left = buf_view(&left),
+			  },
+	                  n->nleft > 0 ? 2 : 1);
 	wal_append(n->wal, WAL_SEGMENT_NODE, 0, 0, 0, buf_view(&b));
 	buf_fini(&left);
 	buf_fini(&b);

@@ -1,17 +1,18 @@
 /*
- * A leader whose disk has become slow hands over what it leads.  While the other two members of a group are quick, writes need not wait for it:
- * these two are a quorum.  But as soon as one of them is away, every write would.  Source: ATC'22 paper, section 3 (gray failures).
+ * A leader whose disk has become slow hands over what it leads.  While the other two members of a group are quick,
+ * writes need not wait for it: these two are a quorum.  But as soon as one of them is away, every write would.  Source:
+ * ATC'22 paper, section 3 (gray failures).
  *
- * How fast a disk should be, nobody knows; it may be one that all nodes share.  So the disk counts as slow only while entries that the node
- * proposes are chosen without it, long before it has them, several times in a row.
+ * How fast a disk should be, nobody knows; it may be one that all nodes share.  So the disk counts as slow only while
+ * entries that the node proposes are chosen without it, long before it has them, several times in a row.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
-#define SLOW_US 100000u                          /* from an entry's proposal until it is in our own log */
-#define QUICKER 4                                /* the others took at most this part of that */
+#define SLOW_US 100000u /* from an entry's proposal until it is in our own log */
+#define QUICKER 4       /* the others took at most this part of that */
 #define IN_A_ROW 5
-#define REST_US 30000000u                        /* afterwards nobody should have the node lead again for so long */
+#define REST_US 30000000u /* afterwards nobody should have the node lead again for so long */
 
 /* One entry after the other is watched. */
 void slow_proposed(struct node *n, const struct group *g, uint64_t slot)

@@ -6,11 +6,11 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-#define SNAP_WINDOW 4u                           /* chunks sent and not acknowledged */
-#define SNAP_OUT_MAX 4u                          /* transfers at once */
-#define GENTLE 4u                                /* a chunk for which nobody waits is that many times smaller */
+#define SNAP_WINDOW 4u  /* chunks sent and not acknowledged */
+#define SNAP_OUT_MAX 4u /* transfers at once */
+#define GENTLE 4u       /* a chunk for which nobody waits is that many times smaller */
 #define SNAP_PATIENCE_US 3000000u
-#define GATHER_PARTS 4u                          /* in a tick */
+#define GATHER_PARTS 4u /* in a tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -18,9 +18,9 @@ struct snap_out {
 	uint32_t replica;
 	struct store_cursor *cursor;
 	struct store_meta meta;
-	uint32_t sent, acked;                    /* chunks */
+	uint32_t sent, acked; /* chunks */
 	bool done;
-	bool gentle;                             /* nobody waits for it: a small chunk a tick at most, 3 MB/s */
+	bool gentle; /* nobody waits for it: a small chunk a tick at most, 3 MB/s */
 	uint64_t heard;
 };
 
@@ -35,7 +35,9 @@ static void send_chunk(struct node *n, struct snap_out *s)
 {
 	struct buf rows = { 0 }, b = { 0 };
 	struct bytes key, value;
-	struct msg_snap_rows m = { .group = s->group, .from = n->self, .to = s->replica, .transfer = s->transfer, .seq = s->sent++ };
+	struct msg_snap_rows m = {
+		.group = s->group, .from = n->self, .to = s->replica, .transfer = s->transfer, .seq = s->sent++
+	};
 
 	while (rows.n < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
 		if (!n->store.ops->next(s->cursor, &key, &value)) {
@@ -88,7 +90,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	LIST_FOREACH(s, &n->snaps, next)
 		busy++;
 	if (busy >= SNAP_OUT_MAX || find_out(n, g->id, replica) != NULL)
-		return;                                  /* px asks again */
+		return; /* px asks again */
 	turn_changed(n, g);
 	s = mem_new(sizeof *s);
 	s->cursor = n->store.ops->snapshot(n->store.ctx, g->id, &s->meta);
@@ -106,7 +108,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	LIST_INSERT_HEAD(&n->snaps, s, next);
 	metrics_add(&n->metrics.snapshots_sent, 1);
 	log_info("group %llu: sending replica %u a snapshot of slot %llu", (unsigned long long)g->id, replica,
-		 (unsigned long long)s->meta.applied);
+	         (unsigned long long)s->meta.applied);
 	pump(n, s);
 }
 
@@ -156,7 +158,8 @@ static void answer(struct node *n, const struct msg_snap_rows *m, bool ok)
 {
 	struct buf b = { 0 };
 
-	msg_put_snap_got(&b, &(struct msg_snap_got){ m->group, n->self, m->from, m->transfer, m->seq, ok }, MSG_VERSION);
+	msg_put_snap_got(&b, &(struct msg_snap_got){ m->group, n->self, m->from, m->transfer, m->seq, ok },
+	                 MSG_VERSION);
 	turn_send(n, m->from, MSG_snap_got, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -246,8 +249,8 @@ static bool take_rows(struct node *n, struct group *g, struct bytes list)
 }
 
 /*
- * Our log may hold entries up to the snapshot's slot that were never chosen.  So a record says that they do not count, before the
- * store takes the snapshot: after a crash in between, recovery compares the store with that record.
+ * Our log may hold entries up to the snapshot's slot that were never chosen.  So a record says that they do not count,
+ * before the store takes the snapshot: after a crash in between, recovery compares the store with that record.
  */
 static void announce(struct node *n, struct group *g, const struct store_meta *meta)
 {
@@ -269,15 +272,19 @@ void snap_durable(struct node *n)
 			continue;
 		g->install.end = 0;
 		n->installs--;
-		change_log_drop(n, g);                      /* before: what is left out between the old rows and the new ones must not be hidden */
+		/* before: what is left out between the old rows and the new ones must not be hidden */
+		change_log_drop(n, g);
 		n->store.ops->install_end(n->store.ctx, g->id, &g->install.meta);
 	}
 }
 
 static bool finish(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
-	struct store_meta meta = { .applied = m->slot, .clock = m->clock, .deleted_clock = m->deleted_clock,
-				   .config_slot = m->config_slot, .config_bytes = (uint32_t)m->config.n };
+	struct store_meta meta = { .applied = m->slot,
+		                   .clock = m->clock,
+		                   .deleted_clock = m->deleted_clock,
+		                   .config_slot = m->config_slot,
+		                   .config_bytes = (uint32_t)m->config.n };
 	struct px_config c;
 
 	/* Without rows, any snapshot will do that our log continues. */
@@ -336,9 +343,10 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->install.transfer = 0;
 	buf_fini(&g->install.last);
 	if (!wire_config_of_entry((struct bytes){ meta->config, meta->config_bytes }, meta->config_slot, &c))
-		return;                                  /* checked by finish() */
+		return; /* checked by finish() */
 	metrics_add(&n->metrics.snapshots_got, 1);
-	log_info("group %llu: installed a snapshot of slot %llu", (unsigned long long)g->id, (unsigned long long)meta->applied);
+	log_info("group %llu: installed a snapshot of slot %llu", (unsigned long long)g->id,
+	         (unsigned long long)meta->applied);
 	g->meta = *meta;
 	g->checkpointed = meta->applied;
 	apply_forget(g);
@@ -369,7 +377,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
-	change_log_is_settled(n, g);                        /* copying begins now, also if no item is ever written again */
+	change_log_is_settled(n, g); /* copying begins now, also if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);
 	g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));

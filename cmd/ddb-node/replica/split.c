@@ -1,9 +1,10 @@
 /*
  * Splits: an entry of a group's log gives a part of its keys to a new group.  Source: DESIGN, Splits.
  *
- * Every replica that learns that the entry is chosen logs the new group's creation, then that its own group is smaller.  The second record
- * says that the first one was made: whatever is replayed later, the new group is not made again.  Its rows stay where they are, and are its
- * own once the store has applied the entry.  Until then it neither speaks nor listens.
+ * Every replica that learns that the entry is chosen logs the new group's creation, then that its own group is smaller.
+ * The second record says that the first one was made: whatever is replayed later, the new group is not made again.  Its
+ * rows stay where they are, and are its own once the store has applied the entry.  Until then it neither speaks nor
+ * listens.
  */
 #include "replica/split.h"
 
@@ -16,8 +17,8 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
-#define LOOKS_MAX 20u                            /* groups whose parents are looked up for one question */
-#define YOUNG_US 1000000u                        /* requests wait for so long at most until a new group serves */
+#define LOOKS_MAX 20u     /* groups whose parents are looked up for one question */
+#define YOUNG_US 1000000u /* requests wait for so long at most until a new group serves */
 
 /* --- who has the keys now ----------------------------------------------------------------------------------------- */
 
@@ -48,7 +49,8 @@ static void add_heir(struct group *g, uint64_t slot, uint64_t time, struct bytes
 
 	if (!msg_get_partition(partition, &m, MSG_VERSION))
 		return;
-	MEM_PUSH(g->split.heir, g->split.n, (struct heir){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high), bytes_copy(partition) });
+	MEM_PUSH(g->split.heir, g->split.n,
+	         (struct heir){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high), bytes_copy(partition) });
 }
 
 /* Those of the store; what is chosen and not applied is added when it is chosen (part). */
@@ -81,7 +83,8 @@ static const struct heir *heir_of(struct node *n, struct group *g, struct bytes 
 	for (size_t i = 0; i < g->split.n; i++) {
 		const struct heir *h = &g->split.heir[i];
 
-		if (key.n == 0 ? h->high.n == 0 : bytes_cmp(key, h->low) >= 0 && (h->high.n == 0 || bytes_cmp(key, h->high) < 0))
+		if (key.n == 0 ? h->high.n == 0
+		               : bytes_cmp(key, h->low) >= 0 && (h->high.n == 0 || bytes_cmp(key, h->high) < 0))
 			return h;
 	}
 	return NULL;
@@ -100,7 +103,7 @@ void split_partition(struct node *n, struct group *g, struct bytes key, struct b
 	if (h == NULL)
 		group_partition(g, out);
 	else if (child != NULL && child->ready)
-		split_partition(n, child, key, out);     /* it may have been split, too */
+		split_partition(n, child, key, out); /* it may have been split, too */
 	else
 		buf_bytes(out, h->partition);
 }
@@ -118,7 +121,7 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 	return false;
 }
 
-/* --- who had them --------------------------------------------------------------------------------------------------- */
+/* --- who had them ------------------------------------------------------------------------------------------------- */
 
 static void know_parents(struct node *n, struct group *g)
 {
@@ -183,8 +186,8 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	if (!group_leads(g))
 		return RESULT_NOT_LEADER;
 	/*
-	 * One after the other: the store has the last one, and a checkpoint of it.  The new group begins with the rows of the old one, so all
-	 * members must be storage replicas.
+	 * One after the other: the store has the last one, and a checkpoint of it.  The new group begins with the rows
+	 * of the old one, so all members must be storage replicas.
 	 */
 	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 || split_keeps(n, g) ||
 	    turn_find(n, child) != NULL || group_has_log_replica(g))
@@ -224,15 +227,25 @@ void split_look(struct node *n, struct group *g, uint64_t from)
 	buf_fini(&scratch);
 }
 
-/* The new group starts as if it had a snapshot of that slot.  So who has no replica of it gets its rows by a snapshot, not by its log. */
+/*
+ * The new group starts as if it had a snapshot of that slot.  So who has no replica of it gets its rows by a snapshot,
+ * not by its log.
+ */
 static void make_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct group *c = group_new(n, e->child, g->table, g->schema, e->low, e->high);
 	struct px_start *start = mem_new(sizeof *start);
 	struct buf b = { 0 };
 
-	*start = (struct px_start){ .self = n->self, .role = PX_STORAGE, .promised = e->origin, .committed = slot, .base = slot + 1, .top = slot,
-				    .unknown_first = 1, .nconfig = 1, .lead = PX_BALLOT_REPLICA(e->origin) == n->self };
+	*start = (struct px_start){ .self = n->self,
+		                    .role = PX_STORAGE,
+		                    .promised = e->origin,
+		                    .committed = slot,
+		                    .base = slot + 1,
+		                    .top = slot,
+		                    .unknown_first = 1,
+		                    .nconfig = 1,
+		                    .lead = PX_BALLOT_REPLICA(e->origin) == n->self };
 	c->config = (struct px_config){ .slot = slot, .n = e->nmembers };
 	for (uint32_t i = 0; i < e->nmembers; i++) {
 		c->config.m[i] = (struct px_member){ e->member[i].replica, e->member[i].role };
@@ -253,19 +266,22 @@ static void make_child(struct node *n, struct group *g, uint64_t slot, const str
 	c->state_position = group_append(n, c, WAL_SEGMENT_GROUP, e->origin, 0, buf_view(&b));
 	buf_fini(&b);
 	n->creating++;
-	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id, (unsigned long long)g->id,
-		 (unsigned long long)slot);
+	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id,
+	         (unsigned long long)g->id, (unsigned long long)slot);
 }
 
-/* Is a replica of the new group to be made here?  One that has left this node comes back only with what it has promised. */
+/*
+ * Is a replica of the new group to be made here?  One that has left this node comes back only with what it has
+ * promised.
+ */
 static bool is_ours(const struct node *n, const struct entry *e)
 {
 	bool member = false;
 
 	for (uint32_t i = 0; i < e->nmembers; i++)
 		member |= e->member[i].replica == n->self;
-	return member && turn_find(n, e->child) == NULL && drop_left(n, e->child) == 0 && !drop_is_pending(n, e->child) &&
-	       replica_count(n) < NODE_GROUPS_MAX;
+	return member && turn_find(n, e->child) == NULL && drop_left(n, e->child) == 0 &&
+	       !drop_is_pending(n, e->child) && replica_count(n) < NODE_GROUPS_MAX;
 }
 
 static void narrow(struct group *g, struct bytes low)
@@ -288,11 +304,19 @@ static void note_heir(struct node *n, struct group *g, uint64_t slot, const stru
 		if (g->split.heir[i].slot == slot)
 			return;
 	for (uint32_t i = 0; i < e->nmembers; i++)
-		MSG_LIST_PUT(&members, member, (&(struct msg_member){ e->member[i].replica, e->member[i].role }), MSG_VERSION);
-	msg_put_partition(&partition, &(struct msg_partition){
-		.group = e->child, .low = e->low, .high = e->high, .ballot = e->origin, .leader = PX_BALLOT_REPLICA(e->origin),
-		.config_slot = slot, .members = buf_view(&members),
-	}, MSG_VERSION);
+		MSG_LIST_PUT(&members, member, (&(struct msg_member){ e->member[i].replica, e->member[i].role }),
+		             MSG_VERSION);
+	msg_put_partition(&partition,
+	                  &(struct msg_partition){
+				  .group = e->child,
+				  .low = e->low,
+				  .high = e->high,
+				  .ballot = e->origin,
+				  .leader = PX_BALLOT_REPLICA(e->origin),
+				  .config_slot = slot,
+				  .members = buf_view(&members),
+			  },
+	                  MSG_VERSION);
 	add_heir(g, slot, e->timestamp, buf_view(&partition));
 	buf_fini(&members);
 	buf_fini(&partition);
@@ -378,7 +402,8 @@ static void take_locks(struct node *n, struct group *c, const struct lock_table_
 
 	TAILQ_FOREACH(k, keys, next)
 		if (group_in_range(c, (struct bytes){ k->key, k->n }))
-			lock_table_add(&c->locks, (struct bytes){ k->key, k->n }, (struct bytes){ k->txid, TX_LOCK_TXID_N }, n->now);
+			lock_table_add(&c->locks, (struct bytes){ k->key, k->n },
+			               (struct bytes){ k->txid, TX_LOCK_TXID_N }, n->now);
 }
 
 static void leave_locks(struct group *g, struct lock_table_keys *keys)
@@ -431,8 +456,8 @@ void split_applied(struct node *n, struct group *g, uint64_t child)
 /* --- what else happens -------------------------------------------------------------------------------------------- */
 
 /*
- * A snapshot has taken the place of the rows in which a new group was waiting for its own.  It votes, and gets a snapshot itself, as if its
- * store had been damaged.
+ * A snapshot has taken the place of the rows in which a new group was waiting for its own.  It votes, and gets a
+ * snapshot itself, as if its store had been damaged.
  */
 static void orphan(struct group *c)
 {
@@ -455,7 +480,10 @@ void split_installed(struct node *n, struct group *g)
 		if (c != NULL)
 			orphan(c);
 	}
-	/* A replica that had lost its rows may have seen a split behind the snapshot.  That is carried out again, as after a start. */
+	/*
+	 * A replica that had lost its rows may have seen a split behind the snapshot.  That is carried out again, as
+	 * after a start.
+	 */
 	if ((g->split.next != 0 && g->split.next <= g->meta.applied) || g->split.last > g->meta.applied)
 		split_look(n, g, g->meta.applied + 1);
 }

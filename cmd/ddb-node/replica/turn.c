@@ -10,7 +10,7 @@
 struct pending {
 	STAILQ_ENTRY(pending) next;
 	uint64_t end;
-	bool answer;                             /* to conn, rid; else to replica */
+	bool answer; /* to conn, rid; else to replica */
 	uint32_t replica;
 	uint64_t conn, rid;
 	unsigned type;
@@ -182,7 +182,10 @@ void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 
 	if (n->promises_n > 0) {
 		last = &n->promises[(n->promises_head + n->promises_n - 1) & (n->promises_cap - 1)];
-		/* Within one batch of the log the later token stands for both.  Across batches a busy group would never hear of a sync. */
+		/*
+		 * Within one batch of the log the later token stands for both.  Across batches a busy group would never
+		 * hear of a sync.
+		 */
 		if (last->group == group && last->end > wal_batch_begins(n->wal)) {
 			last->token = token;
 			last->end = end;
@@ -200,7 +203,8 @@ void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 		n->promises_cap = cap;
 		n->promises_head = 0;
 	}
-	n->promises[(n->promises_head + n->promises_n++) & (n->promises_cap - 1)] = (struct promise){ end, group, token };
+	n->promises[(n->promises_head + n->promises_n++) & (n->promises_cap - 1)] = (struct promise){ end, group,
+		                                                                                      token };
 }
 
 void turn_durable(struct node *n)

@@ -5,67 +5,87 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-enum waiter_kind { WAIT_WRITE, WAIT_CHECK };     /* for its slot to be chosen; for a slot and then the lease */
+enum waiter_kind { WAIT_WRITE, WAIT_CHECK }; /* for its slot to be chosen; for a slot and then the lease */
 
 struct waiter {
 	STAILQ_ENTRY(waiter) next;
 	enum waiter_kind kind;
 	uint64_t slot;
-	uint64_t end;                            /* WAIT_WRITE: where the log had the group's last entry */
+	uint64_t end; /* WAIT_WRITE: where the log had the group's last entry */
 	uint64_t conn, rid, since;
-	unsigned type;                           /* of the answer */
-	struct bytes body;                       /* owned */
+	unsigned type;     /* of the answer */
+	struct bytes body; /* owned */
 };
 
-static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r, struct bytes why)
+static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r,
+                         struct bytes why)
 {
 	struct buf b = { 0 };
 
 	switch (type) {
 	case MSG_got:
-		msg_put_got(&b, &(struct msg_got){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_got(&b, &(struct msg_got){ .result = (uint16_t)r, .text = why, .partition = where },
+		            MSG_VERSION);
 		break;
 	case MSG_written:
-		msg_put_written(&b, &(struct msg_written){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_written(&b, &(struct msg_written){ .result = (uint16_t)r, .text = why, .partition = where },
+		                MSG_VERSION);
 		break;
 	case MSG_page:
-		msg_put_page(&b, &(struct msg_page){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_page(&b, &(struct msg_page){ .result = (uint16_t)r, .text = why, .partition = where },
+		             MSG_VERSION);
 		break;
 	case MSG_log_part:
-		msg_put_log_part(&b, &(struct msg_log_part){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_log_part(&b, &(struct msg_log_part){ .result = (uint16_t)r, .text = why, .partition = where },
+		                 MSG_VERSION);
 		break;
 	case MSG_barrier_done:
-		msg_put_barrier_done(&b, &(struct msg_barrier_done){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_barrier_done(
+			&b, &(struct msg_barrier_done){ .result = (uint16_t)r, .text = why, .partition = where },
+			MSG_VERSION);
 		break;
 	case MSG_sums_part:
-		msg_put_sums_part(&b, &(struct msg_sums_part){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_sums_part(&b, &(struct msg_sums_part){ .result = (uint16_t)r, .text = why, .partition = where },
+		                  MSG_VERSION);
 		break;
 	case MSG_changes_page:
-		msg_put_changes_page(&b, &(struct msg_changes_page){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_changes_page(
+			&b, &(struct msg_changes_page){ .result = (uint16_t)r, .text = why, .partition = where },
+			MSG_VERSION);
 		break;
 	case MSG_tx_prepared:
-		msg_put_tx_prepared(&b, &(struct msg_tx_prepared){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_tx_prepared(&b,
+		                    &(struct msg_tx_prepared){ .result = (uint16_t)r, .text = why, .partition = where },
+		                    MSG_VERSION);
 		break;
 	case MSG_tx_finished:
-		msg_put_tx_finished(&b, &(struct msg_tx_finished){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_tx_finished(&b,
+		                    &(struct msg_tx_finished){ .result = (uint16_t)r, .text = why, .partition = where },
+		                    MSG_VERSION);
 		break;
 	case MSG_tx_got:
-		msg_put_tx_got(&b, &(struct msg_tx_got){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_tx_got(&b, &(struct msg_tx_got){ .result = (uint16_t)r, .text = why, .partition = where },
+		               MSG_VERSION);
 		break;
 	default:
-		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where }, MSG_VERSION);
+		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where },
+		             MSG_VERSION);
 	}
 	n->env.answer(n->env.ctx, conn, rid, type, buf_view(&b));
 	buf_fini(&b);
 }
 
-static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r, struct bytes why)
+static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t rid, unsigned type, enum result r,
+                   struct bytes why)
 {
 	metrics_add(&n->metrics.refused, 1);
 	send_refusal(n, where, conn, rid, type, r, why);
 }
 
-/* Routers of version 2 try another replica after both results.  If none answers, they give a stream's reader an empty page after NOT_READY. */
+/*
+ * Routers of version 2 try another replica after both results.  If none answers, they give a stream's reader an empty
+ * page after NOT_READY.
+ */
 void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
 	struct buf partition = { 0 }, why = { 0 };
@@ -73,12 +93,14 @@ void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t
 	group_partition(g, &partition);
 	buf_fmt(&why, MSG_PASSED_ON "%llu", (unsigned long long)g->chosen);
 	metrics_add(&n->metrics.passed_on, 1);
-	send_refusal(n, buf_view(&partition), conn, rid, type, type == MSG_changes_page ? RESULT_NOT_READY : RESULT_NOT_LEADER, buf_view(&why));
+	send_refusal(n, buf_view(&partition), conn, rid, type,
+	             type == MSG_changes_page ? RESULT_NOT_READY : RESULT_NOT_LEADER, buf_view(&why));
 	buf_fini(&partition);
 	buf_fini(&why);
 }
 
-void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r, const char *text)
+void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,
+                 const char *text)
 {
 	struct buf partition = { 0 };
 
@@ -93,12 +115,13 @@ void wait_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t
 	struct buf partition = { 0 };
 
 	split_partition(n, g, key, &partition);
-	refuse(n, buf_view(&partition), conn, rid, type, split_has_left(n, g, key) ? RESULT_NOT_LEADER : RESULT_NO_GROUP, BYTES_NONE);
+	refuse(n, buf_view(&partition), conn, rid, type,
+	       split_has_left(n, g, key) ? RESULT_NOT_LEADER : RESULT_NO_GROUP, BYTES_NONE);
 	buf_fini(&partition);
 }
 
-static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
-                struct bytes body)
+static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t slot, uint64_t conn, uint64_t rid,
+                unsigned type, struct bytes body)
 {
 	struct waiter *w;
 
@@ -107,8 +130,14 @@ static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t
 		return;
 	}
 	w = mem_new(sizeof *w);
-	*w = (struct waiter){ .kind = kind, .slot = slot, .end = g->last_end, .conn = conn, .rid = rid, .since = n->now, .type = type,
-			      .body = bytes_copy(body) };
+	*w = (struct waiter){ .kind = kind,
+		              .slot = slot,
+		              .end = g->last_end,
+		              .conn = conn,
+		              .rid = rid,
+		              .since = n->now,
+		              .type = type,
+		              .body = bytes_copy(body) };
 	n->nwaiters++;
 	awake_add(n, g);
 	if (kind == WAIT_WRITE)
@@ -117,12 +146,14 @@ static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t
 		STAILQ_INSERT_TAIL(&g->checks, w, next);
 }
 
-void wait_written(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+void wait_written(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+                  struct bytes body)
 {
 	add(n, g, WAIT_WRITE, slot, conn, rid, type, body);
 }
 
-void wait_read(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+void wait_read(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+               struct bytes body)
 {
 	if (slot <= g->chosen && px_may_serve(&g->px, n->now))
 		n->env.answer(n->env.ctx, conn, rid, type, body);
@@ -142,7 +173,10 @@ void wait_run(struct node *n, struct group *g)
 {
 	struct waiter *w;
 
-	/* The other two make a quorum without our log.  When that is late, who writes waits for it all the same, or would outrun it. */
+	/*
+	 * The other two make a quorum without our log.  When that is late, who writes waits for it all the same, or
+	 * would outrun it.
+	 */
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && w->slot <= g->chosen) {
 		turn_answer(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
 		take(n, &g->writes, w);

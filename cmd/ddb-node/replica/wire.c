@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
-#define HEAD_BYTES 256                           /* of a message, about, without its entries */
+#define HEAD_BYTES 256 /* of a message, about, without its entries */
 
 enum { FLAG_OK = 1, FLAG_HEALTHY = 2, FLAG_GAP = 4 };
 
@@ -52,8 +52,8 @@ static bool get_entries(struct bytes list, struct inbound *in)
 	while (msg_list_next(&list, &part)) {
 		struct msg_slot_entry s;
 
-		if (!msg_get_slot_entry(part, &s, MSG_VERSION) || s.slot < m->first || s.slot > m->last || s.slot <= before ||
-		    s.ballot == 0 || !entry_get(s.entry, &e))
+		if (!msg_get_slot_entry(part, &s, MSG_VERSION) || s.slot < m->first || s.slot > m->last ||
+		    s.slot <= before || s.ballot == 0 || !entry_get(s.entry, &e))
 			return false;
 		before = s.slot;
 		in->ballots[s.slot - m->first] = s.ballot;
@@ -76,10 +76,23 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 		return false;
 	*group = w.group;
 	in->m = (struct px_msg){
-		.type = w.type, .from = w.from, .to = w.to, .ballot = w.ballot, .promised = w.promised,
-		.ok = w.flags & FLAG_OK, .healthy = w.flags & FLAG_HEALTHY, .gap = w.flags & FLAG_GAP,
-		.first = w.first, .last = w.last, .match = w.match, .committed = w.committed, .base = w.base, .top = w.top,
-		.unknown_first = w.unknown_first, .unknown_last = w.unknown_last, .target = w.target,
+		.type = w.type,
+		.from = w.from,
+		.to = w.to,
+		.ballot = w.ballot,
+		.promised = w.promised,
+		.ok = w.flags & FLAG_OK,
+		.healthy = w.flags & FLAG_HEALTHY,
+		.gap = w.flags & FLAG_GAP,
+		.first = w.first,
+		.last = w.last,
+		.match = w.match,
+		.committed = w.committed,
+		.base = w.base,
+		.top = w.top,
+		.unknown_first = w.unknown_first,
+		.unknown_last = w.unknown_last,
+		.target = w.target,
 	};
 	if (w.type != PX_PROMISE && w.type != PX_ACCEPT)
 		return w.entries.n == 0;
@@ -90,7 +103,7 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 	if (w.type == PX_ACCEPT)
 		for (uint64_t s = in->m.first; s <= in->m.last; s++)
 			if (in->ballots[s - in->m.first] == 0)
-				return false;            /* an ACCEPT has no holes */
+				return false; /* an ACCEPT has no holes */
 	return true;
 }
 
@@ -116,37 +129,53 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 	struct buf b = { 0 };
 
 	buf_room(&b, entries.n + HEAD_BYTES);
-	msg_put_px(&b, &(struct msg_px){
-		.group = g->id, .type = (uint8_t)m->type,
-		.flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) | (m->gap ? FLAG_GAP : 0)),
-		.from = m->from, .to = m->to, .ballot = m->ballot, .promised = m->promised, .first = m->first, .last = m->last,
-		.match = m->match, .committed = m->committed, .base = m->base, .top = m->top,
-		.unknown_first = m->unknown_first, .unknown_last = m->unknown_last, .target = m->target, .entries = entries,
-	}, MSG_VERSION);
+	msg_put_px(&b,
+	           &(struct msg_px){
+			   .group = g->id,
+			   .type = (uint8_t)m->type,
+			   .flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
+	                                      (m->gap ? FLAG_GAP : 0)),
+			   .from = m->from,
+			   .to = m->to,
+			   .ballot = m->ballot,
+			   .promised = m->promised,
+			   .first = m->first,
+			   .last = m->last,
+			   .match = m->match,
+			   .committed = m->committed,
+			   .base = m->base,
+			   .top = m->top,
+			   .unknown_first = m->unknown_first,
+			   .unknown_last = m->unknown_last,
+			   .target = m->target,
+			   .entries = entries,
+		   },
+	           MSG_VERSION);
 	turn_send(n, m->to, MSG_px, buf_view(&b), end);
 	buf_fini(&b);
 }
 
 /*
- * The entry of a slot cannot be read from the disk.  It is applied, because entries that are not applied are in memory, or known to be
- * damaged.  From now on the log begins behind it, and a replica that lacks it gets a snapshot.
+ * The entry of a slot cannot be read from the disk.  It is applied, because entries that are not applied are in memory,
+ * or known to be damaged.  From now on the log begins behind it, and a replica that lacks it gets a snapshot.
  */
 static void lose(struct node *n, struct group *g, uint64_t slot)
 {
 	if (slot > g->meta.applied)
 		return;
 	log_err("group %llu: what the log has of slot %llu cannot be read any more", (unsigned long long)g->id,
-		(unsigned long long)slot);
+	        (unsigned long long)slot);
 	glog_trim(&g->log, slot + 1);
 	px_collected(&g->px, slot + 1);
-	awake_add(n, g);                                 /* it may need a checkpoint (collect.c) */
+	awake_add(n, g); /* it may need a checkpoint (collect.c) */
 }
 
 /*
- * Adds entries from slot `first` on until a page is full, a configuration ends it, or `last` is reached.  Returns the last slot
- * covered, or first - 1 if the very first one cannot be read.
+ * Adds entries from slot `first` on until a page is full, a configuration ends it, or `last` is reached.  Returns the
+ * last slot covered, or first - 1 if the very first one cannot be read.
  */
-static uint64_t fill(struct node *n, struct group *g, const struct px_msg *m, uint64_t first, uint64_t last, struct buf *list)
+static uint64_t fill(struct node *n, struct group *g, const struct px_msg *m, uint64_t first, uint64_t last,
+                     struct buf *list)
 {
 	struct buf scratch = { 0 };
 	uint64_t slot = first, done = first - 1;
@@ -164,13 +193,14 @@ static uint64_t fill(struct node *n, struct group *g, const struct px_msg *m, ui
 		if (!wire_entry(n, g, slot, &scratch, &raw)) {
 			if (m->type != PX_PROMISE || !s->damaged)
 				break;
-			done = slot;                     /* px reports it as unknown */
+			done = slot; /* px reports it as unknown */
 			continue;
 		}
 		if (list->n > 0 && list->n + raw.n > REPLICA_PAGE_BYTES)
 			break;
 		MSG_LIST_PUT(list, slot_entry,
-			     (&(struct msg_slot_entry){ slot, m->type == PX_ACCEPT ? m->ballot : s->ballot, raw }), MSG_VERSION);
+		             (&(struct msg_slot_entry){ slot, m->type == PX_ACCEPT ? m->ballot : s->ballot, raw }),
+		             MSG_VERSION);
 		done = slot;
 		if (entry_get(raw, &e) && e.type == ENTRY_CONFIG)
 			break;
@@ -187,7 +217,8 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 	/* So a new leader knows the clocks of its quorum before it gives an entry a time. */
 	if (!g->px.ready && (m->type == PX_PREPARE || m->type == PX_ACCEPT))
 		compare_before(n, m->to, end);
-	if ((m->type != PX_ACCEPT && m->type != PX_PROMISE) || m->last < m->first || (m->type == PX_PROMISE && !m->ok)) {
+	if ((m->type != PX_ACCEPT && m->type != PX_PROMISE) || m->last < m->first ||
+	    (m->type == PX_PROMISE && !m->ok)) {
 		send_one(n, g, m, BYTES_NONE, end);
 		return;
 	}

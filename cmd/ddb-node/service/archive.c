@@ -1,7 +1,7 @@
 /* Gives a group's log to an archive (ddb-archive(8)). */
 #include "service/service_impl.h"
 
-#define BYTES_MAX (4u << 20)                     /* of one answer: other requests wait meanwhile */
+#define BYTES_MAX (4u << 20) /* of one answer: other requests wait meanwhile */
 
 /* The entries of consecutive slots from m->first on. */
 static void take(struct node *n, struct group *g, uint32_t bytes_max, struct msg_log_part *m, struct buf *entries)
@@ -15,7 +15,10 @@ static void take(struct node *n, struct group *g, uint32_t bytes_max, struct msg
 	buf_fini(&scratch);
 }
 
-/* A transaction's commit timestamp is later than its locks, and may be only a little later.  So no time is complete behind a lock. */
+/*
+ * A transaction's commit timestamp is later than its locks, and may be only a little later.  So no time is complete
+ * behind a lock.
+ */
 static uint64_t complete_until(struct node *n, struct group *g)
 {
 	uint64_t reached = group_reached(n, g), locked = tx_oldest_lock(n, g);

@@ -4,9 +4,9 @@
 #include "proto/paxos.h"
 #include "service/service_impl.h"
 
-#define BUSY_MS 1000                             /* of its cap, saved up: all that a partition has for bursts while the node is busy */
-#define TAKEN_OVER_MS 1000                       /* the same, when another replica has become the leader */
-#define REPLICAS 3                               /* that answer eventually consistent reads */
+#define BUSY_MS 1000       /* of its cap, saved up: all that a partition has for bursts while the node is busy */
+#define TAKEN_OVER_MS 1000 /* the same, when another replica has become the leader */
+#define REPLICAS 3         /* that answer eventually consistent reads */
 
 static void forget_load(struct caps *c)
 {
@@ -31,7 +31,7 @@ static void part(struct caps *from, struct caps *to)
 		to->bucket[i] = from->bucket[i];
 		from->kept[i] = 0;
 	}
-	forget_load(from);                               /* half of its keys have left */
+	forget_load(from); /* half of its keys have left */
 }
 
 static void begin(struct node *n, struct group *g)
@@ -153,8 +153,12 @@ uint64_t caps_local_halves(const struct index_set *set, struct bytes list)
 
 static void put_hot(const struct group *g, const struct load_told *told, struct buf *list)
 {
-	struct msg_hot_group m = { .group = group_id(g), .table = group_table(g), .percent = told->percent, .advice = (uint8_t)told->advice,
-				   .share = (uint8_t)told->share, .key = { told->key, sizeof told->key } };
+	struct msg_hot_group m = { .group = group_id(g),
+		                   .table = group_table(g),
+		                   .percent = told->percent,
+		                   .advice = (uint8_t)told->advice,
+		                   .share = (uint8_t)told->share,
+		                   .key = { told->key, sizeof told->key } };
 
 	/* A replica that does not lead learns late of a split, and may know keys that have left. */
 	if (m.advice == MSG_HOT_SPLIT && (!group_in_range(g, m.key) || bytes_cmp(m.key, group_low(g)) <= 0))

@@ -7,9 +7,10 @@
 #include "base/mem.h"
 #include "store/system_row.h"
 
-#define PART_BYTES_MAX (2 * (size_t)ENTRY_BYTES_MAX)     /* the last item may exceed an entry's limit; it is then moved to the next entry */
-#define ROW_BYTES 16                                     /* a row's flags and lengths */
-#define OUTBOX_BYTES 64                                  /* the outbox row without its content, and the head of the entry */
+/* the last item may exceed an entry's limit; it is then moved to the next entry */
+#define PART_BYTES_MAX (2 * (size_t)ENTRY_BYTES_MAX)
+#define ROW_BYTES 16    /* a row's flags and lengths */
+#define OUTBOX_BYTES 64 /* the outbox row without its content, and the head of the entry */
 
 enum { OLD, NEW };
 
@@ -55,7 +56,8 @@ static void put_row(struct change_part *p, const struct entry_row *row)
 {
 	if (p->rows.n == 0) {
 		p->rows.max = PART_BYTES_MAX;
-		buf_room(&p->rows, ENTRY_WRITE_ROOM + ROW_BYTES + row->key.n + row->image.n);     /* enough for a plain put */
+		/* enough for a plain put */
+		buf_room(&p->rows, ENTRY_WRITE_ROOM + ROW_BYTES + row->key.n + row->image.n);
 		p->rows.n = ENTRY_WRITE_ROOM;
 	}
 	entry_put_row(&p->rows, row);
@@ -64,13 +66,19 @@ static void put_row(struct change_part *p, const struct entry_row *row)
 
 void change_row(struct change *c, struct bytes key, struct bytes image)
 {
-	put_row(&c->part, &(struct entry_row){ .flags = image.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE, .key = key, .image = image });
+	put_row(&c->part, &(struct entry_row){ .flags = image.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE,
+	                                       .key = key,
+	                                       .image = image });
 }
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-/* The row of image in index x: its key goes into c->key[which], *row points to the row.  False: the item has no row in x. */
-static bool row_of(struct change *c, const struct index *x, struct bytes key, struct bytes image, int which, struct bytes *row)
+/*
+ * The row of image in index x: its key goes into c->key[which], *row points to the row.  False: the item has no row in
+ * x.
+ */
+static bool row_of(struct change *c, const struct index *x, struct bytes key, struct bytes image, int which,
+                   struct bytes *row)
 {
 	buf_clear(&c->key[which]);
 	if (image.n == 0 || !index_key(x, service_of(c->n)->hasher, key, image, &c->key[which]))
@@ -84,7 +92,8 @@ static bool row_of(struct change *c, const struct index *x, struct bytes key, st
 	return true;
 }
 
-static void move_one(struct change *c, const struct index *x, const struct change_item *i, struct buf *moves, bool *comes)
+static void move_one(struct change *c, const struct index *x, const struct change_item *i, struct buf *moves,
+                     bool *comes)
 {
 	struct bytes was = BYTES_NONE, is = BYTES_NONE, before, after;
 	bool had = row_of(c, x, i->key, i->old, OLD, &was), has = row_of(c, x, i->key, i->new, NEW, &is);
@@ -97,8 +106,10 @@ static void move_one(struct change *c, const struct index *x, const struct chang
 		return;
 	if (!x->local) {
 		*comes |= has;
-		MSG_LIST_PUT(moves, index_move, (&(struct msg_index_move){ x->id, had && !stays ? before : BYTES_NONE,
-									  has ? after : BYTES_NONE }), MSG_VERSION);
+		MSG_LIST_PUT(moves, index_move,
+		             (&(struct msg_index_move){ x->id, had && !stays ? before : BYTES_NONE,
+		                                        has ? after : BYTES_NONE }),
+		             MSG_VERSION);
 		return;
 	}
 	if (had && !stays)
@@ -153,7 +164,8 @@ void change_item(struct change *c, const struct change_item *i)
 	unsigned flags = i->new.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE;
 
 	flags |= (i->lock.n > 0 ? ENTRY_ROW_LOCK : 0) | (i->expired ? ENTRY_ROW_EXPIRED : 0);
-	put_row(&c->part, &(struct entry_row){ .flags = (uint8_t)flags, .key = i->key, .image = i->new, .lock = i->lock });
+	put_row(&c->part,
+	        &(struct entry_row){ .flags = (uint8_t)flags, .key = i->key, .image = i->new, .lock = i->lock });
 	if (c->set->n > 0 && i->lock.n == 0)
 		move_all(c, i);
 	if (c->apart && nrows > 0 && change_over(c))
@@ -168,7 +180,8 @@ bool change_move(struct change *c, const struct index *x, struct bytes key, stru
 	buf_clear(&c->key[NEW]);
 	if (!index_key(x, service_of(c->n)->hasher, key, item, &c->key[NEW]))
 		return false;
-	MSG_LIST_PUT(&moves, index_move, (&(struct msg_index_move){ x->id, BYTES_NONE, buf_view(&c->key[NEW]) }), MSG_VERSION);
+	MSG_LIST_PUT(&moves, index_move, (&(struct msg_index_move){ x->id, BYTES_NONE, buf_view(&c->key[NEW]) }),
+	             MSG_VERSION);
 	add_moves(&c->part, item, &moves);
 	buf_fini(&moves);
 	return true;
@@ -180,7 +193,8 @@ void change_units(const struct index_set *set, struct bytes old, struct bytes ne
 		uint64_t units = index_write_units(&set->v[i], old, new);
 
 		if (units > 0)
-			MSG_LIST_PUT(list, index_units, (&(struct msg_index_units){ set->v[i].id, (uint32_t)units }), MSG_VERSION);
+			MSG_LIST_PUT(list, index_units, (&(struct msg_index_units){ set->v[i].id, (uint32_t)units }),
+			             MSG_VERSION);
 	}
 }
 
@@ -198,7 +212,9 @@ static struct bytes entry_of(struct change_part *p, uint64_t timestamp, uint64_t
 	struct system_key key = system_row_outbox(timestamp);
 
 	if (p->moves.n > 0)
-		put_row(p, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&key), .image = buf_view(&p->moves) });
+		put_row(p, &(struct entry_row){ .flags = ENTRY_ROW_PUT,
+		                                .key = system_row_view(&key),
+		                                .image = buf_view(&p->moves) });
 	return entry_write_around(&p->rows, timestamp, commit, p->nrows);
 }
 
@@ -215,7 +231,8 @@ enum result change_propose(struct change *c, uint64_t after, uint64_t *slot)
 		timestamp = after + 1;
 	for (size_t i = 0; i <= c->nfull && v == RESULT_OK; i++) {
 		c->timestamp = timestamp++;
-		v = group_propose(c->n, c->g, entry_of(i < c->nfull ? &c->full[i] : &c->part, c->timestamp, c->commit), slot);
+		v = group_propose(c->n, c->g, entry_of(i < c->nfull ? &c->full[i] : &c->part, c->timestamp, c->commit),
+		                  slot);
 	}
 	return v;
 }

@@ -1,24 +1,35 @@
 /* Gives the changes of a table's items to those who read its stream. */
 #include "service/service_impl.h"
 
-#define BYTES_MAX (1u << 20)                     /* of one answer: other requests wait meanwhile */
+#define BYTES_MAX (1u << 20) /* of one answer: other requests wait meanwhile */
 #define CHANGES_MAX 10000u
 
-static void send_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, const struct change_log_page *p)
+static void send_page(struct node *n, const struct group *g, uint64_t conn, uint64_t rid,
+                      const struct change_log_page *p)
 {
 	struct buf out = { 0 }, partition = { 0 };
 
 	group_partition(g, &partition);
-	msg_put_changes_page(&out, &(struct msg_changes_page){
-		.result = RESULT_OK, .partition = buf_view(&partition), .changes = buf_view(&p->changes), .next_time = p->next_time, .next_n = p->next_n,
-		.oldest_time = p->oldest, .more = p->more, .ended = p->ended,
-	}, MSG_VERSION);
+	msg_put_changes_page(&out,
+	                     &(struct msg_changes_page){
+				     .result = RESULT_OK,
+				     .partition = buf_view(&partition),
+				     .changes = buf_view(&p->changes),
+				     .next_time = p->next_time,
+				     .next_n = p->next_n,
+				     .oldest_time = p->oldest,
+				     .more = p->more,
+				     .ended = p->ended,
+			     },
+	                     MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_changes_page, buf_view(&out), 0);
 	buf_fini(&partition);
 	buf_fini(&out);
 }
 
-/* Whoever asks for the newest position must not get that of a former leader.  It may want the changes up to there next. */
+/*
+ * Whoever asks for the newest position must not get that of a former leader.  It may want the changes up to there next.
+ */
 static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t rid)
 {
 	struct msg_changes_page page = { .result = RESULT_OK, .next_n = UINT16_MAX };
@@ -32,7 +43,8 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 	}
 	group_hurry(n, g);
 	page.next_time = group_stored(g)->clock;
-	if (group_chosen(g) > group_stored(g)->applied && group_entry(n, g, group_chosen(g), &scratch, &raw) && entry_get(raw, &e))
+	if (group_chosen(g) > group_stored(g)->applied && group_entry(n, g, group_chosen(g), &scratch, &raw) &&
+	    entry_get(raw, &e))
 		page.next_time = e.timestamp;
 	group_partition(g, &partition);
 	page.partition = buf_view(&partition);
@@ -43,7 +55,9 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 	buf_fini(&out);
 }
 
-/* What a replica has of a stream is right, however old it is.  Only "there is nothing new" must come from a fresh one. */
+/*
+ * What a replica has of a stream is right, however old it is.  Only "there is nothing new" must come from a fresh one.
+ */
 static bool is_news(const struct msg_changes *m, const struct change_log_page *p)
 {
 	return p->changes.n > 0 || p->ended || p->next_time > m->after_time;
@@ -77,8 +91,11 @@ void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 	else if (m.after_time == UINT64_MAX)
 		send_newest(n, g, conn, rid);
-	else if (!change_log_read(n, g, &(struct change_log_query){ m.stream, m.after_time, m.after_n, at_most(m.limit, CHANGES_MAX),
-							       at_most(m.bytes_max, BYTES_MAX) }, &page))
+	else if (!change_log_read(n, g,
+	                          &(struct change_log_query){ m.stream, m.after_time, m.after_n,
+	                                                      at_most(m.limit, CHANGES_MAX),
+	                                                      at_most(m.bytes_max, BYTES_MAX) },
+	                          &page))
 		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
 	else if (is_news(&m, &page) || is_fresh(n, g))
 		send_page(n, g, conn, rid, &page);

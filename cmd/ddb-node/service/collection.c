@@ -1,7 +1,8 @@
 /*
- * The limit for the items of one partition key and their rows in local indexes (ItemCollectionSizeLimitExceededException).
- * Nobody counts the bytes of each partition key.  A partition that is larger than the limit splits until it has one partition key alone; then
- * the size of the partition is that of the item collection.  After a split nothing is refused until the store has counted what is left.
+ * The limit for the items of one partition key and their rows in local indexes
+ * (ItemCollectionSizeLimitExceededException).  Nobody counts the bytes of each partition key.  A partition that is
+ * larger than the limit splits until it has one partition key alone; then the size of the partition is that of the item
+ * collection.  After a split nothing is refused until the store has counted what is left.
  */
 #include "service/service_impl.h"
 
@@ -29,6 +30,7 @@ static bool ends_with(struct node *n, struct group *g, struct bytes key, bool la
 
 bool collection_is_full(struct node *n, struct group *g, const struct index_set *set, struct bytes key)
 {
-	return set->locals > 0 && !group_stored(g)->estimated && exec_group_bytes(g, set) >= service_of(n)->opt.collection_bytes && ends_with(n, g, key, false) &&
+	return set->locals > 0 && !group_stored(g)->estimated &&
+	       exec_group_bytes(g, set) >= service_of(n)->opt.collection_bytes && ends_with(n, g, key, false) &&
 	       ends_with(n, g, key, true);
 }

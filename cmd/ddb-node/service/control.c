@@ -9,12 +9,14 @@ static void put_done(const struct group *g, enum result r, const char *text, str
 
 	if (g != NULL && group_is_ready(g))
 		group_partition(g, &partition);
-	msg_put_done(b, &(struct msg_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, buf_view(&partition) },
-		     MSG_VERSION);
+	msg_put_done(
+		b, &(struct msg_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, buf_view(&partition) },
+		MSG_VERSION);
 	buf_fini(&partition);
 }
 
-static void done(struct node *n, uint64_t conn, uint64_t rid, const struct group *g, enum result r, const char *text, uint64_t end)
+static void done(struct node *n, uint64_t conn, uint64_t rid, const struct group *g, enum result r, const char *text,
+                 uint64_t end)
 {
 	struct buf b = { 0 };
 
@@ -48,7 +50,9 @@ static struct group *led(struct node *n, uint64_t conn, uint64_t rid, uint64_t g
 
 /* --- create and drop ---------------------------------------------------------------------------------------------- */
 
-/* Who is to lead first answers once the group takes requests, for then it is there on a quorum: autoadmin need not ask. */
+/*
+ * Who is to lead first answers once the group takes requests, for then it is there on a quorum: autoadmin need not ask.
+ */
 static void created(struct node *n, uint64_t conn, uint64_t rid, struct group *g, uint64_t first_ballot)
 {
 	bool first = first_ballot != 0 && PX_BALLOT_REPLICA(first_ballot) == turn_self(n);
@@ -132,8 +136,8 @@ static void hand_over(struct node *n, uint64_t conn, uint64_t rid, struct bytes 
 }
 
 /*
- * Not in the log: a node that forgets it in a restart is told again, for its status shows what it has.  The worst an outdated one does
- * is to let items live, or not let them live, until the next status is asked for.
+ * Not in the log: a node that forgets it in a restart is told again, for its status shows what it has.  The worst an
+ * outdated one does is to let items live, or not let them live, until the next status is asked for.
  */
 static void expire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
@@ -225,21 +229,27 @@ static void put_state(struct node *n, struct group *g, struct buf *list)
 	buf_fini(&filled);
 }
 
-/* Whoever was told what is here need not fear that a former autoadmin changes it: the question's epoch fences as commands' do. */
+/*
+ * Whoever was told what is here need not fear that a former autoadmin changes it: the question's epoch fences as
+ * commands' do.
+ */
 static void status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
-	enum result r = !replica_disk_healthy(n) ? RESULT_UNAVAILABLE : replica_disk_slow(n) ? RESULT_OVERLOADED :
-	                replica_disk_full(n) ? RESULT_DISK_FULL : RESULT_OK;
+	enum result r = !replica_disk_healthy(n) ? RESULT_UNAVAILABLE
+	                : replica_disk_slow(n)   ? RESULT_OVERLOADED
+	                : replica_disk_full(n)   ? RESULT_DISK_FULL
+	                                         : RESULT_OK;
 
 	if (msg_get_node_status(body, &m, MSG_VERSION))
 		replica_fenced(n, m.epoch);
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;)
 		if (group_is_ready(g))
 			put_state(n, g, &groups);
-	msg_put_node_state(&b, &(struct msg_node_state){ (uint16_t)r, turn_self(n), replica_log_bytes(n), buf_view(&groups) },
-			   MSG_VERSION);
+	msg_put_node_state(
+		&b, &(struct msg_node_state){ (uint16_t)r, turn_self(n), replica_log_bytes(n), buf_view(&groups) },
+		MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);
 	buf_fini(&groups);
@@ -251,7 +261,8 @@ static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
 	uint8_t state = c->latest == c->state ? (uint8_t)c->state : MSG_CLOCK_UNSETTLED;
 	struct buf b = { 0 };
 
-	msg_put_clock_state(&b, &(struct msg_clock_state){ state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) }, MSG_VERSION);
+	msg_put_clock_state(&b, &(struct msg_clock_state){ state, (uint64_t)clocks_ahead_us(c), clocks_spread_us(c) },
+	                    MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_clock_state, buf_view(&b), 0);
 	buf_fini(&b);
 }

@@ -57,7 +57,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	if (!image_look(n, g, m.key, group_chosen(g), &im)) {
 		wait_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
 	} else {
-		caps_charge(n, g, CAPS_READ, m.cap, capacity_read_halves(im.found ? item_size(im.item) : 0, m.consistent), m.key);
+		caps_charge(n, g, CAPS_READ, m.cap,
+		            capacity_read_halves(im.found ? item_size(im.item) : 0, m.consistent), m.key);
 		got(&m, &im, &out);
 		if (m.consistent)
 			wait_read(n, g, 0, conn, rid, MSG_got, buf_view(&out));
@@ -74,10 +75,10 @@ struct writing {
 	struct node *n;
 	struct group *g;
 	struct change change;
-	struct bytes *key;                       /* the key of each op */
-	struct bytes elsewhere;                  /* the key that is not here, if one is not */
+	struct bytes *key;      /* the key of each op */
+	struct bytes elsewhere; /* the key that is not here, if one is not */
 	uint32_t nops, nops_max, cap;
-	uint64_t depends;                        /* the newest slot that a decision rests on */
+	uint64_t depends; /* the newest slot that a decision rests on */
 	enum result result;
 	struct msg_written answer;
 	struct buf attributes, units, why;
@@ -120,7 +121,8 @@ static void returns(struct writing *w, const struct msg_op *op, const struct ima
 static enum result update(const struct msg_op *op, const struct image *old, struct effect *e, struct bytes *text)
 {
 	const char *message = NULL;
-	enum expr_result r = expr_apply_update(op->update, old->found ? old->item : BYTES_NONE, op->item, &e->made, &message);
+	enum expr_result r = expr_apply_update(op->update, old->found ? old->item : BYTES_NONE, op->item, &e->made,
+	                                       &message);
 
 	*text = bytes_str(r == EXPR_INVALID ? message : malformed);
 	if (r != EXPR_TRUE)
@@ -154,7 +156,7 @@ static enum result make(const struct msg_op *op, const struct image *old, struct
 }
 
 enum result exec_effect(const struct msg_op *op, const struct image *old, const struct index_set *set, struct effect *e,
-			struct bytes *text)
+                        struct bytes *text)
 {
 	enum result r = make(op, old, e, text);
 
@@ -181,7 +183,7 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 	if (op->key.n == 0 || op->key.n > ENTRY_KEY_BYTES_MAX || op->returns > MSG_RETURN_UPDATED_NEW)
 		return false;
 	if (set->n > 0 && (key_partition_n(op->key) == 0 || key_local(op->key) > 0))
-		return false;                            /* the keys of index rows are made from such a key */
+		return false; /* the keys of index rows are made from such a key */
 	if (op->condition.n > 0 && !expr_check(op->condition, EXPR_KIND_CONDITION))
 		return false;
 	switch (op->kind) {
@@ -196,7 +198,9 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 	return false;
 }
 
-/* Need the old image not be read?  A plain put needs it only if a transaction may have locked the key, or for indexes. */
+/*
+ * Need the old image not be read?  A plain put needs it only if a transaction may have locked the key, or for indexes.
+ */
 static bool blind(const struct writing *w, const struct msg_op *op)
 {
 	return op->kind == MSG_OP_PUT && op->condition.n == 0 && op->returns == MSG_RETURN_NONE && !op->measure &&
@@ -204,7 +208,8 @@ static bool blind(const struct writing *w, const struct msg_op *op)
 }
 
 /* Sizes and index units, which the answer tells of the first op. */
-static void measure(struct writing *w, const struct msg_op *op, const struct image *old, const struct effect *e, bool ok)
+static void measure(struct writing *w, const struct msg_op *op, const struct image *old, const struct effect *e,
+                    bool ok)
 {
 	if (old->found)
 		w->answer.old_bytes = (uint32_t)item_size(old->item);
@@ -248,7 +253,9 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 	if (ok)
 		returns(w, op, &old, e.image);
 	if (ok && e.changes)
-		change_item(&w->change, &(struct change_item){ .key = op->key, .old = old.found ? old.item : BYTES_NONE, .new = e.image });
+		change_item(&w->change, &(struct change_item){ .key = op->key,
+		                                               .old = old.found ? old.item : BYTES_NONE,
+		                                               .new = e.image });
 	exec_effect_fini(&e);
 	buf_fini(&old.row);
 	return ok;
@@ -272,8 +279,10 @@ static bool decide(struct writing *w, struct bytes ops)
 			return refuse(w, i, RESULT_THROTTLED, BYTES_NONE);
 		for (uint32_t j = 0; j < i; j++)
 			if (bytes_eq(w->key[j], op.key))
-				return refuse(w, i, RESULT_INVALID,
-					      bytes_str("Transaction request cannot include multiple operations on one item"));
+				return refuse(
+					w, i, RESULT_INVALID,
+					bytes_str(
+						"Transaction request cannot include multiple operations on one item"));
 		w->key[w->nops++] = op.key;
 		if (!one_op(w, i, &op))
 			return false;
@@ -330,7 +339,10 @@ static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct byt
 {
 	enum result r;
 
-	/* A refusal, or a write without effect, may rest on an entry that is not chosen yet.  The answer waits until it is. */
+	/*
+	 * A refusal, or a write without effect, may rest on an entry that is not chosen yet.  The answer waits until it
+	 * is.
+	 */
 	if (!decide(w, ops) || !change_any(&w->change) || !indexes_allow(w)) {
 		answer_write(w, conn, rid, false, w->depends);
 		return;

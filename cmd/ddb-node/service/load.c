@@ -7,27 +7,28 @@
 #include "base/prng.h"
 #include "data/token_bucket.h"
 
-#define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN)  /* of a request, so that a few large ones are not all that is known */
-#define WARM (LOAD_HOT / 2)                      /* per cent of the cap, from which on keys are kept: most partitions never need the memory */
-#define RISING 80                                /* per cent of the samples */
+#define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN) /* of a request, so that a few large ones are not all that is known */
+/* per cent of the cap, from which on keys are kept: most partitions never need the memory */
+#define WARM (LOAD_HOT / 2)
+#define RISING 80 /* per cent of the samples */
 
 struct sample {
-	uint8_t hash[KEY_HASH_N];                /* of the partition key */
-	uint32_t item;                           /* a hash of the whole key */
-	bool rises;                              /* the sample before had the same partition key and a lower sort key */
+	uint8_t hash[KEY_HASH_N]; /* of the partition key */
+	uint32_t item;            /* a hash of the whole key */
+	bool rises;               /* the sample before had the same partition key and a lower sort key */
 };
 
-struct windows {                                 /* the present one, and the one before; in us of the cap */
+struct windows { /* the present one, and the one before; in us of the cap */
 	uint64_t now, before;
 };
 
 struct load {
 	uint64_t dice;
-	uint64_t from_ms;                        /* the present window */
-	struct windows used[2];                  /* by load_kind */
-	struct sample *key;                      /* a ring of LOAD_KEYS, owned; NULL: the partition is cool */
+	uint64_t from_ms;       /* the present window */
+	struct windows used[2]; /* by load_kind */
+	struct sample *key;     /* a ring of LOAD_KEYS, owned; NULL: the partition is cool */
 	size_t n, next;
-	struct buf last;                         /* the newest sample's whole key */
+	struct buf last; /* the newest sample's whole key */
 };
 
 struct load *load_new(uint64_t seed)
@@ -91,7 +92,8 @@ static void keep(struct load *l, struct bytes key, uint64_t times)
 {
 	struct bytes last = buf_view(&l->last);
 	struct sample s = { .item = hash_of(key),
-			    .rises = last.n > KEY_HASH_N && memcmp(last.p, key.p, KEY_HASH_N) == 0 && bytes_cmp(last, key) < 0 };
+		            .rises = last.n > KEY_HASH_N && memcmp(last.p, key.p, KEY_HASH_N) == 0 &&
+		                     bytes_cmp(last, key) < 0 };
 
 	memcpy(s.hash, key.p, KEY_HASH_N);
 	if (l->key == NULL)
@@ -163,7 +165,9 @@ static void blame(const struct sample *s, size_t n, struct load_told *out)
 		rising += s[i].rises;
 	}
 	memcpy(out->key, s[from].hash, sizeof out->key);
-	out->advice = most * 2 > to - from ? MSG_HOT_ONE_ITEM : rising * 100 >= (to - from) * RISING ? MSG_HOT_GROWING : MSG_HOT_ONE_KEY;
+	out->advice = most * 2 > to - from                   ? MSG_HOT_ONE_ITEM
+	              : rising * 100 >= (to - from) * RISING ? MSG_HOT_GROWING
+	                                                     : MSG_HOT_ONE_KEY;
 	out->share = (unsigned)((out->advice == MSG_HOT_ONE_ITEM ? most : to - from) * 100 / n);
 }
 

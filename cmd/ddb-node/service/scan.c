@@ -5,10 +5,10 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-#define SCAN_ITEMS_MAX 100000u                   /* most rows that a page reads */
-#define SCAN_BYTES_MAX (1u << 20)                /* most bytes of items, as the API counts */
-#define SCAN_PAUSE 4000u                         /* unwanted rows after which a page of an index ends early, because other requests wait */
-#define SCAN_STEPS 8u                            /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
+#define SCAN_ITEMS_MAX 100000u    /* most rows that a page reads */
+#define SCAN_BYTES_MAX (1u << 20) /* most bytes of items, as the API counts */
+#define SCAN_PAUSE 4000u /* unwanted rows after which a page of an index ends early, because other requests wait */
+#define SCAN_STEPS 8u    /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
 #define UNIT_BYTES 4096u
 
 /* --- which rows --------------------------------------------------------------------------------------------------- */
@@ -18,13 +18,13 @@ struct scanning {
 	struct group *g;
 	struct msg_scan m;
 	const struct index_set *set;
-	const struct index *index;               /* NULL: the scan is of items */
+	const struct index *index; /* NULL: the scan is of items */
 	struct merge merge;
 	struct msg_page page;
 	struct buf last, items, projected, target, scratch, paused;
-	struct image base;                       /* the item of an index row */
+	struct image base; /* the item of an index row */
 	uint64_t fetched_bytes;
-	unsigned passed;                         /* unwanted rows since the last wanted one, or the last seek */
+	unsigned passed; /* unwanted rows since the last wanted one, or the last seek */
 	unsigned passed_all;
 	bool bad;
 };
@@ -35,8 +35,8 @@ static unsigned local_of(const struct scanning *s, struct bytes key)
 }
 
 /*
- * The rows of a collection are ordered: its items, then its rows in each local index, by id.  From an unwanted row, find the key
- * where the next wanted rows may begin.  False: there are none.
+ * The rows of a collection are ordered: its items, then its rows in each local index, by id.  From an unwanted row,
+ * find the key where the next wanted rows may begin.  False: there are none.
  */
 static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 {
@@ -46,10 +46,10 @@ static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 	struct buf *b = &s->scratch;
 
 	buf_clear(out);
-	if (before == s->m.reverse) {                    /* the wanted rows of this collection are already passed */
+	if (before == s->m.reverse) { /* the wanted rows of this collection are already passed */
 		if (!s->m.reverse)
 			return key_after(out, collection);
-		buf_bytes(out, collection);              /* no item has this key, because the table has a sort key */
+		buf_bytes(out, collection); /* no item has this key, because the table has a sort key */
 		return true;
 	}
 	buf_clear(b);
@@ -83,7 +83,8 @@ static bool past_end(const struct msg_scan *m, const struct group *g, struct byt
 {
 	if (m->reverse)
 		return bytes_cmp(key, group_low(g)) < 0 || (m->to.n > 0 && bytes_cmp(key, m->to) < 0);
-	return (group_high(g).n > 0 && bytes_cmp(key, group_high(g)) >= 0) || (m->to.n > 0 && bytes_cmp(key, m->to) >= 0);
+	return (group_high(g).n > 0 && bytes_cmp(key, group_high(g)) >= 0) ||
+	       (m->to.n > 0 && bytes_cmp(key, m->to) >= 0);
 }
 
 /* --- a page ------------------------------------------------------------------------------------------------------- */
@@ -170,7 +171,7 @@ static void scan_rows(struct scanning *s)
 	if (!s->m.reverse && bytes_cmp(from, group_low(s->g)) < 0)
 		from = group_low(s->g);
 	if (s->m.reverse && from.n == 0)
-		from = group_high(s->g);                       /* no key here equals high, so the scan begins below it */
+		from = group_high(s->g); /* no key here equals high, so the scan begins below it */
 	merge_open(&s->merge, s->n, s->g, from, s->m.to, s->m.reverse, group_chosen(s->g));
 	walk(s);
 	merge_close(&s->merge);
@@ -202,15 +203,16 @@ static void fini(struct scanning *s)
 }
 
 /*
- * Does the asker take the group's range for larger than it is, since a split?  It would go on behind the old end, and miss what is elsewhere.
- * *key: one that has left.
+ * Does the asker take the group's range for larger than it is, since a split?  It would go on behind the old end, and
+ * miss what is elsewhere.  *key: one that has left.
  */
 static bool is_outdated(const struct scanning *s, struct bytes *key)
 {
 	struct bytes high = group_high(s->g), last = s->m.reverse ? s->m.from : s->m.to;
 
 	*key = high;
-	if (high.n == 0 || !(last.n == 0 || bytes_cmp(last, high) > 0 || (!s->m.reverse && bytes_cmp(s->m.from, high) >= 0)))
+	if (high.n == 0 ||
+	    !(last.n == 0 || bytes_cmp(last, high) > 0 || (!s->m.reverse && bytes_cmp(s->m.from, high) >= 0)))
 		return false;
 	if (bytes_cmp(s->m.from, high) >= 0)
 		*key = s->m.from;
@@ -247,8 +249,10 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	s.index = m->index > 0 ? index_set_of(s.set, m->index) : NULL;
 	if (m->index == 0 || (s.index != NULL && s.index->local))
 		scan_rows(&s);
-	caps_charge(n, s.g, CAPS_READ, m->cap, capacity_read_halves(s.page.read_bytes, m->consistent) + s.page.fetched_units * (m->consistent ? 2 : 1),
-		    s.last.n > 0 ? buf_view(&s.last) : m->from);
+	caps_charge(n, s.g, CAPS_READ, m->cap,
+	            capacity_read_halves(s.page.read_bytes, m->consistent) +
+	                    s.page.fetched_units * (m->consistent ? 2 : 1),
+	            s.last.n > 0 ? buf_view(&s.last) : m->from);
 	if (s.bad)
 		wait_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
 	else

@@ -1,6 +1,6 @@
 /*
- * What ddb-scrub(8) asks: a barrier in a group's log, and sums of the rows that each replica keeps since then.  Every answer is about a few
- * rows only, because other requests wait meanwhile.
+ * What ddb-scrub(8) asks: a barrier in a group's log, and sums of the rows that each replica keeps since then.  Every
+ * answer is about a few rows only, because other requests wait meanwhile.
  */
 #include "service/service_impl.h"
 
@@ -51,7 +51,7 @@ struct summing {
 	struct digest_hasher *hasher;
 	const struct msg_sums_read *m;
 	struct digest_range range;
-	unsigned number;                         /* of the bucket in hand; DIGEST_BUCKETS: none yet */
+	unsigned number; /* of the bucket in hand; DIGEST_BUCKETS: none yet */
 	struct digest_bucket bucket;
 	struct buf buckets, rows, next;
 };
@@ -61,8 +61,10 @@ static void end_bucket(struct summing *s)
 	const struct digest_bucket *b = &s->bucket;
 
 	if (b->rows > 0)
-		MSG_LIST_PUT(&s->buckets, bucket, (&(struct msg_bucket){ (uint16_t)s->number, b->items, b->bytes, b->low, b->high, b->rows,
-			b->all }), MSG_VERSION);
+		MSG_LIST_PUT(&s->buckets, bucket,
+		             (&(struct msg_bucket){ (uint16_t)s->number, b->items, b->bytes, b->low, b->high, b->rows,
+		                                    b->all }),
+		             MSG_VERSION);
 	s->bucket = (struct digest_bucket){ 0 };
 }
 
@@ -101,12 +103,15 @@ static bool read_some(struct node *n, struct group *g, struct summing *s)
 	return barrier_end(n, c);
 }
 
-static void answer(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m, const struct store_meta *meta)
+static void answer(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m,
+                   const struct store_meta *meta)
 {
 	struct service *service = service_of(n);
 	struct summing s = { .m = m, .range = digest_range(group_low(g), group_high(g)), .number = DIGEST_BUCKETS };
-	struct msg_sums_part part = { .result = RESULT_OK, .hash = { meta->hash.b, sizeof meta->hash.b },
-				      .items = meta->estimated ? DIGEST_UNCOUNTED : meta->rows, .bytes = meta->estimated ? DIGEST_UNCOUNTED : meta->bytes };
+	struct msg_sums_part part = { .result = RESULT_OK,
+		                      .hash = { meta->hash.b, sizeof meta->hash.b },
+		                      .items = meta->estimated ? DIGEST_UNCOUNTED : meta->rows,
+		                      .bytes = meta->estimated ? DIGEST_UNCOUNTED : meta->bytes };
 	struct buf out = { 0 };
 
 	if (service->sums == NULL)

@@ -12,10 +12,16 @@ void service_options_default(struct service_options *o)
 {
 	*o = (struct service_options){
 		.level = FORMAT_LEVEL_LAST,
-		.lock_us = 2000000, .ttl_pass_us = 10000000, .ttl_rows = 64, .ttl_bytes = 256u << 10,
-		.index_batch_us = 10000, .index_batch_rows = 16, .index_lag_max_us = 10000000,
+		.lock_us = 2000000,
+		.ttl_pass_us = 10000000,
+		.ttl_rows = 64,
+		.ttl_bytes = 256u << 10,
+		.index_batch_us = 10000,
+		.index_batch_rows = 16,
+		.index_lag_max_us = 10000000,
 		.collection_bytes = 10ull << 30,
-		.backfill_rows = 200, .backfill_bytes = 256u << 10,
+		.backfill_rows = 200,
+		.backfill_bytes = 256u << 10,
 	};
 }
 
@@ -102,12 +108,17 @@ static void forget_indexes(struct node *n, struct group *g)
 }
 
 const struct replica_events service_events = {
-	.opened = opened, .row = row, .retracted = forget_indexes, .store_changed = forget_indexes, .closed = closed,
+	.opened = opened,
+	.row = row,
+	.retracted = forget_indexes,
+	.store_changed = forget_indexes,
+	.closed = closed,
 };
 
 /* --- requests and messages ---------------------------------------------------------------------------------------- */
 
-struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table, uint32_t schema)
+struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
+                            uint32_t schema)
 {
 	struct group *g = turn_find(n, id);
 
@@ -119,7 +130,7 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 		wait_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
 		return NULL;
 	}
-	if (indexes_deleted(n, g)) {                     /* the router's cache is outdated; the name may be another table's by now */
+	if (indexes_deleted(n, g)) { /* the router's cache is outdated; the name may be another table's by now */
 		wait_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
 		return NULL;
 	}
@@ -271,8 +282,8 @@ bool service_rests(struct node *n, struct group *g)
 {
 	const struct service_group *s = service_group(g);
 
-	return !group_is_leader(g) ||
-	       (lock_table_count(group_locks(g)) == 0 && s->ttl.attribute.n == 0 && index_stream_rests(g) && backfill_rests(n, g));
+	return !group_is_leader(g) || (lock_table_count(group_locks(g)) == 0 && s->ttl.attribute.n == 0 &&
+	                               index_stream_rests(g) && backfill_rests(n, g));
 }
 
 bool service_waits(const struct node *n)

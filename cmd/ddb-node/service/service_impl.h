@@ -13,30 +13,30 @@
 #include "service/service.h"
 #include "service/ttl.h"
 
-struct parked;                                   /* a request that waits for a moment, because its group is being split */
+struct parked; /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);
 
-struct service {                                 /* of a node */
+struct service { /* of a node */
 	struct parked_list parked;
 	size_t nparked;
-	struct caps_list loaded;                 /* of groups that clients use */
-	bool busy;                               /* service_set_busy */
+	struct caps_list loaded; /* of groups that clients use */
+	bool busy;               /* service_set_busy */
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;
-	struct digest_hasher *sums;                /* NULL: nobody has asked for sums yet */
+	struct digest_hasher *sums; /* NULL: nobody has asked for sums yet */
 };
 
-struct service_group {                           /* what the service keeps of a group */
-	struct index_set indexes;                /* as of the newest proposed state, if indexes_known (indexes_of) */
-	uint64_t indexes_slot;                   /* the slot that wrote them; 0: none that is still in flight */
-	bool deleted;                            /* as of the same state: indexes_deleted */
+struct service_group {            /* what the service keeps of a group */
+	struct index_set indexes; /* as of the newest proposed state, if indexes_known (indexes_of) */
+	uint64_t indexes_slot;    /* the slot that wrote them; 0: none that is still in flight */
+	bool deleted;             /* as of the same state: indexes_deleted */
 	bool indexes_known;
-	struct index_stream *stream;             /* owned (index_stream.h) */
+	struct index_stream *stream; /* owned (index_stream.h) */
 	struct backfill backfill;
 	struct ttl ttl;
 	struct caps caps;
-	uint64_t calm_until;                     /* a split waits for the store until then; 0: none does */
+	uint64_t calm_until; /* a split waits for the store until then; 0: none does */
 };
 
 static inline struct service *service_of(const struct node *n)
@@ -56,35 +56,46 @@ static inline struct service_group *service_group(const struct group *g)
 #define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
 
 /* --- service.c */
-void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);  /* without waiting for a split */
+/* without waiting for a split */
+void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 /* The group, if a request for it belongs here; else it is refused and NULL returned. */
-struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table, uint32_t schema);
-bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);    /* else it is refused */
-/* The same for a get or a scan.  *consistent: an enum msg_read; afterwards 1 for a strongly consistent read, and 0 for others. */
+struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
+                            uint32_t schema);
+/* else it is refused */
+bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);
+/*
+ * The same for a get or a scan.  *consistent: an enum msg_read; afterwards 1 for a strongly consistent read, and 0 for
+ * others.
+ */
 bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent);
 
 /* --- indexes.c */
-/* The indexes that the group maintains, as of its newest proposed state, without any n = 0.  Valid until its next entry. */
+/*
+ * The indexes that the group maintains, as of its newest proposed state, without any n = 0.  Valid until its next
+ * entry.
+ */
 const struct index_set *indexes_of(struct node *n, struct group *g);
-bool indexes_deleted(struct node *n, struct group *g);                          /* the table is; the group stays for its stream alone */
-uint64_t indexes_version(struct node *n, struct group *g);                      /* of those that are chosen; 0 = none */
+bool indexes_deleted(struct node *n, struct group *g);     /* the table is; the group stays for its stream alone */
+uint64_t indexes_version(struct node *n, struct group *g); /* of those that are chosen; 0 = none */
 /* Have the group maintain these from the entry on that says so. */
 enum result indexes_set(struct node *n, struct group *g, struct bytes definition);
-uint64_t indexes_slot(struct node *n, struct group *g);                         /* the entry that says which they are; 0: an old one */
+uint64_t indexes_slot(struct node *n, struct group *g); /* the entry that says which they are; 0: an old one */
 
 /* --- exec.c */
-struct effect {                                  /* of one op on one image */
+struct effect { /* of one op on one image */
 	bool changes;
-	struct bytes image;                      /* n = 0: delete */
-	struct buf made, why;                    /* an update's new image; why it cannot be */
+	struct bytes image;   /* n = 0: delete */
+	struct buf made, why; /* an update's new image; why it cannot be */
 };
-bool exec_check_op(const struct msg_op *op, const struct index_set *set);       /* is it well-formed, for a table with these? */
+/* is it well-formed, for a table with these? */
+bool exec_check_op(const struct msg_op *op, const struct index_set *set);
 /* What op makes of old, in a table with these indexes, into e; *text says why if it is INVALID, and may lie in e. */
 enum result exec_effect(const struct msg_op *op, const struct image *old, const struct index_set *set, struct effect *e,
-			struct bytes *text);
-bool exec_grows(const struct effect *e, const struct image *old);       /* the item is new, or larger */
+                        struct bytes *text);
+bool exec_grows(const struct effect *e, const struct image *old); /* the item is new, or larger */
 void exec_effect_fini(struct effect *e);
-uint64_t exec_group_bytes(const struct group *g, const struct index_set *set);  /* as in messages.def; without local indexes 0 */
+/* as in messages.def; without local indexes 0 */
+uint64_t exec_group_bytes(const struct group *g, const struct index_set *set);
 void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
@@ -110,13 +121,13 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
-uint64_t tx_oldest_lock(struct node *n, struct group *g);                       /* its time, as of what is chosen; UINT64_MAX: none */
+uint64_t tx_oldest_lock(struct node *n, struct group *g); /* its time, as of what is chosen; UINT64_MAX: none */
 void tx_ask(struct node *n, struct bytes body);
 void tx_told(struct node *n, struct bytes body);
-void tx_tick(struct node *n, struct group *g);                                  /* ask about what has been held for too long */
+void tx_tick(struct node *n, struct group *g); /* ask about what has been held for too long */
 
 /* --- parting.c */
-void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);        /* MSG_group_split */
+void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_group_split */
 /* Does the request wait until the split is over?  Then it is carried out by split_request_flush. */
 bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void split_request_flush(struct node *n);

@@ -1,6 +1,7 @@
 /*
  * autoadmin asks the leader of a group to split it.  Source: DESIGN, Splits.
- * Requests that come while the split is under way wait here for some milliseconds, so that their askers need not try again.
+ * Requests that come while the split is under way wait here for some milliseconds, so that their askers need not try
+ * again.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,10 +10,10 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-#define PARKED_MAX 4096u                         /* others are refused */
+#define PARKED_MAX 4096u /* others are refused */
 #define PATIENCE_US 500000u
-#define CALM_US 200000u                          /* for which a split waits for the store */
-#define COUNTED_MAX 2000u                        /* rows of which the middle one is found by counting */
+#define CALM_US 200000u   /* for which a split waits for the store */
+#define COUNTED_MAX 2000u /* rows of which the middle one is found by counting */
 
 /* --- requests that wait ------------------------------------------------------------------------------------------- */
 
@@ -20,7 +21,7 @@ struct parked {
 	STAILQ_ENTRY(parked) next;
 	uint64_t conn, rid, since;
 	unsigned type;
-	bool splits;                             /* it asks for the split that has just been proposed */
+	bool splits; /* it asks for the split that has just been proposed */
 	size_t n;
 	uint8_t body[];
 };
@@ -41,15 +42,17 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 		const struct group *child = turn_find(n, m.child);
 
 		g = turn_find(n, m.group);
-		return g != NULL && (is_calming(n, g) || split_is_proposed(g) || (child != NULL && split_is_waited_for(n, child, false)));
+		return g != NULL && (is_calming(n, g) || split_is_proposed(g) ||
+		                     (child != NULL && split_is_waited_for(n, child, false)));
 	}
 	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get))
 		return false;
-	g = turn_find(n, load_u64(body.p));              /* each of them begins with its group */
+	g = turn_find(n, load_u64(body.p)); /* each of them begins with its group */
 	return g != NULL && split_is_waited_for(n, g, write);
 }
 
-static struct parked *park(struct service *s, uint64_t conn, uint64_t rid, uint64_t since, unsigned type, struct bytes body)
+static struct parked *park(struct service *s, uint64_t conn, uint64_t rid, uint64_t since, unsigned type,
+                           struct bytes body)
 {
 	struct parked *p = mem_new(sizeof *p + body.n);
 
@@ -108,12 +111,12 @@ void split_request_fini(struct service *s)
 /* --- where to split ----------------------------------------------------------------------------------------------- */
 
 /*
- * A new group begins with a hash, so that all items with the same partition key stay together.  System rows lie before a hash that begins
- * with 1.
+ * A new group begins with a hash, so that all items with the same partition key stay together.  System rows lie before
+ * a hash that begins with 1.
  */
 struct place {
 	uint8_t hash[KEY_HASH_N];
-	size_t n;                                /* autoadmin may ask for a shorter one */
+	size_t n; /* autoadmin may ask for a shorter one */
 };
 
 static struct bytes view(const struct place *p)
@@ -193,15 +196,17 @@ static const char *choose(struct node *n, struct group *g, struct bytes wanted, 
 	struct place first, last, behind;
 	uint64_t rows = group_stored(g)->rows;
 
-	if (wanted.n > 0) {                              /* there need not be any items */
+	if (wanted.n > 0) { /* there need not be any items */
 		*out = place_of(wanted);
-		return out->hash[0] != 0 && group_in_range(g, view(out)) && bytes_cmp(view(out), group_low(g)) > 0 ? NULL :
-			"the partition cannot be split at this key";
+		return out->hash[0] != 0 && group_in_range(g, view(out)) && bytes_cmp(view(out), group_low(g)) > 0
+		               ? NULL
+		               : "the partition cannot be split at this key";
 	}
-	if (!find(n, g, group_low(g), false, &first) || !find(n, g, group_high(g), true, &last) || bytes_eq(view(&first), view(&last)))
+	if (!find(n, g, group_low(g), false, &first) || !find(n, g, group_high(g), true, &last) ||
+	    bytes_eq(view(&first), view(&last)))
 		return "the partition has no two items with different partition keys";
 	behind = first;
-	next(&behind);                                   /* last is behind first, so there is one */
+	next(&behind); /* last is behind first, so there is one */
 	if (behind.hash[0] == 0)
 		behind = (struct place){ { 1 }, KEY_HASH_N };
 	if (rows <= COUNTED_MAX)
@@ -219,7 +224,8 @@ static void answer(struct node *n, uint64_t conn, uint64_t rid, enum result r, c
 {
 	struct buf b = { 0 };
 
-	msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = bytes_str(text) }, MSG_VERSION);
+	msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = bytes_str(text) },
+	                     MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_group_parted, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -246,8 +252,8 @@ static void tell(struct node *n, struct group *g, const struct msg_group_split *
 }
 
 /*
- * A new group has to wait for what is on its way to the store.  So the split waits for that before it is proposed, when no request has to wait
- * yet; but not for long, because more may come all the time.
+ * A new group has to wait for what is on its way to the store.  So the split waits for that before it is proposed, when
+ * no request has to wait yet; but not for long, because more may come all the time.
  */
 static bool wait_for_calm(struct node *n, struct group *g)
 {
@@ -262,7 +268,8 @@ static bool wait_for_calm(struct node *n, struct group *g)
 	return false;
 }
 
-static void part(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid, struct bytes body)
+static void part(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid,
+                 struct bytes body)
 {
 	struct place place;
 	const char *why = choose(n, g, m->key, &place);
@@ -279,7 +286,8 @@ static void part(struct node *n, struct group *g, const struct msg_group_split *
 	else if (split_propose(n, g, m->child, view(&place), &slot) != RESULT_OK)
 		answer(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
 	else
-		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;       /* until both groups take requests */
+		/* until both groups take requests */
+		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;
 }
 
 void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)

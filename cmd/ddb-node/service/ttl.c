@@ -1,7 +1,7 @@
 /*
- * An expired item is deleted by an ordinary write.  Source: the developer guide, "Using time to live (TTL) in DynamoDB": an item has
- * expired once its attribute, a Number of seconds since 1970, is not in the future; an attribute of more than five years ago is
- * taken for a mistake, and the item stays.
+ * An expired item is deleted by an ordinary write.  Source: the developer guide, "Using time to live (TTL) in
+ * DynamoDB": an item has expired once its attribute, a Number of seconds since 1970, is not in the future; an attribute
+ * of more than five years ago is taken for a mistake, and the item stays.
  */
 #include "service/ttl.h"
 
@@ -13,10 +13,10 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-#define ENTRY_KEYS_MAX 25                        /* in one entry: a slice stops there */
+#define ENTRY_KEYS_MAX 25 /* in one entry: a slice stops there */
 #define AGE_S_MAX (5 * 365 * 86400ull)
-#define SLICES_MAX 4u                            /* in a tick, of one group, while much of what is looked at has expired */
-#define MUCH 8u                                  /* one row of so many */
+#define SLICES_MAX 4u /* in a tick, of one group, while much of what is looked at has expired */
+#define MUCH 8u       /* one row of so many */
 
 void ttl_set(struct group *g, struct bytes attribute)
 {
@@ -42,7 +42,8 @@ static bool is_over(struct bytes attribute, struct bytes item, uint64_t now_s)
 	struct num end, now = num_of_u64(now_s), oldest = num_of_u64(now_s > AGE_S_MAX ? now_s - AGE_S_MAX : 0);
 	struct value v;
 
-	return item_get(item, attribute, &v) && item_value_num(v, &end) && num_cmp(&end, &now) <= 0 && num_cmp(&end, &oldest) > 0;
+	return item_get(item, attribute, &v) && item_value_num(v, &end) && num_cmp(&end, &now) <= 0 &&
+	       num_cmp(&end, &oldest) > 0;
 }
 
 /* An item that a transaction may have locked stays until the next pass. */
@@ -53,10 +54,10 @@ static bool has_expired(struct group *g, struct bytes key, struct bytes item, ui
 }
 
 struct slice {
-	struct buf keys, last;                   /* of the expired items; the last key looked at */
-	uint32_t n;                              /* expired items */
-	size_t rows;                             /* looked at */
-	bool end;                                /* of the pass */
+	struct buf keys, last; /* of the expired items; the last key looked at */
+	uint32_t n;            /* expired items */
+	size_t rows;           /* looked at */
+	bool end;              /* of the pass */
 };
 
 /* The newest proposed images decide, as for any write (DESIGN, D5). */
@@ -119,7 +120,9 @@ static bool expire(struct node *n, struct group *g, const struct slice *s)
 	return ok;
 }
 
-/* A slice whose deletes could not be proposed is looked at again.  True if the next slice will probably find much, too. */
+/*
+ * A slice whose deletes could not be proposed is looked at again.  True if the next slice will probably find much, too.
+ */
 static bool delete_slice(struct node *n, struct group *g)
 {
 	struct ttl *t = &service_group(g)->ttl;
@@ -136,7 +139,7 @@ static bool delete_slice(struct node *n, struct group *g)
 			t->at = t->began + service_of(n)->opt.ttl_pass_us;
 		} else {
 			buf_bytes(&t->from, buf_view(&s.last));
-			buf_u8(&t->from, 0);                     /* the next key there can be */
+			buf_u8(&t->from, 0); /* the next key there can be */
 			more = s.n * MUCH >= s.rows;
 		}
 	}
@@ -152,8 +155,9 @@ static bool may_delete(struct node *n, struct group *g)
 }
 
 /*
- * A slice costs little, and about the same whatever is in it.  But items may expire as fast as they can be written, as those of the
- * ledger do after every transaction.  So while much of what is looked at has expired, several slices follow at once.
+ * A slice costs little, and about the same whatever is in it.  But items may expire as fast as they can be written, as
+ * those of the ledger do after every transaction.  So while much of what is looked at has expired, several slices
+ * follow at once.
  */
 void ttl_tick(struct node *n)
 {

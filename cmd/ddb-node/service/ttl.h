@@ -7,14 +7,14 @@
 struct node;
 struct group;
 
-struct ttl {                                     /* of a group */
-	struct bytes attribute;                  /* owned; the attribute that says when an item expires; n = 0: items do not expire */
-	struct buf from;                         /* the key where the pass goes on; empty: a new pass begins */
-	uint64_t began, at;                      /* when this pass began; when the next slice is due */
+struct ttl {                    /* of a group */
+	struct bytes attribute; /* owned; the attribute that says when an item expires; n = 0: items do not expire */
+	struct buf from;        /* the key where the pass goes on; empty: a new pass begins */
+	uint64_t began, at;     /* when this pass began; when the next slice is due */
 };
 
-void ttl_set(struct group *g, struct bytes attribute);   /* copies it; empty: items do not expire */
-void ttl_tick(struct node *n);                           /* reads a slice of one group, if one is due */
+void ttl_set(struct group *g, struct bytes attribute); /* copies it; empty: items do not expire */
+void ttl_tick(struct node *n);                         /* reads a slice of one group, if one is due */
 void ttl_fini(struct ttl *t);
 
 #endif

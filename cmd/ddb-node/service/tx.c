@@ -1,6 +1,6 @@
 /*
- * Source: DESIGN, Transactions; Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23, section 4.
- * A prepared item is a row with a lock.  Preparing, committing and cancelling are ordinary writes.
+ * Source: DESIGN, Transactions; Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23,
+ * section 4.  A prepared item is a row with a lock.  Preparing, committing and cancelling are ordinary writes.
  */
 #include <stdlib.h>
 
@@ -35,18 +35,23 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 	return good;
 }
 
-/* The entries are later than the commit timestamp.  So whoever locks or writes one of the items next gets a later time. */
+/*
+ * The entries are later than the commit timestamp.  So whoever locks or writes one of the items next gets a later time.
+ */
 enum result tx_finish_propose(struct tx_finishing *f)
 {
 	enum result v = change_propose(&f->change, f->time, &f->depends);
 
 	if (v == RESULT_OK)
-		metrics_add(f->commit ? &service_of(f->n)->metrics.tx_committed : &service_of(f->n)->metrics.tx_cancelled, 1);
+		metrics_add(f->commit ? &service_of(f->n)->metrics.tx_committed
+		                      : &service_of(f->n)->metrics.tx_cancelled,
+		            1);
 	return v;
 }
 
 /* Each key is finished by itself, so the keys need not be in one entry. */
-void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit, uint64_t time)
+void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit,
+                       uint64_t time)
 {
 	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit, .time = commit ? time : 0 };
 	change_begin(&f->change, n, g);
@@ -119,7 +124,8 @@ uint64_t tx_oldest_lock(struct node *n, struct group *g)
 	uint64_t oldest = UINT64_MAX;
 
 	for (const struct lock_table_key *k = group_locks(g)->keys; k != NULL; k = k->hh.next)
-		if (image_look(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked && im.time < oldest)
+		if (image_look(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked &&
+		    im.time < oldest)
 			oldest = im.time;
 	buf_fini(&im.row);
 	return oldest;
@@ -127,7 +133,8 @@ uint64_t tx_oldest_lock(struct node *n, struct group *g)
 
 /* --- get ---------------------------------------------------------------------------------------------------------- */
 
-static enum result get_one(struct node *n, struct group *g, const struct msg_tx_key *k, size_t *bytes, struct buf *results)
+static enum result get_one(struct node *n, struct group *g, const struct msg_tx_key *k, size_t *bytes,
+                           struct buf *results)
 {
 	struct msg_tx_item a = { 0 };
 	struct buf projected = { 0 };
@@ -161,7 +168,8 @@ static enum result get_one(struct node *n, struct group *g, const struct msg_tx_
 	return r;
 }
 
-static enum result get_all(struct node *n, struct group *g, struct bytes gets, struct buf *results, struct bytes *elsewhere)
+static enum result get_all(struct node *n, struct group *g, struct bytes gets, struct buf *results,
+                           struct bytes *elsewhere)
 {
 	struct bytes raw;
 	uint32_t count = 0;
@@ -223,10 +231,12 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		wait_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_got);
 	} else if (r != RESULT_OK) {
 		wait_refuse(n, g, conn, rid, MSG_tx_got, r,
-			    r == RESULT_INVALID ? "Aggregated size of the items exceeds the maximum of 4 MB" :
-			    r == RESULT_INTERNAL ? malformed : NULL);
+		            r == RESULT_INVALID    ? "Aggregated size of the items exceeds the maximum of 4 MB"
+		            : r == RESULT_INTERNAL ? malformed
+		                                   : NULL);
 	} else {
-		msg_put_tx_got(&out, &(struct msg_tx_got){ .result = RESULT_OK, .results = buf_view(&results) }, MSG_VERSION);
+		msg_put_tx_got(&out, &(struct msg_tx_got){ .result = RESULT_OK, .results = buf_view(&results) },
+		               MSG_VERSION);
 		wait_read(n, g, 0, conn, rid, MSG_tx_got, buf_view(&out));
 	}
 	buf_fini(&results);

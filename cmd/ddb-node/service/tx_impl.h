@@ -4,22 +4,25 @@
 
 #include "service/change.h"
 
-struct tx_finishing {                            /* the commit or cancellation of a transaction in one group */
+struct tx_finishing { /* the commit or cancellation of a transaction in one group */
 	struct node *n;
 	struct group *g;
 	struct bytes txid;
 	bool commit;
-	uint64_t time;                           /* the commit timestamp; 0: there is none */
-	uint32_t keys;                           /* number of keys so far */
+	uint64_t time; /* the commit timestamp; 0: there is none */
+	uint32_t keys; /* number of keys so far */
 	struct change change;
-	uint64_t depends;                        /* the newest slot that the answer rests on */
+	uint64_t depends; /* the newest slot that the answer rests on */
 };
 
 /* --- tx.c */
-void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit, uint64_t time);
+void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, struct bytes txid, bool commit,
+                       uint64_t time);
 void tx_finishing_fini(struct tx_finishing *f);
-/* Finish one key.  A key without a lock of this transaction is left alone: it is finished, or was never prepared.
- * False: its row cannot be read. */
+/*
+ * Finish one key.  A key without a lock of this transaction is left alone: it is finished, or was never prepared.
+ * False: its row cannot be read.
+ */
 bool tx_finish_one(struct tx_finishing *f, struct bytes key);
 enum result tx_finish_propose(struct tx_finishing *f);
 

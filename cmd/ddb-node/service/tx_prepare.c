@@ -1,4 +1,7 @@
-/* Locks the items of a transaction in one group: all of them, or none.  Each operation gets a result of its own.  Source: as tx.c. */
+/*
+ * Locks the items of a transaction in one group: all of them, or none.  Each operation gets a result of its own.
+ * Source: as tx.c.
+ */
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -8,17 +11,17 @@
 #include "service/index/index_stream.h"
 #include "service/tx_impl.h"
 
-#define LOCKS_MAX 65536u                         /* in the lock table of a group */
+#define LOCKS_MAX 65536u /* in the lock table of a group */
 
 static const char malformed[] = "malformed request";
 
-struct part {                                    /* one op */
+struct part { /* one op */
 	struct msg_op op;
 	struct image old;
 	struct effect effect;
-	struct buf lock, units;                  /* the lock to write; the capacity in indexes */
-	struct buf moves;                        /* list of index_change: what a commit will write into global indexes, if they have caps */
-	bool kept;                               /* the same lock is there already */
+	struct buf lock, units; /* the lock to write; the capacity in indexes */
+	struct buf moves; /* list of index_change: what a commit will write into global indexes, if they have caps */
+	bool kept;        /* the same lock is there already */
 	struct msg_tx_result result;
 };
 
@@ -29,11 +32,11 @@ struct preparing {
 	struct part *part;
 	uint32_t nparts;
 	struct change change;
-	uint64_t depends;                        /* the newest slot that a decision rests on */
-	size_t bytes, attributes;                /* of all items, each old or new, whichever is larger; of the items in the answer */
+	uint64_t depends;         /* the newest slot that a decision rests on */
+	size_t bytes, attributes; /* of all items, each old or new, whichever is larger; of the items in the answer */
 	enum result result;
 	struct bytes text;
-	struct bytes elsewhere;                  /* the key that is not here, if one is not */
+	struct bytes elsewhere; /* the key that is not here, if one is not */
 };
 
 static bool refuse(struct preparing *p, enum result r, struct bytes text)
@@ -45,19 +48,24 @@ static bool refuse(struct preparing *p, enum result r, struct bytes text)
 
 static void make_lock(struct preparing *p, struct part *t)
 {
-	struct tx_lock l = { .txid = p->m.txid, .ledger_group = p->m.ledger_group, .ledger_key = p->m.ledger_key,
-			  .timestamp = p->m.timestamp, .kind = TX_LOCK_CHECK, .exists = t->old.found, .image = t->effect.image };
+	struct tx_lock l = { .txid = p->m.txid,
+		             .ledger_group = p->m.ledger_group,
+		             .ledger_key = p->m.ledger_key,
+		             .timestamp = p->m.timestamp,
+		             .kind = TX_LOCK_CHECK,
+		             .exists = t->old.found,
+		             .image = t->effect.image };
 
 	if (t->op.kind == MSG_OP_DELETE)
 		l.kind = TX_LOCK_DELETE;
-	else if (l.image.n > 0)                  /* an update of a missing item may leave it missing */
+	else if (l.image.n > 0) /* an update of a missing item may leave it missing */
 		l.kind = TX_LOCK_PUT;
 	tx_lock_put(&t->lock, &l);
 }
 
 /*
- * An item that was written after the transaction's timestamp refuses the prepare.  The write may have been the commit of this
- * transaction, if the prepare is a late copy.
+ * An item that was written after the transaction's timestamp refuses the prepare.  The write may have been the commit
+ * of this transaction, if the prepare is a late copy.
  */
 static bool too_late(const struct preparing *p, const struct image *old)
 {
@@ -89,7 +97,8 @@ static enum result evaluate(struct preparing *p, struct part *t)
 		return RESULT_CONFLICT;
 	}
 	r = exec_effect(&t->op, &t->old, p->change.set, &t->effect, &t->result.text);
-	if (r == RESULT_OK && exec_grows(&t->effect, &t->old) && collection_is_full(p->n, p->g, p->change.set, t->op.key))
+	if (r == RESULT_OK && exec_grows(&t->effect, &t->old) &&
+	    collection_is_full(p->n, p->g, p->change.set, t->op.key))
 		return RESULT_COLLECTION_FULL;
 	return r;
 }
@@ -119,7 +128,9 @@ static enum result look_at_indexes(struct preparing *p, struct part *t)
 	if (p->m.cap == 0 || p->change.set->n == p->change.set->locals || t->op.kind == MSG_OP_CHECK)
 		return RESULT_OK;
 	change_begin(&c, p->n, p->g);
-	change_item(&c, &(struct change_item){ .key = t->op.key, .old = t->old.found ? t->old.item : BYTES_NONE, .new = t->effect.image });
+	change_item(&c, &(struct change_item){ .key = t->op.key,
+	                                       .old = t->old.found ? t->old.item : BYTES_NONE,
+	                                       .new = t->effect.image });
 	t->moves = c.part.moves;
 	c.part.moves = (struct buf){ 0 };
 	change_fini(&c);
@@ -180,15 +191,18 @@ static bool read_parts(struct preparing *p)
 	while (msg_list_next(&ops, &raw)) {
 		struct part *t = &p->part[p->nparts];
 
-		if (p->nparts == ENTRY_OPS_MAX || !msg_get_op(raw, &t->op, MSG_VERSION) || !exec_check_op(&t->op, p->change.set))
+		if (p->nparts == ENTRY_OPS_MAX || !msg_get_op(raw, &t->op, MSG_VERSION) ||
+		    !exec_check_op(&t->op, p->change.set))
 			return refuse(p, RESULT_INTERNAL, bytes_str(malformed));
 		p->elsewhere = t->op.key;
 		if (!group_in_range(p->g, t->op.key))
 			return refuse(p, RESULT_NO_GROUP, BYTES_NONE);
 		for (uint32_t i = 0; i < p->nparts; i++)
 			if (bytes_eq(p->part[i].op.key, t->op.key))
-				return refuse(p, RESULT_INVALID,
-					      bytes_str("Transaction request cannot include multiple operations on one item"));
+				return refuse(
+					p, RESULT_INVALID,
+					bytes_str(
+						"Transaction request cannot include multiple operations on one item"));
 		p->nparts++;
 	}
 	if (ops.n > 0 || p->nparts == 0)
@@ -202,9 +216,12 @@ static void put_prepared(struct preparing *p, bool evaluated, struct buf *out)
 
 	for (uint32_t i = 0; evaluated && i < p->nparts; i++)
 		MSG_LIST_PUT(&results, tx_result, &p->part[i].result, MSG_VERSION);
-	msg_put_tx_prepared(out, &(struct msg_tx_prepared){ .result = (uint16_t)p->result, .text = p->text,
-							    .results = buf_view(&results),
-							    .group_bytes = exec_group_bytes(p->g, p->change.set) }, MSG_VERSION);
+	msg_put_tx_prepared(out,
+	                    &(struct msg_tx_prepared){ .result = (uint16_t)p->result,
+	                                               .text = p->text,
+	                                               .results = buf_view(&results),
+	                                               .group_bytes = exec_group_bytes(p->g, p->change.set) },
+	                    MSG_VERSION);
 	buf_fini(&results);
 }
 
@@ -216,8 +233,10 @@ static void charge(const struct preparing *p)
 
 		if (!p->part[i].kept)
 			caps_charge(p->n, p->g, CAPS_WRITE, p->m.cap,
-				    2 * capacity_write_halves(a->old_bytes > a->new_bytes ? a->old_bytes : a->new_bytes) +
-				    caps_local_halves(p->change.set, a->indexes), p->part[i].op.key);
+			            2 * capacity_write_halves(a->old_bytes > a->new_bytes ? a->old_bytes
+			                                                                  : a->new_bytes) +
+			                    caps_local_halves(p->change.set, a->indexes),
+			            p->part[i].op.key);
 		if (p->result == RESULT_OK)
 			index_stream_pay(p->n, p->g, p->m.cap, buf_view(&p->part[i].moves), a->indexes);
 	}
@@ -254,8 +273,9 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 		const struct part *t = &p->part[i];
 
 		if (t->lock.n > 0)
-			change_item(&p->change, &(struct change_item){
-				.key = t->op.key, .new = t->old.found ? t->old.item : ITEM_EMPTY, .lock = buf_view(&t->lock) });
+			change_item(&p->change, &(struct change_item){ .key = t->op.key,
+			                                               .new = t->old.found ? t->old.item : ITEM_EMPTY,
+			                                               .lock = buf_view(&t->lock) });
 	}
 	if (good && p->m.cap > 0)
 		charge(p);

@@ -1,5 +1,7 @@
-/* Finishes transactions whose coordinator is gone.  The leader of a locked item asks the leader of the ledger's row, and that row
- * decides.  Source: as tx.c. */
+/*
+ * Finishes transactions whose coordinator is gone.  The leader of a locked item asks the leader of the ledger's row,
+ * and that row decides.  Source: as tx.c.
+ */
 #include <string.h>
 
 #include "data/attr.h"
@@ -8,7 +10,7 @@
 #include "item/item_edit.h"
 #include "service/tx_impl.h"
 
-#define ASKS_MAX 64u                             /* transactions that a group asks about in one tick */
+#define ASKS_MAX 64u /* transactions that a group asks about in one tick */
 
 static void ask(struct node *n, const struct tx_lock *l)
 {
@@ -26,7 +28,9 @@ void tx_tick(struct node *n, struct group *g)
 	unsigned looked = 0;
 	struct lock_table_key *k;
 
-	while (group_leads(g) && looked < ASKS_MAX && (k = lock_table_due(group_locks(g), turn_now(n), service_of(n)->opt.lock_us, replica_retry_us(n))) != NULL) {
+	while (group_leads(g) && looked < ASKS_MAX &&
+	       (k = lock_table_due(group_locks(g), turn_now(n), service_of(n)->opt.lock_us, replica_retry_us(n))) !=
+	               NULL) {
 		struct bytes key = { k->key, k->n };
 		struct image im = { 0 };
 		bool ok;
@@ -35,7 +39,7 @@ void tx_tick(struct node *n, struct group *g)
 			lock_table_ask(group_locks(g), k, (struct bytes){ last, sizeof last }, turn_now(n));
 			continue;
 		}
-		if (!group_in_range(g, key)) {           /* until a split is applied; then another group has it */
+		if (!group_in_range(g, key)) { /* until a split is applied; then another group has it */
 			lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N }, turn_now(n));
 			continue;
 		}
@@ -50,7 +54,8 @@ void tx_tick(struct node *n, struct group *g)
 			if (ok)
 				lock_table_free(group_locks(g), k);
 			else
-				lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N }, turn_now(n));
+				lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N },
+				               turn_now(n));
 		}
 		buf_fini(&im.row);
 	}
@@ -65,7 +70,10 @@ static bool attribute_is(struct bytes item, const char *name, uint8_t tag, struc
 	return item_get(item, bytes_str(name), &v) && v.tag == tag && bytes_eq(v.body, wanted);
 }
 
-/* Cancel a pending transaction.  Either this write comes first, or the coordinator's, which has the condition that the state is P. */
+/*
+ * Cancel a pending transaction.  Either this write comes first, or the coordinator's, which has the condition that the
+ * state is P.
+ */
 static void give_up(struct node *n, struct group *g, struct bytes key, struct bytes item)
 {
 	struct item_step step = { .name = BYTES_LIT(LEDGER_STATE) };
@@ -85,7 +93,10 @@ static void give_up(struct node *n, struct group *g, struct bytes key, struct by
 	buf_fini(&row);
 }
 
-/* What the ledger's row decides; 0: nothing yet.  Without a row the transaction is cancelled, because a commit needs the row. */
+/*
+ * What the ledger's row decides; 0: nothing yet.  Without a row the transaction is cancelled, because a commit needs
+ * the row.
+ */
 static uint8_t fate(const struct image *im, struct bytes txid)
 {
 	if (!im->found || !attribute_is(im->item, LEDGER_ID, ITEM_B, txid))
@@ -103,7 +114,8 @@ static void tell(struct node *n, const struct msg_tx_ask *m, uint8_t state, stru
 
 	if (state != MSG_TX_COMMITTED || !attr_u64(row, LEDGER_COMMIT, SERVICE_TIME_US_MAX, &told.time))
 		told.time = 0;
-	msg_put_tx_told(&b, &told, service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
+	msg_put_tx_told(&b, &told,
+	                service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? MSG_VERSION : MSG_VERSION_MIN);
 	turn_send(n, m->from, MSG_tx_told, buf_view(&b), 0);
 	buf_fini(&b);
 }

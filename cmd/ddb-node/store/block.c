@@ -3,7 +3,7 @@
 #include <libdeflate.h>
 
 #define CRC_BYTES 4
-#define HEAD_BYTES 8                             /* the checksum, and how many bytes of rows follow */
+#define HEAD_BYTES 8 /* the checksum, and how many bytes of rows follow */
 
 static uint32_t checksum(struct bytes v, uint64_t run, uint64_t number)
 {
@@ -37,7 +37,8 @@ bool block_open(struct bytes raw, uint64_t run, uint64_t number, struct block *o
 {
 	uint32_t rows;
 
-	if (raw.n < HEAD_BYTES || load_u32(raw.p) != checksum((struct bytes){ raw.p + CRC_BYTES, raw.n - CRC_BYTES }, run, number))
+	if (raw.n < HEAD_BYTES ||
+	    load_u32(raw.p) != checksum((struct bytes){ raw.p + CRC_BYTES, raw.n - CRC_BYTES }, run, number))
 		return false;
 	rows = load_u32(raw.p + CRC_BYTES);
 	out->rows = (struct bytes){ raw.p + HEAD_BYTES, rows };

@@ -1,5 +1,6 @@
 /*
- * block: rows in key order, packed together under one checksum.  The runs of a store consist of blocks.  Format: ddb-store(5).
+ * block: rows in key order, packed together under one checksum.  The runs of a store consist of blocks.  Format:
+ * ddb-store(5).
  *
  *	block_begin(&b);
  *	block_add(&b, key, row);                 -- keys ascend; row.n = 0: the key is deleted
@@ -15,20 +16,23 @@
 
 /* A block is sealed when it has so many bytes; a large row may exceed it. */
 #define BLOCK_BYTES 4096u
-/* Of rows that are read one after the other: a large block costs half as much a row.  Two fill a page of a run, with what SQLite adds to them. */
+/*
+ * Of rows that are read one after the other: a large block costs half as much a row.  Two fill a page of a run, with
+ * what SQLite adds to them.
+ */
 #define BLOCK_BYTES_IN_ORDER (32768u - 128)
 
 struct block {
 	struct bytes rows;
-	struct bytes until;                      /* a key from here on is in a later block; n = 0: there is none */
+	struct bytes until; /* a key from here on is in a later block; n = 0: there is none */
 };
 
-void block_begin(struct buf *b);                 /* clears b */
+void block_begin(struct buf *b); /* clears b */
 void block_add(struct buf *b, struct bytes key, struct bytes row);
 /* The checksum covers the place of the block, too: a block that lies where another belongs is damaged. */
 void block_seal(struct buf *b, uint64_t run, uint64_t number, struct bytes until);
 
-bool block_open(struct bytes raw, uint64_t run, uint64_t number, struct block *out);     /* false: it is damaged */
-bool block_next(struct bytes *rows, struct bytes *key, struct bytes *row);               /* false: there is no more */
+bool block_open(struct bytes raw, uint64_t run, uint64_t number, struct block *out); /* false: it is damaged */
+bool block_next(struct bytes *rows, struct bytes *key, struct bytes *row);           /* false: there is no more */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * change_log_id: under which ids a store keeps the history of a group (ddb-store(5)): a group of rows for each chapter, which go all at once.
- * Groups of tables have smaller ids.
+ * change_log_id: under which ids a store keeps the history of a group (ddb-store(5)): a group of rows for each chapter,
+ * which go all at once.  Groups of tables have smaller ids.
  */
 #ifndef NODE_STORE_CHANGE_LOG_ID_H
 #define NODE_STORE_CHANGE_LOG_ID_H

@@ -2,7 +2,8 @@
 
 #include <stdbool.h>
 
-#define EASY_SHARE 4                             /* a late sweep holds back nothing while it could end in time by merging so many bytes for a new one */
+/* a late sweep holds back nothing while it could end in time by merging so many bytes for a new one */
+#define EASY_SHARE 4
 
 static uint64_t sum_of(const uint64_t *v, size_t n)
 {
@@ -14,8 +15,9 @@ static uint64_t sum_of(const uint64_t *v, size_t n)
 }
 
 /*
- * Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units.  A small store gets more:
- * its sweeps begin with COMPACTION_PLAN_MAJOR_UNITS_MIN, and would hold back new rows to save very little.
+ * Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units.  A
+ * small store gets more: its sweeps begin with COMPACTION_PLAN_MAJOR_UNITS_MIN, and would hold back new rows to save
+ * very little.
  */
 uint64_t compaction_plan_l0_bytes_max(uint64_t old_bytes, uint64_t unit)
 {
@@ -35,10 +37,12 @@ static size_t worth_merging(const uint64_t *young, size_t n)
 	return i;
 }
 
-struct compaction_plan compaction_plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes, uint64_t unit)
+struct compaction_plan compaction_plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes,
+                                            uint64_t unit)
 {
-	size_t fresh = n - swept;                        /* those that came since the sweep began */
-	bool many = fresh > COMPACTION_PLAN_L0_MAX || (n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
+	size_t fresh = n - swept; /* those that came since the sweep began */
+	bool many = fresh > COMPACTION_PLAN_L0_MAX ||
+	            (n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
 	size_t compact = many ? worth_merging(young, fresh) : 0;
 	uint64_t sum = sum_of(young, n);
 	/* Young runs that are merged into one are on the disk twice meanwhile. */
@@ -53,21 +57,25 @@ struct compaction_plan compaction_plan_next(const uint64_t *young, size_t n, siz
 }
 
 /*
- * The bytes of new runs that may come during a sweep.  Swept runs stay on the disk until the sweep ends, so new ones have what is left of the space
- * for young runs.  One unit of that is kept for a sweep that is late.
+ * The bytes of new runs that may come during a sweep.  Swept runs stay on the disk until the sweep ends, so new ones
+ * have what is left of the space for young runs.  One unit of that is kept for a sweep that is late.
  */
 static uint64_t room_for_new(uint64_t swept_bytes, uint64_t old_bytes, uint64_t unit)
 {
-	uint64_t most = compaction_plan_l0_bytes_max(old_bytes, unit) - unit, least = old_bytes / COMPACTION_PLAN_FIRST_SHARE + unit;
+	uint64_t most = compaction_plan_l0_bytes_max(old_bytes, unit) - unit,
+		 least = old_bytes / COMPACTION_PLAN_FIRST_SHARE + unit;
 
 	return most > swept_bytes + least ? most - swept_bytes : least;
 }
 
-enum compaction_plan_pace compaction_plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t done, uint64_t old_bytes, uint64_t unit)
+enum compaction_plan_pace compaction_plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t done,
+                                               uint64_t old_bytes, uint64_t unit)
 {
 	size_t fresh = n - swept;
 	uint64_t came = sum_of(young, fresh), room, on_time;
-	enum compaction_plan_pace least = fresh > COMPACTION_PLAN_L0_MAX + COMPACTION_PLAN_L0_MAX / 4 ? COMPACTION_PLAN_STEADILY : COMPACTION_PLAN_GENTLY;
+	enum compaction_plan_pace least = fresh > COMPACTION_PLAN_L0_MAX + COMPACTION_PLAN_L0_MAX / 4
+	                                          ? COMPACTION_PLAN_STEADILY
+	                                          : COMPACTION_PLAN_GENTLY;
 
 	if (fresh > 2 * COMPACTION_PLAN_L0_MAX)
 		return COMPACTION_PLAN_FIRST;

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 
-#define PART 1024u                               /* buckets that are allocated at once */
+#define PART 1024u /* buckets that are allocated at once */
 
 static struct hashed_entry **bucket(const struct hashed *h, size_t i)
 {
@@ -26,7 +26,7 @@ static void grow(struct hashed *h)
 	struct hashed_entry **from, **to;
 
 	if (i % PART == 0) {
-		if ((h->parts & (h->parts - 1)) == 0)    /* room for twice as many */
+		if ((h->parts & (h->parts - 1)) == 0) /* room for twice as many */
 			h->part = mem_resize(h->part, (h->parts > 0 ? 2 * h->parts : 1) * sizeof *h->part);
 		h->part[h->parts++] = mem_new(PART * sizeof **h->part);
 	}

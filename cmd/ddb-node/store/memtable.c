@@ -9,19 +9,21 @@
 #include "store/hashed.h"
 
 /*
- * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the keys.  Heights come from a
- * counter, so that nobody who picks keys can make the list flat.  Single keys are found by their hash: a search goes through a dozen nodes, which
- * are seldom in the processor's cache.
+ * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the
+ * keys.  Heights come from a counter, so that nobody who picks keys can make the list flat.  Single keys are found by
+ * their hash: a search goes through a dozen nodes, which are seldom in the processor's cache.
  */
 #define HEIGHT_MAX 12
 
-struct chunk {                                   /* the memory of one batch */
+struct chunk { /* the memory of one batch */
 	struct buf memory;
-	size_t rows;                             /* nodes that point into it */
+	size_t rows; /* nodes that point into it */
 	LIST_ENTRY(chunk) link;
 };
 
-/* Nodes lie in slabs, which go all at once: to free tens of thousands of nodes would hold up the loop for milliseconds. */
+/*
+ * Nodes lie in slabs, which go all at once: to free tens of thousands of nodes would hold up the loop for milliseconds.
+ */
 #define SLAB_BYTES (64u << 10)
 
 struct slab {
@@ -30,19 +32,22 @@ struct slab {
 	_Alignas(16) uint8_t room[SLAB_BYTES];
 };
 
-/* The next node, and how its key begins: most comparisons need no more, and its memory is seldom in the processor's cache. */
+/*
+ * The next node, and how its key begins: most comparisons need no more, and its memory is seldom in the processor's
+ * cache.
+ */
 struct link {
 	struct node *to;
 	uint64_t begin;
 };
 
 struct node {
-	struct hashed_entry hashed;              /* first: hashed_first gives a pointer to it */
-	uint32_t space;                          /* 0: it is gone */
+	struct hashed_entry hashed; /* first: hashed_first gives a pointer to it */
+	uint32_t space;             /* 0: it is gone */
 	struct bytes key, row;
 	struct chunk *chunk;
 	struct node *before;
-	struct link next[];                      /* by height */
+	struct link next[]; /* by height */
 };
 
 struct space {
@@ -54,8 +59,8 @@ struct space {
 
 struct memtable {
 	struct space *spaces;
-	struct hashed nodes;                     /* of all spaces */
-	uint64_t secret;                         /* of the hashes */
+	struct hashed nodes; /* of all spaces */
+	uint64_t secret;     /* of the hashes */
 	LIST_HEAD(, chunk) chunks;
 	struct slab *slabs;
 	uint64_t dice;
@@ -204,10 +209,12 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 	n = search(s, row->key, before);
 	h = height(r);
 	r->count++;
-	r->replaced += row->was.bytes;           /* it was not here, so it is on the disk */
+	r->replaced += row->was.bytes; /* it was not here, so it is on the disk */
 	left = n != NULL ? n->before : s->last;
 	n = node_new(r, h);
-	*n = (struct node){ .hashed.hash = hash, .space = s->number, .key = row->key, .row = row->row, .chunk = c, .before = left };
+	*n = (struct node){
+		.hashed.hash = hash, .space = s->number, .key = row->key, .row = row->row, .chunk = c, .before = left
+	};
 	hashed_add(&r->nodes, &n->hashed);
 	for (unsigned i = 0; i < h; i++) {
 		n->next[i] = *before[i];
@@ -230,7 +237,7 @@ void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
 		HASH_ADD(hh, r->spaces, number, sizeof s->number, s);
 	}
 	c->memory = b->memory;
-	c->rows = 1;                             /* until all are here */
+	c->rows = 1; /* until all are here */
 	LIST_INSERT_HEAD(&r->chunks, c, link);
 	r->bytes += b->memory.n;
 	for (size_t i = 0; i < b->n; i++)

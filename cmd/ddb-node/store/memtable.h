@@ -12,20 +12,26 @@
 
 struct memtable;
 
-struct memtable *memtable_new(uint64_t secret);            /* who knows it can choose keys that are slow to find */
+struct memtable *memtable_new(uint64_t secret); /* who knows it can choose keys that are slow to find */
 void memtable_free(struct memtable *r);
 
-/* Takes over the rows of b and their memory, not b itself.  They are newer than all that is here, and say what they replace. */
+/*
+ * Takes over the rows of b and their memory, not b itself.  They are newer than all that is here, and say what they
+ * replace.
+ */
 void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b);
 void memtable_drop(struct memtable *r, uint32_t space);
-size_t memtable_bytes(const struct memtable *r);           /* all that was ever added: as much as the log has of it, about */
-size_t memtable_count(const struct memtable *r);           /* rows and deletes */
-uint64_t memtable_replaced(const struct memtable *r);      /* bytes of the rows elsewhere that were under their keys */
+size_t memtable_bytes(const struct memtable *r);      /* all that was ever added: as much as the log has of it, about */
+size_t memtable_count(const struct memtable *r);      /* rows and deletes */
+uint64_t memtable_replaced(const struct memtable *r); /* bytes of the rows elsewhere that were under their keys */
 
 /* False: nothing is known of key here.  row->n = 0: it is deleted. */
 bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, struct bytes *row);
 
-/* Rows and deletes in key order: from the first key >= from, reverse: from the last <= from; from.n = 0: from the very end. */
+/*
+ * Rows and deletes in key order: from the first key >= from, reverse: from the last <= from; from.n = 0: from the very
+ * end.
+ */
 struct memtable_walk {
 	const void *at;
 	bool reverse;

@@ -69,7 +69,8 @@ void store_count_row(struct store_meta *m, const struct store_row *row)
 {
 	struct store_worth come = store_row_worth(row->key, row->row);
 
-	store_count(m, &come, &(struct store_worth){ .rows = row->was.item, .bytes = row->was.bytes, .local = come.local });
+	store_count(m, &come,
+	            &(struct store_worth){ .rows = row->was.item, .bytes = row->was.bytes, .local = come.local });
 }
 
 void store_counted(struct store_meta *m, const struct store_meta *by)

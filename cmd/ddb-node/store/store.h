@@ -1,15 +1,16 @@
 /*
  * store: what the storage replicas of a node hold: one ordered map of key -> row for each group, with the slot
  * applied last.
- * Source: DESIGN, D6 and D13.  Two implementations behind this interface: store_runs.c and the simulator's (t/sim/store_mem.c).
+ * Source: DESIGN, D6 and D13.  Two implementations behind this interface: store_runs.c and the simulator's
+ * (t/sim/store_mem.c).
  *
  * A row is an item header (item_head_put) and a binary item.  Calls come from the loop; what is submitted is carried
  * out in order, in the background, and reported on the loop by store_events.  Any I/O error ends the process: the
  * implementation's `failed` callback is called on the loop and does not return, so that no caller sees a wrong
  * "absent".
  *
- * A power cut may lose the newest batches of a group, and then also what came later in its history (change_log_id.h); of that it loses nothing
- * that was submitted before a batch of the group that it spares.
+ * A power cut may lose the newest batches of a group, and then also what came later in its history (change_log_id.h);
+ * of that it loses nothing that was submitted before a batch of the group that it spares.
  */
 #ifndef NODE_STORE_STORE_H
 #define NODE_STORE_STORE_H
@@ -18,119 +19,133 @@
 #include "proto/entry.h"
 
 #define STORE_META_BYTES_MAX 4096
-#define STORE_LOCALS_MAX 5           /* local indexes of a table: INDEX_LOCAL_MAX */
+#define STORE_LOCALS_MAX 5 /* local indexes of a table: INDEX_LOCAL_MAX */
 
 /* What suits one batch.  Not limits. */
 #define STORE_BATCH_ROWS 2000
 #define STORE_BATCH_BYTES (2u << 20)
 
-struct store_was {                   /* what was under a key before a row came there */
-	bool known;                  /* false: nobody has looked */
-	bool item;                   /* store_row_worth says that it counts */
-	uint32_t bytes;              /* and this is its size */
+struct store_was {      /* what was under a key before a row came there */
+	bool known;     /* false: nobody has looked */
+	bool item;      /* store_row_worth says that it counts */
+	uint32_t bytes; /* and this is its size */
 };
 
 struct store_row {
 	struct bytes key;
-	struct bytes row;            /* n = 0: the row is deleted */
-	struct store_was was;        /* with all batches applied that were submitted before.  If it is not known, the store looks */
+	struct bytes row; /* n = 0: the row is deleted */
+	/* with all batches applied that were submitted before.  If it is not known, the store looks */
+	struct store_was was;
 };
 
-struct store_local {                 /* rows of a local index */
-	uint32_t index;              /* its id; 0: none */
+struct store_local {    /* rows of a local index */
+	uint32_t index; /* its id; 0: none */
 	uint64_t rows, bytes;
 };
 
 /* What a store knows of itself, changed in the same transaction as the rows. */
 struct store_meta {
-	uint64_t applied;            /* slot; 0 = empty */
-	uint64_t clock;              /* the timestamp of the entry at that slot */
-	uint64_t deleted_clock;      /* the highest timestamp of a delete */
-	struct entry_hash hash;      /* after that slot */
-	uint64_t rows, bytes;        /* of items (store_row_worth); for DescribeTable, as are: */
+	uint64_t applied;       /* slot; 0 = empty */
+	uint64_t clock;         /* the timestamp of the entry at that slot */
+	uint64_t deleted_clock; /* the highest timestamp of a delete */
+	struct entry_hash hash; /* after that slot */
+	uint64_t rows, bytes;   /* of items (store_row_worth); for DescribeTable, as are: */
 	struct store_local local[STORE_LOCALS_MAX];
-	bool estimated;              /* these counts are, since a split.  The store counts soon */
-	uint32_t config_bytes;       /* the governing configuration as an encoded CONFIG entry, and its slot */
+	bool estimated;        /* these counts are, since a split.  The store counts soon */
+	uint32_t config_bytes; /* the governing configuration as an encoded CONFIG entry, and its slot */
 	uint64_t config_slot;
 	uint8_t config[256];
-	bool damaged;                /* only from scan_all: there was a store, and its rows are lost.  All else is 0 */
+	bool damaged; /* only from scan_all: there was a store, and its rows are lost.  All else is 0 */
 };
 
 struct store_batch {
 	uint64_t group;
-	struct store_meta meta;      /* the new meta; the store computes the counts of rows itself */
-	struct store_row *rows;      /* sorted by key, each key once */
+	struct store_meta meta; /* the new meta; the store computes the counts of rows itself */
+	struct store_row *rows; /* sorted by key, each key once */
 	size_t n;
 	/*
-	 * The batch also ends the group's rows at this key: what was there from it on becomes the store of `child`, with copies of the system
-	 * rows of three kinds: INDEXES, SOURCE and PARENT.  n = 0: it does not.  child 0: nobody here gets them.
+	 * The batch also ends the group's rows at this key: what was there from it on becomes the store of `child`,
+	 * with copies of the system rows of three kinds: INDEXES, SOURCE and PARENT.  n = 0: it does not.  child 0:
+	 * nobody here gets them.
 	 */
 	struct bytes split;
 	uint64_t child;
 	struct store_meta child_meta;
-	bool urgent;                 /* clients wait for it */
-	struct buf memory;           /* what rows point into; the store frees it, rows and the batch */
+	bool urgent;       /* clients wait for it */
+	struct buf memory; /* what rows point into; the store frees it, rows and the batch */
 };
 
 /* What is left of the rows of a group whose store was damaged. */
 struct store_left {
-	struct store_meta meta;      /* as of when; applied = 0: nothing is left, or nobody knows yet what */
-	struct store_cursor *rows;   /* to be closed; NULL: they are lost */
-	struct bytes until;          /* that holds for the rows before this key; n = 0: for all.  Valid until the next call */
+	struct store_meta meta;    /* as of when; applied = 0: nothing is left, or nobody knows yet what */
+	struct store_cursor *rows; /* to be closed; NULL: they are lost */
+	struct bytes until; /* that holds for the rows before this key; n = 0: for all.  Valid until the next call */
 };
 
-struct store_cursor;                 /* over one group, in key order; sees a consistent state until closed */
+struct store_cursor; /* over one group, in key order; sees a consistent state until closed */
 
 struct store_ops {
 	/* Existing stores, at start: calls each(arg, group, meta) once a store.  -1 on failure. */
 	int (*scan_all)(void *ctx, void (*each)(void *arg, uint64_t group, const struct store_meta *meta), void *arg);
-	int (*meta)(void *ctx, uint64_t group, struct store_meta *out);   /* 1 there, 0 no such store (empty meta) */
+	int (*meta)(void *ctx, uint64_t group, struct store_meta *out); /* 1 there, 0 no such store (empty meta) */
 
 	/* The committed rows, as applied so far: at least all that `applied` reported. */
-	int (*get)(void *ctx, uint64_t group, struct bytes key, struct buf *row);   /* 1 found (appended to row), 0 absent */
+	/* 1 found (appended to row), 0 absent */
+	int (*get)(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 	/*
-	 * From the first key >= from (reverse: the last key <= from; from.n = 0 means the end of the range).  Nobody wants the rows from
-	 * `until` on (reverse: those before it; until.n = 0: all are wanted), so they may be missing.
+	 * From the first key >= from (reverse: the last key <= from; from.n = 0 means the end of the range).  Nobody
+	 * wants the rows from `until` on (reverse: those before it; until.n = 0: all are wanted), so they may be
+	 * missing.
 	 */
 	struct store_cursor *(*seek)(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
-	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row);  /* valid until the next call */
+	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row); /* valid until the next call */
 	void (*close)(struct store_cursor *c);
-	/* The rows with locks, as applied so far, in key order: calls each(arg, key, row) once a row.  Costs what they cost. */
-	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg);
+	/*
+	 * The rows with locks, as applied so far, in key order: calls each(arg, key, row) once a row.  Costs what they
+	 * cost.
+	 */
+	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
+	              void *arg);
 
-	void (*apply)(void *ctx, struct store_batch *b);                  /* takes ownership; creates the store if needed */
-	/* Make all that is applied survive a power cut, in a while, then report checkpointed.  The store also checkpoints on its own,
-	 * and reports that too.  A group without a store: reports slot 0. */
+	void (*apply)(void *ctx, struct store_batch *b); /* takes ownership; creates the store if needed */
+	/*
+	 * Make all that is applied survive a power cut, in a while, then report checkpointed.  The store also
+	 * checkpoints on its own, and reports that too.  A group without a store: reports slot 0.
+	 */
 	void (*checkpoint)(void *ctx, uint64_t group);
 
-	/* Snapshots.  A reader holds one consistent state, with its meta, however long it takes (bounded by the caller:
-	 * it keeps the store from giving back disk space).  NULL: no such store.  It outlives an installation and a drop of its
-	 * group. */
+	/*
+	 * Snapshots.  A reader holds one consistent state, with its meta, however long it takes (bounded by the caller:
+	 * it keeps the store from giving back disk space).  NULL: no such store.  It outlives an installation and a
+	 * drop of its group.
+	 */
 	struct store_cursor *(*snapshot)(void *ctx, uint64_t group, struct store_meta *meta);
 	/*
-	 * Another cursor over the state that a snapshot holds, from the first key >= from; to be closed before the snapshot.  If it meets
-	 * damage, the process does not end, but next returns false, and then damaged true.
+	 * Another cursor over the state that a snapshot holds, from the first key >= from; to be closed before the
+	 * snapshot.  If it meets damage, the process does not end, but next returns false, and then damaged true.
 	 */
 	struct store_cursor *(*look)(struct store_cursor *snapshot, struct bytes from);
 	bool (*damaged)(const struct store_cursor *c);
 	/*
-	 * Of a group that scan_all has reported as damaged: the rows from the first key >= from on, as far as they are left.  To find out what
-	 * is left takes a while, in the background, from the first call on.
+	 * Of a group that scan_all has reported as damaged: the rows from the first key >= from on, as far as they are
+	 * left.  To find out what is left takes a while, in the background, from the first call on.
 	 */
 	void (*left)(void *ctx, uint64_t group, struct bytes from, struct store_left *out);
 	/*
 	 * A new content for group, built aside, replacing the old one durably at install_end (reported by
 	 * `installed`).
 	 */
-	void (*install_begin)(void *ctx, uint64_t group);                 /* one under way is given up */
-	void (*install_rows)(void *ctx, struct store_batch *b);           /* takes ownership; keys ascend over all batches; meta is ignored */
+	void (*install_begin)(void *ctx, uint64_t group); /* one under way is given up */
+	/* takes ownership; keys ascend over all batches; meta is ignored */
+	void (*install_rows)(void *ctx, struct store_batch *b);
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);
 	void (*install_abort)(void *ctx, uint64_t group);
 	/* Remove the store, its files and its installation.  Readers see none from now on. */
 	void (*drop)(void *ctx, uint64_t group);
 	/*
-	 * Remove all rows but the system rows, at once; the slot stays.  No batch or installation of the group may be under way.  A power cut may
-	 * bring all of them back.  The simulator deletes no tables, and its store lacks this.
+	 * Remove all rows but the system rows, at once; the slot stays.  No batch or installation of the group may be
+	 * under way.  A power cut may bring all of them back.  The simulator deletes no tables, and its store lacks
+	 * this.
 	 */
 	void (*empty)(void *ctx, uint64_t group);
 };
@@ -138,10 +153,10 @@ struct store_ops {
 /* Implemented by the node core; called on the loop. */
 struct store_events {
 	void *arg;
-	void (*applied)(void *arg, uint64_t group, const struct store_meta *meta);      /* readers see it from now on */
-	void (*checkpointed)(void *arg, uint64_t group, uint64_t slot);                 /* survives a power cut up to slot */
-	void (*installed)(void *arg, uint64_t group, const struct store_meta *meta);    /* durable */
-	void (*progress)(void *arg, uint64_t queued_bytes);                             /* for flow control and metrics */
+	void (*applied)(void *arg, uint64_t group, const struct store_meta *meta); /* readers see it from now on */
+	void (*checkpointed)(void *arg, uint64_t group, uint64_t slot);            /* survives a power cut up to slot */
+	void (*installed)(void *arg, uint64_t group, const struct store_meta *meta); /* durable */
+	void (*progress)(void *arg, uint64_t queued_bytes);                          /* for flow control and metrics */
 };
 
 struct store {
@@ -150,19 +165,19 @@ struct store {
 };
 
 /*
- * What a row adds to store_meta: one item, or one row of a local index, and its size as the API counts it (if it is malformed, its
- * length).  System rows, rows that only lock a missing item, and row.n = 0 add nothing.
+ * What a row adds to store_meta: one item, or one row of a local index, and its size as the API counts it (if it is
+ * malformed, its length).  System rows, rows that only lock a missing item, and row.n = 0 add nothing.
  */
 struct store_worth {
 	uint64_t rows, bytes;
-	uint32_t local;              /* id of the local index that they are of; 0: of items */
+	uint32_t local; /* id of the local index that they are of; 0: of items */
 	bool locked;
 };
 struct store_worth store_row_worth(struct bytes key, struct bytes row);
-struct store_was store_row_was(struct bytes key, struct bytes row);      /* the same, of a row that another one replaces */
+struct store_was store_row_was(struct bytes key, struct bytes row); /* the same, of a row that another one replaces */
 /* Add the new row of a key to m, and subtract the old one.  Both have the same `local`. */
 void store_count(struct store_meta *m, const struct store_worth *come, const struct store_worth *gone);
-void store_count_row(struct store_meta *m, const struct store_row *row);         /* what it replaces is known */
+void store_count_row(struct store_meta *m, const struct store_row *row); /* what it replaces is known */
 void store_counted(struct store_meta *m, const struct store_meta *by);   /* copy the counts of `by` to m */
 
 #endif

@@ -16,8 +16,15 @@
 
 #include "data/key.h"
 
-enum system_row_kind { SYSTEM_ROW_NONE = 0, SYSTEM_ROW_INDEXES = 'i', SYSTEM_ROW_OUTBOX = 'o', SYSTEM_ROW_BACKFILL = 'f', SYSTEM_ROW_SOURCE = 'c',
-	SYSTEM_ROW_PARENT = 'p', SYSTEM_ROW_SPLIT = 's' };
+enum system_row_kind {
+	SYSTEM_ROW_NONE = 0,
+	SYSTEM_ROW_INDEXES = 'i',
+	SYSTEM_ROW_OUTBOX = 'o',
+	SYSTEM_ROW_BACKFILL = 'f',
+	SYSTEM_ROW_SOURCE = 'c',
+	SYSTEM_ROW_PARENT = 'p',
+	SYSTEM_ROW_SPLIT = 's'
+};
 
 struct system_key {
 	uint8_t p[12];
@@ -61,7 +68,10 @@ static inline struct system_key system_row_parent(uint64_t group)
 	return k;
 }
 
-/* What the row of that key says: when the split was; 0: global indexes have all that came before.  Rows of one byte say the same as 0. */
+/*
+ * What the row of that key says: when the split was; 0: global indexes have all that came before.  Rows of one byte say
+ * the same as 0.
+ */
 static inline uint64_t system_row_parent_time(struct bytes image)
 {
 	return image.n == 8 ? load_u64(image.p) : 0;

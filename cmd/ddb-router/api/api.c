@@ -52,7 +52,8 @@ static void destroy(struct api_req *q)
 
 static bool modest(const struct api_req *q)
 {
-	size_t n = q->item.out.cap + q->item.spare.cap + q->value.out.cap + q->value.spare.cap + q->values.cap + q->failed.cap;
+	size_t n = q->item.out.cap + q->item.spare.cap + q->value.out.cap + q->value.spare.cap + q->values.cap +
+	           q->failed.cap;
 
 	for (size_t i = 0; i < API_PROGS; i++)
 		n += q->progs[i].cap;
@@ -86,7 +87,7 @@ static void give(struct api *a, struct api_req *q)
 /* Free or reuse all that it had. */
 static void forget(struct api_req *q)
 {
-	api_routed(q, BYTES_NONE);                       /* if it was refused before its key was known */
+	api_routed(q, BYTES_NONE); /* if it was refused before its key was known */
 	route_release(q->table);
 	q->table = NULL;
 	if (q->own_free != NULL)
@@ -114,8 +115,10 @@ void api_for(struct api_req *q, const struct route_table *t)
 
 static void count_tables(const struct api_req *q, int status, uint64_t us)
 {
-	enum traffic_end end = status < 400 ? TRAFFIC_2XX : status >= 500 ? TRAFFIC_5XX :
-	                       q->throttled.resource.n > 0 ? TRAFFIC_THROTTLED : TRAFFIC_4XX;
+	enum traffic_end end = status < 400                  ? TRAFFIC_2XX
+	                       : status >= 500               ? TRAFFIC_5XX
+	                       : q->throttled.resource.n > 0 ? TRAFFIC_THROTTLED
+	                                                     : TRAFFIC_4XX;
 
 	for (unsigned i = 0; i < q->for_tables; i++)
 		traffic_ended(q->api->traffic, q->for_table[i], end, us);
@@ -134,7 +137,8 @@ void api_ended(struct api_req *q, int status)
 	forget(q);
 }
 
-struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(void *arg, const struct api_outcome *o), void *arg)
+struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(void *arg, const struct api_outcome *o),
+                          void *arg)
 {
 	struct api_req *q = take(outer->api);
 
@@ -184,11 +188,13 @@ static bool at_door(struct api *a, struct http_req *http)
 	if (!auth_guard(a, http))
 		return false;
 	if ((bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")) && bytes_is(m->path, "/") && m->query.n == 0) {
-		snprintf(text, sizeof text, "%s: dynamodb.%s.amazonaws.com ", a->leaving ? "leaving" : "healthy", a->r->region);
+		snprintf(text, sizeof text, "%s: dynamodb.%s.amazonaws.com ", a->leaving ? "leaving" : "healthy",
+		         a->r->region);
 		api_answer_text(http, a->leaving ? 503 : 200, bytes_str(text));
 		return false;
 	}
-	if ((bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")) && bytes_is(m->path, "/ready") && a->ready != NULL) {
+	if ((bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")) && bytes_is(m->path, "/ready") &&
+	    a->ready != NULL) {
 		a->ready(http, a->leaving);
 		return false;
 	}
@@ -270,7 +276,8 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	for (size_t i = 0; i < api_ops_n; i++) {
 		snprintf(a->ops[i].label, sizeof a->ops[i].label, "op=\"%s\"", api_ops[i].name);
 		for (size_t c = 0; c < API_CLASSES; c++)
-			snprintf(a->ops[i].labels[c], sizeof a->ops[i].labels[c], "op=\"%s\",status=\"%s\"", api_ops[i].name, classes[c]);
+			snprintf(a->ops[i].labels[c], sizeof a->ops[i].labels[c], "op=\"%s\",status=\"%s\"",
+			         api_ops[i].name, classes[c]);
 	}
 	return a;
 }
@@ -328,7 +335,8 @@ static int64_t behind(void *arg)
 /* Only operations that were ever asked for: the others would be 3,000 lines of zeros. */
 static void print_ops(const struct api *a, struct buf *out)
 {
-	struct metrics_row *counts = mem_new(api_ops_n * API_CLASSES * sizeof *counts), *times = mem_new(api_ops_n * sizeof *times);
+	struct metrics_row *counts = mem_new(api_ops_n * API_CLASSES * sizeof *counts),
+			   *times = mem_new(api_ops_n * sizeof *times);
 	size_t ncounts = 0, ntimes = 0;
 
 	for (size_t i = 0; i < api_ops_n; i++) {
@@ -336,11 +344,12 @@ static void print_ops(const struct api *a, struct buf *out)
 
 		for (size_t c = 0; c < API_CLASSES; c++)
 			if (m->answered[c].v > 0)
-				counts[ncounts++] = (struct metrics_row)METRICS_COUNT("ddb_requests_total", m->labels[c],
-				                                                      "requests answered", &m->answered[c]);
+				counts[ncounts++] = (struct metrics_row)METRICS_COUNT("ddb_requests_total",
+				                                                      m->labels[c], "requests answered",
+				                                                      &m->answered[c]);
 		if (metrics_hist_n(&m->us) > 0)
-			times[ntimes++] = (struct metrics_row)METRICS_HIST("ddb_request_seconds", m->label, "time to answer",
-			                                                   &m->us, METRICS_US);
+			times[ntimes++] = (struct metrics_row)METRICS_HIST("ddb_request_seconds", m->label,
+			                                                   "time to answer", &m->us, METRICS_US);
 	}
 	metrics_print(counts, ncounts, out);
 	metrics_print(times, ntimes, out);
@@ -352,21 +361,25 @@ void api_metrics(struct api *a, struct buf *out)
 {
 	const struct router_metrics *m = &a->r->metrics;
 	const struct metrics_row rows[] = {
-		METRICS_COUNT("ddb_router_requests_total", NULL, "authentic requests for known operations", &m->requests),
+		METRICS_COUNT("ddb_router_requests_total", NULL, "authentic requests for known operations",
+		              &m->requests),
 		METRICS_COUNT("ddb_router_lookups_total", NULL, "questions to memds", &m->lookups),
-		METRICS_COUNT("ddb_router_lookups_missed_total", NULL, "of these, for what was not cached", &m->lookups_missed),
+		METRICS_COUNT("ddb_router_lookups_missed_total", NULL, "of these, for what was not cached",
+		              &m->lookups_missed),
 		METRICS_COUNT("ddb_router_misroutes_total", NULL, "routes that proved wrong or missing", &m->misroutes),
 		METRICS_COUNT("ddb_router_retries_total", NULL, "requests sent to a node again", &m->retries),
 		METRICS_COUNT("ddb_router_unknown_total", NULL, "writes whose outcome is unknown", &m->unknown),
 		METRICS_COUNT("ddb_router_hung_total", NULL, "times that a node was found to hang", &m->hung),
-		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"", "TransactWriteItems carried out, or not",
-		              &m->tx_committed),
+		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"",
+		              "TransactWriteItems carried out, or not", &m->tx_committed),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"cancelled\"", NULL, &m->tx_cancelled),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"repeated\"", NULL, &m->tx_repeated),
-		METRICS_CALL("ddb_router_transactions_behind", NULL, "answered, and not marked as done in the ledger", behind, a),
+		METRICS_CALL("ddb_router_transactions_behind", NULL, "answered, and not marked as done in the ledger",
+		             behind, a),
 		METRICS_COUNT("ddb_router_refused_total", NULL, "requests that were not authentic", &a->refused),
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
-		METRICS_COUNT("ddb_router_unknown_operations_total", NULL, "requests for operations we do not have", &a->unknown),
+		METRICS_COUNT("ddb_router_unknown_operations_total", NULL, "requests for operations we do not have",
+		              &a->unknown),
 		METRICS_CALL("ddb_router_inflight", NULL, "requests in hand", inflight, a),
 		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", any_key, a),
 	};

@@ -1,6 +1,6 @@
 /*
- * Questions to the control plane, and to ddb-archive.  Only the active autoadmin answers; another one, or none at the moment, is asked
- * again.
+ * Questions to the control plane, and to ddb-archive.  Only the active autoadmin answers; another one, or none at the
+ * moment, is asked again.
  */
 #include <stdlib.h>
 
@@ -10,16 +10,16 @@
 #include "route/pause.h"
 
 #define RETRY_MS 25
-#define ARCHIVE_MS 2000                          /* so long ddb-archive may take to start again */
+#define ARCHIVE_MS 2000 /* so long ddb-archive may take to start again */
 
 struct admin {
 	struct api_req *q;
 	struct net_peer *peer;
-	uint64_t by_ms;                          /* until then it is asked again */
-	const char *missing;                     /* what to say if it never answers; NULL: the usual text */
-	enum result unanswered;                  /* the result then */
+	uint64_t by_ms;         /* until then it is asked again */
+	const char *missing;    /* what to say if it never answers; NULL: the usual text */
+	enum result unanswered; /* the result then */
 	const char *verb;
-	struct bytes name, body;                 /* owned */
+	struct bytes name, body; /* owned */
 	uint32_t limit;
 	void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 };
@@ -58,7 +58,7 @@ static void answered(void *arg, enum net_outcome outcome, unsigned type, struct 
 	} else if (type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION)) {
 		finish(x, RESULT_INTERNAL, NULL);
 	} else if (m.result == RESULT_NOT_READY) {
-		net_elsewhere(x->peer);                  /* another autoadmin may be the active one */
+		net_elsewhere(x->peer); /* another autoadmin may be the active one */
 		later(x);
 	} else {
 		finish(x, m.result < RESULT_COUNT ? (enum result)m.result : RESULT_INTERNAL, &m);
@@ -110,12 +110,14 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	x->peer = q->r->archive;
 	x->by_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms;
 	x->missing = "Backups, restores, exports and imports are unavailable, because ddb-archive does not answer. "
-		"Its log, log/archive.log in the home, says why";
+		     "Its log, log/archive.log in the home, says why";
 	if (q->r->no_archive) {
 		x->by_ms = 0;
 		x->unanswered = RESULT_NO_BACKUPS;
-		x->missing = "This cluster has no archive for backups, restores, exports and imports. On several hosts it needs a bucket: add the line "
-			"\"archive s3://BUCKET\" to the cluster file of each host, and start ddb again; see ddb-cluster(7)";
+		x->missing = "This cluster has no archive for backups, restores, exports and imports. On several hosts "
+			     "it needs a bucket: add the line "
+			     "\"archive s3://BUCKET\" to the cluster file of each host, and start ddb again; see "
+			     "ddb-cluster(7)";
 	}
 	ask(x);
 }

@@ -13,7 +13,8 @@ static void send_json(struct http_req *http, int status, struct bytes body)
 {
 	struct bytes type = httpmsg_header(http_msg(http), "content-type", NULL);
 
-	http_answer(http, status, bytes_starts(type, BYTES_LIT("application/x-amz-json-1.1")) ? json_1_1 : json_1_0, body);
+	http_answer(http, status, bytes_starts(type, BYTES_LIT("application/x-amz-json-1.1")) ? json_1_1 : json_1_0,
+	            body);
 }
 
 /* Messages quote what the client sent, cut anywhere; JSON is UTF-8. */
@@ -55,7 +56,8 @@ static void write_error(struct api *a, const char *space, const char *type, cons
 	}
 }
 
-void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type, const char *message)
+void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
+                      const char *message)
 {
 	write_error(a, space, type, "message", message);
 	json_write_object_end(&a->w);
@@ -125,17 +127,20 @@ static void write_throttled(struct api *a, const struct api_throttled *t, const 
 	static const struct {
 		const char *space, *type, *reasons, *why;
 	} limits[] = {
-		[API_LIMIT_PROVISIONED] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException", "ThrottlingReasons",
-		                            "ProvisionedThroughputExceeded" },
-		[API_LIMIT_MAX] = { API_SPACE_AVAILABILITY, "ThrottlingException", "throttlingReasons", "MaxOnDemandThroughputExceeded" },
-		[API_LIMIT_ACCOUNT] = { API_SPACE_DYNAMODB, "RequestLimitExceeded", "ThrottlingReasons", "AccountLimitExceeded" },
-		[API_LIMIT_PARTITION] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException", "ThrottlingReasons",
-		                          "KeyRangeThroughputExceeded" },
+		[API_LIMIT_PROVISIONED] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException",
+		                            "ThrottlingReasons", "ProvisionedThroughputExceeded" },
+		[API_LIMIT_MAX] = { API_SPACE_AVAILABILITY, "ThrottlingException", "throttlingReasons",
+		                    "MaxOnDemandThroughputExceeded" },
+		[API_LIMIT_ACCOUNT] = { API_SPACE_DYNAMODB, "RequestLimitExceeded", "ThrottlingReasons",
+		                        "AccountLimitExceeded" },
+		[API_LIMIT_PARTITION] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException",
+		                          "ThrottlingReasons", "KeyRangeThroughputExceeded" },
 	};
 	struct json_write *w = &a->w;
 	char reason[64];
 
-	snprintf(reason, sizeof reason, "%s%s%s", t->index ? "Index" : "Table", t->write ? "Write" : "Read", limits[t->limit].why);
+	snprintf(reason, sizeof reason, "%s%s%s", t->index ? "Index" : "Table", t->write ? "Write" : "Read",
+	         limits[t->limit].why);
 	write_error(a, limits[t->limit].space, limits[t->limit].type, "message", text);
 	json_write_name(w, limits[t->limit].reasons);
 	json_write_array(w);
@@ -151,9 +156,10 @@ static void write_throttled(struct api *a, const struct api_throttled *t, const 
 static void write_result(struct api_req *q, enum result result, const char *text)
 {
 	const struct result_info *info = result_info(result);
-	const char *space = result == RESULT_INVALID ? API_SPACE_VALIDATE :
-	                    result == RESULT_NOT_SUPPORTED || result == RESULT_ACCESS_DENIED ? API_SPACE_SERVICE :
-	                    result == RESULT_EXPIRED_ITERATOR || result == RESULT_TRIMMED ? API_SPACE_STREAMS : API_SPACE_DYNAMODB;
+	const char *space = result == RESULT_INVALID                                           ? API_SPACE_VALIDATE
+	                    : result == RESULT_NOT_SUPPORTED || result == RESULT_ACCESS_DENIED ? API_SPACE_SERVICE
+	                    : result == RESULT_EXPIRED_ITERATOR || result == RESULT_TRIMMED    ? API_SPACE_STREAMS
+	                                                                                       : API_SPACE_DYNAMODB;
 
 	if (text == NULL || text[0] == '\0')
 		text = info->message != NULL ? info->message : "";
@@ -192,7 +198,9 @@ void api_fail(struct api_req *q, enum result result, struct bytes text)
 	struct buf *b = &q->api->scratch;
 
 	if (q->told != NULL) {
-		api_told(q, &(struct api_outcome){ .result = result, .text = text, .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
+		api_told(q, &(struct api_outcome){ .result = result,
+		                                   .text = text,
+		                                   .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
 		return;
 	}
 	buf_clear(b);

@@ -1,11 +1,17 @@
-/* ARNs: arn:aws:dynamodb:REGION:ACCOUNT:table/NAME.  The messages are the service's; which part it looks at first as well. */
+/*
+ * ARNs: arn:aws:dynamodb:REGION:ACCOUNT:table/NAME.  The messages are the service's; which part it looks at first as
+ * well.
+ */
 #include <string.h>
 
 #include "api/api.h"
 #include "data/table.h"
 
-#define FORMAT "Valid ARN format is 'arn:<awsPartition>:<vendor>:<region>:<subscriber>:resourceType/resourceName', where Resource name must " \
-	"have length less than or equal to 255, Resource name must have length greater than or equal to 3, Resource name must satisfy "       \
+#define FORMAT                                                                                                        \
+	"Valid ARN format is 'arn:<awsPartition>:<vendor>:<region>:<subscriber>:resourceType/resourceName', where "   \
+	"Resource name must "                                                                                         \
+	"have length less than or equal to 255, Resource name must have length greater than or equal to 3, Resource " \
+	"name must satisfy "                                                                                          \
 	"regular expression pattern: [a-zA-Z0-9_.-]+"
 
 struct arn {
@@ -45,7 +51,8 @@ static enum result say(struct buf *text, enum result r, const char *what, struct
 
 static enum result denied(struct buf *text, const char *op, struct bytes arn)
 {
-	buf_fmt(text, "User: arn:aws:iam::" API_ACCOUNT ":root is not authorized to perform: dynamodb:%s on resource: ", op);
+	buf_fmt(text,
+	        "User: arn:aws:iam::" API_ACCOUNT ":root is not authorized to perform: dynamodb:%s on resource: ", op);
 	buf_bytes(text, arn);
 	buf_fmt(text, " because no resource-based policy allows the dynamodb:%s action", op);
 	return RESULT_ACCESS_DENIED;
@@ -61,7 +68,7 @@ enum result api_arn_table(struct bytes v, const char *op, const char *region, st
 	struct arn a;
 
 	if (!bytes_starts(v, BYTES_LIT("arn:")))
-		return RESULT_OK;                        /* no ARN; whether it is a valid name is checked elsewhere */
+		return RESULT_OK; /* no ARN; whether it is a valid name is checked elsewhere */
 	if (!split(v, &a) || !bytes_is(a.service, "dynamodb"))
 		return say(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
 	if (region != NULL && !bytes_is(a.partition, "aws"))
@@ -88,8 +95,10 @@ enum result api_arn_resource(struct bytes v, const char *op, const char *region,
 	if (region != NULL && (!bytes_is(a.region, region) || !bytes_is(a.partition, "aws")))
 		return say(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v, "");
 	if (memchr(name_in(&a).p, '/', name_in(&a).n) != NULL)
-		return say(text, RESULT_INVALID, DJSON_PREFIX "Invalid resource arn provided, only table or stream is accepted. Provided "
-			   "resource arn: ", v, "");
+		return say(text, RESULT_INVALID,
+		           DJSON_PREFIX "Invalid resource arn provided, only table or stream is accepted. Provided "
+		                        "resource arn: ",
+		           v, "");
 	if (!table_name_ok(name_in(&a)))
 		return say(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v, "");
 	return RESULT_OK;

@@ -5,14 +5,15 @@
 
 /* In the order of compilation; a key condition has no program. */
 static const enum api_member texts[] = {
-	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION, API_KEY_CONDITION_EXPRESSION, API_UPDATE_EXPRESSION, API_CONDITION_EXPRESSION,
+	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION,    API_KEY_CONDITION_EXPRESSION,
+	API_UPDATE_EXPRESSION,     API_CONDITION_EXPRESSION,
 };
 #define TEXTS_N (ARRAY_LEN(texts))
 
 /* In the order in which messages name them. */
 static const enum api_member legacy[] = {
-	API_ATTRIBUTES_TO_GET, API_ATTRIBUTE_UPDATES, API_EXPECTED, API_QUERY_FILTER, API_SCAN_FILTER,
-	API_CONDITIONAL_OPERATOR, API_KEY_CONDITIONS,
+	API_ATTRIBUTES_TO_GET, API_ATTRIBUTE_UPDATES,    API_EXPECTED,       API_QUERY_FILTER,
+	API_SCAN_FILTER,       API_CONDITIONAL_OPERATOR, API_KEY_CONDITIONS,
 };
 #define LEGACY_N (ARRAY_LEN(legacy))
 
@@ -87,8 +88,10 @@ static bool compile(struct api_req *q, enum api_member m, const struct key_schem
 	struct expr_subst *s = &q->subst;
 	bool query = api_op_takes(q->op, API_KEY_CONDITION_EXPRESSION) || q->m[API_KEY_CONDITION_EXPRESSION].given;
 	struct bytes text = q->m[m].s;
-	enum api_prog to = m == API_FILTER_EXPRESSION ? API_PROG_FILTER : m == API_UPDATE_EXPRESSION ? API_PROG_UPDATE :
-	                   m == API_PROJECTION_EXPRESSION ? API_PROG_PROJECTION : API_PROG_CONDITION;
+	enum api_prog to = m == API_FILTER_EXPRESSION       ? API_PROG_FILTER
+	                   : m == API_UPDATE_EXPRESSION     ? API_PROG_UPDATE
+	                   : m == API_PROJECTION_EXPRESSION ? API_PROG_PROJECTION
+	                                                    : API_PROG_CONDITION;
 	struct buf *prog = &q->progs[to];
 	bool ok;
 
@@ -157,12 +160,13 @@ static bool compile_all(struct api_req *q, const struct key_schema *schema, stru
 	for (size_t i = 0; ok && i < TEXTS_N; i++)
 		if (q->m[texts[i]].given)
 			ok = compile(q, texts[i], schema, err);
-	return ok && expr_unused(s, err) && compile_legacy(q, schema, err) && (!q->m[API_ATTRIBUTES_TO_GET].given || compile_names(q, err));
+	return ok && expr_unused(s, err) && compile_legacy(q, schema, err) &&
+	       (!q->m[API_ATTRIBUTES_TO_GET].given || compile_names(q, err));
 }
 
 /*
- * Mistakes are reported in this order, as the service does: those that can be seen without the table, a malformed Key, and what the table's
- * key forbids.
+ * Mistakes are reported in this order, as the service does: those that can be seen without the table, a malformed Key,
+ * and what the table's key forbids.
  */
 bool api_compile(struct api_req *q, const struct key_schema *schema)
 {

@@ -7,8 +7,8 @@
 #include "aws/cred.h"
 #include "aws/sigv4.h"
 
-#define API_POOL_MAX 256                         /* idle requests kept with their memory */
-#define API_KEEP_BYTES_MAX ((size_t)64 << 10)    /* larger buffers are given back when a request ends */
+#define API_POOL_MAX 256                      /* idle requests kept with their memory */
+#define API_KEEP_BYTES_MAX ((size_t)64 << 10) /* larger buffers are given back when a request ends */
 
 enum api_class { API_2XX, API_4XX, API_5XX, API_CLASSES };
 
@@ -24,18 +24,18 @@ struct api {
 	struct sigv4 *sigv4;
 	struct api_req *pool;
 	unsigned pooled, inflight, inflight_max;
-	struct buf out, scratch;                 /* the answer; a message's text or a list of operations */
+	struct buf out, scratch; /* the answer; a message's text or a list of operations */
 	struct json_write w;
-	struct api_op_metrics *ops;              /* one for each row of api_ops */
+	struct api_op_metrics *ops; /* one for each row of api_ops */
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
-	bool leaving;                            /* api_leaves */
-	bool stranger_said;                      /* a refusal of auth_guard is in the log */
-	struct metrics_count refused, overloaded, unknown;       /* at the door: not authentic, no room, no such operation */
+	bool leaving;                                      /* api_leaves */
+	bool stranger_said;                                /* a refusal of auth_guard is in the log */
+	struct metrics_count refused, overloaded, unknown; /* at the door: not authentic, no room, no such operation */
 	struct metrics_gauge inflight_now;
 };
 
-extern const struct api_op api_ops[];            /* sorted by name */
+extern const struct api_op api_ops[]; /* sorted by name */
 extern const size_t api_ops_n;
 
 /*
@@ -45,12 +45,13 @@ extern const size_t api_ops_n;
  */
 bool auth_guard(struct api *a, struct http_req *http);
 bool auth_check(struct api *a, struct http_req *http);
-void auth_region(struct api_req *q);             /* sets q->region */
+void auth_region(struct api_req *q); /* sets q->region */
 
 /*
  * api_words.c
  *   api_words_counted  does api_words_refuse put API_ONE_ERROR before the text?
- *   api_words_order    the members whose constraints are listed together, even beside a bad table name; NULL: the usual order holds
+ *   api_words_order    the members whose constraints are listed together, even beside a bad table name; NULL: the usual
+ *                      order holds
  *   api_words_first    a message that outranks all that was found in the request, or NULL
  */
 bool api_words_counted(const struct api_req *q);
@@ -58,7 +59,8 @@ const uint8_t *api_words_order(const struct api_req *q);
 const char *api_words_first(const struct api_req *q);
 
 /* Answers without a request from the pool. */
-void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type, const char *message);
+void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
+                      const char *message);
 void api_answer_text(struct http_req *http, int status, struct bytes text);
 /* The request was answered with this status: count it, and free or reuse all that it had. */
 void api_ended(struct api_req *q, int status);

@@ -11,17 +11,16 @@
 #include "base/mem.h"
 #include "data/table.h"
 
-#define CONSTRAINTS_MAX 10                       /* the service stops there too */
+#define CONSTRAINTS_MAX 10 /* the service stops there too */
 #define VALUE_SHOWN_MAX 4096
 
 static const struct {
 	const char *name;
 	size_t n;
 	enum api_kind kind;
-} members[] = {
-	[API_NO_MEMBER] = { "", 0, API_KIND_OWN },
+} members[] = { [API_NO_MEMBER] = { "", 0, API_KIND_OWN },
 #define M(id, name, kind) [API_##id] = { name, sizeof name - 1, API_KIND_##kind },
-	API_MEMBERS(M)
+	        API_MEMBERS(M)
 #undef M
 };
 
@@ -132,7 +131,8 @@ enum djson_result api_read_time(struct json_read *r, int64_t *us, bool *given, s
 	*given = r->token == JSON_NUMBER;
 	if (!*given)
 		return r->token == JSON_NULL ? DJSON_OK : djson_mismatch_number(e, r->token, "Date");
-	snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : sizeof text - 1), (const char *)r->str.p);
+	snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : sizeof text - 1),
+	         (const char *)r->str.p);
 	v = strtod(text, NULL) * 1e6;
 	*us = v >= 9.2e18 ? INT64_MAX : v <= 0 ? 0 : (int64_t)(v + 0.5);
 	return DJSON_OK;
@@ -181,8 +181,8 @@ enum djson_result api_read_values(struct api_req *q, struct json_read *r, struct
 			if (api_words(q) == DJSON_CURRENT)
 				api_invalid(q, "%s", e->message);
 			else
-				api_invalid(q, "ExpressionAttributeValues contains invalid value: %s for key %.*s", e->message,
-				            api_words_shown(alias, VALUE_SHOWN_MAX), (const char *)alias.p);
+				api_invalid(q, "ExpressionAttributeValues contains invalid value: %s for key %.*s",
+				            e->message, api_words_shown(alias, VALUE_SHOWN_MAX), (const char *)alias.p);
 			break;
 		case DJSON_OK:
 			value = item_build_view(b);
@@ -219,8 +219,8 @@ void api_names_check(struct api_req *q, const struct bytes *names, size_t n)
 		else if (name.n > ITEM_NAME_MAX)
 			api_invalid(q, ITEM_NAME_TOO_LARGE);
 		else if (i > 0 && bytes_eq(name, sorted[i - 1]))
-			api_invalid(q, DJSON_PREFIX "Duplicate value in attribute name: %.*s", api_words_shown(name, VALUE_SHOWN_MAX),
-			            (const char *)name.p);
+			api_invalid(q, DJSON_PREFIX "Duplicate value in attribute name: %.*s",
+			            api_words_shown(name, VALUE_SHOWN_MAX), (const char *)name.p);
 	}
 }
 
@@ -326,9 +326,9 @@ enum djson_result api_read_inner(struct api_req *q, const uint8_t *list, struct 
 
 struct rule {
 	enum api_member member;
-	int64_t min, max;                        /* of a length or a value; max 0: none */
-	bool name;                               /* matches NAME_PATTERN */
-	const char *set;                         /* "[A, B]" */
+	int64_t min, max; /* of a length or a value; max 0: none */
+	bool name;        /* matches NAME_PATTERN */
+	const char *set;  /* "[A, B]" */
 };
 
 static const struct rule rules[] = {
@@ -338,7 +338,7 @@ static const struct rule rules[] = {
 	{ API_BILLING_MODE, 0, 0, false, "[PROVISIONED, PAY_PER_REQUEST]" },
 	{ API_BILLING_OVERRIDE, 0, 0, false, "[PROVISIONED, PAY_PER_REQUEST]" },
 	{ API_CLIENT_REQUEST_TOKEN, 1, 36, false, NULL },
-	{ API_CLIENT_TOKEN, 0, 2048, false, NULL },      /* the model has no bound */
+	{ API_CLIENT_TOKEN, 0, 2048, false, NULL }, /* the model has no bound */
 	{ API_CONDITIONAL_OPERATOR, 0, 0, false, "[OR, AND]" },
 	{ API_DELIMITER, 1, 1, false, NULL },
 	{ API_EXCLUSIVE_START_BACKUP, 37, 1024, false, NULL },
@@ -366,7 +366,8 @@ static const struct rule rules[] = {
 	{ API_SEGMENT, 0, 999999, false, NULL },
 	{ API_SELECT, 0, 0, false, "[SPECIFIC_ATTRIBUTES, COUNT, ALL_ATTRIBUTES, ALL_PROJECTED_ATTRIBUTES]" },
 	{ API_SHARD_ID, 28, 65, false, NULL },
-	{ API_SHARD_ITERATOR_TYPE, 0, 0, false, "[AFTER_SEQUENCE_NUMBER, LATEST, AT_TIMESTAMP, AT_SEQUENCE_NUMBER, TRIM_HORIZON]" },
+	{ API_SHARD_ITERATOR_TYPE, 0, 0, false,
+	  "[AFTER_SEQUENCE_NUMBER, LATEST, AT_TIMESTAMP, AT_SEQUENCE_NUMBER, TRIM_HORIZON]" },
 	{ API_SOURCE_ARN, 1, 1024, false, NULL },
 	{ API_SOURCE_NAME, 3, 255, true, NULL },
 	{ API_TABLE_ARN, 1, 1024, false, NULL },
@@ -387,7 +388,8 @@ void api_constraint(struct api_req *q, const char *where, struct bytes value, co
 		buf_str(&q->failed, " null");
 	else
 		buf_fmt(&q->failed, " '%.*s'", api_words_shown(value, VALUE_SHOWN_MAX), (const char *)value.p);
-	buf_fmt(&q->failed, " at '%s%s' failed to satisfy constraint: %s", q->within != NULL ? q->within : "", where, what);
+	buf_fmt(&q->failed, " at '%s%s' failed to satisfy constraint: %s", q->within != NULL ? q->within : "", where,
+	        what);
 }
 
 void api_invalid(struct api_req *q, const char *fmt, ...)
@@ -435,7 +437,9 @@ static void test_range(struct api_req *q, const struct rule *rule, int64_t n, st
 	api_constraint(q, where_of(rule->member, where), value, text);
 }
 
-/* A name that passes is ASCII, so the unit matters only for the message.  The other maxima guard memory, and are bytes. */
+/*
+ * A name that passes is ASCII, so the unit matters only for the message.  The other maxima guard memory, and are bytes.
+ */
 static size_t length_of(const struct rule *rule, struct bytes v, bool misspelt)
 {
 	bool characters = rule->member == API_INDEX_NAME || rule->member == API_EXCLUSIVE_START_TABLE_NAME;
@@ -460,7 +464,8 @@ static void test(struct api_req *q, const struct rule *rule)
 		api_constraint(q, where_of(rule->member, where), v->s, text);
 	}
 	if (rule->max > 0)
-		test_range(q, rule, (int64_t)length_of(rule, v->s, misspelt), v->s.p != NULL ? v->s : BYTES_LIT(""), "length");
+		test_range(q, rule, (int64_t)length_of(rule, v->s, misspelt), v->s.p != NULL ? v->s : BYTES_LIT(""),
+		           "length");
 	if (misspelt)
 		api_constraint(q, where_of(rule->member, where), v->s,
 		               "Member must satisfy regular expression pattern: " NAME_PATTERN);
@@ -489,7 +494,9 @@ bool api_arn_ok(struct api_req *q, struct bytes name)
 	return r == RESULT_OK;
 }
 
-/* An empty or bad table name is reported alone.  Operations that do not mark the name as required have another message. */
+/*
+ * An empty or bad table name is reported alone.  Operations that do not mark the name as required have another message.
+ */
 static bool table_name_bad(struct api_req *q)
 {
 	struct rule rule = { API_TABLE_NAME, TABLE_NAME_MIN, TABLE_NAME_MAX, true, NULL };
@@ -523,13 +530,14 @@ static void test_members(struct api_req *q, const uint8_t *list)
 			api_constraint(q, where_of(m, where), BYTES_NONE, "Member must not be null");
 		if (!q->m[m].given)
 			continue;
-		if (m == API_TABLE_NAME && q->within == NULL) {  /* the rest is for table_name_bad */
+		if (m == API_TABLE_NAME && q->within == NULL) { /* the rest is for table_name_bad */
 			if (q->m[m].s.n == 0)
-				api_constraint(q, "tableName", BYTES_LIT(""), "Member must have length greater than or equal to 1");
+				api_constraint(q, "tableName", BYTES_LIT(""),
+				               "Member must have length greater than or equal to 1");
 			continue;
 		}
 		if (m == API_LIMIT && q->op->kind == API_OP_QUERY)
-			continue;                        /* it has words of its own for that */
+			continue; /* it has words of its own for that */
 		for (size_t i = 0; i < ARRAY_LEN(rules); i++)
 			if (rules[i].member == m)
 				test(q, &rules[i]);
@@ -570,8 +578,8 @@ bool api_settled(struct api_req *q)
 
 	if (q->constraints > 0) {
 		text = buf_view(&q->failed);
-		api_refuse(q, RESULT_INVALID, "%u validation error%s detected: %.*s", q->constraints, q->constraints > 1 ? "s" : "",
-		           BYTES_ARG(text));
+		api_refuse(q, RESULT_INVALID, "%u validation error%s detected: %.*s", q->constraints,
+		           q->constraints > 1 ? "s" : "", BYTES_ARG(text));
 		return false;
 	}
 	if (q->invalid.n == 0)

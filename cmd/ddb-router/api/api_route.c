@@ -1,4 +1,6 @@
-/* Source: DESIGN, D9 and D10.  memds hears of every request once: by a lookup, or by a refresh of a table in the cache. */
+/*
+ * Source: DESIGN, D9 and D10.  memds hears of every request once: by a lookup, or by a refresh of a table in the cache.
+ */
 #include <string.h>
 
 #include "api/api_impl.h"
@@ -20,8 +22,8 @@ struct bytes api_table_name(struct bytes v)
 }
 
 /*
- * Key conditions and filters are checked against the key of the table or index that is read.  An unknown index is refused later, because
- * the service reports mistakes in expressions first.
+ * Key conditions and filters are checked against the key of the table or index that is read.  An unknown index is
+ * refused later, because the service reports mistakes in expressions first.
  */
 static bool compile_keyed(struct api_req *q, const struct route_table *t)
 {
@@ -74,7 +76,7 @@ void api_table(struct api_req *q, void (*next)(struct api_req *q))
 
 	q->table_name = q->m[API_TABLE_NAME].s;
 	q->routed = next;
-	if (q->table != NULL) {                          /* of a request inside another one */
+	if (q->table != NULL) { /* of a request inside another one */
 		if (compile(q, q->table))
 			next(q);
 		return;
@@ -124,7 +126,8 @@ static void empty_message(struct buf *out, const struct key_part *part)
 	buf_bytes(out, part->name);
 }
 
-void api_key_message(struct buf *out, const struct key_schema *s, enum key_result result, size_t part, struct bytes item, bool exact)
+void api_key_message(struct buf *out, const struct key_schema *s, enum key_result result, size_t part,
+                     struct bytes item, bool exact)
 {
 	struct value v;
 

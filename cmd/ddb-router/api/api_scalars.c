@@ -1,10 +1,13 @@
 #include "api/api.h"
 
-static bool scalars(const struct key_schema *s, size_t n, const char *what, struct bytes prog, enum expr_kind kind, struct buf *err)
+static bool scalars(const struct key_schema *s, size_t n, const char *what, struct bytes prog, enum expr_kind kind,
+                    struct buf *err)
 {
 	for (size_t i = 0; i < n; i++)
 		if (expr_within(prog, kind, s->part[i].name)) {
-			buf_fmt(err, "Key attributes must be scalars; list random access '[]' and map lookup '.' are not allowed: %s: ",
+			buf_fmt(err,
+			        "Key attributes must be scalars; list random access '[]' and map lookup '.' are not "
+			        "allowed: %s: ",
 			        what);
 			buf_bytes(err, s->part[i].name);
 			return false;

@@ -1,10 +1,10 @@
 /*
- * The service has two front ends, which refuse the same requests in different words.  The current one reads the operations on
- * items, and Query.  It hands a request to the older one if it cannot parse it.
+ * The service has two front ends, which refuse the same requests in different words.  The current one reads the
+ * operations on items, and Query.  It hands a request to the older one if it cannot parse it.
  */
 #include "api/api_impl.h"
 
-#define CURRENT_DEPTH_MAX 127                    /* JSON objects and arrays that the current front end can have open */
+#define CURRENT_DEPTH_MAX 127 /* JSON objects and arrays that the current front end can have open */
 
 static bool writes_one(const struct api_req *q)
 {
@@ -14,7 +14,8 @@ static bool writes_one(const struct api_req *q)
 enum djson_words api_words(const struct api_req *q)
 {
 	enum api_op_kind kind = q->op->kind;
-	bool current = writes_one(q) || kind == API_OP_GET || kind == API_OP_QUERY || kind == API_OP_GETS || kind == API_OP_WRITES;
+	bool current = writes_one(q) || kind == API_OP_GET || kind == API_OP_QUERY || kind == API_OP_GETS ||
+	               kind == API_OP_WRITES;
 
 	return current && q->json.deepest <= CURRENT_DEPTH_MAX ? DJSON_CURRENT : DJSON_OLDER;
 }
@@ -38,16 +39,32 @@ void api_words_refuse(struct api_req *q, struct bytes text)
 
 const uint8_t *api_words_order(const struct api_req *q)
 {
-	static const uint8_t put[] = {
-		API_RETURN_VALUES, API_CONDITIONAL_OPERATOR, API_ITEM | API_REQUIRED, API_RETURN_VALUES_ON_FAILURE,
-		API_RETURN_CONSUMED_CAPACITY, API_RETURN_COLLECTION_METRICS, API_TABLE_NAME | API_REQUIRED, API_NO_MEMBER
-	}, update[] = {
-		API_RETURN_CONSUMED_CAPACITY, API_TABLE_NAME | API_REQUIRED, API_RETURN_VALUES, API_CONDITIONAL_OPERATOR,
-		API_RETURN_VALUES_ON_FAILURE, API_RETURN_COLLECTION_METRICS, API_KEY | API_REQUIRED, API_NO_MEMBER
-	}, delete[] = {
-		API_RETURN_VALUES, API_CONDITIONAL_OPERATOR, API_RETURN_VALUES_ON_FAILURE, API_RETURN_CONSUMED_CAPACITY,
-		API_RETURN_COLLECTION_METRICS, API_KEY | API_REQUIRED, API_TABLE_NAME | API_REQUIRED, API_NO_MEMBER
-	};
+	static const uint8_t put[] = { API_RETURN_VALUES,
+		                       API_CONDITIONAL_OPERATOR,
+		                       API_ITEM | API_REQUIRED,
+		                       API_RETURN_VALUES_ON_FAILURE,
+		                       API_RETURN_CONSUMED_CAPACITY,
+		                       API_RETURN_COLLECTION_METRICS,
+		                       API_TABLE_NAME | API_REQUIRED,
+		                       API_NO_MEMBER },
+			     update[] = { API_RETURN_CONSUMED_CAPACITY,
+		                          API_TABLE_NAME | API_REQUIRED,
+		                          API_RETURN_VALUES,
+		                          API_CONDITIONAL_OPERATOR,
+		                          API_RETURN_VALUES_ON_FAILURE,
+		                          API_RETURN_COLLECTION_METRICS,
+		                          API_KEY | API_REQUIRED,
+		                          API_NO_MEMBER },
+			     delete[] = {
+				     API_RETURN_VALUES,
+				     API_CONDITIONAL_OPERATOR,
+				     API_RETURN_VALUES_ON_FAILURE,
+				     API_RETURN_CONSUMED_CAPACITY,
+				     API_RETURN_COLLECTION_METRICS,
+				     API_KEY | API_REQUIRED,
+				     API_TABLE_NAME | API_REQUIRED,
+				     API_NO_MEMBER,
+			     };
 
 	if (q->op->kind == API_OP_UPDATE && !q->m[API_KEY].given)
 		return update;
@@ -64,7 +81,7 @@ static bool is_neither(const struct api_req *q, enum api_member m, const char *a
 const char *api_words_first(const struct api_req *q)
 {
 	if (q->op->kind == API_OP_QUERY && is_neither(q, API_CONDITIONAL_OPERATOR, "AND", "OR"))
-		return "Failed to satisfy constraint: Member must satisfy enum value set: [ALL, OR]";      /* sic */
+		return "Failed to satisfy constraint: Member must satisfy enum value set: [ALL, OR]"; /* sic */
 	if (q->op->kind == API_OP_DELETE && api_words(q) == DJSON_OLDER && q->constraints == 0 &&
 	    is_neither(q, API_RETURN_VALUES, "ALL_OLD", "NONE"))
 		return API_OLD_OR_NONE;

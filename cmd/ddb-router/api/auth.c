@@ -5,11 +5,15 @@
 #include "base/clock.h"
 #include "base/log.h"
 
-#define SHOWN_BYTES_MAX 200                      /* of a name that a client gave */
+#define SHOWN_BYTES_MAX 200 /* of a name that a client gave */
 
 static struct sigv4_req signed_of(const struct httpmsg *m)
 {
-	return (struct sigv4_req){ .method = m->method, .path = m->path, .query = m->query, .headers = m->headers, .headers_n = m->headers_n };
+	return (struct sigv4_req){ .method = m->method,
+		                   .path = m->path,
+		                   .query = m->query,
+		                   .headers = m->headers,
+		                   .headers_n = m->headers_n };
 }
 
 /* A browser hardly says why a page's request fails.  So the first refusal is logged, too. */
@@ -27,7 +31,9 @@ static bool refuse(struct api *a, struct http_req *http, const char *before, str
 	return false;
 }
 
-/* DynamoDB Local refuses a plain GET for its lack of a key.  Programs that wait for it to start wait for that refusal. */
+/*
+ * DynamoDB Local refuses a plain GET for its lack of a key.  Programs that wait for it to start wait for that refusal.
+ */
 static bool passes_like_local(struct api *a, struct http_req *http)
 {
 	const struct httpmsg *m = http_msg(http);
@@ -53,15 +59,17 @@ bool auth_guard(struct api *a, struct http_req *http)
 	/* Health checks of load balancers speak HTTP/1.0 and name no host; browsers always do. */
 	if (host.n > 0 && !origin_check_name_ok(g, host))
 		return refuse(a, http, "Not served under the name", host,
-		              ": with --any-key this server answers to addresses, names without a dot, names under .localhost, .internal, .svc "
+		              ": with --any-key this server answers to addresses, names without a dot, names under "
+		              ".localhost, .internal, .svc "
 		              "and .cluster.local, and what --host-name gives");
 	/*
-	 * It is not enough to make the answer unreadable for the page: the browser may remember, from an earlier server at this
-	 * port, that every page may send requests.
+	 * It is not enough to make the answer unreadable for the page: the browser may remember, from an earlier server
+	 * at this port, that every page may send requests.
 	 */
 	if (origin.n > 0 && !origin_check_origin_ok(g, origin))
 		return refuse(a, http, "Not served to pages of", origin,
-		              ": with --any-key only those of this machine and of what --origin (in ddb local, -cors) gives are");
+		              ": with --any-key only those of this machine and of what --origin (in ddb local, -cors) "
+		              "gives are");
 	return !g->like_local || passes_like_local(a, http);
 }
 
@@ -84,7 +92,8 @@ bool auth_check(struct api *a, struct http_req *http)
 		return true;
 	sigv4_hash(a->sigv4, m->body, hash);
 	r.body_hash = bytes_str(hash);
-	result = sigv4_verify(a->sigv4, &r, a->keys, (struct sigv4_scope){ bytes_str(a->r->region), BYTES_LIT("dynamodb") },
+	result = sigv4_verify(a->sigv4, &r, a->keys,
+	                      (struct sigv4_scope){ bytes_str(a->r->region), BYTES_LIT("dynamodb") },
 	                      (int64_t)(clock_wall_us() / 1000000), &v);
 	if (result == SIGV4_OK)
 		return true;

@@ -1,4 +1,6 @@
-/* Only the first mistake is reported.  Each parameter is checked attribute by attribute, in the order of the request. */
+/*
+ * Only the first mistake is reported.  Each parameter is checked attribute by attribute, in the order of the request.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -10,22 +12,16 @@
 #define ANY_TYPE UINT16_MAX
 
 static const struct {
-	size_t min, max;                         /* arguments */
+	size_t min, max; /* arguments */
 	uint16_t types;
 } rules[LEGACY_OPS] = {
-	[LEGACY_EQ] = { 1, 1, ANY_TYPE },
-	[LEGACY_NE] = { 1, 1, ANY_TYPE },
-	[LEGACY_LT] = { 1, 1, SCALARS },
-	[LEGACY_LE] = { 1, 1, SCALARS },
-	[LEGACY_GT] = { 1, 1, SCALARS },
-	[LEGACY_GE] = { 1, 1, SCALARS },
-	[LEGACY_BETWEEN] = { 2, 2, SCALARS },
-	[LEGACY_IN] = { 1, LEGACY_VALUES_MAX, SCALARS },
-	[LEGACY_NOT_NULL] = { 0, 0, 0 },
-	[LEGACY_NULL] = { 0, 0, 0 },
-	[LEGACY_CONTAINS] = { 1, 1, SCALARS },   /* contains() takes more; scylladb/scylladb#6639 */
-	[LEGACY_NOT_CONTAINS] = { 1, 1, SCALARS },
-	[LEGACY_BEGINS_WITH] = { 1, 1, TYPE(S) | TYPE(B) },
+	[LEGACY_EQ] = { 1, 1, ANY_TYPE },          [LEGACY_NE] = { 1, 1, ANY_TYPE },
+	[LEGACY_LT] = { 1, 1, SCALARS },           [LEGACY_LE] = { 1, 1, SCALARS },
+	[LEGACY_GT] = { 1, 1, SCALARS },           [LEGACY_GE] = { 1, 1, SCALARS },
+	[LEGACY_BETWEEN] = { 2, 2, SCALARS },      [LEGACY_IN] = { 1, LEGACY_VALUES_MAX, SCALARS },
+	[LEGACY_NOT_NULL] = { 0, 0, 0 },           [LEGACY_NULL] = { 0, 0, 0 },
+	[LEGACY_CONTAINS] = { 1, 1, SCALARS }, /* contains() takes more; scylladb/scylladb#6639 */
+	[LEGACY_NOT_CONTAINS] = { 1, 1, SCALARS }, [LEGACY_BEGINS_WITH] = { 1, 1, TYPE(S) | TYPE(B) },
 };
 
 struct value legacy_value(const struct legacy *l, const struct legacy_entry *e, size_t i)

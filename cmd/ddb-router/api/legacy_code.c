@@ -1,4 +1,7 @@
-/* Makes the syntax trees that the parser would make of equal expressions.  The limits on the length of a text do not apply. */
+/*
+ * Makes the syntax trees that the parser would make of equal expressions.  The limits on the length of a text do not
+ * apply.
+ */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -9,14 +12,14 @@
 #include "expr/expr_compile.h"
 #include "expr/expr_lex.h"
 
-#define EMPTY_LIST BYTES_LIT("\x0a\x01\x00")     /* the list, one byte of body, no elements */
+#define EMPTY_LIST BYTES_LIT("\x0a\x01\x00") /* the list, one byte of body, no elements */
 _Static_assert(ITEM_L == 0x0a, "EMPTY_LIST");
 
 struct builder {
 	const struct legacy *l;
 	const struct legacy_entry *entry;
 	size_t n;
-	struct expr_alias *alias;                /* of each entry's name, so that a program has it once */
+	struct expr_alias *alias; /* of each entry's name, so that a program has it once */
 	struct expr_ast a;
 };
 
@@ -25,7 +28,7 @@ static void begin(struct builder *b, const struct legacy *l, enum legacy_map map
 	*b = (struct builder){ .l = l, .entry = l->map[map].entry, .n = l->map[map].n };
 	b->alias = mem_new((b->n + 1) * sizeof *b->alias);
 	for (size_t i = 0; i < b->n; i++)
-		b->alias[i].rank = (uint32_t)i;          /* right for sorted entries, which only updates need */
+		b->alias[i].rank = (uint32_t)i; /* right for sorted entries, which only updates need */
 	expr_ast_init(&b->a);
 }
 
@@ -39,8 +42,8 @@ static uint16_t path(struct builder *b, size_t i)
 {
 	uint16_t node = expr_ast_node(&b->a, EXPR_N_PATH, BYTES_NONE);
 
-	b->a.nodes[node].step = expr_ast_step(&b->a, (struct expr_step){ .name = b->entry[i].name,
-	                                                                 .alias = &b->alias[i] });
+	b->a.nodes[node].step = expr_ast_step(&b->a,
+	                                      (struct expr_step){ .name = b->entry[i].name, .alias = &b->alias[i] });
 	b->a.nodes[node].steps = 1;
 	return node;
 }
@@ -143,7 +146,7 @@ static uint16_t test(struct builder *b, size_t i)
 	const struct legacy_entry *e = &b->entry[i];
 
 	switch (e->op) {
-	case LEGACY_NO_OP:                           /* Exists, Value */
+	case LEGACY_NO_OP: /* Exists, Value */
 		return e->n > 0 ? compare(b, i, EXPR_T_EQ) : function(b, i, "attribute_not_exists");
 	case LEGACY_BETWEEN:
 		return list(b, EXPR_N_BETWEEN, i, 0, 1);
@@ -254,7 +257,10 @@ static bool indexable(enum legacy_op op)
 	return (op >= LEGACY_EQ && op <= LEGACY_BETWEEN && op != LEGACY_NE) || op == LEGACY_BEGINS_WITH;
 }
 
-/* Refuse operators that are not allowed for keys, in the order of the key.  True if the partition key is missing: that is reported first. */
+/*
+ * Refuse operators that are not allowed for keys, in the order of the key.  True if the partition key is missing: that
+ * is reported first.
+ */
 static bool operators(const struct builder *b, const struct key_schema *schema, struct buf *err)
 {
 	for (size_t part = 0; part < schema->n; part++) {
@@ -285,7 +291,8 @@ static uint16_t key_test(struct builder *b, size_t i)
 	return node;
 }
 
-bool legacy_range(const struct legacy *l, const struct key_schema *schema, struct expr_key_condition *out, struct buf *err)
+bool legacy_range(const struct legacy *l, const struct key_schema *schema, struct expr_key_condition *out,
+                  struct buf *err)
 {
 	struct builder b;
 	bool ok;

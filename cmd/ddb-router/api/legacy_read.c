@@ -14,9 +14,9 @@ struct reading {
 	struct json_read *r;
 	struct djson_error *e;
 	enum legacy_map map;
-	char where[64];                          /* "queryFilter" */
-	struct legacy_entry entry;               /* the current one; added once it is read */
-	bool op_bad, action_bad;                 /* reported */
+	char where[64];            /* "queryFilter" */
+	struct legacy_entry entry; /* the current one; added once it is read */
+	bool op_bad, action_bad;   /* reported */
 };
 
 void legacy_free(struct legacy *l)
@@ -83,9 +83,18 @@ static enum djson_result read_list(struct reading *x)
 const char *legacy_op_name(enum legacy_op op)
 {
 	static const char *const names[LEGACY_OPS] = {
-		[LEGACY_EQ] = "EQ", [LEGACY_NE] = "NE", [LEGACY_LT] = "LT", [LEGACY_LE] = "LE", [LEGACY_GT] = "GT",
-		[LEGACY_GE] = "GE", [LEGACY_BETWEEN] = "BETWEEN", [LEGACY_IN] = "IN", [LEGACY_NOT_NULL] = "NOT_NULL",
-		[LEGACY_NULL] = "NULL", [LEGACY_CONTAINS] = "CONTAINS", [LEGACY_NOT_CONTAINS] = "NOT_CONTAINS",
+		[LEGACY_EQ] = "EQ",
+		[LEGACY_NE] = "NE",
+		[LEGACY_LT] = "LT",
+		[LEGACY_LE] = "LE",
+		[LEGACY_GT] = "GT",
+		[LEGACY_GE] = "GE",
+		[LEGACY_BETWEEN] = "BETWEEN",
+		[LEGACY_IN] = "IN",
+		[LEGACY_NOT_NULL] = "NOT_NULL",
+		[LEGACY_NULL] = "NULL",
+		[LEGACY_CONTAINS] = "CONTAINS",
+		[LEGACY_NOT_CONTAINS] = "NOT_CONTAINS",
 		[LEGACY_BEGINS_WITH] = "BEGINS_WITH",
 	};
 
@@ -216,8 +225,10 @@ enum djson_result legacy_read(struct api_req *q, enum api_member m, struct json_
 	if (q->legacy == NULL)
 		q->legacy = mem_new(sizeof *q->legacy);
 	x.l = q->legacy;
-	x.map = m == API_EXPECTED ? LEGACY_EXPECTED : m == API_ATTRIBUTE_UPDATES ? LEGACY_UPDATES :
-	        m == API_KEY_CONDITIONS ? LEGACY_KEYS : LEGACY_FILTER;
+	x.map = m == API_EXPECTED            ? LEGACY_EXPECTED
+	        : m == API_ATTRIBUTE_UPDATES ? LEGACY_UPDATES
+	        : m == API_KEY_CONDITIONS    ? LEGACY_KEYS
+	                                     : LEGACY_FILTER;
 	snprintf(x.where, sizeof x.where, "%s", api_member_name(m));
 	x.where[0] = (char)(x.where[0] | 0x20);
 	if (r->token != JSON_OBJECT)

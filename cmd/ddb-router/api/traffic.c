@@ -6,21 +6,21 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 
-#define OTHERS "(others)"                        /* no table can have this name */
+#define OTHERS "(others)" /* no table can have this name */
 
 struct counters {
 	UT_hash_handle hh;
-	struct bytes name;                       /* owned */
-	unsigned of;                             /* the place in traffic.table */
+	struct bytes name; /* owned */
+	unsigned of;       /* the place in traffic.table */
 	uint64_t used_ms;
 	struct metrics_count ended[TRAFFIC_ENDS], us;
 };
 
 struct traffic {
 	struct counters *by_name;
-	struct counters *table[TRAFFIC_TABLES + 1];      /* [TRAFFIC_OTHERS] is not in by_name */
-	unsigned n;                              /* tables that have counters */
-	unsigned next;                           /* whose counters are looked at when another table needs some */
+	struct counters *table[TRAFFIC_TABLES + 1]; /* [TRAFFIC_OTHERS] is not in by_name */
+	unsigned n;                                 /* tables that have counters */
+	unsigned next;                              /* whose counters are looked at when another table needs some */
 };
 
 static struct counters *counters_new(struct bytes name)
@@ -106,11 +106,13 @@ void traffic_metrics(const struct traffic *t, struct buf *out)
 		int name = (int)c->name.n;
 
 		for (size_t e = 0; e < TRAFFIC_ENDS; e++)
-			counts[i * TRAFFIC_ENDS + e] = (struct metrics_row)METRICS_COUNT("ddb_table_requests_total",
+			counts[i * TRAFFIC_ENDS + e] = (struct metrics_row)METRICS_COUNT(
+				"ddb_table_requests_total",
 				mem_fmt("table=\"%.*s\",status=\"%s\"", name, (const char *)c->name.p, ends[e]),
 				"requests answered, by table; one for several tables counts for each", &c->ended[e]);
 		times[i] = (struct metrics_row)METRICS_TIME("ddb_table_request_seconds_total",
-			mem_fmt("table=\"%.*s\"", name, (const char *)c->name.p), "time that answering them took, added up", &c->us);
+		                                            mem_fmt("table=\"%.*s\"", name, (const char *)c->name.p),
+		                                            "time that answering them took, added up", &c->us);
 	}
 	metrics_print(counts, n * TRAFFIC_ENDS, out);
 	metrics_print(times, n, out);

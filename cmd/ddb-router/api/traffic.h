@@ -1,8 +1,9 @@
 /*
  * traffic: requests by table, for metrics.
  *
- * TRAFFIC_TABLES tables have counters of their own; the others share those of TRAFFIC_OTHERS.  A table that nobody used for TRAFFIC_IDLE_MS
- * loses its counters when another one needs them.  Each request does the same small work, however many tables there are.
+ * TRAFFIC_TABLES tables have counters of their own; the others share those of TRAFFIC_OTHERS.  A table that nobody used
+ * for TRAFFIC_IDLE_MS loses its counters when another one needs them.  Each request does the same small work, however
+ * many tables there are.
  * Does not: read a clock, know whether a table exists.
  */
 #ifndef ROUTER_API_TRAFFIC_H
@@ -11,7 +12,7 @@
 #include "base/bytes.h"
 
 #define TRAFFIC_TABLES 1000
-#define TRAFFIC_IDLE_MS 3600000u                 /* longer than any request takes */
+#define TRAFFIC_IDLE_MS 3600000u /* longer than any request takes */
 #define TRAFFIC_OTHERS 0
 
 enum traffic_end { TRAFFIC_2XX, TRAFFIC_4XX, TRAFFIC_THROTTLED, TRAFFIC_5XX, TRAFFIC_ENDS };
@@ -19,8 +20,10 @@ enum traffic_end { TRAFFIC_2XX, TRAFFIC_4XX, TRAFFIC_THROTTLED, TRAFFIC_5XX, TRA
 struct traffic;
 
 struct traffic *traffic_new(void);
-void traffic_free(struct traffic *t);            /* NULL is harmless */
-/* Which counters are those of a table: 1 to TRAFFIC_TABLES, or TRAFFIC_OTHERS.  They are its own for TRAFFIC_IDLE_MS. */
+void traffic_free(struct traffic *t); /* NULL is harmless */
+/*
+ * Which counters are those of a table: 1 to TRAFFIC_TABLES, or TRAFFIC_OTHERS.  They are its own for TRAFFIC_IDLE_MS.
+ */
 unsigned traffic_of(struct traffic *t, struct bytes table, uint64_t now_ms);
 void traffic_ended(struct traffic *t, unsigned of, enum traffic_end end, uint64_t us);
 void traffic_metrics(const struct traffic *t, struct buf *out);

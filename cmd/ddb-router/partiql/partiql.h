@@ -1,8 +1,9 @@
 /*
- * partiql: statements such as SELECT * FROM "t" WHERE pk = ?, as what the API's other requests consist of: the syntax trees from which
- * expr_code.h writes programs, items, and ranges of keys.
- * Source: Amazon DynamoDB Developer Guide, "PartiQL - a SQL-compatible query language for Amazon DynamoDB"; partiql-lang-kotlin, the parser
- * of Amazon, for the words of syntax errors.  Where neither says what the service does, a comment says "unconfirmed".
+ * partiql: statements such as SELECT * FROM "t" WHERE pk = ?, as what the API's other requests consist of: the syntax
+ * trees from which expr_code.h writes programs, items, and ranges of keys.
+ * Source: Amazon DynamoDB Developer Guide, "PartiQL - a SQL-compatible query language for Amazon DynamoDB";
+ * partiql-lang-kotlin, the parser of Amazon, for the words of syntax errors.  Where neither says what the service does,
+ * a comment says "unconfirmed".
  * Does not: I/O, know tables.
  *
  *   partiql_lex.c    tokens, and partiql_words.c the keywords
@@ -18,16 +19,16 @@
 #include "expr/expr_ast.h"
 #include "item/item_build.h"
 
-#define PARTIQL_TEXT_MAX 8192                    /* characters of a statement */
-#define PARTIQL_DEPTH_MAX 100                    /* parentheses, functions and NOT inside one another (our own) */
-#define PARTIQL_HASHES_MAX 50                    /* partition keys that IN may name */
-#define PARTIQL_READS_MAX 300                    /* reads for one SELECT (our own) */
+#define PARTIQL_TEXT_MAX 8192 /* characters of a statement */
+#define PARTIQL_DEPTH_MAX 100 /* parentheses, functions and NOT inside one another (our own) */
+#define PARTIQL_HASHES_MAX 50 /* partition keys that IN may name */
+#define PARTIQL_READS_MAX 300 /* reads for one SELECT (our own) */
 
 #define PARTIQL_MALFORMED "Statement wasn't well formed, can't be processed: "
 
 enum partiql_kind {
 	PARTIQL_SELECT,
-	PARTIQL_EXISTS,                          /* EXISTS(SELECT ..): a condition in a transaction */
+	PARTIQL_EXISTS, /* EXISTS(SELECT ..): a condition in a transaction */
 	PARTIQL_INSERT,
 	PARTIQL_UPDATE,
 	PARTIQL_DELETE,
@@ -35,15 +36,18 @@ enum partiql_kind {
 
 struct partiql {
 	enum partiql_kind kind;
-	struct bytes table, index;               /* index.p NULL: none */
-	struct expr_ast where;                   /* root 0: there is no WHERE */
-	struct expr_ast what;                    /* its actions are the paths of a SELECT, none for *, or the changes of an UPDATE */
-	struct { struct bytes name; bool descending; } order[KEY_PARTS_MAX];
+	struct bytes table, index; /* index.p NULL: none */
+	struct expr_ast where;     /* root 0: there is no WHERE */
+	struct expr_ast what;      /* its actions are the paths of a SELECT, none for *, or the changes of an UPDATE */
+	struct {
+		struct bytes name;
+		bool descending;
+	} order[KEY_PARTS_MAX];
 	size_t order_n;
-	const char *returns;                     /* RETURNING, as ReturnValues says it: "ALL_OLD"; NULL: nothing */
-	struct bytes item;                       /* of an INSERT */
+	const char *returns; /* RETURNING, as ReturnValues says it: "ALL_OLD"; NULL: nothing */
+	struct bytes item;   /* of an INSERT */
 
-	const uint8_t **owned;                   /* private: what names and values point to, if not into the text or the parameters */
+	const uint8_t **owned; /* private: what names and values point to, if not into the text or the parameters */
 	size_t owned_n, owned_cap;
 };
 
@@ -61,14 +65,14 @@ void partiql_fini(struct partiql *s);
 struct partiql_read {
 	struct expr_key_condition range;
 	bool whole;
-	struct buf hash, low, high;              /* private: the range as bytes, to compare it with others */
+	struct buf hash, low, high; /* private: the range as bytes, to compare it with others */
 };
 
 struct partiql_plan {
-	struct partiql_read *read;               /* in the order of the answer */
-	size_t n;                                /* 0: only a Scan can tell */
-	bool exact;                              /* the ranges say all that WHERE says, so no filter is needed */
-	bool reverse;                            /* each Query goes backwards */
+	struct partiql_read *read; /* in the order of the answer */
+	size_t n;                  /* 0: only a Scan can tell */
+	bool exact;                /* the ranges say all that WHERE says, so no filter is needed */
+	bool reverse;              /* each Query goes backwards */
 };
 
 /*
@@ -79,19 +83,22 @@ bool partiql_plan(const struct partiql *s, const struct key_schema *key, struct 
 void partiql_plan_fini(struct partiql_plan *plan);
 /* Is it one whole key, and no other condition?  Batches and transactions take no other SELECT. */
 bool partiql_plan_is_get(const struct partiql_plan *plan);
-/* Has the top-level AND of WHERE = or IN on the partition key?  Only then the service checks that an index has what WHERE tests. */
+/*
+ * Has the top-level AND of WHERE = or IN on the partition key?  Only then the service checks that an index has what
+ * WHERE tests.
+ */
 bool partiql_plan_is_keyed(const struct partiql *s, const struct key_schema *key);
 
 /*
  * The key that WHERE names, built as an item in b: for UPDATE, DELETE, EXISTS, and a SELECT of a batch or transaction.
- * s->where becomes the rest of the condition; UPDATE and EXISTS keep all of it, because then they fail without an item.  May be called once.
- * False with the message, also for an EXISTS that has no condition beside the key.
+ * s->where becomes the rest of the condition; UPDATE and EXISTS keep all of it, because then they fail without an item.
+ * May be called once.  False with the message, also for an EXISTS that has no condition beside the key.
  */
 bool partiql_key(struct partiql *s, const struct key_schema *key, struct item_build *b, struct buf *err);
 
 /*
- * A SELECT of paths: the item that it makes of another one is appended to out.  The attribute of a.b is called b, and that of a[1] is called
- * a[1] (unconfirmed).
+ * A SELECT of paths: the item that it makes of another one is appended to out.  The attribute of a.b is called b, and
+ * that of a[1] is called a[1] (unconfirmed).
  */
 void partiql_project(const struct partiql *s, struct bytes item, struct buf *out);
 /* Have the attributes of the new item different names?  Otherwise false, with the message. */

@@ -1,6 +1,6 @@
 /*
- * Conditions, paths and the right sides of SET, by precedence: OR, AND, NOT, comparisons, + and -.  An operand may stand in parentheses, so
- * what is in them is known only behind them.
+ * Conditions, paths and the right sides of SET, by precedence: OR, AND, NOT, comparisons, + and -.  An operand may
+ * stand in parentheses, so what is in them is known only behind them.
  */
 #include "base/mem.h"
 #include "expr/expr_lex.h"
@@ -8,7 +8,8 @@
 #include "partiql/partiql_impl.h"
 
 /* The text alone makes fewer than two nodes a character.  Only IN makes more, from a parameter, and see list_add. */
-_Static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX, "a statement fits in a tree");
+_Static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX,
+               "a statement fits in a tree");
 
 static uint16_t over(struct expr_ast *a, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
 {
@@ -23,7 +24,7 @@ static uint16_t over(struct expr_ast *a, enum expr_node_kind kind, const char *t
 	return node;
 }
 
-static uint16_t not(struct expr_ast *a, uint16_t node)
+static uint16_t not(struct expr_ast * a, uint16_t node)
 {
 	return node != 0 ? over(a, EXPR_N_NOT, "NOT", node, 0) : 0;
 }
@@ -40,7 +41,9 @@ static bool is_condition(const struct expr_ast *a, uint16_t node)
 {
 	const struct expr_node *n = &a->nodes[node];
 
-	return n->kind == EXPR_N_FUNCTION ? n->condition : n->kind != EXPR_N_PATH && n->kind != EXPR_N_VALUE && n->kind != EXPR_N_ARITH;
+	return n->kind == EXPR_N_FUNCTION
+	               ? n->condition
+	               : n->kind != EXPR_N_PATH && n->kind != EXPR_N_VALUE && n->kind != EXPR_N_ARITH;
 }
 
 /* --- paths -------------------------------------------------------------------------------------------------------- */
@@ -113,22 +116,28 @@ uint16_t partiql_expr_path(struct partiql_reader *r, struct expr_ast *a)
 static uint16_t joined(struct partiql_reader *r, struct expr_ast *a, bool by_or);
 static uint16_t term(struct partiql_reader *r, struct expr_ast *a);
 
-/* The parser calls itself for parentheses, functions and NOT.  False, with the message, if that has happened too often. */
+/*
+ * The parser calls itself for parentheses, functions and NOT.  False, with the message, if that has happened too often.
+ */
 static bool descend(struct partiql_reader *r)
 {
 	if (r->depth++ < PARTIQL_DEPTH_MAX)
 		return true;
-	buf_fmt(r->err, "The statement has too many nesting levels; at most %d parentheses, functions and NOT may stand inside one another",
+	buf_fmt(r->err,
+	        "The statement has too many nesting levels; at most %d parentheses, functions and NOT may stand inside "
+	        "one another",
 	        PARTIQL_DEPTH_MAX);
 	return false;
 }
 
 bool partiql_expr_calls(const struct partiql_reader *r)
 {
+	/* clang-format off */
 	static const char *const keywords[] = {
-		"avg", "bit_length", "char_length", "character_length", "coalesce", "count", "exists", "lower", "max", "min", "nullif",
-		"octet_length", "size", "substring", "sum", "trim", "upper",
+		"avg", "bit_length", "char_length", "character_length", "coalesce", "count", "exists", "lower", "max",
+		"min", "nullif", "octet_length", "size", "substring", "sum", "trim", "upper",
 	};
+	/* clang-format on */
 	struct partiql_lex ahead = r->lex;
 	bool name = ahead.token == PARTIQL_T_WORD;
 
@@ -159,8 +168,11 @@ static const char *function_name(const struct partiql_lex *l, bool where)
 		const char *name;
 		bool where;
 	} functions[] = {
-		{ "attribute_exists", true }, { "attribute_not_exists", true }, { "attribute_type", true }, { "begins_with", true },
-		{ "contains", true }, { "size", true }, { "list_append", false }, { "set_add", false }, { "set_delete", false },
+		{ "attribute_exists", true }, { "attribute_not_exists", true },
+		{ "attribute_type", true },   { "begins_with", true },
+		{ "contains", true },         { "size", true },
+		{ "list_append", false },     { "set_add", false },
+		{ "set_delete", false },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(functions); i++)
@@ -169,7 +181,10 @@ static const char *function_name(const struct partiql_lex *l, bool where)
 	return NULL;
 }
 
-/* From behind the parenthesis.  The arguments are chained in call, because the function's own node is to come after theirs. */
+/*
+ * From behind the parenthesis.  The arguments are chained in call, because the function's own node is to come after
+ * theirs.
+ */
 static bool arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_node *call)
 {
 	while (!partiql_accept(r, PARTIQL_T_RPAREN)) {
@@ -178,7 +193,9 @@ static bool arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_
 		if (node == 0)
 			return false;
 		if (is_condition(a, node))
-			partiql_invalid(r, NULL, "A condition cannot be the operand of a function; function: %.*s", BYTES_ARG(call->text));      /* unconfirmed */
+			/* unconfirmed */
+			partiql_invalid(r, NULL, "A condition cannot be the operand of a function; function: %.*s",
+			                BYTES_ARG(call->text));
 		*(call->kids++ == 0 ? &call->first : &a->nodes[call->last].next) = node;
 		call->last = node;
 		if (r->lex.token != PARTIQL_T_RPAREN && !partiql_accept(r, PARTIQL_T_COMMA))
@@ -197,7 +214,7 @@ static uint16_t function(struct partiql_reader *r, struct expr_ast *a)
 
 	if (name == NULL) {
 		partiql_invalid_call(r, "Unrecognized function: ", "");
-		buf_bytes(r->err, buf_view(&r->invalid));        /* not later: nothing tells whether it is a condition */
+		buf_bytes(r->err, buf_view(&r->invalid)); /* not later: nothing tells whether it is a condition */
 		return 0;
 	}
 	call.text = bytes_str(name);
@@ -241,7 +258,8 @@ static uint16_t term(struct partiql_reader *r, struct expr_ast *a)
 
 static bool goes_on(struct partiql_reader *r)
 {
-	return r->lex.token != PARTIQL_T_END || partiql_malformed(r, "Missing right-hand side expression of infix operator");
+	return r->lex.token != PARTIQL_T_END ||
+	       partiql_malformed(r, "Missing right-hand side expression of infix operator");
 }
 
 /* The right side of an operator, which must not be a condition. */
@@ -255,14 +273,17 @@ static uint16_t right(struct partiql_reader *r, struct expr_ast *a)
 }
 
 /* f(x) = true is f(x), and f(x) = false is NOT f(x).  Only the first has been seen of the service. */
-static uint16_t compare_truth(struct partiql_reader *r, struct expr_ast *a, enum partiql_token op, uint16_t call, uint16_t other)
+static uint16_t compare_truth(struct partiql_reader *r, struct expr_ast *a, enum partiql_token op, uint16_t call,
+                              uint16_t other)
 {
 	uint8_t tag = a->nodes[other].kind == EXPR_N_VALUE ? item_value(a->nodes[other].to).tag : ITEM_NONE;
 
 	if (a->nodes[call].kind != EXPR_N_FUNCTION)
 		return partiql_malformed(r, "Unexpected term");
 	if ((op != PARTIQL_T_EQ && op != PARTIQL_T_NE) || (tag != ITEM_TRUE && tag != ITEM_FALSE))
-		partiql_invalid(r, NULL, "The result of a function that is a condition can only be compared with true or false; function: %.*s",
+		partiql_invalid(r, NULL,
+		                "The result of a function that is a condition can only be compared with true or false; "
+		                "function: %.*s",
 		                BYTES_ARG(a->nodes[call].text));
 	return (op == PARTIQL_T_EQ) == (tag == ITEM_TRUE) ? call : not(a, call);
 }
@@ -274,8 +295,8 @@ static uint16_t compare(struct partiql_reader *r, struct expr_ast *a, uint16_t l
 		[PARTIQL_T_LE] = EXPR_T_LE, [PARTIQL_T_GT] = EXPR_T_GT, [PARTIQL_T_GE] = EXPR_T_GE,
 	};
 	static const char *const texts[] = {
-		[PARTIQL_T_EQ] = "=", [PARTIQL_T_NE] = "<>", [PARTIQL_T_LT] = "<",
-		[PARTIQL_T_LE] = "<=", [PARTIQL_T_GT] = ">", [PARTIQL_T_GE] = ">=",
+		[PARTIQL_T_EQ] = "=",  [PARTIQL_T_NE] = "<>", [PARTIQL_T_LT] = "<",
+		[PARTIQL_T_LE] = "<=", [PARTIQL_T_GT] = ">",  [PARTIQL_T_GE] = ">=",
 	};
 	enum partiql_token op = r->lex.token;
 	uint16_t other, node;
@@ -316,7 +337,10 @@ struct list {
 	size_t kept, n;
 };
 
-/* A statement with too many operands or operators will be refused.  What it has too many is only counted, so that the tree stays small. */
+/*
+ * A statement with too many operands or operators will be refused.  What it has too many is only counted, so that the
+ * tree stays small.
+ */
 static void list_add(struct list *l, struct expr_ast *a, struct bytes raw)
 {
 	if (l->kept < EXPR_IN_MAX && a->operators <= EXPR_OPERATORS_MAX)
@@ -362,13 +386,15 @@ static uint16_t in(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 	struct list l = { .n = 0 };
 	uint16_t node;
 
-	if (!goes_on(r) || !(partiql_accept(r, PARTIQL_T_LPAREN) ? list_in_parentheses(r, a, &l) : list_as_value(r, a, &l)))
+	if (!goes_on(r) ||
+	    !(partiql_accept(r, PARTIQL_T_LPAREN) ? list_in_parentheses(r, a, &l) : list_as_value(r, a, &l)))
 		return 0;
 	node = over(a, EXPR_N_IN, "IN", left, 0);
 	for (size_t i = 0; i < l.kept; i++)
 		expr_ast_child(a, node, l.node[i]);
 	if (l.n == 0 || l.n > EXPR_IN_MAX)
-		partiql_invalid(r, NULL, "The IN operator is provided with too %s operands; number of operands: %zu", l.n == 0 ? "few" : "many", l.n);
+		partiql_invalid(r, NULL, "The IN operator is provided with too %s operands; number of operands: %zu",
+		                l.n == 0 ? "few" : "many", l.n);
 	return node;
 }
 
@@ -376,17 +402,21 @@ static uint16_t in(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 static const struct {
 	const char *name, *type;
 } types[] = {
-	{ "null", "NULL" }, { "boolean", "BOOL" }, { "bool", "BOOL" }, { "smallint", "N" }, { "integer", "N" }, { "int", "N" },
-	{ "float", "N" }, { "real", "N" }, { "decimal", "N" }, { "dec", "N" }, { "numeric", "N" }, { "string", "S" }, { "blob", "B" },
-	{ "struct", "M" }, { "tuple", "M" }, { "list", "L" }, { "bag", "SS" },
+	{ "null", "NULL" }, { "boolean", "BOOL" }, { "bool", "BOOL" }, { "smallint", "N" }, { "integer", "N" },
+	{ "int", "N" },     { "float", "N" },      { "real", "N" },    { "decimal", "N" },  { "dec", "N" },
+	{ "numeric", "N" }, { "string", "S" },     { "blob", "B" },    { "struct", "M" },   { "tuple", "M" },
+	{ "list", "L" },    { "bag", "SS" },
 };
 
 /* Step over the name of a type that PartiQL has, and that WHERE cannot test. */
 static bool foreign_type(struct partiql_reader *r)
 {
+	/* clang-format off */
 	static const char *const names[] = {
-		"bigint", "char", "clob", "int2", "int4", "int8", "integer2", "integer4", "integer8", "sexp", "symbol", "timestamp", "varchar",
+		"bigint", "char", "clob", "int2", "int4", "int8", "integer2", "integer4", "integer8", "sexp", "symbol",
+		"timestamp", "varchar",
 	};
+	/* clang-format on */
 
 	if (partiql_accept_word(r, "double"))
 		return partiql_accept_word(r, "precision");
@@ -438,7 +468,7 @@ static uint16_t is(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 	if (type == NULL && !foreign_type(r))
 		return partiql_malformed(r, "Expected type name");
 	if (type == NULL) {
-		partiql_invalid(r, NULL, PARTIQL_IS_TYPE);       /* unconfirmed */
+		partiql_invalid(r, NULL, PARTIQL_IS_TYPE); /* unconfirmed */
 		type = "NULL";
 	}
 	node = has_type(r, a, left, type);
@@ -577,12 +607,12 @@ static void change_set(struct partiql_reader *r, struct partiql_lex at, uint16_t
 	} else if (first->kind != EXPR_N_PATH || expr_paths_cmp(a, first, &a->nodes[path]) != 0) {
 		partiql_invalid(r, &at, "The first argument to %s must equal the assignment value", name);
 	} else if (!is_set(&a->nodes[f->last])) {
-		partiql_lex_next(&at);                   /* the service points to the first argument */
+		partiql_lex_next(&at); /* the service points to the first argument */
 		partiql_lex_next(&at);
 		partiql_invalid(r, &at, "The second argument to %s must be a value with type SET", name);
 	} else {
 		expr_ast_action(a, add ? EXPR_A_ADD : EXPR_A_DELETE, path, f->last);
-		*f = a->nodes[path];                     /* no function is left for expr_sem */
+		*f = a->nodes[path]; /* no function is left for expr_sem */
 		f->next = 0;
 	}
 }

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "partiql/partiql_impl.h"
 
-#define MESSAGE_MAX 256                          /* of what a format gives: no name of the statement is in it */
+#define MESSAGE_MAX 256 /* of what a format gives: no name of the statement is in it */
 
 bool partiql_malformed(struct partiql_reader *r, const char *what)
 {
@@ -16,7 +16,9 @@ bool partiql_malformed(struct partiql_reader *r, const char *what)
 
 static bool is_operator(const struct partiql_lex *l)
 {
-	static const char *const words[] = { "and", "between", "except", "in", "intersect", "is", "like", "or", "union" };
+	static const char *const words[] = {
+		"and", "between", "except", "in", "intersect", "is", "like", "or", "union"
+	};
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (partiql_lex_is(l, words[i]))
@@ -26,8 +28,9 @@ static bool is_operator(const struct partiql_lex *l)
 
 bool partiql_no_term(struct partiql_reader *r)
 {
-	return partiql_malformed(r, is_operator(&r->lex) ? "Unexpected operator" :
-	                         r->lex.token == PARTIQL_T_KEYWORD ? "Unexpected keyword" : "Unexpected term");
+	return partiql_malformed(r, is_operator(&r->lex)                ? "Unexpected operator"
+	                            : r->lex.token == PARTIQL_T_KEYWORD ? "Unexpected keyword"
+	                                                                : "Unexpected term");
 }
 
 void partiql_invalid(struct partiql_reader *r, const struct partiql_lex *at, const char *fmt, ...)

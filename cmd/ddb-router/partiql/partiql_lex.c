@@ -79,7 +79,10 @@ static size_t digits(const struct partiql_lex *l, size_t i)
 	return i;
 }
 
-/* From behind the e to behind the digits.  False if there are none, or if the exponent or the number's scale has more than 32 bits. */
+/*
+ * From behind the e to behind the digits.  False if there are none, or if the exponent or the number's scale has more
+ * than 32 bits.
+ */
 static bool exponent(const struct partiql_lex *l, size_t *i, size_t decimals)
 {
 	bool negative = at(l, *i) == '-';
@@ -123,12 +126,15 @@ static const struct {
 	const char *text;
 	enum partiql_token token;
 } signs[] = {
-	{ "<<", PARTIQL_T_LBAG }, { ">>", PARTIQL_T_RBAG }, { "<=", PARTIQL_T_LE }, { ">=", PARTIQL_T_GE }, { "<>", PARTIQL_T_NE },
-	{ "!=", PARTIQL_T_NE }, { "||", PARTIQL_T_OPERATOR }, { "<", PARTIQL_T_LT }, { ">", PARTIQL_T_GT }, { "=", PARTIQL_T_EQ },
-	{ "(", PARTIQL_T_LPAREN }, { ")", PARTIQL_T_RPAREN }, { "[", PARTIQL_T_LBRACKET }, { "]", PARTIQL_T_RBRACKET },
-	{ "{", PARTIQL_T_LBRACE }, { "}", PARTIQL_T_RBRACE }, { ",", PARTIQL_T_COMMA }, { ".", PARTIQL_T_DOT }, { ":", PARTIQL_T_COLON },
-	{ ";", PARTIQL_T_SEMICOLON }, { "*", PARTIQL_T_STAR }, { "?", PARTIQL_T_PARAMETER }, { "+", PARTIQL_T_PLUS },
-	{ "-", PARTIQL_T_MINUS }, { "/", PARTIQL_T_OPERATOR }, { "%", PARTIQL_T_OPERATOR }, { "@", PARTIQL_T_OPERATOR },
+	{ "<<", PARTIQL_T_LBAG },     { ">>", PARTIQL_T_RBAG },     { "<=", PARTIQL_T_LE },
+	{ ">=", PARTIQL_T_GE },       { "<>", PARTIQL_T_NE },       { "!=", PARTIQL_T_NE },
+	{ "||", PARTIQL_T_OPERATOR }, { "<", PARTIQL_T_LT },        { ">", PARTIQL_T_GT },
+	{ "=", PARTIQL_T_EQ },        { "(", PARTIQL_T_LPAREN },    { ")", PARTIQL_T_RPAREN },
+	{ "[", PARTIQL_T_LBRACKET },  { "]", PARTIQL_T_RBRACKET },  { "{", PARTIQL_T_LBRACE },
+	{ "}", PARTIQL_T_RBRACE },    { ",", PARTIQL_T_COMMA },     { ".", PARTIQL_T_DOT },
+	{ ":", PARTIQL_T_COLON },     { ";", PARTIQL_T_SEMICOLON }, { "*", PARTIQL_T_STAR },
+	{ "?", PARTIQL_T_PARAMETER }, { "+", PARTIQL_T_PLUS },      { "-", PARTIQL_T_MINUS },
+	{ "/", PARTIQL_T_OPERATOR },  { "%", PARTIQL_T_OPERATOR },  { "@", PARTIQL_T_OPERATOR },
 };
 
 static void sign(struct partiql_lex *l)

@@ -1,4 +1,7 @@
-/* A statement is read to its end first.  Then come its parameters, its values, the rules of expressions and the limits of programs. */
+/*
+ * A statement is read to its end first.  Then come its parameters, its values, the rules of expressions and the limits
+ * of programs.
+ */
 #include "partiql/partiql_impl.h"
 
 #include <stdlib.h>
@@ -87,7 +90,8 @@ static bool table_path(struct partiql_reader *r)
 		struct bytes name;
 
 		if (!partiql_is_name(r))
-			return s->kind == PARTIQL_SELECT ? partiql_no_term(r) : partiql_malformed(r, "Expected identifier for simple path");
+			return s->kind == PARTIQL_SELECT ? partiql_no_term(r)
+			                                 : partiql_malformed(r, "Expected identifier for simple path");
 		name = partiql_take(r);
 		if (name.n == 0)
 			partiql_invalid(r, NULL, "Path component cannot be an empty string");
@@ -108,8 +112,8 @@ static bool table(struct partiql_reader *r)
 		return false;
 	if (partiql_is_name(r) && r->s->kind == PARTIQL_INSERT)
 		return partiql_malformed(r, "Unexpected token after expression");
-	if ((partiql_is_name(r) && !partiql_lex_is(l, "returning")) || partiql_lex_is(l, "as") || partiql_lex_is(l, "at") ||
-	    partiql_lex_is(l, "by"))
+	if ((partiql_is_name(r) && !partiql_lex_is(l, "returning")) || partiql_lex_is(l, "as") ||
+	    partiql_lex_is(l, "at") || partiql_lex_is(l, "by"))
 		return refuse(r, "Aliasing is not supported");
 	return true;
 }
@@ -136,7 +140,9 @@ static bool returning(struct partiql_reader *r)
 		return partiql_malformed(r, "Expected OLD or NEW in a returning clause.");
 	r->s->returns = names[modified][new];
 	if (r->s->kind == PARTIQL_DELETE && (modified || new))
-		partiql_invalid(r, NULL, "Invalid returning clause: RETURNING %s %s *. Only RETURNING ALL OLD * is allowed in DELETE statements.",
+		partiql_invalid(r, NULL,
+		                "Invalid returning clause: RETURNING %s %s *. Only RETURNING ALL OLD * is allowed in "
+		                "DELETE statements.",
 		                modified ? "MODIFIED" : "ALL", new ? "NEW" : "OLD");
 	return partiql_expect(r, PARTIQL_T_STAR, "STAR");
 }
@@ -199,7 +205,9 @@ static bool paths(struct partiql_reader *r)
 /* Clauses that PartiQL has, and DynamoDB has not. */
 static bool supported(struct partiql_reader *r)
 {
-	static const char *const clauses[][2] = { { "limit", "LIMIT" }, { "group", "GROUP BY" }, { "having", "HAVING" } };
+	static const char *const clauses[][2] = { { "limit", "LIMIT" },
+		                                  { "group", "GROUP BY" },
+		                                  { "having", "HAVING" } };
 
 	for (size_t i = 0; i < ARRAY_LEN(clauses); i++)
 		if (partiql_lex_is(&r->lex, clauses[i][0])) {
@@ -235,7 +243,7 @@ static bool insert(struct partiql_reader *r)
 		return false;
 	v = item_value(raw);
 	if (v.tag != ITEM_M)
-		partiql_invalid(r, NULL, "The value of an INSERT must be a map");      /* unconfirmed */
+		partiql_invalid(r, NULL, "The value of an INSERT must be a map"); /* unconfirmed */
 	r->s->item = v.tag == ITEM_M ? v.body : ITEM_EMPTY;
 	return true;
 }
@@ -266,7 +274,7 @@ static bool update_from(struct partiql_reader *r)
 	return table(r) && where(r) && changes(r) && returning(r);
 }
 
-static bool delete(struct partiql_reader *r)
+static bool delete (struct partiql_reader *r)
 {
 	r->s->kind = PARTIQL_DELETE;
 	if (!partiql_accept_word(r, "from"))
@@ -297,7 +305,7 @@ static bool statement(struct partiql_reader *r)
 	if (partiql_accept_word(r, "from"))
 		return update_from(r);
 	if (partiql_accept_word(r, "delete"))
-		return delete(r);
+		return delete (r);
 	if (partiql_accept_word(r, "exists"))
 		return exists(r);
 	if (partiql_expr_is_type(r))

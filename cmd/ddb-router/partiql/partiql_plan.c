@@ -1,11 +1,13 @@
 /*
- * WHERE as ranges of keys.  Each condition allows some boxes: a box has a test, or none, for each attribute of the key.  AND combines boxes, OR
- * collects them.  What cannot be said by a box is left out, and the whole condition then filters what is read.
+ * WHERE as ranges of keys.  Each condition allows some boxes: a box has a test, or none, for each attribute of the key.
+ * AND combines boxes, OR collects them.  What cannot be said by a box is left out, and the whole condition then filters
+ * what is read.
  *
- * No list has more than PARTIQL_READS_MAX boxes, and each of the at most EXPR_OPERATORS_MAX operators makes one list.  That bounds time and memory.
+ * No list has more than PARTIQL_READS_MAX boxes, and each of the at most EXPR_OPERATORS_MAX operators makes one list.
+ * That bounds time and memory.
  *
- * The service refuses an OR whose branches overlap in a partition, unless WHERE negates a test of the sort key, or has two for one row.  It seems
- * to scan the table then.  Here such branches are answered by one read of their partition.
+ * The service refuses an OR whose branches overlap in a partition, unless WHERE negates a test of the sort key, or has
+ * two for one row.  It seems to scan the table then.  Here such branches are answered by one read of their partition.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,21 +22,21 @@
 
 /* What a condition has in it. */
 enum {
-	HAS_HASH = 1,                            /* a test of the partition key that a box can say */
-	HAS_SORT = 2,                            /* the same of the sort key */
-	HAS_NOT_SORT = 4,                        /* NOT over a test of the sort key */
-	HAS_OTHER = 8,                           /* any other test */
+	HAS_HASH = 1,     /* a test of the partition key that a box can say */
+	HAS_SORT = 2,     /* the same of the sort key */
+	HAS_NOT_SORT = 4, /* NOT over a test of the sort key */
+	HAS_OTHER = 8,    /* any other test */
 };
 
 struct test {
-	enum expr_op op;                         /* 0: none */
+	enum expr_op op; /* 0: none */
 	struct bytes lo, hi;
 	uint16_t node;
 };
 
 struct box {
 	struct test part[KEY_PARTS_MAX];
-	bool repeat;                             /* IN has its value twice, so an earlier box is the same */
+	bool repeat; /* IN has its value twice, so an earlier box is the same */
 };
 
 struct boxes {
@@ -50,13 +52,17 @@ struct planner {
 	bool exact;
 
 	/* What was seen on the way.  It is judged at the end, when it is known whether the table is scanned. */
-	bool may_overlap;                        /* a test of the sort key is negated, or ANDed with another one */
-	bool hash_twice;                         /* two tests of the partition key are ANDed, which makes equal boxes of one branch */
-	bool closed;                             /* two tests bound the sort key from both sides */
-	bool covered;                            /* a branch without a test of the key covers one that tests the sort key */
-	bool branch_filter;                      /* a branch that has a box has other tests, too */
-	bool sort_filter;                        /* an OR without a box has NOT over the sort key */
-	struct { const struct key_part *part; uint8_t tag; } misfit;     /* the first value of a wrong type for the partition key */
+	bool may_overlap;   /* a test of the sort key is negated, or ANDed with another one */
+	bool hash_twice;    /* two tests of the partition key are ANDed, which makes equal boxes of one branch */
+	bool closed;        /* two tests bound the sort key from both sides */
+	bool covered;       /* a branch without a test of the key covers one that tests the sort key */
+	bool branch_filter; /* a branch that has a box has other tests, too */
+	bool sort_filter;   /* an OR without a box has NOT over the sort key */
+	/* the first value of a wrong type for the partition key */
+	struct {
+		const struct key_part *part;
+		uint8_t tag;
+	} misfit;
 };
 
 static bool refuse(struct buf *err, const char *text)
@@ -87,8 +93,9 @@ static size_t part_of(const struct planner *p, const struct expr_node *n)
 static enum expr_op op_of(const struct expr_node *n, bool mirrored)
 {
 	static const enum expr_op ops[][2] = {
-		[EXPR_T_EQ] = { EXPR_OP_EQ, EXPR_OP_EQ }, [EXPR_T_LT] = { EXPR_OP_LT, EXPR_OP_GT }, [EXPR_T_LE] = { EXPR_OP_LE, EXPR_OP_GE },
-		[EXPR_T_GT] = { EXPR_OP_GT, EXPR_OP_LT }, [EXPR_T_GE] = { EXPR_OP_GE, EXPR_OP_LE },
+		[EXPR_T_EQ] = { EXPR_OP_EQ, EXPR_OP_EQ }, [EXPR_T_LT] = { EXPR_OP_LT, EXPR_OP_GT },
+		[EXPR_T_LE] = { EXPR_OP_LE, EXPR_OP_GE }, [EXPR_T_GT] = { EXPR_OP_GT, EXPR_OP_LT },
+		[EXPR_T_GE] = { EXPR_OP_GE, EXPR_OP_LE },
 	};
 
 	if (n->kind == EXPR_N_COMPARE)
@@ -127,8 +134,11 @@ static bool value_fits(struct planner *p, size_t part, struct value v)
 	if (v.tag != k->tag)
 		return wrong_type(p->err, k);
 	if (result == KEY_EMPTY) {
-		buf_fmt(p->err, "One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an empty %s "
-		                "value. Key: ", v.tag == ITEM_S ? "string" : "binary");
+		buf_fmt(p->err,
+		        "One or more parameter values are not valid. The AttributeValue for a key attribute cannot "
+		        "contain an empty %s "
+		        "value. Key: ",
+		        v.tag == ITEM_S ? "string" : "binary");
 		buf_bytes(p->err, k->name);
 		return false;
 	}
@@ -208,8 +218,10 @@ static bool test(struct planner *p, uint16_t node, struct boxes *out)
 	*out = boxes_new(n->kind == EXPR_N_IN ? n->kids - 1u : 1);
 	out->has = hash ? HAS_HASH : HAS_SORT;
 	for (size_t i = 0; i < out->n; i++, kid = nodes[kid].next) {
-		out->v[i].part[part] = (struct test){ .op = op, .lo = nodes[kid].to, .node = node,
-		                                      .hi = op == EXPR_OP_BETWEEN ? nodes[n->last].to : nodes[kid].to };
+		out->v[i].part[part] = (struct test){ .op = op,
+			                              .lo = nodes[kid].to,
+			                              .node = node,
+			                              .hi = op == EXPR_OP_BETWEEN ? nodes[n->last].to : nodes[kid].to };
 		for (size_t j = 0; j < i && !out->v[i].repeat; j++)
 			out->v[i].repeat = bytes_eq(out->v[j].part[part].lo, nodes[kid].to);
 	}
@@ -315,16 +327,20 @@ static bool collect(struct planner *p, uint16_t node, bool top, struct boxes *ou
 		p->may_overlap |= sort;
 		return everything(p, sort ? HAS_NOT_SORT : HAS_OTHER, out);
 	}
-	if (!and && n->kind != EXPR_N_OR)
+	if (!and&&n->kind != EXPR_N_OR)
 		return test(p, node, out);
-	ok = collect(p, n->first, top && and, &x) && collect(p, n->last, top && and, &y) && (and ? intersect : unite)(p, &x, &y, out);
-	p->sort_filter |= ok && top && !and && out->has == (HAS_NOT_SORT | HAS_OTHER);
+	ok = collect(p, n->first, top && and, &x) && collect(p, n->last, top && and, &y) &&
+	     (and? intersect : unite)(p, &x, &y, out);
+	p->sort_filter |= ok && top && !and&&out->has == (HAS_NOT_SORT | HAS_OTHER);
 	free(x.v);
 	free(y.v);
 	return ok;
 }
 
-/* The boxes of WHERE; without it, none.  Beside a closed range the service takes a partition key of any type, and finds nothing. */
+/*
+ * The boxes of WHERE; without it, none.  Beside a closed range the service takes a partition key of any type, and finds
+ * nothing.
+ */
 static bool boxes_of(struct planner *p, struct boxes *out)
 {
 	*out = (struct boxes){ .v = NULL };
@@ -431,8 +447,8 @@ static void widen(struct partiql_read *r)
 }
 
 /*
- * Add r, which does not sort before them, to the reads of the plan, so that no row is read twice.  Takes ownership of r.  False if the service
- * refuses the overlap.
+ * Add r, which does not sort before them, to the reads of the plan, so that no row is read twice.  Takes ownership of
+ * r.  False if the service refuses the overlap.
  */
 static bool add_read(struct planner *p, struct partiql_plan *plan, struct partiql_read *r)
 {
@@ -470,10 +486,11 @@ static bool reads(struct planner *p, const struct boxes *boxes, struct partiql_p
 	for (size_t i = 0; i < boxes->n; i++)
 		if (!names_partition(p, &boxes->v[i])) {
 			p->exact = false;
-			return true;                     /* one that names no partition needs them all */
+			return true; /* one that names no partition needs them all */
 		}
 	if (p->sort_filter) {
-		buf_str(p->err, "Filter Expression can only contain non-primary key attributes: Primary key attribute: ");
+		buf_str(p->err,
+		        "Filter Expression can only contain non-primary key attributes: Primary key attribute: ");
 		buf_bytes(p->err, p->key->part[p->key->hash_n].name);
 		return false;
 	}
@@ -482,7 +499,7 @@ static bool reads(struct planner *p, const struct boxes *boxes, struct partiql_p
 		if (!boxes->v[i].repeat)
 			read_of(p, &boxes->v[i], &out->read[n++]);
 	qsort(out->read, n, sizeof *out->read, compare);
-	for (size_t i = 0; i < n; i++)                   /* in place: out->n <= i */
+	for (size_t i = 0; i < n; i++) /* in place: out->n <= i */
 		ok &= add_read(p, out, &out->read[i]);
 	return ok || refuse(p->err, OVERLAP);
 }
@@ -500,7 +517,8 @@ static void reverse(struct partiql_read *r, size_t n)
 }
 
 /* The directions of partitions and of rows in them; false with a message. */
-static bool directions(const struct partiql *s, const struct key_schema *key, bool several, bool out[2], struct buf *err)
+static bool directions(const struct partiql *s, const struct key_schema *key, bool several, bool out[2],
+                       struct buf *err)
 {
 	bool given[2] = { false, false };
 
@@ -517,12 +535,14 @@ static bool directions(const struct partiql *s, const struct key_schema *key, bo
 		}
 		row = part >= key->hash_n;
 		if (given[row] && out[row] != s->order[i].descending)
-			return refuse(err, "All attributes of a key must have the same order in ORDER BY clause.");       /* unconfirmed */
+			/* unconfirmed */
+			return refuse(err, "All attributes of a key must have the same order in ORDER BY clause.");
 		given[row] = true;
 		out[row] = s->order[i].descending;
 	}
 	if (several && given[1] && (!given[0] || !bytes_eq(s->order[0].name, key->part[0].name)))
-		return refuse(err, "Must have hash key in ORDER BY clause when more than one hash key condition specified in WHERE clause.");
+		return refuse(err, "Must have hash key in ORDER BY clause when more than one hash key condition "
+		                   "specified in WHERE clause.");
 	if (!given[1])
 		out[1] = out[0];
 	return true;
@@ -538,7 +558,8 @@ static bool ordered(const struct partiql *s, const struct key_schema *key, struc
 	if (s->where.root == 0)
 		return refuse(err, "Must have WHERE clause in the statement when using ORDER BY clause.");
 	if (plan->n == 0)
-		return refuse(err, "Must have at least one non-optional hash key condition in WHERE clause when using ORDER BY clause.");
+		return refuse(err, "Must have at least one non-optional hash key condition in WHERE clause when using "
+		                   "ORDER BY clause.");
 	if (!directions(s, key, !same_partition(&plan->read[0], &plan->read[plan->n - 1]), descending, err))
 		return false;
 	plan->reverse = descending[1];
@@ -587,7 +608,8 @@ static bool pins(const struct planner *p, uint16_t node, size_t part)
 
 	if (n->kind == EXPR_N_AND)
 		return pins(p, n->first, part) || pins(p, n->last, part);
-	return op_of(n, false) == EXPR_OP_EQ && subject(p, n) == part && nodes[is_mirrored(nodes, n) ? n->first : n->last].kind == EXPR_N_VALUE;
+	return op_of(n, false) == EXPR_OP_EQ && subject(p, n) == part &&
+	       nodes[is_mirrored(nodes, n) ? n->first : n->last].kind == EXPR_N_VALUE;
 }
 
 bool partiql_plan_is_keyed(const struct partiql *s, const struct key_schema *key)
@@ -610,7 +632,9 @@ static bool is_of_box(uint16_t node, const struct box *box, size_t n)
 	return false;
 }
 
-/* The condition without the tests that the key has made needless; 0: nothing is left.  Its ANDs are changed in place. */
+/*
+ * The condition without the tests that the key has made needless; 0: nothing is left.  Its ANDs are changed in place.
+ */
 static uint16_t rest(struct expr_ast *a, uint16_t node, const struct box *box, size_t n)
 {
 	struct expr_node *and = &a->nodes[node];

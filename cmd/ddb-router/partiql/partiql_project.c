@@ -79,7 +79,7 @@ bool partiql_is_distinct(const struct partiql *s, struct buf *err)
 		;
 	ok = i >= a->actions_n;
 	if (!ok) {
-		buf_str(err, "Duplicate identifiers in select clause: ");      /* unconfirmed */
+		buf_str(err, "Duplicate identifiers in select clause: "); /* unconfirmed */
 		buf_bytes(err, names[i]);
 	}
 	free(names);

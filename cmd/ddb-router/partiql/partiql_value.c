@@ -1,18 +1,21 @@
-/* Literals.  The rules for values are those of AttributeValue; a statement is checked to its end before one of them is reported. */
+/*
+ * Literals.  The rules for values are those of AttributeValue; a statement is checked to its end before one of them is
+ * reported.
+ */
 #include "expr/expr_text.h"
 #include "item/num.h"
 #include "json/djson.h"
 #include "partiql/partiql_impl.h"
 
-#define NOTHING BYTES_LIT("\x04")                /* NULL, in place of a value that is wrong or missing */
+#define NOTHING BYTES_LIT("\x04") /* NULL, in place of a value that is wrong or missing */
 _Static_assert(ITEM_NULL == 4, "NOTHING");
 
 /* Where a value stands in the lists and maps around it.  NULL: in none. */
 struct place {
 	const struct place *up;
-	struct bytes name;                       /* p NULL: in a list */
+	struct bytes name; /* p NULL: in a list */
 	size_t index;
-	unsigned depth;                          /* from 1 */
+	unsigned depth; /* from 1 */
 };
 
 bool partiql_value_begins(const struct partiql_reader *r)
@@ -115,8 +118,8 @@ static bool separated(struct partiql_reader *r, enum partiql_token close, const 
 /* --- sets --------------------------------------------------------------------------------------------------------- */
 
 struct set {
-	uint8_t tag;                             /* of the first element; ITEM_NONE: there is none yet */
-	struct buf written;                      /* the elements in their order, for a message */
+	uint8_t tag;        /* of the first element; ITEM_NONE: there is none yet */
+	struct buf written; /* the elements in their order, for a message */
 };
 
 static void set_add(struct partiql_reader *r, struct set *set, struct value v)
@@ -126,7 +129,9 @@ static void set_add(struct partiql_reader *r, struct set *set, struct value v)
 		item_build_open(&r->build, (uint8_t)(v.tag - ITEM_S + ITEM_SS));
 	}
 	if (v.tag != set->tag) {
-		partiql_invalid(r, NULL, DJSON_PREFIX "The elements of a set must be strings, numbers or binary values, all of one type");
+		partiql_invalid(r, NULL,
+		                DJSON_PREFIX
+		                "The elements of a set must be strings, numbers or binary values, all of one type");
 		return;
 	}
 	item_build_element(&r->build, v.body);
@@ -219,7 +224,8 @@ static bool build_container(struct partiql_reader *r, const struct place *up, bo
 	}
 	item_build_open(&r->build, map ? ITEM_M : ITEM_L);
 	for (; !partiql_accept(r, close); at.index++)
-		if ((map && !build_name(r, &at)) || !build(r, &at) || !separated(r, close, map ? "RIGHT_CURLY" : "RIGHT_BRACKET"))
+		if ((map && !build_name(r, &at)) || !build(r, &at) ||
+		    !separated(r, close, map ? "RIGHT_CURLY" : "RIGHT_BRACKET"))
 			return false;
 	if (!item_build_close(&r->build))
 		partiql_invalid(r, NULL, DJSON_PREFIX "Duplicate attribute name");
@@ -239,14 +245,16 @@ static bool build(struct partiql_reader *r, const struct place *at)
 
 struct bytes partiql_value(struct partiql_reader *r)
 {
-	if (r->lex.token == PARTIQL_T_PARAMETER)         /* may be large, and lives long enough */
+	if (r->lex.token == PARTIQL_T_PARAMETER) /* may be large, and lives long enough */
 		return parameter(r);
 	item_build_reset(&r->build);
 	if (!build(r, NULL))
 		return BYTES_NONE;
 	/* Parameters in a list may bring too many bytes, or too many levels. */
 	if (!item_build_ok(&r->build))
-		partiql_invalid(r, NULL, "Value size has exceeded the maximum allowed size; with its parameters a value may take at most %zu bytes",
+		partiql_invalid(r, NULL,
+		                "Value size has exceeded the maximum allowed size; with its parameters a value may "
+		                "take at most %zu bytes",
 		                ITEM_ENCODED_MAX);
 	else if (!item_check_value(item_build_view(&r->build)))
 		partiql_invalid(r, NULL, ITEM_TOO_DEEP);

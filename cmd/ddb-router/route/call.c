@@ -1,12 +1,14 @@
 /*
  * Source: DESIGN, D10: a write whose outcome is unknown is never sent again.
  *
- * A node that hangs keeps its connections open and never answers.  So while a call waits, on_look asks memds every LOOK_MS which node leads
- * the partition, and checks whether the old node has answered any request in the meantime.  If another node leads and the old one is silent,
- * the router closes the connection to the old one.  Its calls then end as if the node had died, and on_answer decides about each of them.
+ * A node that hangs keeps its connections open and never answers.  So while a call waits, on_look asks memds every
+ * LOOK_MS which node leads the partition, and checks whether the old node has answered any request in the meantime.  If
+ * another node leads and the old one is silent, the router closes the connection to the old one.  Its calls then end as
+ * if the node had died, and on_answer decides about each of them.
  *
- * A replica that may be more than a second behind passes an eventually consistent read on (DESIGN, Eventually consistent reads).  The read then
- * makes a round without pauses: the leader, the other replicas, and as the last resort the one that has most.
+ * A replica that may be more than a second behind passes an eventually consistent read on (DESIGN, Eventually
+ * consistent reads).  The read then makes a round without pauses: the leader, the other replicas, and as the last
+ * resort the one that has most.
  */
 #include <stdlib.h>
 
@@ -22,33 +24,33 @@
 #define BACKOFF_MS_MIN 2
 #define BACKOFF_MS_MAX 100
 #define FETCH_MS 1000
-#define READ_ATTEMPT_MS 2000                     /* after that a read is sent to another replica */
-#define LOOK_MS 250                              /* how often a waiting call checks its node */
-#define SILENT_LOOKS_LED 2                       /* checks without an answer after which a node hangs, if another one leads */
-#define SILENT_LOOKS_READ 6                      /* the same for a read that any replica can answer alone */
-#define RARE_MS 100                              /* a partition that was not read for so long has no load to spread */
+#define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
+#define LOOK_MS 250          /* how often a waiting call checks its node */
+#define SILENT_LOOKS_LED 2   /* checks without an answer after which a node hangs, if another one leads */
+#define SILENT_LOOKS_READ 6  /* the same for a read that any replica can answer alone */
+#define RARE_MS 100          /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
 struct round {
-	uint64_t group;                          /* after a split the key may be another one's, and a new round begins */
+	uint64_t group; /* after a split the key may be another one's, and a new round begins */
 	uint32_t asked[PX_MEMBERS_MAX], n;
-	uint32_t best;                           /* of those that have passed it on; 0: none has */
+	uint32_t best; /* of those that have passed it on; 0: none has */
 	uint64_t best_slot;
-	bool last_resort;                        /* the last attempt was that */
+	bool last_resort; /* the last attempt was that */
 };
 
 struct call {
-	struct net_timer look;                   /* first; set while it waits for an answer */
+	struct net_timer look; /* first; set while it waits for an answer */
 	struct router *r;
-	struct route_table *t;                   /* held */
-	struct call_request q;                   /* key owned */
-	uint32_t tried;                          /* replica of the last attempt */
+	struct route_table *t; /* held */
+	struct call_request q; /* key owned */
+	uint32_t tried;        /* replica of the last attempt */
 	unsigned attempts;
-	bool lost;                               /* the last attempt was never answered */
-	uint64_t ballot;                         /* of the partition, as the last attempt was made */
-	uint64_t heard;                          /* answers from that replica at the last look */
-	unsigned silent;                         /* looks since its last answer */
-	struct round round;                      /* of a READ_ANY */
+	bool lost;          /* the last attempt was never answered */
+	uint64_t ballot;    /* of the partition, as the last attempt was made */
+	uint64_t heard;     /* answers from that replica at the last look */
+	unsigned silent;    /* looks since its last answer */
+	struct round round; /* of a READ_ANY */
 };
 
 static void try(void *call);
@@ -81,7 +83,7 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct call *c = arg;
 
-	if (result == RESULT_UNAVAILABLE) {              /* memds did not answer: keep the old route */
+	if (result == RESULT_UNAVAILABLE) { /* memds did not answer: keep the old route */
 		later(c, result, BYTES_NONE);
 		return;
 	}
@@ -90,7 +92,7 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 		return;
 	}
 	if (t->table.id != c->t->table.id || t->table.schema != c->t->table.schema) {
-		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE);      /* a new table with the same name; its key may be another */
+		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE); /* a new table with the same name; its key may be another */
 		return;
 	}
 	if (t != c->t) {
@@ -156,7 +158,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		return;
 	}
 	if (route_learn(c->r, c->t, partition))
-		later(c, RESULT_NOT_LEADER, BYTES_NONE); /* the partition was split: the next attempt goes where the key is now */
+		/* the partition was split: the next attempt goes where the key is now */
+		later(c, RESULT_NOT_LEADER, BYTES_NONE);
 	else if (!c->round.last_resort && note_passed_on(c, text))
 		send_to_one(c);
 	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || c->attempts % 8 == 0)
@@ -209,7 +212,8 @@ static void on_look(struct net_timer *timer)
 /* The leader, if it is known.  Otherwise the next replica that is up. */
 static uint32_t choose_leader(struct call *c, const struct route_part *p)
 {
-	if (p->leader != 0 && route_peer(c->r, p->leader) != NULL && !(p->leader == c->tried && (c->lost || c->attempts > 2)))
+	if (p->leader != 0 && route_peer(c->r, p->leader) != NULL &&
+	    !(p->leader == c->tried && (c->lost || c->attempts > 2)))
 		return p->leader;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
 		uint32_t m = p->member[c->r->turn++ % p->nmembers];
@@ -228,7 +232,10 @@ static bool may_ask(const struct call *c, uint32_t replica)
 	return replica != 0 && c->round.n < PX_MEMBERS_MAX && route_peer(c->r, replica) != NULL;
 }
 
-/* A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh only while they are read. */
+/*
+ * A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh
+ * only while they are read.
+ */
 static uint32_t next_of_round(struct call *c, const struct route_part *p)
 {
 	if (c->attempts == 1 && may_ask(c, c->q.replica))
@@ -319,7 +326,7 @@ static void send_to_one(struct call *c)
 	count(c, p);
 	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
 	if (c->round.last_resort && c->q.type == MSG_changes) {
-		finish(c, RESULT_NOT_READY, BYTES_NONE);         /* no replica has anything new */
+		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
 		return;
 	}
 	peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;

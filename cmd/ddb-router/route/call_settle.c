@@ -1,6 +1,6 @@
 /*
- * With --any-key, writes are answered when the global indexes have them: tests that were written for emulators query an index right
- * after a put.  The leader of the item's group knows when that is so.
+ * With --any-key, writes are answered when the global indexes have them: tests that were written for emulators query an
+ * index right after a put.  The leader of the item's group knows when that is so.
  */
 #include <stdlib.h>
 
@@ -9,15 +9,16 @@
 #include "proto/msg.h"
 #include "route/router.h"
 
-#define WAIT_MS 5000                             /* enough for a change of leaders, and for a machine that is busy */
+#define WAIT_MS 5000 /* enough for a change of leaders, and for a machine that is busy */
 
 struct settle {
 	struct router *r;
-	struct call_request q;                   /* as the caller made it; the key is owned */
-	struct bytes answer;                     /* owned */
+	struct call_request q; /* as the caller made it; the key is owned */
+	struct bytes answer;   /* owned */
 };
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                   struct buf *out)
 {
 	struct settle *s = arg;
 
@@ -49,7 +50,8 @@ static void settled(void *arg, enum result result, struct route_table *t, struct
 	finish(s, RESULT_OK, t, s->answer);
 }
 
-static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_wait(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                        struct buf *out)
 {
 	(void)arg;
 	(void)t;
@@ -65,8 +67,14 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 		return;
 	}
 	s->answer = bytes_copy(body);
-	call_start(s->r, t, &(struct call_request){ .kind = CALL_READ_LEADER, .type = MSG_index_wait, .key = s->q.key,
-						    .deadline_ms = clock_ms() + WAIT_MS, .encode = encode_wait, .done = settled, .arg = s });
+	call_start(s->r, t,
+	           &(struct call_request){ .kind = CALL_READ_LEADER,
+	                                   .type = MSG_index_wait,
+	                                   .key = s->q.key,
+	                                   .deadline_ms = clock_ms() + WAIT_MS,
+	                                   .encode = encode_wait,
+	                                   .done = settled,
+	                                   .arg = s });
 }
 
 struct call_request call_settle(struct router *r, const struct route_table *t, const struct call_request *q)

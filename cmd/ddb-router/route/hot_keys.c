@@ -5,8 +5,8 @@
 
 #include "base/mem.h"
 
-#define HALVES_MAX 20                            /* after so many nothing is left */
-#define COLD 0.01                                /* requests */
+#define HALVES_MAX 20 /* after so many nothing is left */
+#define COLD 0.01     /* requests */
 
 struct counts {
 	double reads, writes;
@@ -14,9 +14,9 @@ struct counts {
 
 struct hot_key {
 	UT_hash_handle hh;
-	struct bytes key;                        /* owned */
+	struct bytes key; /* owned */
 	uint64_t group;
-	double left;                             /* until the counter is free */
+	double left; /* until the counter is free */
 	struct counts n;
 };
 
@@ -29,7 +29,7 @@ struct hot_group {
 struct hot_table {
 	UT_hash_handle hh;
 	uint64_t id;
-	uint64_t from_ms;                        /* when its counts were last halved */
+	uint64_t from_ms; /* when its counts were last halved */
 	struct hot_key *keys;
 	struct hot_group *groups;
 };
@@ -229,12 +229,17 @@ void hot_keys_print(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct 
 	pass(t, now_ms);
 	ms = now_ms > t->from_ms ? now_ms - t->from_ms : 0;
 	for (struct hot_key *k = t->keys; k != NULL; k = k->hh.next) {
-		struct msg_hot m = { .key = k->key, .group = k->group, .reads = rate_of(k->n.reads, ms), .writes = rate_of(k->n.writes, ms) };
+		struct msg_hot m = { .key = k->key,
+			             .group = k->group,
+			             .reads = rate_of(k->n.reads, ms),
+			             .writes = rate_of(k->n.writes, ms) };
 
 		MSG_LIST_PUT(keys, hot, &m, MSG_VERSION);
 	}
 	for (struct hot_group *g = t->groups; g != NULL; g = g->hh.next) {
-		struct msg_hot m = { .group = g->group, .reads = rate_of(g->n.reads, ms), .writes = rate_of(g->n.writes, ms) };
+		struct msg_hot m = { .group = g->group,
+			             .reads = rate_of(g->n.reads, ms),
+			             .writes = rate_of(g->n.writes, ms) };
 
 		MSG_LIST_PUT(groups, hot, &m, MSG_VERSION);
 	}

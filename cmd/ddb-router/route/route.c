@@ -1,6 +1,6 @@
 /*
- * Source: DESIGN, D9; ATC'22 paper, section 3.  The router asks memds for every request, even if the cache has the table.  So the load of
- * memds depends on the number of requests, and not on how many of them miss the cache.
+ * Source: DESIGN, D9; ATC'22 paper, section 3.  The router asks memds for every request, even if the cache has the
+ * table.  So the load of memds depends on the number of requests, and not on how many of them miss the cache.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "route/router.h"
 
 #define LOOKUP_MS 2000
-#define MISS_RETRY_MS_MIN 5                      /* while memds is down or its map is not complete; twice as long each time */
+#define MISS_RETRY_MS_MIN 5 /* while memds is down or its map is not complete; twice as long each time */
 #define MISS_RETRY_MS_MAX 100
 
 struct route_table *route_hold(struct route_table *t)
@@ -65,7 +65,7 @@ struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
 	size_t lo = 0, hi = t->nparts;
 
-	while (lo < hi) {                                /* the last one whose low is not above key */
+	while (lo < hi) { /* the last one whose low is not above key */
 		size_t mid = lo + (hi - lo) / 2;
 
 		if (bytes_cmp(t->part[mid].low, key) <= 0)
@@ -113,7 +113,10 @@ static void end_at(struct route_part *p, struct bytes key)
 	p->high = bytes_copy(key);
 }
 
-/* A partition that was split keeps its low, and its high becomes the low of the new one.  Whoever has not heard of that tells the old high. */
+/*
+ * A partition that was split keeps its low, and its high becomes the low of the new one.  Whoever has not heard of that
+ * tells the old high.
+ */
 static void insert(struct route_table *t, const struct msg_partition *m)
 {
 	struct route_part *p;
@@ -129,7 +132,7 @@ static void insert(struct route_table *t, const struct msg_partition *m)
 	while (at < t->nparts && bytes_cmp(t->part[at].low, m->low) < 0)
 		at++;
 	if (at < t->nparts && bytes_eq(t->part[at].low, m->low)) {
-		p = &t->part[at];                        /* another group has taken this range over */
+		p = &t->part[at]; /* another group has taken this range over */
 		free((void *)p->low.p);
 		free((void *)p->high.p);
 	} else {
@@ -163,7 +166,7 @@ bool route_learn(struct router *r, struct route_table *t, struct bytes partition
 	if (partition.n == 0 || !msg_get_partition(partition, &m, MSG_VERSION))
 		return false;
 	new = !has_group(t, m.group);
-	if (new && m.low.n == 0)                         /* no split makes a first partition */
+	if (new &&m.low.n == 0) /* no split makes a first partition */
 		return false;
 	insert(t, &m);
 	if (now != NULL && now != t && now->table.id == t->table.id)
@@ -217,7 +220,8 @@ static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 		r->node[i] = r->node[--r->nnodes];
 	}
 	while (msg_list_next(&rest, &part))
-		if (msg_get_node(part, &m, MSG_VERSION) && !m.retired && node_of(r, m.incarnation) == NULL && r->nnodes < ROUTER_NODES_MAX)
+		if (msg_get_node(part, &m, MSG_VERSION) && !m.retired && node_of(r, m.incarnation) == NULL &&
+		    r->nnodes < ROUTER_NODES_MAX)
 			add_node(r, &m);
 }
 
@@ -225,7 +229,9 @@ struct net_peer *route_peer(const struct router *r, uint32_t replica)
 {
 	for (size_t i = 0; i < r->nnodes; i++)
 		if (r->node[i].incarnation == replica)
-			return net_is_up(r->node[i].peer) && net_peer_incarnation(r->node[i].peer) == replica ? r->node[i].peer : NULL;
+			return net_is_up(r->node[i].peer) && net_peer_incarnation(r->node[i].peer) == replica
+			               ? r->node[i].peer
+			               : NULL;
 	return NULL;
 }
 
@@ -255,15 +261,15 @@ static struct route_table *learn(struct router *r, struct bytes name, const stru
 			return NULL;
 		}
 		if (fresh->indexes.n == 0)
-			index_set_fini(&fresh->indexes);         /* saves memory, because most tables have no indexes */
+			index_set_fini(&fresh->indexes); /* saves memory, because most tables have no indexes */
 		if (t != NULL)
 			forget(r, t);
 		else if (HASH_COUNT(r->tables) >= ROUTER_TABLES_MAX)
-			forget(r, r->tables);            /* the oldest one in the cache */
+			forget(r, r->tables); /* the oldest one in the cache */
 		t = fresh;
 		HASH_ADD_KEYPTR(hh, r->tables, t->table.name.p, t->table.name.n, t);
 	}
-	if (t != NULL && m->table_version != t->version)         /* the answer to an older question */
+	if (t != NULL && m->table_version != t->version) /* the answer to an older question */
 		return t;
 	while (t != NULL && msg_list_next(&rest, &part)) {
 		struct msg_partition p;
@@ -278,9 +284,9 @@ static struct route_table *learn(struct router *r, struct bytes name, const stru
 
 struct asking {
 	struct router *r;
-	struct bytes name, key;                  /* owned */
+	struct bytes name, key; /* owned */
 	uint64_t deadline_ms, pause_ms;
-	void (*done)(void *arg, enum result, struct route_table *t);  /* NULL: nobody waits */
+	void (*done)(void *arg, enum result, struct route_table *t); /* NULL: nobody waits */
 	void *arg;
 };
 
@@ -301,7 +307,9 @@ static void later(struct asking *a)
 		finish(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	a->pause_ms = a->pause_ms == 0 ? MISS_RETRY_MS_MIN : 2 * a->pause_ms < MISS_RETRY_MS_MAX ? 2 * a->pause_ms : MISS_RETRY_MS_MAX;
+	a->pause_ms = a->pause_ms == 0                      ? MISS_RETRY_MS_MIN
+	              : 2 * a->pause_ms < MISS_RETRY_MS_MAX ? 2 * a->pause_ms
+	                                                    : MISS_RETRY_MS_MAX;
 	pause_for(a->r->loop, a->pause_ms, ask, a);
 }
 
@@ -311,7 +319,8 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 	struct route_table *t;
 	struct msg_route m;
 
-	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) || m.result == RESULT_NOT_READY) {
+	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
+	    m.result == RESULT_NOT_READY) {
 		later(a);
 		return;
 	}
@@ -335,17 +344,24 @@ static void on_refreshed(void *arg, enum net_outcome outcome, unsigned type, str
 	struct refreshing *f = arg;
 	struct msg_route m;
 
-	if (outcome == NET_ANSWERED && type == MSG_route && msg_get_route(body, &m, MSG_VERSION) && m.result != RESULT_NOT_READY)
+	if (outcome == NET_ANSWERED && type == MSG_route && msg_get_route(body, &m, MSG_VERSION) &&
+	    m.result != RESULT_NOT_READY)
 		learn(f->r, f->t->table.name, &m);
 	route_release(f->t);
 	free(f);
 }
 
-static void put_lookup(struct router *r, struct buf *b, struct bytes name, struct bytes key, uint64_t version, uint16_t limit)
+static void put_lookup(struct router *r, struct buf *b, struct bytes name, struct bytes key, uint64_t version,
+                       uint16_t limit)
 {
 	metrics_add(&r->metrics.lookups, 1);
-	msg_put_lookup(b, &(struct msg_lookup){ .table = name, .key = key, .table_version = version,
-						.nodes_version = r->nodes_version, .limit = limit }, MSG_VERSION);
+	msg_put_lookup(b,
+	               &(struct msg_lookup){ .table = name,
+	                                     .key = key,
+	                                     .table_version = version,
+	                                     .nodes_version = r->nodes_version,
+	                                     .limit = limit },
+	               MSG_VERSION);
 }
 
 static void ask(void *asking)
@@ -362,8 +378,8 @@ static void ask(void *asking)
 	net_requested(a->r->memds);
 }
 
-void route_fetch(struct router *r, struct bytes name, struct bytes key, void (*done)(void *arg, enum result, struct route_table *t),
-                 void *arg)
+void route_fetch(struct router *r, struct bytes name, struct bytes key,
+                 void (*done)(void *arg, enum result, struct route_table *t), void *arg)
 {
 	route_fetch_by(r, name, key, clock_ms() + LOOKUP_MS, done, arg);
 }
@@ -391,7 +407,7 @@ void route_refresh(struct router *r, struct route_table *t, struct bytes key)
 	f = mem_new(sizeof *f);
 	*f = (struct refreshing){ r, route_hold(t) };
 	b = net_request(r->memds, MSG_lookup, clock_ms() + LOOKUP_MS, on_refreshed, f);
-	if (b == NULL) {                                 /* down: the cache goes on as it is */
+	if (b == NULL) { /* down: the cache goes on as it is */
 		route_release(t);
 		free(f);
 		return;

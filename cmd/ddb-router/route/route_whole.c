@@ -1,6 +1,7 @@
 /*
- * The whole of a table as memds has it at one moment.  The cache of route.c does not do for that: it learns partitions one by one, from several
- * answers and from nodes, so a partition may be there before the definition tells where it came from.
+ * The whole of a table as memds has it at one moment.  The cache of route.c does not do for that: it learns partitions
+ * one by one, from several answers and from nodes, so a partition may be there before the definition tells where it
+ * came from.
  */
 #include <stdlib.h>
 
@@ -9,12 +10,12 @@
 #include "route/pause.h"
 #include "route/router.h"
 
-#define RETRY_MS 20                              /* while memds is down or its map is not complete */
+#define RETRY_MS 20 /* while memds is down or its map is not complete */
 
 struct whole {
 	struct router *r;
-	struct bytes name;                       /* owned, as is: */
-	struct buf next;                         /* key with which the partitions that are still missing begin */
+	struct bytes name; /* owned, as is: */
+	struct buf next;   /* key with which the partitions that are still missing begin */
 	struct route_whole got;
 	uint64_t deadline_ms;
 	void (*done)(void *arg, enum result result, const struct route_whole *t);
@@ -74,7 +75,8 @@ static void answered(void *arg, enum net_outcome outcome, unsigned type, struct 
 	struct whole *x = arg;
 	struct msg_route m;
 
-	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) || m.result == RESULT_NOT_READY) {
+	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
+	    m.result == RESULT_NOT_READY) {
 		later(x);
 		return;
 	}
@@ -82,7 +84,7 @@ static void answered(void *arg, enum net_outcome outcome, unsigned type, struct 
 		finish(x, m.result != RESULT_OK ? (enum result)m.result : RESULT_INTERNAL);
 		return;
 	}
-	if (x->got.n > 0 && x->got.version != m.table_version) {         /* it has changed meanwhile: begin anew */
+	if (x->got.n > 0 && x->got.version != m.table_version) { /* it has changed meanwhile: begin anew */
 		clear(&x->got);
 		buf_clear(&x->next);
 		later(x);
@@ -108,8 +110,12 @@ static void ask(void *whole)
 		return;
 	}
 	metrics_add(&x->r->metrics.lookups, 1);
-	msg_put_lookup(b, &(struct msg_lookup){ .table = x->name, .key = buf_view(&x->next), .nodes_version = x->r->nodes_version,
-						.limit = ROUTER_PARTITIONS_ASKED }, MSG_VERSION);
+	msg_put_lookup(b,
+	               &(struct msg_lookup){ .table = x->name,
+	                                     .key = buf_view(&x->next),
+	                                     .nodes_version = x->r->nodes_version,
+	                                     .limit = ROUTER_PARTITIONS_ASKED },
+	               MSG_VERSION);
 	net_requested(x->r->memds);
 }
 

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "data/token_bucket.h"
 
-#define DEMAND_MS 10000                                  /* demand is that of about so long */
-#define FULL_MS ((TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000)        /* until any bucket is full */
+#define DEMAND_MS 10000                                               /* demand is that of about so long */
+#define FULL_MS ((TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000) /* until any bucket is full */
 
 struct key {
 	uint64_t table;
@@ -24,24 +24,24 @@ struct limit {
 	UT_hash_handle hh;
 	struct key key;
 	uint64_t version, units;
-	struct bytes name, index_name;                   /* owned */
+	struct bytes name, index_name; /* owned */
 	struct token_bucket bucket;
-	int64_t given;                                   /* tokens, by the last answer */
-	int64_t left;                                    /* of the whole limit, by the last answer; -1: there never was one */
-	bool alone;                                      /* the last question had no answer, or there was none yet */
-	double demand, demand_then;                      /* units a second that are wanted here; and at the last answer */
-	uint64_t demand_ms;                              /* of how long that is the average */
-	bool has_share;                                  /* since the last answer; else the whole limit is ours while nobody answers */
-	uint64_t share;                                  /* its rate */
-	struct counts since;                             /* the last question */
-	uint64_t asked_ms, used_ms;                      /* asked_ms 0: never */
-	bool leaves;                                     /* the question under way gives it up */
-	bool resting;                                    /* given up.  The bucket is that of the whole limit, for when it is needed again */
+	int64_t given;              /* tokens, by the last answer */
+	int64_t left;               /* of the whole limit, by the last answer; -1: there never was one */
+	bool alone;                 /* the last question had no answer, or there was none yet */
+	double demand, demand_then; /* units a second that are wanted here; and at the last answer */
+	uint64_t demand_ms;         /* of how long that is the average */
+	bool has_share;             /* since the last answer; else the whole limit is ours while nobody answers */
+	uint64_t share;             /* its rate */
+	struct counts since;        /* the last question */
+	uint64_t asked_ms, used_ms; /* asked_ms 0: never */
+	bool leaves;                /* the question under way gives it up */
+	bool resting;               /* given up.  The bucket is that of the whole limit, for when it is needed again */
 };
 
 struct quota {
 	struct limit *all;
-	struct limit *asked[QUOTA_ASKED_MAX];           /* in the order of the question under way */
+	struct limit *asked[QUOTA_ASKED_MAX]; /* in the order of the question under way */
 	size_t nasked;
 };
 
@@ -160,15 +160,25 @@ static void measure(struct limit *x, uint64_t now_ms)
 	if (ms == 0)
 		return;
 	x->demand_ms = x->demand_ms + ms < DEMAND_MS ? x->demand_ms + ms : ms < DEMAND_MS ? DEMAND_MS : ms;
-	x->demand += ((double)positive(x->since.wanted) / TOKEN_BUCKET_UNIT * 1000 / (double)ms - x->demand) * (double)ms / (double)x->demand_ms;
+	x->demand += ((double)positive(x->since.wanted) / TOKEN_BUCKET_UNIT * 1000 / (double)ms - x->demand) *
+	             (double)ms / (double)x->demand_ms;
 }
 
 static void put_use(struct limit *x, struct buf *uses)
 {
 	struct msg_use m = {
-		.table = x->key.table, .index = x->key.index, .write = x->key.write != 0, .version = x->version, .units = x->units,
-		.name = x->name, .index_name = x->index_name, .used = positive(x->since.used), .wanted = positive(x->since.wanted),
-		.refused = x->since.refused, .left = positive((x->left >= 0 ? x->left : x->bucket.level) + x->since.used), .leaves = x->leaves,
+		.table = x->key.table,
+		.index = x->key.index,
+		.write = x->key.write != 0,
+		.version = x->version,
+		.units = x->units,
+		.name = x->name,
+		.index_name = x->index_name,
+		.used = positive(x->since.used),
+		.wanted = positive(x->since.wanted),
+		.refused = x->since.refused,
+		.left = positive((x->left >= 0 ? x->left : x->bucket.level) + x->since.used),
+		.leaves = x->leaves,
 	};
 
 	MSG_LIST_PUT(uses, use, &m, MSG_VERSION);
@@ -185,7 +195,7 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 
 		token_bucket_fill(&x->bucket, now_ms);
 		if (x->alone && now_ms - x->used_ms >= FULL_MS) {
-			forget(l, x);                    /* nobody answers, and a limit never met is full, too */
+			forget(l, x); /* nobody answers, and a limit never met is full, too */
 			continue;
 		}
 		if (!is_due(x, now_ms) || l->nasked == QUOTA_ASKED_MAX)
@@ -221,14 +231,16 @@ static void take_share(struct limit *x, const struct msg_share *m, uint64_t now_
 	x->left = (int64_t)(m->left < INT64_MAX ? m->left : INT64_MAX);
 	x->alone = false;
 	if (x->leaves) {
-		x->asked_ms = 0;                         /* it is used again, and asks at once */
+		x->asked_ms = 0; /* it is used again, and asks at once */
 		return;
 	}
 	x->has_share = true;
 	x->share = m->rate;
 	x->demand_then = x->demand;
 	x->given = (int64_t)(m->tokens < INT64_MAX / 2 ? m->tokens : INT64_MAX / 2);
-	x->bucket = (struct token_bucket){ .rate = m->rate, .level = x->given - x->since.used, .from_ms = now_ms + QUOTA_TOKENS_MS };
+	x->bucket = (struct token_bucket){ .rate = m->rate,
+		                           .level = x->given - x->since.used,
+		                           .from_ms = now_ms + QUOTA_TOKENS_MS };
 }
 
 bool quota_told(struct quota *l, struct bytes shares, uint64_t now_ms)
@@ -253,27 +265,31 @@ bool quota_told(struct quota *l, struct bytes shares, uint64_t now_ms)
 }
 
 /*
- * The rate of a router that lives on its own.  If many more requests come to it than before, they have come from other routers, which need so
- * much less now.
+ * The rate of a router that lives on its own.  If many more requests come to it than before, they have come from other
+ * routers, which need so much less now.
  */
 static uint64_t rate_alone(const struct limit *x)
 {
 	double more = x->demand - x->demand_then;
-	uint64_t whole = token_bucket_rate(x->units), rate = x->share + (uint64_t)(more > 0 ? more * TOKEN_BUCKET_RATE_UNIT : 0);
+	uint64_t whole = token_bucket_rate(x->units),
+		 rate = x->share + (uint64_t)(more > 0 ? more * TOKEN_BUCKET_RATE_UNIT : 0);
 
 	if (more < x->demand_then / 2 || more < (double)x->units / 10)
 		return x->share;
 	return rate < whole ? rate : whole;
 }
 
-/* What the question has told is forgotten: nobody will give back the tokens that were used, and the bucket has them taken away already. */
+/*
+ * What the question has told is forgotten: nobody will give back the tokens that were used, and the bucket has them
+ * taken away already.
+ */
 void quota_lost(struct quota *l, uint64_t now_ms)
 {
 	for (size_t i = 0; i < l->nasked; i++) {
 		struct limit *x = l->asked[i];
 
 		x->alone = true;
-		if (x->bucket.from_ms > now_ms)          /* from now on it lives on its rate */
+		if (x->bucket.from_ms > now_ms) /* from now on it lives on its rate */
 			x->bucket.from_ms = now_ms;
 		if (x->has_share)
 			token_bucket_change(&x->bucket, rate_alone(x), now_ms);

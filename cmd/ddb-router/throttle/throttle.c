@@ -7,8 +7,8 @@
 #include "data/token_bucket.h"
 #include "throttle/quota.h"
 
-#define ASK_MS 500                                       /* a ddb-gac that does not answer by then is none */
-#define SILENT_MAX 3                                     /* questions after which a connection to one that has not answered is given up */
+#define ASK_MS 500   /* a ddb-gac that does not answer by then is none */
+#define SILENT_MAX 3 /* questions after which a connection to one that has not answered is given up */
 
 struct throttle {
 	struct router *r;
@@ -16,8 +16,8 @@ struct throttle {
 	struct net_peer *gac;
 	uv_timer_t tick;
 	bool ticks, asking;
-	unsigned silent;                                 /* questions since the last answer */
-	struct metrics_count refused[2];                 /* by enum throttle_kind */
+	unsigned silent;                 /* questions since the last answer */
+	struct metrics_count refused[2]; /* by enum throttle_kind */
 	struct metrics_count asked, unanswered;
 };
 
@@ -109,11 +109,13 @@ void throttle_metrics(const struct router *r, struct buf *out)
 	if (h == NULL)
 		return;
 	const struct metrics_row rows[] = {
-		METRICS_COUNT("ddb_router_throttled_total", "kind=\"read\"", "requests, or parts of batches, beyond the provisioned throughput",
+		METRICS_COUNT("ddb_router_throttled_total", "kind=\"read\"",
+		              "requests, or parts of batches, beyond the provisioned throughput",
 		              &h->refused[THROTTLE_READ]),
 		METRICS_COUNT("ddb_router_throttled_total", "kind=\"write\"", NULL, &h->refused[THROTTLE_WRITE]),
 		METRICS_COUNT("ddb_router_shares_asked_total", NULL, "questions to ddb-gac", &h->asked),
-		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL, "of these, and those that could not be sent", &h->unanswered),
+		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL, "of these, and those that could not be sent",
+		              &h->unanswered),
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
@@ -122,25 +124,33 @@ void throttle_metrics(const struct router *r, struct buf *out)
 /* --- limits */
 
 /* Units a second, or 0 if there is no limit. */
-static uint64_t units_of(const struct router *r, const struct route_table *t, const struct index *x, bool write, enum api_limit *limit)
+static uint64_t units_of(const struct router *r, const struct route_table *t, const struct index *x, bool write,
+                         enum api_limit *limit)
 {
-	uint64_t provisioned = write ? t->table.write_units : t->table.read_units, max = write ? t->table.max_write : t->table.max_read;
+	uint64_t provisioned = write ? t->table.write_units : t->table.read_units,
+		 max = write ? t->table.max_write : t->table.max_read;
 	uint64_t account = write ? r->figures.table_write : r->figures.table_read;
 
 	if (x != NULL) {
 		provisioned = write ? x->write_units : x->read_units;
 		max = write ? x->max_write : x->max_read;
 	}
-	*limit = t->table.billing == TABLE_PROVISIONED ? API_LIMIT_PROVISIONED : max > 0 ? API_LIMIT_MAX : API_LIMIT_ACCOUNT;
+	*limit = t->table.billing == TABLE_PROVISIONED ? API_LIMIT_PROVISIONED
+	         : max > 0                             ? API_LIMIT_MAX
+	                                               : API_LIMIT_ACCOUNT;
 	return *limit == API_LIMIT_PROVISIONED ? provisioned : *limit == API_LIMIT_MAX ? max : account;
 }
 
-static struct quota_of limit_of(const struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind)
+static struct quota_of limit_of(const struct router *r, const struct route_table *t, const struct index *x,
+                                enum throttle_kind kind)
 {
 	bool write = kind == THROTTLE_WRITE;
 	enum api_limit ignored;
-	struct quota_of of = { .table = t->table.id, .write = write, .version = t->table.version, .name = t->table.name,
-	                       .units = units_of(r, t, x, write, &ignored) };
+	struct quota_of of = { .table = t->table.id,
+		               .write = write,
+		               .version = t->table.version,
+		               .name = t->table.name,
+		               .units = units_of(r, t, x, write, &ignored) };
 
 	if (x != NULL) {
 		of.index = x->id;
@@ -153,8 +163,8 @@ bool throttle_holds(const struct router *r, const struct route_table *t)
 {
 	if (r->throttle == NULL)
 		return false;
-	if (t->table.billing == TABLE_PROVISIONED || t->table.max_read > 0 || t->table.max_write > 0 || r->figures.table_read > 0 ||
-	    r->figures.table_write > 0)
+	if (t->table.billing == TABLE_PROVISIONED || t->table.max_read > 0 || t->table.max_write > 0 ||
+	    r->figures.table_read > 0 || r->figures.table_write > 0)
 		return true;
 	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++)
 		if (x->max_read > 0 || x->max_write > 0)
@@ -181,7 +191,7 @@ static void charge(struct throttle *h, const struct quota_of *of, int64_t cost, 
 	quota_charge(h->quota, of, cost, now_ms);
 	if (h->ticks)
 		return;
-	h->ticks = true;                                 /* the first question goes at once */
+	h->ticks = true; /* the first question goes at once */
 	uv_timer_start(&h->tick, on_tick, 0, QUOTA_TICK_MS);
 }
 
@@ -195,7 +205,8 @@ static bool has_key(struct bytes item, const struct index *x)
 	return true;
 }
 
-static const struct index *short_index(struct throttle *h, const struct route_table *t, struct bytes item, uint64_t now_ms)
+static const struct index *short_index(struct throttle *h, const struct route_table *t, struct bytes item,
+                                       uint64_t now_ms)
 {
 	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++) {
 		struct quota_of of = limit_of(h->r, t, x, THROTTLE_WRITE);
@@ -206,8 +217,8 @@ static const struct index *short_index(struct throttle *h, const struct route_ta
 	return NULL;
 }
 
-bool throttle_left(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, struct bytes item,
-                   uint64_t halves, const struct index **by)
+bool throttle_left(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                   struct bytes item, uint64_t halves, const struct index **by)
 {
 	struct quota_of of = limit_of(r, t, x, kind);
 	uint64_t now_ms = clock_ms();
@@ -223,15 +234,16 @@ bool throttle_left(struct router *r, const struct route_table *t, const struct i
 	return false;
 }
 
-void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, uint64_t halves)
+void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                  uint64_t halves)
 {
 	struct quota_of of = limit_of(r, t, x, kind);
 
 	charge(r->throttle, &of, cost_of(halves), clock_ms());
 }
 
-bool throttle_take(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, struct bytes item,
-                   uint64_t halves, const struct index **by)
+bool throttle_take(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                   struct bytes item, uint64_t halves, const struct index **by)
 {
 	bool ok = throttle_left(r, t, x, kind, item, halves, by);
 
@@ -250,7 +262,8 @@ void throttle_blame(struct api_req *q, const struct api_throttled *t)
 	q->throttled.resource = keep;
 }
 
-static void blame(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind, enum api_limit limit)
+static void blame(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind,
+                  enum api_limit limit)
 {
 	struct api_throttled why = { .limit = limit, .index = by != NULL, .write = kind == THROTTLE_WRITE };
 
@@ -266,12 +279,15 @@ static void blame(struct api_req *q, const struct route_table *t, const struct i
 static struct bytes provisioned_text(const struct index *by)
 {
 	if (by == NULL)
-		return BYTES_NONE;                       /* result.def has the text for tables */
-	return BYTES_LIT("The level of configured provisioned throughput for one or more global secondary indexes of the table was exceeded. "
-	                 "Consider increasing your provisioning level for the under-provisioned global secondary indexes with the UpdateTable API");
+		return BYTES_NONE; /* result.def has the text for tables */
+	return BYTES_LIT("The level of configured provisioned throughput for one or more global secondary indexes of "
+	                 "the table was exceeded. "
+	                 "Consider increasing your provisioning level for the under-provisioned global secondary "
+	                 "indexes with the UpdateTable API");
 }
 
-struct bytes throttle_say(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind)
+struct bytes throttle_say(struct api_req *q, const struct route_table *t, const struct index *by,
+                          enum throttle_kind kind)
 {
 	enum api_limit limit;
 
@@ -280,13 +296,14 @@ struct bytes throttle_say(struct api_req *q, const struct route_table *t, const 
 	if (limit == API_LIMIT_MAX)
 		return BYTES_LIT("Throughput exceeds the maximum OnDemandThroughput configured on table or index");
 	if (limit == API_LIMIT_ACCOUNT)
-		return BYTES_LIT("Throughput exceeds the current throughput quota for your account. Please contact Amazon Web Services Support to "
+		return BYTES_LIT("Throughput exceeds the current throughput quota for your account. Please contact "
+		                 "Amazon Web Services Support to "
 		                 "request a quota increase.");
 	return provisioned_text(by);
 }
 
-uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x, const struct route_table *rows,
-                      enum throttle_kind kind)
+uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x,
+                      const struct route_table *rows, enum throttle_kind kind)
 {
 	uint64_t cap = throughput_limits_partition(&r->figures, kind == THROTTLE_WRITE), part;
 	enum api_limit limit;
@@ -304,10 +321,13 @@ const struct index *throttle_short(const struct route_table *t, struct bytes uni
 	struct msg_index_units m;
 	struct bytes part;
 
-	return msg_list_next(&units, &part) && msg_get_index_units(part, &m, MSG_VERSION) ? index_set_of(&t->indexes, m.index) : NULL;
+	return msg_list_next(&units, &part) && msg_get_index_units(part, &m, MSG_VERSION)
+	               ? index_set_of(&t->indexes, m.index)
+	               : NULL;
 }
 
-struct bytes throttle_say_cap(struct api_req *q, const struct route_table *t, const struct index *x, enum throttle_kind kind)
+struct bytes throttle_say_cap(struct api_req *q, const struct route_table *t, const struct index *x,
+                              enum throttle_kind kind)
 {
 	blame(q, t, x, kind, API_LIMIT_PARTITION);
 	return provisioned_text(x);
@@ -322,7 +342,8 @@ void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle
 	api_fail(q, RESULT_THROTTLED, throttle_say_cap(q, q->table, x, kind));
 }
 
-bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item, uint64_t halves)
+bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
+                    uint64_t halves)
 {
 	const struct index *by;
 
@@ -332,8 +353,8 @@ bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind
 	return false;
 }
 
-void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind, const struct api_units *u,
-                     uint64_t paid)
+void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                     const struct api_units *u, uint64_t paid)
 {
 	uint64_t now_ms = clock_ms(), table = u->table;
 	struct quota_of of;
@@ -342,7 +363,7 @@ void throttle_settle(struct router *r, const struct route_table *t, const struct
 		const struct index *y = &t->indexes.v[i];
 
 		of = limit_of(r, t, y, kind);
-		if (y->local)                            /* they share the table's */
+		if (y->local) /* they share the table's */
 			table += u->index[i];
 		else
 			charge(r->throttle, &of, cost_of(u->index[i]) - (y == x ? cost_of(paid) : 0), now_ms);

@@ -15,7 +15,10 @@
 
 #define FILE_BYTES_MAX 65536
 
-/* Metadata first, and clients' requests last: each process can talk to older and newer ones, but the fewer errors the better. */
+/*
+ * Metadata first, and clients' requests last: each process can talk to older and newer ones, but the fewer errors the
+ * better.
+ */
 static const char *const order[] = { "memds", "autoadmin", "gac", "archive", "node-", "router" };
 
 static size_t rank_of(const char *name)
@@ -53,7 +56,8 @@ static pid_t parent_of(pid_t pid)
 	int parent = 0;
 
 	buf_init(&text, FILE_BYTES_MAX);
-	if (read_file(pid, "stat", &text) && (end = strrchr((char *)text.p, ')')) != NULL && sscanf(end, ") %*c %d", &parent) != 1)
+	if (read_file(pid, "stat", &text) && (end = strrchr((char *)text.p, ')')) != NULL &&
+	    sscanf(end, ") %*c %d", &parent) != 1)
 		parent = 0;
 	buf_fini(&text);
 	return parent;
@@ -69,7 +73,8 @@ static char *name_of(pid_t pid)
 	if (read_file(pid, "cmdline", &text) && strncmp((char *)text.p, "ddb-", 4) == 0) {
 		const char *program = (char *)text.p + 4;
 
-		for (size_t i = 0; strcmp(program, "node") == 0 && name == NULL && i + 1 < text.n; i += strlen((char *)text.p + i) + 1)
+		for (size_t i = 0; strcmp(program, "node") == 0 && name == NULL && i + 1 < text.n;
+		     i += strlen((char *)text.p + i) + 1)
 			if (strcmp((char *)text.p + i, "--node") == 0)
 				name = mem_fmt("node-%s", (char *)text.p + i + strlen("--node") + 1);
 		if (name == NULL && strcmp(program, "node") != 0)

@@ -31,7 +31,8 @@ static void add(struct spot **all, size_t *n, struct bytes list)
 	}
 }
 
-bool hot_keys_ask(struct hot_keys *s, struct asker *a, const char *home, const struct cluster *c, uint64_t table, unsigned wait_ms)
+bool hot_keys_ask(struct hot_keys *s, struct asker *a, const char *home, const struct cluster *c, uint64_t table,
+                  unsigned wait_ms)
 {
 	struct msg_heat m;
 	size_t answers = 0;
@@ -41,7 +42,8 @@ bool hot_keys_ask(struct hot_keys *s, struct asker *a, const char *home, const s
 		msg_put_heat_ask(&s->ask[i].body, &(struct msg_heat_ask){ .table = table }, MSG_VERSION);
 	rpc_fanout_again(a, s->ask, s->asks, wait_ms);
 	for (size_t i = 0; i < s->asks; i++) {
-		if (!s->ask[i].answered || s->ask[i].answer_type != MSG_heat || !msg_get_heat(buf_view(&s->ask[i].answer), &m, MSG_VERSION)) {
+		if (!s->ask[i].answered || s->ask[i].answer_type != MSG_heat ||
+		    !msg_get_heat(buf_view(&s->ask[i].answer), &m, MSG_VERSION)) {
 			s->ask[i].answered = false;
 			continue;
 		}

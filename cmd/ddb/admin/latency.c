@@ -8,9 +8,9 @@
 #include "base/mem.h"
 
 #define SLOWER 2.0
-#define SLOWER_MS 1.0                                    /* and by so much at least: less is the machine's mood */
+#define SLOWER_MS 1.0 /* and by so much at least: less is the machine's mood */
 
-struct answers {                                         /* of one operation, by one router */
+struct answers { /* of one operation, by one router */
 	size_t router;
 	char op[LATENCY_OP_BYTES];
 	struct metrics_parse_times times;
@@ -100,7 +100,8 @@ static size_t router_of(const struct latency_look *l, const char *name)
 	return i;
 }
 
-static void add_speed(const struct latency_look *then, const struct latency_look *now, const char *op, struct latency *out)
+static void add_speed(const struct latency_look *then, const struct latency_look *now, const char *op,
+                      struct latency *out)
 {
 	struct metrics_parse_times sum = { .last = 0 };
 	struct speed s = { .requests = 0 };
@@ -148,7 +149,8 @@ void latency_fini(struct latency *s)
 static const struct speed *before_of(const struct latency *before, const struct speed *now)
 {
 	for (size_t i = 0; i < before->n; i++)
-		if (strcmp(before->v[i].op, now->op) == 0 && before->v[i].requests >= LATENCY_REQUESTS_MIN && now->requests >= LATENCY_REQUESTS_MIN)
+		if (strcmp(before->v[i].op, now->op) == 0 && before->v[i].requests >= LATENCY_REQUESTS_MIN &&
+		    now->requests >= LATENCY_REQUESTS_MIN)
 			return &before->v[i];
 	return NULL;
 }

@@ -39,7 +39,10 @@ static unsigned number(const struct json_read *r)
 	return n;
 }
 
-/* What autoadmin says of a node is asked for again at the node's address, if this home knows it: an autoadmin of level 1 does not say it. */
+/*
+ * What autoadmin says of a node is asked for again at the node's address, if this home knows it: an autoadmin of level
+ * 1 does not say it.
+ */
 static void read_node(struct json_read *r, struct rpc *l, const struct cluster *c, struct levels *out)
 {
 	const struct cluster_node *known;
@@ -87,8 +90,13 @@ static void read_report(struct bytes report, struct rpc *l, const struct cluster
 int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 {
 	/* ddb-gac keeps nothing, and does not run everywhere. */
-	const struct { const char *kind; const struct cluster_addrs *a; } others[] = {
-		{ "autoadmin", &c->autoadmin }, { "memds", &c->memds }, { "router", &c->router },
+	const struct {
+		const char *kind;
+		const struct cluster_addrs *a;
+	} others[] = {
+		{ "autoadmin", &c->autoadmin },
+		{ "memds", &c->memds },
+		{ "router", &c->router },
 	};
 	struct buf report = { 0 };
 	int code = report_ask(l, c, &report);

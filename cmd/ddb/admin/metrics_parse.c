@@ -25,7 +25,8 @@ static double number(struct bytes v)
 /* name{labels} value, or name value.  No label of ours has a quoted brace. */
 static bool read_line(struct bytes line, struct sample *s)
 {
-	const uint8_t *open = memchr(line.p, '{', line.n), *close = open != NULL ? memchr(open, '}', line.n - (size_t)(open - line.p)) : NULL;
+	const uint8_t *open = memchr(line.p, '{', line.n),
+		      *close = open != NULL ? memchr(open, '}', line.n - (size_t)(open - line.p)) : NULL;
 	const uint8_t *end = line.p + line.n, *blank = close != NULL ? close + 1 : memchr(line.p, ' ', line.n);
 
 	if (blank == NULL || blank >= end || *blank != ' ' || (open != NULL && close == NULL))
@@ -66,7 +67,7 @@ struct bytes metrics_parse_label(const struct sample *s, const char *label)
 			break;
 		if ((size_t)(equals - rest.p) == n && memcmp(rest.p, label, n) == 0)
 			return (struct bytes){ equals + 2, (size_t)(close - equals - 2) };
-		rest.p = close + 1 < end ? close + 2 : end;      /* and the comma */
+		rest.p = close + 1 < end ? close + 2 : end; /* and the comma */
 		rest.n = (size_t)(end - rest.p);
 	}
 	return BYTES_NONE;
@@ -88,7 +89,7 @@ struct seen {
 	UT_hash_handle hh;
 	double value;
 	size_t n;
-	char key[];                                      /* "router", or "router ddb_requests_total{op="PutItem"" */
+	char key[]; /* "router", or "router ddb_requests_total{op="PutItem"" */
 };
 
 struct metrics_parsed {
@@ -185,7 +186,8 @@ void metrics_parse_times_add(struct metrics_parse_times *t, const struct sample 
 	t->highest = last ? 0 : i;
 }
 
-void metrics_parse_times_between(struct metrics_parse_times *sum, const struct metrics_parse_times *then, const struct metrics_parse_times *now)
+void metrics_parse_times_between(struct metrics_parse_times *sum, const struct metrics_parse_times *then,
+                                 const struct metrics_parse_times *now)
 {
 	for (size_t i = 0; i < METRICS_PARSE_STEPS; i++)
 		sum->step[i] += metrics_parse_between(then != NULL ? then->step[i] : 0, now->step[i]);

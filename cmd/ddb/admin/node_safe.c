@@ -9,7 +9,7 @@
 #include "proto/paxos.h"
 
 #define DEPTH_MAX 64
-#define BEHIND 10000u                                    /* entries; a replica that lacks more would keep writes waiting */
+#define BEHIND 10000u /* entries; a replica that lacks more would keep writes waiting */
 
 struct replica {
 	char *node;
@@ -21,7 +21,7 @@ struct counting {
 	struct json_read r;
 	const char *node;
 	unsigned unsafe;
-	char *waits;                                     /* the node that unsafe partitions wait for; "": several */
+	char *waits; /* the node that unsafe partitions wait for; "": several */
 };
 
 static uint64_t number(const struct json_read *r)
@@ -37,7 +37,8 @@ static void read_replica(struct json_read *r, struct replica *x)
 {
 	*x = (struct replica){ NULL };
 	while (json_read_next(r) == JSON_KEY) {
-		bool node = bytes_is(r->str, "node"), up = bytes_is(r->str, "up"), committed = bytes_is(r->str, "committed");
+		bool node = bytes_is(r->str, "node"), up = bytes_is(r->str, "up"),
+		     committed = bytes_is(r->str, "committed");
 
 		json_read_next(r);
 		if (node && r->token == JSON_STRING && x->node == NULL)
@@ -75,7 +76,8 @@ static void judge(struct counting *c, const struct replica *v, size_t n)
 		return;
 	c->unsafe++;
 	for (size_t i = 0; i < n; i++)
-		if (v[i].node != NULL && strcmp(v[i].node, c->node) != 0 && !(v[i].up && v[i].committed + BEHIND >= newest))
+		if (v[i].node != NULL && strcmp(v[i].node, c->node) != 0 &&
+		    !(v[i].up && v[i].committed + BEHIND >= newest))
 			note(c, v[i].node);
 }
 

@@ -8,8 +8,8 @@
 #include "base/bytes.h"
 
 /*
- * report: what autoadmin says of the cluster, as JSON.  Counts the partitions that would not serve without the node, and says in why, a line,
- * which node they wait for, if it is one.
+ * report: what autoadmin says of the cluster, as JSON.  Counts the partitions that would not serve without the node,
+ * and says in why, a line, which node they wait for, if it is one.
  */
 unsigned node_safe(struct bytes report, const char *node, struct buf *why);
 

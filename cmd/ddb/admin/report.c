@@ -36,8 +36,8 @@ static bool ask(struct rpc *l, const char *addr, struct buf *out)
 	bool good;
 
 	msg_put_admin(&question, &(struct msg_admin){ .verb = BYTES_LIT("status") }, MSG_VERSION);
-	good = rpc_ask(l, addr, MSG_admin, buf_view(&question), &answer) && msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION) &&
-	       is_active(m.body);
+	good = rpc_ask(l, addr, MSG_admin, buf_view(&question), &answer) &&
+	       msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION) && is_active(m.body);
 	if (good)
 		buf_bytes(out, m.body);
 	buf_fini(&question);

@@ -11,15 +11,15 @@
 #include "client/client_find.h"
 #include "cmd.h"
 
-#define INDEXES_MAX 20                                   /* the API's bound */
+#define INDEXES_MAX 20 /* the API's bound */
 
 static int go(struct client *c, const struct bench_opts *o, const char *table, const char *key_name, bool verify)
 {
 	struct client_place place = { 0 };
 	struct sockaddr_storage addr;
 	struct bench_target t = { client_endpoint(c), table, (const struct sockaddr *)&addr, 0, NULL };
-	struct bench_dynamo_opts d = { NULL, client_region(c), table, key_name, client_key(c), o->consistent, verify,
-		o->indexes, o->size, NULL };
+	struct bench_dynamo_opts d = { NULL,          client_region(c), table,      key_name, client_key(c),
+		                       o->consistent, verify,           o->indexes, o->size,  NULL };
 	struct bench_dynamo *dynamo = NULL;
 	int code;
 
@@ -59,9 +59,13 @@ int bench_run(int argc, char **argv)
 		OPT_U64(0, "indexes", "N", "global indexes of the table (0)", &indexes, 0, INDEXES_MAX),
 		OPT_FLAG(0, "verify", "check that what is read was written under that key", &verify),
 		CLIENT_OPTS(c),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb bench", NULL, "put load on a server and measure it", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb bench",
+		.what = "put load on a server and measure it",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);

@@ -23,7 +23,7 @@ struct bench_dynamo {
 	struct buf head[BENCH_PLAN_OPS], head_end;
 	struct bytes target[BENCH_PLAN_OPS];
 	size_t value_n;
-	int64_t date_s;                                  /* what date says */
+	int64_t date_s; /* what date says */
 	char date[SIGV4_DATE_BYTES];
 	char pool[BENCH_PLAN_POOL_BYTES];
 };
@@ -62,8 +62,10 @@ static void sign(struct bench_dynamo *d, const struct bench_work *w)
 		{ BYTES_LIT("x-amz-target"), d->target[w->op] },
 		{ BYTES_LIT("x-amz-security-token"), d->o.key->token },
 	};
-	struct sigv4_req r = { BYTES_LIT("POST"), bytes_str(d->o.path), BYTES_NONE, headers, d->o.key->token.n > 0 ? 4 : 3,
-		{ (const uint8_t *)hash, sizeof hash - 1 } };
+	struct sigv4_req r = {
+		BYTES_LIT("POST"), bytes_str(d->o.path),          BYTES_NONE,
+		headers,           d->o.key->token.n > 0 ? 4 : 3, { (const uint8_t *)hash, sizeof hash - 1 }
+	};
 
 	sigv4_hash(d->sigv4, buf_view(&d->body), hash);
 	buf_clear(&d->auth);
@@ -168,7 +170,7 @@ static bool is_right(struct bench_dynamo *d, uint64_t key, struct bytes body)
 		}
 		while (json_read_next(r) == JSON_KEY) {
 			struct bytes *into = bytes_is(r->str, d->o.key_name) ? &got_key
-			                   : bytes_is(r->str, "v")           ? &got_value
+			                     : bytes_is(r->str, "v")         ? &got_value
 			                                                     : NULL;
 			struct bytes v = read_string(r);
 
@@ -191,7 +193,7 @@ static enum bench_verdict judge(void *arg, const struct bench_work *w, int statu
 	}
 	if (w->op != BENCH_PLAN_GET)
 		return BENCH_ENGINE_GOOD;
-	if (body.n == 2)                                 /* {} */
+	if (body.n == 2) /* {} */
 		return BENCH_ENGINE_MISSING;
 	if (d->o.verify && !is_right(d, w->key, body))
 		return BENCH_ENGINE_WRONG;
@@ -215,12 +217,14 @@ static void template_body(struct bench_dynamo *d)
 		if (op == BENCH_PLAN_UPDATE || op == BENCH_PLAN_UPDATE_IF)
 			buf_str(&d->front[op], "\"UpdateExpression\":\"SET v = :v\",");
 		if (only_if)
-			buf_fmt(&d->front[op], "\"ConditionExpression\":\"attribute_exists(#k)\","
-			        "\"ExpressionAttributeNames\":{\"#k\":%.*s},", BYTES_ARG(key));
+			buf_fmt(&d->front[op],
+			        "\"ConditionExpression\":\"attribute_exists(#k)\","
+			        "\"ExpressionAttributeNames\":{\"#k\":%.*s},",
+			        BYTES_ARG(key));
 		buf_fmt(&d->front[op], "\"%s\":{%.*s:{\"S\":\"", is_put(op) ? "Item" : "Key", BYTES_ARG(key));
 		if (op != BENCH_PLAN_GET) {
-			buf_str(&d->middle[op], is_put(op) ? "\"},\"v\":{\"S\":\"" :
-			                                     "\"}},\"ExpressionAttributeValues\":{\":v\":{\"S\":\"");
+			buf_str(&d->middle[op], is_put(op) ? "\"},\"v\":{\"S\":\""
+			                                   : "\"}},\"ExpressionAttributeValues\":{\":v\":{\"S\":\"");
 			buf_str(&d->end[op], "\"}}}");
 		} else {
 			buf_fmt(&d->end[op], "\"}}%s}", d->o.consistent ? ",\"ConsistentRead\":true" : "");
@@ -236,8 +240,10 @@ static void template_head(struct bench_dynamo *d)
 	d->target[BENCH_PLAN_PUT] = d->target[BENCH_PLAN_PUT_IF] = BYTES_LIT("DynamoDB_20120810.PutItem");
 	d->target[BENCH_PLAN_UPDATE] = d->target[BENCH_PLAN_UPDATE_IF] = BYTES_LIT("DynamoDB_20120810.UpdateItem");
 	for (int i = 0; i < BENCH_PLAN_OPS; i++)
-		buf_fmt(&d->head[i], "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/x-amz-json-1.0\r\n"
-		        "X-Amz-Target: %.*s\r\nX-Amz-Date: ", d->o.path, d->o.authority, BYTES_ARG(d->target[i]));
+		buf_fmt(&d->head[i],
+		        "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/x-amz-json-1.0\r\n"
+		        "X-Amz-Target: %.*s\r\nX-Amz-Date: ",
+		        d->o.path, d->o.authority, BYTES_ARG(d->target[i]));
 	buf_str(&d->head_end, "\r\n");
 	if (d->o.key->token.n > 0)
 		buf_fmt(&d->head_end, "X-Amz-Security-Token: %.*s\r\n", BYTES_ARG(d->o.key->token));

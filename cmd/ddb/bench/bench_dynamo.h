@@ -1,7 +1,7 @@
 /*
- * bench_dynamo: the requests and answers of DynamoDB, for bench_engine: GetItem, PutItem, UpdateItem, signed one by one.
- * An item is {KEY: {"S": "user000000000042"}, "g1": {"S": "user000000000042"}, .., "v": {"S": "..."}}.  The
- * keys of indexes never change, so a write changes one row of each index.  Updates set v alone.
+ * bench_dynamo: the requests and answers of DynamoDB, for bench_engine: GetItem, PutItem, UpdateItem, signed one by
+ * one.  An item is {KEY: {"S": "user000000000042"}, "g1": {"S": "user000000000042"}, .., "v": {"S": "..."}}.  The keys
+ * of indexes never change, so a write changes one row of each index.  Updates set v alone.
  */
 #ifndef DDB_BENCH_BENCH_DYNAMO_H
 #define DDB_BENCH_BENCH_DYNAMO_H
@@ -12,14 +12,14 @@
 struct bench_dynamo;
 
 struct bench_dynamo_opts {
-	const char *authority;                           /* the Host header */
+	const char *authority; /* the Host header */
 	const char *region, *table, *key_name;
 	const struct cred_key *key;
 	bool consistent;
-	bool verify;                                     /* check the items that reads return */
-	unsigned indexes;                                /* attributes g1, g2, .. */
-	size_t size;                                     /* the least size of an item, names of attributes included */
-	const char *path;                                /* of the endpoint's URL; "/" without one */
+	bool verify;      /* check the items that reads return */
+	unsigned indexes; /* attributes g1, g2, .. */
+	size_t size;      /* the least size of an item, names of attributes included */
+	const char *path; /* of the endpoint's URL; "/" without one */
 };
 
 /* Borrows what o points to until free. */

@@ -19,7 +19,7 @@
 
 #define READ_BYTES ((size_t)16 << 10)
 #define EVENTS_MAX 128
-#define AGAIN_US 10000                                   /* before connecting anew; doubled each time */
+#define AGAIN_US 10000 /* before connecting anew; doubled each time */
 #define AGAIN_US_MAX 1000000
 #define SIGNAL_ID UINT64_MAX
 
@@ -28,11 +28,11 @@ enum conn_state { DOWN, CONNECTING, IDLE, BUSY };
 struct conn {
 	int fd;
 	enum conn_state state;
-	unsigned fails;                                  /* in a row */
-	uint64_t again_us;                               /* DOWN: when to connect */
-	struct bench_work work;                          /* BUSY: */
-	uint64_t from_us, sent_us;                       /* when it was due, and when it went */
-	struct buf out;                                  /* what the socket did not take */
+	unsigned fails;            /* in a row */
+	uint64_t again_us;         /* DOWN: when to connect */
+	struct bench_work work;    /* BUSY: */
+	uint64_t from_us, sent_us; /* when it was due, and when it went */
+	struct buf out;            /* what the socket did not take */
 	size_t out_at;
 	struct buf in;
 	struct bench_http http;
@@ -42,22 +42,22 @@ struct engine {
 	const struct bench_engine_opts *o;
 	struct bench_stats *s;
 	struct conn *conns;
-	unsigned *idle;                                  /* a stack of those that are IDLE */
+	unsigned *idle; /* a stack of those that are IDLE */
 	size_t idle_n;
 	unsigned busy, down;
 	int ep, signal;
 	struct buf request;
-	uint64_t now_us, start_us, from_us, to_us;       /* measured: from_us <= t < to_us */
-	uint64_t issued;                                 /* open loop: requests sent or given up */
-	struct bench_work *again;                        /* load: what failed */
+	uint64_t now_us, start_us, from_us, to_us; /* measured: from_us <= t < to_us */
+	uint64_t issued;                           /* open loop: requests sent or given up */
+	struct bench_work *again;                  /* load: what failed */
 	size_t again_n;
-	bool load, through;                              /* through: the load has no new work */
-	uint64_t good_us;                                /* when something worked last */
-	uint64_t answers;                                /* within the measured time, good or bad */
-	double cpu_from, cpu_to;                         /* seconds; < 0: not read yet */
+	bool load, through;      /* through: the load has no new work */
+	uint64_t good_us;        /* when something worked last */
+	uint64_t answers;        /* within the measured time, good or bad */
+	double cpu_from, cpu_to; /* seconds; < 0: not read yet */
 	uint64_t answers_to;
 	uint64_t tick_us;
-	bool broken;                                     /* said why */
+	bool broken; /* said why */
 };
 
 /* --- counting ----------------------------------------------------------------------------------------------------- */
@@ -493,7 +493,7 @@ static void loop(struct engine *e)
 		read_cpu(e);
 		for (int i = 0; i < n; i++) {
 			on_event(e, &events[i]);
-			pump(e);                         /* answers wait in the kernel, not their connections here */
+			pump(e); /* answers wait in the kernel, not their connections here */
 		}
 	}
 }
@@ -559,12 +559,18 @@ static void tear_down(struct engine *e, const sigset_t *before)
 
 int bench_engine_run(const struct bench_engine_opts *o, struct bench_stats *s)
 {
-	struct engine e = { .o = o, .s = s, .ep = -1, .signal = -1, .cpu_from = -1, .cpu_to = -1,
-		.load = o->plan->workload == BENCH_PLAN_LOAD };
+	struct engine e = { .o = o,
+		            .s = s,
+		            .ep = -1,
+		            .signal = -1,
+		            .cpu_from = -1,
+		            .cpu_to = -1,
+		            .load = o->plan->workload == BENCH_PLAN_LOAD };
 	sigset_t before;
 	int rc;
 
-	assert(o->connections > 0 && o->connections <= BENCH_ENGINE_CONNECTIONS_MAX && o->rate <= BENCH_ENGINE_RATE_MAX);
+	assert(o->connections > 0 && o->connections <= BENCH_ENGINE_CONNECTIONS_MAX &&
+	       o->rate <= BENCH_ENGINE_RATE_MAX);
 	*s = (struct bench_stats){ 0 };
 	e.conns = mem_new(o->connections * sizeof *e.conns);
 	e.idle = mem_new(o->connections * sizeof *e.idle);

@@ -27,9 +27,9 @@
 
 enum bench_verdict {
 	BENCH_ENGINE_GOOD,
-	BENCH_ENGINE_MISSING,                            /* good, but there is no such item */
-	BENCH_ENGINE_WRONG,                              /* the answer has an item that was never written */
-	BENCH_ENGINE_ERROR,                              /* type says which */
+	BENCH_ENGINE_MISSING, /* good, but there is no such item */
+	BENCH_ENGINE_WRONG,   /* the answer has an item that was never written */
+	BENCH_ENGINE_ERROR,   /* type says which */
 };
 
 /* How requests are written and answers are judged: one protocol of one server. */
@@ -37,7 +37,10 @@ struct bench_dialect {
 	void *arg;
 	/* Append the whole request, head and body, to out, which is empty. */
 	void (*request)(void *arg, const struct bench_work *w, struct buf *out);
-	/* body is valid until the call returns.  type is "" at first; if it is left so, the error is counted as "HTTP 500". */
+	/*
+	 * body is valid until the call returns.  type is "" at first; if it is left so, the error is counted as "HTTP
+	 * 500".
+	 */
 	enum bench_verdict (*judge)(void *arg, const struct bench_work *w, int status, struct bytes body,
 	                            char type[BENCH_ENGINE_TYPE_MAX]);
 };
@@ -52,29 +55,30 @@ struct bench_type {
  * Throughput counts the good answers that came in the measured time.
  */
 struct bench_stats {
-	struct bench_hist latency[BENCH_PLAN_OPS];       /* of good answers, missing items included */
-	uint64_t answered_in_time;                       /* good answers within the measured time */
-	uint64_t requests;                               /* good and bad */
+	struct bench_hist latency[BENCH_PLAN_OPS]; /* of good answers, missing items included */
+	uint64_t answered_in_time;                 /* good answers within the measured time */
+	uint64_t requests;                         /* good and bad */
 	uint64_t missing, wrong, errors;
-	uint64_t overruns;                               /* open loop: never sent, too many were late */
-	uint64_t late_max;                               /* open loop: most that were due and not sent */
-	struct bench_type types[BENCH_ENGINE_TYPES_MAX]; /* of errors; the last one counts all types that have no place */
+	uint64_t overruns; /* open loop: never sent, too many were late */
+	uint64_t late_max; /* open loop: most that were due and not sent */
+	/* of errors; the last one counts all types that have no place */
+	struct bench_type types[BENCH_ENGINE_TYPES_MAX];
 	size_t types_n;
-	double seconds;                                  /* the measured time */
-	double cpu_us;                                   /* of this process, per request, in the measured time */
+	double seconds; /* the measured time */
+	double cpu_us;  /* of this process, per request, in the measured time */
 	bool interrupted;
 };
 
 struct bench_engine_opts {
 	const struct sockaddr *addr;
 	socklen_t addr_n;
-	unsigned connections;                            /* 1..BENCH_ENGINE_CONNECTIONS_MAX */
-	uint64_t rate;                                   /* a second; 0: closed loop */
-	uint64_t warmup_us, duration_us;                 /* ignored by a load, which runs to its end */
-	uint64_t timeout_us;                             /* of a request */
+	unsigned connections;            /* 1..BENCH_ENGINE_CONNECTIONS_MAX */
+	uint64_t rate;                   /* a second; 0: closed loop */
+	uint64_t warmup_us, duration_us; /* ignored by a load, which runs to its end */
+	uint64_t timeout_us;             /* of a request */
 	struct bench_plan *plan;
 	const struct bench_dialect *dialect;
-	void (*tick)(void *arg, const struct bench_stats *s);    /* every BENCH_ENGINE_TICK_US; may be NULL */
+	void (*tick)(void *arg, const struct bench_stats *s); /* every BENCH_ENGINE_TICK_US; may be NULL */
 	void *arg;
 };
 

@@ -34,7 +34,7 @@ int bench_go_find(const char *host, const char *port, struct sockaddr_storage *a
 
 struct progress {
 	const char *what;
-	uint64_t start_us, wanted;                       /* wanted: answers; 0: there is no telling */
+	uint64_t start_us, wanted; /* wanted: answers; 0: there is no telling */
 };
 
 static void show(void *arg, const struct bench_stats *s)
@@ -54,8 +54,17 @@ static int run(const struct bench_opts *o, const struct bench_target *t, bool lo
 {
 	struct bench_plan plan;
 	struct progress p = { load ? "loading" : "measuring", clock_us(), load ? o->items : 0 };
-	struct bench_engine_opts e = { t->addr, t->addr_n, (unsigned)o->connections, load ? 0 : o->rate,
-		o->warmup_ms * 1000, o->duration_ms * 1000, o->timeout_ms * 1000, &plan, t->dialect, NULL, &p };
+	struct bench_engine_opts e = { t->addr,
+		                       t->addr_n,
+		                       (unsigned)o->connections,
+		                       load ? 0 : o->rate,
+		                       o->warmup_ms * 1000,
+		                       o->duration_ms * 1000,
+		                       o->timeout_ms * 1000,
+		                       &plan,
+		                       t->dialect,
+		                       NULL,
+		                       &p };
 	int rc;
 
 	if (isatty(STDERR_FILENO))
@@ -82,7 +91,8 @@ static int verdict(const struct bench_target *t, const struct bench_stats *s)
 		return DDB_EXIT_INCOMPLETE;
 	if (good > 0)
 		return DDB_EXIT_DONE;
-	log_err("%s: no request succeeded%s%s", t->endpoint, s->types_n > 0 ? ": " : "", s->types_n > 0 ? s->types[0].name : "");
+	log_err("%s: no request succeeded%s%s", t->endpoint, s->types_n > 0 ? ": " : "",
+	        s->types_n > 0 ? s->types[0].name : "");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -106,7 +116,7 @@ int bench_go(const struct bench_opts *given, const struct bench_target *t)
 	struct bench_stats *s = mem_new(sizeof *s);
 	int code = DDB_EXIT_DONE;
 
-	while (o.seed == 0) {                            /* 32 bits, so that JSON readers do not round it */
+	while (o.seed == 0) { /* 32 bits, so that JSON readers do not round it */
 		if (getrandom(&o.seed, sizeof(uint32_t), 0) < 0)
 			o.seed = clock_us();
 	}

@@ -19,14 +19,14 @@ enum bench_http_step { BENCH_HTTP_MORE, BENCH_HTTP_DONE, BENCH_HTTP_BAD };
 
 /* A zeroed one is ready for the next answer. */
 struct bench_http {
-	int status;                                      /* from BENCH_HTTP_DONE on: 200..599 */
+	int status; /* from BENCH_HTTP_DONE on: 200..599 */
 	bool keep_alive;
-	struct bytes body;                               /* without the framing; points into the input */
+	struct bytes body; /* without the framing; points into the input */
 
 	/* Private. */
-	size_t head_n, length;                           /* length: of the body, or of its chunks so far */
-	size_t at;                                       /* of the next chunk's line */
-	bool chunked, told;                              /* told: length is the body's */
+	size_t head_n, length; /* length: of the body, or of its chunks so far */
+	size_t at;             /* of the next chunk's line */
+	bool chunked, told;    /* told: length is the body's */
 };
 
 /*

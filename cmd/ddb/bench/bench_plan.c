@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define POOL_SEED 0x6464622d62656e63ull
-#define ZETA_EXACT 10000                                 /* terms that are summed one by one */
+#define ZETA_EXACT 10000 /* terms that are summed one by one */
 
 /* --- numbers ------------------------------------------------------------------------------------------------------ */
 
@@ -63,8 +63,9 @@ void bench_plan_init(struct bench_plan *p, enum bench_workload workload, enum be
                      uint64_t seed)
 {
 	assert(items > 0 && items <= BENCH_PLAN_ITEMS_MAX);
-	*p = (struct bench_plan){ .workload = workload, .keys = keys, .write = BENCH_PLAN_PUT, .items = items,
-		.dice = mix(seed) };
+	*p = (struct bench_plan){
+		.workload = workload, .keys = keys, .write = BENCH_PLAN_PUT, .items = items, .dice = mix(seed)
+	};
 	if (keys != BENCH_PLAN_ZIPF)
 		return;
 	p->zeta_n = zeta(items);

@@ -20,46 +20,46 @@ enum bench_op {
 	BENCH_PLAN_PUT_IF,
 	BENCH_PLAN_UPDATE,
 	BENCH_PLAN_UPDATE_IF,
-	BENCH_PLAN_OPS
+	BENCH_PLAN_OPS,
 };
 
 struct bench_work {
 	enum bench_op op;
-	uint64_t key;                                    /* 0..items-1 */
-	uint64_t version;                                /* of what is written; no two writes of a plan have the same */
+	uint64_t key;     /* 0..items-1 */
+	uint64_t version; /* of what is written; no two writes of a plan have the same */
 };
 
 enum bench_workload {
-	BENCH_PLAN_A,                                    /* half reads, half writes */
-	BENCH_PLAN_B,                                    /* 95 % reads */
-	BENCH_PLAN_C,                                    /* reads */
-	BENCH_PLAN_W,                                    /* writes */
-	BENCH_PLAN_LOAD,                                 /* puts each key once, then ends */
+	BENCH_PLAN_A,    /* half reads, half writes */
+	BENCH_PLAN_B,    /* 95 % reads */
+	BENCH_PLAN_C,    /* reads */
+	BENCH_PLAN_W,    /* writes */
+	BENCH_PLAN_LOAD, /* puts each key once, then ends */
 };
 
 enum bench_keys { BENCH_PLAN_UNIFORM, BENCH_PLAN_ZIPF };
 
-#define BENCH_PLAN_ITEMS_MAX 1000000000000ull            /* a key's 12 digits */
+#define BENCH_PLAN_ITEMS_MAX 1000000000000ull /* a key's 12 digits */
 #define BENCH_PLAN_ZIPF_THETA 0.99
 
 struct bench_plan {
 	enum bench_workload workload;
 	enum bench_keys keys;
-	enum bench_op write;                             /* the operation of writes; PUT after init */
+	enum bench_op write; /* the operation of writes; PUT after init */
 	uint64_t items;
-	uint64_t dice;                                   /* state */
-	uint64_t at;                                     /* requests so far */
-	double zeta_n, eta;                              /* of the Zipf distribution */
+	uint64_t dice;      /* state */
+	uint64_t at;        /* requests so far */
+	double zeta_n, eta; /* of the Zipf distribution */
 };
 
 /* items: 1..BENCH_PLAN_ITEMS_MAX */
 void bench_plan_init(struct bench_plan *p, enum bench_workload workload, enum bench_keys keys, uint64_t items,
                      uint64_t seed);
-bool bench_plan_next(struct bench_plan *p, struct bench_work *w);        /* false: all keys were loaded */
+bool bench_plan_next(struct bench_plan *p, struct bench_work *w); /* false: all keys were loaded */
 /* Turns u, evenly distributed in [0,1), into a rank with a Zipf distribution; rank 0 is the most frequent one. */
 uint64_t bench_plan_zipf(const struct bench_plan *p, double u);
 
-#define BENCH_PLAN_KEY_BYTES 16                          /* "user000000000042" */
+#define BENCH_PLAN_KEY_BYTES 16 /* "user000000000042" */
 #define BENCH_PLAN_VALUE_BYTES_MIN (BENCH_PLAN_KEY_BYTES + 18)
 #define BENCH_PLAN_POOL_BYTES ((size_t)64 << 10)
 

@@ -17,9 +17,9 @@
 struct table {
 	bool active;
 	bool hash_only;
-	unsigned indexes;                                /* global ones */
+	unsigned indexes; /* global ones */
 	char *key_name;
-	char *key_type;                                  /* "S" */
+	char *key_type; /* "S" */
 };
 
 static void table_fini(struct table *t)
@@ -69,7 +69,8 @@ static void take_key(struct table *t, struct bytes name, struct bytes value)
 /* The definitions may come before the key is known, so all of them are kept, "name=type" a line. */
 static void take_type(struct table *t, struct bytes name, struct bytes value)
 {
-	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", BYTES_ARG(name), BYTES_ARG(value));
+	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", BYTES_ARG(name),
+	                    BYTES_ARG(value));
 
 	free(t->key_type);
 	t->key_type = all;
@@ -141,14 +142,16 @@ static int create(struct client *c, struct bytes name, unsigned indexes, struct 
 	buf_str(&body, "{\"TableName\":");
 	buf_bytes(&body, name);
 	buf_str(&body, ",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[{\"AttributeName\":\"" BENCH_TABLE_KEY_NAME
-	        "\",\"KeyType\":\"HASH\"}],\"AttributeDefinitions\":[{\"AttributeName\":\"" BENCH_TABLE_KEY_NAME
-	        "\",\"AttributeType\":\"S\"}");
+	               "\",\"KeyType\":\"HASH\"}],\"AttributeDefinitions\":[{\"AttributeName\":\"" BENCH_TABLE_KEY_NAME
+	               "\",\"AttributeType\":\"S\"}");
 	for (unsigned i = 1; i <= indexes; i++)
 		buf_fmt(&body, ",{\"AttributeName\":\"g%u\",\"AttributeType\":\"S\"}", i);
 	buf_str(&body, indexes > 0 ? "],\"GlobalSecondaryIndexes\":[" : "");
 	for (unsigned i = 1; i <= indexes; i++, comma = ",")
-		buf_fmt(&body, "%s{\"IndexName\":\"by-g%u\",\"KeySchema\":[{\"AttributeName\":\"g%u\",\"KeyType\":\"HASH\"}],"
-		        "\"Projection\":{\"ProjectionType\":\"ALL\"}}", comma, i, i);
+		buf_fmt(&body,
+		        "%s{\"IndexName\":\"by-g%u\",\"KeySchema\":[{\"AttributeName\":\"g%u\",\"KeyType\":\"HASH\"}],"
+		        "\"Projection\":{\"ProjectionType\":\"ALL\"}}",
+		        comma, i, i);
 	buf_str(&body, "]}");
 	client_call(c, "CreateTable", buf_view(&body), a);
 	buf_fini(&body);

@@ -4,11 +4,12 @@
 
 #include "client/client.h"
 
-#define BENCH_TABLE_KEY_NAME "pk"                        /* of the tables made here */
+#define BENCH_TABLE_KEY_NAME "pk" /* of the tables made here */
 
 /*
  * Check that table can be used, or make it, on-demand, if there is none.  Then wait until it is active.
- *   indexes   how many global indexes it has; the first one has the key g1, a string, and so on; all project all attributes
+ *   indexes   how many global indexes it has; the first one has the key g1, a string, and so on; all project all
+ *             attributes
  *   key_name  gets the name of its partition key, to be freed
  * Returns 0, or an exit code after saying why: the table has a sort key, a key that is not a string, or other indexes.
  */

@@ -1,7 +1,7 @@
 /*
- * ddb deploy: this host's processes go on with the programs of another version, one after the other, while the cluster serves, and back again if
- * clients notice.  Which of them have done so can be seen in /proc, `ddb up` finds in HOME/programs what to start, and deploy_note has the rest.
- * So whoever is killed here can be called again.
+ * ddb deploy: this host's processes go on with the programs of another version, one after the other, while the cluster
+ * serves, and back again if clients notice.  Which of them have done so can be seen in /proc, `ddb up` finds in
+ * HOME/programs what to start, and deploy_note has the rest.  So whoever is killed here can be called again.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@
 #include "deploy/deploy_watch.h"
 #include "status/events.h"
 
-#define PACKAGES "/usr/lib/ddb"                          /* where Debian's packages have a directory for each version */
+#define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
 #define AGAIN_MS 100
 
 struct job {
@@ -41,9 +41,9 @@ struct job {
 	pid_t supervisor;
 	struct deploy_watch *watch;
 	uint64_t watch_ms, wait_ms;
-	struct deploy_note note;                         /* note.from: where the programs were that are replaced; NULL: all are as wanted */
+	struct deploy_note note; /* note.from: where the programs were that are replaced; NULL: all are as wanted */
 	bool force, stay;
-	bool back;                                       /* the wanted programs are those from before */
+	bool back; /* the wanted programs are those from before */
 	size_t replaced;
 };
 
@@ -60,8 +60,11 @@ static char *own_dir(void)
 /* dir, or the directory of a version; absolute.  NULL after saying why. */
 static char *find_programs(const char *wanted)
 {
-	char *path = wanted == NULL ? own_dir() : strchr(wanted, '/') != NULL ? mem_str(wanted) : mem_fmt(PACKAGES "/%s", wanted);
-	char *whole = path != NULL ? realpath(path, NULL) : NULL, *node = whole != NULL ? mem_fmt("%s/ddb-node", whole) : NULL;
+	char *path = wanted == NULL                ? own_dir()
+	             : strchr(wanted, '/') != NULL ? mem_str(wanted)
+	                                           : mem_fmt(PACKAGES "/%s", wanted);
+	char *whole = path != NULL ? realpath(path, NULL) : NULL,
+	     *node = whole != NULL ? mem_fmt("%s/ddb-node", whole) : NULL;
 
 	if (whole == NULL || access(node, X_OK) != 0 || strchr(whole, '\n') != NULL) {
 		log_err("%s: no programs of ddb are there", path != NULL ? path : "/proc/self/exe");
@@ -73,7 +76,10 @@ static char *find_programs(const char *wanted)
 	return whole;
 }
 
-/* Programs that do not run on this machine, or cannot do the cluster's level, say so here and not in the place of a process. */
+/*
+ * Programs that do not run on this machine, or cannot do the cluster's level, say so here and not in the place of a
+ * process.
+ */
 static bool can_run(const struct job *j)
 {
 	char *program = mem_fmt("%s/ddb", j->dir);
@@ -91,7 +97,8 @@ static bool can_run(const struct job *j)
 	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
 		;
 	/* It may say that something is down: that is what an earlier call has left. */
-	if (!WIFEXITED(status) || (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != DDB_EXIT_NEGATIVE && WEXITSTATUS(status) != DDB_EXIT_UNAVAILABLE)) {
+	if (!WIFEXITED(status) || (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != DDB_EXIT_NEGATIVE &&
+	                           WEXITSTATUS(status) != DDB_EXIT_UNAVAILABLE)) {
 		log_err("`%s status` cannot read this cluster, so nothing was changed", program);
 		status = -1;
 	}
@@ -120,7 +127,8 @@ static int wait_safe(struct job *j, const char *node)
 			rpc_rest(j->link, AGAIN_MS);
 	} while (unsafe > 0 && clock_ms() < end);
 	if (unsafe > 0) {
-		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s", BYTES_ARG(why));
+		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s",
+		        BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&why);
@@ -130,8 +138,14 @@ static int wait_safe(struct job *j, const char *node)
 /* Where it listens on this host; NULL: nowhere. */
 static const char *address_of(const struct job *j, const char *name)
 {
-	const struct { const char *name; const struct cluster_addrs *a; } kinds[] = {
-		{ "memds", &j->cluster.memds }, { "autoadmin", &j->cluster.autoadmin }, { "gac", &j->cluster.gac }, { "router", &j->cluster.router },
+	const struct {
+		const char *name;
+		const struct cluster_addrs *a;
+	} kinds[] = {
+		{ "memds", &j->cluster.memds },
+		{ "autoadmin", &j->cluster.autoadmin },
+		{ "gac", &j->cluster.gac },
+		{ "router", &j->cluster.router },
 	};
 	const struct cluster_node *n = strncmp(name, "node-", 5) == 0 ? cluster_node(&j->cluster, name + 5) : NULL;
 
@@ -282,8 +296,9 @@ static void say_stopped(const struct job *j, bool goes_back)
 	struct buf dir = { 0 };
 
 	quote_sh(&dir, j->note.from);
-	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s", goes_back ? ", and going back now.  If that is interrupted, type this" : "",
-	        self != NULL ? self : ".", option, BYTES_ARG(dir));
+	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s",
+	        goes_back ? ", and going back now.  If that is interrupted, type this" : "", self != NULL ? self : ".",
+	        option, BYTES_ARG(dir));
 	log_err("if nothing works any more, do that with --force");
 	buf_fini(&dir);
 	free(option);
@@ -344,7 +359,9 @@ static int run(struct job *j)
 		return home_say_away(j->home);
 	close(fd);
 	if (!programs_followed(j->home)) {
-		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, then `%s/ddb up`", j->dir);
+		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, "
+		        "then `%s/ddb up`",
+		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
 	if (!can_run(j))
@@ -362,18 +379,26 @@ int deploy_run(int argc, char **argv)
 	struct job j = { .watch_ms = 60000, .wait_ms = 300000 };
 	const char *home = NULL;
 	const struct opt opts[] = {
-		OPT_MS(0, "watch", "TIME", "look for so long after each process whether requests fail or take longer (1m)", &j.watch_ms, 0, 86400000),
-		OPT_MS(0, "wait", "TIME", "for a process to serve, and for a node to become dispensable (5m)", &j.wait_ms, 1000, 86400000),
+		OPT_MS(0, "watch", "TIME",
+		       "look for so long after each process whether requests fail or take longer (1m)", &j.watch_ms, 0,
+		       86400000),
+		OPT_MS(0, "wait", "TIME", "for a process to serve, and for a node to become dispensable (5m)",
+		       &j.wait_ms, 1000, 86400000),
 		OPT_FLAG(0, "stay", "when something goes wrong, leave all processes as they are", &j.stay),
 		OPT_FLAG(0, "force", "the cluster does not work: go on whatever happens", &j.force),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb deploy", "[VERSION | DIR]", "let this host's processes go on with the programs of another version", opts, 0, 1,
-		false };
+	const struct opt_usage usage = {
+		.program = "ddb deploy",
+		.operands = "[VERSION | DIR]",
+		.what = "let this host's processes go on with the programs of another version",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
-	log_limit(LOG_LEVEL_WARN);                       /* processes that are away for a moment are no news here */
+	log_limit(LOG_LEVEL_WARN); /* processes that are away for a moment are no news here */
 	j.dir = find_programs(i < argc ? argv[i] : NULL);
 	code = j.dir != NULL ? home_open(home, &j.home, &j.cluster) : DDB_EXIT_USAGE;
 	if (code == 0)

@@ -1,6 +1,6 @@
 /*
- * deploy_note: the file HOME/deploying, from which a `ddb deploy` that was interrupted goes on as if it had not been.  It is there while one is
- * under way.  A line each:
+ * deploy_note: the file HOME/deploying, from which a `ddb deploy` that was interrupted goes on as if it had not been.
+ * It is there while one is under way.  A line each:
  *
  *	to DIR                       the programs that are wanted
  *	from DIR                     those that are replaced
@@ -14,14 +14,16 @@
 #include "admin/latency.h"
 
 struct deploy_note {
-	char *to, *from, *watching;                      /* watching: NULL if there is none */
+	char *to, *from, *watching; /* watching: NULL if there is none */
 	struct latency before;
 };
 
-/* False: none was interrupted within the last hour, or one that wanted other programs.  Then there is nothing to free. */
+/*
+ * False: none was interrupted within the last hour, or one that wanted other programs.  Then there is nothing to free.
+ */
 bool deploy_note_read(const char *home, const char *to, struct deploy_note *out);
 void deploy_note_fini(struct deploy_note *n);
-int deploy_note_write(const char *home, const struct deploy_note *n);    /* 0, or -1 after saying why */
+int deploy_note_write(const char *home, const struct deploy_note *n); /* 0, or -1 after saying why */
 void deploy_note_remove(const char *home);
 
 #endif

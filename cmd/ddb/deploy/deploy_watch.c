@@ -10,15 +10,15 @@
 #include "cluster/rpc_fanout.h"
 
 #define LOOK_MS 1000
-#define FAILED_MIN 3                                     /* requests; fewer say nothing */
-#define CANARY_SHARE 0.01                                /* of a canary's requests may fail: it sends few */
+#define FAILED_MIN 3      /* requests; fewer say nothing */
+#define CANARY_SHARE 0.01 /* of a canary's requests may fail: it sends few */
 
 struct deploy_watch {
 	const char *home;
 	const struct cluster *cluster;
 	struct rpc *link;
 	uint64_t ms;
-	struct canaries step;                            /* what canaries had seen when the step began */
+	struct canaries step; /* what canaries had seen when the step began */
 };
 
 struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c, struct rpc *l, uint64_t ms)
@@ -68,7 +68,8 @@ static struct latency_look *look(const struct deploy_watch *w)
 
 	rpc_fanout_all(w->home, w->cluster, asks, n, LOOK_MS);
 	for (size_t i = 0; i < n; i++)
-		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text && msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
+		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text &&
+		    msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
 			latency_look_add(l, asks[i].name, m.text);
 	rpc_fanout_free(asks, n);
 	return l;
@@ -132,7 +133,8 @@ static bool is_well(struct watching *g)
 	if (!g->lives(g->arg))
 		;
 	else if (seen.wrong > 0)
-		log_err("%s: canaries got %llu wrong answers since its start: %s", g->process, (unsigned long long)seen.wrong, seen.why);
+		log_err("%s: canaries got %llu wrong answers since its start: %s", g->process,
+		        (unsigned long long)seen.wrong, seen.why);
 	else if (too_many_fail(g, &s))
 		log_err("%s: of %.0f requests since its start %.0f failed", g->process, s.requests, s.failed);
 	else
@@ -168,7 +170,8 @@ static void say(const struct watching *g, enum latency_verdict v, const struct l
 	buf_fini(&line);
 }
 
-enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };         /* SUSPECT: it is well, but slower than before, or canaries fail: why has a line */
+/* SUSPECT: it is well, but slower than before, or canaries fail: why has a line */
+enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };
 
 static enum half second_half(struct watching *g, struct buf *why)
 {
@@ -189,7 +192,8 @@ static enum half second_half(struct watching *g, struct buf *why)
 		if (seen.failed >= FAILED_MIN && (double)seen.failed > CANARY_SHARE * (double)seen.sent) {
 			half = HALF_SUSPECT;
 			buf_clear(why);
-			buf_fmt(why, "%llu of %llu requests of canaries failed: %s", (unsigned long long)seen.failed, (unsigned long long)seen.sent, seen.why);
+			buf_fmt(why, "%llu of %llu requests of canaries failed: %s", (unsigned long long)seen.failed,
+			        (unsigned long long)seen.sent, seen.why);
 		}
 		if (half == HALF_GOOD)
 			say(g, v, &s, buf_view(why));
@@ -200,9 +204,12 @@ static enum half second_half(struct watching *g, struct buf *why)
 	return half;
 }
 
-bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct latency *before, bool (*lives)(void *arg), void *arg)
+bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct latency *before,
+                      bool (*lives)(void *arg), void *arg)
 {
-	struct watching g = { .w = w, .process = process, .before = before, .lives = lives, .arg = arg, .begin = look(w) };
+	struct watching g = {
+		.w = w, .process = process, .before = before, .lives = lives, .arg = arg, .begin = look(w)
+	};
 	enum half half = stays_well(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
 	struct buf why = { 0 };
 

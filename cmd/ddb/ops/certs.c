@@ -32,7 +32,7 @@
 struct certs {
 	char *home;
 	struct cluster cluster;
-	struct opt_list roles;                           /* wanted beyond what the cluster file says */
+	struct opt_list roles; /* wanted beyond what the cluster file says */
 	uint64_t days;
 	bool list, json;
 	const char *out;
@@ -85,8 +85,11 @@ static int make_authority(struct certs *c)
 		return DDB_EXIT_DONE;
 	cert_authority(c->cluster.id, AUTHORITY_DAYS, &pem, &key);
 	/* The key first: a certificate without one could not issue anything. */
-	if (make_dir(c->home, "tls") && put(c->home, "tls/ca-key.pem", buf_view(&key)) && put(c->home, "tls/ca.pem", buf_view(&pem))) {
-		log_info("made the authority of this cluster; whoever has %s/tls/ca-key.pem can be any of its processes", c->home);
+	if (make_dir(c->home, "tls") && put(c->home, "tls/ca-key.pem", buf_view(&key)) &&
+	    put(c->home, "tls/ca.pem", buf_view(&pem))) {
+		log_info(
+			"made the authority of this cluster; whoever has %s/tls/ca-key.pem can be any of its processes",
+			c->home);
 		code = DDB_EXIT_DONE;
 	}
 	explicit_bzero(key.p, key.n);
@@ -124,8 +127,13 @@ static bool any_at(const struct cluster_addrs *a, char **names, size_t n)
 
 static size_t find_roles(const struct certs *c, char **names, size_t n, char *roles[ROLES_MAX])
 {
-	const struct { const char *role; const struct cluster_addrs *at; } kinds[] = {
-		{ "memds", &c->cluster.memds }, { "autoadmin", &c->cluster.autoadmin }, { "router", &c->cluster.router },
+	const struct {
+		const char *role;
+		const struct cluster_addrs *at;
+	} kinds[] = {
+		{ "memds", &c->cluster.memds },
+		{ "autoadmin", &c->cluster.autoadmin },
+		{ "router", &c->cluster.router },
 		{ "gac", &c->cluster.gac },
 	};
 	size_t k = 0;
@@ -142,7 +150,9 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 			roles[k++] = mem_str(kinds[i].role);
 	}
 	if (k == 0)
-		log_warn("the cluster file has no address tls:%s:PORT: this certificate is for commands such as `ddb status` alone", names[0]);
+		log_warn("the cluster file has no address tls:%s:PORT: this certificate is for commands such as `ddb "
+		         "status` alone",
+		         names[0]);
 	roles[k++] = mem_str("tool");
 	return k;
 }
@@ -178,8 +188,8 @@ static int fill_out(const struct certs *c, struct bytes authority)
 		code = DDB_EXIT_USAGE;
 	} else if (rc < 0) {
 		code = DDB_EXIT_USAGE;
-	} else if (cluster_save(c->out, &c->cluster) != 0 || !make_dir(c->out, "tls") || !put(c->out, "tls/ca.pem", authority) ||
-	           !copy_credentials(c)) {
+	} else if (cluster_save(c->out, &c->cluster) != 0 || !make_dir(c->out, "tls") ||
+	           !put(c->out, "tls/ca.pem", authority) || !copy_credentials(c)) {
 		code = DDB_EXIT_IO;
 	}
 	cluster_fini(&there);
@@ -189,7 +199,8 @@ static int fill_out(const struct certs *c, struct bytes authority)
 static int issue(struct certs *c, struct bytes authority, struct bytes key, char **names, size_t n)
 {
 	char *roles[ROLES_MAX], *issued = mem_fmt("tls/issued/%s.pem", names[0]);
-	struct cert_host host = { (const char *const *)names, n, (const char *const *)roles, find_roles(c, names, n, roles) };
+	struct cert_host host = { (const char *const *)names, n, (const char *const *)roles,
+		                  find_roles(c, names, n, roles) };
 	struct buf pem = { 0 }, why = { 0 };
 	const char *key_at;
 	int code = DDB_EXIT_DONE;
@@ -223,7 +234,9 @@ static int make_host(struct certs *c, char **names, size_t n)
 	int code = make_authority(c);
 
 	if (code == 0 && (!get(c->home, "tls/ca.pem", &authority) || !get(c->home, "tls/ca-key.pem", &key))) {
-		log_err("%s/tls: the key of the authority is not here; certificates are made where `ddb cert` has made it", c->home);
+		log_err("%s/tls: the key of the authority is not here; certificates are made where `ddb cert` has made "
+		        "it",
+		        c->home);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)
@@ -240,7 +253,7 @@ static int make_host(struct certs *c, char **names, size_t n)
 /* --- the list ----------------------------------------------------------------------------------------------------- */
 
 struct listing {
-	struct libscols_table *t;                        /* for people, or NULL: */
+	struct libscols_table *t; /* for people, or NULL: */
 	struct json_write json;
 	bool expired;
 };
@@ -257,7 +270,7 @@ static void say_end(int64_t until, struct buf *out)
 	if (left < 0)
 		buf_fmt(out, "%s, expired", date);
 	else
-		buf_fmt(out, "%s, in %" PRId64 " days", date, (left + 43200) / 86400);     /* to the nearest day */
+		buf_fmt(out, "%s, in %" PRId64 " days", date, (left + 43200) / 86400); /* to the nearest day */
 }
 
 static void add_row(struct libscols_table *t, const char *file, const struct cert *x)
@@ -314,7 +327,7 @@ static void list_one(const char *home, const char *file, struct listing *l)
 		cert_fini(&x);
 	}
 	if (pem.n > 0)
-		explicit_bzero(pem.p, pem.n);                 /* a host's file has its key as well */
+		explicit_bzero(pem.p, pem.n); /* a host's file has its key as well */
 	buf_fini(&pem);
 }
 
@@ -422,13 +435,21 @@ int certs_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_STR('o', "out", "DIR", "put what the host needs there, and not into the home", &c.out),
-		OPT_LIST(0, "role", "ROLE", "memds, autoadmin, router or gac, beyond those that the cluster file has there", &c.roles),
-		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1, AUTHORITY_DAYS),
+		OPT_LIST(0, "role", "ROLE",
+		         "memds, autoadmin, router or gac, beyond those that the cluster file has there", &c.roles),
+		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1,
+		        AUTHORITY_DAYS),
 		OPT_FLAG('l', "list", "show the certificates, and make none", &c.list),
 		OPT_FLAG('j', "json", "show them as JSON", &c.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb cert", "[host NAME...]", "certificates for a cluster on several hosts", opts, 0, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb cert",
+		.operands = "[host NAME...]",
+		.what = "certificates for a cluster on several hosts",
+		.opts = opts,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	check(&usage, &c, argc, argv, i);

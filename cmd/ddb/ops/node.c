@@ -23,9 +23,9 @@
 #include "proto/msg.h"
 #include "proto/result.h"
 
-#define ASK_MS_MAX 10000                                 /* for an active autoadmin */
+#define ASK_MS_MAX 10000 /* for an active autoadmin */
 #define AGAIN_MS 100
-#define START_MS_MAX 30000                               /* of a new process */
+#define START_MS_MAX 30000 /* of a new process */
 #define STOP_MS_MAX 15000
 #define DEPTH_MAX 64
 
@@ -33,9 +33,9 @@ struct job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *link;
-	const char *name, *zone, *addr;                  /* of the node */
+	const char *name, *zone, *addr; /* of the node */
 	bool cancel, lost, no_wait, json;
-	size_t turn;                                     /* the autoadmin that is asked */
+	size_t turn; /* the autoadmin that is asked */
 };
 
 /* What autoadmin reports of a node.  Strings are owned. */
@@ -54,14 +54,18 @@ static enum result ask(struct job *j, const char *verb, struct bytes body, struc
 	struct buf question = { 0 };
 	enum result r;
 
-	msg_put_admin(&question, &(struct msg_admin){ .verb = bytes_str(verb), .name = j->name != NULL ? bytes_str(j->name) : BYTES_NONE, .body = body },
-		      MSG_VERSION);
+	msg_put_admin(&question,
+	              &(struct msg_admin){ .verb = bytes_str(verb),
+	                                   .name = j->name != NULL ? bytes_str(j->name) : BYTES_NONE,
+	                                   .body = body },
+	              MSG_VERSION);
 	for (;; j->turn++) {
 		struct buf answer = { 0 };
 		struct msg_admin_done m;
 		bool good = j->cluster.autoadmin.n > 0 &&
-			    rpc_ask(j->link, j->cluster.autoadmin.v[j->turn % j->cluster.autoadmin.n], MSG_admin, buf_view(&question), &answer) &&
-			    msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION);
+		            rpc_ask(j->link, j->cluster.autoadmin.v[j->turn % j->cluster.autoadmin.n], MSG_admin,
+		                    buf_view(&question), &answer) &&
+		            msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION);
 
 		r = good ? (enum result)m.result : RESULT_UNAVAILABLE;
 		if (good && (r != RESULT_NOT_READY || clock_ms() >= end)) {
@@ -111,8 +115,13 @@ static int tell(struct job *j, const char *verb, struct bytes body, struct buf *
 static void read_node(struct json_read *r, struct report *n)
 {
 	while (json_read_next(r) == JSON_KEY) {
-		struct { const char *name; char **text; uint64_t *number; } members[] = {
-			{ "name", &n->name, NULL }, { "zone", &n->zone, NULL }, { "wanted", &n->wanted, NULL }, { "groups", NULL, &n->groups },
+		struct {
+			const char *name;
+			char **text;
+			uint64_t *number;
+		} members[] = {
+			{ "name", &n->name, NULL },       { "zone", &n->zone, NULL },
+			{ "wanted", &n->wanted, NULL },   { "groups", NULL, &n->groups },
 			{ "leading", NULL, &n->leading }, { "to_move", NULL, &n->to_move },
 		};
 		size_t i = 0;
@@ -122,7 +131,8 @@ static void read_node(struct json_read *r, struct report *n)
 			i++;
 		json_read_next(r);
 		n->up |= up && r->token == JSON_TRUE;
-		if (i < ARRAY_LEN(members) && members[i].text != NULL && r->token == JSON_STRING && *members[i].text == NULL) {
+		if (i < ARRAY_LEN(members) && members[i].text != NULL && r->token == JSON_STRING &&
+		    *members[i].text == NULL) {
 			*members[i].text = mem_copy(r->str.p, r->str.n);
 		} else if (i < ARRAY_LEN(members) && members[i].number != NULL && r->token == JSON_NUMBER) {
 			char *text = mem_copy(r->str.p, r->str.n);
@@ -219,7 +229,10 @@ static int look_at(struct job *j, bool *up, uint64_t *left)
 
 /* --- the cluster file */
 
-/* The mark in the node's directory says that it has nothing yet; otherwise an empty directory means a wiped disk (home.h). */
+/*
+ * The mark in the node's directory says that it has nothing yet; otherwise an empty directory means a wiped disk
+ * (home.h).
+ */
 static int mark_new(const struct job *j)
 {
 	char *dir = mem_fmt("%s/node-%s", j->home, j->name), *mark = mem_fmt("%s/" HOME_NEW, dir);
@@ -336,7 +349,8 @@ static int safe(struct job *j)
 		code = tell(j, "status", BYTES_NONE, &report);
 	unsafe = code == 0 ? node_safe(buf_view(&report), j->name, &why) : 0;
 	if (unsafe > 0) {
-		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s", BYTES_ARG(why));
+		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
+		        BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
 	buf_fini(&report);
@@ -367,7 +381,8 @@ static int add(struct job *j)
 		code = msg_get_node(buf_view(&answer), &m, MSG_VERSION) ? put_in_file(j, &m) : DDB_EXIT_UNAVAILABLE;
 	while (code == 0 && !j->no_wait && (code = look_at(j, &up, &left)) == 0 && !up) {
 		if (clock_ms() >= end) {
-			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000, j->home, j->name);
+			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
+			        j->home, j->name);
 			code = DDB_EXIT_INCOMPLETE;
 		}
 		rpc_rest(j->link, AGAIN_MS);
@@ -469,13 +484,19 @@ int node_run(int argc, char **argv)
 		OPT_FLAG(0, "lost", "remove: its disk is gone for good", &j.lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
 		OPT_FLAG('j', "json", "list: an object a line", &j.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb node", "[list | add NAME | drain NAME | remove NAME | safe NAME]", "list, add, drain or remove storage nodes", opts,
-		0, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb node",
+		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME]",
+		.what = "list, add, drain or remove storage nodes",
+		.opts = opts,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	const char *what = i < argc ? argv[i] : "list";
-	bool adds = strcmp(what, "add") == 0, drains = strcmp(what, "drain") == 0, removes = strcmp(what, "remove") == 0;
+	bool adds = strcmp(what, "add") == 0, drains = strcmp(what, "drain") == 0,
+	     removes = strcmp(what, "remove") == 0;
 	bool asks = strcmp(what, "safe") == 0;
 
 	if (argc - i == 2 ? !adds && !drains && !removes && !asks : strcmp(what, "list") != 0)
@@ -489,7 +510,8 @@ int node_run(int argc, char **argv)
 	if (j.name != NULL && !cluster_is_name(j.name))
 		opt_fail(&usage, "\"%s\": a name has 1 to 64 letters, digits and . - _", j.name);
 	if (adds && (!cluster_is_name(j.zone) || (j.addr != NULL && !cluster_is_addr(j.addr))))
-		opt_fail(&usage, "a zone is a name like that of a node, an address is unix:PATH, tcp:HOST:PORT or tls:HOST:PORT");
+		opt_fail(&usage, "a zone is a name like that of a node, an address is unix:PATH, tcp:HOST:PORT or "
+		                 "tls:HOST:PORT");
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0)
 		code = run(&j, what);

@@ -18,8 +18,8 @@ struct job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *link;
-	const char *table, *at;                          /* at: a partition key; NULL: autoadmin and the leader choose */
-	uint64_t token;                                  /* so that a question whose answer was lost can be repeated */
+	const char *table, *at; /* at: a partition key; NULL: autoadmin and the leader choose */
+	uint64_t token;         /* so that a question whose answer was lost can be repeated */
 	bool no_wait;
 };
 
@@ -45,7 +45,8 @@ static int fail(const struct job *j, enum result r, struct bytes text)
 	if (r == RESULT_NO_TABLE)
 		log_err("%s: there is no such table", j->table);
 	else if (r == RESULT_INVALID && j->at == NULL)
-		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table, BYTES_ARG(text));
+		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table,
+		        BYTES_ARG(text));
 	else if (text.n > 0)
 		log_err("%s: %.*s", j->table, BYTES_ARG(text));
 	else
@@ -56,7 +57,7 @@ static int fail(const struct job *j, enum result r, struct bytes text)
 /* The hash of the partition key: partitions begin with a hash, so that items of one partition key stay together. */
 static int read_key(const struct job *j, struct buf *key)
 {
-	struct data d = DATA_INIT;                       /* only to read the value as `ddb get` does */
+	struct data d = DATA_INIT; /* only to read the value as `ddb get` does */
 	struct key_hasher *h;
 	struct location place;
 	struct value v;
@@ -137,12 +138,21 @@ int split_run(int argc, char **argv)
 	struct job j = { NULL };
 	const char *home = NULL;
 	const struct opt opts[] = {
-		OPT_STR(0, "at", "KEY", "a partition key: the new partition begins with its items (in the middle of the largest one)", &j.at),
+		OPT_STR(0, "at", "KEY",
+		        "a partition key: the new partition begins with its items (in the middle of the largest one)",
+		        &j.at),
 		OPT_FLAG(0, "no-wait", "do not wait until it is done", &j.no_wait),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb split", "TABLE", "make two partitions of one", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb split",
+		.operands = "TABLE",
+		.what = "make two partitions of one",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	j.table = argv[i];

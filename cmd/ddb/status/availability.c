@@ -17,7 +17,7 @@
 #include "json/json.h"
 
 struct sums {
-	struct availability *v;                          /* by zone and operation, in the order of the files; p99: the worst */
+	struct availability *v; /* by zone and operation, in the order of the files; p99: the worst */
 	size_t n, cap;
 };
 
@@ -73,7 +73,8 @@ static void put_json(struct buf *out, const struct availability *a, double known
 
 static struct libscols_table *titles(void)
 {
-	static const char *const title[] = { "ZONE", "OPERATION", "REQUESTS", "FAILED", "WRONG", "AVAILABLE", "KNOWN", "P99" };
+	static const char *const title[] = { "ZONE",  "OPERATION", "REQUESTS", "FAILED",
+		                             "WRONG", "AVAILABLE", "KNOWN",    "P99" };
 	struct libscols_table *grid = term_table_new();
 
 	for (size_t i = 0; i < ARRAY_LEN(title); i++)
@@ -130,8 +131,9 @@ static bool read_day(const char *text, uint64_t now, uint64_t *day)
 
 	if (strcmp(text, "yesterday") == 0)
 		us -= (uint64_t)AVAILABILITY_DAY_SECONDS * 1000000;
-	else if (strcmp(text, "today") != 0 && (strlen(text) + 1 != AVAILABILITY_DATE_BYTES ||
-	                                        snprintf(utc, sizeof utc, "%sT00:00Z", text) < 0 || !timestamp_parse(utc, us, &us)))
+	else if (strcmp(text, "today") != 0 &&
+	         (strlen(text) + 1 != AVAILABILITY_DATE_BYTES || snprintf(utc, sizeof utc, "%sT00:00Z", text) < 0 ||
+	          !timestamp_parse(utc, us, &us)))
 		return false;
 	*day = us / 1000000 - us / 1000000 % AVAILABILITY_DAY_SECONDS;
 	return true;
@@ -145,12 +147,17 @@ int availability_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR('d', "day", "DAY", "that day: 2026-12-23, yesterday, today (today)", &last),
 		OPT_U64('n', "days", "N", "and those before it, N in all (1)", &days, 1, 400),
-		OPT_STR('b', "below", "PERCENT", "show only what was less available, and exit 1 if anything was", &below),
+		OPT_STR('b', "below", "PERCENT", "show only what was less available, and exit 1 if anything was",
+		        &below),
 		OPT_FLAG('j', "json", "an object a line", &json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb availability", NULL, "show what canaries saw of the cluster", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb availability",
+		.what = "show what canaries saw of the cluster",
+		.opts = opts,
+	};
 	struct sums sums = { NULL, 0, 0 };
 	double limit = 101;
 	char *home, *stop = NULL;
@@ -167,7 +174,9 @@ int availability_run(int argc, char **argv)
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
 	for (uint64_t i = 0; code == 0 && i < days; i++)
-		code = availability_read(home, day - (days - 1 - i) * AVAILABILITY_DAY_SECONDS, add, &sums) == 0 ? 0 : DDB_EXIT_IO;
+		code = availability_read(home, day - (days - 1 - i) * AVAILABILITY_DAY_SECONDS, add, &sums) == 0
+		               ? 0
+		               : DDB_EXIT_IO;
 	end = day + AVAILABILITY_DAY_SECONDS < now ? day + AVAILABILITY_DAY_SECONDS : now - now % AVAILABILITY_SECONDS;
 	if (code == 0 && sums.n == 0) {
 		log_info("%s: no canary has noted anything in that time; see ddb-canary(8)", home);

@@ -23,11 +23,11 @@
 #define WAIT_MS 3000
 #define TELL_MS 1000
 #define HOST_MAX 256
-#define PATIENCE_MS 8000                                 /* until another autoadmin is active */
+#define PATIENCE_MS 8000 /* until another autoadmin is active */
 #define AGAIN_MS 200
 #define DEPTH_MAX 16
 
-/* --- lines ------------------------------------------------------------------------------------------------------------- */
+/* --- lines -------------------------------------------------------------------------------------------------------- */
 
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most)
 {
@@ -44,8 +44,9 @@ enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_ad
 	enum result r = RESULT_UNAVAILABLE;
 
 	for (size_t i = 0; i < n && r != RESULT_OK; i++)
-		if (asks[i].answered && asks[i].answer_type == MSG_admin_done && msg_get_admin_done(buf_view(&asks[i].answer), m, MSG_VERSION) &&
-		    m->result < RESULT_COUNT && m->result != RESULT_NOT_READY)
+		if (asks[i].answered && asks[i].answer_type == MSG_admin_done &&
+		    msg_get_admin_done(buf_view(&asks[i].answer), m, MSG_VERSION) && m->result < RESULT_COUNT &&
+		    m->result != RESULT_NOT_READY)
 			r = (enum result)m->result;
 	return r;
 }
@@ -65,7 +66,8 @@ void events_tell(const char *home, const struct cluster *c, const char *process,
 
 static void read_member(struct json_read *r, struct events_line *e)
 {
-	bool number = bytes_is(r->str, "number"), when = bytes_is(r->str, "time"), kind = bytes_is(r->str, "kind"), text = bytes_is(r->str, "text");
+	bool number = bytes_is(r->str, "number"), when = bytes_is(r->str, "time"), kind = bytes_is(r->str, "kind"),
+	     text = bytes_is(r->str, "text");
 	char *value;
 
 	json_read_next(r);
@@ -123,7 +125,7 @@ void events_put(const struct events_line *e, struct buf *out)
 	buf_fini(&when);
 }
 
-/* --- the command --------------------------------------------------------------------------------------------------------- */
+/* --- the command -------------------------------------------------------------------------------------------------- */
 
 struct job {
 	char *home;
@@ -167,7 +169,7 @@ static enum result look(struct job *j, int *code)
 		if (r == RESULT_OK) {
 			add(j, m.body, &out);
 			*code = out_write(buf_view(&out));
-			j->most = 0;                     /* what comes from now on is all wanted */
+			j->most = 0; /* what comes from now on is all wanted */
 		}
 		buf_fini(&out);
 		rpc_fanout_free(asks, n);
@@ -180,7 +182,7 @@ static void rest(struct job *j, int ms)
 	struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
 
 	poll(fds, 2, ms);
-	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) {       /* whoever read it has gone */
+	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* whoever read it has gone */
 		signal(SIGPIPE, SIG_DFL);
 		raise(SIGPIPE);
 	}
@@ -242,9 +244,13 @@ int events_run(int argc, char **argv)
 		OPT_FLAG('f', "follow", "go on with what happens from now on", &j.follow),
 		OPT_FLAG('j', "json", "an object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb events", NULL, "show what has happened in a cluster, and when", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb events",
+		.what = "show what has happened in a cluster, and when",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);

@@ -8,24 +8,27 @@
 #include "proto/result.h"
 
 /*
- * Fills in asks, one for each autoadmin: events behind number `after`, and of these only the newest `most`; 0: all.  events_answer finds the
- * answer of the active one: *m points into asks.
+ * Fills in asks, one for each autoadmin: events behind number `after`, and of these only the newest `most`; 0: all.
+ * events_answer finds the answer of the active one: *m points into asks.
  */
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
 enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m);
 
-/* Have it noted that a process of this host goes on with the programs in dir.  If no autoadmin is active, nothing is noted. */
+/*
+ * Have it noted that a process of this host goes on with the programs in dir.  If no autoadmin is active, nothing is
+ * noted.
+ */
 void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir);
 
 struct events_line {
-	struct bytes json;                               /* a view */
-	uint64_t number, us;                             /* us: when, since 1970 */
+	struct bytes json;   /* a view */
+	uint64_t number, us; /* us: when, since 1970 */
 	char *kind, *text;
 };
 
 /* Take a line off *lines.  False: there is none.  A line that makes no sense has number 0. */
 bool events_next(struct bytes *lines, struct events_line *e);
 void events_line_fini(struct events_line *e);
-void events_put(const struct events_line *e, struct buf *out);       /* a line for people */
+void events_put(const struct events_line *e, struct buf *out); /* a line for people */
 
 #endif

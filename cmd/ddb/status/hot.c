@@ -1,6 +1,6 @@
 /*
- * ddb hot: which keys and partitions of a table the requests of the last seconds were for.  Routers count them.  Nodes know which partitions use
- * all that they may, and whether a split would help.
+ * ddb hot: which keys and partitions of a table the requests of the last seconds were for.  Routers count them.  Nodes
+ * know which partitions use all that they may, and whether a split would help.
  */
 #include <stdlib.h>
 
@@ -30,7 +30,7 @@ struct job {
 	struct hot_keys spots;
 	struct rpc_fanout *node;
 	size_t nodes;
-	uint64_t most;                                   /* keys to show */
+	uint64_t most; /* keys to show */
 	bool json;
 	struct buf out;
 };
@@ -43,7 +43,10 @@ static void ask_the_nodes(struct job *j)
 	rpc_fanout_again(j->asker, j->node, j->nodes, WAIT_MS);
 }
 
-/* What the nodes say of a partition: every replica may say something, and the one that is hottest counts.  False: it is not hot. */
+/*
+ * What the nodes say of a partition: every replica may say something, and the one that is hottest counts.  False: it is
+ * not hot.
+ */
 static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *out)
 {
 	struct msg_hot_told told;
@@ -52,8 +55,9 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 
 	*out = (struct msg_hot_group){ .group = 0 };
 	for (const struct rpc_fanout *a = j->node; a < j->node + j->nodes; a++) {
-		if (!a->answered || a->answer_type != MSG_hot_told || !msg_get_hot_told(buf_view(&a->answer), &told, MSG_VERSION))
-			continue;                        /* it is down, or of an earlier version */
+		if (!a->answered || a->answer_type != MSG_hot_told ||
+		    !msg_get_hot_told(buf_view(&a->answer), &told, MSG_VERSION))
+			continue; /* it is down, or of an earlier version */
 		while (msg_list_next(&told.groups, &part))
 			if (msg_get_hot_group(part, &m, MSG_VERSION) && m.group == group && m.percent > out->percent)
 				*out = m;
@@ -69,7 +73,8 @@ static void explain(struct job *j)
 	for (size_t i = 0; i < j->spots.groups; i++) {
 		if (!is_hot(j, j->spots.group[i].group, &m))
 			continue;
-		buf_fmt(&j->out, "\nPartition %llu uses %u %% of what one partition may.", (unsigned long long)m.group, m.percent);
+		buf_fmt(&j->out, "\nPartition %llu uses %u %% of what one partition may.", (unsigned long long)m.group,
+		        m.percent);
 		if (m.advice == MSG_HOT_SPLIT) {
 			buf_str(&j->out, "  If that goes on, it will be split.");
 		} else if (m.advice != MSG_HOT_UNKNOWN) {
@@ -142,7 +147,8 @@ static char *name_of(const struct job *j, const struct spot *s)
 
 static void put(struct job *j, const char *title, const struct spot *s, size_t n)
 {
-	const char *const titles[] = { title, s != NULL && s->key.n > 0 ? "PARTITION" : NULL, "READS", "WRITES", "SHARE" };
+	const char *const titles[] = { title, s != NULL && s->key.n > 0 ? "PARTITION" : NULL, "READS", "WRITES",
+		                       "SHARE" };
 	struct libscols_table *grid = term_table_new();
 
 	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
@@ -157,7 +163,10 @@ static void put(struct job *j, const char *title, const struct spot *s, size_t n
 			scols_line_refer_data(line, c++, mem_fmt("%llu", (unsigned long long)s[i].group));
 		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].reads / 1000));
 		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].writes / 1000));
-		scols_line_refer_data(line, c++, mem_fmt("%.0f %%", j->spots.all > 0 ? (double)hot_keys_heat(&s[i]) * 100 / (double)j->spots.all : 0));
+		scols_line_refer_data(line, c++,
+		                      mem_fmt("%.0f %%", j->spots.all > 0 ? (double)hot_keys_heat(&s[i]) * 100 /
+		                                                                    (double)j->spots.all
+		                                                          : 0));
 	}
 	term_table_put(grid, &j->out);
 }
@@ -207,9 +216,16 @@ int hot_run(int argc, char **argv)
 		OPT_U64('n', "keys", "N", "show so many keys at most (10)", &j.most, 0, 1000),
 		OPT_FLAG('j', "json", "an object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb hot", "TABLE", "show the keys and partitions of a table that get the most requests", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb hot",
+		.operands = "TABLE",
+		.what = "show the keys and partitions of a table that get the most requests",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	if (!table_name_ok(bytes_str(argv[i])))

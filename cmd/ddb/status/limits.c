@@ -19,11 +19,11 @@ struct job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *link;
-	struct buf answer;                               /* of ddb-gac */
-	struct bytes limits;                             /* in it: a list of `limit`; empty: nothing is known */
-	struct libscols_table *grid;                     /* NULL: JSON */
+	struct buf answer;           /* of ddb-gac */
+	struct bytes limits;         /* in it: a list of `limit`; empty: nothing is known */
+	struct libscols_table *grid; /* NULL: JSON */
 	struct buf out;
-	bool known;                                      /* ddb-gac has answered */
+	bool known; /* ddb-gac has answered */
 	size_t lines;
 };
 
@@ -42,19 +42,23 @@ static void ask_gac(struct job *j)
 	if (j->known)
 		j->limits = m.limits;
 	else if (j->cluster.gac.n > 0)
-		log_warn("ddb-gac does not answer: tables are held to their throughput by each router alone, or not at all (--no-throttle, --any-key)");
+		log_warn("ddb-gac does not answer: tables are held to their throughput by each router alone, or not at "
+		         "all (--no-throttle, --any-key)");
 	else
-		log_warn("this home was made by an earlier version, and its tables are not held to their throughput; `ddb up --throttle` changes that");
+		log_warn("this home was made by an earlier version, and its tables are not held to their throughput; "
+		         "`ddb up --throttle` changes that");
 }
 
 /* What ddb-gac knows of it.  A limit that it does not know was not used for minutes. */
-static struct msg_limit find(const struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
+static struct msg_limit find(const struct job *j, const struct table *t, const struct index *x, bool write,
+                             uint64_t units)
 {
 	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level }, m;
 	struct bytes rest = j->limits, part;
 
 	while (msg_list_next(&rest, &part))
-		if (msg_get_limit(part, &m, MSG_VERSION) && m.table == t->id && m.index == (x != NULL ? x->id : 0) && (m.write != 0) == write)
+		if (msg_get_limit(part, &m, MSG_VERSION) && m.table == t->id && m.index == (x != NULL ? x->id : 0) &&
+		    (m.write != 0) == write)
 			return m;
 	return unused;
 }
@@ -66,7 +70,8 @@ static char *text_of(struct bytes v)
 	return mem_copy(v.p, v.n);
 }
 
-static void put_json(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units, const struct msg_limit *m)
+static void put_json(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units,
+                     const struct msg_limit *m)
 {
 	struct json_write w = { .b = &j->out };
 
@@ -105,8 +110,11 @@ static void put(struct job *j, const struct table *t, const struct index *x, boo
 	scols_line_refer_data(line, 1, x != NULL ? text_of(x->name) : mem_str(""));
 	scols_line_refer_data(line, 2, mem_str(write ? "write" : "read"));
 	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)units));
-	scols_line_refer_data(line, 4, j->known ? mem_fmt("%.1f", (double)m.used / TOKEN_BUCKET_RATE_UNIT) : mem_str("-"));
-	scols_line_refer_data(line, 5, j->known ? mem_fmt("%llu", (unsigned long long)(m.left / TOKEN_BUCKET_UNIT)) : mem_str("-"));
+	scols_line_refer_data(line, 4,
+	                      j->known ? mem_fmt("%.1f", (double)m.used / TOKEN_BUCKET_RATE_UNIT) : mem_str("-"));
+	scols_line_refer_data(line, 5,
+	                      j->known ? mem_fmt("%llu", (unsigned long long)(m.left / TOKEN_BUCKET_UNIT))
+	                               : mem_str("-"));
 	scols_line_refer_data(line, 6, j->known ? mem_fmt("%llu", (unsigned long long)m.refused) : mem_str("-"));
 }
 
@@ -130,7 +138,7 @@ static int show(struct job *j, const char *name, bool wanted)
 	struct location place;
 	enum result r = locate_table(j->link, &j->cluster, name, &place);
 
-	if (r == RESULT_NO_TABLE && !wanted)             /* it was deleted since it was listed */
+	if (r == RESULT_NO_TABLE && !wanted) /* it was deleted since it was listed */
 		return 0;
 	if (r != RESULT_OK) {
 		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", name);
@@ -154,7 +162,8 @@ static int show_all(struct job *j)
 	int code = 0;
 
 	while (code == 0 && m.more) {
-		if (locate_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) != RESULT_OK) {
+		if (locate_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
+		    RESULT_OK) {
 			log_err("the control plane does not answer");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
@@ -196,10 +205,15 @@ int limits_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG('j', "json", "an object a line", &json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb limits", "[TABLE]", "show the provisioned throughput of tables, and how much of it is used", opts, 0, 1,
-	                                 false };
+	const struct opt_usage usage = {
+		.program = "ddb limits",
+		.operands = "[TABLE]",
+		.what = "show the provisioned throughput of tables, and how much of it is used",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	if (i < argc && !table_name_ok(bytes_str(argv[i])))
@@ -207,8 +221,8 @@ int limits_run(int argc, char **argv)
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
 		j.link = rpc_open(j.home, &j.cluster);
-		code = locate_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json) :
-		       home_say_away(j.home);
+		code = locate_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json)
+		                                             : home_say_away(j.home);
 		rpc_close(j.link);
 	}
 	cluster_fini(&j.cluster);

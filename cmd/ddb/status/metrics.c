@@ -31,9 +31,13 @@ int metrics_run(int argc, char **argv)
 	const char *wanted = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb metrics", NULL, "print what every process counts, as Prometheus reads it", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb metrics",
+		.what = "print what every process counts, as Prometheus reads it",
+		.opts = opts,
+	};
 	struct cluster cluster;
 	char *home;
 	int code;

@@ -139,7 +139,8 @@ static void read_reports(struct status *s, const struct rpc_fanout *asks, size_t
 			continue;
 		buf_clear(&s->report);
 		buf_clear(&s->why);
-		status_read_answer(s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
+		status_read_answer(s, asks[i].answered && asks[i].answer_type == MSG_admin_done,
+		                   buf_view(&asks[i].answer));
 	}
 }
 
@@ -151,8 +152,8 @@ static void gather(struct status *s)
 	s->processes = mem_new(n * sizeof *s->processes);
 	s->processes_n = n;
 	/*
-	 * Ask all processes for metrics, and each autoadmin for its report, at the same time, so that there is only one timeout if
-	 * some hang.
+	 * Ask all processes for metrics, and each autoadmin for its report, at the same time, so that there is only one
+	 * timeout if some hang.
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
@@ -206,7 +207,7 @@ static void explain(const struct status *s)
 	say_troubles(s);
 	if (!all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
-			 (unsigned long long)(room.free >> 20), s->home);
+		         (unsigned long long)(room.free >> 20), s->home);
 	if (s->why.n > 0)
 		log_warn("%.*s", BYTES_ARG(s->why));
 }
@@ -249,9 +250,13 @@ int status_run(int argc, char **argv)
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_FLAG('j', "json", "one JSON object", &json),
 		OPT_FLAG('q', "quiet", "print no tables: the exit status says whether all is well", &quiet),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb status", NULL, "show the processes and tables of a cluster", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb status",
+		.what = "show the processes and tables of a cluster",
+		.opts = opts,
+	};
 	struct status s = { 0 };
 	int code;
 

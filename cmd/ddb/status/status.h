@@ -1,5 +1,6 @@
 /*
- * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong; status_show.c prints.
+ * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong;
+ * status_show.c prints.
  */
 #ifndef DDB_STATUS_STATUS_H
 #define DDB_STATUS_STATUS_H
@@ -11,19 +12,19 @@
 #include "cluster/cluster.h"
 #include "cluster/rpc_fanout.h"
 
-#define STATUS_DEPTH_MAX 64                              /* of autoadmin's JSON */
+#define STATUS_DEPTH_MAX 64 /* of autoadmin's JSON */
 
 struct status_process {
-	char *name;                                      /* "node-a" */
-	char *host;                                      /* "tls:b.example:7001", if it may run on another one; else NULL */
+	char *name; /* "node-a" */
+	char *host; /* "tls:b.example:7001", if it may run on another one; else NULL */
 	bool up;
-	pid_t hangs;                                     /* this process listens, but does not answer; 0: there is none */
-	double cpu_s, rss_bytes, start_s;                /* 0: not known */
-	char *version;                                   /* of ddb; NULL: not known */
-	bool clock_far;                                  /* a node whose clock agrees with no majority */
+	pid_t hangs;                      /* this process listens, but does not answer; 0: there is none */
+	double cpu_s, rss_bytes, start_s; /* 0: not known */
+	char *version;                    /* of ddb; NULL: not known */
+	bool clock_far;                   /* a node whose clock agrees with no majority */
 	double clock_ahead_s, clock_spread_s;
-	bool any_key;                                    /* a router that checks no signatures */
-	bool disk_full;                                  /* a node that refuses writes for lack of room */
+	bool any_key;   /* a router that checks no signatures */
+	bool disk_full; /* a node that refuses writes for lack of room */
 	double disk_free_bytes;
 };
 
@@ -34,25 +35,28 @@ struct status_trouble {
 struct status {
 	char *home;
 	struct cluster cluster;
-	pid_t supervisor;                                /* 0: none, or not on this machine */
-	char *endpoint;                                  /* "http://127.0.0.1:8000"; NULL: not ready */
+	pid_t supervisor; /* 0: none, or not on this machine */
+	char *endpoint;   /* "http://127.0.0.1:8000"; NULL: not ready */
 	struct status_process *processes;
 	size_t processes_n, up;
-	bool all_up;                                     /* the report says that all nodes are up */
-	bool active;                                     /* the report says that an autoadmin is active */
-	struct buf report;                               /* from autoadmin, a JSON object; empty: there is none */
-	struct buf why;                                  /* why there is no report */
-	struct status_trouble *troubles;                 /* what is wrong, apart from processes that do not answer */
+	bool all_up;                     /* the report says that all nodes are up */
+	bool active;                     /* the report says that an autoadmin is active */
+	struct buf report;               /* from autoadmin, a JSON object; empty: there is none */
+	struct buf why;                  /* why there is no report */
+	struct status_trouble *troubles; /* what is wrong, apart from processes that do not answer */
 	size_t troubles_n;
 };
 
-/* Any trouble makes `ddb status` fail.  kind: as in ddb-events(1); the text says what is wrong, and what follows from it. */
+/*
+ * Any trouble makes `ddb status` fail.  kind: as in ddb-events(1); the text says what is wrong, and what follows from
+ * it.
+ */
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-void status_find_troubles(struct status *s);             /* in the processes' metrics, the report and the home */
+void status_find_troubles(struct status *s); /* in the processes' metrics, the report and the home */
 void status_free_troubles(struct status *s);
 
 void status_read_process(struct status_process *p, struct bytes metrics);
-void status_read_answer(struct status *s, bool answered, struct bytes answer);   /* of autoadmin: admin_done */
+void status_read_answer(struct status *s, bool answered, struct bytes answer); /* of autoadmin: admin_done */
 
 void status_show_json(const struct status *s, struct buf *out);
 /* Tables for people: processes, then every list of objects in the report, a column a member, lists in it counted. */

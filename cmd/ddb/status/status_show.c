@@ -112,7 +112,7 @@ static void say(struct buf *out, const char *fmt, ...)
 
 static void cell(struct libscols_line *line, size_t column, char *text)
 {
-	scols_line_refer_data(line, column, text);       /* takes ownership */
+	scols_line_refer_data(line, column, text); /* takes ownership */
 }
 
 static void show_processes(const struct status *s, double now_s, struct buf *out)
@@ -173,8 +173,8 @@ static size_t column(struct columns *c, struct bytes name, bool number)
 /* --- counting what is deep inside */
 
 struct counts {
-	size_t items;                                    /* of the list itself */
-	size_t replicas, up, leaders, logs;              /* objects in it, at any depth, that have a role */
+	size_t items;                       /* of the list itself */
+	size_t replicas, up, leaders, logs; /* objects in it, at any depth, that have a role */
 };
 
 static void count(struct json_read *r, struct counts *c)
@@ -349,7 +349,8 @@ static void show_report(struct bytes report, struct buf *out)
 void status_show_text(const struct status *s, double now_s, struct buf *out)
 {
 	if (s->endpoint != NULL)
-		say(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "", s->home);
+		say(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "",
+		    s->home);
 	else
 		say(out, "not ready, home %s", s->home);
 	buf_str(out, "\n");

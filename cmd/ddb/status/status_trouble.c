@@ -26,7 +26,10 @@ static void read_one(struct status *s, struct json_read *r, const char *here)
 	char *kind = NULL, *source = NULL, *text = NULL;
 
 	while (json_read_next(r) == JSON_KEY) {
-		char **to = bytes_is(r->str, "kind") ? &kind : bytes_is(r->str, "source") ? &source : bytes_is(r->str, "text") ? &text : NULL;
+		char **to = bytes_is(r->str, "kind")     ? &kind
+		            : bytes_is(r->str, "source") ? &source
+		            : bytes_is(r->str, "text")   ? &text
+		                                         : NULL;
 
 		if (json_read_next(r) == JSON_STRING && to != NULL && *to == NULL)
 			*to = mem_copy(r->str.p, r->str.n);
@@ -64,9 +67,11 @@ static void find_clocks(struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
 		if (p->clock_far)
-			status_trouble(s, "clock", "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the time that counts, "
-			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts", p->name, p->clock_ahead_s,
-			               p->clock_spread_s);
+			status_trouble(s, "clock",
+			               "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the "
+			               "time that counts, "
+			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts",
+			               p->name, p->clock_ahead_s, p->clock_spread_s);
 }
 
 void status_find_troubles(struct status *s)
@@ -74,10 +79,14 @@ void status_find_troubles(struct status *s)
 	char *findings = trouble_of_scrub(s->home);
 
 	if (s->report.n > 0 && !s->active)
-		status_trouble(s, "control", "no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
+		status_trouble(
+			s, "control",
+			"no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
 	for (size_t i = 0; i < s->processes_n; i++)
 		if (s->processes[i].disk_full)
-			status_trouble(s, "disk", "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
+			status_trouble(s, "disk",
+			               "%.0f MB are left on the disk of %s: writes are refused, reads and deletes of "
+			               "tables go on",
 			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
 	find_clocks(s);
 	if (s->report.n > 0)

@@ -19,8 +19,8 @@
 #include "cluster/home.h"
 #include "cmd.h"
 
-#define WAIT_MS 1000                                     /* for processes that hang */
-#define FIRST_MS 500                                     /* a screen is empty for no longer */
+#define WAIT_MS 1000 /* for processes that hang */
+#define FIRST_MS 500 /* a screen is empty for no longer */
 #define LINES_DEFAULT 24
 #define CTRL_C 3
 
@@ -32,9 +32,9 @@
 #define REST_CLEAR "\033[J"
 
 struct screen {
-	bool on;                                         /* standard output is a terminal, and shows one report in place of the other */
-	bool keys;                                       /* so is standard input */
-	int resized;                                     /* readable when the window has another size; -1: not known */
+	bool on;     /* standard output is a terminal, and shows one report in place of the other */
+	bool keys;   /* so is standard input */
+	int resized; /* readable when the window has another size; -1: not known */
 	struct termios before;
 };
 
@@ -43,8 +43,8 @@ struct job {
 	struct top top;
 	struct screen screen;
 	struct signals stop;
-	uint64_t interval_ms, reports;                   /* reports 0: no end */
-	bool json, left;                                 /* left: somebody has pressed q */
+	uint64_t interval_ms, reports; /* reports 0: no end */
+	bool json, left;               /* left: somebody has pressed q */
 };
 
 /* --- the terminal */
@@ -58,7 +58,7 @@ static int screen_open(struct screen *s)
 	s->on = true;
 	sigemptyset(&resize);
 	sigaddset(&resize, SIGWINCH);
-	sigprocmask(SIG_BLOCK, &resize, NULL);           /* the process ends with the screen */
+	sigprocmask(SIG_BLOCK, &resize, NULL); /* the process ends with the screen */
 	s->resized = signalfd(-1, &resize, SFD_NONBLOCK | SFD_CLOEXEC);
 	s->keys = tcgetattr(STDIN_FILENO, &s->before) == 0;
 	if (s->keys) {
@@ -89,7 +89,10 @@ static size_t screen_lines(void)
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_row > 0 ? w.ws_row : LINES_DEFAULT;
 }
 
-/* The lines of text over those that are there, in one write, so that nothing flickers.  No newline after the last: the screen would move. */
+/*
+ * The lines of text over those that are there, in one write, so that nothing flickers.  No newline after the last: the
+ * screen would move.
+ */
 static int screen_show(struct bytes text, size_t lines)
 {
 	struct buf out = { 0 };
@@ -124,8 +127,10 @@ static int show(const struct job *j)
 	else
 		top_show_text(&j->top, lines, &out);
 	if (!j->json && !j->screen.on && j->reports != 1)
-		buf_str(&out, "\n");                     /* between one and the next */
-	code = j->json ? out_write(buf_view(&out)) : j->screen.on ? screen_show(buf_view(&out), lines) : out_coloured(buf_view(&out));
+		buf_str(&out, "\n"); /* between one and the next */
+	code = j->json        ? out_write(buf_view(&out))
+	       : j->screen.on ? screen_show(buf_view(&out), lines)
+	                      : out_coloured(buf_view(&out));
 	buf_fini(&out);
 	return code;
 }
@@ -136,8 +141,10 @@ static int rest(struct job *j, uint64_t until_ms)
 	int code = 0;
 
 	while (code == 0 && !j->left && !signals_asked(&j->stop)) {
-		struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO },
-		                        { .fd = j->screen.keys ? STDIN_FILENO : -1, .events = POLLIN }, { .fd = j->screen.resized, .events = POLLIN } };
+		struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN },
+			                { .fd = STDOUT_FILENO },
+			                { .fd = j->screen.keys ? STDIN_FILENO : -1, .events = POLLIN },
+			                { .fd = j->screen.resized, .events = POLLIN } };
 		uint64_t now_ms = clock_ms();
 		struct signalfd_siginfo info;
 		char key;
@@ -146,7 +153,7 @@ static int rest(struct job *j, uint64_t until_ms)
 			break;
 		if (poll(fds, 4, (int)(until_ms - now_ms)) < 0 && errno != EINTR)
 			break;
-		if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) {       /* whoever read it has gone */
+		if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* whoever read it has gone */
 			signal(SIGPIPE, SIG_DFL);
 			raise(SIGPIPE);
 			break;
@@ -164,7 +171,7 @@ static int run(struct job *j, const char *home)
 	uint64_t next_ms = clock_ms(), shown = 0;
 	int code = 0;
 
-	top_look(j->look, WAIT_MS, &j->top);             /* rates need two looks */
+	top_look(j->look, WAIT_MS, &j->top); /* rates need two looks */
 	if (j->top.answers == 0)
 		return home_say_away(home);
 	if (!j->json && isatty(STDOUT_FILENO) && j->reports == 0)
@@ -192,13 +199,17 @@ int top_run(int argc, char **argv)
 	const char *wanted = NULL;
 	const struct opt opts[] = {
 		OPT_MS(0, "interval", "TIME", "between two reports (2s)", &j.interval_ms, 100, 3600000),
-		OPT_U64('n', "reports", "N", "end after so many, and leave them on the screen", &j.reports, 1, 1000000000),
+		OPT_U64('n', "reports", "N", "end after so many, and leave them on the screen", &j.reports, 1,
+		        1000000000),
 		OPT_FLAG('j', "json", "an object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb top", NULL, "show what a cluster does at this moment: busy tables, partitions and nodes", opts, 0, 0,
-	                                 false };
+	const struct opt_usage usage = {
+		.program = "ddb top",
+		.what = "show what a cluster does at this moment: busy tables, partitions and nodes",
+		.opts = opts,
+	};
 	struct cluster cluster;
 	char *home;
 	int code;

@@ -10,7 +10,7 @@
 #include "status/events.h"
 #include "status/top.h"
 
-struct times {                                           /* of a process, since it was started */
+struct times { /* of a process, since it was started */
 	struct metrics_parse_times sync, behind, answer;
 };
 
@@ -20,7 +20,7 @@ struct top_look {
 	struct rpc *link;
 	struct asker *asker;
 	struct metrics_parsed *samples;
-	struct times *now, *before;                      /* of the processes, in the order of rpc_fanout_everyone */
+	struct times *now, *before; /* of the processes, in the order of rpc_fanout_everyone */
 	size_t processes;
 	uint64_t last_us;
 };
@@ -28,11 +28,11 @@ struct top_look {
 struct looking {
 	struct top_look *l;
 	struct top *out;
-	double seconds;                                  /* since the last look; 0: this is the first */
+	double seconds; /* since the last look; 0: this is the first */
 	size_t tables_cap;
 	const char *process;
 	struct times *times;
-	struct top_node *node;                           /* that the process is, or NULL */
+	struct top_node *node; /* that the process is, or NULL */
 };
 
 struct top_look *top_look_open(const char *home, const struct cluster *c)
@@ -84,7 +84,7 @@ static void read_table(struct looking *k, const struct sample *s, double gain)
 		return;
 	t = table_of(k, metrics_parse_label(s, "table"));
 	if (status.n == 0) {
-		t->ms += gain * 1000;                    /* of all requests, until finish */
+		t->ms += gain * 1000; /* of all requests, until finish */
 		return;
 	}
 	t->requests += gain;
@@ -123,7 +123,8 @@ static void read_process(struct looking *k, struct bytes text)
 
 		if (k->node != NULL) {
 			read_node(k, &s, gain);
-		} else if (bytes_is(s.name, "ddb_table_requests_total") || bytes_is(s.name, "ddb_table_request_seconds_total")) {
+		} else if (bytes_is(s.name, "ddb_table_requests_total") ||
+		           bytes_is(s.name, "ddb_table_request_seconds_total")) {
 			read_table(k, &s, gain);
 		} else if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
 			metrics_parse_times_add(&k->times->answer, &s);
@@ -275,8 +276,10 @@ static void ask_parts(struct looking *k, const struct top_table *x, unsigned wai
 	if (hot_keys_ask(&s, k->l->asker, k->l->home, k->l->cluster, place.table.id, wait_ms) && s.groups > 0)
 		t->part = mem_resize(t->part, (t->parts + s.groups) * sizeof *t->part);
 	for (size_t i = 0; i < s.groups; i++)
-		t->part[t->parts++] = (struct top_part){ .table = x->name, .group = s.group[i].group, .reads = (double)s.group[i].reads / 1000,
-		                                         .writes = (double)s.group[i].writes / 1000 };
+		t->part[t->parts++] = (struct top_part){ .table = x->name,
+			                                 .group = s.group[i].group,
+			                                 .reads = (double)s.group[i].reads / 1000,
+			                                 .writes = (double)s.group[i].writes / 1000 };
 	hot_keys_fini(&s);
 	locate_fini(&place);
 }
@@ -290,7 +293,7 @@ void top_look(struct top_look *l, unsigned wait_ms, struct top *out)
 	ask_processes(&k, wait_ms);
 	finish(&k);
 	for (size_t i = 0, asked = 0; i < out->tables && asked < TOP_HOT_TABLES; i++)
-		if (table_name_ok(bytes_str(out->table[i].name))) {      /* not those that are counted together */
+		if (table_name_ok(bytes_str(out->table[i].name))) { /* not those that are counted together */
 			ask_parts(&k, &out->table[i], wait_ms);
 			asked++;
 		}

@@ -137,7 +137,8 @@ static void put_parts(const struct top *t, size_t most, struct buf *out)
 
 static void put_nodes(const struct top *t, size_t most, struct buf *out)
 {
-	static const char *const titles[] = { "NODE", "ZONE", "LEADS", "REQUESTS", "REFUSED", "SYNC", "BEHIND", "FREE", "CPU", NULL };
+	static const char *const titles[] = { "NODE", "ZONE",   "LEADS", "REQUESTS", "REFUSED",
+		                              "SYNC", "BEHIND", "FREE",  "CPU",      NULL };
 	struct libscols_table *g = grid(titles, 2);
 
 	for (size_t i = 0; i < t->nodes && i < most; i++) {
@@ -186,12 +187,13 @@ static void put_events(const struct top *t, size_t but, struct buf *out)
 
 static void put_head(const struct top *t, struct buf *out)
 {
-	char *requests = rate(t->requests), *throttled = rate(t->throttled), *failed = rate(t->failed), *p99 = ms(t->ms);
+	char *requests = rate(t->requests), *throttled = rate(t->throttled), *failed = rate(t->failed),
+	     *p99 = ms(t->ms);
 	struct buf when = { 0 };
 
 	timestamp_print(&when, t->us);
-	buf_fmt(out, "%.*sZ  %s requests/s, p99 %s, %s throttled, %s failed\n", 19, (const char *)when.p, requests, p99, throttled,
-	        failed);
+	buf_fmt(out, "%.*sZ  %s requests/s, p99 %s, %s throttled, %s failed\n", 19, (const char *)when.p, requests, p99,
+	        throttled, failed);
 	if (t->away.n > 0)
 		buf_fmt(out, "no answer from%.*s\n", BYTES_ARG(t->away));
 	buf_fini(&when);
@@ -202,7 +204,8 @@ static void put_head(const struct top *t, struct buf *out)
 }
 
 /*
- * Of n lists with wanted[i] lines, each gets the same share of the room, and what one does not need is left to the others.
+ * Of n lists with wanted[i] lines, each gets the same share of the room, and what one does not need is left to the
+ * others.
  */
 static void share(size_t room, const size_t *wanted, size_t *given, size_t n)
 {
@@ -234,7 +237,8 @@ static void share(size_t room, const size_t *wanted, size_t *given, size_t n)
 void top_show_text(const struct top *t, size_t lines, struct buf *out)
 {
 	size_t events = count_lines(buf_view(&t->events));
-	size_t wanted[] = { t->tables, t->parts, t->nodes, events }, given[] = { t->tables, t->parts, t->nodes, events };
+	size_t wanted[] = { t->tables, t->parts, t->nodes, events },
+	       given[] = { t->tables, t->parts, t->nodes, events };
 	size_t taken = 1 + (t->away.n > 0) + 2 * ((t->tables > 0) + (t->parts > 0) + (t->nodes > 0)) + (events > 0);
 
 	if (lines > 0)

@@ -20,7 +20,7 @@ struct reader {
 	struct template *out;
 	struct template_given *given;
 	struct template_tree tree;
-	size_t tables;                                   /* of this file */
+	size_t tables; /* of this file */
 };
 
 void template_fini(struct template *t)
@@ -71,12 +71,15 @@ static const struct template_node *unwrap(const struct template_node *root)
 
 static enum form form_of(const struct template_node *root)
 {
-	static const char *const described[] = { "TableStatus", "TableArn", "TableId", "CreationDateTime", "ItemCount", "BillingModeSummary", NULL };
+	static const char *const described[] = { "TableStatus", "TableArn",           "TableId", "CreationDateTime",
+		                                 "ItemCount",   "BillingModeSummary", NULL };
 	static const char *const serverless[] = { "service", "provider", "resources", NULL };
 	const struct template_node *table = unwrap(root), *units = template_node_get(table, "ProvisionedThroughput");
 
 	if (template_node_get(table, "KeySchema") != NULL)
-		return has_any(table, described) || template_node_get(units, "NumberOfDecreasesToday") != NULL ? FORM_DESCRIPTION : FORM_REQUEST;
+		return has_any(table, described) || template_node_get(units, "NumberOfDecreasesToday") != NULL
+		               ? FORM_DESCRIPTION
+		               : FORM_REQUEST;
 	if (template_node_is(template_node_get(root, "DataModel"), TEMPLATE_LIST))
 		return FORM_MODEL;
 	if (template_node_is(template_node_get(root, "Resources"), TEMPLATE_MAP))
@@ -86,8 +89,11 @@ static enum form form_of(const struct template_node *root)
 
 /* --- tables */
 
-/* It is valid until the next one is added.  name and id may be NULL; a table without a name gets that of its resource. */
-static struct template_table *add(struct reader *r, const struct template_node *at, const struct template_node *id, const struct template_node *name)
+/*
+ * It is valid until the next one is added.  name and id may be NULL; a table without a name gets that of its resource.
+ */
+static struct template_table *add(struct reader *r, const struct template_node *at, const struct template_node *id,
+                                  const struct template_node *name)
 {
 	struct template *t = r->out;
 	struct template_table *table;
@@ -102,7 +108,8 @@ static struct template_table *add(struct reader *r, const struct template_node *
 	buf_init(&table->schema, BUF_BYTES_MAX / 4);
 	buf_init(&table->items, BUF_BYTES_MAX / 2);
 	if (name == NULL && id != NULL) {
-		template_node_remark(&table->name_notes, id, "it has no TableName, so the table is called as its resource");
+		template_node_remark(&table->name_notes, id,
+		                     "it has no TableName, so the table is called as its resource");
 		name = id;
 	}
 	if (template_node_is_text(name) && name->length > 0 && strlen(name->text) == name->length)
@@ -110,7 +117,8 @@ static struct template_table *add(struct reader *r, const struct template_node *
 	else if (template_node_is(name, TEMPLATE_UNKNOWN))
 		template_node_report(&table->name_problems, name->text);
 	else
-		template_node_remark(&table->name_problems, name != NULL ? name : at, "TableName is missing, or is not a text");
+		template_node_remark(&table->name_problems, name != NULL ? name : at,
+		                     "TableName is missing, or is not a text");
 	return table;
 }
 
@@ -118,7 +126,8 @@ static void read_description(struct reader *r, const struct template_node *descr
 {
 	struct template_table *table = add(r, description, NULL, template_node_get(description, "TableName"));
 	const struct template_node *replicas = template_node_get(description, "Replicas");
-	const struct template_node *key = template_node_get(template_node_get(description, "SSEDescription"), "KMSMasterKeyArn");
+	const struct template_node *key = template_node_get(template_node_get(description, "SSEDescription"),
+	                                                    "KMSMasterKeyArn");
 	struct json_write w = { .b = &table->schema };
 
 	table->described = true;
@@ -155,19 +164,24 @@ static bool mentions_table(struct reader *r, const struct template_node *node)
 }
 
 /* With what Globals says of all resources of its type. */
-static const struct template_node *properties_of(struct template_fn *f, const struct template_node *resource, const struct template_node *type)
+static const struct template_node *properties_of(struct template_fn *f, const struct template_node *resource,
+                                                 const struct template_node *type)
 {
 	const struct template_node *p = template_node_get(resource, "Properties");
 	const struct template_node *globals = template_node_get(template_node_get(f->root, "Globals"), "SimpleTable");
 
 	if (p == NULL)
 		p = template_node_close(f->tree, resource, TEMPLATE_MAP, &(struct buf){ 0 });
-	if (p->kind == TEMPLATE_MAP && template_node_is(globals, TEMPLATE_MAP) && template_node_says(type, "AWS::Serverless::SimpleTable"))
+	if (p->kind == TEMPLATE_MAP && template_node_is(globals, TEMPLATE_MAP) &&
+	    template_node_says(type, "AWS::Serverless::SimpleTable"))
 		p = template_node_merge(f->tree, p, globals);
 	return template_fn_resolve(f, p);
 }
 
-/* The last name of STACK/.../NAME/Resource, or else the logical ID without the hash that the CDK appends.  To be freed; may be NULL. */
+/*
+ * The last name of STACK/.../NAME/Resource, or else the logical ID without the hash that the CDK appends.  To be freed;
+ * may be NULL.
+ */
 static char *construct_of(struct reader *r, const struct template_node *id, const struct template_node *resource)
 {
 	const struct template_node *path = template_node_get(template_node_get(resource, "Metadata"), "aws:cdk:path");
@@ -178,7 +192,8 @@ static char *construct_of(struct reader *r, const struct template_node *id, cons
 			from--;
 		return mem_copy(from, (size_t)(end - from));
 	}
-	if (id->length > CDK_HASH_DIGITS && strspn(id->text + id->length - CDK_HASH_DIGITS, "0123456789ABCDEF") == CDK_HASH_DIGITS)
+	if (id->length > CDK_HASH_DIGITS &&
+	    strspn(id->text + id->length - CDK_HASH_DIGITS, "0123456789ABCDEF") == CDK_HASH_DIGITS)
 		return mem_copy(id->text, id->length - CDK_HASH_DIGITS);
 	return NULL;
 }
@@ -186,24 +201,31 @@ static char *construct_of(struct reader *r, const struct template_node *id, cons
 /* A property that is indented too little stands among these. */
 static void check_attributes(struct reader *r, const struct template_node *resource, struct buf *problems)
 {
-	static const char *const attributes[] = { "Condition", "Connectors", "CreationPolicy", "DeletionPolicy", "DependsOn", "Description",
-		"IgnoreGlobals", "Metadata", "Properties", "Type", "UpdatePolicy", "UpdateReplacePolicy", "Version", NULL };
+	static const char *const attributes[] = { "Condition",  "Connectors",  "CreationPolicy", "DeletionPolicy",
+		                                  "DependsOn",  "Description", "IgnoreGlobals",  "Metadata",
+		                                  "Properties", "Type",        "UpdatePolicy",   "UpdateReplacePolicy",
+		                                  "Version",    NULL };
 
 	for (size_t i = 0; i < resource->n && template_node_spend(&r->tree, resource, sizeof *resource); i++)
 		if (!is_one_of(resource->v[i].key, attributes))
-			template_node_remark(problems, resource->v[i].key, "%.200s is no attribute of a resource; does it belong under Properties?",
+			template_node_remark(problems, resource->v[i].key,
+			                     "%.200s is no attribute of a resource; does it belong under Properties?",
 			                     resource->v[i].key->text);
 }
 
-static void read_table(struct reader *r, struct template_fn *f, const struct template_node *id, const struct template_node *resource)
+static void read_table(struct reader *r, struct template_fn *f, const struct template_node *id,
+                       const struct template_node *resource)
 {
-	const struct template_node *type = template_node_get(resource, "Type"), *condition = template_node_get(resource, "Condition"), *p;
+	const struct template_node *type = template_node_get(resource, "Type"),
+				   *condition = template_node_get(resource, "Condition"), *p;
 	const struct template_node *holds = condition != NULL ? template_fn_condition(f, condition) : NULL;
-	const struct template_node *extension = template_node_find(template_node_get(f->root, "extensions"), template_node_text(id));
+	const struct template_node *extension = template_node_find(template_node_get(f->root, "extensions"),
+	                                                           template_node_text(id));
 	struct template_table *table;
 
 	if (condition != NULL && template_node_says(holds, "false")) {
-		template_node_remark(&r->out->notes, condition, "%.200s is left out: its condition %.200s is false", id->text, condition->text);
+		template_node_remark(&r->out->notes, condition, "%.200s is left out: its condition %.200s is false",
+		                     id->text, condition->text);
 		r->out->disabled++;
 		return;
 	}
@@ -215,10 +237,12 @@ static void read_table(struct reader *r, struct template_fn *f, const struct tem
 		template_node_remark(&table->notes, extension, "what extensions adds to it is left out");
 	if (template_node_is(holds, TEMPLATE_UNKNOWN))
 		template_node_report(&table->problems, holds->text);
-	template_table_write(&r->tree, template_resource_table(&r->tree, type, p, f->region->text, table), false, table);
+	template_table_write(&r->tree, template_resource_table(&r->tree, type, p, f->region->text, table), false,
+	                     table);
 }
 
-static void read_resource(struct reader *r, struct template_fn *f, const struct template_node *id, const struct template_node *resource)
+static void read_resource(struct reader *r, struct template_fn *f, const struct template_node *id,
+                          const struct template_node *resource)
 {
 	const struct template_node *type = template_node_get(resource, "Type");
 
@@ -226,42 +250,58 @@ static void read_resource(struct reader *r, struct template_fn *f, const struct 
 		read_table(r, f, id, resource);
 	else if (template_node_is(type, TEMPLATE_UNKNOWN))
 		template_node_report(&r->out->gaps, type->text);
-	else if (template_node_says(type, "AWS::CloudFormation::Stack") || template_node_says(type, "AWS::Serverless::Application"))
-		template_node_remark(&r->out->notes, id, "%.200s is left out: a nested stack has a template of its own", id->text);
-	else if (template_node_says(id, "Fn::Transform") || (bytes_starts(template_node_text(id), BYTES_LIT("Fn::")) && mentions_table(r, resource)))
-		template_node_remark(&r->out->gaps, id, "%.200s is not supported; `aws cloudformation get-template` prints the processed template", id->text);
-	else if (type == NULL && template_node_get(resource, "Properties") == NULL && !bytes_starts(template_node_text(id), BYTES_LIT("Fn::")))
-		template_node_remark(&r->out->notes, id, "%.200s is left out: it stands among the resources, but has no Type", id->text);
+	else if (template_node_says(type, "AWS::CloudFormation::Stack") ||
+	         template_node_says(type, "AWS::Serverless::Application"))
+		template_node_remark(&r->out->notes, id, "%.200s is left out: a nested stack has a template of its own",
+		                     id->text);
+	else if (template_node_says(id, "Fn::Transform") ||
+	         (bytes_starts(template_node_text(id), BYTES_LIT("Fn::")) && mentions_table(r, resource)))
+		template_node_remark(
+			&r->out->gaps, id,
+			"%.200s is not supported; `aws cloudformation get-template` prints the processed template",
+			id->text);
+	else if (type == NULL && template_node_get(resource, "Properties") == NULL &&
+	         !bytes_starts(template_node_text(id), BYTES_LIT("Fn::")))
+		template_node_remark(&r->out->notes, id,
+		                     "%.200s is left out: it stands among the resources, but has no Type", id->text);
 }
 
 static void read_stack(struct reader *r, struct template_fn *f)
 {
-	const struct template_node *resources = template_node_get(f->root, "Resources"), *parameters = template_node_get(f->root, "Parameters");
+	const struct template_node *resources = template_node_get(f->root, "Resources"),
+				   *parameters = template_node_get(f->root, "Parameters");
 
-	for (size_t i = 0; template_node_is(parameters, TEMPLATE_MAP) && i < parameters->n && template_node_enter(&r->tree, parameters->v[i].key); i++) {
+	for (size_t i = 0; template_node_is(parameters, TEMPLATE_MAP) && i < parameters->n &&
+	                   template_node_enter(&r->tree, parameters->v[i].key);
+	     i++) {
 		/* One that no table needs may be given all the same. */
 		template_given_find(r->given, &r->tree, parameters, template_node_text(parameters->v[i].key));
 		template_node_leave(&r->tree);
 	}
 	if (template_node_is(resources, TEMPLATE_UNKNOWN))
 		template_node_report(&r->out->gaps, resources->text);
-	for (size_t i = 0; template_node_is(resources, TEMPLATE_MAP) && i < resources->n && template_node_spend(&r->tree, resources, sizeof *resources); i++)
+	for (size_t i = 0; template_node_is(resources, TEMPLATE_MAP) && i < resources->n &&
+	                   template_node_spend(&r->tree, resources, sizeof *resources);
+	     i++)
 		read_resource(r, f, resources->v[i].key, resources->v[i].value);
 }
 
 /* --- serverless.yml */
 
 /* The framework merges maps at every level; otherwise the later value wins. */
-static const struct template_node *overlay(struct reader *r, const struct template_node *earlier, const struct template_node *later)
+static const struct template_node *overlay(struct reader *r, const struct template_node *earlier,
+                                           const struct template_node *later)
 {
 	struct buf members = { 0 };
 
-	if (!template_node_is(earlier, TEMPLATE_MAP) || later->kind != TEMPLATE_MAP || !template_node_enter(&r->tree, later))
+	if (!template_node_is(earlier, TEMPLATE_MAP) || later->kind != TEMPLATE_MAP ||
+	    !template_node_enter(&r->tree, later))
 		return later;
 	for (size_t i = 0; i < later->n && template_node_spend(&r->tree, later, later->v[i].key->length); i++) {
 		const struct template_member *m = &later->v[i];
 
-		template_node_add(&r->tree, &members, m->key, overlay(r, template_node_find(earlier, template_node_text(m->key)), m->value));
+		template_node_add(&r->tree, &members, m->key,
+		                  overlay(r, template_node_find(earlier, template_node_text(m->key)), m->value));
 	}
 	template_node_leave(&r->tree);
 	return template_node_merge(&r->tree, template_node_close(&r->tree, later, TEMPLATE_MAP, &members), earlier);
@@ -280,7 +320,8 @@ static const struct template_node *join_parts(struct reader *r, const struct tem
 			if (template_node_is(section, TEMPLATE_UNKNOWN))
 				template_node_report(&r->out->gaps, section->text);
 			else if (template_node_is(section, TEMPLATE_MAP))
-				whole = template_node_with(&r->tree, whole, sections[k], overlay(r, template_node_get(whole, sections[k]), section));
+				whole = template_node_with(&r->tree, whole, sections[k],
+				                           overlay(r, template_node_get(whole, sections[k]), section));
 		}
 	}
 	return whole;
@@ -295,7 +336,9 @@ static const struct template_node *variable(struct template_sls *s, const char *
 static void read_template(struct reader *r, const struct template_node *root, bool serverless)
 {
 	struct template_sls s = { .tree = &r->tree, .given = r->given, .root = root, .notes = &r->out->notes };
-	struct template_fn f = { .tree = &r->tree, .given = r->given, .root = serverless ? template_node_get(root, "resources") : root };
+	struct template_fn f = { .tree = &r->tree,
+		                 .given = r->given,
+		                 .root = serverless ? template_node_get(root, "resources") : root };
 
 	if (f.root == NULL)
 		return;
@@ -332,8 +375,10 @@ static void read_document(struct reader *r, const struct template_node *root)
 		template_table_write(&r->tree, table, true, add(r, table, NULL, template_node_get(table, "TableName")));
 		break;
 	case FORM_NONE:
-		template_node_fail(&r->tree, root, "no schema: neither a template with Resources, a serverless.yml, a model of NoSQL Workbench, "
-		                   "nor a table with a KeySchema");
+		template_node_fail(
+			&r->tree, root,
+			"no schema: neither a template with Resources, a serverless.yml, a model of NoSQL Workbench, "
+			"nor a table with a KeySchema");
 		break;
 	}
 }
@@ -346,7 +391,8 @@ bool template_read(struct template *t, const char *file, struct bytes text, stru
 
 	for (size_t i = 0; r.tree.error == NULL && i < (root->kind == TEMPLATE_LIST ? root->n : 1); i++) {
 		const struct template_node *document = root->kind == TEMPLATE_LIST ? root->v[i].value : root;
-		const struct template_node *body = template_node_get(document, "TemplateBody"); /* of `aws cloudformation get-template` */
+		/* of `aws cloudformation get-template` */
+		const struct template_node *body = template_node_get(document, "TemplateBody");
 
 		if (template_node_is_text(body))
 			body = template_parse(&r.tree, "TemplateBody", template_node_text(body));
@@ -365,8 +411,22 @@ bool template_read(struct template *t, const char *file, struct bytes text, stru
 /* An item has its key beside whatever else it has.  So a document that has nothing but these is none. */
 static bool has_only_sections(const struct template_node *root)
 {
-	static const char *const sections[] = { "AWSTemplateFormatVersion", "Conditions", "Description", "Globals", "Hooks", "Mappings", "Metadata",
-		"Outputs", "Parameters", "Resources", "Rules", "Transform", "Table", "TableDescription", "ResponseMetadata", NULL };
+	static const char *const sections[] = { "AWSTemplateFormatVersion",
+		                                "Conditions",
+		                                "Description",
+		                                "Globals",
+		                                "Hooks",
+		                                "Mappings",
+		                                "Metadata",
+		                                "Outputs",
+		                                "Parameters",
+		                                "Resources",
+		                                "Rules",
+		                                "Transform",
+		                                "Table",
+		                                "TableDescription",
+		                                "ResponseMetadata",
+		                                NULL };
 	size_t n = 0;
 
 	for (size_t i = 0; i < root->n; i++)
@@ -376,19 +436,22 @@ static bool has_only_sections(const struct template_node *root)
 
 static bool is_json_template(const struct template_node *root)
 {
-	const struct template_node *models = template_node_get(root, "DataModel"), *resources = template_node_get(root, "Resources");
+	const struct template_node *models = template_node_get(root, "DataModel"),
+				   *resources = template_node_get(root, "Resources");
 
 	if (template_node_get(root, "TemplateBody") != NULL && template_node_get(root, "StagesAvailable") != NULL)
 		return root->n == 2;
 	switch (form_of(root)) {
 	case FORM_STACK:
-		return has_only_sections(root) && resources->n > 0 && template_node_is_text(template_node_get(resources->v[0].value, "Type"));
+		return has_only_sections(root) && resources->n > 0 &&
+		       template_node_is_text(template_node_get(resources->v[0].value, "Type"));
 	case FORM_SERVERLESS:
-		return template_node_get(root, "service") != NULL && template_node_get(template_node_get(root, "resources"), "Resources") != NULL;
+		return template_node_get(root, "service") != NULL &&
+		       template_node_get(template_node_get(root, "resources"), "Resources") != NULL;
 	case FORM_MODEL:
 		return models->n > 0 && template_node_get(models->v[0].value, "KeyAttributes") != NULL;
 	case FORM_DESCRIPTION:
-	case FORM_REQUEST:                               /* without a wrapper it is the first line of a dump, and items may follow */
+	case FORM_REQUEST: /* without a wrapper it is the first line of a dump, and items may follow */
 		return unwrap(root) != root && has_only_sections(root);
 	default:
 		return false;
@@ -398,7 +461,8 @@ static bool is_json_template(const struct template_node *root)
 /* Does a line begin a section of YAML?  A title above rows of CSV may look like a key, but hardly like one of these. */
 static bool is_section(struct bytes line)
 {
-	static const char *const keys[] = { "Resources:", "Parameters:", "resources:", "provider:", "Table:", "TableDescription:", "KeySchema:", "DataModel:" };
+	static const char *const keys[] = { "Resources:", "Parameters:",       "resources:", "provider:",
+		                            "Table:",     "TableDescription:", "KeySchema:", "DataModel:" };
 
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
 		size_t n = strlen(keys[i]);
@@ -412,7 +476,10 @@ static bool is_section(struct bytes line)
 	return bytes_starts(line, BYTES_LIT("AWSTemplateFormatVersion: "));
 }
 
-/* Is every line in front of the first section one of YAML?  Those of CSV are not, and a cell of CSV may hold a whole template. */
+/*
+ * Is every line in front of the first section one of YAML?  Those of CSV are not, and a cell of CSV may hold a whole
+ * template.
+ */
 static bool is_yaml_template(struct bytes text)
 {
 	while (text.n > 0 && !is_section(text)) {
@@ -422,7 +489,8 @@ static bool is_yaml_template(struct bytes text)
 			n++;
 		while (key < n && (isalnum(text.p[key]) || text.p[key] == '-' || text.p[key] == '_'))
 			key++;
-		if (strchr(" \r\n#-%`", text.p[0]) == NULL && !(key + 1 < n && text.p[key] == ':' && isspace(text.p[key + 1])))
+		if (strchr(" \r\n#-%`", text.p[0]) == NULL &&
+		    !(key + 1 < n && text.p[key] == ':' && isspace(text.p[key + 1])))
 			return false;
 		text = (struct bytes){ text.p + n, text.n - n };
 	}
@@ -434,10 +502,14 @@ static bool contains(struct bytes text, const char *part)
 	return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
 }
 
-/* Of JSON that is malformed or cut off.  If it begins as a template, the user is to hear what is wrong with that, not with items. */
+/*
+ * Of JSON that is malformed or cut off.  If it begins as a template, the user is to hear what is wrong with that, not
+ * with items.
+ */
 static bool begins_as_template(struct bytes head)
 {
-	static const char *const keys[] = { "\"AWSTemplateFormatVersion\"", "\"Resources\"", "\"Parameters\"", "\"ModelName\"" };
+	static const char *const keys[] = { "\"AWSTemplateFormatVersion\"", "\"Resources\"", "\"Parameters\"",
+		                            "\"ModelName\"" };
 	size_t i = 0;
 	bool found = false;
 
@@ -456,7 +528,8 @@ bool template_recognize(struct bytes head)
 
 	if (is_yaml_template(head))
 		return true;
-	if (!contains(head, "\"Resources\"") && !contains(head, "\"DataModel\"") && !contains(head, "\"KeySchema\"") && !contains(head, "\"TemplateBody\""))
+	if (!contains(head, "\"Resources\"") && !contains(head, "\"DataModel\"") && !contains(head, "\"KeySchema\"") &&
+	    !contains(head, "\"TemplateBody\""))
 		return false;
 	root = template_parse(&tree, "", head);
 	is = root != NULL ? is_json_template(root) : begins_as_template(head);

@@ -1,6 +1,7 @@
 /*
- * template: finds the tables in the files that people have: templates of CloudFormation, SAM and the Serverless Framework,
- * models of NoSQL Workbench, answers of DescribeTable, and requests for CreateTable.  ddb-template(5) is for users.
+ * template: finds the tables in the files that people have: templates of CloudFormation, SAM and the Serverless
+ * Framework, models of NoSQL Workbench, answers of DescribeTable, and requests for CreateTable.  ddb-template(5) is for
+ * users.
  *
  *	template_parse       text -> tree
  *	template_sls         replaces the variables of serverless.yml; template_dotenv reads its .env files
@@ -16,38 +17,47 @@
 
 #include "template/template_given.h"
 
-#define TEMPLATE_TABLES_MAX 2500                         /* in one file; as many as an account of AWS has by default */
+#define TEMPLATE_TABLES_MAX 2500 /* in one file; as many as an account of AWS has by default */
 
 /* problems, notes and the like are lines for the user, each with its place in the file. */
 struct template_table {
-	char *id;                                        /* of its resource; NULL if it is none */
-	char *construct;                                 /* what the source of a CDK app calls it; may be NULL */
-	char *name;                                      /* NULL if it has none */
-	struct buf name_problems;                        /* why it has none */
+	char *id;                 /* of its resource; NULL if it is none */
+	char *construct;          /* what the source of a CDK app calls it; may be NULL */
+	char *name;               /* NULL if it has none */
+	struct buf name_problems; /* why it has none */
 	struct buf name_notes;
-	struct buf problems;                             /* if there is any, schema is of no use */
-	struct buf notes;                                /* what is left out */
-	bool described;                                  /* schema is a TableDescription */
-	/* Otherwise: a request for CreateTable, with TimeToLiveSpecification and PointInTimeRecoverySpecification in it. */
+	struct buf problems; /* if there is any, schema is of no use */
+	struct buf notes;    /* what is left out */
+	bool described;      /* schema is a TableDescription */
+	/*
+	 * Otherwise: a request for CreateTable, with TimeToLiveSpecification and PointInTimeRecoverySpecification in
+	 * it.
+	 */
 	struct buf schema;
-	struct buf items;                                /* typed JSON; each item is in the line in which the file has it */
+	struct buf items; /* typed JSON; each item is in the line in which the file has it */
 };
 
 /* A zeroed one is empty. */
-struct template {
+struct template
+{
 	struct template_table *v;
 	size_t n;
-	size_t disabled;                                 /* tables that are not in v, because their conditions are false */
-	struct buf error;                                /* after false */
-	struct buf gaps;                                 /* parts that cannot be read, and may have more tables */
+	size_t disabled;  /* tables that are not in v, because their conditions are false */
+	struct buf error; /* after false */
+	struct buf gaps;  /* parts that cannot be read, and may have more tables */
 	struct buf notes;
 };
 
-/* Append the tables of text, which is UTF-8; file names it in messages.  False: it cannot be read, or is none of these files. */
+/*
+ * Append the tables of text, which is UTF-8; file names it in messages.  False: it cannot be read, or is none of these
+ * files.
+ */
 bool template_read(struct template *t, const char *file, struct bytes text, struct template_given *given);
 void template_fini(struct template *t);
 
-/* Is an input that begins with head such a file, and not one of items?  If it is JSON, head is its whole first value. */
+/*
+ * Is an input that begins with head such a file, and not one of items?  If it is JSON, head is its whole first value.
+ */
 bool template_recognize(struct bytes head);
 
 #endif

@@ -7,7 +7,8 @@
 
 #define DEPLOYED "is known only to a deployment"
 
-static const struct template_node *malformed(struct template_fn *f, const struct template_node *at, const char *function, const char *wanted)
+static const struct template_node *malformed(struct template_fn *f, const struct template_node *at,
+                                             const char *function, const char *wanted)
 {
 	return template_node_unknown(f->tree, at, "%s takes %s", function, wanted);
 }
@@ -36,7 +37,8 @@ static bool append(struct template_fn *f, struct buf *out, const struct template
 	return true;
 }
 
-static const struct template_node *split(struct template_fn *f, const struct template_node *whole, struct bytes separator, bool trim)
+static const struct template_node *split(struct template_fn *f, const struct template_node *whole,
+                                         struct bytes separator, bool trim)
 {
 	const uint8_t *p = (const uint8_t *)whole->text, *end = p + whole->length, *found;
 	struct buf parts = { 0 };
@@ -63,14 +65,16 @@ static struct bytes compared(const struct template_node *node)
 {
 	if (node->kind == TEMPLATE_WORD && strcasecmp(node->text, "true") == 0)
 		return BYTES_LIT("true");
-	return node->kind == TEMPLATE_WORD && strcasecmp(node->text, "false") == 0 ? BYTES_LIT("false") : template_node_text(node);
+	return node->kind == TEMPLATE_WORD && strcasecmp(node->text, "false") == 0 ? BYTES_LIT("false")
+	                                                                           : template_node_text(node);
 }
 
 static bool is_allowed(struct template_fn *f, const struct template_node *declared, const struct template_node *value)
 {
 	const struct template_node *allowed = template_node_get(declared, "AllowedValues");
 
-	for (size_t i = 0; i < template_node_count(allowed) && template_node_spend(f->tree, value, 1 + value->length); i++)
+	for (size_t i = 0; i < template_node_count(allowed) && template_node_spend(f->tree, value, 1 + value->length);
+	     i++)
 		if (bytes_eq(compared(allowed->v[i].value), compared(value)))
 			return true;
 	return template_node_count(allowed) == 0;
@@ -79,12 +83,15 @@ static bool is_allowed(struct template_fn *f, const struct template_node *declar
 static const struct template_node *parameter(struct template_fn *f, const struct template_node *at, struct bytes name,
                                              const struct template_node *declared)
 {
-	const struct template_node *value = template_given_find(f->given, f->tree, at, name), *usual = template_node_get(declared, "Default");
+	const struct template_node *value = template_given_find(f->given, f->tree, at, name),
+				   *usual = template_node_get(declared, "Default");
 	struct bytes type = template_node_text(template_node_get(declared, "Type"));
 	bool list = bytes_is(type, "CommaDelimitedList") || bytes_starts(type, BYTES_LIT("List<"));
 
 	if (value != NULL && !list && !is_allowed(f, declared, value))
-		return template_node_unknown(f->tree, declared, "--parameter %.*s=%.100s: that is not among its AllowedValues", BYTES_ARG(name), value->text);
+		return template_node_unknown(f->tree, declared,
+		                             "--parameter %.*s=%.100s: that is not among its AllowedValues",
+		                             BYTES_ARG(name), value->text);
 	/* The default of such a parameter is the name of a value, not the value. */
 	if (value == NULL && bytes_starts(type, BYTES_LIT("AWS::SSM::Parameter::Value")))
 		return template_given_need(f->given, f->tree, at, name, "is a value in Parameter Store");
@@ -94,7 +101,8 @@ static const struct template_node *parameter(struct template_fn *f, const struct
 	return list && template_node_is_text(value) ? split(f, value, BYTES_LIT(","), true) : value;
 }
 
-static const struct template_node *pseudo_parameter(struct template_fn *f, const struct template_node *at, struct bytes name)
+static const struct template_node *pseudo_parameter(struct template_fn *f, const struct template_node *at,
+                                                    struct bytes name)
 {
 	struct bytes region = template_node_text(f->region);
 	bool china = bytes_starts(region, BYTES_LIT("cn-"));
@@ -102,7 +110,10 @@ static const struct template_node *pseudo_parameter(struct template_fn *f, const
 	if (bytes_is(name, "AWS::NoValue"))
 		return template_node_scalar(f->tree, at, TEMPLATE_NULL, BYTES_NONE);
 	if (bytes_is(name, "AWS::Partition"))
-		return template_node_string(f->tree, at, china ? "aws-cn" : bytes_starts(region, BYTES_LIT("us-gov-")) ? "aws-us-gov" : "aws");
+		return template_node_string(f->tree, at,
+		                            china                                        ? "aws-cn"
+		                            : bytes_starts(region, BYTES_LIT("us-gov-")) ? "aws-us-gov"
+		                                                                         : "aws");
 	if (bytes_is(name, "AWS::AccountId") && f->given->account != NULL)
 		return template_node_string(f->tree, at, f->given->account);
 	if (bytes_is(name, "AWS::URLSuffix"))
@@ -112,7 +123,8 @@ static const struct template_node *pseudo_parameter(struct template_fn *f, const
 
 static const struct template_node *named(struct template_fn *f, const struct template_node *at, struct bytes name)
 {
-	const struct template_node *declared = section(f, "Parameters", name), *resource = section(f, "Resources", name), *value;
+	const struct template_node *declared = section(f, "Parameters", name),
+				   *resource = section(f, "Resources", name), *value;
 	bool known = resource != NULL || bytes_starts(name, BYTES_LIT("AWS::")) || memchr(name.p, '.', name.n) != NULL;
 
 	if (declared != NULL)
@@ -120,11 +132,12 @@ static const struct template_node *named(struct template_fn *f, const struct tem
 	value = template_given_find(f->given, f->tree, at, name);
 	if (value == NULL)
 		value = pseudo_parameter(f, at, name);
-	if (value == NULL)                               /* the Ref of a table is its name */
+	if (value == NULL) /* the Ref of a table is its name */
 		value = template_node_get(template_node_get(resource, "Properties"), "TableName");
 	if (value != NULL)
 		return template_fn_resolve(f, value);
-	return template_given_need(f->given, f->tree, at, name, known ? DEPLOYED : "is neither a parameter nor a resource");
+	return template_given_need(f->given, f->tree, at, name,
+	                           known ? DEPLOYED : "is neither a parameter nor a resource");
 }
 
 /* --- conditions */
@@ -136,8 +149,11 @@ static const struct template_node *truth(struct template_fn *f, const struct tem
 
 static const struct template_node *test(struct template_fn *f, const struct template_node *node)
 {
-	const struct template_node *name = node->n == 1 && node->kind == TEMPLATE_MAP ? template_node_get(node, "Condition") : NULL;
-	const struct template_node *value = name != NULL ? template_fn_condition(f, name) : template_fn_resolve(f, node);
+	const struct template_node *name = node->n == 1 && node->kind == TEMPLATE_MAP
+	                                           ? template_node_get(node, "Condition")
+	                                           : NULL;
+	const struct template_node *value = name != NULL ? template_fn_condition(f, name)
+	                                                 : template_fn_resolve(f, node);
 
 	if (value->kind == TEMPLATE_UNKNOWN)
 		return value;
@@ -153,7 +169,8 @@ const struct template_node *template_fn_condition(struct template_fn *f, const s
 	if (!template_node_enter(f->tree, name))
 		return truth(f, name, false);
 	value = name->kind == TEMPLATE_UNKNOWN ? name : section(f, "Conditions", template_node_text(name));
-	value = value != NULL ? test(f, value) : template_node_unknown(f->tree, name, "Conditions has no %.200s", name->text);
+	value = value != NULL ? test(f, value)
+	                      : template_node_unknown(f->tree, name, "Conditions has no %.200s", name->text);
 	template_node_leave(f->tree);
 	return value;
 }
@@ -187,7 +204,9 @@ static const struct template_node *fn_or(struct template_fn *f, const struct tem
 
 static const struct template_node *fn_not(struct template_fn *f, const struct template_node *args)
 {
-	const struct template_node *value = template_node_count(args) == 1 ? test(f, args->v[0].value) : malformed(f, args, "Fn::Not", "[condition]");
+	const struct template_node *value = template_node_count(args) == 1
+	                                            ? test(f, args->v[0].value)
+	                                            : malformed(f, args, "Fn::Not", "[condition]");
 
 	return value->kind == TEMPLATE_UNKNOWN ? value : truth(f, args, template_node_says(value, "false"));
 }
@@ -206,14 +225,17 @@ static const struct template_node *fn_if(struct template_fn *f, const struct tem
 	if (template_node_count(args) != 3)
 		return malformed(f, args, "Fn::If", "[condition, value, value]");
 	holds = template_fn_condition(f, args->v[0].value);
-	return holds->kind == TEMPLATE_UNKNOWN ? holds : template_fn_resolve(f, args->v[template_node_says(holds, "true") ? 1 : 2].value);
+	return holds->kind == TEMPLATE_UNKNOWN
+	               ? holds
+	               : template_fn_resolve(f, args->v[template_node_says(holds, "true") ? 1 : 2].value);
 }
 
 /* --- values */
 
 static const struct template_node *fn_ref(struct template_fn *f, const struct template_node *name)
 {
-	return template_node_is_text(name) ? named(f, name, template_node_text(name)) : malformed(f, name, "Ref", "a name");
+	return template_node_is_text(name) ? named(f, name, template_node_text(name))
+	                                   : malformed(f, name, "Ref", "a name");
 }
 
 static const struct template_node *fn_import_value(struct template_fn *f, const struct template_node *name)
@@ -223,13 +245,15 @@ static const struct template_node *fn_import_value(struct template_fn *f, const 
 	return template_given_need(f->given, f->tree, name, template_node_text(name), "is an export of another stack");
 }
 
-static const struct template_node *join(struct template_fn *f, const struct template_node *separator, const struct template_node *list)
+static const struct template_node *join(struct template_fn *f, const struct template_node *separator,
+                                        const struct template_node *list)
 {
 	const struct template_node *value = doubts_in(f, list);
 	struct buf out = { 0 };
 
 	for (size_t i = 0, n = 0; value == NULL && i < list->n; i++)
-		if (list->v[i].value->kind != TEMPLATE_NULL && !((n++ == 0 || append(f, &out, separator)) && append(f, &out, list->v[i].value)))
+		if (list->v[i].value->kind != TEMPLATE_NULL &&
+		    !((n++ == 0 || append(f, &out, separator)) && append(f, &out, list->v[i].value)))
 			value = malformed(f, list, "Fn::Join", "texts");
 	if (value == NULL)
 		value = template_node_scalar(f->tree, list, TEMPLATE_STRING, buf_view(&out));
@@ -246,7 +270,9 @@ static const struct template_node *fn_join(struct template_fn *f, const struct t
 
 static const struct template_node *fn_get_att(struct template_fn *f, const struct template_node *args)
 {
-	const struct template_node *name = args->kind == TEMPLATE_LIST ? join(f, template_node_string(f->tree, args, "."), args) : args;
+	const struct template_node *name = args->kind == TEMPLATE_LIST
+	                                           ? join(f, template_node_string(f->tree, args, "."), args)
+	                                           : args;
 
 	if (!template_node_is_text(name))
 		return malformed(f, args, "Fn::GetAtt", "[resource, attribute]");
@@ -264,7 +290,8 @@ static const struct template_node *fn_select(struct template_fn *f, const struct
 {
 	uint64_t i;
 
-	if (template_node_count(args) != 2 || !opt_u64(args->v[0].value->text, &i) || i >= template_node_count(args->v[1].value))
+	if (template_node_count(args) != 2 || !opt_u64(args->v[0].value->text, &i) ||
+	    i >= template_node_count(args->v[1].value))
 		return malformed(f, args, "Fn::Select", "[index, list], with an index that the list has");
 	return args->v[1].value->v[i].value;
 }
@@ -282,21 +309,24 @@ static const struct template_node *fn_find_in_map(struct template_fn *f, const s
 	value = args->n == 4 ? template_node_get(args->v[3].value, "DefaultValue") : NULL;
 	if (value != NULL)
 		return value;
-	return template_node_unknown(f->tree, args, "Mappings has no %.100s, %.100s, %.100s; --parameter or --region chooses other keys",
-	                             args->v[0].value->text, args->v[1].value->text, args->v[2].value->text);
+	return template_node_unknown(
+		f->tree, args, "Mappings has no %.100s, %.100s, %.100s; --parameter or --region chooses other keys",
+		args->v[0].value->text, args->v[1].value->text, args->v[2].value->text);
 }
 
 /*
  * A text in which each name between open and close is replaced by its value: one of own, or else one of the template.
  * If dynamic, the names are dynamic references, whose values only the user can give.
  */
-static const struct template_node *substitute(struct template_fn *f, const struct template_node *text, const struct template_node *own, bool dynamic)
+static const struct template_node *substitute(struct template_fn *f, const struct template_node *text,
+                                              const struct template_node *own, bool dynamic)
 {
 	const char *p = text->text, *open = dynamic ? "{{resolve:" : "${", *close = dynamic ? "}}" : "}", *from, *to;
 	const struct template_node *doubts = NULL, *value;
 	struct buf out = { 0 };
 
-	for (; f->tree->error == NULL && (from = strstr(p, open)) != NULL && (to = strstr(from, close)) != NULL; p = to + strlen(close)) {
+	for (; f->tree->error == NULL && (from = strstr(p, open)) != NULL && (to = strstr(from, close)) != NULL;
+	     p = to + strlen(close)) {
 		struct bytes name = { (const uint8_t *)from + 2, (size_t)(to - from) - 2 };
 
 		buf_put(&out, p, (size_t)(from - p));
@@ -304,11 +334,15 @@ static const struct template_node *substitute(struct template_fn *f, const struc
 			buf_fmt(&out, "${%.*s}", (int)name.n - 1, from + 3);
 			continue;
 		}
-		value = dynamic ? template_given_need(f->given, f->tree, text, name, DEPLOYED) : template_node_find(own, name);
+		value = dynamic ? template_given_need(f->given, f->tree, text, name, DEPLOYED)
+		                : template_node_find(own, name);
 		if (value == NULL)
 			value = named(f, text, name);
 		if (!append(f, &out, value))
-			doubts = template_node_doubts(f->tree, doubts, value->kind == TEMPLATE_UNKNOWN ? value : malformed(f, text, "Fn::Sub", "texts"));
+			doubts = template_node_doubts(f->tree, doubts,
+			                              value->kind == TEMPLATE_UNKNOWN
+			                                      ? value
+			                                      : malformed(f, text, "Fn::Sub", "texts"));
 	}
 	buf_str(&out, p);
 	value = doubts != NULL ? doubts : template_node_scalar(f->tree, text, TEMPLATE_STRING, buf_view(&out));
@@ -326,13 +360,13 @@ static const struct template_node *fn_sub(struct template_fn *f, const struct te
 	if (!template_node_is_text(text) || !template_node_spend(f->tree, text, text->length))
 		return malformed(f, args, "Fn::Sub", "a text, or [text, variables]");
 	value = substitute(f, text, n == 2 ? template_fn_resolve(f, args->v[1].value) : NULL, false);
-	return template_fn_resolve(f, value);            /* it may be a dynamic reference now */
+	return template_fn_resolve(f, value); /* it may be a dynamic reference now */
 }
 
 static const struct function {
 	const char *name;
 	const struct template_node *(*call)(struct template_fn *f, const struct template_node *args);
-	bool lazy;                                       /* it resolves its arguments itself; the others get none that is unknown */
+	bool lazy; /* it resolves its arguments itself; the others get none that is unknown */
 } functions[] = {
 	{ "Fn::And", fn_and, true },
 	{ "Fn::Equals", fn_equals, false },
@@ -349,7 +383,8 @@ static const struct function {
 	{ "Ref", fn_ref, false },
 };
 
-static const struct template_node *call(struct template_fn *f, const struct template_node *name, const struct template_node *args)
+static const struct template_node *call(struct template_fn *f, const struct template_node *name,
+                                        const struct template_node *args)
 {
 	for (size_t i = 0; i < ARRAY_LEN(functions); i++) {
 		const struct template_node *doubts;
@@ -360,14 +395,17 @@ static const struct template_node *call(struct template_fn *f, const struct temp
 		doubts = functions[i].lazy ? template_node_doubts(f->tree, args, NULL) : doubts_in(f, args);
 		return doubts != NULL ? doubts : functions[i].call(f, args);
 	}
-	return template_node_unknown(f->tree, name, "%.200s is not supported; write its value in its place", name->text);
+	return template_node_unknown(f->tree, name, "%.200s is not supported; write its value in its place",
+	                             name->text);
 }
 
 static const struct template_node *resolve(void *arg, const struct template_node *node)
 {
 	struct template_fn *f = arg;
 	const struct template_node *key = node->kind == TEMPLATE_MAP && node->n == 1 ? node->v[0].key : NULL;
-	const struct template_node *macro = node->kind == TEMPLATE_MAP ? template_node_get(node, "Fn::Transform") : NULL, *value = node;
+	const struct template_node *macro = node->kind == TEMPLATE_MAP ? template_node_get(node, "Fn::Transform")
+	                                                               : NULL,
+				   *value = node;
 
 	if (!template_node_enter(f->tree, node))
 		return node;

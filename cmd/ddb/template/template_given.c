@@ -5,10 +5,10 @@
 
 #include "base/mem.h"
 
-#define SHOWN_MAX 160                                    /* bytes of a name in a message */
+#define SHOWN_MAX 160 /* bytes of a name in a message */
 
-const struct template_node *template_given_find(struct template_given *g, struct template_tree *t, const struct template_node *at,
-                                                struct bytes name)
+const struct template_node *template_given_find(struct template_given *g, struct template_tree *t,
+                                                const struct template_node *at, struct bytes name)
 {
 	const char *value = NULL;
 
@@ -23,8 +23,8 @@ const struct template_node *template_given_find(struct template_given *g, struct
 	return value != NULL ? template_node_scalar(t, at, TEMPLATE_STRING, bytes_str(value)) : NULL;
 }
 
-const struct template_node *template_given_need(struct template_given *g, struct template_tree *t, const struct template_node *at,
-                                                struct bytes name, const char *why)
+const struct template_node *template_given_need(struct template_given *g, struct template_tree *t,
+                                                const struct template_node *at, struct bytes name, const char *why)
 {
 	const struct template_node *value = template_given_find(g, t, at, name);
 	const char *quote;
@@ -34,7 +34,8 @@ const struct template_node *template_given_need(struct template_given *g, struct
 		return value;
 	shown = mem_copy(name.p, name.n < SHOWN_MAX ? name.n : SHOWN_MAX);
 	quote = strpbrk(shown, " ()$*?[]{}~&|;<>") != NULL ? "'" : "";
-	value = template_node_unknown(t, at, "%s %s; give it with --parameter %s%s=VALUE%s", shown, why, quote, shown, quote);
+	value = template_node_unknown(t, at, "%s %s; give it with --parameter %s%s=VALUE%s", shown, why, quote, shown,
+	                              quote);
 	free(shown);
 	return value;
 }

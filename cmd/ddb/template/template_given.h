@@ -6,15 +6,16 @@
 #include "template/template_node.h"
 
 struct template_given {
-	struct opt_list parameters;                      /* NAME=VALUE, UTF-8 */
-	const char *stage;                               /* NULL: none */
-	const char *region;                              /* that requests are signed for */
-	bool region_chosen;                              /* by an option */
-	const char *account;                             /* NULL: not known */
+	struct opt_list parameters; /* NAME=VALUE, UTF-8 */
+	const char *stage;          /* NULL: none */
+	const char *region;         /* that requests are signed for */
+	bool region_chosen;         /* by an option */
+	const char *account;        /* NULL: not known */
 
 	/* Either may be NULL. */
-	char *(*variable)(const char *name);             /* as getenv */
-	bool (*include)(void *arg, const char *path, struct buf *text); /* path is as in the template; false: it cannot be read */
+	char *(*variable)(const char *name); /* as getenv */
+	/* path is as in the template; false: it cannot be read */
+	bool (*include)(void *arg, const char *path, struct buf *text);
 	void *arg;
 
 	/* What was of use; the rest is probably mistyped. */
@@ -22,10 +23,10 @@ struct template_given {
 };
 
 /* The value of a parameter, as a string at the place of at; NULL if it is not given.  The last one wins. */
-const struct template_node *template_given_find(struct template_given *g, struct template_tree *t, const struct template_node *at,
-                                                struct bytes name);
+const struct template_node *template_given_find(struct template_given *g, struct template_tree *t,
+                                                const struct template_node *at, struct bytes name);
 /* The same, but if it is not given: an unknown, which says why it is needed, and how to give it. */
-const struct template_node *template_given_need(struct template_given *g, struct template_tree *t, const struct template_node *at,
-                                                struct bytes name, const char *why);
+const struct template_node *template_given_need(struct template_given *g, struct template_tree *t,
+                                                const struct template_node *at, struct bytes name, const char *why);
 
 #endif

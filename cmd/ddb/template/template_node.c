@@ -9,7 +9,7 @@
 #include "base/mem.h"
 
 #define BLOCK_BYTES 65536
-#define VISIT_BYTES 32                                   /* what it costs to look at a node, beside its text */
+#define VISIT_BYTES 32 /* what it costs to look at a node, beside its text */
 #define MESSAGE_MAX 600
 
 struct template_block {
@@ -82,7 +82,8 @@ void template_node_fail(struct template_tree *t, const struct template_node *at,
 bool template_node_spend(struct template_tree *t, const struct template_node *at, size_t n)
 {
 	if (n > TEMPLATE_BUDGET_BYTES_MAX - t->spent)
-		template_node_fail(t, at, "the file's values take more than %zu MB, with aliases and references expanded",
+		template_node_fail(t, at,
+		                   "the file's values take more than %zu MB, with aliases and references expanded",
 		                   TEMPLATE_BUDGET_BYTES_MAX >> 20);
 	else
 		t->spent += n;
@@ -92,7 +93,8 @@ bool template_node_spend(struct template_tree *t, const struct template_node *at
 bool template_node_enter(struct template_tree *t, const struct template_node *node)
 {
 	if (t->depth == TEMPLATE_DEPTH_MAX)
-		template_node_fail(t, node, "a value that refers to itself, or is nested more than %d levels deep", TEMPLATE_DEPTH_MAX);
+		template_node_fail(t, node, "a value that refers to itself, or is nested more than %d levels deep",
+		                   TEMPLATE_DEPTH_MAX);
 	if (!template_node_spend(t, node, VISIT_BYTES + node->length))
 		return false;
 	t->depth++;
@@ -135,8 +137,8 @@ static struct template_node *new_node(struct template_tree *t, const struct temp
 	return node;
 }
 
-const struct template_node *template_node_scalar(struct template_tree *t, const struct template_node *at, enum template_kind kind,
-                                                 struct bytes text)
+const struct template_node *template_node_scalar(struct template_tree *t, const struct template_node *at,
+                                                 enum template_kind kind, struct bytes text)
 {
 	struct template_node *node = new_node(t, at, kind);
 
@@ -147,12 +149,14 @@ const struct template_node *template_node_scalar(struct template_tree *t, const 
 	return node;
 }
 
-const struct template_node *template_node_string(struct template_tree *t, const struct template_node *at, const char *text)
+const struct template_node *template_node_string(struct template_tree *t, const struct template_node *at,
+                                                 const char *text)
 {
 	return template_node_scalar(t, at, TEMPLATE_STRING, bytes_str(text));
 }
 
-const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at, const char *fmt, ...)
+const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at,
+                                                  const char *fmt, ...)
 {
 	const struct template_node *node;
 	va_list ap;
@@ -166,7 +170,8 @@ const struct template_node *template_node_unknown(struct template_tree *t, const
 	return node;
 }
 
-const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a, const struct template_node *b)
+const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a,
+                                                 const struct template_node *b)
 {
 	const struct template_node *both;
 	struct buf reasons = { 0 };
@@ -182,7 +187,8 @@ const struct template_node *template_node_doubts(struct template_tree *t, const 
 	return both;
 }
 
-void template_node_add(struct template_tree *t, struct buf *members, const struct template_node *key, const struct template_node *value)
+void template_node_add(struct template_tree *t, struct buf *members, const struct template_node *key,
+                       const struct template_node *value)
 {
 	struct template_member m = { key, value };
 
@@ -198,8 +204,8 @@ static int by_key(const void *a, const void *b)
 	return bytes_cmp(template_node_text(x->key), template_node_text(y->key));
 }
 
-const struct template_node *template_node_close(struct template_tree *t, const struct template_node *at, enum template_kind kind,
-                                                struct buf *members)
+const struct template_node *template_node_close(struct template_tree *t, const struct template_node *at,
+                                                enum template_kind kind, struct buf *members)
 {
 	struct template_node *node = new_node(t, at, kind);
 
@@ -212,20 +218,23 @@ const struct template_node *template_node_close(struct template_tree *t, const s
 			qsort(v, node->n, sizeof *v, by_key);
 		for (size_t i = 1; kind == TEMPLATE_MAP && i < node->n; i++)
 			if (by_key(&v[i - 1], &v[i]) == 0)
-				template_node_fail(t, v[i].key, "the key %.200s is there twice; see line %u", v[i].key->text, v[i - 1].key->line);
+				template_node_fail(t, v[i].key, "the key %.200s is there twice; see line %u",
+				                   v[i].key->text, v[i - 1].key->line);
 	}
 	buf_fini(members);
 	return node;
 }
 
 /* Keys are compared when their map is made, which takes the longer the longer they are. */
-static bool add_again(struct template_tree *t, struct buf *members, const struct template_node *key, const struct template_node *value)
+static bool add_again(struct template_tree *t, struct buf *members, const struct template_node *key,
+                      const struct template_node *value)
 {
 	template_node_add(t, members, key, value);
 	return template_node_spend(t, value, key != NULL ? key->length : 0);
 }
 
-const struct template_node *template_node_merge(struct template_tree *t, const struct template_node *a, const struct template_node *b)
+const struct template_node *template_node_merge(struct template_tree *t, const struct template_node *a,
+                                                const struct template_node *b)
 {
 	struct buf members = { 0 };
 	bool ok = true;
@@ -242,8 +251,8 @@ const struct template_node *template_node_merge(struct template_tree *t, const s
 	return template_node_close(t, a, TEMPLATE_MAP, &members);
 }
 
-const struct template_node *template_node_with(struct template_tree *t, const struct template_node *map, const char *key,
-                                               const struct template_node *value)
+const struct template_node *template_node_with(struct template_tree *t, const struct template_node *map,
+                                               const char *key, const struct template_node *value)
 {
 	const struct template_node *at = map != NULL ? map : value;
 	struct buf one = { 0 };
@@ -254,13 +263,17 @@ const struct template_node *template_node_with(struct template_tree *t, const st
 	return template_node_merge(t, template_node_close(t, at, TEMPLATE_MAP, &one), map);
 }
 
-const struct template_node *template_node_without(struct template_tree *t, const struct template_node *map, const char *key)
+const struct template_node *template_node_without(struct template_tree *t, const struct template_node *map,
+                                                  const char *key)
 {
-	return template_node_get(map, key) != NULL ? template_node_with(t, map, key, new_node(t, map, TEMPLATE_NULL)) : map;
+	return template_node_get(map, key) != NULL ? template_node_with(t, map, key, new_node(t, map, TEMPLATE_NULL))
+	                                           : map;
 }
 
 const struct template_node *template_node_each(struct template_tree *t, const struct template_node *node,
-                                               const struct template_node *(*each)(void *arg, const struct template_node *value), void *arg)
+                                               const struct template_node *(*each)(void *arg,
+                                                                                   const struct template_node *value),
+                                               void *arg)
 {
 	struct buf members = { 0 };
 	bool ok = true;

@@ -4,8 +4,9 @@
  * Nodes never change, and may be shared: an alias of YAML is one more pointer.  They live until template_node_fini.
  * A value that cannot be resolved is a node, too: TEMPLATE_UNKNOWN.  So it is a problem only if a table needs it.
  *
- * Every allocation and every visit of a node is charged to one budget.  That bounds memory and time, whatever aliases and
- * references multiply.  The first error, of which a spent budget is one, is sticky: no node can be entered after it.
+ * Every allocation and every visit of a node is charged to one budget.  That bounds memory and time, whatever aliases
+ * and references multiply.  The first error, of which a spent budget is one, is sticky: no node can be entered after
+ * it.
  */
 #ifndef DDB_TEMPLATE_TEMPLATE_NODE_H
 #define DDB_TEMPLATE_TEMPLATE_NODE_H
@@ -13,20 +14,20 @@
 #include "base/bytes.h"
 
 #define TEMPLATE_BUDGET_BYTES_MAX ((size_t)128 << 20)
-#define TEMPLATE_DEPTH_MAX 128                           /* of values in values, and of references to references */
-#define TEMPLATE_REPORT_BYTES_MAX 4096                   /* of a list of messages */
+#define TEMPLATE_DEPTH_MAX 128         /* of values in values, and of references to references */
+#define TEMPLATE_REPORT_BYTES_MAX 4096 /* of a list of messages */
 
 enum template_kind {
-	TEMPLATE_NULL,                                   /* also AWS::NoValue */
+	TEMPLATE_NULL, /* also AWS::NoValue */
 	TEMPLATE_STRING,
-	TEMPLATE_WORD,                                   /* without quotes: it may be a number or a boolean */
+	TEMPLATE_WORD, /* without quotes: it may be a number or a boolean */
 	TEMPLATE_LIST,
 	TEMPLATE_MAP,
-	TEMPLATE_UNKNOWN,                                /* text says why, in lines that begin with the place */
+	TEMPLATE_UNKNOWN, /* text says why, in lines that begin with the place */
 };
 
 struct template_member {
-	const struct template_node *key;                 /* NULL in a list */
+	const struct template_node *key; /* NULL in a list */
 	const struct template_node *value;
 };
 
@@ -34,15 +35,15 @@ struct template_node {
 	enum template_kind kind;
 	unsigned line;
 	const char *file;
-	const char *text;                                /* UTF-8, with a 0 behind it; "" if the node has none */
+	const char *text; /* UTF-8, with a 0 behind it; "" if the node has none */
 	size_t length;
-	const struct template_member *v;                 /* those of a map are sorted by key */
+	const struct template_member *v; /* those of a map are sorted by key */
 	size_t n;
 };
 
 /* A zeroed one is ready. */
 struct template_tree {
-	char *error;                                     /* NULL: none so far */
+	char *error; /* NULL: none so far */
 
 	/* private */
 	struct template_block *blocks;
@@ -53,7 +54,8 @@ struct template_tree {
 void template_node_fini(struct template_tree *t);
 
 /* Set the error, unless there is one.  Here and below, `at` gives the file and the line. */
-void template_node_fail(struct template_tree *t, const struct template_node *at, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void template_node_fail(struct template_tree *t, const struct template_node *at, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Charge n bytes.  False: there is an error, now or from before. */
 bool template_node_spend(struct template_tree *t, const struct template_node *at, size_t n);
 /* Whoever recurses does so between these two.  False: there is an error; do not go on, and do not leave. */
@@ -62,28 +64,35 @@ void template_node_leave(struct template_tree *t);
 
 /* --- making nodes; they return NULL only where that is said */
 
-const struct template_node *template_node_scalar(struct template_tree *t, const struct template_node *at, enum template_kind kind,
-                                                 struct bytes text);
-const struct template_node *template_node_string(struct template_tree *t, const struct template_node *at, const char *text);
-const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+const struct template_node *template_node_scalar(struct template_tree *t, const struct template_node *at,
+                                                 enum template_kind kind, struct bytes text);
+const struct template_node *template_node_string(struct template_tree *t, const struct template_node *at,
+                                                 const char *text);
+const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at,
+                                                  const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* The reasons of two nodes, of which each may be NULL or known.  NULL if neither is unknown. */
-const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a, const struct template_node *b);
+const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a,
+                                                 const struct template_node *b);
 
 /* Collect members in a zeroed buffer; key is NULL for a list. */
-void template_node_add(struct template_tree *t, struct buf *members, const struct template_node *key, const struct template_node *value);
+void template_node_add(struct template_tree *t, struct buf *members, const struct template_node *key,
+                       const struct template_node *value);
 /* Make a list or a map of them, and free the buffer.  A key that comes twice is an error. */
-const struct template_node *template_node_close(struct template_tree *t, const struct template_node *at, enum template_kind kind,
-                                                struct buf *members);
+const struct template_node *template_node_close(struct template_tree *t, const struct template_node *at,
+                                                enum template_kind kind, struct buf *members);
 /* The members of two maps; where both have a key, that of a.  b may be NULL. */
-const struct template_node *template_node_merge(struct template_tree *t, const struct template_node *a, const struct template_node *b);
+const struct template_node *template_node_merge(struct template_tree *t, const struct template_node *a,
+                                                const struct template_node *b);
 /* map, with key set to value.  If value is NULL: map as it is.  If map is NULL: a new one, or NULL if both are. */
-const struct template_node *template_node_with(struct template_tree *t, const struct template_node *map, const char *key,
-                                               const struct template_node *value);
-const struct template_node *template_node_without(struct template_tree *t, const struct template_node *map, const char *key);
+const struct template_node *template_node_with(struct template_tree *t, const struct template_node *map,
+                                               const char *key, const struct template_node *value);
+const struct template_node *template_node_without(struct template_tree *t, const struct template_node *map,
+                                                  const char *key);
 /* A list or a map like node, whose values are what each returns for those of node. */
 const struct template_node *template_node_each(struct template_tree *t, const struct template_node *node,
-                                               const struct template_node *(*each)(void *arg, const struct template_node *value), void *arg);
+                                               const struct template_node *(*each)(void *arg,
+                                                                                   const struct template_node *value),
+                                               void *arg);
 
 /* --- looking at nodes; each may be NULL */
 
@@ -91,7 +100,9 @@ bool template_node_is(const struct template_node *node, enum template_kind kind)
 bool template_node_is_text(const struct template_node *node); /* a string or a word */
 bool template_node_says(const struct template_node *node, const char *text);
 struct bytes template_node_text(const struct template_node *node);
-/* A member of a map.  NULL if it is missing or null, or map is none.  All members of what is unknown are that unknown. */
+/*
+ * A member of a map.  NULL if it is missing or null, or map is none.  All members of what is unknown are that unknown.
+ */
 const struct template_node *template_node_find(const struct template_node *map, struct bytes key);
 const struct template_node *template_node_get(const struct template_node *map, const char *key);
 size_t template_node_count(const struct template_node *list); /* 0 if it is no list */
@@ -99,6 +110,7 @@ size_t template_node_count(const struct template_node *list); /* 0 if it is no l
 /* Append the lines of text to a list of messages, but for those that it has.  report->over: some did not fit. */
 void template_node_report(struct buf *report, const char *text);
 /* Append one line, which begins with the place. */
-void template_node_remark(struct buf *report, const struct template_node *at, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void template_node_remark(struct buf *report, const struct template_node *at, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 
 #endif

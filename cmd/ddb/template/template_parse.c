@@ -10,7 +10,7 @@
 #include "input/input_decode.h"
 #include "json/json.h"
 
-#define DIRECTIVES_MAX 64                                /* libyaml compares each %TAG with all before it */
+#define DIRECTIVES_MAX 64 /* libyaml compares each %TAG with all before it */
 
 struct anchor {
 	const struct template_node *node;
@@ -20,10 +20,10 @@ struct anchor {
 
 struct parse {
 	struct template_tree *tree;
-	struct template_node at;                         /* the place that is being read */
-	uint8_t *text;                                   /* a copy, in which what is ignored becomes blanks */
+	struct template_node at; /* the place that is being read */
+	uint8_t *text;           /* a copy, in which what is ignored becomes blanks */
 	size_t n;
-	size_t counted;                                  /* the byte that at.line is the line of */
+	size_t counted; /* the byte that at.line is the line of */
 	struct json_read json;
 	yaml_parser_t yaml;
 	yaml_event_t event;
@@ -98,7 +98,7 @@ static bool is_json(const struct parse *p)
 
 static void blank_comments(struct parse *p)
 {
-	size_t last = 0;                                 /* the last byte that counts */
+	size_t last = 0; /* the last byte that counts */
 
 	for (size_t i = 0; i < p->n; i++) {
 		uint8_t c = p->text[i];
@@ -107,7 +107,7 @@ static void blank_comments(struct parse *p)
 			size_t end = comment_end(p, i);
 
 			if (end == i)
-				return;                  /* the reader of JSON says what is wrong */
+				return; /* the reader of JSON says what is wrong */
 			blank(p, i, end);
 			i = end - 1;
 		} else if (!is_blank(c)) {
@@ -157,7 +157,8 @@ static const struct template_node *json_value(struct parse *p)
 		return template_node_scalar(p->tree, at, TEMPLATE_WORD, p->json.str);
 	case JSON_TRUE:
 	case JSON_FALSE:
-		return template_node_scalar(p->tree, at, TEMPLATE_WORD, bytes_str(p->json.token == JSON_TRUE ? "true" : "false"));
+		return template_node_scalar(p->tree, at, TEMPLATE_WORD,
+		                            bytes_str(p->json.token == JSON_TRUE ? "true" : "false"));
 	case JSON_ERROR:
 		template_node_fail(p->tree, at, "malformed JSON: %s", p->json.error);
 		break;
@@ -254,15 +255,18 @@ static const struct template_node *yaml_scalar(struct parse *p)
 	struct bytes text = { p->event.data.scalar.value, p->event.data.scalar.length };
 	const char *s = (const char *)text.p, *tag = (const char *)p->event.data.scalar.tag;
 
-	if (p->event.data.scalar.style != YAML_PLAIN_SCALAR_STYLE || (tag != NULL && (tag[0] == '!' || strcmp(tag, YAML_STR_TAG) == 0)))
+	if (p->event.data.scalar.style != YAML_PLAIN_SCALAR_STYLE ||
+	    (tag != NULL && (tag[0] == '!' || strcmp(tag, YAML_STR_TAG) == 0)))
 		return template_node_scalar(p->tree, &p->at, TEMPLATE_STRING, text);
 	if (text.n == 0 || strcmp(s, "~") == 0 || strcasecmp(s, "null") == 0)
-		return template_node_scalar(p->tree, &p->at, TEMPLATE_NULL, text); /* as a key it is its text: NULL is a type of items */
+		/* as a key it is its text: NULL is a type of items */
+		return template_node_scalar(p->tree, &p->at, TEMPLATE_NULL, text);
 	return template_node_scalar(p->tree, &p->at, TEMPLATE_WORD, text);
 }
 
 /* <<: MAP, or a list of maps.  What map has already wins. */
-static const struct template_node *merge(struct parse *p, const struct template_node *map, const struct template_node *from)
+static const struct template_node *merge(struct parse *p, const struct template_node *map,
+                                         const struct template_node *from)
 {
 	for (size_t i = 0; p->tree->error == NULL && i < (from->kind == TEMPLATE_LIST ? from->n : 1); i++) {
 		const struct template_node *one = from->kind == TEMPLATE_LIST ? from->v[i].value : from;
@@ -287,7 +291,9 @@ static const struct template_node *yaml_members(struct parse *p, enum template_k
 		const struct template_node *key = kind == TEMPLATE_MAP ? yaml_value(p) : NULL;
 
 		if (key != NULL && (key->kind == TEMPLATE_LIST || key->kind == TEMPLATE_MAP))
-			template_node_fail(p->tree, key, "a list or a map as a key; is {{...}} a placeholder that was not filled in?");
+			template_node_fail(
+				p->tree, key,
+				"a list or a map as a key; is {{...}} a placeholder that was not filled in?");
 		if (key != NULL && (!template_node_spend(p->tree, key, key->length) || !next_event(p)))
 			break;
 		if (template_node_is(key, TEMPLATE_WORD) && template_node_says(key, "<<"))
@@ -325,13 +331,14 @@ static const struct template_node *yaml_value(struct parse *p)
 	name = scalar ? e->data.scalar.anchor : list ? e->data.sequence_start.anchor : e->data.mapping_start.anchor;
 	anchor = name != NULL ? mem_str((const char *)name) : NULL;
 	name = scalar ? e->data.scalar.tag : list ? e->data.sequence_start.tag : e->data.mapping_start.tag;
-	if (name != NULL)                                /* %TAG makes long ones of short ones */
+	if (name != NULL) /* %TAG makes long ones of short ones */
 		template_node_spend(p->tree, &p->at, strlen((const char *)name));
 	function = function_of((const char *)name);
 	if (scalar)
 		node = yaml_scalar(p);
 	else
-		node = list ? yaml_members(p, TEMPLATE_LIST, YAML_SEQUENCE_END_EVENT) : yaml_members(p, TEMPLATE_MAP, YAML_MAPPING_END_EVENT);
+		node = list ? yaml_members(p, TEMPLATE_LIST, YAML_SEQUENCE_END_EVENT)
+		            : yaml_members(p, TEMPLATE_MAP, YAML_MAPPING_END_EVENT);
 	if (function != NULL)
 		node = template_node_with(p->tree, NULL, function, node);
 	if (anchor != NULL)
@@ -349,7 +356,9 @@ static void yaml_documents(struct parse *p, struct buf *documents)
 	}
 	yaml_parser_set_input_string(&p->yaml, p->text, p->n);
 	while (next_event(p) && p->event.type != YAML_STREAM_END_EVENT) {
-		const struct template_node *node = p->event.type == YAML_DOCUMENT_START_EVENT && next_event(p) ? yaml_value(p) : NULL;
+		const struct template_node *node = p->event.type == YAML_DOCUMENT_START_EVENT && next_event(p)
+		                                           ? yaml_value(p)
+		                                           : NULL;
 
 		if (node != NULL && node->kind != TEMPLATE_NULL)
 			template_node_add(p->tree, documents, NULL, node);

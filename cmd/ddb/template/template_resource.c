@@ -11,17 +11,18 @@
 struct resource {
 	struct template_tree *tree;
 	struct template_table *out;
-	const struct template_node *replica;             /* of a global table; may be NULL */
+	const struct template_node *replica; /* of a global table; may be NULL */
 };
 
 bool template_resource_is_table(const struct template_node *type)
 {
-	return template_node_says(type, TABLE) || template_node_says(type, GLOBAL_TABLE) || template_node_says(type, SIMPLE_TABLE);
+	return template_node_says(type, TABLE) || template_node_says(type, GLOBAL_TABLE) ||
+	       template_node_says(type, SIMPLE_TABLE);
 }
 
 /* A map of the values that are not NULL; NULL if both are. */
-static const struct template_node *pair(struct resource *r, const char *first, const struct template_node *a, const char *second,
-                                        const struct template_node *b)
+static const struct template_node *pair(struct resource *r, const char *first, const struct template_node *a,
+                                        const char *second, const struct template_node *b)
 {
 	return template_node_with(r->tree, template_node_with(r->tree, NULL, first, a), second, b);
 }
@@ -35,11 +36,13 @@ static const struct template_node *list_of(struct resource *r, const struct temp
 }
 
 /* The element of a list that has this text under key; an unknown if that cannot be told; or NULL. */
-static const struct template_node *element(struct resource *r, const struct template_node *list, const char *key, const char *text)
+static const struct template_node *element(struct resource *r, const struct template_node *list, const char *key,
+                                           const char *text)
 {
 	const struct template_node *doubts = template_node_doubts(r->tree, list, NULL);
 
-	for (size_t i = 0; i < template_node_count(list) && template_node_spend(r->tree, list, sizeof *list->v + strlen(text)); i++) {
+	for (size_t i = 0;
+	     i < template_node_count(list) && template_node_spend(r->tree, list, sizeof *list->v + strlen(text)); i++) {
 		const struct template_node *value = template_node_get(list->v[i].value, key);
 
 		if (template_node_says(value, text))
@@ -55,8 +58,10 @@ static const struct template_node *simple_table(struct resource *r, const struct
 {
 	static const char *const types[][2] = { { "String", "S" }, { "Number", "N" }, { "Binary", "B" } };
 	const struct template_node *key = template_node_get(p, "PrimaryKey"), *tags = template_node_get(p, "Tags");
-	const struct template_node *name = key != NULL ? template_node_get(key, "Name") : template_node_string(r->tree, p, "id");
-	const struct template_node *type = key != NULL ? template_node_get(key, "Type") : template_node_string(r->tree, p, "String");
+	const struct template_node *name = key != NULL ? template_node_get(key, "Name")
+	                                               : template_node_string(r->tree, p, "id");
+	const struct template_node *type = key != NULL ? template_node_get(key, "Type")
+	                                               : template_node_string(r->tree, p, "String");
 	struct buf list = { 0 };
 	size_t k = 0;
 
@@ -65,36 +70,46 @@ static const struct template_node *simple_table(struct resource *r, const struct
 	if (k < ARRAY_LEN(types))
 		type = template_node_string(r->tree, type, types[k][1]);
 	else if (!template_node_is(type, TEMPLATE_UNKNOWN))
-		type = template_node_unknown(r->tree, key != NULL ? key : p, "the Type of PrimaryKey is String, Number or Binary");
+		type = template_node_unknown(r->tree, key != NULL ? key : p,
+		                             "the Type of PrimaryKey is String, Number or Binary");
 	p = template_node_without(r->tree, p, "PrimaryKey");
-	p = template_node_with(r->tree, p, "AttributeDefinitions", list_of(r, pair(r, "AttributeName", name, "AttributeType", type)));
-	p = template_node_with(r->tree, p, "KeySchema", list_of(r, pair(r, "AttributeName", name, "KeyType", template_node_string(r->tree, p, "HASH"))));
+	p = template_node_with(r->tree, p, "AttributeDefinitions",
+	                       list_of(r, pair(r, "AttributeName", name, "AttributeType", type)));
+	p = template_node_with(r->tree, p, "KeySchema",
+	                       list_of(r, pair(r, "AttributeName", name, "KeyType",
+	                                       template_node_string(r->tree, p, "HASH"))));
 	if (!template_node_is(tags, TEMPLATE_MAP))
 		return p;
 	for (size_t i = 0; i < tags->n && r->tree->error == NULL; i++)
 		if (tags->v[i].value->kind != TEMPLATE_NULL)
-			template_node_add(r->tree, &list, NULL, pair(r, "Key", tags->v[i].key, "Value", tags->v[i].value));
+			template_node_add(r->tree, &list, NULL,
+			                  pair(r, "Key", tags->v[i].key, "Value", tags->v[i].value));
 	return template_node_with(r->tree, p, "Tags", template_node_close(r->tree, tags, TEMPLATE_LIST, &list));
 }
 
 /* --- AWS::DynamoDB::GlobalTable */
 
-static const struct template_node *units(struct resource *r, const struct template_node *settings, const char *fixed, const char *scaled)
+static const struct template_node *units(struct resource *r, const struct template_node *settings, const char *fixed,
+                                         const char *scaled)
 {
-	const struct template_node *n = template_node_get(settings, fixed), *scaling = template_node_get(settings, scaled);
+	const struct template_node *n = template_node_get(settings, fixed),
+				   *scaling = template_node_get(settings, scaled);
 
 	if (n != NULL || scaling == NULL)
 		return n;
-	template_node_remark(&r->out->notes, scaling, "%s is left out; the units are those that it begins with", scaled);
+	template_node_remark(&r->out->notes, scaling, "%s is left out; the units are those that it begins with",
+	                     scaled);
 	n = template_node_get(scaling, "SeedCapacity");
 	return n != NULL ? n : template_node_get(scaling, "MinCapacity");
 }
 
 /* A table or an index, with what its replica says of it, and its throughput as CreateTable has it. */
-static const struct template_node *with_replica(struct resource *r, const struct template_node *p, const struct template_node *replica)
+static const struct template_node *with_replica(struct resource *r, const struct template_node *p,
+                                                const struct template_node *replica)
 {
-	static const char *const settings[] = { "ReadProvisionedThroughputSettings", "WriteProvisionedThroughputSettings",
-		"ReadOnDemandThroughputSettings", "WriteOnDemandThroughputSettings" };
+	static const char *const settings[] = { "ReadProvisionedThroughputSettings",
+		                                "WriteProvisionedThroughputSettings", "ReadOnDemandThroughputSettings",
+		                                "WriteOnDemandThroughputSettings" };
 	const struct template_node *of[ARRAY_LEN(settings)], *reads, *writes;
 
 	if (p->kind != TEMPLATE_MAP || template_node_is(replica, TEMPLATE_UNKNOWN))
@@ -107,10 +122,12 @@ static const struct template_node *with_replica(struct resource *r, const struct
 	}
 	reads = units(r, of[0], "ReadCapacityUnits", "ReadCapacityAutoScalingSettings");
 	writes = units(r, of[1], "WriteCapacityUnits", "WriteCapacityAutoScalingSettings");
-	p = template_node_with(r->tree, p, "ProvisionedThroughput", pair(r, "ReadCapacityUnits", reads, "WriteCapacityUnits", writes));
+	p = template_node_with(r->tree, p, "ProvisionedThroughput",
+	                       pair(r, "ReadCapacityUnits", reads, "WriteCapacityUnits", writes));
 	reads = template_node_get(of[2], "MaxReadRequestUnits");
 	writes = template_node_get(of[3], "MaxWriteRequestUnits");
-	return template_node_with(r->tree, p, "OnDemandThroughput", pair(r, "MaxReadRequestUnits", reads, "MaxWriteRequestUnits", writes));
+	return template_node_with(r->tree, p, "OnDemandThroughput",
+	                          pair(r, "MaxReadRequestUnits", reads, "MaxWriteRequestUnits", writes));
 }
 
 static const struct template_node *global_index(void *arg, const struct template_node *index)
@@ -118,56 +135,70 @@ static const struct template_node *global_index(void *arg, const struct template
 	struct resource *r = arg;
 	const struct template_node *name = template_node_get(index, "IndexName");
 
-	return with_replica(r, index, element(r, template_node_get(r->replica, "GlobalSecondaryIndexes"), "IndexName", name != NULL ? name->text : ""));
+	return with_replica(r, index,
+	                    element(r, template_node_get(r->replica, "GlobalSecondaryIndexes"), "IndexName",
+	                            name != NULL ? name->text : ""));
 }
 
 static const struct template_node *global_table(struct resource *r, const struct template_node *p, const char *region)
 {
-	const struct template_node *replicas = template_node_get(p, "Replicas"), *indexes = template_node_get(p, "GlobalSecondaryIndexes");
+	const struct template_node *replicas = template_node_get(p, "Replicas"),
+				   *indexes = template_node_get(p, "GlobalSecondaryIndexes");
 
 	r->replica = template_node_count(replicas) == 1 ? replicas->v[0].value : element(r, replicas, "Region", region);
 	for (size_t i = 0; r->replica == NULL && i < template_node_count(replicas); i++)
 		r->replica = replicas->v[i].value->kind != TEMPLATE_NULL ? replicas->v[i].value : NULL;
 	if (template_node_count(replicas) > 1 && template_node_is_text(template_node_get(r->replica, "Region")))
-		template_node_remark(&r->out->notes, replicas, "Replicas are left out, but for that of %.100s", template_node_get(r->replica, "Region")->text);
+		template_node_remark(&r->out->notes, replicas, "Replicas are left out, but for that of %.100s",
+		                     template_node_get(r->replica, "Region")->text);
 	if (template_node_is(indexes, TEMPLATE_LIST))
-		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes", template_node_each(r->tree, indexes, global_index, r));
-	return with_replica(r, template_node_without(r->tree, p, "Replicas"), template_node_without(r->tree, r->replica, "Region"));
+		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes",
+		                       template_node_each(r->tree, indexes, global_index, r));
+	return with_replica(r, template_node_without(r->tree, p, "Replicas"),
+	                    template_node_without(r->tree, r->replica, "Region"));
 }
 
 /* --- AWS::DynamoDB::Table */
 
-/* CloudFormation tolerates units in a table on demand, which lets one template serve both modes.  CreateTable does not. */
+/*
+ * CloudFormation tolerates units in a table on demand, which lets one template serve both modes.  CreateTable does not.
+ */
 static const struct template_node *without_units(void *arg, const struct template_node *p)
 {
 	struct resource *r = arg;
 	const struct template_node *units = template_node_get(p, "ProvisionedThroughput");
 
 	if (units != NULL && p->kind == TEMPLATE_MAP)
-		template_node_remark(&r->out->notes, units, "ProvisionedThroughput is left out: the table is on demand");
+		template_node_remark(&r->out->notes, units,
+		                     "ProvisionedThroughput is left out: the table is on demand");
 	return template_node_without(r->tree, p, "ProvisionedThroughput");
 }
 
 static const struct template_node *table(struct resource *r, const struct template_node *p)
 {
-	const struct template_node *stream = template_node_get(p, "StreamSpecification"), *sse = template_node_get(p, "SSESpecification");
+	const struct template_node *stream = template_node_get(p, "StreamSpecification"),
+				   *sse = template_node_get(p, "SSESpecification");
 	const struct template_node *indexes = template_node_get(p, "GlobalSecondaryIndexes");
 
 	if (stream != NULL && template_node_get(stream, "StreamEnabled") == NULL)
 		p = template_node_with(r->tree, p, "StreamSpecification",
-		                       template_node_with(r->tree, stream, "StreamEnabled", template_node_string(r->tree, stream, "true")));
+		                       template_node_with(r->tree, stream, "StreamEnabled",
+		                                          template_node_string(r->tree, stream, "true")));
 	sse = template_node_with(r->tree, sse, "Enabled", template_node_get(sse, "SSEEnabled"));
-	sse = template_node_without(r->tree, template_node_without(r->tree, sse, "SSEEnabled"), "SSEType"); /* which can only be KMS */
+	/* which can only be KMS */
+	sse = template_node_without(r->tree, template_node_without(r->tree, sse, "SSEEnabled"), "SSEType");
 	p = template_node_with(r->tree, p, "SSESpecification", sse);
 	if (!template_node_says(template_node_get(p, "BillingMode"), "PAY_PER_REQUEST"))
 		return p;
 	if (template_node_is(indexes, TEMPLATE_LIST))
-		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes", template_node_each(r->tree, indexes, without_units, r));
+		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes",
+		                       template_node_each(r->tree, indexes, without_units, r));
 	return without_units(r, p);
 }
 
 const struct template_node *template_resource_table(struct template_tree *t, const struct template_node *type,
-                                                    const struct template_node *properties, const char *region, struct template_table *out)
+                                                    const struct template_node *properties, const char *region,
+                                                    struct template_table *out)
 {
 	struct resource r = { t, out, NULL };
 

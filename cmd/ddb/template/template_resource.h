@@ -11,10 +11,12 @@
 bool template_resource_is_table(const struct template_node *type);
 
 /*
- * properties are resolved.  What is left out is added to out's notes; what the result keeps, but a table cannot have, is not.
+ * properties are resolved.  What is left out is added to out's notes; what the result keeps, but a table cannot have,
+ * is not.
  *   region  whose replica is wanted; the first one if there is none there
  */
 const struct template_node *template_resource_table(struct template_tree *t, const struct template_node *type,
-                                                    const struct template_node *properties, const char *region, struct template_table *out);
+                                                    const struct template_node *properties, const char *region,
+                                                    struct template_table *out);
 
 #endif

@@ -8,7 +8,7 @@
 #include "template/template_dotenv.h"
 #include "template/template_parse.h"
 
-#define STAGE "dev"                                      /* the framework's default */
+#define STAGE "dev" /* the framework's default */
 
 static const struct template_node *expand(struct template_sls *s, const struct template_node *at, struct bytes text);
 
@@ -36,7 +36,9 @@ static bool skip(struct bytes *text, const char *prefix)
 	return has;
 }
 
-/* Does text begin with a source: a name, and a colon or a parenthesis?  AWS::Region and a shell's NAME:-default do not. */
+/*
+ * Does text begin with a source: a name, and a colon or a parenthesis?  AWS::Region and a shell's NAME:-default do not.
+ */
 static bool is_source(struct bytes text)
 {
 	size_t n = 0;
@@ -80,12 +82,14 @@ static size_t find(struct bytes text, uint8_t end)
 /* --- sources; each returns NULL if it has no such value */
 
 /*
- * A text, with its variables replaced; a list or a map as it is.  Sources go no deeper: in `custom: ${file(custom.yml)}` one member
- * of that file may refer to another through self:custom.
+ * A text, with its variables replaced; a list or a map as it is.  Sources go no deeper: in `custom:
+ * ${file(custom.yml)}` one member of that file may refer to another through self:custom.
  */
 static const struct template_node *shallow(struct template_sls *s, const struct template_node *node)
 {
-	return template_node_is_text(node) && strstr(node->text, "${") != NULL ? expand(s, node, template_node_text(node)) : node;
+	return template_node_is_text(node) && strstr(node->text, "${") != NULL
+	               ? expand(s, node, template_node_text(node))
+	               : node;
 }
 
 /* path: a.b.0.c */
@@ -108,8 +112,8 @@ static const struct template_node *descend(struct template_sls *s, const struct 
 }
 
 /* An option, or else what the provider says, or else usual. */
-static const struct template_node *setting(struct template_sls *s, const struct template_node *at, const char *option, const char *path,
-                                           const char *usual)
+static const struct template_node *setting(struct template_sls *s, const struct template_node *at, const char *option,
+                                           const char *path, const char *usual)
 {
 	const struct template_node *value = option == NULL ? descend(s, s->root, bytes_str(path)) : NULL;
 
@@ -185,7 +189,8 @@ static const struct template_node *content(struct template_sls *s, const struct 
 	if (s->given->include != NULL && s->given->include(s->given->arg, path->text, &text)) {
 		struct bytes all = text.n > 0 ? buf_view(&text) : BYTES_LIT("");
 
-		root = is_data_file(path->text) ? template_parse(s->tree, path->text, all) : template_node_scalar(s->tree, path, TEMPLATE_STRING, all);
+		root = is_data_file(path->text) ? template_parse(s->tree, path->text, all)
+		                                : template_node_scalar(s->tree, path, TEMPLATE_STRING, all);
 	}
 	buf_fini(&text);
 	s->files[s->files_n++] = (struct template_member){ path, root };
@@ -193,23 +198,27 @@ static const struct template_node *content(struct template_sls *s, const struct 
 }
 
 /* variable: env:NAME.  Version 4 of the framework reads these files unasked, version 3 only with useDotenv. */
-static const struct template_node *dotenv(struct template_sls *s, const struct template_node *variable, const char *name, const char *path)
+static const struct template_node *dotenv(struct template_sls *s, const struct template_node *variable,
+                                          const char *name, const char *path)
 {
 	const struct template_node *use = template_node_get(s->root, "useDotenv"), *text;
 	struct bytes value;
 
 	text = template_node_says(use, "false") ? NULL : content(s, template_node_string(s->tree, variable, path));
-	if (!template_node_is_text(text) || !template_node_spend(s->tree, variable, text->length) || !template_dotenv_find(text->text, name, &value))
+	if (!template_node_is_text(text) || !template_node_spend(s->tree, variable, text->length) ||
+	    !template_dotenv_find(text->text, name, &value))
 		return NULL;
 	if (memchr(value.p, '$', value.n) != NULL || !bytes_utf8(value))
-		return template_given_need(s->given, s->tree, variable, template_node_text(variable), "is not plain text in its .env file");
+		return template_given_need(s->given, s->tree, variable, template_node_text(variable),
+		                           "is not plain text in its .env file");
 	if (use == NULL)
 		template_node_remark(s->notes, variable, "%.200s is taken from %.200s", variable->text, path);
 	return template_node_scalar(s->tree, variable, TEMPLATE_STRING, value);
 }
 
 /* The stage may come from a .env file.  So only one that needs no variable chooses the file, as in the framework. */
-static const struct template_node *environment(struct template_sls *s, const struct template_node *variable, const char *name)
+static const struct template_node *environment(struct template_sls *s, const struct template_node *variable,
+                                               const char *name)
 {
 	const struct template_node *own = template_node_get(template_node_get(s->root, "provider"), "stage"), *value;
 	const char *text = s->given->variable != NULL ? s->given->variable(name) : NULL;
@@ -235,8 +244,12 @@ static struct bytes argument(struct bytes *text)
 	return a.n >= 2 && (a.p[0] == '\'' || a.p[0] == '"') ? (struct bytes){ a.p + 1, a.n - 2 } : a;
 }
 
-/* name: SOURCE:ADDRESS, with no variables in it.  *why: what to say if there is no value; *sure: the framework has none either. */
-static const struct template_node *look_up(struct template_sls *s, const struct template_node *name, const char **why, bool *sure)
+/*
+ * name: SOURCE:ADDRESS, with no variables in it.  *why: what to say if there is no value; *sure: the framework has none
+ * either.
+ */
+static const struct template_node *look_up(struct template_sls *s, const struct template_node *name, const char **why,
+                                           bool *sure)
 {
 	struct bytes rest = template_node_text(name);
 	const struct template_node *value = template_given_find(s->given, s->tree, name, rest);
@@ -258,14 +271,20 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 		return template_node_string(s->tree, name, s->given->account);
 	if (skip(&rest, "opt:")) {
 		s->given->stage_used |= bytes_is(rest, "stage");
-		text = bytes_is(rest, "stage") ? s->given->stage : bytes_is(rest, "region") && s->given->region_chosen ? s->given->region : NULL;
-		return text != NULL ? template_node_string(s->tree, name, text) : template_given_find(s->given, s->tree, name, rest);
+		text = bytes_is(rest, "stage")                               ? s->given->stage
+		       : bytes_is(rest, "region") && s->given->region_chosen ? s->given->region
+		                                                             : NULL;
+		return text != NULL ? template_node_string(s->tree, name, text)
+		                    : template_given_find(s->given, s->tree, name, rest);
 	}
 	if (skip(&rest, "env:"))
 		return environment(s, name, (const char *)rest.p);
 	if (skip(&rest, "strToBool(")) {
 		rest = argument(&rest);
-		return template_node_scalar(s->tree, name, TEMPLATE_WORD, bytes_is(rest, "0") ? BYTES_LIT("false") : bytes_is(rest, "1") ? BYTES_LIT("true") : rest);
+		return template_node_scalar(s->tree, name, TEMPLATE_WORD,
+		                            bytes_is(rest, "0")   ? BYTES_LIT("false")
+		                            : bytes_is(rest, "1") ? BYTES_LIT("true")
+		                                                  : rest);
 	}
 	*why = "is known only to a deployment";
 	*sure = false;
@@ -281,8 +300,8 @@ static const struct template_node *look_up(struct template_sls *s, const struct 
 /* --- variables */
 
 /* One of a variable's alternatives.  NULL: it has no value, and *missing, unless it is set, says so. */
-static const struct template_node *alternative(struct template_sls *s, const struct template_node *at, struct bytes text, bool last,
-                                               const struct template_node **missing)
+static const struct template_node *alternative(struct template_sls *s, const struct template_node *at,
+                                               struct bytes text, bool last, const struct template_node **missing)
 {
 	const struct template_node *name, *value;
 	const char *why;
@@ -299,7 +318,8 @@ static const struct template_node *alternative(struct template_sls *s, const str
 	if (value != NULL && (value->kind != TEMPLATE_NULL || last))
 		return value;
 	if (!sure && !last)
-		template_node_remark(s->notes, at, "%.200s %s, so its fallback is taken; --parameter sets it", name->text, why);
+		template_node_remark(s->notes, at, "%.200s %s, so its fallback is taken; --parameter sets it",
+		                     name->text, why);
 	if (*missing == NULL && template_node_says(name, "opt:stage"))
 		*missing = template_node_unknown(s->tree, at, "opt:stage is not set; give it with --stage NAME");
 	if (*missing == NULL)
@@ -326,7 +346,8 @@ static const struct template_node *variable(struct template_sls *s, const struct
 /* A text that is one variable becomes its value, of whatever kind. */
 static const struct template_node *expand(struct template_sls *s, const struct template_node *at, struct bytes text)
 {
-	const struct template_node part = { .line = at->line, .file = at->file, .length = text.n }, *whole = NULL, *doubts = NULL;
+	const struct template_node part = { .line = at->line, .file = at->file, .length = text.n }, *whole = NULL,
+				   *doubts = NULL;
 	struct buf out = { 0 };
 
 	if (!template_node_enter(s->tree, &part))

@@ -1,7 +1,7 @@
 /*
  * template_sls: replaces the variables of the Serverless Framework, ${SOURCE:ADDRESS, FALLBACK...}.
- * Sources that are known: self, opt, env, param, sls, aws, file(PATH) and strToBool(TEXT).  Any variable can be given as a parameter.
- * ${Name} and ${AWS::Region} are left for Fn::Sub.
+ * Sources that are known: self, opt, env, param, sls, aws, file(PATH) and strToBool(TEXT).  Any variable can be given
+ * as a parameter.  ${Name} and ${AWS::Region} are left for Fn::Sub.
  * Does not: run JavaScript, ask AWS.
  */
 #ifndef DDB_TEMPLATE_TEMPLATE_SLS_H
@@ -14,7 +14,7 @@
 struct template_sls {
 	struct template_tree *tree;
 	struct template_given *given;
-	const struct template_node *root;                /* what self is */
+	const struct template_node *root; /* what self is */
 	struct buf *notes;
 
 	/* private */

@@ -13,22 +13,39 @@ struct property {
 	const char *name;
 	enum type type;
 	bool needed;
-	const struct property *of;                       /* MAP: its members; LIST: those of each element, or NULL for texts */
+	const struct property *of; /* MAP: its members; LIST: those of each element, or NULL for texts */
 };
 
-#define END { NULL, TEXT, false, NULL }
+#define END                             \
+	{                               \
+		NULL, TEXT, false, NULL \
+	}
 
-static const struct property attribute[] = { { "AttributeName", TEXT, true, NULL }, { "AttributeType", TEXT, true, NULL }, END };
+static const struct property attribute[] = { { "AttributeName", TEXT, true, NULL },
+	                                     { "AttributeType", TEXT, true, NULL },
+	                                     END };
 static const struct property key[] = { { "AttributeName", TEXT, true, NULL }, { "KeyType", TEXT, true, NULL }, END };
-static const struct property projection[] = { { "ProjectionType", TEXT, false, NULL }, { "NonKeyAttributes", LIST, false, NULL }, END };
-static const struct property provisioned[] = { { "ReadCapacityUnits", NUMBER, true, NULL }, { "WriteCapacityUnits", NUMBER, true, NULL }, END };
-static const struct property on_demand[] = { { "MaxReadRequestUnits", NUMBER, false, NULL }, { "MaxWriteRequestUnits", NUMBER, false, NULL }, END };
-static const struct property warm[] = { { "ReadUnitsPerSecond", NUMBER, false, NULL }, { "WriteUnitsPerSecond", NUMBER, false, NULL }, END };
-static const struct property stream[] = { { "StreamEnabled", FLAG, false, NULL }, { "StreamViewType", TEXT, false, NULL }, END };
+static const struct property projection[] = { { "ProjectionType", TEXT, false, NULL },
+	                                      { "NonKeyAttributes", LIST, false, NULL },
+	                                      END };
+static const struct property provisioned[] = { { "ReadCapacityUnits", NUMBER, true, NULL },
+	                                       { "WriteCapacityUnits", NUMBER, true, NULL },
+	                                       END };
+static const struct property on_demand[] = { { "MaxReadRequestUnits", NUMBER, false, NULL },
+	                                     { "MaxWriteRequestUnits", NUMBER, false, NULL },
+	                                     END };
+static const struct property warm[] = { { "ReadUnitsPerSecond", NUMBER, false, NULL },
+	                                { "WriteUnitsPerSecond", NUMBER, false, NULL },
+	                                END };
+static const struct property stream[] = { { "StreamEnabled", FLAG, false, NULL },
+	                                  { "StreamViewType", TEXT, false, NULL },
+	                                  END };
 static const struct property encryption[] = { { "Enabled", FLAG, false, NULL }, END };
 static const struct property tag[] = { { "Key", TEXT, true, NULL }, { "Value", TEXT, true, NULL }, END };
 static const struct property ttl[] = { { "AttributeName", TEXT, false, NULL }, { "Enabled", FLAG, true, NULL }, END };
-static const struct property recovery[] = { { "PointInTimeRecoveryEnabled", FLAG, false, NULL }, { "RecoveryPeriodInDays", NUMBER, false, NULL }, END };
+static const struct property recovery[] = { { "PointInTimeRecoveryEnabled", FLAG, false, NULL },
+	                                    { "RecoveryPeriodInDays", NUMBER, false, NULL },
+	                                    END };
 
 static const struct property secondary_index[] = {
 	{ "IndexName", TEXT, true, NULL },
@@ -37,7 +54,7 @@ static const struct property secondary_index[] = {
 	{ "ProvisionedThroughput", MAP, false, provisioned },
 	{ "OnDemandThroughput", MAP, false, on_demand },
 	{ "WarmThroughput", MAP, false, warm },
-	END
+	END,
 };
 
 static const struct property table[] = {
@@ -56,7 +73,7 @@ static const struct property table[] = {
 	{ "Tags", LIST, false, tag },
 	{ "TimeToLiveSpecification", MAP, false, ttl },
 	{ "PointInTimeRecoverySpecification", MAP, false, recovery },
-	END
+	END,
 };
 
 struct writer {
@@ -102,7 +119,8 @@ void template_table_json(struct template_tree *t, const struct template_node *no
 		json_write_array(w);
 		put_members(t, node, w);
 		json_write_array_end(w);
-	} else if (node->kind == TEMPLATE_WORD && (bytes_is(text, "true") || bytes_is(text, "false") || is_number(text))) {
+	} else if (node->kind == TEMPLATE_WORD &&
+	           (bytes_is(text, "true") || bytes_is(text, "false") || is_number(text))) {
 		json_write_raw(w, text);
 	} else if (template_node_is_text(node)) {
 		json_write_string(w, text);
@@ -133,7 +151,8 @@ static bool whole_number(const struct template_node *node, uint64_t *n)
 	size_t length = strcspn(node->text, ".");
 	const char *fraction = node->text + length + (node->text[length] == '.');
 	char *digits = mem_copy(node->text, length);
-	bool is = template_node_is_text(node) && opt_u64(digits, n) && fraction[strspn(fraction, "0")] == '\0' && strlen(fraction) < 3;
+	bool is = template_node_is_text(node) && opt_u64(digits, n) && fraction[strspn(fraction, "0")] == '\0' &&
+	          strlen(fraction) < 3;
 
 	free(digits);
 	return is;
@@ -202,7 +221,7 @@ static void put(struct writer *w, const struct template_node *node, const struct
 		template_node_report(&w->out->problems, node->text);
 	else if (p->type == TEXT && template_node_is_text(node))
 		json_write_string(&w->w, template_node_text(node));
-	else if (p->type == NUMBER && template_node_says(node, "-1"))        /* no maximum */
+	else if (p->type == NUMBER && template_node_says(node, "-1")) /* no maximum */
 		json_write_number(&w->w, BYTES_LIT("-1"));
 	else if (p->type == NUMBER && whole_number(node, &n))
 		json_write_u64(&w->w, n);
@@ -213,13 +232,15 @@ static void put(struct writer *w, const struct template_node *node, const struct
 	else if (p->type == LIST && node->kind == TEMPLATE_LIST)
 		put_list(w, node, p);
 	else if (template_node_is_text(node))
-		template_node_remark(&w->out->problems, node, "%s takes %s, not \"%.100s\"", p->name, wanted[p->type], node->text);
+		template_node_remark(&w->out->problems, node, "%s takes %s, not \"%.100s\"", p->name, wanted[p->type],
+		                     node->text);
 	else
 		template_node_remark(&w->out->problems, node, "%s takes %s here", p->name, wanted[p->type]);
 	template_node_leave(w->tree);
 }
 
-void template_table_write(struct template_tree *t, const struct template_node *properties, bool request, struct template_table *out)
+void template_table_write(struct template_tree *t, const struct template_node *properties, bool request,
+                          struct template_table *out)
 {
 	const struct template_node *expiry = template_node_get(properties, "TimeToLiveSpecification");
 	const struct property whole = { "the table", MAP, true, table };
@@ -229,5 +250,6 @@ void template_table_write(struct template_tree *t, const struct template_node *p
 	if (flag_of(template_node_get(expiry, "Enabled")) == 1 && template_node_get(expiry, "AttributeName") == NULL)
 		template_node_remark(&out->problems, expiry, "TimeToLiveSpecification has no AttributeName");
 	if (out->schema.over)
-		template_node_fail(t, properties, "a table takes more than %zu MB, with aliases expanded", out->schema.max >> 20);
+		template_node_fail(t, properties, "a table takes more than %zu MB, with aliases expanded",
+		                   out->schema.max >> 20);
 }

@@ -1,7 +1,7 @@
 /*
  * template_table: writes a table's properties, and any other tree, as JSON.
- * Properties have the names that they have in CreateTable.  Numbers and booleans may be texts, and texts may look like numbers:
- * the property decides.  Nulls and empty lists are left out.
+ * Properties have the names that they have in CreateTable.  Numbers and booleans may be texts, and texts may look like
+ * numbers: the property decides.  Nulls and empty lists are left out.
  */
 #ifndef DDB_TEMPLATE_TEMPLATE_TABLE_H
 #define DDB_TEMPLATE_TEMPLATE_TABLE_H
@@ -13,7 +13,8 @@
  * Fill out->schema, and add to its problems and notes.
  *   request  the properties are meant for a server: all are written, known or not, and none is missed
  */
-void template_table_write(struct template_tree *t, const struct template_node *properties, bool request, struct template_table *out);
+void template_table_write(struct template_tree *t, const struct template_node *properties, bool request,
+                          struct template_table *out);
 
 /* A word becomes a number or a boolean if it looks like one. */
 void template_table_json(struct template_tree *t, const struct template_node *node, struct json_write *w);

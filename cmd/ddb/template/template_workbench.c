@@ -3,28 +3,32 @@
 #include "base/mem.h"
 #include "template/template_table.h"
 
-#define ATTRIBUTES_MAX 256                               /* in the keys of a table and of its indexes */
+#define ATTRIBUTES_MAX 256 /* in the keys of a table and of its indexes */
 
 struct model {
 	struct template_tree *tree;
 	struct template_table *out;
 	const struct template_node *attributes[ATTRIBUTES_MAX];
 	size_t n;
-	const struct template_node *units;               /* of the table; NULL: it is on demand */
-	unsigned line;                                   /* in which out->items ends */
+	const struct template_node *units; /* of the table; NULL: it is on demand */
+	unsigned line;                     /* in which out->items ends */
 };
 
 /* --- keys */
 
 static void define(struct model *m, const struct template_node *attribute)
 {
-	const struct template_node *name = template_node_get(attribute, "AttributeName"), *type = template_node_get(attribute, "AttributeType");
+	const struct template_node *name = template_node_get(attribute, "AttributeName"),
+				   *type = template_node_get(attribute, "AttributeType");
 
 	for (size_t i = 0; i < m->n && template_node_spend(m->tree, attribute, template_node_text(name).n); i++) {
-		if (!bytes_eq(template_node_text(name), template_node_text(template_node_get(m->attributes[i], "AttributeName"))))
+		if (!bytes_eq(template_node_text(name),
+		              template_node_text(template_node_get(m->attributes[i], "AttributeName"))))
 			continue;
-		if (!bytes_eq(template_node_text(type), template_node_text(template_node_get(m->attributes[i], "AttributeType"))))
-			template_node_remark(&m->out->problems, attribute, "this attribute has another type in line %u", m->attributes[i]->line);
+		if (!bytes_eq(template_node_text(type),
+		              template_node_text(template_node_get(m->attributes[i], "AttributeType"))))
+			template_node_remark(&m->out->problems, attribute, "this attribute has another type in line %u",
+			                     m->attributes[i]->line);
 		return;
 	}
 	if (m->n == ATTRIBUTES_MAX)
@@ -36,12 +40,16 @@ static void define(struct model *m, const struct template_node *attribute)
 /* part: an attribute, or a list of them. */
 static void add_part(struct model *m, struct buf *keys, const struct template_node *part, const char *type)
 {
-	for (size_t i = 0; part != NULL && m->tree->error == NULL && i < (part->kind == TEMPLATE_LIST ? part->n : 1); i++) {
+	for (size_t i = 0; part != NULL && m->tree->error == NULL && i < (part->kind == TEMPLATE_LIST ? part->n : 1);
+	     i++) {
 		const struct template_node *attribute = part->kind == TEMPLATE_LIST ? part->v[i].value : part;
-		const struct template_node *key = template_node_with(m->tree, NULL, "KeyType", template_node_string(m->tree, attribute, type));
+		const struct template_node *key = template_node_with(m->tree, NULL, "KeyType",
+		                                                     template_node_string(m->tree, attribute, type));
 
 		define(m, attribute);
-		template_node_add(m->tree, keys, NULL, template_node_with(m->tree, key, "AttributeName", template_node_get(attribute, "AttributeName")));
+		template_node_add(m->tree, keys, NULL,
+		                  template_node_with(m->tree, key, "AttributeName",
+		                                     template_node_get(attribute, "AttributeName")));
 	}
 }
 
@@ -49,7 +57,8 @@ static void add_part(struct model *m, struct buf *keys, const struct template_no
 static const struct template_node *with_key(void *arg, const struct template_node *p)
 {
 	struct model *m = arg;
-	const struct template_node *key = template_node_get(p, "KeyAttributes"), *settings = template_node_get(p, "ProvisionedCapacitySettings");
+	const struct template_node *key = template_node_get(p, "KeyAttributes"),
+				   *settings = template_node_get(p, "ProvisionedCapacitySettings");
 	const struct template_node *units = template_node_get(settings, "ProvisionedThroughput");
 	struct buf keys = { 0 };
 
@@ -58,11 +67,13 @@ static const struct template_node *with_key(void *arg, const struct template_nod
 	add_part(m, &keys, template_node_get(key, "PartitionKey"), "HASH");
 	add_part(m, &keys, template_node_get(key, "SortKey"), "RANGE");
 	p = template_node_with(m->tree, p, "KeySchema", template_node_close(m->tree, key, TEMPLATE_LIST, &keys));
-	if (m->units != NULL && (template_node_get(settings, "AutoScalingRead") != NULL || template_node_get(settings, "AutoScalingWrite") != NULL))
+	if (m->units != NULL && (template_node_get(settings, "AutoScalingRead") != NULL ||
+	                         template_node_get(settings, "AutoScalingWrite") != NULL))
 		template_node_remark(&m->out->notes, settings, "auto scaling is left out");
 	if (m->units != NULL)
 		p = template_node_with(m->tree, p, "ProvisionedThroughput", units != NULL ? units : m->units);
-	return template_node_without(m->tree, template_node_without(m->tree, p, "KeyAttributes"), "ProvisionedCapacitySettings");
+	return template_node_without(m->tree, template_node_without(m->tree, p, "KeyAttributes"),
+	                             "ProvisionedCapacitySettings");
 }
 
 /* --- items */
@@ -88,27 +99,32 @@ static void put_items(struct model *m, const struct template_node *holder)
 /* In the order of the file. */
 static void put_all_items(struct model *m, const struct template_node *model)
 {
-	const struct template_node *own = template_node_get(model, "TableData"), *facets = template_node_get(model, "TableFacets");
+	const struct template_node *own = template_node_get(model, "TableData"),
+				   *facets = template_node_get(model, "TableFacets");
 	bool first = own != NULL && facets != NULL && own->line < facets->line;
 
 	if (first)
 		put_items(m, model);
-	for (size_t i = 0; i < template_node_count(facets) && template_node_spend(m->tree, facets, sizeof *facets->v); i++)
+	for (size_t i = 0; i < template_node_count(facets) && template_node_spend(m->tree, facets, sizeof *facets->v);
+	     i++)
 		put_items(m, facets->v[i].value);
 	if (!first)
 		put_items(m, model);
 }
 
-const struct template_node *template_workbench_table(struct template_tree *t, const struct template_node *model, struct template_table *out)
+const struct template_node *template_workbench_table(struct template_tree *t, const struct template_node *model,
+                                                     struct template_table *out)
 {
 	/* These are for the designer, or are read here. */
-	static const char *const others[] = { "NonKeyAttributes", "DataAccess", "SampleDataFormats", "TableFacets", "TableData", "BillingMode" };
+	static const char *const others[] = { "NonKeyAttributes", "DataAccess", "SampleDataFormats",
+		                              "TableFacets",      "TableData",  "BillingMode" };
 	const struct template_node *indexes = template_node_get(model, "GlobalSecondaryIndexes"), *p;
 	struct model m = { .tree = t, .out = out, .line = 1 };
 	struct buf definitions = { 0 };
 
 	if (!template_node_says(template_node_get(model, "BillingMode"), "PAY_PER_REQUEST"))
-		m.units = template_node_get(template_node_get(model, "ProvisionedCapacitySettings"), "ProvisionedThroughput");
+		m.units = template_node_get(template_node_get(model, "ProvisionedCapacitySettings"),
+		                            "ProvisionedThroughput");
 	put_all_items(&m, model);
 	p = with_key(&m, model);
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
@@ -117,5 +133,6 @@ const struct template_node *template_workbench_table(struct template_tree *t, co
 		p = template_node_with(t, p, "GlobalSecondaryIndexes", template_node_each(t, indexes, with_key, &m));
 	for (size_t i = 0; i < m.n; i++)
 		template_node_add(t, &definitions, NULL, m.attributes[i]);
-	return template_node_with(t, p, "AttributeDefinitions", template_node_close(t, model, TEMPLATE_LIST, &definitions));
+	return template_node_with(t, p, "AttributeDefinitions",
+	                          template_node_close(t, model, TEMPLATE_LIST, &definitions));
 }

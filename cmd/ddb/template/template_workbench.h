@@ -8,6 +8,7 @@
 #include "template/template.h"
 
 /* Returns properties for template_table; fills out->items, and adds to its problems and notes. */
-const struct template_node *template_workbench_table(struct template_tree *t, const struct template_node *model, struct template_table *out);
+const struct template_node *template_workbench_table(struct template_tree *t, const struct template_node *model,
+                                                     struct template_table *out);
 
 #endif

@@ -36,9 +36,13 @@ int down_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_MS(0, "wait", "TIME", "how long to wait for the end (60s)", &wait_ms, 0, 86400000),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb down", NULL, "stop the cluster of a home", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb down",
+		.what = "stop the cluster of a home",
+		.opts = opts,
+	};
 	int pidfd, code = DDB_EXIT_DONE;
 	char *home;
 	pid_t pid;

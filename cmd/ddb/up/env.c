@@ -50,7 +50,8 @@ static const char fish_function[] =
 	"\t\t\tcase --endpoint-url '--endpoint-url=*'\n"
 	"\t\t\t\tset endpoint ''\n"
 	"\t\t\t\tbreak\n"
-	"\t\t\tcase --region --profile --output --query --ca-bundle --color --cli-read-timeout --cli-connect-timeout --cli-binary-format\n"
+	"\t\t\tcase --region --profile --output --query --ca-bundle --color --cli-read-timeout --cli-connect-timeout "
+	"--cli-binary-format\n"
 	"\t\t\t\tset skip 1\n"
 	"\t\t\tcase '-*'\n"
 	"\t\t\tcase '*'\n"
@@ -77,13 +78,16 @@ static void put(struct buf *b, enum shell shell, const char *name, const char *v
 
 static void put_unset(struct buf *b, enum shell shell)
 {
-	static const char *const names[] = { "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_DYNAMODB", "AWS_ACCESS_KEY_ID",
-		"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_REGION", "AWS_DEFAULT_REGION", "DDB_HOME",
-		"AWS_EC2_METADATA_DISABLED" };
+	static const char *const names[] = { "AWS_ENDPOINT_URL",         "AWS_ENDPOINT_URL_DYNAMODB",
+		                             "AWS_ACCESS_KEY_ID",        "AWS_SECRET_ACCESS_KEY",
+		                             "AWS_SESSION_TOKEN",        "AWS_REGION",
+		                             "AWS_DEFAULT_REGION",       "DDB_HOME",
+		                             "AWS_EC2_METADATA_DISABLED" };
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		buf_fmt(b, shell == SHELL_FISH ? "set -e %s;\n" : "unset %s\n", names[i]);
-	buf_str(b, shell == SHELL_FISH ? "functions -q aws; and functions -e aws;\n" : "unset -f aws 2>/dev/null || :\n");
+	buf_str(b,
+	        shell == SHELL_FISH ? "functions -q aws; and functions -e aws;\n" : "unset -f aws 2>/dev/null || :\n");
 }
 
 static int put_settings(struct buf *b, enum shell shell, const char *home)
@@ -104,8 +108,8 @@ static int put_settings(struct buf *b, enum shell shell, const char *home)
 	put(b, shell, "AWS_ACCESS_KEY_ID", id);
 	put(b, shell, "AWS_SECRET_ACCESS_KEY", secret);
 	/* An old session token would be sent with the new key, and some SDKs prefer a profile to the keys above. */
-	buf_str(b, shell == SHELL_FISH ? "set -e AWS_SESSION_TOKEN;\nset -e AWS_PROFILE;\nset -e AWS_DEFAULT_PROFILE;\n" :
-	                                 "unset AWS_SESSION_TOKEN AWS_PROFILE AWS_DEFAULT_PROFILE\n");
+	buf_str(b, shell == SHELL_FISH ? "set -e AWS_SESSION_TOKEN;\nset -e AWS_PROFILE;\nset -e AWS_DEFAULT_PROFILE;\n"
+	                               : "unset AWS_SESSION_TOKEN AWS_PROFILE AWS_DEFAULT_PROFILE\n");
 	put(b, shell, "AWS_REGION", client_region(c));
 	put(b, shell, "AWS_DEFAULT_REGION", client_region(c));
 	put(b, shell, "AWS_EC2_METADATA_DISABLED", "true");
@@ -127,9 +131,13 @@ int env_run(int argc, char **argv)
 		OPT_FLAG(0, "sh", "for sh, bash, zsh and their like (the default)", &sh),
 		OPT_FLAG(0, "fish", "for fish: ddb env --fish | source", &fish),
 		OPT_FLAG('u', "unset", "take the settings back", &unset),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb env", NULL, "print settings for clients: eval \"$(ddb env)\"", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb env",
+		.what = "print settings for clients: eval \"$(ddb env)\"",
+		.opts = opts,
+	};
 	enum shell shell;
 	struct buf b = { 0 };
 	char *home;

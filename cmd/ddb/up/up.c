@@ -94,8 +94,8 @@ static void describe_service(const struct up *u, struct buf *out)
 		buf_str(out, "any key and region");
 	else
 		buf_fmt(out, "region %s", u->cluster.region != NULL ? u->cluster.region : cred_region());
-	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster), up_home_replicas(&u->cluster) == 1 ? "" : "s",
-		(double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster),
+	        up_home_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
@@ -118,7 +118,9 @@ void up_announce(struct up *u)
 	if (u->router)
 		describe_service(u, &b);
 	else
-		buf_fmt(&b, "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n", u->home);
+		buf_fmt(&b,
+		        "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n",
+		        u->home);
 	if (u->detach)
 		buf_fmt(&b, "  stop it  %s down%s\n", program_invocation_name, option);
 	else
@@ -179,7 +181,7 @@ static void add_archive(struct up *u)
 	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "archive", "ddb-archive");
 	char *at = endpoint_text(u->at.host, u->at.port), *url = mem_fmt("http://%s", at);
 
-	setenv(CLUSTER_ROUTER, url, 1);                  /* the agent starts before the home has a port */
+	setenv(CLUSTER_ROUTER, url, 1); /* the agent starts before the home has a port */
 	free(url);
 	free(at);
 	up_child_command(c, "agent");
@@ -210,12 +212,15 @@ static void add_router(struct up *u)
 
 static void add_children(struct up *u)
 {
-	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children);    /* nodes may come later */
+	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children); /* nodes may come later */
 	if (up_hosts_here(u, &u->cluster.memds))
 		up_child_add(u, UP_MEMDS, "memds", "ddb-memds");
 	if (up_hosts_here(u, &u->cluster.autoadmin))
 		add_autoadmin(u);
-	/* Routers ask the archive of their own host.  A directory there would have what one of them was asked for, and no other. */
+	/*
+	 * Routers ask the archive of their own host.  A directory there would have what one of them was asked for, and
+	 * no other.
+	 */
 	if (u->router && (!u->hosts || u->cluster.archive.url != NULL))
 		add_archive(u);
 	if (throttles(u) && up_hosts_here(u, &u->cluster.gac))
@@ -277,9 +282,21 @@ static int serve(struct up *u)
 
 void up_init(struct up *u)
 {
-	*u = (struct up){ .lock = -1, .reserved = -1, .tell = -1, .born_ms = uv_hrtime() / 1000000, .region = cred_region(), .sweep_ms = UP_UNSAID,
-		.ttl_change_ms = UP_UNSAID, .archive_bytes = UP_UNSAID, .archive_jobs = UP_UNSAID, .split_bytes = UP_UNSAID, .split_hot_ms = UP_UNSAID,
-		.collection_bytes = UP_UNSAID, .replace_ms = UP_UNSAID, .table_wait_ms = UP_UNSAID, .scrub_ms = 7 * 86400000u };
+	*u = (struct up){ .lock = -1,
+		          .reserved = -1,
+		          .tell = -1,
+		          .born_ms = uv_hrtime() / 1000000,
+		          .region = cred_region(),
+		          .sweep_ms = UP_UNSAID,
+		          .ttl_change_ms = UP_UNSAID,
+		          .archive_bytes = UP_UNSAID,
+		          .archive_jobs = UP_UNSAID,
+		          .split_bytes = UP_UNSAID,
+		          .split_hot_ms = UP_UNSAID,
+		          .collection_bytes = UP_UNSAID,
+		          .replace_ms = UP_UNSAID,
+		          .table_wait_ms = UP_UNSAID,
+		          .scrub_ms = 7 * 86400000u };
 }
 
 int up_start(struct up *u, const char *home)
@@ -328,48 +345,68 @@ int up_run(int argc, char **argv)
 	struct buf why = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_U64('p', "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &port, 0, 65535),
-		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all", &listen),
+		OPT_U64('p', "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &port, 0,
+		        65535),
+		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all",
+		        &listen),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
-		OPT_CHOICE(0, "replicas", "1|3", "nodes that hold each item, each in a zone (first start only; 3)", &replicas,
-		           replica_choices),
-		OPT_STR(0, "region", "NAME", "region of the cluster (first start only; AWS_REGION, us-east-1)", &u.region),
+		OPT_CHOICE(0, "replicas", "1|3", "nodes that hold each item, each in a zone (first start only; 3)",
+		           &replicas, replica_choices),
+		OPT_STR(0, "region", "NAME", "region of the cluster (first start only; AWS_REGION, us-east-1)",
+		        &u.region),
 		OPT_STR(0, "credentials", "FILE", "keys that clients sign with, in the format of ~/.aws/credentials",
 		        &u.credentials),
-		OPT_FLAG(0, "new-cluster", "of several hosts: none of them has ever served (first start only)", &u.new_cluster),
+		OPT_FLAG(0, "new-cluster", "of several hosts: none of them has ever served (first start only)",
+		         &u.new_cluster),
 		ORIGIN_CHECK_OPTS(u.guard),
-		OPT_FLAG(0, "no-throttle", "let tables have more than their throughput; --any-key does, too", &u.no_throttle),
+		OPT_FLAG(0, "no-throttle", "let tables have more than their throughput; --any-key does, too",
+		         &u.no_throttle),
 		OPT_FLAG(0, "throttle", "hold them to it from now on, in a home of an earlier version", &u.throttle),
 		THROUGHPUT_LIMITS_OPTS(u.figures),
 		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u.wait_ms, 100, 86400000),
-		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)", &u.sweep_ms,
-		       10, 86400000),
-		OPT_MS(0, "table-wait", "TIME", "the answer to a change of a table waits so long for the table to be ready (1s)",
+		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)",
+		       &u.sweep_ms, 10, 86400000),
+		OPT_MS(0, "table-wait", "TIME",
+		       "the answer to a change of a table waits so long for the table to be ready (1s)",
 		       &u.table_wait_ms, 0, 8000),
-		OPT_MS(0, "drain-wait", "TIME", "at the end, let load balancers know for this long before requests are refused (0)",
+		OPT_MS(0, "drain-wait", "TIME",
+		       "at the end, let load balancers know for this long before requests are refused (0)",
 		       &u.drain_wait_ms, 0, 30000),
-		OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &u.ttl_change_ms,
-		       0, 86400000),
-		OPT_MS(0, "scrub", "TIME", "verify all data once in that time, a little every now and then; 0: do not (7d)", &u.scrub_ms, 0,
-			UINT64_MAX / 4),
-		OPT_U64(0, "archive-jobs", "N", "run so many backups, restores, exports and imports of each kind at once (2)", &u.archive_jobs, 1, 500),
-		OPT_SIZE(0, "archive-bytes", "BYTES", "keep no more than this for restores; their window becomes shorter then", &u.archive_bytes,
-			 1u << 20, 1ull << 50),
-		OPT_SIZE(0, "collection-size", "BYTES", "most that the items of one partition key may have, if the table has local indexes (10G)",
-			 &u.collection_bytes, 1024, 1ull << 50),
-		OPT_MS(0, "replace-after", "TIME", "make the replicas of a node anew on others of its zone when it is down for so long", &u.replace_ms,
-		       1000, 30 * 86400000ull),
-		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)", &u.split_bytes, 0, 1ull << 50),
-		OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)", &u.split_hot_ms, 0, 86400000),
-		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level, daemon_log_levels),
-		OPT_END
+		OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)",
+		       &u.ttl_change_ms, 0, 86400000),
+		OPT_MS(0, "scrub", "TIME",
+		       "verify all data once in that time, a little every now and then; 0: do not (7d)", &u.scrub_ms, 0,
+		       UINT64_MAX / 4),
+		OPT_U64(0, "archive-jobs", "N",
+		        "run so many backups, restores, exports and imports of each kind at once (2)", &u.archive_jobs,
+		        1, 500),
+		OPT_SIZE(0, "archive-bytes", "BYTES",
+		         "keep no more than this for restores; their window becomes shorter then", &u.archive_bytes,
+		         1u << 20, 1ull << 50),
+		OPT_SIZE(0, "collection-size", "BYTES",
+		         "most that the items of one partition key may have, if the table has local indexes (10G)",
+		         &u.collection_bytes, 1024, 1ull << 50),
+		OPT_MS(0, "replace-after", "TIME",
+		       "make the replicas of a node anew on others of its zone when it is down for so long",
+		       &u.replace_ms, 1000, 30 * 86400000ull),
+		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)",
+		         &u.split_bytes, 0, 1ull << 50),
+		OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)",
+		       &u.split_hot_ms, 0, 86400000),
+		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level,
+		           daemon_log_levels),
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb up", NULL, "run a cluster of three zones on this machine", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb up",
+		.what = "run a cluster of three zones on this machine",
+		.opts = opts,
+	};
 
 	up_init(&u);
 	opt_parse(&usage, argc, argv);
-	log_open("ddb");                                 /* a daemon now */
+	log_open("ddb"); /* a daemon now */
 	if (u.ephemeral && home != NULL)
 		opt_fail(&usage, "--ephemeral makes a home of its own; --home does not go with it");
 	if (u.throttle && (u.no_throttle || u.guard.any_key))

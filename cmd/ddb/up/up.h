@@ -2,9 +2,11 @@
  * up: what the files of `ddb up` share.
  *
  *	up.c        options; goes into the background              up_child.c  starts, watches and restarts one process
- *	up_home.c   makes the files that daemons need              up_run.c    the loop: until ready, then until told to stop
+ *	up_home.c   makes the files that daemons need              up_run.c    the loop: until ready, then until told to
+ *      stop
  *	up_listen.c the address and port of the router             up_scrub.c  verifies the data, again and again
- *	up_hosts.c  which processes of the cluster run here        up_local.c  `ddb local`: DynamoDB Local's arguments as options
+ *	up_hosts.c  which processes of the cluster run here        up_local.c  `ddb local`: DynamoDB Local's arguments
+ *      as options
  */
 #ifndef DDB_UP_UP_H
 #define DDB_UP_UP_H
@@ -16,114 +18,117 @@
 #include "http/origin_check.h"
 #include "proto/throughput_limits.h"
 
-#define UP_PORT 8000                                     /* by default */
+#define UP_PORT 8000 /* by default */
 #define UP_CHILDREN_MAX (5 + CLUSTER_NODES_MAX)
-#define UP_AGAIN_MS 20                                   /* a child that died is started again after this, */
-#define UP_AGAIN_MS_MAX 5000                             /* doubled each time up to that, */
-#define UP_LIVED_MS 10000                                /* and at the beginning again once it has lived so long */
-#define UP_STOP_MS_MAX 12000                             /* a little more than a daemon gives itself (daemon.h) */
-#define UP_LOG_BYTES_MAX (16 << 20)                      /* a log that is longer at a start is put aside as NAME.log.1 */
+#define UP_AGAIN_MS 20              /* a child that died is started again after this, */
+#define UP_AGAIN_MS_MAX 5000        /* doubled each time up to that, */
+#define UP_LIVED_MS 10000           /* and at the beginning again once it has lived so long */
+#define UP_STOP_MS_MAX 12000        /* a little more than a daemon gives itself (daemon.h) */
+#define UP_LOG_BYTES_MAX (16 << 20) /* a log that is longer at a start is put aside as NAME.log.1 */
 
 #define UP_UNSAID UINT64_MAX
 
 struct up;
 
 /*
- * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come; memds goes
- * last, because the others ask it.
+ * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come; memds
+ * goes last, because the others ask it.
  */
 enum up_phase { UP_ROUTER, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
 
 struct up_child {
 	struct up *up;
 	enum up_phase phase;
-	char *name;                                      /* "node-a" */
-	char *program;                                   /* path */
-	char **args;                                     /* owned; NULL ends */
+	char *name;    /* "node-a" */
+	char *program; /* path */
+	char **args;   /* owned; NULL ends */
 	size_t args_n;
-	pid_t pid;                                       /* 0: not running */
-	bool ready;                                      /* has reported that it is ready since its last start */
-	bool removed;                                    /* it is in the cluster file no more: it is not started again */
+	pid_t pid;    /* 0: not running */
+	bool ready;   /* has reported that it is ready since its last start */
+	bool removed; /* it is in the cluster file no more: it is not started again */
 	uint64_t started_ms, again_ms, again_at;
-	char *dir;                                       /* owned: where `ddb deploy` had said its program was, at the last start; NULL: nowhere */
-	uv_poll_t poll;                                  /* of the pipe on which it reports that */
-	int ready_fd;                                    /* our end of that pipe; -1: none */
+	char *dir;      /* owned: where `ddb deploy` had said its program was, at the last start; NULL: nowhere */
+	uv_poll_t poll; /* of the pipe on which it reports that */
+	int ready_fd;   /* our end of that pipe; -1: none */
 	uv_timer_t again;
 };
 
 struct up {
 	/* from the options */
-	char *home;                                      /* absolute */
-	char *bin;                                       /* directory of the programs */
+	char *home; /* absolute */
+	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
-	uint64_t replicas;                               /* 0: as the home has them, or 3 */
-	const char *region;                              /* of a new cluster */
-	const char *credentials;                         /* a file to use, or NULL */
-	bool new_cluster;                                /* see up_hosts_first_life */
-	bool one_partition;                              /* new tables have one */
-	void (*greet)(const struct up *u, const void *arg, struct buf *out);     /* what is printed first when the cluster is ready; may be NULL */
+	uint64_t replicas;       /* 0: as the home has them, or 3 */
+	const char *region;      /* of a new cluster */
+	const char *credentials; /* a file to use, or NULL */
+	bool new_cluster;        /* see up_hosts_first_life */
+	bool one_partition;      /* new tables have one */
+	/* what is printed first when the cluster is ready; may be NULL */
+	void (*greet)(const struct up *u, const void *arg, struct buf *out);
 	const void *greet_arg;
-	struct throughput_limits figures;                          /* 0: not given */
-	bool throttle, no_throttle;                      /* from now on in every run; not in this one */
+	struct throughput_limits figures; /* 0: not given */
+	bool throttle, no_throttle;       /* from now on in every run; not in this one */
 	const char *log_level;
-	uint64_t collection_bytes;                       /* UP_UNSAID, too */
-	uint64_t drain_wait_ms;                          /* of the router */
+	uint64_t collection_bytes;                                       /* UP_UNSAID, too */
+	uint64_t drain_wait_ms;                                          /* of the router */
 	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSAID: the daemons' defaults */
-	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms;             /* the same */
-	uint64_t scrub_ms;                               /* in which all data is verified; 0: it is not */
-	struct endpoint at;                              /* where the router listens; the port is known once it is reserved */
-	struct origin_check guard;                              /* the router's */
+	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms; /* the same */
+	uint64_t scrub_ms;         /* in which all data is verified; 0: it is not */
+	struct endpoint at;        /* where the router listens; the port is known once it is reserved */
+	struct origin_check guard; /* the router's */
 	/* state */
-	int lock;                                        /* descriptor; -1: not locked */
-	int reserved;                                    /* a socket bound to the port, never listening */
-	int life[2];                                     /* a pipe.  Only we have its writing end, so daemons see when we die */
-	int tell;                                        /* with --detach: a pipe that takes our exit code to the first process */
+	int lock;     /* descriptor; -1: not locked */
+	int reserved; /* a socket bound to the port, never listening */
+	int life[2];  /* a pipe.  Only we have its writing end, so daemons see when we die */
+	int tell;     /* with --detach: a pipe that takes our exit code to the first process */
 	struct cluster cluster;
-	bool hosts;                                      /* some of its processes run on other hosts */
-	bool router;                                     /* one runs here */
+	bool hosts;  /* some of its processes run on other hosts */
+	bool router; /* one runs here */
 	uv_loop_t loop;
 	uv_signal_t signals[4];
 	uv_timer_t patience;
-	uv_fs_event_t changes;                           /* of the files in the home: nodes come and go with their lines in the cluster file */
+	uv_fs_event_t changes; /* of the files in the home: nodes come and go with their lines in the cluster file */
 	struct up_child *children;
 	size_t children_n;
-	pid_t probe;                                     /* of the process that asks whether the cluster answers */
+	pid_t probe; /* of the process that asks whether the cluster answers */
 	uv_timer_t scrub_timer;
-	pid_t scrub;                                     /* of ddb-scrub; 0: it does not run */
-	uint64_t born_ms, start_ms, wait_ms;             /* of the command; of the loop; 0: for ever */
+	pid_t scrub;                         /* of ddb-scrub; 0: it does not run */
+	uint64_t born_ms, start_ms, wait_ms; /* of the command; of the loop; 0: for ever */
 	bool ready, stopping;
-	enum up_phase phase;                             /* while stopping */
-	int signals_n;                                   /* how often we were told to stop */
+	enum up_phase phase; /* while stopping */
+	int signals_n;       /* how often we were told to stop */
 	int code;
 };
 
 /* --- up_home.c: each 0, or an exit code after saying why. */
 
 /*
- * Bring a locked home to where daemons can start: cluster file (made with that many nodes if there is none), credentials,
- * directories.  Sets cluster, hosts, router and first_life.
+ * Bring a locked home to where daemons can start: cluster file (made with that many nodes if there is none),
+ * credentials, directories.  Sets cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
-size_t up_home_replicas(const struct cluster *c);        /* how many an item has: one a zone, and no more than three */
-int up_home_started(struct up *u);                       /* notes that all nodes have served: a node without files has lost them */
-int up_home_ephemeral(struct up *u);                     /* makes a temporary directory, and sets home */
-void up_home_say_wiped(const struct up *u, const char *node);    /* before "node-a" starts: says if its disk was wiped */
+size_t up_home_replicas(const struct cluster *c); /* how many an item has: one a zone, and no more than three */
+int up_home_started(struct up *u);   /* notes that all nodes have served: a node without files has lost them */
+int up_home_ephemeral(struct up *u); /* makes a temporary directory, and sets home */
+void up_home_say_wiped(const struct up *u, const char *node); /* before "node-a" starts: says if its disk was wiped */
 
 /* --- up_hosts.c */
 
-int up_hosts_find(struct up *u);                         /* sets hosts and router.  An exit code after saying why, if nothing runs here */
-bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);   /* one of these processes runs here.  Without addresses it does */
+int up_hosts_find(struct up *u); /* sets hosts and router.  An exit code after saying why, if nothing runs here */
+/* one of these processes runs here.  Without addresses it does */
+bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
 /*
- * Sets first_life: may nodes without an identity take the one of the cluster file?  In a cluster that has served they must not, for
- * they would forget what they have promised.  A cluster of one host knows; otherwise the user must say that it is a new_cluster.
- * An exit code after saying why, if that cannot be true.
+ * Sets first_life: may nodes without an identity take the one of the cluster file?  In a cluster that has served they
+ * must not, for they would forget what they have promised.  A cluster of one host knows; otherwise the user must say
+ * that it is a new_cluster.  An exit code after saying why, if that cannot be true.
  */
 int up_hosts_first_life(struct up *u, bool new_cluster);
 
 /* --- up_listen.c */
 
 /*
- * Sets u->at from the options --listen (NULL) and --port (UP_UNSAID), and checks u->guard against it.  False with one line in why.
+ * Sets u->at from the options --listen (NULL) and --port (UP_UNSAID), and checks u->guard against it.  False with one
+ * line in why.
  */
 bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why);
 /* Keep the port for the router, now and when it is started again.  0, or an exit code after saying why. */
@@ -132,11 +137,12 @@ int up_listen_reserve(struct up *u);
 /* --- up_child.c */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program);
-void up_child_command(struct up_child *c, const char *command);  /* of a program that has several; comes before all arguments */
-void up_child_arg(struct up_child *c, const char *arg);  /* copied */
+/* of a program that has several; comes before all arguments */
+void up_child_command(struct up_child *c, const char *command);
+void up_child_arg(struct up_child *c, const char *arg); /* copied */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
-void up_child_time(struct up_child *c, const char *option, uint64_t ms); /* does nothing if ms is UP_UNSAID */
-void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes);     /* the same */
+void up_child_time(struct up_child *c, const char *option, uint64_t ms);     /* does nothing if ms is UP_UNSAID */
+void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes); /* the same */
 void up_child_figures(struct up_child *c, const struct throughput_limits *f);
 void up_child_start(struct up_child *c);
 void up_child_ended(struct up_child *c, int status);     /* status: from waitpid */
@@ -155,18 +161,19 @@ void up_run_give_up(struct up *u, int code);
 /* --- up_scrub.c */
 
 void up_scrub_begin(struct up *u);
-void up_scrub_look(struct up *u);                        /* some child has ended */
+void up_scrub_look(struct up *u); /* some child has ended */
 void up_scrub_end(struct up *u);
 
 /* --- up.c */
 
-void up_init(struct up *u);                              /* as if no option was given */
+void up_init(struct up *u); /* as if no option was given */
 /*
- * Run the cluster that the options in u describe, at u->at.  Returns an exit code when it has ended or, with detach, is ready.
+ * Run the cluster that the options in u describe, at u->at.  Returns an exit code when it has ended or, with detach, is
+ * ready.
  *   home  as home_find takes it; not used if the cluster is ephemeral
  */
 int up_start(struct up *u, const char *home);
 struct up_child *up_add_node(struct up *u, const char *node);
-void up_announce(struct up *u);                          /* tells the user, the home and the first process that we are ready */
+void up_announce(struct up *u); /* tells the user, the home and the first process that we are ready */
 
 #endif

@@ -24,8 +24,8 @@
 #define SHOWN_BYTES_MAX 600
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
-#define LOOK_MS 100                                      /* while a child waits to be started again, for another program */
-#define ABOVE 16                                         /* descriptors are moved above this number first, then to 3 and 4 */
+#define LOOK_MS 100 /* while a child waits to be started again, for another program */
+#define ABOVE 16    /* descriptors are moved above this number first, then to 3 and 4 */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program)
 {
@@ -160,7 +160,7 @@ static void become(struct up_child *c, int ready_fd, pid_t parent)
 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	if (getppid() != parent)
-		_exit(DDB_EXIT_UNAVAILABLE);             /* the supervisor died before this process could ask to die with it */
+		_exit(DDB_EXIT_UNAVAILABLE); /* the supervisor died before this process could ask to die with it */
 	/* An own process group: ^C at the terminal reaches only the supervisor, which stops its children in order. */
 	setpgid(0, 0);
 	null = open("/dev/null", O_RDONLY);
@@ -296,7 +296,8 @@ static char *ending(const char *home, int status)
 	if (WIFSIGNALED(status))
 		text = mem_fmt("was killed by signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
 	else
-		text = mem_fmt("ended with code %d (%s%s)", code, exit_meaning(code) != NULL ? exit_meaning(code) : "?", full);
+		text = mem_fmt("ended with code %d (%s%s)", code, exit_meaning(code) != NULL ? exit_meaning(code) : "?",
+		               full);
 	free(full);
 	return text;
 }
@@ -318,11 +319,14 @@ static void show_log(const struct up_child *c)
 		return;
 	text[n] = '\0';
 	if (n == SHOWN_BYTES_MAX && (end = strchr(text, '\n')) != NULL)
-		line = end + 1;                          /* the first line may be cut */
+		line = end + 1; /* the first line may be cut */
 	out_to(STDERR_FILENO, "standard error", bytes_str(line));
 }
 
-/* Before the cluster is ready: is this an error that another start would not change?  Then the user must hear of it at once. */
+/*
+ * Before the cluster is ready: is this an error that another start would not change?  Then the user must hear of it at
+ * once.
+ */
 static bool is_final(const struct up_child *c, int status)
 {
 	if (c->up->ready || !WIFEXITED(status))

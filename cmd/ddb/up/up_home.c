@@ -43,7 +43,7 @@ static int make_cluster(struct up *u, size_t nodes, const char *region)
 	cluster_add_addr(&u->cluster.memds, "unix:run/memds.sock");
 	cluster_add_addr(&u->cluster.autoadmin, "unix:run/autoadmin.sock");
 	cluster_add_addr(&u->cluster.router, "unix:run/router.sock");
-	if (!u->guard.like_local)                        /* DynamoDB Local never throttles */
+	if (!u->guard.like_local) /* DynamoDB Local never throttles */
 		cluster_add_addr(&u->cluster.gac, CLUSTER_GAC);
 	return cluster_save(u->home, &u->cluster) == 0 ? 0 : DDB_EXIT_IO;
 }
@@ -120,11 +120,15 @@ static bool has_lived(const struct up *u, const char *node)
 
 void up_home_say_wiped(const struct up *u, const char *node)
 {
-	char *identity = mem_fmt("%s/identity", node), *wal = mem_fmt("%s/wal", node), *mark = mem_fmt("%s/" HOME_NEW, node);
+	char *identity = mem_fmt("%s/identity", node), *wal = mem_fmt("%s/wal", node),
+	     *mark = mem_fmt("%s/" HOME_NEW, node);
 
-	if (!u->first_life && home_has(u->home, "started") && !home_has(u->home, mark) && (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_lived(u, node))))
-		log_warn("%s was wiped: it comes back as a new replica and copies what the others have.  If you have added it to the cluster file "
-		         "yourself, remove that line and use `ddb node add`", node);
+	if (!u->first_life && home_has(u->home, "started") && !home_has(u->home, mark) &&
+	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_lived(u, node))))
+		log_warn("%s was wiped: it comes back as a new replica and copies what the others have.  If you have "
+		         "added it to the cluster file "
+		         "yourself, remove that line and use `ddb node add`",
+		         node);
 	free(identity);
 	free(wal);
 	free(mark);
@@ -138,14 +142,17 @@ static void say_new_format(const struct up *u)
 	bool old = false;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++) {
-		char *store = mem_fmt("node-%s/store", u->cluster.nodes[i].name), *manifest = mem_fmt("%s/" MANIFEST, store);
+		char *store = mem_fmt("node-%s/store", u->cluster.nodes[i].name),
+		     *manifest = mem_fmt("%s/" MANIFEST, store);
 
 		old |= home_has(u->home, store) && !home_has(u->home, manifest);
 		free(store);
 		free(manifest);
 	}
 	if (old)
-		log_warn("%s was made by an earlier version; its stores get a new format now, which that version refuses", u->home);
+		log_warn("%s was made by an earlier version; its stores get a new format now, which that version "
+		         "refuses",
+		         u->home);
 }
 
 size_t up_home_replicas(const struct cluster *c)
@@ -163,8 +170,8 @@ size_t up_home_replicas(const struct cluster *c)
 }
 
 /*
- * The clusters of earlier versions have no ddb-gac, and their tables may have been given any figures: they are held to them only when the
- * user says so.
+ * The clusters of earlier versions have no ddb-gac, and their tables may have been given any figures: they are held to
+ * them only when the user says so.
  */
 static int add_gac(struct up *u)
 {
@@ -208,7 +215,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && up_home_replicas(&u->cluster) != u->replicas) {
-		log_err("--replicas %u: %s has %zu, as its first start made it", (unsigned)u->replicas, u->home, up_home_replicas(&u->cluster));
+		log_err("--replicas %u: %s has %zu, as its first start made it", (unsigned)u->replicas, u->home,
+		        up_home_replicas(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)
@@ -225,7 +233,8 @@ int up_home_prepare(struct up *u)
 int up_home_started(struct up *u)
 {
 	char *path = mem_fmt("%s/started", u->home);
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600), dir = open(u->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600),
+	    dir = open(u->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int code = 0;
 
 	/* From now on a wiped node must never be mistaken for a new one. */
@@ -246,7 +255,8 @@ static bool is_memory(const char *dir)
 {
 	struct statfs fs;
 
-	return statfs(dir, &fs) == 0 && ((unsigned long)fs.f_type == TMPFS_TYPE || (unsigned long)fs.f_type == RAMFS_TYPE);
+	return statfs(dir, &fs) == 0 &&
+	       ((unsigned long)fs.f_type == TMPFS_TYPE || (unsigned long)fs.f_type == RAMFS_TYPE);
 }
 
 int up_home_ephemeral(struct up *u)

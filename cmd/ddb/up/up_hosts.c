@@ -25,7 +25,8 @@ bool up_hosts_here(const struct up *u, const struct cluster_addrs *a)
 
 int up_hosts_find(struct up *u)
 {
-	const struct cluster_addrs *kinds[] = { &u->cluster.memds, &u->cluster.autoadmin, &u->cluster.router, &u->cluster.gac };
+	const struct cluster_addrs *kinds[] = { &u->cluster.memds, &u->cluster.autoadmin, &u->cluster.router,
+		                                &u->cluster.gac };
 	size_t here = 0;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
@@ -50,7 +51,8 @@ static bool is_active(const struct up *u)
 	rpc_fanout_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
 	rpc_fanout_all(u->home, &u->cluster, asks, n, ASK_MS);
 	for (size_t i = 0; i < n && !s.active; i++)
-		status_read_answer(&s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
+		status_read_answer(&s, asks[i].answered && asks[i].answer_type == MSG_admin_done,
+		                   buf_view(&asks[i].answer));
 	rpc_fanout_free(asks, n);
 	buf_fini(&s.report);
 	buf_fini(&s.why);

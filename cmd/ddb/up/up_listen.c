@@ -34,12 +34,14 @@ int up_listen_reserve(struct up *u)
 	int on = 1;
 
 	/*
-	 * A socket that is bound and never listens keeps the port for us: the router, and its successors after a restart, bind to it as well
-	 * (SO_REUSEADDR allows that as long as nobody listens), and the system gives it to nobody else.
+	 * A socket that is bound and never listens keeps the port for us: the router, and its successors after a
+	 * restart, bind to it as well (SO_REUSEADDR allows that as long as nobody listens), and the system gives it to
+	 * nobody else.
 	 */
 	u->reserved = socket(a.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (u->reserved < 0 || setsockopt(u->reserved, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-	    bind(u->reserved, (struct sockaddr *)&a, n) != 0 || getsockname(u->reserved, (struct sockaddr *)&a, &n) != 0) {
+	    bind(u->reserved, (struct sockaddr *)&a, n) != 0 ||
+	    getsockname(u->reserved, (struct sockaddr *)&a, &n) != 0) {
 		int code = errno == EADDRINUSE ? DDB_EXIT_BUSY : DDB_EXIT_USAGE;
 
 		if (code == DDB_EXIT_BUSY)
@@ -48,6 +50,7 @@ int up_listen_reserve(struct up *u)
 			log_err("%s, port %d: %m", u->at.host, u->at.port);
 		return code;
 	}
-	u->at.port = ntohs(a.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&a)->sin6_port : ((struct sockaddr_in *)&a)->sin_port);
+	u->at.port = ntohs(a.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&a)->sin6_port
+	                                           : ((struct sockaddr_in *)&a)->sin_port);
 	return home_set_host(u->home, endpoint_local(u->at.host)) == 0 ? 0 : DDB_EXIT_IO;
 }

@@ -1,4 +1,7 @@
-/* ddb local: `ddb up` with the arguments of DynamoDB Local.  Source: "DynamoDB local usage notes" in DynamoDB's Developer Guide. */
+/*
+ * ddb local: `ddb up` with the arguments of DynamoDB Local.  Source: "DynamoDB local usage notes" in DynamoDB's
+ * Developer Guide.
+ */
 #include <dirent.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -10,8 +13,8 @@
 #include "cmd.h"
 #include "up/up.h"
 
-#define HOME_NAME "ddb-local"                            /* in the directory of -dbPath; contrib/container/enter knows it, too */
-#define TABLE_WAIT_MS 8000                               /* the most: programs use a table as soon as CreateTable is answered */
+#define HOME_NAME "ddb-local" /* in the directory of -dbPath; contrib/container/enter knows it, too */
+#define TABLE_WAIT_MS 8000    /* the most: programs use a table as soon as CreateTable is answered */
 
 struct local {
 	const char *db_path, *cors, *jar;
@@ -24,8 +27,16 @@ struct local {
 /* How many words java would take for itself, beginning with this one. */
 static int for_java(const char *word)
 {
-	static const struct { const char *pattern; int words; } options[] = {
-		{ "-D?*", 1 }, { "-X?*", 1 }, { "-server", 1 }, { "--add-opens=*", 1 }, { "--add-opens", 2 }, { "--enable-native-access=*", 1 },
+	static const struct {
+		const char *pattern;
+		int words;
+	} options[] = {
+		{ "-D?*", 1 },
+		{ "-X?*", 1 },
+		{ "-server", 1 },
+		{ "--add-opens=*", 1 },
+		{ "--add-opens", 2 },
+		{ "--enable-native-access=*", 1 },
 		{ "--enable-native-access", 2 },
 	};
 
@@ -43,7 +54,10 @@ static bool wants_value(const struct opt *opts, const char *word)
 	return false;
 }
 
-/* Copy argv to words as opt reads it: without java's options, and with two dashes before each name.  Returns how many, each to be freed. */
+/*
+ * Copy argv to words as opt reads it: without java's options, and with two dashes before each name.  Returns how many,
+ * each to be freed.
+ */
 static int respell(const struct opt *opts, int argc, char **argv, char **words)
 {
 	bool value = false;
@@ -119,10 +133,12 @@ static void say_their_files(const char *dir)
 	int n = scandir(dir, &files, is_their_file, alphasort);
 
 	if (n < 0)
-		return;                                  /* the directory is new, or making the home in it says what is wrong */
+		return; /* the directory is new, or making the home in it says what is wrong */
 	for (int i = 0; i < n; i++) {
-		log_warn("%s/%s looks like a file of DynamoDB Local: ddb leaves it as it is, and does not serve its tables; "
-		         "ddb-local(1) says how to copy them", dir, files[i]->d_name);
+		log_warn("%s/%s looks like a file of DynamoDB Local: ddb leaves it as it is, and does not serve its "
+		         "tables; "
+		         "ddb-local(1) says how to copy them",
+		         dir, files[i]->d_name);
 		free(files[i]);
 	}
 	free(files);
@@ -160,7 +176,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
 	if (!origin_check_check(&u->guard, &u->at, &why))
 		opt_fail(usage, "%.*s", BYTES_ARG(why));
-	log_open("ddb");                                 /* a daemon now */
+	log_open("ddb"); /* a daemon now */
 	if (u->guard.any_origin)
 		log_warn("-cors *: every web page that is open in a browser can read and drop all tables");
 	if (!l->in_memory)
@@ -176,21 +192,28 @@ int up_local_run(int argc, char **argv)
 	struct local l = { .port = UP_PORT };
 	struct up u;
 	const struct opt opts[] = {
-		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0, 65535),
+		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0,
+		        65535),
 		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NAME " (the current directory)", &l.db_path),
 		OPT_FLAG(0, "inMemory", "use a temporary home, and remove it at the end", &l.in_memory),
-		OPT_STR(0, "cors", "LIST", "let web pages of these origins send requests, beside those of this machine", &l.cors),
+		OPT_STR(0, "cors", "LIST", "let web pages of these origins send requests, beside those of this machine",
+		        &l.cors),
 		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
-		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes", &l.unused),
+		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes",
+		         &l.unused),
 		OPT_FLAG(0, "disableTelemetry", "no effect: there is none", &l.unused),
 		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
 		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
 		OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones", &u.guard.names),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb local", NULL, "stand in for DynamoDB Local; options take one dash or two", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb local",
+		.what = "stand in for DynamoDB Local; options take one dash or two",
+		.opts = opts,
+	};
 	char **words = mem_new(((size_t)argc + 1) * sizeof *words);
 	int n = respell(opts, argc, argv, words), code;
 

@@ -19,9 +19,9 @@
 #include "cluster/home.h"
 #include "up/up.h"
 
-#define PROBE_MS 5                                       /* between questions whether the cluster serves */
+#define PROBE_MS 5 /* between questions whether the cluster serves */
 #define PROBE_ANSWER_MS 2000
-#define PATIENCE_MS 10000                                /* how often the wait for a slow start is explained */
+#define PATIENCE_MS 10000 /* how often the wait for a slow start is explained */
 #define HEALTHY "healthy"
 
 /* --- does it serve? */
@@ -50,7 +50,7 @@ static void probe(const struct up *u)
 	struct client *c;
 	int code;
 
-	while (!u->guard.like_local && !is_healthy(h))   /* DynamoDB Local has no such answer */
+	while (!u->guard.like_local && !is_healthy(h)) /* DynamoDB Local has no such answer */
 		nanosleep(&instant, NULL);
 	code = client_open(&o, &c);
 	if (code != 0)
@@ -320,7 +320,8 @@ static void on_patience(uv_timer_t *t)
 			buf_fmt(&who, "%s%s", who.n > 0 ? ", " : "", u->children[i].name);
 	if (who.n == 0)
 		buf_str(&who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
-	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000), BYTES_ARG(who));
+	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000),
+	         BYTES_ARG(who));
 	buf_fini(&who);
 	if (home_say_lost(u->home, &u->cluster)) {
 		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);

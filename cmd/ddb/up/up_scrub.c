@@ -12,15 +12,24 @@
 #include "cluster/home.h"
 #include "up/up.h"
 
-#define TURNS 168                                /* in that time: an hour, if it is a week */
+#define TURNS 168 /* in that time: an hour, if it is a week */
 #define TURN_MS_MIN 1000
-#define INTERVAL_MS_MIN 1000                     /* of ddb-scrub */
+#define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
 
 /* In the new process; does not return. */
 static void become(const struct up *u, pid_t parent)
 {
-	char *program = mem_fmt("%s/ddb-scrub", u->bin), *interval = mem_fmt("%llums", (unsigned long long)(u->scrub_ms > INTERVAL_MS_MIN ? u->scrub_ms : INTERVAL_MS_MIN));
-	char *args[] = { (char *)"ddb-scrub", (char *)"run", (char *)"--quiet", (char *)"--home", u->home, (char *)"--target-interval", interval, NULL };
+	char *program = mem_fmt("%s/ddb-scrub", u->bin),
+	     *interval = mem_fmt("%llums",
+	                         (unsigned long long)(u->scrub_ms > INTERVAL_MS_MIN ? u->scrub_ms : INTERVAL_MS_MIN));
+	char *args[] = { (char *)"ddb-scrub",
+		         (char *)"run",
+		         (char *)"--quiet",
+		         (char *)"--home",
+		         u->home,
+		         (char *)"--target-interval",
+		         interval,
+		         NULL };
 	sigset_t none;
 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -48,7 +57,7 @@ static void on_turn(uv_timer_t *t)
 	if (u->scrub > 0 || !u->ready || u->stopping)
 		return;
 	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before);         /* as in up_child_start */
+	sigprocmask(SIG_SETMASK, &all, &before); /* as in up_child_start */
 	u->scrub = fork();
 	if (u->scrub == 0)
 		become(u, parent);

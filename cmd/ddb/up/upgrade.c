@@ -1,6 +1,6 @@
 /*
- * ddb upgrade: the end of an upgrade.  Until then the version before can read everything, and programs may go back to it; from then on formats
- * of the new level may be written (common/proto/format_level.h).
+ * ddb upgrade: the end of an upgrade.  Until then the version before can read everything, and programs may go back to
+ * it; from then on formats of the new level may be written (common/proto/format_level.h).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -78,9 +78,13 @@ static int show(const struct job *j)
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
 	else if (levels_can(&j->levels, FORMAT_LEVEL_LAST))
-		buf_fmt(&out, "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way back.\n", j->levels.cluster, FORMAT_LEVEL_LAST);
+		buf_fmt(&out,
+		        "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way "
+		        "back.\n",
+		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	else
-		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster, FORMAT_LEVEL_LAST);
+		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster,
+		        FORMAT_LEVEL_LAST);
 	code = out_coloured(buf_view(&out));
 	buf_fini(&out);
 	return code;
@@ -167,9 +171,16 @@ int upgrade_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_FLAG('j', "json", "check: an object", &j.json),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb upgrade", "check | finish", "say whether all processes are upgraded, and let them use new formats", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb upgrade",
+		.operands = "check | finish",
+		.what = "say whether all processes are upgraded, and let them use new formats",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	bool finishes = strcmp(argv[i], "finish") == 0;
 

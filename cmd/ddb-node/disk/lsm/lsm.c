@@ -12,9 +12,9 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define PAST_PART 2                              /* histories become a run earlier: nobody looks up their rows */
-#define LOOKING_MAX 16                           /* runs open for store_ops.look */
-#define URGENT_MAX 1000                          /* rows that the loop looks up itself; that takes some milliseconds at most */
+#define PAST_PART 2     /* histories become a run earlier: nobody looks up their rows */
+#define LOOKING_MAX 16  /* runs open for store_ops.look */
+#define URGENT_MAX 1000 /* rows that the loop looks up itself; that takes some milliseconds at most */
 
 _Noreturn void lsm_failed(struct lsm *s)
 {
@@ -134,8 +134,9 @@ static void submit_for(struct lsm *s, struct known *k, struct runs_job *job)
 }
 
 /*
- * A job that is done without the thread comes back at the next poll all the same.  All that is kept comes back in the order given, whatever the
- * groups: so a history, of which nothing must be looked up, has a change before its group has the entry.
+ * A job that is done without the thread comes back at the next poll all the same.  All that is kept comes back in the
+ * order given, whatever the groups: so a history, of which nothing must be looked up, has a change before its group has
+ * the entry.
  */
 static void keep(struct lsm *s, struct known *k, struct runs_job *job)
 {
@@ -143,7 +144,7 @@ static void keep(struct lsm *s, struct known *k, struct runs_job *job)
 
 	address(k, job);
 	job->kept = true;
-	job->next = NULL;                                /* it may come from the list that is being reported */
+	job->next = NULL; /* it may come from the list that is being reported */
 	k->kept++;
 	*s->own_end = job;
 	s->own_end = &job->next;
@@ -157,8 +158,9 @@ struct runs_frozen **lsm_active(struct lsm *s, uint64_t group)
 }
 
 /*
- * What rests there goes into a run, and with it the meta of all groups that have changed; of past only the meta of histories, for the others
- * may have rows in active.  A group that gets a snapshot has its rows in another space soon; its meta waits for that.
+ * What rests there goes into a run, and with it the meta of all groups that have changed; of past only the meta of
+ * histories, for the others may have rows in active.  A group that gets a snapshot has its rows in another space soon;
+ * its meta waits for that.
  */
 static void freeze(struct lsm *s, struct runs_frozen **active)
 {
@@ -182,7 +184,7 @@ static void freeze(struct lsm *s, struct runs_frozen **active)
 	}
 	f->next_space = s->next_space;
 	show_young(s, f, NULL);
-	runs_frozen_drop(f);                             /* the view has it */
+	runs_frozen_drop(f); /* the view has it */
 	job = lsm_job(RUNS_FLUSH);
 	job->frozen = f;
 	lsm_submit(s, job);
@@ -222,7 +224,7 @@ static bool look_here(struct lsm *s, const struct known *k, struct runs_job *job
 		if (r->was.known)
 			continue;
 		if (system_row_is(r->key))
-			r->was.known = true;             /* they do not count */
+			r->was.known = true; /* they do not count */
 		else if (k->space != 0 && memtable_get(rows, k->space, r->key, &old))
 			r->was = store_row_was(r->key, old);
 		else
@@ -237,7 +239,7 @@ static bool look_here(struct lsm *s, const struct known *k, struct runs_job *job
 
 static void look(struct lsm *s, struct known *k, struct runs_job *job)
 {
-	bool here = k->jobs == k->kept;                  /* else it would overtake what the thread has */
+	bool here = k->jobs == k->kept; /* else it would overtake what the thread has */
 
 	job->space = k->space;
 	job->late = k->jobs > 0;
@@ -280,7 +282,7 @@ void lsm_leave_active(struct lsm *s, uint64_t group)
 		lsm_freeze(s);
 	if ((*active)->refs == 1)
 		return;
-	f = *active;                                     /* it has no rows, and who reads it must go on to see none */
+	f = *active; /* it has no rows, and who reads it must go on to see none */
 	*active = runs_frozen_new();
 	runs_frozen_drop(f);
 }
@@ -288,7 +290,7 @@ void lsm_leave_active(struct lsm *s, uint64_t group)
 static void applied(struct lsm *s, struct known *k, struct runs_job *job)
 {
 	struct store_meta m = job->batch->meta;
-	struct bytes at = bytes_copy(job->batch->split);         /* what it points to goes with the rows */
+	struct bytes at = bytes_copy(job->batch->split); /* what it points to goes with the rows */
 	bool parted = at.n > 0;
 
 	if (k->space == 0)
@@ -325,7 +327,7 @@ static void checkpoint(void *ctx, uint64_t group)
 
 	if (k->meta.applied == k->durable) {
 		keep(s, k, lsm_job(RUNS_ECHO));
-	} else if (k->changed && !s->wanted) {           /* else a flush that is under way reports it */
+	} else if (k->changed && !s->wanted) { /* else a flush that is under way reports it */
 		lsm_submit(s, lsm_job(RUNS_WAKE));
 		s->wanted = true;
 	}
@@ -355,7 +357,7 @@ static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 	struct runs_job *job = lsm_job(RUNS_INSTALL_END);
 
 	if (k->share != NULL)
-		lsm_freeze(ctx);                    /* who shares the space must not need the log of this group any more */
+		lsm_freeze(ctx); /* who shares the space must not need the log of this group any more */
 	job->meta = *to;
 	job->space = k->coming;
 	k->installing = true;
@@ -376,12 +378,13 @@ void lsm_leave_space(struct lsm *s, struct known *k)
 
 	if (active->refs == 1 && k->share == NULL)
 		memtable_drop(active->rows, k->space);
-	share_drop(k->share);                            /* merges leave out what nobody has any more */
+	share_drop(k->share); /* merges leave out what nobody has any more */
 	k->share = NULL;
 	free(k->then);
 	k->then = NULL;
 	s->dropped = true;
-	s->drops += change_log_id_group(k->group) == 0;     /* old chapters go all the time, and soon all others of their runs */
+	/* old chapters go all the time, and soon all others of their runs */
+	s->drops += change_log_id_group(k->group) == 0;
 	lsm_changed(s, k, false);
 }
 
@@ -408,7 +411,8 @@ static void installed(struct lsm *s, struct known *k, struct runs_job *job)
 	k->meta = job->meta;
 	k->durable = job->meta.applied;
 	s->events.installed(s->events.arg, job->group, &job->meta);
-	s->events.checkpointed(s->events.arg, job->group, job->meta.applied);    /* somebody may have asked for one before */
+	/* somebody may have asked for one before */
+	s->events.checkpointed(s->events.arg, job->group, job->meta.applied);
 }
 
 static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const struct store_meta *meta), void *arg)
@@ -441,7 +445,7 @@ static void flushed(struct lsm *s, struct runs_job *job)
 	struct runs_frozen *f = job->frozen;
 	struct runs_view v = *s->view, *held = s->view;
 
-	held->refs++;                                    /* what is reported must stay */
+	held->refs++; /* what is reported must stay */
 	assert(v.frozen[v.nfrozen - 1] == f);
 	v.nfrozen--;
 	lsm_show(s, &v);
@@ -465,7 +469,7 @@ static void flushed(struct lsm *s, struct runs_job *job)
 
 static void end_job(struct lsm *s, struct runs_job *job)
 {
-	lsm_let_go(s, job->view);                 /* runs may be of no use any more */
+	lsm_let_go(s, job->view); /* runs may be of no use any more */
 	job->view = NULL;
 	runs_job_free(job);
 }
@@ -481,7 +485,7 @@ static void report_of_group(struct lsm *s, struct runs_job *job)
 	if (job->kind == RUNS_INSTALL_END && job->nmade > 0)
 		show_young(s, NULL, runs_file_new(&job->made[0]));
 	if (current && job->kind == RUNS_LOOK && job->space != k->space && job->view != NULL) {
-		lsm_let_go(s, job->view);               /* the rows came into another space meanwhile */
+		lsm_let_go(s, job->view); /* the rows came into another space meanwhile */
 		job->view = NULL;
 		for (size_t i = 0; i < job->batch->n; i++)
 			job->batch->rows[i].was.known = false;
@@ -493,7 +497,7 @@ static void report_of_group(struct lsm *s, struct runs_job *job)
 	else if (current && job->kind == RUNS_INSTALL_END)
 		installed(s, k, job);
 	else if (job->kind == RUNS_INSTALL_END)
-		s->dropped = true;                       /* the run that was made is of no use */
+		s->dropped = true; /* the run that was made is of no use */
 	else if (current && job->kind == RUNS_ECHO)
 		s->events.checkpointed(s->events.arg, k->group, k->durable);
 	end_job(s, job);
@@ -576,7 +580,7 @@ void lsm_poll(struct lsm *s)
 		return;
 	s->own = NULL;
 	s->own_end = &s->own;
-	report_all(s, own);                              /* first: of a group it was submitted before all that the thread has */
+	report_all(s, own); /* first: of a group it was submitted before all that the thread has */
 	report_all(s, done);
 	lsm_plan(s);
 	lsm_left_settle(s);
@@ -604,7 +608,10 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	struct manifest *m;
 
 	assert(o->notify != NULL && o->failed != NULL);
-	/* Memory statistics would make the two threads wait for one lock at every allocation.  If this fails, nothing breaks. */
+	/*
+	 * Memory statistics would make the two threads wait for one lock at every allocation.  If this fails, nothing
+	 * breaks.
+	 */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	/* Else every connection takes 20 pages at once, and most stay idle. */
 	sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);

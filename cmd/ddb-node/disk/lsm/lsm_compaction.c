@@ -7,8 +7,8 @@
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
 
-#define PAST_UNITS_MAX 4                         /* larger runs of histories stay as they are until all in them is old */
-#define PAST_UNITS_ROOM 16                       /* what is old among the rest may take so much, and a quarter of past_bytes */
+#define PAST_UNITS_MAX 4   /* larger runs of histories stay as they are until all in them is old */
+#define PAST_UNITS_ROOM 16 /* what is old among the rest may take so much, and a quarter of past_bytes */
 
 static int by_number(const void *a, const void *b)
 {
@@ -139,8 +139,8 @@ static int by_age(const void *a, const void *b)
 }
 
 /*
- * Changes of a table that was dropped may be among those of others, and take space until these go.  If that is much, what is there is merged
- * like items.  A sweep that is under way has passed some of the keys, so it must end before.
+ * Changes of a table that was dropped may be among those of others, and take space until these go.  If that is much,
+ * what is there is merged like items.  A sweep that is under way has passed some of the keys, so it must end before.
  */
 static void limit_past(struct lsm *s)
 {
@@ -149,7 +149,8 @@ static void limit_past(struct lsm *s)
 
 	for (size_t i = sweepable(&v); i < v.nyoung; i++)
 		bytes += v.young[i]->is.bytes;
-	if (s->merging || s->sweep_age != 0 || bytes <= s->o.past_bytes + s->o.past_bytes / 4 + PAST_UNITS_ROOM * s->o.flush_bytes)
+	if (s->merging || s->sweep_age != 0 ||
+	    bytes <= s->o.past_bytes + s->o.past_bytes / 4 + PAST_UNITS_ROOM * s->o.flush_bytes)
 		return;
 	v.young = mem_copy(v.young, v.nyoung * sizeof *v.young);
 	for (size_t i = 0; i < v.nyoung; i++)
@@ -228,8 +229,8 @@ static void sweep(struct lsm *s, struct runs_job *job)
 }
 
 /*
- * What a merge writes needs room until what it replaces can go.  A step of a sweep takes only its share of the young runs.  It may use some
- * of the space that is kept on a full disk, for in the end it frees more.
+ * What a merge writes needs room until what it replaces can go.  A step of a sweep takes only its share of the young
+ * runs.  It may use some of the space that is kept on a full disk, for in the end it frees more.
  */
 static bool has_room(const struct lsm *s, const struct runs_job *job)
 {
@@ -309,7 +310,8 @@ void lsm_tidy(struct lsm *s, bool disk_full)
 /* --- the result --------------------------------------------------------------------------------------------------- */
 
 /* `made` takes the place of n elements of run from `at` on. */
-static struct runs_file **replace(struct runs_file *const *run, size_t *count, size_t at, size_t n, struct runs_file *const *made, size_t nmade)
+static struct runs_file **replace(struct runs_file *const *run, size_t *count, size_t at, size_t n,
+                                  struct runs_file *const *made, size_t nmade)
 {
 	struct runs_file **out = mem_new((*count + nmade) * sizeof *out);
 	size_t to = 0;

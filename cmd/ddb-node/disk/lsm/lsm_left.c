@@ -1,11 +1,12 @@
 /*
  * What is left of the rows of damaged stores.
  *
- * A damaged run costs all replicas that may have rows in it their rows; they get them anew from another node.  But if all nodes have lost
- * some, each has what the others lack.  So before rows are given up, the files of the store stay in a directory of their own, left-N: links to
- * the runs, and a copy of the manifest.  When somebody asks what is left, a thread reads these runs, and writes those anew that are damaged,
- * without what is damaged; the file `gaps` then says which keys that were.  So the directory is a store that can be read like any other.  It
- * goes when no group lacks its rows any more.
+ * A damaged run costs all replicas that may have rows in it their rows; they get them anew from another node.  But if
+ * all nodes have lost some, each has what the others lack.  So before rows are given up, the files of the store stay in
+ * a directory of their own, left-N: links to the runs, and a copy of the manifest.  When somebody asks what is left, a
+ * thread reads these runs, and writes those anew that are damaged, without what is damaged; the file `gaps` then says
+ * which keys that were.  So the directory is a store that can be read like any other.  It goes when no group lacks its
+ * rows any more.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -29,18 +30,18 @@
 #define PREFIX "left-"
 #define GAPS "gaps"
 
-struct kept {                                    /* one such directory */
+struct kept { /* one such directory */
 	unsigned number;
 	char *dir;
-	struct buf gaps;                         /* keys with their space, each with its length in front: from, until, from, until, ... */
-	struct lsm *runs;                 /* NULL: not open yet */
+	struct buf gaps;  /* keys with their space, each with its length in front: from, until, from, until, ... */
+	struct lsm *runs; /* NULL: not open yet */
 };
 
 struct left {
-	struct kept *kept;                       /* the newest first */
+	struct kept *kept; /* the newest first */
 	size_t n;
 	struct buf until;
-	pthread_t thread;                        /* looks for damage */
+	pthread_t thread; /* looks for damage */
 	bool started;
 	atomic_bool stop, over;
 };
@@ -89,8 +90,11 @@ static int sync_path(const char *path, int flags)
 /* A damaged run has another name (run_damaged); here it keeps its own. */
 static int link_run(const char *from, const char *to, const char *file)
 {
-	char *name = mem_fmt("%s/%s", from, file), *aside = mem_fmt("%s.damaged", name), *link_name = mem_fmt("%s/%s", to, file);
-	int r = link(name, link_name) == 0 || (errno == ENOENT && (link(aside, link_name) == 0 || errno == ENOENT)) ? 0 : -1;
+	char *name = mem_fmt("%s/%s", from, file), *aside = mem_fmt("%s.damaged", name),
+	     *link_name = mem_fmt("%s/%s", to, file);
+	int r = link(name, link_name) == 0 || (errno == ENOENT && (link(aside, link_name) == 0 || errno == ENOENT))
+	                ? 0
+	                : -1;
 
 	free(name);
 	free(aside);
@@ -119,8 +123,8 @@ void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *co
 	r = mkdir(new, 0700);
 	for (size_t i = 0; i < n && r == 0; i++)
 		r = link_run(s->dir, new, run[i]->is.file);
-	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 || rename(new, dir) != 0 ||
-	               sync_path(s->dir, O_DIRECTORY) != 0))
+	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 ||
+	               rename(new, dir) != 0 || sync_path(s->dir, O_DIRECTORY) != 0))
 		r = -1;
 	/* Most damage is mended without it. */
 	if (r != 0) {
@@ -137,7 +141,7 @@ void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *co
 struct mending {
 	struct left *left;
 	struct kept *kept;
-	const struct manifest_run *run;          /* in hand */
+	const struct manifest_run *run; /* in hand */
 	int r;
 };
 
@@ -230,7 +234,7 @@ static void *look_for_damage(void *arg)
 		}
 		manifest = m.r == 0 ? manifest_open(path, true, &fresh) : NULL;
 		if (manifest == NULL || fresh || manifest_runs(manifest, mend, &m) != 0 || m.r != 0)
-			atomic_store(&l->stop, true);    /* nothing that is here can be used */
+			atomic_store(&l->stop, true); /* nothing that is here can be used */
 		manifest_close(manifest);
 		free(gaps);
 		free(path);
@@ -261,8 +265,12 @@ static void notify(void *arg)
 static bool open_kept(struct lsm *s, struct kept *k)
 {
 	if (k->runs == NULL)
-		k->runs = lsm_open(&(struct lsm_options){ .dir = k->dir, .look = true, .open_max = 16, .notify = notify,
-			.failed = s->o.failed, .arg = s->o.arg });
+		k->runs = lsm_open(&(struct lsm_options){ .dir = k->dir,
+		                                          .look = true,
+		                                          .open_max = 16,
+		                                          .notify = notify,
+		                                          .failed = s->o.failed,
+		                                          .arg = s->o.arg });
 	return k->runs != NULL;
 }
 
@@ -290,7 +298,8 @@ static void find(struct left *l, struct kept *k, uint64_t group, struct bytes fr
 	struct store store = lsm_store(k->runs);
 	const struct known *of = lsm_known(k->runs, group);
 	const struct share *share = of->share;
-	bool system = share != NULL && share->own != share->space && bytes_cmp(from, share->low) < 0;    /* these have a space of their own */
+	/* these have a space of their own */
+	bool system = share != NULL && share->own != share->space && bytes_cmp(from, share->low) < 0;
 	uint32_t space = system ? share->own : of->space;
 	struct buf key = { 0 };
 	bool lost;
@@ -408,5 +417,5 @@ void lsm_left_settle(struct lsm *s)
 		return;
 	}
 	lsm_left_close(s);
-	lsm_left_open(s);                         /* which removes it */
+	lsm_left_open(s); /* which removes it */
 }

@@ -15,7 +15,7 @@
 struct load {
 	struct lsm *s;
 	struct manifest *m;
-	struct runs_file **run;                  /* as the manifest has them */
+	struct runs_file **run; /* as the manifest has them */
 	size_t n, cap;
 };
 
@@ -83,7 +83,7 @@ static int make_dir(const char *dir)
 
 /* --- stores of earlier versions ----------------------------------------------------------------------------------- */
 
-struct old_file {                                /* GROUP.GENERATION.db, or .damaged if it was put aside */
+struct old_file { /* GROUP.GENERATION.db, or .damaged if it was put aside */
 	uint64_t group;
 	uint32_t generation;
 	bool damaged;
@@ -182,7 +182,7 @@ static int adopt(struct load *l, const struct old_file *f, struct manifest_next 
 		r = manifest_put_run(l->m, &run);
 		found_run(l, &run);
 	} else if (!f->damaged && access(path, F_OK) == 0) {
-		r = -1;                                  /* not damaged, or it would have been renamed */
+		r = -1; /* not damaged, or it would have been renamed */
 	}
 	if (r == 0)
 		r = manifest_put_group(l->m, &g);
@@ -198,7 +198,9 @@ static int adopt_all(struct load *l, struct manifest_next *next)
 	int r = list_old(l->s->dir, &all);
 
 	if (all.n > 0)
-		log_info("%s: taking over %zu stores of an earlier version of ddb, which cannot open this node from now on", l->s->dir, all.n);
+		log_info("%s: taking over %zu stores of an earlier version of ddb, which cannot open this node from "
+		         "now on",
+		         l->s->dir, all.n);
 	for (size_t i = 0; i < all.n && r == 0; i++)
 		r = adopt(l, &all.file[i], next);
 	free(all.file);
@@ -212,7 +214,10 @@ static bool is_in(const struct manifest_run *run, uint32_t space)
 	return space >= run_space(run->low) && space <= run_space(run->high);
 }
 
-/* A run that was found to be damaged had another name since (run_damaged).  All groups that may have had rows in it have lost them. */
+/*
+ * A run that was found to be damaged had another name since (run_damaged).  All groups that may have had rows in it
+ * have lost them.
+ */
 static int give_up_run(struct load *l, const struct manifest_run *run)
 {
 	struct known *k, *next;
@@ -255,7 +260,9 @@ static int find_lost(struct load *l)
 			if (l->s->o.look)
 				log_warn("%s is missing, and with it some rows", path);
 			else if (r == 0)
-				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->is) == 0 ? manifest_commit(l->m) : -1;
+				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->is) == 0
+				            ? manifest_commit(l->m)
+				            : -1;
 			manifest_run_fini(&l->run[i]->is);
 			free(l->run[i]);
 		} else {
@@ -293,7 +300,8 @@ static int clean(const struct load *l)
 	if (l->n > 0)
 		qsort(sorted, l->n, sizeof *sorted, by_file);
 	while (r == 0 && (e = readdir(d)) != NULL)
-		if (is_ours(e->d_name) && !is_named(l, sorted, e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 && errno != ENOENT)
+		if (is_ours(e->d_name) && !is_named(l, sorted, e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 &&
+		    errno != ENOENT)
 			r = -1;
 	if (r != 0)
 		log_err("%s: %m", l->s->dir);
@@ -305,7 +313,10 @@ static int clean(const struct load *l)
 
 /* --- all of it ---------------------------------------------------------------------------------------------------- */
 
-/* The manifest does not say whether a run has only rows of histories.  It has if no other group is in reach of its keys. */
+/*
+ * The manifest does not say whether a run has only rows of histories.  It has if no other group is in reach of its
+ * keys.
+ */
 static bool is_past(const struct lsm *s, const struct manifest_run *run)
 {
 	bool past = false;
@@ -389,7 +400,8 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 	int r = s->o.look ? access(path, F_OK) : make_dir(s->dir);
 
 	if (r != 0 && s->o.look)
-		log_err("%s: no store, or one of an earlier version, which gets its new format when the node starts", s->dir);
+		log_err("%s: no store, or one of an earlier version, which gets its new format when the node starts",
+		        s->dir);
 	if (r == 0 && load(&l, path, next) != 0) {
 		unload(&l);
 		r = access(path, F_OK) != 0 ? load(&l, path, next) : -1;

@@ -1,13 +1,14 @@
 /*
- * A run may have rows of many groups, so it stays when some of them are dropped.  Merges leave such rows out, but a store that gets no new
- * rows merges nothing.  So after a drop each run that may have dead rows is measured.  If they are worth it, the run is purged: it is written
- * anew without them, on its own.  That needs room only for the live rows of this one run.
+ * A run may have rows of many groups, so it stays when some of them are dropped.  Merges leave such rows out, but a
+ * store that gets no new rows merges nothing.  So after a drop each run that may have dead rows is measured.  If they
+ * are worth it, the run is purged: it is written anew without them, on its own.  That needs room only for the live rows
+ * of this one run.
  */
 #include "base/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 
-#define WORTH_PART 16                            /* of a file must be dead, or as much as a run from memory has */
-#define WORTH_PART_FULL 256                      /* on a full disk */
+#define WORTH_PART 16       /* of a file must be dead, or as much as a run from memory has */
+#define WORTH_PART_FULL 256 /* on a full disk */
 
 /* The young runs, then the old ones. */
 static struct runs_file *file_at(const struct runs_view *v, size_t i)
@@ -27,7 +28,7 @@ static void choose(const struct runs_view *v, size_t i, struct runs_job *job)
 		job->old = i - v->nyoung;
 		job->nold = 1;
 		job->from = bytes_copy(file_at(v, i)->is.low);
-		job->part_bytes = UINT64_MAX;            /* one run becomes one, so a purge that gives up has published none */
+		job->part_bytes = UINT64_MAX; /* one run becomes one, so a purge that gives up has published none */
 	}
 }
 
@@ -39,7 +40,10 @@ static struct runs_job *job_new(const struct lsm *s, enum runs_kind kind)
 	return job;
 }
 
-/* Of most runs the lowest and the highest key tell that nothing in them is dead.  Stores of earlier versions have one group each. */
+/*
+ * Of most runs the lowest and the highest key tell that nothing in them is dead.  Stores of earlier versions have one
+ * group each.
+ */
 static struct runs_job *measure(struct lsm *s)
 {
 	const struct runs_view *v = s->view;
@@ -69,7 +73,8 @@ static struct runs_job *measure(struct lsm *s)
 
 static bool is_worth_it(const struct lsm *s, const struct runs_dead *d)
 {
-	return d->bytes > 0 && (d->bytes >= s->o.flush_bytes || d->bytes >= d->file_bytes / (s->disk_full ? WORTH_PART_FULL : WORTH_PART));
+	return d->bytes > 0 && (d->bytes >= s->o.flush_bytes ||
+	                        d->bytes >= d->file_bytes / (s->disk_full ? WORTH_PART_FULL : WORTH_PART));
 }
 
 static bool has_room(const struct lsm *s, const struct runs_dead *d)

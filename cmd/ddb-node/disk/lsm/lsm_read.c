@@ -6,21 +6,22 @@
 
 struct store_cursor {
 	struct lsm *store;
-	struct runs_view *view;                  /* NULL: there is no store */
+	struct runs_view *view; /* NULL: there is no store */
 	struct runs_frozen *active;
 	struct merge_iter rows;
 	struct buf from, until;
 	uint32_t space;
 	struct share *share;
 	bool reverse;
-	unsigned left;                           /* parts that follow the present one: system rows may be in another space */
-	bool begun;                              /* rows is there */
-	bool looks, damaged;                     /* store_ops.look */
+	unsigned left;       /* parts that follow the present one: system rows may be in another space */
+	bool begun;          /* rows is there */
+	bool looks, damaged; /* store_ops.look */
 };
 
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row)
 {
-	return memtable_get((*lsm_active(s, group))->rows, space, key, row) || runs_view_get_resting(s->view, space, key, row);
+	return memtable_get((*lsm_active(s, group))->rows, space, key, row) ||
+	       runs_view_get_resting(s->view, space, key, row);
 }
 
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
@@ -79,24 +80,27 @@ static int add_sources(struct store_cursor *c, uint32_t space)
 }
 
 /* What is read does not change any more, so that can begin at any time (begin). */
-static struct store_cursor *hold(struct lsm *s, struct runs_view *view, struct runs_frozen *active, uint32_t space, struct share *share,
-				 bool looks)
+static struct store_cursor *hold(struct lsm *s, struct runs_view *view, struct runs_frozen *active, uint32_t space,
+                                 struct share *share, bool looks)
 {
 	struct store_cursor *c = mem_new(sizeof *c);
 
-	*c = (struct store_cursor){ .store = s, .view = view, .active = active, .space = space, .share = share_hold(share), .looks = looks };
+	*c = (struct store_cursor){
+		.store = s, .view = view, .active = active, .space = space, .share = share_hold(share), .looks = looks
+	};
 	view->refs++;
 	active->refs++;
 	return c;
 }
 
 /* The rows of a space from low on and below high (n = 0: to the end); until: as of store_ops.seek. */
-static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low, struct bytes high, struct bytes from, struct bytes until)
+static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low, struct bytes high, struct bytes from,
+                       struct bytes until)
 {
 	bool reverse = c->reverse;
 
 	if (reverse ? high.n > 0 && (from.n == 0 || bytes_cmp(from, high) > 0) : bytes_cmp(from, low) < 0)
-		from = reverse ? high : low;             /* no row has a key at which groups were split */
+		from = reverse ? high : low; /* no row has a key at which groups were split */
 	if (until.n > 0 && reverse && bytes_cmp(until, low) > 0)
 		low = until;
 	if (until.n > 0 && !reverse && (high.n == 0 || bytes_cmp(until, high) < 0))
@@ -104,7 +108,8 @@ static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low,
 	/* Forward, a space ends where the next one begins; backward it is the other way round. */
 	run_key(&c->from, space + (reverse && from.n == 0), from);
 	run_key(&c->until, space + (!reverse && high.n == 0), reverse ? low : high);
-	merge_iter_init(&c->rows, c->looks ? c->store->looking : c->store->pool, buf_view(&c->from), buf_view(&c->until), reverse);
+	merge_iter_init(&c->rows, c->looks ? c->store->looking : c->store->pool, buf_view(&c->from),
+	                buf_view(&c->until), reverse);
 	c->damaged = add_sources(c, space) != 0;
 	c->begun = true;
 	if (c->damaged && !c->looks)
@@ -193,8 +198,8 @@ void lsm_end(struct store_cursor *c)
 }
 
 /*
- * Rows that come while a cursor is open go where it does not see them (applied, in store_runs.c).  Nothing is read yet: who only wants to look
- * may meet damage, and that must not end the process.
+ * Rows that come while a cursor is open go where it does not see them (applied, in store_runs.c).  Nothing is read yet:
+ * who only wants to look may meet damage, and that must not end the process.
  */
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta)
 {
@@ -209,7 +214,8 @@ struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *
 
 struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
 {
-	struct store_cursor *c = hold(snapshot->store, snapshot->view, snapshot->active, snapshot->space, snapshot->share, true);
+	struct store_cursor *c = hold(snapshot->store, snapshot->view, snapshot->active, snapshot->space,
+	                              snapshot->share, true);
 
 	begin(c, from, BYTES_NONE, false);
 	return c;
@@ -222,9 +228,9 @@ bool lsm_damaged(const struct store_cursor *c)
 
 /* --- locks -------------------------------------------------------------------------------------------------------- */
 
-struct candidates {                              /* keys that are locked somewhere, perhaps in an old version of the row */
+struct candidates { /* keys that are locked somewhere, perhaps in an old version of the row */
 	uint32_t space;
-	struct bytes *key;                       /* owned */
+	struct bytes *key; /* owned */
 	size_t n, cap;
 };
 

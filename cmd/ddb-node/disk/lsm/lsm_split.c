@@ -1,6 +1,6 @@
 /*
- * A split leaves all rows where they are: both groups have a part of the same space.  Only system rows would have the same keys, so those of
- * the new group get a space of their own.
+ * A split leaves all rows where they are: both groups have a part of the same space.  Only system rows would have the
+ * same keys, so those of the new group get a space of their own.
  */
 #include <stdlib.h>
 
@@ -56,7 +56,10 @@ void lsm_add(struct lsm *s, const struct known *k, struct store_batch *b)
 	memtable_add(s->active->rows, k->space, b);
 }
 
-/* Numbers in the keys of system rows are small.  So the rows of a kind follow one another, and no item comes between them. */
+/*
+ * Numbers in the keys of system rows are small.  So the rows of a kind follow one another, and no item comes between
+ * them.
+ */
 static void copy_kind(struct lsm *s, const struct known *k, struct system_key first, struct store_batch *to)
 {
 	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), BYTES_NONE, false);
@@ -72,7 +75,8 @@ static void copy_kind(struct lsm *s, const struct known *k, struct system_key fi
 }
 
 /*
- * What the new group must know from the beginning: its indexes; of an index, how much it has of each group of the table; whose keys it has.
+ * What the new group must know from the beginning: its indexes; of an index, how much it has of each group of the
+ * table; whose keys it has.
  */
 static void inherit(struct lsm *s, const struct known *k, uint32_t own)
 {
@@ -134,7 +138,8 @@ void lsm_split(struct lsm *s, struct known *k, const struct store_batch *b, stru
 void lsm_empty(void *ctx, uint64_t group)
 {
 	const struct system_key kinds[] = {
-		system_row_source(0), system_row_backfill(0), system_row_indexes(), system_row_outbox(0), system_row_parent(0), system_row_split(0),
+		system_row_source(0), system_row_backfill(0), system_row_indexes(),
+		system_row_outbox(0), system_row_parent(0),   system_row_split(0),
 	};
 	struct lsm *s = ctx;
 	struct known *k = lsm_known(s, group);
@@ -156,8 +161,9 @@ void lsm_empty(void *ctx, uint64_t group)
 /* --- counting ----------------------------------------------------------------------------------------------------- */
 
 /*
- * How many rows each group has got is found out by reading them, in the background.  What the runs have is what meta said when the last of
- * them was frozen, but for the mistake that is looked for.  Later changes are counted as always, so the mistake stays the same.
+ * How many rows each group has got is found out by reading them, in the background.  What the runs have is what meta
+ * said when the last of them was frozen, but for the mistake that is looked for.  Later changes are counted as always,
+ * so the mistake stays the same.
  */
 static bool is_uncounted(const struct known *k)
 {
@@ -214,14 +220,17 @@ bool lsm_count(struct lsm *s)
 
 static void add_counts(struct store_meta *m, const struct store_meta *come, const struct store_meta *gone)
 {
-	store_count(m, &(struct store_worth){ .rows = come->rows, .bytes = come->bytes }, &(struct store_worth){ .rows = gone->rows, .bytes = gone->bytes });
+	store_count(m, &(struct store_worth){ .rows = come->rows, .bytes = come->bytes },
+	            &(struct store_worth){ .rows = gone->rows, .bytes = gone->bytes });
 	for (size_t i = 0; i < STORE_LOCALS_MAX; i++) {
 		const struct store_local *a = &come->local[i], *b = &gone->local[i];
 
 		if (a->index != 0)
-			store_count(m, &(struct store_worth){ a->rows, a->bytes, a->index, false }, &(struct store_worth){ .local = a->index });
+			store_count(m, &(struct store_worth){ a->rows, a->bytes, a->index, false },
+			            &(struct store_worth){ .local = a->index });
 		if (b->index != 0)
-			store_count(m, &(struct store_worth){ .local = b->index }, &(struct store_worth){ b->rows, b->bytes, b->index, false });
+			store_count(m, &(struct store_worth){ .local = b->index },
+			            &(struct store_worth){ b->rows, b->bytes, b->index, false });
 	}
 }
 
@@ -232,13 +241,13 @@ void lsm_counted(struct lsm *s, struct runs_job *job)
 
 	s->merging = false;
 	if (k == NULL || k->share != job->share[0] || k->then == NULL)
-		return;                                  /* it has other rows by now */
+		return; /* it has other rows by now */
 	add_counts(&k->meta, &job->meta, &job->then);
 	k->meta.estimated = false;
 	share = *k->share;
 	share.counted = true;
 	k->share = share_new(&share);
-	share_drop(job->share[0]);                       /* that of k */
+	share_drop(job->share[0]); /* that of k */
 	free(k->then);
 	k->then = NULL;
 	lsm_changed(s, k, true);

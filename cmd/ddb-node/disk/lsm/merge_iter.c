@@ -6,7 +6,7 @@
 
 struct merge_iter_source {
 	struct bytes key, row;
-	uint64_t head;                           /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
+	uint64_t head; /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
 	bool there;
 	/* Rows at rest, */
 	struct memtable_walk resting;
@@ -131,8 +131,10 @@ static int add_runs(struct merge_iter *m, struct runs_file *const *run, size_t a
 int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run)
 {
 	const struct manifest_run *r = &(*run)->is;
-	bool apart = m->reverse ? (m->from.n > 0 && bytes_cmp(r->low, m->from) > 0) || (m->until.n > 0 && bytes_cmp(r->high, m->until) < 0) :
-		bytes_cmp(r->high, m->from) < 0 || (m->until.n > 0 && bytes_cmp(r->low, m->until) >= 0);
+	bool apart = m->reverse
+	                     ? (m->from.n > 0 && bytes_cmp(r->low, m->from) > 0) ||
+	                               (m->until.n > 0 && bytes_cmp(r->high, m->until) < 0)
+	                     : bytes_cmp(r->high, m->from) < 0 || (m->until.n > 0 && bytes_cmp(r->low, m->until) >= 0);
 
 	return apart ? 0 : add_runs(m, run, 0, 1);
 }
@@ -174,7 +176,8 @@ int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row)
 		struct merge_iter_source *last = &m->source[m->last];
 
 		for (size_t i = 0; i < m->n; i++)
-			if (i != m->last && m->source[i].there && compare(&m->source[i], last) == 0 && advance(m, &m->source[i]) != 0)
+			if (i != m->last && m->source[i].there && compare(&m->source[i], last) == 0 &&
+			    advance(m, &m->source[i]) != 0)
 				return -1;
 		if (advance(m, last) != 0)
 			return -1;

@@ -17,25 +17,29 @@ struct merge_iter_source;
 
 struct merge_iter {
 	struct run_pool *pool;
-	struct bytes from, until;                /* the caller's */
+	struct bytes from, until; /* the caller's */
 	bool reverse;
-	bool single;                             /* all keys between these are of one collection: */
+	bool single; /* all keys between these are of one collection: */
 	struct run_collection collection;
 	struct merge_iter_source *source;
 	size_t n, cap;
-	size_t last;                             /* the source of the row given out last; n: none */
+	size_t last; /* the source of the row given out last; n: none */
 };
 
-/* Keys from `from` on and before `until` (n = 0: to the end); reverse: from the last one <= from down to `until`, which is included. */
+/*
+ * Keys from `from` on and before `until` (n = 0: to the end); reverse: from the last one <= from down to `until`, which
+ * is included.
+ */
 void merge_iter_init(struct merge_iter *m, struct run_pool *pool, struct bytes from, struct bytes until, bool reverse);
 void merge_iter_fini(struct merge_iter *m);
 
 /* Rows at rest of one space, in which from and until lie. */
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space);
-int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run);      /* in the array of a view */
+int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run); /* in the array of a view */
 /* Old runs, which have different keys, in order. */
 int merge_iter_add_old(struct merge_iter *m, struct runs_file *const *old, size_t n);
 
-int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);         /* 1, valid until the next call; 0 at the end */
+/* 1, valid until the next call; 0 at the end */
+int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);
 
 #endif

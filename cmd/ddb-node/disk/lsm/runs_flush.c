@@ -9,9 +9,9 @@
 struct runs_flush {
 	struct runs_job *job;
 	struct runs_new to;
-	uint32_t *spaces;                        /* of which there are rows */
+	uint32_t *spaces; /* of which there are rows */
 	size_t n, at;
-	struct memtable_walk walk;                /* over spaces[at] */
+	struct memtable_walk walk; /* over spaces[at] */
 	struct buf key;
 };
 

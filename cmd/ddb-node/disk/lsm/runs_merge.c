@@ -7,14 +7,14 @@
 #include "disk/lsm/merge_iter.h"
 #include "disk/lsm/runs_work.h"
 
-#define SEEK_BYTES (16u << 10)                   /* a seek takes as long as reading so much */
+#define SEEK_BYTES (16u << 10) /* a seek takes as long as reading so much */
 
 struct runs_merge {
 	struct runs_job *job;
 	struct merge_iter rows;
 	struct runs_new to;
-	uint64_t expected;                       /* bytes that are still to come, at most */
-	struct buf from;                         /* of a measuring: where it has gone on last */
+	uint64_t expected; /* bytes that are still to come, at most */
+	struct buf from;   /* of a measuring: where it has gone on last */
 };
 
 static int add_sources(struct runs_merge *m)
@@ -73,13 +73,16 @@ static int end_run(struct runs_work *w, struct runs_merge *m)
 	return runs_new_end(w, &m->to, &job->made[job->nmade++]);
 }
 
-/* An old run ends when it is large enough; also where a new space begins, so that dropping a table removes whole runs. */
+/*
+ * An old run ends when it is large enough; also where a new space begins, so that dropping a table removes whole runs.
+ */
 static bool is_full(const struct runs_merge *m, struct bytes key)
 {
 	uint64_t bytes = run_written(m->to.writer);
 
 	return m->job->level == MANIFEST_OLD &&
-	       (bytes >= m->job->part_bytes || (bytes >= m->job->part_bytes / 8 && run_space(key) != run_space(buf_view(&m->to.last))));
+	       (bytes >= m->job->part_bytes ||
+	        (bytes >= m->job->part_bytes / 8 && run_space(key) != run_space(buf_view(&m->to.last))));
 }
 
 static void count_row(struct runs_job *job, struct bytes key, struct bytes row)
@@ -130,7 +133,7 @@ static int commit(struct runs_work *w, struct runs_job *job)
 		made->age = job->level == MANIFEST_YOUNG ? v->young[job->young]->is.age : 0;
 		if (job->level == MANIFEST_YOUNG)
 			made->bytes = replaced_bytes(job);
-		if (job->level == MANIFEST_OLD && i == 0) {      /* it has all keys from the beginning of this step on */
+		if (job->level == MANIFEST_OLD && i == 0) { /* it has all keys from the beginning of this step on */
 			free((void *)made->low.p);
 			made->low = bytes_copy(job->from);
 		}
@@ -154,7 +157,9 @@ static int measured(struct runs_work *w, const struct manifest_run *run)
 	return 0;
 }
 
-/* Rows that some group has are skipped.  So measuring costs about as much as the dead rows, however large the run is. */
+/*
+ * Rows that some group has are skipped.  So measuring costs about as much as the dead rows, however large the run is.
+ */
 static int measure_piece(struct runs_work *w)
 {
 	struct runs_merge *m = w->merge;
@@ -183,7 +188,10 @@ static int measure_piece(struct runs_work *w)
 	return 0;
 }
 
-/* The nodes of one disk all purge at the same time.  Each has counted on the same free space, and a write without room would end it. */
+/*
+ * The nodes of one disk all purge at the same time.  Each has counted on the same free space, and a write without room
+ * would end it.
+ */
 static bool must_give_up(const struct runs_work *w)
 {
 	struct diskfree room;

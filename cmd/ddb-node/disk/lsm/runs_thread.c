@@ -13,24 +13,24 @@
 #include "disk/lsm/runs_work.h"
 #include "disk/run/store_vfs.h"
 
-#define NICE 10                                  /* of the thread: clients wait for the loop, and for the log */
-#define GENTLE_REST 9                            /* times as long as a piece of a merge took */
-#define RHYTHM 3                                 /* flushes that tell how often one comes: histories have some of their own, between those of items */
-#define KEEP_MEMORY_US 5000000u                  /* after a flush, at least */
-#define RUNS_APART_US_MAX 15000000u              /* gentle merges keep up with runs that come more seldom */
+#define NICE 10       /* of the thread: clients wait for the loop, and for the log */
+#define GENTLE_REST 9 /* times as long as a piece of a merge took */
+#define RHYTHM 3 /* flushes that tell how often one comes: histories have some of their own, between those of items */
+#define KEEP_MEMORY_US 5000000u     /* after a flush, at least */
+#define RUNS_APART_US_MAX 15000000u /* gentle merges keep up with runs that come more seldom */
 
 struct list {
 	struct runs_job *first, **end;
 };
 
 struct runs_thread {
-	struct runs_work work;                   /* the thread's own */
+	struct runs_work work; /* the thread's own */
 	pthread_t thread;
 	bool started;
-	uint64_t flush_at, merge_at;             /* the next piece comes then: the thread's own */
-	uint64_t flushed;                        /* when the last flush began */
-	uint64_t apart[RHYTHM];                  /* times between the last flushes, the newest first */
-	bool grown;                              /* memory, since it was given back */
+	uint64_t flush_at, merge_at; /* the next piece comes then: the thread's own */
+	uint64_t flushed;            /* when the last flush began */
+	uint64_t apart[RHYTHM];      /* times between the last flushes, the newest first */
+	bool grown;                  /* memory, since it was given back */
 	uint64_t wake_us;
 	void (*notify)(void *arg);
 	void *arg;
@@ -39,7 +39,7 @@ struct runs_thread {
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	struct list queue, done;
-	struct runs_job *wake;                   /* comes back at wake_at */
+	struct runs_job *wake; /* comes back at wake_at */
 	uint64_t wake_at;
 	uint64_t queued;
 	enum compaction_plan_pace pace;
@@ -108,12 +108,14 @@ static void deliver(void *arg, struct runs_job *job)
 		t->notify(t->arg);
 }
 
-struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next, unsigned open_max, uint64_t wake_us,
-	void (*notify)(void *arg), void *arg)
+struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
+                                    unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg)
 {
 	struct runs_thread *t = mem_new(sizeof *t);
 
-	t->work = (struct runs_work){ .dir = mem_str(dir), .fd = -1, .manifest = manifest, .next = next, .deliver = deliver, .arg = t };
+	t->work = (struct runs_work){
+		.dir = mem_str(dir), .fd = -1, .manifest = manifest, .next = next, .deliver = deliver, .arg = t
+	};
 	t->work.pool = run_pool_new(t->work.dir, open_max, false);
 	t->wake_us = wake_us;
 	t->notify = notify;
@@ -150,7 +152,10 @@ static uint64_t next_piece(const struct runs_thread *t)
 		return t->flush_at;
 	if (t->work.merge == NULL)
 		return UINT64_MAX;
-	/* What has to keep up with new runs need not hurry when the next one is overdue: writing has stopped, and readers want the cores. */
+	/*
+	 * What has to keep up with new runs need not hurry when the next one is overdue: writing has stopped, and
+	 * readers want the cores.
+	 */
 	if (t->pace == COMPACTION_PLAN_GENTLY || (t->pace == COMPACTION_PLAN_STEADILY && clock_us() > next_flush(t)))
 		return t->merge_at;
 	return 0;
@@ -166,7 +171,10 @@ static void note_flush(struct runs_thread *t)
 	t->grown = true;
 }
 
-/* main keeps what was freed for the next rows.  When none come, the system can use it.  Called and returns with the lock held. */
+/*
+ * main keeps what was freed for the next rows.  When none come, the system can use it.  Called and returns with the
+ * lock held.
+ */
 static void give_memory_back(struct runs_thread *t)
 {
 	t->grown = false;
@@ -175,7 +183,9 @@ static void give_memory_back(struct runs_thread *t)
 	pthread_mutex_lock(&t->lock);
 }
 
-/* Waits, with the lock held, until there is something to do.  NULL: a piece of a flush or a merge, or nothing any more. */
+/*
+ * Waits, with the lock held, until there is something to do.  NULL: a piece of a flush or a merge, or nothing any more.
+ */
 static struct runs_job *take(struct runs_thread *t)
 {
 	while (!t->stop) {
@@ -205,8 +215,9 @@ static struct runs_job *take(struct runs_thread *t)
 }
 
 /*
- * After a piece of a flush the thread rests for as long as the piece took.  Then the disk is the log's, for whose syncs clients wait.  Merges
- * rest for longer, but only while they keep up with writing, and not if they give back the space of dropped groups.
+ * After a piece of a flush the thread rests for as long as the piece took.  Then the disk is the log's, for whose syncs
+ * clients wait.  Merges rest for longer, but only while they keep up with writing, and not if they give back the space
+ * of dropped groups.
  */
 static int do_piece(struct runs_thread *t)
 {
@@ -222,7 +233,9 @@ static int do_piece(struct runs_thread *t)
 	return r;
 }
 
-/* Merge so many bytes before the next job.  New rows wait meanwhile, and the node then slows down its log (DESIGN, D6). */
+/*
+ * Merge so many bytes before the next job.  New rows wait meanwhile, and the node then slows down its log (DESIGN, D6).
+ */
 static int catch_up(struct runs_thread *t, uint64_t bytes)
 {
 	int r = 0;
@@ -251,7 +264,7 @@ static void *run(void *arg)
 	int r = 0;
 
 	pthread_setname_np(pthread_self(), "ddb-node store");
-	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);         /* if it fails, nothing breaks */
+	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE); /* if it fails, nothing breaks */
 	while (r == 0) {
 		struct runs_job *job;
 		uint64_t owed;

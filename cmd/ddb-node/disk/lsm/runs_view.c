@@ -20,7 +20,7 @@ struct runs_frozen *runs_frozen_new(void)
 	uint64_t secret;
 
 	if (getrandom(&secret, sizeof secret, GRND_NONBLOCK) != sizeof secret)
-		secret = (uintptr_t)f;                   /* the system has just started */
+		secret = (uintptr_t)f; /* the system has just started */
 	f->rows = memtable_new(secret);
 	f->refs = 1;
 	return f;
@@ -105,14 +105,17 @@ bool runs_view_get_resting(const struct runs_view *v, uint32_t space, struct byt
 }
 
 /* Asks the runs that may have key, the newest first, until one does. */
-static int ask(const struct runs_view *v, struct run_pool *p, struct bytes key, struct buf *row, struct store_worth *worth)
+static int ask(const struct runs_view *v, struct run_pool *p, struct bytes key, struct buf *row,
+               struct store_worth *worth)
 {
 	size_t old = runs_view_old_of(v, key);
 	uint64_t hash = run_hash(key);
 	int found = 0;
 
 	for (size_t i = 0; i <= v->nyoung && found == 0; i++) {
-		const struct manifest_run *is = i < v->nyoung ? &v->young[i]->is : old < v->nold ? &v->old[old]->is : NULL;
+		const struct manifest_run *is = i < v->nyoung   ? &v->young[i]->is
+		                                : old < v->nold ? &v->old[old]->is
+		                                                : NULL;
 		struct run *r;
 
 		if (is == NULL || (i < v->nyoung && (bytes_cmp(key, is->low) < 0 || bytes_cmp(key, is->high) > 0)))

@@ -15,12 +15,12 @@
 
 #define SUFFIX_NEW "-new"
 
-struct runs_install {                            /* a snapshot of a group that is being received */
+struct runs_install { /* a snapshot of a group that is being received */
 	UT_hash_handle hh;
 	uint64_t group;
 	uint32_t space;
 	struct runs_new run;
-	struct store_meta meta;                  /* counts */
+	struct store_meta meta; /* counts */
 };
 
 static int fail(const struct runs_work *w, const char *name, const char *what)
@@ -63,7 +63,8 @@ static int publish(struct runs_work *w, const char *name)
 	char *from = mem_fmt("%s" SUFFIX_NEW, name);
 	int fd = openat(w->fd, from, O_RDONLY | O_CLOEXEC), r = -1;
 
-	if (fd < 0 || (errno = fault_hit("store.publish")) != 0 || fsync(fd) != 0 || renameat(w->fd, from, w->fd, name) != 0)
+	if (fd < 0 || (errno = fault_hit("store.publish")) != 0 || fsync(fd) != 0 ||
+	    renameat(w->fd, from, w->fd, name) != 0)
 		fail(w, from, "publish");
 	else if ((errno = fault_hit("store.dirsync")) != 0 || fsync(w->fd) != 0)
 		fail(w, "", "fsync");
@@ -168,7 +169,8 @@ static int install_rows(struct runs_work *w, struct runs_job *job)
 	if (i->run.writer == NULL)
 		r = runs_new_begin(w, &i->run, 16 * b->memory.n, b->memory.n / b->n);
 	for (size_t k = 0; k < b->n && r == 0; k++) {
-		struct store_worth worth = store_row_worth(b->rows[k].key, b->rows[k].row), none = { .local = worth.local };
+		struct store_worth worth = store_row_worth(b->rows[k].key, b->rows[k].row),
+				   none = { .local = worth.local };
 
 		run_key(&key, i->space, b->rows[k].key);
 		r = runs_new_add(&i->run, buf_view(&key), b->rows[k].row);
@@ -185,19 +187,20 @@ static int install_end(struct runs_work *w, struct runs_job *job)
 	int r = 0;
 
 	if (i == NULL)
-		return 0;                                /* its group was dropped */
+		return 0; /* its group was dropped */
 	store_counted(&job->meta, &i->meta);
 	g.meta = job->meta;
 	if (i->run.writer != NULL) {
 		job->made = mem_new(sizeof *job->made);
 		job->nmade = 1;
 		r = runs_new_end(w, &i->run, job->made);
-		job->made->age = w->next.run++;          /* others were made since it was begun */
+		job->made->age = w->next.run++; /* others were made since it was begun */
 	}
 	end_install(w, i);
 	if (job->space >= w->next.space)
 		w->next.space = job->space + 1;
-	if (r != 0 || manifest_begin(w->manifest) != 0 || (job->nmade > 0 && manifest_put_run(w->manifest, job->made) != 0) ||
+	if (r != 0 || manifest_begin(w->manifest) != 0 ||
+	    (job->nmade > 0 && manifest_put_run(w->manifest, job->made) != 0) ||
 	    manifest_put_group(w->manifest, &g) != 0 || manifest_put_next(w->manifest, &w->next) != 0)
 		return -1;
 	return manifest_commit(w->manifest);
@@ -208,7 +211,9 @@ static int install_end(struct runs_work *w, struct runs_job *job)
 static int drop_group(struct runs_work *w, struct runs_job *job)
 {
 	end_install(w, install_of(w, job->group));
-	return manifest_begin(w->manifest) == 0 && manifest_remove_group(w->manifest, job->group) == 0 ? manifest_commit(w->manifest) : -1;
+	return manifest_begin(w->manifest) == 0 && manifest_remove_group(w->manifest, job->group) == 0
+	               ? manifest_commit(w->manifest)
+	               : -1;
 }
 
 static int forget_runs(struct runs_work *w, const struct runs_job *job)
@@ -268,7 +273,7 @@ int runs_work_run(struct runs_work *w, struct runs_job *job)
 	if (job->kind == RUNS_MERGE || job->kind == RUNS_COUNT || job->kind == RUNS_MEASURE)
 		return runs_merge_begin(w, job);
 	if (carry_out(w, job) != 0)
-		return -1;                               /* the job stays: its view is the loop's */
+		return -1; /* the job stays: its view is the loop's */
 	w->deliver(w->arg, job);
 	return 0;
 }

@@ -14,40 +14,40 @@ struct runs_merge;
 
 struct runs_work {
 	char *dir;
-	int fd;                                  /* of dir */
+	int fd; /* of dir */
 	struct manifest *manifest;
 	struct manifest_next next;
 	struct run_pool *pool;
-	struct runs_install *installs;           /* uthash by group */
-	struct runs_flush *flush;                /* under way; NULL: none */
-	struct runs_merge *merge;                /* the same */
+	struct runs_install *installs; /* uthash by group */
+	struct runs_flush *flush;      /* under way; NULL: none */
+	struct runs_merge *merge;      /* the same */
 	void (*deliver)(void *arg, struct runs_job *job);
 	void *arg;
 };
 
 int runs_work_open(struct runs_work *w);
 void runs_work_close(struct runs_work *w);
-int runs_work_run(struct runs_work *w, struct runs_job *job);    /* takes ownership.  FLUSH and MERGE only begin */
+int runs_work_run(struct runs_work *w, struct runs_job *job); /* takes ownership.  FLUSH and MERGE only begin */
 
-#define RUNS_PIECE_BYTES (1u << 20)              /* of rows: other jobs never wait longer */
+#define RUNS_PIECE_BYTES (1u << 20) /* of rows: other jobs never wait longer */
 
 /* --- a flush (runs_flush.c) */
 int runs_flush_begin(struct runs_work *w, struct runs_job *job);
 int runs_flush_piece(struct runs_work *w);
-int runs_flush_finish(struct runs_work *w);              /* all that is left */
+int runs_flush_finish(struct runs_work *w); /* all that is left */
 void runs_flush_free(struct runs_work *w);
 
 /* --- a merge (runs_merge.c) */
 int runs_merge_begin(struct runs_work *w, struct runs_job *job);
-int runs_merge_piece(struct runs_work *w);               /* of the merge that is under way */
-bool runs_merge_frees(const struct runs_work *w);        /* it is there to give back space, so somebody waits for it */
+int runs_merge_piece(struct runs_work *w);        /* of the merge that is under way */
+bool runs_merge_frees(const struct runs_work *w); /* it is there to give back space, so somebody waits for it */
 void runs_merge_free(struct runs_work *w);
 
 /* --- a run that is being written: it gets its name when it is whole and synced */
 struct runs_new {
 	struct run_writer *writer;
 	struct manifest_run is;
-	struct buf last;                         /* its last key */
+	struct buf last; /* its last key */
 };
 
 int runs_new_begin(struct runs_work *w, struct runs_new *r, uint64_t bytes, size_t row_bytes);

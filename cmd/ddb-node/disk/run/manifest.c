@@ -13,19 +13,34 @@
 #include "disk/run/store_meta.h"
 #include "disk/run/sum.h"
 
-#define APPLICATION_ID 0x64646273                /* "ddbs", as of the stores of earlier formats */
+#define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define FORMAT 5
-#define FORMAT_SHARED 6                          /* with spaces that groups share since a split: only then, so that others can go back */
+#define FORMAT_SHARED 6 /* with spaces that groups share since a split: only then, so that others can go back */
 
-enum statement { NEXT_PUT, RUNS, RUN_PUT, RUN_REMOVE, GROUPS, GROUP_PUT, GROUP_REMOVE, SHARE, SHARE_PUT, SHARE_REMOVE, BEGIN, COMMIT, STATEMENTS };
+enum statement {
+	NEXT_PUT,
+	RUNS,
+	RUN_PUT,
+	RUN_REMOVE,
+	GROUPS,
+	GROUP_PUT,
+	GROUP_REMOVE,
+	SHARE,
+	SHARE_PUT,
+	SHARE_REMOVE,
+	BEGIN,
+	COMMIT,
+	STATEMENTS
+};
 
 static const char *const sql[STATEMENTS] = {
 	[NEXT_PUT] = "UPDATE next SET run = ?1, space = ?2",
 	[RUNS] = "SELECT number, age, bytes, locked, level, old_format, file, low, high, sum FROM run "
-		"ORDER BY level, CASE level WHEN 0 THEN -age END, low",
+		 "ORDER BY level, CASE level WHEN 0 THEN -age END, low",
 	[RUN_PUT] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
 	[RUN_REMOVE] = "DELETE FROM run WHERE number = ?1",
-	[GROUPS] = "SELECT id, space, sum, applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, locals FROM replica",
+	[GROUPS] = "SELECT id, space, sum, applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, "
+		   "locals FROM replica",
 	[GROUP_PUT] = "INSERT OR REPLACE INTO replica VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
 	[GROUP_REMOVE] = "DELETE FROM replica WHERE id = ?1",
 	[SHARE] = "SELECT own, counted, low, high, sum FROM share WHERE id = ?1",
@@ -39,7 +54,7 @@ struct manifest {
 	sqlite3 *db;
 	char *path;
 	bool look;
-	bool shares;                             /* the format is FORMAT_SHARED */
+	bool shares; /* the format is FORMAT_SHARED */
 	sqlite3_stmt *statement[STATEMENTS];
 };
 
@@ -61,7 +76,8 @@ static int fail(struct manifest *m, const char *what)
 	/* No statement of ours is an error, unless the schema is another one. */
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
 		return damaged(m);
-	log_err("%s: %s: %s%s%s", m->path, what, sqlite3_errmsg(m->db), err != 0 ? ": " : "", err != 0 ? strerror(err) : "");
+	log_err("%s: %s: %s%s%s", m->path, what, sqlite3_errmsg(m->db), err != 0 ? ": " : "",
+	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
@@ -91,15 +107,21 @@ static int create(struct manifest *m)
 
 	sqlite3_snprintf(sizeof text, text, "PRAGMA application_id=%d; PRAGMA user_version=%d", APPLICATION_ID, FORMAT);
 	return exec(m, "BEGIN IMMEDIATE;"
-		"CREATE TABLE next (run INTEGER NOT NULL, space INTEGER NOT NULL);"
-		"INSERT INTO next VALUES (1, 1);"
-		"CREATE TABLE run (number INTEGER PRIMARY KEY, age INTEGER NOT NULL, bytes INTEGER NOT NULL, locked INTEGER NOT NULL,"
-		" level INTEGER NOT NULL, old_format INTEGER NOT NULL, file TEXT NOT NULL, low BLOB NOT NULL, high BLOB NOT NULL,"
-		" sum INTEGER NOT NULL);"
-		"CREATE TABLE replica (id INTEGER PRIMARY KEY, space INTEGER NOT NULL, sum INTEGER NOT NULL, applied INTEGER NOT NULL,"
-		" clock INTEGER NOT NULL, deleted_clock INTEGER NOT NULL, hash BLOB NOT NULL, rows INTEGER NOT NULL,"
-		" bytes INTEGER NOT NULL, config_slot INTEGER NOT NULL, config BLOB NOT NULL, locals BLOB NOT NULL);") != 0 ?
-		-1 : exec(m, text);
+	               "CREATE TABLE next (run INTEGER NOT NULL, space INTEGER NOT NULL);"
+	               "INSERT INTO next VALUES (1, 1);"
+	               "CREATE TABLE run (number INTEGER PRIMARY KEY, age INTEGER NOT NULL, bytes INTEGER NOT NULL, "
+	               "locked INTEGER NOT NULL,"
+	               " level INTEGER NOT NULL, old_format INTEGER NOT NULL, file TEXT NOT NULL, low BLOB NOT NULL, "
+	               "high BLOB NOT NULL,"
+	               " sum INTEGER NOT NULL);"
+	               "CREATE TABLE replica (id INTEGER PRIMARY KEY, space INTEGER NOT NULL, sum INTEGER NOT NULL, "
+	               "applied INTEGER NOT NULL,"
+	               " clock INTEGER NOT NULL, deleted_clock INTEGER NOT NULL, hash BLOB NOT NULL, rows INTEGER NOT "
+	               "NULL,"
+	               " bytes INTEGER NOT NULL, config_slot INTEGER NOT NULL, config BLOB NOT NULL, locals BLOB NOT "
+	               "NULL);") != 0
+	               ? -1
+	               : exec(m, text);
 }
 
 static int set_up(struct manifest *m, bool *fresh)
@@ -118,7 +140,8 @@ static int set_up(struct manifest *m, bool *fresh)
 	if (id != APPLICATION_ID)
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
 	else
-		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path, (long long)version, FORMAT_SHARED);
+		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
+		        (long long)version, FORMAT_SHARED);
 	return -1;
 }
 
@@ -150,8 +173,8 @@ void manifest_close(struct manifest *m)
 /* Ready to bind; NULL after saying why. */
 static sqlite3_stmt *prepared(struct manifest *m, enum statement which)
 {
-	if (m->statement[which] == NULL &&
-	    sqlite3_prepare_v3(m->db, sql[which], -1, SQLITE_PREPARE_PERSISTENT, &m->statement[which], NULL) != SQLITE_OK)
+	if (m->statement[which] == NULL && sqlite3_prepare_v3(m->db, sql[which], -1, SQLITE_PREPARE_PERSISTENT,
+	                                                      &m->statement[which], NULL) != SQLITE_OK)
 		fail(m, "prepare");
 	return m->statement[which];
 }
@@ -188,7 +211,9 @@ static uint32_t run_sum(const struct manifest_run *run)
 	store_u64(fixed + 24, run->locked);
 	store_u64(fixed + 32, (uint64_t)run->level << 1 | run->old_format);
 	store_u64(fixed + 40, run->low.n);
-	return sum_more(sum_more(sum_more(sum_more(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file)), run->low), run->high);
+	return sum_more(sum_more(sum_more(sum_more(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file)),
+	                         run->low),
+	                run->high);
 }
 
 static uint32_t group_sum(const struct manifest_group *g)
@@ -221,8 +246,11 @@ static int read_share(struct manifest *m, struct manifest_group *g)
 	sqlite3_bind_int64(s, 1, (int64_t)g->group);
 	rc = sqlite3_step(s);
 	if (rc == SQLITE_ROW) {
-		struct share share = { .space = g->space, .own = (uint32_t)sqlite3_column_int64(s, 0), .counted = sqlite3_column_int(s, 1) != 0,
-				       .low = sql_column(s, 2), .high = sql_column(s, 3) };
+		struct share share = { .space = g->space,
+			               .own = (uint32_t)sqlite3_column_int64(s, 0),
+			               .counted = sqlite3_column_int(s, 1) != 0,
+			               .low = sql_column(s, 2),
+			               .high = sql_column(s, 3) };
 
 		if (share_sum(g->group, &share) == (uint32_t)sqlite3_column_int64(s, 4))
 			g->share = share_new(&share);
@@ -241,11 +269,15 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 	int rc = SQLITE_ERROR, r = s != NULL ? 0 : -1;
 
 	while (r == 0 && (rc = sqlite3_step(s)) == SQLITE_ROW) {
-		struct manifest_run run = { .number = (uint64_t)sqlite3_column_int64(s, 0), .age = (uint64_t)sqlite3_column_int64(s, 1),
-			.bytes = (uint64_t)sqlite3_column_int64(s, 2), .locked = (uint64_t)sqlite3_column_int64(s, 3),
-			.level = sqlite3_column_int(s, 4) != 0 ? MANIFEST_OLD : MANIFEST_YOUNG, .old_format = sqlite3_column_int(s, 5) != 0,
-			.file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)), .low = bytes_copy(sql_column(s, 7)),
-			.high = bytes_copy(sql_column(s, 8)) };
+		struct manifest_run run = { .number = (uint64_t)sqlite3_column_int64(s, 0),
+			                    .age = (uint64_t)sqlite3_column_int64(s, 1),
+			                    .bytes = (uint64_t)sqlite3_column_int64(s, 2),
+			                    .locked = (uint64_t)sqlite3_column_int64(s, 3),
+			                    .level = sqlite3_column_int(s, 4) != 0 ? MANIFEST_OLD : MANIFEST_YOUNG,
+			                    .old_format = sqlite3_column_int(s, 5) != 0,
+			                    .file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)),
+			                    .low = bytes_copy(sql_column(s, 7)),
+			                    .high = bytes_copy(sql_column(s, 8)) };
 
 		if (run_sum(&run) == (uint32_t)sqlite3_column_int64(s, 9)) {
 			each(arg, &run);
@@ -266,7 +298,8 @@ int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct man
 	int rc = SQLITE_ERROR, r = s != NULL ? 0 : -1;
 
 	while (r == 0 && (rc = sqlite3_step(s)) == SQLITE_ROW) {
-		struct manifest_group g = { .group = (uint64_t)sqlite3_column_int64(s, 0), .space = (uint32_t)sqlite3_column_int64(s, 1) };
+		struct manifest_group g = { .group = (uint64_t)sqlite3_column_int64(s, 0),
+			                    .space = (uint32_t)sqlite3_column_int64(s, 1) };
 
 		if (!store_meta_column(s, 3, &g.meta) || group_sum(&g) != (uint32_t)sqlite3_column_int64(s, 2))
 			r = damaged(m);
@@ -352,8 +385,10 @@ static int begin_sharing(struct manifest *m)
 	char text[64];
 
 	sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", FORMAT_SHARED);
-	if (exec(m, "CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL, low BLOB NOT NULL,"
-		 " high BLOB NOT NULL, sum INTEGER NOT NULL)") != 0 || exec(m, text) != 0)
+	if (exec(m, "CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL, low "
+	            "BLOB NOT NULL,"
+	            " high BLOB NOT NULL, sum INTEGER NOT NULL)") != 0 ||
+	    exec(m, text) != 0)
 		return -1;
 	m->shares = true;
 	return 0;

@@ -1,8 +1,8 @@
 /*
  * manifest: which runs a store consists of, and what it knows of each group: an SQLite database.  Format: ddb-store(5).
  *
- * Everything between manifest_begin and manifest_commit becomes durable at once, or not at all.  What a run has counts from the
- * commit on that names it.  Every -1 has been logged.
+ * Everything between manifest_begin and manifest_commit becomes durable at once, or not at all.  What a run has counts
+ * from the commit on that names it.  Every -1 has been logged.
  * Fault point: store.commit.
  */
 #ifndef NODE_DISK_RUN_MANIFEST_H
@@ -12,40 +12,43 @@
 #include "store/store.h"
 
 /*
- * Versions of ddb before format 5 look for a store under this name, and refuse its format.  Without that they would take the whole node for
- * an empty one.
+ * Versions of ddb before format 5 look for a store under this name, and refuse its format.  Without that they would
+ * take the whole node for an empty one.
  */
 #define MANIFEST_FILE "0000000000000000.00000000.db"
 
 struct manifest;
 
 enum manifest_level {
-	MANIFEST_YOUNG = 0,          /* newer than all runs with a lower age */
-	MANIFEST_OLD = 1,            /* older than all young runs; the old ones divide the keys among them */
+	MANIFEST_YOUNG = 0, /* newer than all runs with a lower age */
+	MANIFEST_OLD = 1,   /* older than all young runs; the old ones divide the keys among them */
 };
 
 struct manifest_run {
-	uint64_t number, age, locked;            /* locked: rows that transactions have locked */
-	uint64_t bytes;                          /* of its rows, or of those that they replaced, whichever is more */
+	uint64_t number, age, locked; /* locked: rows that transactions have locked */
+	uint64_t bytes;               /* of its rows, or of those that they replaced, whichever is more */
 	enum manifest_level level;
-	bool old_format;                         /* a store of an earlier version: its keys have no space */
-	char *file;                              /* its name; owned, as are: */
-	struct bytes low, high;                  /* of the keys in it; OLD: it has all keys from low to the low of the next one */
+	bool old_format;        /* a store of an earlier version: its keys have no space */
+	char *file;             /* its name; owned, as are: */
+	struct bytes low, high; /* of the keys in it; OLD: it has all keys from low to the low of the next one */
 };
 
 struct manifest_group {
 	uint64_t group;
-	uint32_t space;                          /* 0: its rows are lost */
-	struct share *share;                     /* NULL: it has all of the space */
+	uint32_t space;      /* 0: its rows are lost */
+	struct share *share; /* NULL: it has all of the space */
 	struct store_meta meta;
 };
 
-struct manifest_next {                           /* numbers that were never used */
+struct manifest_next { /* numbers that were never used */
 	uint64_t run;
 	uint32_t space;
 };
 
-/* Made if it is missing.  *fresh: it has just been made, by a transaction that the caller must commit.  look: as in run.h. */
+/*
+ * Made if it is missing.  *fresh: it has just been made, by a transaction that the caller must commit.  look: as in
+ * run.h.
+ */
 struct manifest *manifest_open(const char *path, bool look, bool *fresh);
 void manifest_close(struct manifest *m);
 int manifest_next(struct manifest *m, struct manifest_next *out);

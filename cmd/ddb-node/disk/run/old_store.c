@@ -15,12 +15,12 @@
 #include "disk/run/store_meta.h"
 #include "disk/run/sum.h"
 
-#define APPLICATION_ID 0x64646273                /* "ddbs" */
+#define APPLICATION_ID 0x64646273 /* "ddbs" */
 #define MMAP_BYTES (1ull << 30)
 #define CACHE_KB 128
 
-#define FLAGS_AT 1                               /* the byte of an item's header with its flags (ddb-item(5)) */
-#define CHECKED 0x80                             /* since format 4: a checksum follows the row */
+#define FLAGS_AT 1   /* the byte of an item's header with its flags (ddb-item(5)) */
+#define CHECKED 0x80 /* since format 4: a checksum follows the row */
 #define CRC_BYTES 4
 
 struct old_store {
@@ -50,7 +50,8 @@ static int fail(const struct old_store *s, const char *what)
 
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB)
 		return damaged(s, what);
-	log_err("%s: %s: %s%s%s", s->path, what, sqlite3_errmsg(s->db), err != 0 ? ": " : "", err != 0 ? strerror(err) : "");
+	log_err("%s: %s: %s%s%s", s->path, what, sqlite3_errmsg(s->db), err != 0 ? ": " : "",
+	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
@@ -90,7 +91,8 @@ static int open_db(struct old_store *s, enum sql_use use)
 		return -1;
 	if (id == APPLICATION_ID && s->version >= 1 && s->version <= OLD_STORE_VERSION)
 		return 0;
-	log_err("%s: not a store that this program knows (application id %lld, format %lld)", s->path, (long long)id, (long long)s->version);
+	log_err("%s: not a store that this program knows (application id %lld, format %lld)", s->path, (long long)id,
+	        (long long)s->version);
 	return -1;
 }
 
@@ -161,9 +163,12 @@ void old_store_close(struct old_store *s)
 
 int old_store_meta(struct old_store *s, struct store_meta *out)
 {
-	sqlite3_stmt *st = prepare(s, s->version < 3 ?
-		"SELECT applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, x'' FROM meta" :
-		"SELECT applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, locals FROM meta");
+	sqlite3_stmt *st = prepare(
+		s,
+		s->version < 3
+			? "SELECT applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, x'' FROM meta"
+			: "SELECT applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, locals FROM "
+			  "meta");
 	int rc = st != NULL ? sqlite3_step(st) : SQLITE_ERROR, r = 0;
 
 	if (st == NULL)
@@ -234,8 +239,9 @@ struct old_store_walk *old_store_seek(struct old_store *s, struct bytes from, bo
 	struct old_store_walk *w = mem_new(sizeof *w);
 
 	w->store = s;
-	w->rows = prepare(s, !reverse ? "SELECT key, val FROM kv WHERE key >= ?1 ORDER BY key" :
-		from.n > 0 ? "SELECT key, val FROM kv WHERE key <= ?1 ORDER BY key DESC" : "SELECT key, val FROM kv ORDER BY key DESC");
+	w->rows = prepare(s, !reverse     ? "SELECT key, val FROM kv WHERE key >= ?1 ORDER BY key"
+	                     : from.n > 0 ? "SELECT key, val FROM kv WHERE key <= ?1 ORDER BY key DESC"
+	                                  : "SELECT key, val FROM kv ORDER BY key DESC");
 	if (w->rows == NULL) {
 		free(w);
 		return NULL;
@@ -251,7 +257,7 @@ int old_store_next(struct old_store_walk *w, struct bytes *key, struct bytes *ro
 {
 	int rc = w->over ? SQLITE_DONE : sqlite3_step(w->rows);
 
-	w->over = rc != SQLITE_ROW;                      /* a finished statement would start again */
+	w->over = rc != SQLITE_ROW; /* a finished statement would start again */
 	if (rc == SQLITE_DONE)
 		return 0;
 	if (rc != SQLITE_ROW)

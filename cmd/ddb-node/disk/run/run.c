@@ -28,37 +28,40 @@ struct run {
 	bool look;
 	uint64_t number;
 	unsigned walks;
-	struct old_store *old;                   /* NULL: a run */
-	uint32_t space;                          /* of old */
+	struct old_store *old; /* NULL: a run */
+	uint32_t space;        /* of old */
 
 	sqlite3 *db;
 	sqlite3_stmt *find;
-	sqlite3_stmt *spare[SPARES_MAX];         /* of walks that are over */
+	sqlite3_stmt *spare[SPARES_MAX]; /* of walks that are over */
 	unsigned spares;
 	uint64_t blocks;
-	struct bytes filter, locked;             /* owned, as is: */
-	struct bytes collections;                /* a filter; n = 0: not known */
-	sqlite3_blob *worths;                    /* NULL: nobody has asked yet */
-	struct run_fences *fences;               /* the same */
+	struct bytes filter, locked; /* owned, as is: */
+	struct bytes collections;    /* a filter; n = 0: not known */
+	sqlite3_blob *worths;        /* NULL: nobody has asked yet */
+	struct run_fences *fences;   /* the same */
 };
 
 struct run_walk {
 	struct run *run;
 	bool reverse;
-	struct buf from;                         /* rows on the wrong side of it are left out */
+	struct buf from; /* rows on the wrong side of it are left out */
 	struct old_store_walk *old;
-	struct buf key;                          /* of old, with its space */
+	struct buf key; /* of old, with its space */
 
-	sqlite3_stmt *read;                      /* stands at the block in hand */
-	uint64_t next;                           /* number of the next block; 0: none */
-	struct bytes rows;                       /* left of the block in hand */
-	struct { struct bytes key, row; } *back; /* reverse: those that are left, the next one last */
+	sqlite3_stmt *read; /* stands at the block in hand */
+	uint64_t next;      /* number of the next block; 0: none */
+	struct bytes rows;  /* left of the block in hand */
+	struct {
+		struct bytes key, row;
+	} * back; /* reverse: those that are left, the next one last */
 	size_t nback, cap;
 };
 
 void run_key(struct buf *out, uint32_t space, struct bytes key)
 {
-	uint8_t be[RUN_SPACE_BYTES] = { (uint8_t)(space >> 24), (uint8_t)(space >> 16), (uint8_t)(space >> 8), (uint8_t)space };
+	uint8_t be[RUN_SPACE_BYTES] = { (uint8_t)(space >> 24), (uint8_t)(space >> 16), (uint8_t)(space >> 8),
+		                        (uint8_t)space };
 
 	buf_clear(out);
 	buf_put(out, be, sizeof be);
@@ -67,7 +70,9 @@ void run_key(struct buf *out, uint32_t space, struct bytes key)
 
 uint32_t run_space(struct bytes key)
 {
-	return key.n < RUN_SPACE_BYTES ? 0 : (uint32_t)key.p[0] << 24 | (uint32_t)key.p[1] << 16 | (uint32_t)key.p[2] << 8 | key.p[3];
+	return key.n < RUN_SPACE_BYTES
+	               ? 0
+	               : (uint32_t)key.p[0] << 24 | (uint32_t)key.p[1] << 16 | (uint32_t)key.p[2] << 8 | key.p[3];
 }
 
 static struct bytes without_space(struct bytes key)
@@ -100,12 +105,14 @@ static int damaged(const struct run *r, const char *what)
 
 static int fail(const struct run *r, const char *what)
 {
-	int err = r->db != NULL ? sqlite3_system_errno(r->db) : 0, code = r->db != NULL ? sqlite3_errcode(r->db) : SQLITE_NOMEM;
+	int err = r->db != NULL ? sqlite3_system_errno(r->db) : 0,
+	    code = r->db != NULL ? sqlite3_errcode(r->db) : SQLITE_NOMEM;
 
 	/* No statement of ours is an error, unless the schema is another one. */
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
 		return damaged(r, what);
-	log_err("%s: %s: %s%s%s", r->path, what, sqlite3_errstr(code), err != 0 ? ": " : "", err != 0 ? strerror(err) : "");
+	log_err("%s: %s: %s%s%s", r->path, what, sqlite3_errstr(code), err != 0 ? ": " : "",
+	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
@@ -135,8 +142,11 @@ static int load_summary(struct run *r)
 		r->blocks = (uint64_t)sqlite3_column_int64(s, 0);
 		r->filter = bytes_copy(sql_column(s, 1));
 		r->locked = bytes_copy(sql_column(s, 2));
-		ok = run_summary_sum(r->number, r->blocks, r->filter, r->locked) == (uint32_t)sqlite3_column_int64(s, 3) && r->filter.n > 0 ?
-			0 : damaged(r, "the summary");
+		ok = run_summary_sum(r->number, r->blocks, r->filter, r->locked) ==
+		                             (uint32_t)sqlite3_column_int64(s, 3) &&
+		                     r->filter.n > 0
+		             ? 0
+		             : damaged(r, "the summary");
 	} else if (s != NULL) {
 		ok = rc == SQLITE_DONE ? damaged(r, "the summary") : fail(r, "the summary");
 	}
@@ -156,10 +166,13 @@ static int load_collections(struct run *r)
 	rc = s != NULL ? sqlite3_step(s) : SQLITE_ERROR;
 	if (rc == SQLITE_ROW) {
 		r->collections = bytes_copy(sql_column(s, 0));
-		ok = run_collections_sum(r->number, r->collections) == (uint32_t)sqlite3_column_int64(s, 1) && r->collections.n > 0 ?
-			0 : damaged(r, "the filter of partition keys");
+		ok = run_collections_sum(r->number, r->collections) == (uint32_t)sqlite3_column_int64(s, 1) &&
+		                     r->collections.n > 0
+		             ? 0
+		             : damaged(r, "the filter of partition keys");
 	} else if (s != NULL) {
-		ok = rc == SQLITE_DONE ? damaged(r, "the filter of partition keys") : fail(r, "the filter of partition keys");
+		ok = rc == SQLITE_DONE ? damaged(r, "the filter of partition keys")
+		                       : fail(r, "the filter of partition keys");
 	}
 	sqlite3_finalize(s);
 	return ok;
@@ -171,11 +184,13 @@ static int set_up(struct run *r)
 	char text[128];
 
 	/* Without a mapping, an error of the disk is an error of a read, and no signal. */
-	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", r->look ? 0 : MMAP_BYTES, CACHE_KB);
-	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK || sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)
+	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", r->look ? 0 : MMAP_BYTES,
+	                 CACHE_KB);
+	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK ||
+	    sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)
 		return fail(r, "the header");
 	r->find = prepare(r, "SELECT number, data FROM block WHERE number = "
-		"(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
+	                     "(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
 	return r->find != NULL && load_summary(r) == 0 ? load_collections(r) : -1;
 }
 
@@ -232,7 +247,10 @@ bool run_is_busy(const struct run *r)
 
 /* --- getting ------------------------------------------------------------------------------------------------------ */
 
-/* A damaged index may lead to another block, in which the key would be missed.  So the block must say that key belongs there. */
+/*
+ * A damaged index may lead to another block, in which the key would be missed.  So the block must say that key belongs
+ * there.
+ */
 static bool belongs(struct bytes key, const struct block *b, uint64_t number)
 {
 	struct bytes rest = b->rows, first, row;
@@ -320,7 +338,8 @@ int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth
 
 	if (r->old == NULL && !run_filter_has(r->filter, hash))
 		return 0;
-	if (r->old == NULL && r->worths == NULL && sqlite3_blob_open(r->db, "main", "worth", "slots", 1, 0, &r->worths) != SQLITE_OK)
+	if (r->old == NULL && r->worths == NULL &&
+	    sqlite3_blob_open(r->db, "main", "worth", "slots", 1, 0, &r->worths) != SQLITE_OK)
 		return fail(r, "the table of sizes");
 	slots = r->old == NULL ? (uint64_t)sqlite3_blob_bytes(r->worths) / RUN_WORTH_BYTES : 0;
 	if (slots == 0)
@@ -329,10 +348,12 @@ int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth
 	for (uint64_t seen = 0; seen < slots;) {
 		uint64_t n = slots - at < SLOTS ? slots - at : SLOTS;
 
-		if (sqlite3_blob_read(r->worths, slot, (int)(n * RUN_WORTH_BYTES), (int)(at * RUN_WORTH_BYTES)) != SQLITE_OK)
+		if (sqlite3_blob_read(r->worths, slot, (int)(n * RUN_WORTH_BYTES), (int)(at * RUN_WORTH_BYTES)) !=
+		    SQLITE_OK)
 			return fail(r, "the table of sizes");
 		for (uint64_t i = 0; i < n; i++) {
-			uint32_t tag = load_u32(slot + i * RUN_WORTH_BYTES), worth = load_u32(slot + i * RUN_WORTH_BYTES + 4);
+			uint32_t tag = load_u32(slot + i * RUN_WORTH_BYTES),
+				 worth = load_u32(slot + i * RUN_WORTH_BYTES + 4);
 
 			if (tag == 0)
 				return 0;
@@ -353,7 +374,8 @@ bool run_collection_of(struct bytes from, struct bytes until, struct run_collect
 	struct bytes low = bytes_cmp(from, until) <= 0 ? from : until;
 	size_t n = low.n > RUN_COLLECTION_BYTES ? key_partition_n(without_space(low)) : 0;
 
-	if (n == 0 || from.n < RUN_COLLECTION_BYTES || until.n < RUN_COLLECTION_BYTES || memcmp(from.p, until.p, RUN_COLLECTION_BYTES) != 0)
+	if (n == 0 || from.n < RUN_COLLECTION_BYTES || until.n < RUN_COLLECTION_BYTES ||
+	    memcmp(from.p, until.p, RUN_COLLECTION_BYTES) != 0)
 		return false;
 	out->hash = run_filter_hash((struct bytes){ low.p, RUN_COLLECTION_BYTES });
 	out->item = run_filter_hash((struct bytes){ low.p, RUN_SPACE_BYTES + n });
@@ -382,10 +404,12 @@ struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
 		bool beyond = reverse ? space < r->space : space > r->space;
 
 		/* A key of another space is before all that is here, or behind. */
-		w->old = beyond ? NULL : old_store_seek(r->old, space == r->space ? without_space(from) : BYTES_NONE, reverse);
+		w->old = beyond ? NULL
+		                : old_store_seek(r->old, space == r->space ? without_space(from) : BYTES_NONE, reverse);
 		found = beyond || w->old != NULL ? 0 : -1;
 	} else {
-		w->read = r->spares > 0 ? r->spare[--r->spares] : prepare(r, "SELECT data FROM block WHERE number = ?1");
+		w->read = r->spares > 0 ? r->spare[--r->spares]
+		                        : prepare(r, "SELECT data FROM block WHERE number = ?1");
 		w->next = reverse ? r->blocks : 1;
 		if (w->read != NULL && from.n > 0) {
 			found = find_block(r, from, &w->next, &b);
@@ -421,7 +445,7 @@ static bool next_here(struct run_walk *w, struct bytes *key, struct bytes *row)
 	if (!w->reverse) {
 		while (block_next(&w->rows, key, row))
 			if (w->from.n == 0 || bytes_cmp(*key, buf_view(&w->from)) >= 0) {
-				buf_clear(&w->from);     /* all that follow are behind it */
+				buf_clear(&w->from); /* all that follow are behind it */
 				return true;
 			}
 		return false;
@@ -558,7 +582,7 @@ int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct b
 		if (sqlite3_step(w->read) != SQLITE_ROW) {
 			rc = fail(r, "the table of blocks");
 		} else if (!block_open(sql_column(w->read, 0), r->number, number, &b)) {
-			damaged = true;                  /* up to the first key of the next good one */
+			damaged = true; /* up to the first key of the next good one */
 		} else {
 			struct bytes rows = b.rows;
 

@@ -8,8 +8,8 @@
 
 struct run_fences {
 	sqlite3 *db;
-	sqlite3_blob *block;                     /* that was read last; NULL: none */
-	uint64_t *fence;                         /* big-endian; fence[0] is that of block 1 */
+	sqlite3_blob *block; /* that was read last; NULL: none */
+	uint64_t *fence;     /* big-endian; fence[0] is that of block 1 */
 	size_t n;
 };
 
@@ -38,7 +38,10 @@ void run_fences_close(struct run_fences *f)
 	free(f);
 }
 
-/* The last block whose fence is not above key.  0: there is none, or several blocks begin like key, as those of a large item collection do. */
+/*
+ * The last block whose fence is not above key.  0: there is none, or several blocks begin like key, as those of a large
+ * item collection do.
+ */
 static uint64_t find(const struct run_fences *f, struct bytes key)
 {
 	uint64_t head = bytes_head(key);
@@ -62,7 +65,8 @@ static bool move_to(struct run_fences *f, uint64_t number)
 	return sqlite3_blob_reopen(f->block, (int64_t)number) == SQLITE_OK;
 }
 
-struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX], uint64_t *number)
+struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX],
+                             uint64_t *number)
 {
 	int n;
 

@@ -8,11 +8,11 @@
 #include "disk/run/run.h"
 #include "disk/run/sum.h"
 
-#define RUN_APPLICATION_ID 0x64646272            /* "ddbr" */
+#define RUN_APPLICATION_ID 0x64646272 /* "ddbr" */
 #define RUN_VERSION 1
 
-#define RUN_FILTER_BITS 10                       /* a key: one in a hundred that is not here seems to be */
-#define RUN_FILTER_PROBES 6                      /* an even number */
+#define RUN_FILTER_BITS 10  /* a key: one in a hundred that is not here seems to be */
+#define RUN_FILTER_PROBES 6 /* an even number */
 
 /* Mixes 8 bytes at a time (splitmix64). */
 static inline uint64_t run_filter_hash(struct bytes key)
@@ -37,8 +37,8 @@ static inline uint64_t run_filter_hash(struct bytes key)
 }
 
 /*
- * A Bloom filter: a key sets the bits h, h + d, h + 2d, ...  The bits are seldom in the processor's cache.  Half of the probes are made without
- * a branch between them, so that the processor fetches their bits at the same time.
+ * A Bloom filter: a key sets the bits h, h + d, h + 2d, ...  The bits are seldom in the processor's cache.  Half of the
+ * probes are made without a branch between them, so that the processor fetches their bits at the same time.
  */
 static inline bool run_filter_has(struct bytes filter, uint64_t h)
 {
@@ -52,12 +52,13 @@ static inline bool run_filter_has(struct bytes filter, uint64_t h)
 }
 
 /*
- * What each row adds to the counts of its group (store_row_worth), for those who replace it: a hash table, 8 bytes a slot.  The first 4 are
- * a tag, 0 in an empty slot; the others are 0 for a row that does not count, else its size as the API counts it, and 1.
+ * What each row adds to the counts of its group (store_row_worth), for those who replace it: a hash table, 8 bytes a
+ * slot.  The first 4 are a tag, 0 in an empty slot; the others are 0 for a row that does not count, else its size as
+ * the API counts it, and 1.
  * A wrong byte here makes a wrong count, not a wrong item.
  */
 #define RUN_WORTH_BYTES 8
-#define RUN_WORTH_ROWS_MAX 50000000u             /* SQLite's limit of 1 GB is near; without the table, rows are read */
+#define RUN_WORTH_ROWS_MAX 50000000u /* SQLite's limit of 1 GB is near; without the table, rows are read */
 
 static inline uint64_t run_worth_slots(uint64_t rows)
 {
@@ -75,8 +76,8 @@ static inline uint32_t run_worth_tag(uint64_t h)
 }
 
 /*
- * A Query asks every young run for the rows of one partition key.  A second filter has the partition keys of rows that have more than that in
- * their key; of others the whole key is in the first filter.
+ * A Query asks every young run for the rows of one partition key.  A second filter has the partition keys of rows that
+ * have more than that in their key; of others the whole key is in the first filter.
  */
 #define RUN_COLLECTION_BYTES (RUN_SPACE_BYTES + KEY_HASH_N)
 
@@ -90,11 +91,12 @@ static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
 }
 
 /*
- * Fences: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the fences mostly tell the block
- * of a key without a search in SQLite's index.  They need no checksum, because each block says which keys belong into it.
+ * Fences: how the first key of each block begins, padded with zeros.  Keys begin with a space and a hash, so the fences
+ * mostly tell the block of a key without a search in SQLite's index.  They need no checksum, because each block says
+ * which keys belong into it.
  */
 #define RUN_FENCE_BYTES 8
-#define RUN_FENCES_MAX (1u << 20)                /* a run with more blocks has none */
+#define RUN_FENCES_MAX (1u << 20) /* a run with more blocks has none */
 
 /* A damaged filter would hide rows, a damaged list of locked keys a transaction. */
 static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct bytes filter, struct bytes locked)

@@ -5,11 +5,11 @@
 
 #include "base/mem.h"
 
-#define NEAR 128                                         /* a power of two */
+#define NEAR 128 /* a power of two */
 
 struct pooled {
 	UT_hash_handle hh;
-	uint64_t number, used;                            /* used: the pool's time of the last use */
+	uint64_t number, used; /* used: the pool's time of the last use */
 	struct run *run;
 };
 
@@ -19,7 +19,10 @@ struct run_pool {
 	bool look;
 	uint64_t time;
 	struct pooled *all;
-	/* By number, without a search: a read asks a dozen runs, one after the other.  NULL, or another run with the same place: see all. */
+	/*
+	 * By number, without a search: a read asks a dozen runs, one after the other.  NULL, or another run with the
+	 * same place: see all.
+	 */
 	struct pooled *near[NEAR];
 };
 

@@ -7,10 +7,11 @@
 
 struct run_pool;
 
-struct run_pool *run_pool_new(const char *dir, unsigned max, bool look);       /* look: as in run.h */
-void run_pool_free(struct run_pool *p);                  /* no walk may be open */
+struct run_pool *run_pool_new(const char *dir, unsigned max, bool look); /* look: as in run.h */
+void run_pool_free(struct run_pool *p);                                  /* no walk may be open */
 
-struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of);    /* NULL after logging why; the process must then end */
-void run_pool_close(struct run_pool *p, uint64_t number);        /* the run is about to be deleted; no walk may be open */
+/* NULL after logging why; the process must then end */
+struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of);
+void run_pool_close(struct run_pool *p, uint64_t number); /* the run is about to be deleted; no walk may be open */
 
 #endif

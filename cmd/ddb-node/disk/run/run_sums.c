@@ -13,13 +13,13 @@
 #include "disk/run/sum.h"
 
 /*
- * Behind the database: a CRC-32 of each part, 4 bytes, then the END: the length of the database, 8 bytes, a CRC-32 of the number of the run
- * (8 bytes), the checksums and the length, and MAGIC.
+ * Behind the database: a CRC-32 of each part, 4 bytes, then the END: the length of the database, 8 bytes, a CRC-32 of
+ * the number of the run (8 bytes), the checksums and the length, and MAGIC.
  */
 #define END_BYTES 20u
 #define MAGIC BYTES_LIT("ddbrsums")
-#define WINDOW_BYTES (1u << 20)                  /* read at once */
-#define ALIGN 4096u                              /* of reads that pass the page cache */
+#define WINDOW_BYTES (1u << 20) /* read at once */
+#define ALIGN 4096u             /* of reads that pass the page cache */
 
 static uint32_t sum_of_end(uint64_t run, struct bytes sums, uint64_t length)
 {
@@ -27,7 +27,8 @@ static uint32_t sum_of_end(uint64_t run, struct bytes sums, uint64_t length)
 
 	store_u64(head, run);
 	store_u64(tail, length);
-	return sum_more(sum_more(sum_more(0, (struct bytes){ head, sizeof head }), sums), (struct bytes){ tail, sizeof tail });
+	return sum_more(sum_more(sum_more(0, (struct bytes){ head, sizeof head }), sums),
+	                (struct bytes){ tail, sizeof tail });
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
@@ -66,11 +67,13 @@ int run_sums_put(sqlite3 *db, uint64_t run)
 struct reader {
 	int fd;
 	uint64_t size;
-	uint8_t *window;                         /* WINDOW_BYTES and ALIGN, aligned */
+	uint8_t *window; /* WINDOW_BYTES and ALIGN, aligned */
 	uint64_t bytes_per_s, began_us, read;
 };
 
-/* Some file systems cannot read past the cache.  Then what is not mapped by another process is dropped from it first. */
+/*
+ * Some file systems cannot read past the cache.  Then what is not mapped by another process is dropped from it first.
+ */
 static bool open_reader(struct reader *r, const char *path)
 {
 	struct stat st;
@@ -100,7 +103,9 @@ static void keep_pace(const struct reader *r)
 	nanosleep(&rest, NULL);
 }
 
-/* Up to WINDOW_BYTES from `at` on, valid until the next call; fewer only at the end of the file.  p = NULL: an error. */
+/*
+ * Up to WINDOW_BYTES from `at` on, valid until the next call; fewer only at the end of the file.  p = NULL: an error.
+ */
 static struct bytes read_at(struct reader *r, uint64_t at)
 {
 	uint64_t from = at / ALIGN * ALIGN;
@@ -117,7 +122,7 @@ static struct bytes read_at(struct reader *r, uint64_t at)
 			break;
 		n += (size_t)got;
 		if (n % ALIGN != 0)
-			break;                           /* the end of the file */
+			break; /* the end of the file */
 	}
 	r->read += n;
 	keep_pace(r);
@@ -153,7 +158,8 @@ static enum run_sums read_sums(struct reader *r, uint64_t run, struct buf *sums,
 	return sum_of_end(run, buf_view(sums), *length) == sum ? RUN_SUMS_OK : RUN_SUMS_DAMAGED;
 }
 
-static enum run_sums check(struct reader *r, const struct buf *sums, uint64_t length, void (*each)(void *arg, uint64_t from, uint64_t to), void *arg)
+static enum run_sums check(struct reader *r, const struct buf *sums, uint64_t length,
+                           void (*each)(void *arg, uint64_t from, uint64_t to), void *arg)
 {
 	enum run_sums result = RUN_SUMS_OK;
 
@@ -166,8 +172,9 @@ static enum run_sums check(struct reader *r, const struct buf *sums, uint64_t le
 			uint64_t n = length - at < RUN_SUMS_PART_BYTES ? length - at : RUN_SUMS_PART_BYTES;
 
 			if (b.n - i < n)
-				return RUN_SUMS_ERROR;           /* the file has become shorter */
-			if (sum_more(0, (struct bytes){ b.p + i, (size_t)n }) != load_u32(sums->p + at / RUN_SUMS_PART_BYTES * 4)) {
+				return RUN_SUMS_ERROR; /* the file has become shorter */
+			if (sum_more(0, (struct bytes){ b.p + i, (size_t)n }) !=
+			    load_u32(sums->p + at / RUN_SUMS_PART_BYTES * 4)) {
 				each(arg, at, at + n);
 				result = RUN_SUMS_DAMAGED;
 			}
@@ -177,8 +184,8 @@ static enum run_sums check(struct reader *r, const struct buf *sums, uint64_t le
 	return result;
 }
 
-enum run_sums run_sums_check(const char *path, uint64_t run, uint64_t bytes_per_s, void (*each)(void *arg, uint64_t from, uint64_t to), void *arg,
-	uint64_t *size)
+enum run_sums run_sums_check(const char *path, uint64_t run, uint64_t bytes_per_s,
+                             void (*each)(void *arg, uint64_t from, uint64_t to), void *arg, uint64_t *size)
 {
 	struct reader r = { .fd = -1, .bytes_per_s = bytes_per_s };
 	enum run_sums result = RUN_SUMS_ERROR;

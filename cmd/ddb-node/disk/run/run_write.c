@@ -18,7 +18,7 @@
 #define LARGE_ROW_PAGES 6u
 #define SMALL_RUN_BYTES (1u << 20)
 
-#define CACHE_KB 2048                            /* with less, pages are written again and again before they are full */
+#define CACHE_KB 2048 /* with less, pages are written again and again before they are full */
 
 struct run_writer {
 	sqlite3 *db;
@@ -26,20 +26,21 @@ struct run_writer {
 	uint64_t number;
 	sqlite3_stmt *put_block, *put_place;
 	uint64_t blocks, rows, bytes, nlocked;
-	struct buf block, first;                 /* the one under construction, and its first key */
+	struct buf block, first; /* the one under construction, and its first key */
 	struct buf locked, fences;
-	uint64_t *hashes;                        /* of all keys */
-	uint64_t *collections;                   /* of the partition keys that the second filter has */
+	uint64_t *hashes;      /* of all keys */
+	uint64_t *collections; /* of the partition keys that the second filter has */
 	size_t ncollections, cap_collections;
-	uint8_t collection[RUN_COLLECTION_BYTES];        /* the last of them */
-	uint32_t *worths;                        /* of all rows, as in the table */
+	uint8_t collection[RUN_COLLECTION_BYTES]; /* the last of them */
+	uint32_t *worths;                         /* of all rows, as in the table */
 	size_t cap;
 };
 
 static int fail(const struct run_writer *w, const char *what)
 {
 	errno = sqlite3_errcode(w->db) == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(w->db);
-	log_err("%s: %s: %s%s%s", w->path, what, sqlite3_errmsg(w->db), errno != 0 ? ": " : "", errno != 0 ? strerror(errno) : "");
+	log_err("%s: %s: %s%s%s", w->path, what, sqlite3_errmsg(w->db), errno != 0 ? ": " : "",
+	        errno != 0 ? strerror(errno) : "");
 	return -1;
 }
 
@@ -66,9 +67,9 @@ static int step(struct run_writer *w, sqlite3_stmt *s)
 }
 
 /*
- * Several blocks fill a large page well; a row that is larger than most of a page does not.  In smaller pages such a row lies in overflow
- * pages, of which only the last is not full.  SQLite writes each page by itself, so they are no smaller than that needs.
- * The smallest pages are also for small runs, which have six tables like any other.
+ * Several blocks fill a large page well; a row that is larger than most of a page does not.  In smaller pages such a
+ * row lies in overflow pages, of which only the last is not full.  SQLite writes each page by itself, so they are no
+ * smaller than that needs.  The smallest pages are also for small runs, which have six tables like any other.
  */
 static unsigned page_bytes(uint64_t bytes, size_t row_bytes)
 {
@@ -88,19 +89,21 @@ struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes,
 
 	w->path = mem_str(path);
 	w->number = number;
-	sqlite3_snprintf(sizeof text, text, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE;"
-		"PRAGMA page_size=%d; PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA cache_size=-%d",
-		(int)page_bytes(bytes, row_bytes), RUN_APPLICATION_ID, RUN_VERSION, CACHE_KB);
+	sqlite3_snprintf(sizeof text, text,
+	                 "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE;"
+	                 "PRAGMA page_size=%d; PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA cache_size=-%d",
+	                 (int)page_bytes(bytes, row_bytes), RUN_APPLICATION_ID, RUN_VERSION, CACHE_KB);
 	if (sql_open(path, SQL_CREATE, &w->db) != SQLITE_OK) {
 		fail(w, "create");
-	} else if (exec(w, text) == 0 && exec(w, "BEGIN;"
-			"CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"
-			"CREATE TABLE place (first BLOB PRIMARY KEY, number INTEGER NOT NULL) WITHOUT ROWID;"
-			"CREATE TABLE fence (keys BLOB NOT NULL);"
-			"CREATE TABLE worth (slots BLOB NOT NULL);"
-			"CREATE TABLE collection (filter BLOB NOT NULL, sum INTEGER NOT NULL);"
-			"CREATE TABLE summary (blocks INTEGER NOT NULL, filter BLOB NOT NULL, locked BLOB NOT NULL,"
-			" sum INTEGER NOT NULL);") == 0) {
+	} else if (exec(w, text) == 0 &&
+	           exec(w, "BEGIN;"
+	                   "CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"
+	                   "CREATE TABLE place (first BLOB PRIMARY KEY, number INTEGER NOT NULL) WITHOUT ROWID;"
+	                   "CREATE TABLE fence (keys BLOB NOT NULL);"
+	                   "CREATE TABLE worth (slots BLOB NOT NULL);"
+	                   "CREATE TABLE collection (filter BLOB NOT NULL, sum INTEGER NOT NULL);"
+	                   "CREATE TABLE summary (blocks INTEGER NOT NULL, filter BLOB NOT NULL, locked BLOB NOT NULL,"
+	                   " sum INTEGER NOT NULL);") == 0) {
 		w->put_block = prepare(w, "INSERT INTO block VALUES (?1, ?2)");
 		w->put_place = prepare(w, "INSERT INTO place VALUES (?1, ?2)");
 		if (w->put_block != NULL && w->put_place != NULL)
@@ -157,7 +160,8 @@ static void note_collection(struct run_writer *w, struct bytes key)
 {
 	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
 
-	if (key.n <= RUN_COLLECTION_BYTES || (w->ncollections > 0 && memcmp(key.p, w->collection, RUN_COLLECTION_BYTES) == 0) ||
+	if (key.n <= RUN_COLLECTION_BYTES ||
+	    (w->ncollections > 0 && memcmp(key.p, w->collection, RUN_COLLECTION_BYTES) == 0) ||
 	    key_partition_n(short_key) == short_key.n)
 		return;
 	if (w->ncollections == w->cap_collections) {
@@ -168,7 +172,10 @@ static void note_collection(struct run_writer *w, struct bytes key)
 	w->collections[w->ncollections++] = run_filter_hash((struct bytes){ key.p, RUN_COLLECTION_BYTES });
 }
 
-/* Items are looked up one by one.  What a group writes for its own use, above all the changes that a stream has, is read in order. */
+/*
+ * Items are looked up one by one.  What a group writes for its own use, above all the changes that a stream has, is
+ * read in order.
+ */
 static size_t block_bytes(struct bytes short_key)
 {
 	return key_is_system(short_key) ? BLOCK_BYTES_IN_ORDER : BLOCK_BYTES;
@@ -311,8 +318,10 @@ int run_finish(struct run_writer *w)
 
 	if (w->rows == 0)
 		begin_block(w, BYTES_NONE);
-	r = end_block(w, BYTES_NONE) == 0 && put_fences(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 && put_summary(w) == 0 ?
-		exec(w, "COMMIT") : -1;
+	r = end_block(w, BYTES_NONE) == 0 && put_fences(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 &&
+	                    put_summary(w) == 0
+	            ? exec(w, "COMMIT")
+	            : -1;
 	if (r == 0 && run_sums_put(w->db, w->number) != SQLITE_OK)
 		r = fail(w, "checksums");
 	run_give_up(w);

@@ -14,7 +14,7 @@
 struct salvage {
 	sqlite3 *db;
 	sqlite3_stmt *read;
-	uint64_t run, blocks;                    /* blocks: at least as many as there are */
+	uint64_t run, blocks; /* blocks: at least as many as there are */
 };
 
 static uint64_t count(sqlite3 *db, uint64_t most)
@@ -25,8 +25,9 @@ static uint64_t count(sqlite3 *db, uint64_t most)
 	for (size_t i = 0; i < ARRAY_LEN(text) && (n == 0 || n > most); i++) {
 		sqlite3_stmt *s = NULL;
 
-		n = sqlite3_prepare_v2(db, text[i], -1, &s, NULL) == SQLITE_OK && sqlite3_step(s) == SQLITE_ROW ?
-			(uint64_t)sqlite3_column_int64(s, 0) : 0;
+		n = sqlite3_prepare_v2(db, text[i], -1, &s, NULL) == SQLITE_OK && sqlite3_step(s) == SQLITE_ROW
+		            ? (uint64_t)sqlite3_column_int64(s, 0)
+		            : 0;
 		sqlite3_finalize(s);
 	}
 	return n < most ? n : most;
@@ -49,12 +50,12 @@ static bool read_block(struct salvage *s, uint64_t number, struct block *out)
 	return sqlite3_step(s->read) == SQLITE_ROW && block_open(sql_column(s->read, 0), s->run, number, out);
 }
 
-int salvage_run(const char *from, const char *to, const struct manifest_run *run, void (*each)(void *arg, struct bytes from, struct bytes until),
-	void *arg)
+int salvage_run(const char *from, const char *to, const struct manifest_run *run,
+                void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
 {
 	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
 	struct salvage s = { .run = run->number };
-	struct buf until = { 0 };                        /* of the last sound block: the first key behind it */
+	struct buf until = { 0 }; /* of the last sound block: the first key behind it */
 	bool lost = false, end = false;
 	int r = w != NULL ? 0 : -1;
 
@@ -65,7 +66,7 @@ int salvage_run(const char *from, const char *to, const struct manifest_run *run
 		struct block b;
 
 		if (!read_block(&s, number, &b)) {
-			lost = true;                     /* up to the first key of the next sound block */
+			lost = true; /* up to the first key of the next sound block */
 			continue;
 		}
 		while (r == 0 && block_next(&b.rows, &key, &row)) {

@@ -10,13 +10,13 @@
 struct share {
 	unsigned refs;
 	uint32_t space;
-	uint32_t own;                            /* where its system rows are: `space` for the group that was there first */
-	bool counted;                            /* what the group's meta says of its rows is exact */
-	struct bytes low, high;                  /* of its other rows; high.n = 0: to the end */
+	uint32_t own;           /* where its system rows are: `space` for the group that was there first */
+	bool counted;           /* what the group's meta says of its rows is exact */
+	struct bytes low, high; /* of its other rows; high.n = 0: to the end */
 };
 
-struct share *share_new(const struct share *of);         /* copies the keys; refs = 1 */
-struct share *share_hold(struct share *s);               /* s may be NULL, as in: */
+struct share *share_new(const struct share *of); /* copies the keys; refs = 1 */
+struct share *share_hold(struct share *s);       /* s may be NULL, as in: */
 void share_drop(struct share *s);
 
 /* The space of a row of the group, which has all of `space` if s is NULL; 0: it has no such key. */

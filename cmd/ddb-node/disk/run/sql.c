@@ -5,7 +5,9 @@
 int sql_open(const char *path, enum sql_use use, sqlite3 **db)
 {
 	static const int flags[] = {
-		[SQL_IMMUTABLE] = SQLITE_OPEN_READONLY, [SQL_WRITE] = SQLITE_OPEN_READWRITE, [SQL_CREATE] = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
+		[SQL_IMMUTABLE] = SQLITE_OPEN_READONLY,
+		[SQL_WRITE] = SQLITE_OPEN_READWRITE,
+		[SQL_CREATE] = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
 	};
 	struct buf uri = { 0 };
 	int rc;

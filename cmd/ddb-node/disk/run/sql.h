@@ -8,9 +8,9 @@
 #include "base/bytes.h"
 
 enum sql_use {
-	SQL_IMMUTABLE,                           /* nobody changes the file, so it is read without locks */
+	SQL_IMMUTABLE, /* nobody changes the file, so it is read without locks */
 	SQL_WRITE,
-	SQL_CREATE,                              /* the same, and a missing file is made */
+	SQL_CREATE, /* the same, and a missing file is made */
 };
 
 /* As sqlite3_open_v2, for one thread.  path is the name of a file, whatever characters it has, and never a URI. */
@@ -19,7 +19,7 @@ int sql_open(const char *path, enum sql_use use, sqlite3 **db);
 /* Valid until the statement goes on. */
 static inline struct bytes sql_column(sqlite3_stmt *s, int i)
 {
-	const void *p = sqlite3_column_blob(s, i);       /* before its length: the order SQLite asks for */
+	const void *p = sqlite3_column_blob(s, i); /* before its length: the order SQLite asks for */
 
 	return (struct bytes){ p, (size_t)sqlite3_column_bytes(s, i) };
 }

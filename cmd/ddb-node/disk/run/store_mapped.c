@@ -23,7 +23,8 @@ static bool find(uintptr_t at, char path[PATH_MAX], bool *writable)
 	_Static_assert(PATH_MAX == 4096, "the width below");
 	while (maps != NULL && !found && fgets(line, sizeof line, maps) != NULL) {
 		path[0] = '\0';
-		found = sscanf(line, "%lx-%lx %4s %*s %*s %*s %4095[^\n]", &first, &end, mode, path) >= 3 && at >= first && at < end;
+		found = sscanf(line, "%lx-%lx %4s %*s %*s %*s %4095[^\n]", &first, &end, mode, path) >= 3 &&
+		        at >= first && at < end;
 	}
 	if (maps != NULL)
 		fclose(maps);
@@ -31,7 +32,10 @@ static bool find(uintptr_t at, char path[PATH_MAX], bool *writable)
 	return found && path[0] == '/';
 }
 
-/* The signal interrupts an access to mapped memory, never a function that holds a lock.  So any function may be called here. */
+/*
+ * The signal interrupts an access to mapped memory, never a function that holds a lock.  So any function may be called
+ * here.
+ */
 static void on_bus(int number, siginfo_t *info, void *context)
 {
 	char path[PATH_MAX];
@@ -39,13 +43,16 @@ static void on_bus(int number, siginfo_t *info, void *context)
 
 	(void)context;
 	if (info->si_code <= 0 || !find((uintptr_t)info->si_addr, path, &writable)) {
-		signal(number, SIG_DFL);                 /* another cause: the process dies of the signal */
+		signal(number, SIG_DFL); /* another cause: the process dies of the signal */
 		raise(number);
 		return;
 	}
 	if (writable && reserve_spend())
-		return;                                  /* the access is done again */
-	/* The kernel does not say why.  Databases are mapped to be read only; a -shm is new, and seldom read from the disk. */
+		return; /* the access is done again */
+	/*
+	 * The kernel does not say why.  Databases are mapped to be read only; a -shm is new, and seldom read from the
+	 * disk.
+	 */
 	errno = writable ? ENOSPC : EIO;
 	log_err("%s: %m", path);
 	_exit(DDB_EXIT_IO);

@@ -7,7 +7,7 @@
 #include "disk/run/sql.h"
 #include "disk/run/sum.h"
 
-#define LOCAL_BYTES 20                           /* of a local index: u32 id, u64 rows, u64 bytes */
+#define LOCAL_BYTES 20 /* of a local index: u32 id, u64 rows, u64 bytes */
 
 static void get_locals(struct bytes raw, struct store_meta *m)
 {
@@ -71,7 +71,8 @@ bool store_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
 
 uint32_t store_meta_sum(uint32_t sum, const struct store_meta *m)
 {
-	const uint64_t number[] = { m->applied, m->clock, m->deleted_clock, m->rows, m->bytes, m->config_slot, m->config_bytes };
+	const uint64_t number[] = { m->applied, m->clock,       m->deleted_clock, m->rows,
+		                    m->bytes,   m->config_slot, m->config_bytes };
 	uint8_t fixed[sizeof number + sizeof m->hash.b], scratch[STORE_META_LOCALS_BYTES];
 	struct bytes locals = put_locals(m, scratch);
 

@@ -1,4 +1,7 @@
-/* store_meta: struct store_meta as nine columns of a table: applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, locals. */
+/*
+ * store_meta: struct store_meta as nine columns of a table: applied, clock, deleted_clock, hash, rows, bytes,
+ * config_slot, config, locals.
+ */
 #ifndef NODE_DISK_RUN_STORE_META_H
 #define NODE_DISK_RUN_STORE_META_H
 
@@ -11,7 +14,7 @@
 
 /* Binds parameters first .. first + 8; scratch must live until the statement has run. */
 void store_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[STORE_META_LOCALS_BYTES]);
-bool store_meta_column(sqlite3_stmt *s, int first, struct store_meta *out);      /* false: damaged */
-uint32_t store_meta_sum(uint32_t sum, const struct store_meta *m);               /* a CRC-32 that goes on over all of m */
+bool store_meta_column(sqlite3_stmt *s, int first, struct store_meta *out); /* false: damaged */
+uint32_t store_meta_sum(uint32_t sum, const struct store_meta *m);          /* a CRC-32 that goes on over all of m */
 
 #endif

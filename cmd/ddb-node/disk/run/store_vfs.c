@@ -9,13 +9,13 @@
 #include "disk/reserve.h"
 
 #define NAME "ddb-store"
-#define METHODS_VERSION 3                                /* the last one that sqlite3_io_methods, as compiled in, has room for */
+#define METHODS_VERSION 3 /* the last one that sqlite3_io_methods, as compiled in, has room for */
 
 /* Stored behind the VFS's own file, whose table of methods is replaced by `ours`. */
 struct tail {
 	const sqlite3_io_methods *its;
-	sqlite3_io_methods ours;                         /* the same, but for two of them */
-	size_t owed;                                     /* bytes written since the last sync */
+	sqlite3_io_methods ours; /* the same, but for two of them */
+	size_t owed;             /* bytes written since the last sync */
 };
 
 static _Thread_local size_t part_bytes = STORE_VFS_PART_BYTES;
@@ -76,7 +76,7 @@ void store_vfs_register(void)
 
 	if (sqlite3_vfs_find(NAME) != NULL)
 		return;
-	ours = mem_new(sizeof *ours);                    /* SQLite's from now on */
+	ours = mem_new(sizeof *ours); /* SQLite's from now on */
 	*ours = *below;
 	ours->szOsFile = (int)(tail_at(below) + sizeof(struct tail));
 	ours->zName = NAME;

@@ -1,9 +1,10 @@
 /*
- * store_vfs: SQLite's files as its own VFS has them, but bulk reaches the disk in parts, and a full disk gets the node's reserve.
+ * store_vfs: SQLite's files as its own VFS has them, but bulk reaches the disk in parts, and a full disk gets the
+ * node's reserve.
  *
- * SQLite writes a commit or a checkpoint at once, up to some tens of megabytes, and syncs at its end or never.  The disk then has all
- * of it to do before the next sync of the node's log, which every put waits for.  Here no file owes the disk more than a part.
- * Only the thread that writes ever waits for one.
+ * SQLite writes a commit or a checkpoint at once, up to some tens of megabytes, and syncs at its end or never.  The
+ * disk then has all of it to do before the next sync of the node's log, which every put waits for.  Here no file owes
+ * the disk more than a part.  Only the thread that writes ever waits for one.
  */
 #ifndef NODE_DISK_RUN_STORE_VFS_H
 #define NODE_DISK_RUN_STORE_VFS_H

@@ -59,7 +59,7 @@ int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 	return fdatasync(fd) == 0 ? 0 : wal_disk_complain(d, name, "fdatasync");
 }
 
-/* --- the loop's side ------------------------------------------------------------------------------------------------- */
+/* --- the loop's side ---------------------------------------------------------------------------------------------- */
 
 static bool number(const char *name, const char *suffix, uint64_t *out)
 {
@@ -170,7 +170,10 @@ static int disk_sync(void *ctx, uint64_t seq)
 	wal_disk_segment_name(name, seq);
 	if (wal_disk_sync_file(d, fd, name) != 0)
 		return -1;
-	/* After a failed write the page cache may hold data that the disk lacks, and call it clean (ATC'20).  Drop these pages. */
+	/*
+	 * After a failed write the page cache may hold data that the disk lacks, and call it clean (ATC'20).  Drop
+	 * these pages.
+	 */
 	errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	return errno == 0 ? 0 : wal_disk_complain(d, name, "fadvise");
 }
@@ -196,7 +199,7 @@ static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 	d->job = (struct wal_disk_job){ seq, off, p, n, rest_us };
 	d->submitted = true;
 	pthread_mutex_unlock(&d->lock);
-	pthread_cond_signal(&d->wake);           /* after the unlock, or the thread would wake only to wait for the lock */
+	pthread_cond_signal(&d->wake); /* after the unlock, or the thread would wake only to wait for the lock */
 }
 
 static void disk_recycle(void *ctx, uint64_t seq)
@@ -219,7 +222,12 @@ static void disk_recycle(void *ctx, uint64_t seq)
 struct wal_io wal_disk_io(struct wal_disk *d)
 {
 	return (struct wal_io){
-		.ctx = d, .list = disk_list, .read = disk_read, .sync = disk_sync, .prepare = disk_prepare, .submit = disk_submit,
+		.ctx = d,
+		.list = disk_list,
+		.read = disk_read,
+		.sync = disk_sync,
+		.prepare = disk_prepare,
+		.submit = disk_submit,
 		.recycle = disk_recycle,
 	};
 }
@@ -259,7 +267,7 @@ struct wal_disk_metrics *wal_disk_metrics(struct wal_disk *d)
 	return &d->metrics;
 }
 
-/* --- opening --------------------------------------------------------------------------------------------------------- */
+/* --- opening ------------------------------------------------------------------------------------------------------ */
 
 /* A log whose directory vanished in a power cut would look like a new one. */
 static int sync_parent(struct wal_disk *d)

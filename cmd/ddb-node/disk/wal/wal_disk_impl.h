@@ -11,7 +11,7 @@
 
 #include "disk/wal/wal_disk.h"
 
-#define WAL_DISK_RECYCLES_MAX 1024                /* orders waiting; collection is slower than the thread */
+#define WAL_DISK_RECYCLES_MAX 1024 /* orders waiting; collection is slower than the thread */
 #define WAL_DISK_NAME_BYTES 64
 #define WAL_DISK_TEMPORARY "new.tmp"
 
@@ -29,7 +29,7 @@ struct wal_disk {
 	void (*failed)(void *arg);
 	void *arg;
 	struct wal_disk_metrics metrics;
-	_Atomic uint64_t since_us;       /* when the submit on its way was given; 0: none */
+	_Atomic uint64_t since_us; /* when the submit on its way was given; 0: none */
 
 	/* The loop's own. */
 	int read_fd;
@@ -41,24 +41,24 @@ struct wal_disk {
 	/* Orders, under lock. */
 	bool stop, broken, submitted, done, ready;
 	struct wal_disk_job job;
-	uint64_t prepare_seq, prepare_bytes;             /* 0: no order */
+	uint64_t prepare_seq, prepare_bytes; /* 0: no order */
 	uint64_t recycle[WAL_DISK_RECYCLES_MAX];
 	size_t recycles;
 	bool shed;
 
 	/* The thread's own. */
-	uint64_t rest_until;             /* 0: takes a batch */
-	int fd;                          /* of the segment written to */
+	uint64_t rest_until; /* 0: takes a batch */
+	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
-	uint64_t spares[WAL_DISK_SPARES_MAX];            /* old numbers */
+	uint64_t spares[WAL_DISK_SPARES_MAX]; /* old numbers */
 	size_t nspares;
 	struct {
-		uint64_t seq, bytes;     /* seq 0: nothing being made */
+		uint64_t seq, bytes; /* seq 0: nothing being made */
 		int fd;
 		uint64_t filled;
 	} next;
-	uint64_t room_again;             /* when to try once more to make the next segment; 0: the disk had room */
-	uint64_t owed;                   /* bytes of zeros that batches have asked for by taking room */
+	uint64_t room_again; /* when to try once more to make the next segment; 0: the disk had room */
+	uint64_t owed;       /* bytes of zeros that batches have asked for by taking room */
 };
 
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);

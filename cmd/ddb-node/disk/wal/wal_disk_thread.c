@@ -109,7 +109,7 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 		if (errno == 0)
 			errno = posix_fallocate(d->next.fd, (off_t)st.st_size, (off_t)(bytes - (uint64_t)st.st_size));
 	} while (errno == ENOSPC && is_needed(d, seq) && reserve_spend());
-	if (errno == ENOSPC && d->fd_seq != 0)           /* else there is no segment to go on with */
+	if (errno == ENOSPC && d->fd_seq != 0) /* else there is no segment to go on with */
 		return next_later(d, name);
 	d->room_again = 0;
 	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_complain(d, name, "allocate");
@@ -241,7 +241,8 @@ static int work(struct wal_disk *d)
 		if (r == 0)
 			atomic_store(&d->since_us, 0);
 		end = clock_us();
-		d->rest_until = end + j.rest_us + (end - start < WAL_DISK_REST_US_MAX ? end - start : WAL_DISK_REST_US_MAX);
+		d->rest_until = end + j.rest_us +
+		                (end - start < WAL_DISK_REST_US_MAX ? end - start : WAL_DISK_REST_US_MAX);
 		pthread_mutex_lock(&d->lock);
 		d->submitted = false;
 		d->done = r == 0;

@@ -1,4 +1,7 @@
-/* The chapters of a group's history: opened, written, read and dropped.  What goes into them comes from change_log_record.c. */
+/*
+ * The chapters of a group's history: opened, written, read and dropped.  What goes into them comes from
+ * change_log_record.c.
+ */
 #include "replica/change_log/change_log.h"
 
 #include <assert.h>
@@ -13,13 +16,13 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define TRIM_US 10000000u                        /* how often old chapters are looked for */
-#define ENDED_US 1000000u                        /* and so soon after a stream has ended: its table may be deleted */
-#define CHAPTERS 12                              /* into which the time that is kept is divided, */
-#define CHAPTERS_OF_ALL 16                       /* and the space that all histories may take */
-#define FIRST 4096                               /* number of a group's first chapter; those that are copied come before it */
+#define TRIM_US 10000000u  /* how often old chapters are looked for */
+#define ENDED_US 1000000u  /* and so soon after a stream has ended: its table may be deleted */
+#define CHAPTERS 12        /* into which the time that is kept is divided, */
+#define CHAPTERS_OF_ALL 16 /* and the space that all histories may take */
+#define FIRST 4096         /* number of a group's first chapter; those that are copied come before it */
 #define FORMAT 1
-enum { SHORT = 1, COMING = 2 };                  /* flags in the store */
+enum { SHORT = 1, COMING = 2 }; /* flags in the store */
 
 static struct chapter *last(const struct change_log *h)
 {
@@ -32,7 +35,7 @@ static uint64_t reaches(const struct chapter *c)
 	return c->ended > c->newest ? c->ended : c->newest;
 }
 
-/* --- in the store --------------------------------------------------------------------------------------------------- */
+/* --- in the store ------------------------------------------------------------------------------------------------- */
 
 static void put_chapter(const struct chapter *c, struct store_meta *m)
 {
@@ -96,7 +99,8 @@ void change_log_write(struct node *n, const struct group *g, struct chapter *c, 
 	for (size_t i = 0; i < rows->n; i++) {
 		const struct change_log_record *r = &rows->v[i];
 
-		b->rows[i] = (struct store_row){ .key = { b->memory.p + r->at, r->key_n }, .row = { b->memory.p + r->at + r->key_n, r->row_n } };
+		b->rows[i] = (struct store_row){ .key = { b->memory.p + r->at, r->key_n },
+			                         .row = { b->memory.p + r->at + r->key_n, r->row_n } };
 	}
 	c->newest = rows->newest;
 	c->bytes += b->memory.n;
@@ -108,16 +112,17 @@ void change_log_write(struct node *n, const struct group *g, struct chapter *c, 
 
 bool change_log_is_full(const struct node *n, const struct chapter *c, uint64_t time)
 {
-	return c->bytes > 0 && (time > c->begin + n->opt.stream_us / CHAPTERS || c->bytes >= n->opt.stream_bytes / CHAPTERS_OF_ALL);
+	return c->bytes > 0 &&
+	       (time > c->begin + n->opt.stream_us / CHAPTERS || c->bytes >= n->opt.stream_bytes / CHAPTERS_OF_ALL);
 }
 
-/* --- chapters ------------------------------------------------------------------------------------------------------- */
+/* --- chapters ----------------------------------------------------------------------------------------------------- */
 
 static void drop_first(struct node *n, struct group *g, size_t count)
 {
 	struct change_log *h = &g->history;
 
-	change_log_copy_stop(n, g);                         /* it would have to fit to what goes */
+	change_log_copy_stop(n, g); /* it would have to fit to what goes */
 	for (size_t i = 0; i < count; i++) {
 		n->history_bytes -= h->v[i].bytes;
 		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
@@ -135,7 +140,8 @@ static struct chapter *open_chapter(struct node *n, struct group *g, uint64_t st
 	if (h->next < FIRST)
 		h->next = FIRST;
 	assert(h->next <= CHANGE_LOG_CHAPTER_MAX);
-	MEM_PUSH(h->v, h->n, (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
+	MEM_PUSH(h->v, h->n,
+	         (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
 	change_log_note(n, g, last(h));
 	return last(h);
 }
@@ -156,7 +162,7 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 	struct chapter c = { .number = change_log_id_segment(id) };
 	size_t at = h->n;
 
-	if (!m->damaged && m->applied == 0) {            /* a power cut has left only its name */
+	if (!m->damaged && m->applied == 0) { /* a power cut has left only its name */
 		n->store.ops->drop(n->store.ctx, id);
 		return;
 	}
@@ -174,8 +180,8 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 }
 
 /*
- * What was before a damaged chapter is of no use: its readers would miss what was in that one.  The same is true if one was being copied, and
- * copying begins anew.
+ * What was before a damaged chapter is of no use: its readers would miss what was in that one.  The same is true if one
+ * was being copied, and copying begins anew.
  */
 static void drop_broken(struct node *n, struct group *g)
 {
@@ -192,10 +198,10 @@ static void drop_broken(struct node *n, struct group *g)
 		}
 }
 
-/* --- which stream the group has ------------------------------------------------------------------------------------- */
+/* --- which stream the group has ----------------------------------------------------------------------------------- */
 
 struct heard {
-	uint64_t stream;                         /* the newest that the table ever had; 0: none */
+	uint64_t stream; /* the newest that the table ever had; 0: none */
 	bool on;
 };
 
@@ -242,13 +248,16 @@ void change_log_settle(struct node *n, struct group *g)
 		heard.on = last(h)->ended == 0;
 		heard.stream = last(h)->stream;
 	}
-	n->history_short = true;                         /* perhaps */
+	n->history_short = true; /* perhaps */
 	know(h, &heard);
 	h->reached = h->n > 0 ? reaches(last(h)) : 0;
 	if (h->n > 0 && h->on != last(h)->stream)
 		end_stream(n, g, g->submitted.clock);
 	if (h->n == 0 && h->latest != 0) {
-		/* If rows or deletes are newer than their slot, the entries that made them change nothing any more, and would be missing. */
+		/*
+		 * If rows or deletes are newer than their slot, the entries that made them change nothing any more, and
+		 * would be missing.
+		 */
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
 		if (g->deleted_clock > h->reached)
 			h->reached = g->deleted_clock;
@@ -279,13 +288,13 @@ bool change_log_hear(struct group *g, struct bytes definition, uint64_t time)
 	struct change_log *h = &g->history;
 	bool turns = (heard.on ? heard.stream : 0) != h->on;
 
-	know(h, &heard);                                 /* a stream may have ended before the group heard of its beginning */
+	know(h, &heard); /* a stream may have ended before the group heard of its beginning */
 	if (turns)
 		h->turned = time;
 	return turns;
 }
 
-/* --- writing -------------------------------------------------------------------------------------------------------- */
+/* --- writing ------------------------------------------------------------------------------------------------------ */
 
 void change_log_submit(struct node *n, struct group *g)
 {
@@ -308,7 +317,7 @@ void change_log_submit(struct node *n, struct group *g)
 	h->turned = 0;
 }
 
-/* --- forgetting ----------------------------------------------------------------------------------------------------- */
+/* --- forgetting --------------------------------------------------------------------------------------------------- */
 
 void change_log_forget(struct group *g)
 {
@@ -362,7 +371,8 @@ static struct group *oldest(struct node *n)
 	struct group *old = NULL;
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->history.n > 0 && change_log_is_settled(n, g) && (g->history.n > 1 || g->history.v[0].bytes > 0) &&
+		if (g->history.n > 0 && change_log_is_settled(n, g) &&
+		    (g->history.n > 1 || g->history.v[0].bytes > 0) &&
 		    (old == NULL || g->history.v[0].begin < old->history.v[0].begin))
 			old = g;
 	return old;
@@ -388,13 +398,14 @@ void change_log_tick(struct node *n)
 	}
 }
 
-/* --- reading -------------------------------------------------------------------------------------------------------- */
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 
-bool change_log_read_segment(struct node *n, const struct group *g, const struct chapter *c, const struct change_log_query *q, uint32_t *count,
-			  struct change_log_page *out)
+bool change_log_read_segment(struct node *n, const struct group *g, const struct chapter *c,
+                             const struct change_log_query *q, uint32_t *count, struct change_log_page *out)
 {
 	struct system_key from = change_log_key(out->next_time, out->next_n);
-	struct store_cursor *rows = n->store.ops->seek(n->store.ctx, change_log_id(g->id, c->number), system_row_view(&from), BYTES_NONE, false);
+	struct store_cursor *rows = n->store.ops->seek(n->store.ctx, change_log_id(g->id, c->number),
+	                                               system_row_view(&from), BYTES_NONE, false);
 	struct bytes key, row;
 	bool more = true;
 
@@ -403,7 +414,7 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 		struct item_head head;
 
 		if (bytes_eq(key, system_row_view(&from)) || !item_head_get(&in, &head))
-			continue;                        /* the reader has it */
+			continue; /* the reader has it */
 		if ((q->limit > 0 && *count == q->limit) ||
 		    (q->bytes_max > 0 && *count > 0 && out->changes.n + cur_rest(&in).n > q->bytes_max)) {
 			more = false;

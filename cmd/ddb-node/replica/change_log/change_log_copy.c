@@ -1,6 +1,6 @@
 /*
- * A replica whose rows came from a snapshot has no history before that.  It copies that from other members, a page at a time, into chapters
- * that count when all have come.  So histories survive when replicas move from node to node.
+ * A replica whose rows came from a snapshot has no history before that.  It copies that from other members, a page at a
+ * time, into chapters that count when all have come.  So histories survive when replicas move from node to node.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,22 +10,22 @@
 #include "replica/replica_impl.h"
 #include "store/change_log_id.h"
 
-#define CHAPTERS_MAX 256u                        /* of one copy; others have some 30 */
-#define PATIENCE_US 3000000u                     /* then another member is asked */
+#define CHAPTERS_MAX 256u    /* of one copy; others have some 30 */
+#define PATIENCE_US 3000000u /* then another member is asked */
 
 struct change_log_copy {
-	struct chapter *v;                       /* what has come, the oldest first */
+	struct chapter *v; /* what has come, the oldest first */
 	size_t n;
-	uint32_t fruitless;                      /* members that had nothing, one after the other */
-	uint32_t turn, from;                     /* which member is asked */
-	uint64_t before;                         /* where our own history begins */
-	uint64_t chapter;                        /* the next change is in one that begins then or later, */
-	uint64_t time;                           /* and behind that position */
+	uint32_t fruitless;  /* members that had nothing, one after the other */
+	uint32_t turn, from; /* which member is asked */
+	uint64_t before;     /* where our own history begins */
+	uint64_t chapter;    /* the next change is in one that begins then or later, */
+	uint64_t time;       /* and behind that position */
 	uint16_t place;
-	bool whole;                              /* the last chapter is */
-	bool ended;                              /* that was the last one */
-	unsigned writing;                        /* batches that the store has not applied yet */
-	uint64_t asked;                          /* when; 0: the next question is due */
+	bool whole;       /* the last chapter is */
+	bool ended;       /* that was the last one */
+	unsigned writing; /* batches that the store has not applied yet */
+	uint64_t asked;   /* when; 0: the next question is due */
 };
 
 static void drop(struct node *n, const struct group *g, struct change_log_copy *c)
@@ -73,7 +73,7 @@ void change_log_copied(struct group *g, uint32_t chapter)
 		c->writing -= c->v[i].number == chapter;
 }
 
-/* --- asking --------------------------------------------------------------------------------------------------------- */
+/* --- asking ------------------------------------------------------------------------------------------------------- */
 
 static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 {
@@ -92,9 +92,11 @@ static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 	c->asked = n->now;
 	if (members->n == 0)
 		return;
-	if (c->n == 0)                                   /* others divide their history otherwise */
+	if (c->n == 0) /* others divide their history otherwise */
 		c->from = members->m[c->turn % members->n].replica;
-	msg_put_history_want(&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->chapter, c->time, c->place }, MSG_VERSION);
+	msg_put_history_want(
+		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->chapter, c->time, c->place },
+		MSG_VERSION);
 	turn_send(n, c->from, MSG_history_want, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -106,7 +108,10 @@ static void have_all(struct node *n, struct group *g)
 	change_log_copy_stop(n, g);
 }
 
-/* Those that are older come first in the history, and count from the newest to the oldest: a crash meanwhile leaves no gap. */
+/*
+ * Those that are older come first in the history, and count from the newest to the oldest: a crash meanwhile leaves no
+ * gap.
+ */
 static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 {
 	struct change_log *h = &g->history;
@@ -117,7 +122,7 @@ static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 		begin(g, c);
 		return;
 	}
-	c->v[0].is_short = true;                         /* a third member may have even more */
+	c->v[0].is_short = true; /* a third member may have even more */
 	for (size_t i = c->n; i > 0; i--) {
 		c->v[i - 1].coming = false;
 		change_log_note(n, g, &c->v[i - 1]);
@@ -162,7 +167,7 @@ void change_log_copy_tick(struct node *n)
 		}
 }
 
-/* --- answering ------------------------------------------------------------------------------------------------------ */
+/* --- answering ---------------------------------------------------------------------------------------------------- */
 
 static void answer(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
 {
@@ -192,7 +197,7 @@ void change_log_want(struct node *n, struct bytes body)
 		return;
 	g = turn_find(n, m.group);
 	if (g == NULL || !change_log_is_settled(n, g) || g->meta.clock < m.before)
-		return;                                  /* it asks again */
+		return; /* it asks again */
 	for (c = g->history.v; c < g->history.v + g->history.n && c->begin < m.chapter;)
 		c++;
 	if (c == g->history.v + g->history.n || c->begin >= m.before) {
@@ -201,22 +206,34 @@ void change_log_want(struct node *n, struct bytes body)
 	}
 	page.next_time = m.after_time;
 	page.next_n = m.after_n;
-	page.more = !change_log_read_segment(n, g, c, &(struct change_log_query){ .bytes_max = n->opt.snapshot_bytes }, &count, &page);
-	answer(n, &m, &(struct msg_history_part){ .begin = c->begin, .stream = c->stream, .ended = c->ended, .changes = buf_view(&page.changes),
-						  .whole = !page.more });
+	page.more = !change_log_read_segment(n, g, c, &(struct change_log_query){ .bytes_max = n->opt.snapshot_bytes },
+	                                     &count, &page);
+	answer(n, &m,
+	       &(struct msg_history_part){ .begin = c->begin,
+	                                   .stream = c->stream,
+	                                   .ended = c->ended,
+	                                   .changes = buf_view(&page.changes),
+	                                   .whole = !page.more });
 	buf_fini(&page.changes);
 }
 
-/* --- taking --------------------------------------------------------------------------------------------------------- */
+/* --- taking ------------------------------------------------------------------------------------------------------- */
 
-/* The member reads the next of its chapters.  If it has dropped the one before meanwhile, what we have of that is of no use. */
-static void next_chapter(struct node *n, const struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
+/*
+ * The member reads the next of its chapters.  If it has dropped the one before meanwhile, what we have of that is of no
+ * use.
+ */
+static void next_chapter(struct node *n, const struct group *g, struct change_log_copy *c,
+                         const struct msg_history_part *m)
 {
 	if (c->n > 0 && !c->whole)
 		drop(n, g, c);
 	c->v = mem_resize(c->v, (c->n + 1) * sizeof *c->v);
-	c->v[c->n] = (struct chapter){ .number = g->history.v[0].number - CHAPTERS_MAX + (uint32_t)c->n, .stream = m->stream, .begin = m->begin,
-				       .newest = m->begin, .coming = true };
+	c->v[c->n] = (struct chapter){ .number = g->history.v[0].number - CHAPTERS_MAX + (uint32_t)c->n,
+		                       .stream = m->stream,
+		                       .begin = m->begin,
+		                       .newest = m->begin,
+		                       .coming = true };
 	c->n++;
 	c->chapter = m->begin;
 	c->whole = false;
@@ -262,10 +279,10 @@ void change_log_part(struct node *n, struct bytes body)
 	c = g != NULL ? g->history.copy : NULL;
 	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->chapter != m.chapter ||
 	    c->time != m.after_time || c->place != m.after_n || !change_log_is_settled(n, g))
-		return;                                  /* it has come before, or too late */
+		return; /* it has come before, or too late */
 	c->asked = 0;
 	if (m.nothing && !c->whole)
-		drop(n, g, c);                           /* the member has lost the chapter that we have a part of */
+		drop(n, g, c); /* the member has lost the chapter that we have a part of */
 	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->chapter))
 		next_chapter(n, g, c, &m);
 	if (m.nothing || c->n == CHAPTERS_MAX || !take(n, g, c, &m)) {

@@ -35,7 +35,7 @@ void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m)
 	at = &r->v[r->n++];
 	*at = (struct change_log_record){ .at = r->memory.n, .key_n = key.n };
 	if (r->memory.n == 0)
-		buf_room(&r->memory, r->bytes);          /* memory that grows is copied again and again */
+		buf_room(&r->memory, r->bytes); /* memory that grows is copied again and again */
 	buf_bytes(&r->memory, system_row_view(&key));
 	item_head_put(&r->memory, &head);
 	msg_put_change(&r->memory, m, 1);
@@ -50,14 +50,17 @@ void change_log_rows_clear(struct change_log_rows *r)
 }
 
 /*
- * The image before this entry is the newest one below its slot, which is not in the store yet, or is the store's.  Without a lock a row is what
- * clients see; what a transaction has only prepared is in the lock.
+ * The image before this entry is the newest one below its slot, which is not in the store yet, or is the store's.
+ * Without a lock a row is what clients see; what a transaction has only prepared is in the lock.
  */
-static struct store_was record(struct node *n, struct group *g, const struct change_log_entry *at, const struct entry_row *row)
+static struct store_was record(struct node *n, struct group *g, const struct change_log_entry *at,
+                               const struct entry_row *row)
 {
 	struct change_log *h = &g->history;
 	struct image im = { .row = h->row };
-	struct msg_change m = { .time = at->e->timestamp, .n = at->place, .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0 };
+	struct msg_change m = { .time = at->e->timestamp,
+		                .n = at->place,
+		                .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0 };
 	struct store_was was = { .known = image_before(n, g, row->key, at->slot, &im) };
 
 	if (was.known && im.found) {
@@ -68,7 +71,7 @@ static struct store_was record(struct node *n, struct group *g, const struct cha
 	if (!(row->flags & ENTRY_ROW_DELETE))
 		m.new = row->image;
 	m.kind = m.old.n == 0 ? MSG_CHANGE_INSERT : m.new.n == 0 ? MSG_CHANGE_REMOVE : MSG_CHANGE_MODIFY;
-	if (!bytes_eq(m.old, m.new))                     /* equal items have equal bytes */
+	if (!bytes_eq(m.old, m.new)) /* equal items have equal bytes */
 		change_log_rows_add(&h->rows, &m);
 	h->row = im.row;
 	return was;
@@ -80,7 +83,8 @@ struct change_log_entry change_log_take(struct node *n, struct group *g, uint64_
 	return (struct change_log_entry){ .slot = slot, .e = e, .had = e->timestamp <= g->history.reached };
 }
 
-struct store_was change_log_take_row(struct node *n, struct group *g, struct change_log_entry *h, const struct entry_row *row)
+struct store_was change_log_take_row(struct node *n, struct group *g, struct change_log_entry *h,
+                                     const struct entry_row *row)
 {
 	uint64_t of;
 
@@ -88,7 +92,8 @@ struct store_was change_log_take_row(struct node *n, struct group *g, struct cha
 		return (struct store_was){ 0 };
 	if (system_row_kind(row->key, &of) == SYSTEM_ROW_INDEXES)
 		h->turns |= change_log_hear(g, row->image, h->e->timestamp);
-	else if (g->history.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->place > 0 && row->lock.n == 0)
+	else if (g->history.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->place > 0 &&
+	         row->lock.n == 0)
 		return record(n, g, h, row);
 	return (struct store_was){ 0 };
 }

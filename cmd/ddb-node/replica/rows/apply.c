@@ -1,6 +1,6 @@
 /*
- * Gives chosen entries to the store, in large batches ordered by key.  The applied slot and the state hash change in the same
- * transaction as the rows.  Source: DESIGN, D6.
+ * Gives chosen entries to the store, in large batches ordered by key.  The applied slot and the state hash change in
+ * the same transaction as the rows.  Source: DESIGN, D6.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -11,29 +11,34 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
-#define SLICE_SLOTS 128                          /* most slots that a turn adds to a batch */
-#define CACHE_BYTES_MAX (16u << 20)              /* of entries that a group keeps in memory for replicas that lag */
-#define CACHE_ALL_BYTES_MAX (64u << 20)          /* of all groups: when a node is down, most groups have a replica that lags */
+#define SLICE_SLOTS 128                 /* most slots that a turn adds to a batch */
+#define CACHE_BYTES_MAX (16u << 20)     /* of entries that a group keeps in memory for replicas that lag */
+#define CACHE_ALL_BYTES_MAX (64u << 20) /* of all groups: when a node is down, most groups have a replica that lags */
 
-struct place {                                   /* offsets of a row in the batch's memory, which moves while it grows */
+struct place { /* offsets of a row in the batch's memory, which moves while it grows */
 	size_t key, key_n, row, row_n;
 	uint64_t slot;
 	struct store_was was;
 };
 
-/* The next batch for the store.  It grows as entries are chosen, because making it at once would stop the loop for milliseconds. */
+/*
+ * The next batch for the store.  It grows as entries are chosen, because making it at once would stop the loop for
+ * milliseconds.
+ */
 struct batch {
 	struct store_batch *b;
 	struct place *place;
 	size_t n, cap;
-	uint64_t before;                         /* the slot before its first one */
-	uint64_t since;                          /* when its first slot was chosen */
-	uint64_t barrier;                        /* the slot of the barrier that ends it; 0: none does */
-	bool ends;                               /* another entry has to */
-	size_t low, low_n;                       /* of a split, the only slot of its batch: where the new group's first key is in the memory */
+	uint64_t before;  /* the slot before its first one */
+	uint64_t since;   /* when its first slot was chosen */
+	uint64_t barrier; /* the slot of the barrier that ends it; 0: none does */
+	bool ends;        /* another entry has to */
+	/* of a split, the only slot of its batch: where the new group's first key is in the memory */
+	size_t low, low_n;
 };
 
-static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const struct entry_row *row, struct store_was was)
+static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const struct entry_row *row,
+                    struct store_was was)
 {
 	struct place *p;
 
@@ -79,7 +84,8 @@ static void finish_rows(struct batch *t)
 		struct bytes key = { m + p->key, p->key_n };
 
 		if (n > 0 && bytes_eq(rows[n - 1].key, key))
-			rows[n - 1].was = p->was;        /* an older version of the same key: the store never had the one that replaced it */
+			/* an older version of the same key: the store never had the one that replaced it */
+			rows[n - 1].was = p->was;
 		else
 			rows[n++] = (struct store_row){ key, { m + p->row, p->row_n }, p->was };
 	}
@@ -100,10 +106,15 @@ static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t
 	uint8_t time[8];
 
 	store_u64(time, e->timestamp);
-	add_row(t, slot, e, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&parent), .image = { time, sizeof time } },
-		(struct store_was){ 0 });
-	add_row(t, slot, e, &(struct entry_row){ .flags = ENTRY_ROW_PUT, .key = system_row_view(&key), .image = split_apply(n, g, slot, e, t->b) },
-		(struct store_was){ 0 });
+	add_row(t, slot, e,
+	        &(struct entry_row){
+			.flags = ENTRY_ROW_PUT, .key = system_row_view(&parent), .image = { time, sizeof time } },
+	        (struct store_was){ 0 });
+	add_row(t, slot, e,
+	        &(struct entry_row){ .flags = ENTRY_ROW_PUT,
+	                             .key = system_row_view(&key),
+	                             .image = split_apply(n, g, slot, e, t->b) },
+	        (struct store_was){ 0 });
 	t->low = t->b->memory.n;
 	t->low_n = e->low.n;
 	buf_bytes(&t->b->memory, e->low);
@@ -127,7 +138,8 @@ static void fill(struct node *n, struct group *g, struct batch *t, uint64_t last
 {
 	struct buf scratch = { 0 };
 
-	for (uint64_t slot = g->submitted.slot + 1; slot <= last && bytes_of(g, t) < STORE_BATCH_BYTES && t->barrier == 0 && !t->ends; slot++) {
+	for (uint64_t slot = g->submitted.slot + 1;
+	     slot <= last && bytes_of(g, t) < STORE_BATCH_BYTES && t->barrier == 0 && !t->ends; slot++) {
 		struct bytes raw;
 		struct entry e;
 		bool ok = wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e);
@@ -135,7 +147,7 @@ static void fill(struct node *n, struct group *g, struct batch *t, uint64_t last
 		assert(ok);
 		t->ends = e.type == ENTRY_SPLIT;
 		if (e.type == ENTRY_SPLIT && slot > t->before + 1)
-			break;                           /* it gets a batch of its own */
+			break; /* it gets a batch of its own */
 		if (e.type == ENTRY_SPLIT)
 			add_split(n, g, t, slot, &e);
 		if (e.type == ENTRY_WRITE)
@@ -161,7 +173,7 @@ static void finish_meta(struct group *g, struct store_meta *m)
 	m->hash = g->submitted.hash;
 	m->config_slot = g->submitted.config.slot;
 	wire_config_to_entry(&config, &g->submitted.config, 0);
-	entry_stamp(&config, g->submitted.origin, 0);    /* needed when the log begins behind this slot */
+	entry_stamp(&config, g->submitted.origin, 0); /* needed when the log begins behind this slot */
 	assert(config.n <= sizeof m->config);
 	memcpy(m->config, config.p, config.n);
 	m->config_bytes = (uint32_t)config.n;
@@ -169,8 +181,8 @@ static void finish_meta(struct group *g, struct store_meta *m)
 }
 
 /*
- * An entry can be chosen before its record is on our own disk.  The store must not get it before: a power cut could keep the rows and
- * lose the record.
+ * An entry can be chosen before its record is on our own disk.  The store must not get it before: a power cut could
+ * keep the rows and lose the record.
  */
 static uint64_t durable_upto(const struct node *n, const struct group *g, uint64_t last)
 {
@@ -189,7 +201,7 @@ static struct batch *begin(const struct group *g)
 	t->b = mem_new(sizeof *t->b);
 	t->b->group = g->id;
 	t->b->meta.deleted_clock = g->deleted_clock;
-	buf_room(&t->b->memory, g->batch_bytes);         /* memory that grows is copied again and again */
+	buf_room(&t->b->memory, g->batch_bytes); /* memory that grows is copied again and again */
 	t->before = g->submitted.slot;
 	t->since = g->apply_since;
 	return t;
@@ -221,20 +233,22 @@ static void gather(struct node *n, struct group *g)
 
 bool apply_rests(const struct group *g)
 {
-	return g->submitted.slot == g->chosen && !g->applying && !g->install.complete && g->install.transfer == 0 && g->batch == NULL;
+	return g->submitted.slot == g->chosen && !g->applying && !g->install.complete && g->install.transfer == 0 &&
+	       g->batch == NULL;
 }
 
 /*
- * Is the batch large or old enough?  One row costs less in a large batch, and mostly nobody waits for the store.  Groups wait for different
- * times, so that they do not all come at once.
+ * Is the batch large or old enough?  One row costs less in a large batch, and mostly nobody waits for the store.
+ * Groups wait for different times, so that they do not all come at once.
  */
 static bool is_worth_it(const struct node *n, const struct group *g)
 {
 	const struct batch *t = g->batch;
 	uint64_t half = n->opt.apply_delay_us / 2;
 
-	return t->barrier != 0 || t->ends || split_is_near(g) || g->submitted.slot - t->before >= n->opt.apply_rows || bytes_of(g, t) >= n->opt.apply_bytes ||
-	       g->hurried > t->before || n->now >= t->since + half + turn_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
+	return t->barrier != 0 || t->ends || split_is_near(g) || g->submitted.slot - t->before >= n->opt.apply_rows ||
+	       bytes_of(g, t) >= n->opt.apply_bytes || g->hurried > t->before ||
+	       n->now >= t->since + half + turn_hash(g->id + t->before + ((uint64_t)n->self << 40)) % (half + 1);
 }
 
 static void finish_split(struct batch *t)
@@ -276,7 +290,7 @@ void apply_run(struct node *n, struct group *g)
 	g->applying = true;
 	g->barrier = t->barrier;
 	g->applying_since = t->since;
-	change_log_submit(n, g);                            /* first: the store must have it before the entries */
+	change_log_submit(n, g); /* first: the store must have it before the entries */
 	n->store.ops->apply(n->store.ctx, t->b);
 	free(t->place);
 	free(t);

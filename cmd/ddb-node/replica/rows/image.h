@@ -10,18 +10,21 @@ struct group;
 struct image {
 	bool found;
 	bool locked;
-	uint64_t slot;                           /* the entry that wrote it, if that is in the overlay; 0: it is in the store */
-	uint64_t version;                        /* found and this are the same again if nothing has touched the key meanwhile */
-	uint64_t time;                           /* of the entry that wrote or deleted it, or a later one if nothing is there */
-	struct bytes item;                       /* points into the overlay or into row, as does: */
+	uint64_t slot;     /* the entry that wrote it, if that is in the overlay; 0: it is in the store */
+	uint64_t version;  /* found and this are the same again if nothing has touched the key meanwhile */
+	uint64_t time;     /* of the entry that wrote or deleted it, or a later one if nothing is there */
+	struct bytes item; /* points into the overlay or into row, as does: */
 	struct tx_lock lock;
-	struct buf row;                          /* the caller frees it */
+	struct buf row; /* the caller frees it */
 };
 
 /* The image of key as of slot `upto`.  False if the store holds something it should not. */
 bool image_look(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im);
-/* The same as it was before the entry at `slot`, which is not applied yet.  A split behind it may have given the key to another group. */
+/*
+ * The same as it was before the entry at `slot`, which is not applied yet.  A split behind it may have given the key to
+ * another group.
+ */
 bool image_before(struct node *n, struct group *g, struct bytes key, uint64_t slot, struct image *im);
-bool image_of_row(struct bytes row, struct image *im);                          /* all but slot */
+bool image_of_row(struct bytes row, struct image *im); /* all but slot */
 
 #endif

@@ -1,9 +1,11 @@
 /*
  * lock_table: the keys of a group that transactions may have locked, and which of them to ask about.
- * Source: DESIGN, Transactions.  Every key whose newest or chosen row is locked is here.  A key here may be free all the same: its row
- * tells.  So a write needs to read the row only if its key is here, and a leader finds old locks without reading all rows.
+ * Source: DESIGN, Transactions.  Every key whose newest or chosen row is locked is here.  A key here may be free all
+ * the same: its row tells.  So a write needs to read the row only if its key is here, and a leader finds old locks
+ * without reading all rows.
  *
- * States of a key: fresh, until its ledger is asked about it; asked; released, once an entry has freed it, until that is chosen.
+ * States of a key: fresh, until its ledger is asked about it; asked; released, once an entry has freed it, until that
+ * is chosen.
  * Does not: read rows, send anything.
  */
 #ifndef NODE_REPLICA_ROWS_LOCK_TABLE_H
@@ -18,8 +20,8 @@
 struct lock_table_key {
 	UT_hash_handle hh;
 	TAILQ_ENTRY(lock_table_key) next;
-	uint64_t since;                  /* fresh: when it was added.  asked: when its ledger was last asked */
-	uint64_t released;               /* the slot that frees it; 0 = none */
+	uint64_t since;    /* fresh: when it was added.  asked: when its ledger was last asked */
+	uint64_t released; /* the slot that frees it; 0 = none */
 	bool asked;
 	uint8_t txid[TX_LOCK_TXID_N];
 	size_t n;
@@ -29,7 +31,7 @@ TAILQ_HEAD(lock_table_keys, lock_table_key);
 
 struct lock_table {
 	struct lock_table_key *keys;                   /* uthash by key */
-	struct lock_table_keys fresh, asked, released;     /* each the oldest first */
+	struct lock_table_keys fresh, asked, released; /* each the oldest first */
 };
 
 void lock_table_init(struct lock_table *h);
@@ -39,16 +41,19 @@ bool lock_table_has(const struct lock_table *h, struct bytes key);
 
 /* Key is locked for txid, by an entry or in the store.  If the table has the same lock already, nothing changes. */
 void lock_table_add(struct lock_table *h, struct bytes key, struct bytes txid, uint64_t now);
-void lock_table_release(struct lock_table *h, struct bytes key, uint64_t slot); /* the entry at slot frees key, if it is here */
-void lock_table_chosen(struct lock_table *h, uint64_t slot);                 /* remove keys that entries up to slot have freed */
-void lock_table_retract(struct lock_table *h, uint64_t now);                 /* entries that are not chosen may be lost: released keys are fresh again */
+/* the entry at slot frees key, if it is here */
+void lock_table_release(struct lock_table *h, struct bytes key, uint64_t slot);
+void lock_table_chosen(struct lock_table *h, uint64_t slot); /* remove keys that entries up to slot have freed */
+/* entries that are not chosen may be lost: released keys are fresh again */
+void lock_table_retract(struct lock_table *h, uint64_t now);
 
 /*
  * A key whose ledger should be asked: one that has been fresh for fresh_us, else one that was asked about asked_us ago.
  * NULL: there is none.
  */
 struct lock_table_key *lock_table_due(const struct lock_table *h, uint64_t now, uint64_t fresh_us, uint64_t asked_us);
-void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes txid, uint64_t now);      /* its ledger was asked about txid */
-void lock_table_free(struct lock_table *h, struct lock_table_key *k);              /* its row is not locked */
+/* its ledger was asked about txid */
+void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes txid, uint64_t now);
+void lock_table_free(struct lock_table *h, struct lock_table_key *k); /* its row is not locked */
 
 #endif

@@ -2,7 +2,8 @@
 
 #include "replica/replica_impl.h"
 
-void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse, uint64_t upto)
+void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse,
+                uint64_t upto)
 {
 	*m = (struct merge){ .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true };
 	overlay_seek(g->overlay, from, reverse, upto, &m->recent);

@@ -21,20 +21,21 @@ struct group;
 
 struct merge {
 	const struct store_ops *ops;
-	struct store_cursor *stored;             /* NULL: no store */
+	struct store_cursor *stored; /* NULL: no store */
 	struct overlay_cursor recent;
 	bool reverse, have_recent, have_stored, use_recent, use_stored;
 	struct bytes recent_key, stored_key, row;
 	struct overlay_version version;
-	bool bad;                                /* it ended at a row that the store should not have */
-	struct bytes key, item;                  /* valid until the next call */
+	bool bad;               /* it ended at a row that the store should not have */
+	struct bytes key, item; /* valid until the next call */
 };
 
 /*
- * From the first key >= from; reverse: from the last <= from (from.n = 0: from the very end).  Rows beyond `until` may be missing, as those
- * of store_ops.seek.  upto: as image_look's.
+ * From the first key >= from; reverse: from the last <= from (from.n = 0: from the very end).  Rows beyond `until` may
+ * be missing, as those of store_ops.seek.  upto: as image_look's.
  */
-void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse, uint64_t upto);
+void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse,
+                uint64_t upto);
 bool merge_next(struct merge *m);
 void merge_close(struct merge *m);
 

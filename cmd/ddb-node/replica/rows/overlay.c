@@ -18,15 +18,15 @@
 struct key_node;
 
 struct version {
-	struct version *older, *newer;                   /* of the same key */
-	struct version *before, *after;                  /* in the whole overlay */
+	struct version *older, *newer;  /* of the same key */
+	struct version *before, *after; /* in the whole overlay */
 	struct key_node *key;
 	struct overlay_version is;
 };
 
 struct key_node {
 	struct key_node *up, *left, *right;
-	uint64_t head;                                   /* the key's first bytes as a number, to compare without a call */
+	uint64_t head; /* the key's first bytes as a number, to compare without a call */
 	uint64_t priority;
 	struct version *oldest, *newest;
 	size_t n;
@@ -188,7 +188,7 @@ static void link_version(struct overlay *o, struct version *v)
 	*(v->older != NULL ? &v->older->newer : &v->key->oldest) = v;
 	v->key->newest = v;
 
-	while (at != NULL && at->is.slot > v->is.slot)         /* seldom: slots mostly come in order */
+	while (at != NULL && at->is.slot > v->is.slot) /* seldom: slots mostly come in order */
 		at = at->before;
 	v->before = at;
 	v->after = at != NULL ? at->after : o->first;

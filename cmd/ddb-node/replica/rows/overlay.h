@@ -16,27 +16,37 @@ struct overlay;
 
 struct overlay_version {
 	uint64_t slot, timestamp;
-	bool deleted;                /* the item is missing */
-	struct bytes image;          /* binary item; valid until the version is dropped, as is: */
-	struct bytes lock;           /* the lock on the item, there or not (common/data/tx_lock.h); empty for none */
-	struct refbuf *within;      /* what image and lock point into; NULL: they outlive the overlay */
+	bool deleted;          /* the item is missing */
+	struct bytes image;    /* binary item; valid until the version is dropped, as is: */
+	struct bytes lock;     /* the lock on the item, there or not (common/data/tx_lock.h); empty for none */
+	struct refbuf *within; /* what image and lock point into; NULL: they outlive the overlay */
 };
 
 struct overlay *overlay_new(void);
 void overlay_free(struct overlay *o);
 
-/* Add a version (copies key, holds v->within).  Its slot is not below any other version of the key, or replaces the one with the same slot. */
+/*
+ * Add a version (copies key, holds v->within).  Its slot is not below any other version of the key, or replaces the one
+ * with the same slot.
+ */
 void overlay_put(struct overlay *o, struct bytes key, const struct overlay_version *v);
 /* The newest version with slot <= upto.  False if there is none. */
 bool overlay_get(const struct overlay *o, struct bytes key, uint64_t upto, struct overlay_version *out);
-void overlay_applied(struct overlay *o, uint64_t slot);      /* drop versions with slot <= slot: the store has them */
-void overlay_retract(struct overlay *o, uint64_t slot);      /* drop versions with slot >= slot: they were never chosen */
-size_t overlay_bytes(const struct overlay *o);               /* memory held, for bounds */
+void overlay_applied(struct overlay *o, uint64_t slot); /* drop versions with slot <= slot: the store has them */
+void overlay_retract(struct overlay *o, uint64_t slot); /* drop versions with slot >= slot: they were never chosen */
+size_t overlay_bytes(const struct overlay *o);          /* memory held, for bounds */
 size_t overlay_versions(const struct overlay *o);
 
-/* In key order from the first key >= from (reverse: the last key <= from; from.n = 0: from the very end).  Keys without a version <= upto are
- * skipped; tombstones are shown.  The overlay must not change while a cursor is in use. */
-struct overlay_cursor { const struct overlay *o; void *at; uint64_t upto; bool reverse; };
+/*
+ * In key order from the first key >= from (reverse: the last key <= from; from.n = 0: from the very end).  Keys without
+ * a version <= upto are skipped; tombstones are shown.  The overlay must not change while a cursor is in use.
+ */
+struct overlay_cursor {
+	const struct overlay *o;
+	void *at;
+	uint64_t upto;
+	bool reverse;
+};
 void overlay_seek(const struct overlay *o, struct bytes from, bool reverse, uint64_t upto, struct overlay_cursor *c);
 bool overlay_next(struct overlay_cursor *c, struct bytes *key, struct overlay_version *out);
 

@@ -9,11 +9,11 @@
 
 struct refbuf {
 	uint32_t refs, n;
-	uint8_t bytes[];                         /* may change only while refs is 1 */
+	uint8_t bytes[]; /* may change only while refs is 1 */
 };
 
-struct refbuf *refbuf_new(struct bytes v);             /* a copy of v, with one reference */
-struct refbuf *refbuf_hold(struct refbuf *c);         /* returns c; NULL is harmless, as in: */
+struct refbuf *refbuf_new(struct bytes v);    /* a copy of v, with one reference */
+struct refbuf *refbuf_hold(struct refbuf *c); /* returns c; NULL is harmless, as in: */
 void refbuf_drop(struct refbuf *c);
 struct bytes refbuf_view(const struct refbuf *c);
 

@@ -1,6 +1,6 @@
 /*
- * What entries and the store say of a group's rows: newer versions go into the overlay, locked keys into the lock table, and the
- * owner of the replicas hears of each row.
+ * What entries and the store say of a group's rows: newer versions go into the overlay, locked keys into the lock
+ * table, and the owner of the replicas hears of each row.
  */
 #include <assert.h>
 
@@ -23,7 +23,9 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 	struct entry_row row;
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
-		struct overlay_version v = { slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw };
+		struct overlay_version v = {
+			slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw
+		};
 		struct tx_lock lock;
 
 		if (row.lock.n > 0 && tx_lock_get(row.lock, &lock) && !lock.exists) {

@@ -10,8 +10,8 @@
 
 struct progress {
 	bool begun, done;
-	uint64_t time;                           /* timestamp of the progress row */
-	struct bytes last;                       /* the last key read; lies in im */
+	uint64_t time;     /* timestamp of the progress row */
+	struct bytes last; /* the last key read; lies in im */
 	struct image im;
 };
 
@@ -66,7 +66,10 @@ static void clean(struct node *n, struct group *g, struct change *c)
 	merge_close(&m);
 }
 
-/* Read a slice of the newest proposed images.  A later write then replaces an image that the index has, or gets before it. */
+/*
+ * Read a slice of the newest proposed images.  A later write then replaces an image that the index has, or gets before
+ * it.
+ */
 static void slice(struct node *n, struct group *g, struct change *c, const struct index *x, const struct progress *p)
 {
 	struct buf from = { 0 }, last = { 0 }, row = { 0 };
@@ -77,7 +80,7 @@ static void slice(struct node *n, struct group *g, struct change *c, const struc
 
 	buf_bytes(&from, p->begun ? p->last : group_low(g));
 	if (p->begun)
-		buf_u8(&from, 0);                /* the next key there can be */
+		buf_u8(&from, 0); /* the next key there can be */
 	buf_bytes(&last, p->last);
 	merge_open(&m, n, g, buf_view(&from), BYTES_NONE, false, upto);
 	while (!done && rows < service_of(n)->opt.backfill_rows && bytes < service_of(n)->opt.backfill_bytes) {
@@ -96,7 +99,8 @@ static void slice(struct node *n, struct group *g, struct change *c, const struc
 	}
 	merge_close(&m);
 	if (m.bad) {
-		log_err("group %llu: a stored row is malformed; index %u is not filled", (unsigned long long)group_id(g), x->id);
+		log_err("group %llu: a stored row is malformed; index %u is not filled",
+		        (unsigned long long)group_id(g), x->id);
 		service_group(g)->backfill.over = true;
 	} else {
 		note(c, x->id, buf_view(&last), done);
@@ -117,7 +121,8 @@ static const struct index *next(struct node *n, struct group *g, const struct in
 			continue;
 		ok = look(n, g, x->id, OVERLAY_NEWEST, p);
 		if (!ok)
-			log_err("group %llu: how far index %u is filled is malformed", (unsigned long long)group_id(g), x->id);
+			log_err("group %llu: how far index %u is filled is malformed", (unsigned long long)group_id(g),
+			        x->id);
 		else if (!p->done)
 			return x;
 		buf_fini(&p->im.row);
@@ -138,7 +143,7 @@ static void fill(struct node *n, struct group *g)
 	clean(n, g, &c);
 	x = next(n, g, c.set, &p);
 	if (p.begun && !index_stream_knows(n, g, p.time))
-		service_group(g)->backfill.time = p.time;           /* a former leader proposed that slice */
+		service_group(g)->backfill.time = p.time; /* a former leader proposed that slice */
 	else if (x != NULL)
 		slice(n, g, &c, x, &p);
 	if (!service_group(g)->backfill.over && change_any(&c)) {
@@ -160,9 +165,11 @@ static bool is_due(struct node *n, struct group *g)
 		return false;
 	set = indexes_of(n, g);
 	if (service_group(g)->backfill.ballot != group_ballot(g) || service_group(g)->backfill.version != set->version)
-		service_group(g)->backfill = (struct backfill){ .ballot = group_ballot(g), .version = set->version, .over = set->version == 0 };
-	return !service_group(g)->backfill.over && index_stream_knows(n, g, service_group(g)->backfill.time) && group_may_serve(n, g) &&
-	       replica_room(n) == RESULT_OK && group_has_room(n, g);
+		service_group(g)->backfill = (struct backfill){ .ballot = group_ballot(g),
+			                                        .version = set->version,
+			                                        .over = set->version == 0 };
+	return !service_group(g)->backfill.over && index_stream_knows(n, g, service_group(g)->backfill.time) &&
+	       group_may_serve(n, g) && replica_room(n) == RESULT_OK && group_has_room(n, g);
 }
 
 bool backfill_rests(struct node *n, struct group *g)

@@ -9,9 +9,9 @@
 #include "service/tx_impl.h"
 #include "store/system_row.h"
 
-#define TRIES_MAX 3                              /* the time between two tries doubles so often */
-#define MARK_US 1000u                            /* an outbox row's age is known to within that, */
-#define MARK_PARTS 32u                           /* or to within this part of the oldest row's */
+#define TRIES_MAX 3    /* the time between two tries doubles so often */
+#define MARK_US 1000u  /* an outbox row's age is known to within that, */
+#define MARK_PARTS 32u /* or to within this part of the oldest row's */
 #define MARKS_MAX 1024u
 
 struct index_stream *index_stream_new(void)
@@ -69,8 +69,8 @@ void index_stream_free(struct index_stream *f)
 }
 
 /*
- * The stream of a group that we lead.  The state of a former leadership is dropped: its slots may hold other entries by now, and
- * another leader may have sent its batches.
+ * The stream of a group that we lead.  The state of a former leadership is dropped: its slots may hold other entries by
+ * now, and another leader may have sent its batches.
  */
 struct index_stream *index_stream_leading(struct node *n, struct group *g)
 {
@@ -93,7 +93,8 @@ struct index_stream *index_stream_leading(struct node *n, struct group *g)
 
 static void mark(struct index_stream *f, uint64_t time, uint64_t now)
 {
-	if (f->nmarks == MARKS_MAX || (f->nmarks > 0 && now < f->mark[f->nmarks - 1].at + MARK_US + (now - f->mark[0].at) / MARK_PARTS))
+	if (f->nmarks == MARKS_MAX ||
+	    (f->nmarks > 0 && now < f->mark[f->nmarks - 1].at + MARK_US + (now - f->mark[0].at) / MARK_PARTS))
 		return;
 	MEM_PUSH(f->mark, f->nmarks, (struct mark){ time, now });
 }
@@ -140,7 +141,7 @@ bool index_stream_behind(struct node *n, struct group *g)
 	return index_stream_lag_us(n, g) > service_of(n)->opt.index_lag_max_us;
 }
 
-/* --- index groups ------------------------------------------------------------------------------------------------ */
+/* --- index groups ------------------------------------------------------------------------------------------------- */
 
 static void add_target(struct index_stream *f, uint32_t index, struct bytes raw)
 {
@@ -178,7 +179,7 @@ struct target *index_stream_target(struct index_stream *f, uint32_t index, struc
 {
 	size_t low = 0, high = f->ntargets;
 
-	while (low < high) {                     /* find the first target behind key */
+	while (low < high) { /* find the first target behind key */
 		size_t mid = low + (high - low) / 2;
 		const struct target *t = &f->target[mid];
 
@@ -204,7 +205,8 @@ static void add_feed_row(struct index_stream *f, uint64_t time, uint32_t index, 
 	MSG_LIST_PUT(&t->rows, index_row, (&(struct msg_index_row){ time, key, item }), MSG_VERSION);
 }
 
-static bool add_move(struct index_stream *f, const struct index_set *set, uint64_t time, struct bytes item, struct bytes raw)
+static bool add_move(struct index_stream *f, const struct index_set *set, uint64_t time, struct bytes item,
+                     struct bytes raw)
 {
 	struct buf row = { 0 };
 	const struct index *x;
@@ -246,7 +248,8 @@ static bool add_changes(struct index_stream *f, const struct index_set *set, uin
 
 static bool has_room(const struct batch *b, size_t bytes)
 {
-	return b->n == 0 || (b->n < INDEX_STREAM_ROWS_MAX && b->moves < INDEX_STREAM_MOVES_MAX && b->bytes + bytes <= INDEX_STREAM_BYTES_MAX);
+	return b->n == 0 || (b->n < INDEX_STREAM_ROWS_MAX && b->moves < INDEX_STREAM_MOVES_MAX &&
+	                     b->bytes + bytes <= INDEX_STREAM_BYTES_MAX);
 }
 
 /* Fill the batch with the oldest outbox rows that are chosen. */
@@ -260,14 +263,14 @@ static void collect(struct node *n, struct group *g, struct index_stream *f, con
 	merge_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, upto);
 	while (merge_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
 		if (system_row_kind(m.key, &time) != SYSTEM_ROW_OUTBOX)
-			continue;                        /* not an outbox row */
+			continue; /* not an outbox row */
 		b->full = !has_room(b, m.item.n);
 		if (b->full)
 			break;
 		b->time[b->n++] = time;
 		if (!add_changes(f, set, time, m.item))
-			log_err("group %llu: what indexes should know of time %llu is malformed", (unsigned long long)group_id(g),
-				(unsigned long long)time);
+			log_err("group %llu: what indexes should know of time %llu is malformed",
+			        (unsigned long long)group_id(g), (unsigned long long)time);
 	}
 	merge_close(&m);
 }
@@ -278,8 +281,14 @@ static void tell(struct node *n, const struct group *g, const struct batch *b, s
 	uint64_t before = b->time[0] - 1;
 	struct buf out = { 0 };
 
-	msg_put_index_batch(&out, &(struct msg_index_batch){ .group = t->group, .source = group_id(g), .from = turn_self(n),
-		.after = t->knows < before ? t->knows : before, .upto = b->time[b->n - 1], .rows = buf_view(&t->rows) }, MSG_VERSION);
+	msg_put_index_batch(&out,
+	                    &(struct msg_index_batch){ .group = t->group,
+	                                               .source = group_id(g),
+	                                               .from = turn_self(n),
+	                                               .after = t->knows < before ? t->knows : before,
+	                                               .upto = b->time[b->n - 1],
+	                                               .rows = buf_view(&t->rows) },
+	                    MSG_VERSION);
 	t->sent = turn_now(n);
 	if (t->replica != 0)
 		turn_send(n, t->replica, MSG_index_batch, buf_view(&out), 0);
@@ -295,14 +304,15 @@ static size_t on_its_way(const struct node *n, const struct index_stream *f)
 	size_t bytes = 0;
 
 	for (size_t i = 0; i < f->ntargets; i++)
-		if (f->target[i].waiting && f->target[i].sent > 0 && turn_now(n) < f->target[i].sent + replica_retry_us(n))
+		if (f->target[i].waiting && f->target[i].sent > 0 &&
+		    turn_now(n) < f->target[i].sent + replica_retry_us(n))
 			bytes += f->target[i].rows.n;
 	return bytes;
 }
 
 /*
- * A large item may be in twenty indexes, and heartbeats wait behind everything that was sent before.  So some index groups get their
- * part when others have acknowledged.  A silent group gets its part again, in growing intervals.
+ * A large item may be in twenty indexes, and heartbeats wait behind everything that was sent before.  So some index
+ * groups get their part when others have acknowledged.  A silent group gets its part again, in growing intervals.
  */
 static void tell_all(struct node *n, struct group *g, struct index_stream *f)
 {
@@ -323,7 +333,10 @@ static void tell_all(struct node *n, struct group *g, struct index_stream *f)
 	}
 }
 
-/* When the wait of the oldest outbox row began; older marks go.  Time without a leader does not count, because nobody could send. */
+/*
+ * When the wait of the oldest outbox row began; older marks go.  Time without a leader does not count, because nobody
+ * could send.
+ */
 static uint64_t waiting_since(struct index_stream *f, uint64_t time)
 {
 	size_t i = 0;
@@ -337,7 +350,10 @@ static uint64_t waiting_since(struct index_stream *f, uint64_t time)
 	return f->mark[0].at;
 }
 
-/* How long to gather changes.  Many cost less together; with few the batch leaves at once, because users expect fresh indexes. */
+/*
+ * How long to gather changes.  Many cost less together; with few the batch leaves at once, because users expect fresh
+ * indexes.
+ */
 static uint64_t gather_us(const struct node *n, const struct batch *b)
 {
 	size_t many = b->n < service_of(n)->opt.index_batch_rows ? b->n : service_of(n)->opt.index_batch_rows;
@@ -379,7 +395,7 @@ static bool end_batch(struct node *n, struct group *g, struct index_stream *f)
 	}
 	v = change_propose(&c, 0, &slot);
 	change_fini(&c);
-	if (v != RESULT_OK) {                        /* wait a little: proposing marks the group as changed, so this turn would never end */
+	if (v != RESULT_OK) { /* wait a little: proposing marks the group as changed, so this turn would never end */
 		f->end_due = turn_now(n) + service_of(n)->opt.index_batch_us;
 		return false;
 	}
@@ -402,10 +418,11 @@ static void give(struct node *n, struct group *g, struct index_stream *f)
 		tell_all(n, g, f);
 	if (f->batch != NULL && is_known(f))
 		end_batch(n, g, f);
-	while (f->batch == NULL && f->some && turn_now(n) >= f->due && group_chosen(g) > f->looked && index_stream_is_next(n, g, f)) {
+	while (f->batch == NULL && f->some && turn_now(n) >= f->due && group_chosen(g) > f->looked &&
+	       index_stream_is_next(n, g, f)) {
 		start_batch(n, g, f);
 		if (f->batch == NULL || !is_known(f) || !end_batch(n, g, f))
-			break;                           /* the batch is not finished yet */
+			break; /* the batch is not finished yet */
 	}
 }
 
@@ -432,12 +449,14 @@ void index_stream_taken(struct node *n, struct bytes body)
 		if (f->batch != NULL && t->waiting && m.upto >= f->batch->time[f->batch->n - 1]) {
 			t->waiting = false;
 			f->batch->waiting--;
-			turn_changed(n, g);                /* so that index_stream_run goes on */
+			turn_changed(n, g); /* so that index_stream_run goes on */
 		}
 	}
 }
 
-/* The group of an index has been split.  The batch is made again; whoever has its part already acknowledges it at once. */
+/*
+ * The group of an index has been split.  The batch is made again; whoever has its part already acknowledges it at once.
+ */
 void index_stream_moved(struct node *n, struct bytes body)
 {
 	struct msg_index_moved m;

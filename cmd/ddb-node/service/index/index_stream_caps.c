@@ -3,7 +3,7 @@
 
 /* --- the source --------------------------------------------------------------------------------------------------- */
 
-struct moves {                                   /* what is left of a list of index_change, and of the moves of one */
+struct moves { /* what is left of a list of index_change, and of the moves of one */
 	struct bytes changes, moves;
 };
 
@@ -91,8 +91,14 @@ void index_stream_tell_cost(struct node *n, const struct group *g, struct target
 
 	if (t->cost == 0)
 		return;
-	msg_put_index_cost(&out, &(struct msg_index_cost){ .group = t->group, .source = group_id(g), .from = turn_self(n), .cap = t->cap,
-		.halves = t->cost, .key = buf_view(&t->cost_key) }, MSG_VERSION);
+	msg_put_index_cost(&out,
+	                   &(struct msg_index_cost){ .group = t->group,
+	                                             .source = group_id(g),
+	                                             .from = turn_self(n),
+	                                             .cap = t->cap,
+	                                             .halves = t->cost,
+	                                             .key = buf_view(&t->cost_key) },
+	                   MSG_VERSION);
 	t->cost = 0;
 	if (t->replica != 0)
 		turn_send(n, t->replica, MSG_index_cost, buf_view(&out), 0);

@@ -4,83 +4,84 @@
 
 #include "service/index/index_stream.h"
 
-struct target {                                  /* an index group, as the source sees it */
+struct target { /* an index group, as the source sees it */
 	uint32_t index;
 	uint64_t group;
-	struct bytes low;                        /* owned */
-	uint32_t replica;                        /* the replica that acknowledged last; 0 = unknown */
-	uint64_t knows;                          /* it has acknowledged all changes up to this time */
-	struct buf rows;                         /* its part of the batch */
-	uint64_t sent;                           /* when the rows were sent last; 0 = not yet */
-	unsigned tries;                          /* how often they were sent again */
-	bool waiting;                            /* it has not acknowledged the batch */
-	uint32_t cost;                           /* of clients' writes, in halves of a unit, which it was not told yet, with: */
+	struct bytes low; /* owned */
+	uint32_t replica; /* the replica that acknowledged last; 0 = unknown */
+	uint64_t knows;   /* it has acknowledged all changes up to this time */
+	struct buf rows;  /* its part of the batch */
+	uint64_t sent;    /* when the rows were sent last; 0 = not yet */
+	unsigned tries;   /* how often they were sent again */
+	bool waiting;     /* it has not acknowledged the batch */
+	uint32_t cost;    /* of clients' writes, in halves of a unit, which it was not told yet, with: */
 	uint32_t cap;
 	struct buf cost_key;
-	uint64_t spent_until;                    /* clients' writes that concern it are refused until then */
+	uint64_t spent_until; /* clients' writes that concern it are refused until then */
 };
 
 struct batch {
-	uint64_t time[INDEX_STREAM_ROWS_MAX];            /* of each outbox row */
+	uint64_t time[INDEX_STREAM_ROWS_MAX]; /* of each outbox row */
 	size_t n, bytes, moves, waiting;
-	bool full;                               /* more outbox rows are waiting */
+	bool full; /* more outbox rows are waiting */
 };
 
-struct owed {                                    /* an acknowledgement to be sent when slot is chosen */
+struct owed { /* an acknowledgement to be sent when slot is chosen */
 	STAILQ_ENTRY(owed) next;
 	uint64_t slot, source, upto;
 	uint32_t replica;
 };
 
-struct asking {                                  /* somebody who waits until all global indexes have the changes up to time */
+struct asking { /* somebody who waits until all global indexes have the changes up to time */
 	STAILQ_ENTRY(asking) next;
 	uint64_t time;
-	uint64_t conn, rid;                      /* a router, */
-	uint64_t heir;                           /* or, if not 0, a group that came of a split, */
-	uint32_t replica;                        /* led by this one */
+	uint64_t conn, rid; /* a router, */
+	uint64_t heir;      /* or, if not 0, a group that came of a split, */
+	uint32_t replica;   /* led by this one */
 };
 
-struct elder {                                   /* a group that had some of our keys before a split */
-	uint64_t group, time;                    /* of its last change of them */
-	bool done;                               /* all global indexes have that */
+struct elder {                /* a group that had some of our keys before a split */
+	uint64_t group, time; /* of its last change of them */
+	bool done;            /* all global indexes have that */
 };
 
-struct mark {                                    /* entries' times say nothing of an age, because wall clocks step */
-	uint64_t time;                           /* outbox rows from this time on */
-	uint64_t at;                             /* were written then or later, by the monotonic clock */
+struct mark {          /* entries' times say nothing of an age, because wall clocks step */
+	uint64_t time; /* outbox rows from this time on */
+	uint64_t at;   /* were written then or later, by the monotonic clock */
 };
 
 struct index_stream {
-	uint64_t written;                        /* the newest entry that writes an outbox row */
-	uint64_t newest;                         /* the time of that row */
-	uint64_t ballot;                         /* the fields below hold for this leadership alone; 0 = none */
-	bool some;                               /* the outbox may have rows */
-	uint64_t led, since;                     /* when the leadership began; since when the oldest outbox row has been waiting */
-	struct mark *mark;                       /* ascending */
+	uint64_t written;    /* the newest entry that writes an outbox row */
+	uint64_t newest;     /* the time of that row */
+	uint64_t ballot;     /* the fields below hold for this leadership alone; 0 = none */
+	bool some;           /* the outbox may have rows */
+	uint64_t led, since; /* when the leadership began; since when the oldest outbox row has been waiting */
+	struct mark *mark;   /* ascending */
 	size_t nmarks;
-	uint64_t due;                            /* when the next batch may begin */
-	uint64_t looked;                         /* the outbox was empty as of this slot */
-	uint64_t end_due;                        /* when to try again to delete the outbox rows of this batch */
-	uint64_t done;                           /* outbox rows up to this time are acknowledged, and their deletion is proposed */
-	struct batch *batch;                     /* the one that is being sent; NULL: none */
-	uint64_t version;                        /* of the indexes to which the targets belong */
-	struct target *target;                   /* ordered by index, then by low */
+	uint64_t due;          /* when the next batch may begin */
+	uint64_t looked;       /* the outbox was empty as of this slot */
+	uint64_t end_due;      /* when to try again to delete the outbox rows of this batch */
+	uint64_t done;         /* outbox rows up to this time are acknowledged, and their deletion is proposed */
+	struct batch *batch;   /* the one that is being sent; NULL: none */
+	uint64_t version;      /* of the indexes to which the targets belong */
+	struct target *target; /* ordered by index, then by low */
 	size_t ntargets;
-	uint64_t spent_until;                    /* the latest of the targets' */
-	STAILQ_HEAD(, owed) owed;                /* by slot */
+	uint64_t spent_until;     /* the latest of the targets' */
+	STAILQ_HEAD(, owed) owed; /* by slot */
 	size_t nowed;
-	STAILQ_HEAD(, asking) asking;            /* by time */
+	STAILQ_HEAD(, asking) asking; /* by time */
 	size_t nasking;
-	struct elder *elder;                     /* those that may not be done */
+	struct elder *elder; /* those that may not be done */
 	size_t nelders, done_elders;
 	bool elders_known;
-	uint64_t elders_asked;                   /* when; 0: not yet */
+	uint64_t elders_asked; /* when; 0: not yet */
 };
 
 /* --- index_stream.c */
-struct index_stream *index_stream_leading(struct node *n, struct group *g);             /* NULL: this replica does not lead the group */
+/* NULL: this replica does not lead the group */
+struct index_stream *index_stream_leading(struct node *n, struct group *g);
 
-void index_stream_aim(struct index_stream *f, const struct index_set *set);             /* have the targets be those of set */
+void index_stream_aim(struct index_stream *f, const struct index_set *set); /* have the targets be those of set */
 /* The group of this index that has key in its range; NULL: the index was deleted. */
 struct target *index_stream_target(struct index_stream *f, uint32_t index, struct bytes key);
 
@@ -88,16 +89,20 @@ struct target *index_stream_target(struct index_stream *f, uint32_t index, struc
 void index_stream_tell_cost(struct node *n, const struct group *g, struct target *t);
 
 /* --- index_stream_take.c */
-void index_stream_take_answer(struct node *n, struct group *g, struct index_stream *f); /* send the acknowledgements whose slot is chosen */
-void index_stream_take_forget(struct index_stream *f);                                  /* drop the others */
+/* send the acknowledgements whose slot is chosen */
+void index_stream_take_answer(struct node *n, struct group *g, struct index_stream *f);
+void index_stream_take_forget(struct index_stream *f); /* drop the others */
 
 /* --- index_stream_wait.c */
-void index_stream_wait_answer(struct node *n, struct group *g, struct index_stream *f); /* whoever waits for nothing more */
-void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f); /* routers are to ask the next leader */
-void index_stream_wait_forget(struct index_stream *f);                                  /* the others hear nothing */
+/* whoever waits for nothing more */
+void index_stream_wait_answer(struct node *n, struct group *g, struct index_stream *f);
+/* routers are to ask the next leader */
+void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f);
+void index_stream_wait_forget(struct index_stream *f); /* the others hear nothing */
 
 /* --- index_stream_elder.c */
-bool index_stream_is_next(struct node *n, struct group *g, struct index_stream *f);     /* may it send?  If not, it asks those who are to be first */
+/* may it send?  If not, it asks those who are to be first */
+bool index_stream_is_next(struct node *n, struct group *g, struct index_stream *f);
 void index_stream_parent_forget(struct index_stream *f);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * A group that came of a split sends its changes when the groups that had its keys before have sent theirs: those of an item must arrive in
- * order.  A system row names each such group, and the time of its last change (DESIGN, Splits).
+ * A group that came of a split sends its changes when the groups that had its keys before have sent theirs: those of an
+ * item must arrive in order.  A system row names each such group, and the time of its last change (DESIGN, Splits).
  */
 #include <stdlib.h>
 

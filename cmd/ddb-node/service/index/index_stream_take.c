@@ -9,7 +9,7 @@
 
 struct taken {
 	struct msg_index_row row;
-	size_t at;                               /* its place in the message */
+	size_t at; /* its place in the message */
 };
 
 static void drop_first(struct index_stream *f)
@@ -32,13 +32,15 @@ static void say(struct node *n, const struct group *g, uint32_t replica, uint64_
 {
 	struct buf out = { 0 };
 
-	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, turn_self(n), upto }, MSG_VERSION);
+	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, turn_self(n), upto },
+	                        MSG_VERSION);
 	turn_send(n, replica, MSG_index_batch_ack, buf_view(&out), 0);
 	buf_fini(&out);
 }
 
 /* Not before slot is chosen: the source deletes its outbox rows, and this entry could still be lost. */
-static void say_at(struct node *n, struct group *g, struct index_stream *f, uint64_t slot, const struct msg_index_batch *m)
+static void say_at(struct node *n, struct group *g, struct index_stream *f, uint64_t slot,
+                   const struct msg_index_batch *m)
 {
 	struct owed *o;
 	bool now = slot <= group_chosen(g);
@@ -86,9 +88,9 @@ static bool read_rows(const struct group *g, const struct msg_index_batch *m, st
 	for (*n = 0; msg_list_next(&rest, &raw); ++*n) {
 		struct msg_index_row *r = &v[*n].row;
 
-		if (*n == ENTRY_ROWS_MAX - 1 || !msg_get_index_row(raw, r, MSG_VERSION) || r->time < last || r->time > m->upto ||
-		    key_is_system(r->key) || r->key.n > ENTRY_KEY_BYTES_MAX || !group_in_range(g, r->key) ||
-		    (r->item.n > 0 && !item_check(r->item)))
+		if (*n == ENTRY_ROWS_MAX - 1 || !msg_get_index_row(raw, r, MSG_VERSION) || r->time < last ||
+		    r->time > m->upto || key_is_system(r->key) || r->key.n > ENTRY_KEY_BYTES_MAX ||
+		    !group_in_range(g, r->key) || (r->item.n > 0 && !item_check(r->item)))
 			return false;
 		last = r->time;
 		v[*n].at = *n;
@@ -105,8 +107,8 @@ static int order(const void *pa, const void *pb)
 	return c != 0 ? c : a->at > b->at ? -1 : a->at < b->at;
 }
 
-static enum result take_rows(struct node *n, struct group *g, const struct msg_index_batch *m, uint64_t upto, struct taken *v, size_t nrows,
-				 uint64_t *slot)
+static enum result take_rows(struct node *n, struct group *g, const struct msg_index_batch *m, uint64_t upto,
+                             struct taken *v, size_t nrows, uint64_t *slot)
 {
 	struct system_key key = system_row_source(m->source);
 	enum result verdict = RESULT_OVERLOADED;
@@ -142,7 +144,8 @@ static bool redirect(struct node *n, struct group *g, const struct msg_index_bat
 	if (!moved)
 		return false;
 	split_partition(n, g, r.key, &partition);
-	msg_put_index_moved(&out, &(struct msg_index_moved){ group_id(g), m->source, buf_view(&partition) }, MSG_VERSION);
+	msg_put_index_moved(&out, &(struct msg_index_moved){ group_id(g), m->source, buf_view(&partition) },
+	                    MSG_VERSION);
 	turn_send(n, m->from, MSG_index_moved, buf_view(&out), 0);
 	buf_fini(&partition);
 	buf_fini(&out);
@@ -161,8 +164,9 @@ static void take(struct node *n, struct group *g, struct index_stream *f, const 
 	} else if (m->upto <= upto) {
 		say_at(n, g, f, slot, m);
 	} else if (m->after > upto) {
-		log_err("group %llu: has everything of group %llu up to %llu, and is told what came after %llu", (unsigned long long)group_id(g),
-			(unsigned long long)m->source, (unsigned long long)upto, (unsigned long long)m->after);
+		log_err("group %llu: has everything of group %llu up to %llu, and is told what came after %llu",
+		        (unsigned long long)group_id(g), (unsigned long long)m->source, (unsigned long long)upto,
+		        (unsigned long long)m->after);
 		metrics_add(&service_of(n)->metrics.index_gaps, 1);
 	} else if (take_rows(n, g, m, upto, v, nrows, &slot) == RESULT_OK) {
 		say_at(n, g, f, slot, m);

@@ -31,7 +31,8 @@ static void tell(struct node *n, struct group *g, const struct asking *a)
 	struct buf out = { 0 };
 
 	if (a->heir != 0) {
-		msg_put_index_sent_ack(&out, &(struct msg_index_sent_ack){ a->heir, group_id(g), a->time }, MSG_VERSION);
+		msg_put_index_sent_ack(&out, &(struct msg_index_sent_ack){ a->heir, group_id(g), a->time },
+		                       MSG_VERSION);
 		turn_send(n, a->replica, MSG_index_sent_ack, buf_view(&out), 0);
 	} else {
 		msg_put_done(&out, &(struct msg_done){ .result = RESULT_OK }, MSG_VERSION);

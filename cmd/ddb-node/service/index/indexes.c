@@ -1,4 +1,7 @@
-/* Which indexes a group maintains: a system row, written like any other, so that each write knows whether it comes before or after. */
+/*
+ * Which indexes a group maintains: a system row, written like any other, so that each write knows whether it comes
+ * before or after.
+ */
 #include "base/log.h"
 #include "item/item.h"
 #include "service/change.h"

@@ -1,6 +1,6 @@
 /*
- * CreateBackup, DescribeBackup, ListBackups, DeleteBackup.  ddb-archive has the backups; a backup has the definition of its table, from
- * which most of a description is made.  Source: the API reference.
+ * CreateBackup, DescribeBackup, ListBackups, DeleteBackup.  ddb-archive has the backups; a backup has the definition of
+ * its table, from which most of a description is made.  Source: the API reference.
  */
 #include "op/backup/op_backup.h"
 
@@ -12,13 +12,14 @@
 #include "op/table/op_table_settings.h"
 
 #define LIST_MAX 100
-#define SYSTEM_DAYS 35                           /* backups of deleted tables are kept for so long */
+#define SYSTEM_DAYS 35 /* backups of deleted tables are kept for so long */
 
 const uint8_t op_backup_create_members[] = { API_TABLE_NAME, API_BACKUP_NAME | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_backup_describe_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_backup_delete_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_backup_list_members[] = {
-	API_TABLE_NAME, API_LIMIT, API_TIME_LOWER, API_TIME_UPPER, API_EXCLUSIVE_START_BACKUP, API_BACKUP_TYPE, API_NO_MEMBER
+	API_TABLE_NAME,  API_LIMIT,     API_TIME_LOWER, API_TIME_UPPER, API_EXCLUSIVE_START_BACKUP,
+	API_BACKUP_TYPE, API_NO_MEMBER,
 };
 
 bool op_backup_given(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -39,7 +40,8 @@ struct bytes op_backup_definition(struct bytes backup)
 {
 	struct value v;
 
-	return item_get(backup, BYTES_LIT("Definition"), &v) && v.tag == ITEM_B && item_check(v.body) ? v.body : ITEM_EMPTY;
+	return item_get(backup, BYTES_LIT("Definition"), &v) && v.tag == ITEM_B && item_check(v.body) ? v.body
+	                                                                                              : ITEM_EMPTY;
 }
 
 /* --- parts of a description --------------------------------------------------------------------------------------- */
@@ -138,7 +140,8 @@ static void write_features(struct json_write *w, struct bytes d)
 	op_backup_write_indexes(w, d, "GlobalSecondaryIndexes", true, true);
 	pjson_write_member(w, d, "StreamSpecification", "StreamDescription");
 	pjson_write_member(w, d, "SSEDescription", "SSEDescription");
-	if (!item_get(d, BYTES_LIT("TimeToLive"), &ttl) || !item_get(ttl.body, BYTES_LIT("Enabled"), &enabled) || enabled.tag != ITEM_TRUE)
+	if (!item_get(d, BYTES_LIT("TimeToLive"), &ttl) || !item_get(ttl.body, BYTES_LIT("Enabled"), &enabled) ||
+	    enabled.tag != ITEM_TRUE)
 		return;
 	json_write_name(w, "TimeToLiveDescription");
 	json_write_object(w);
@@ -166,7 +169,8 @@ static void created(struct api_req *q, enum result result, const struct msg_admi
 
 static void to_create(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	bool creating = result == RESULT_OK && item_check(m->body) && bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING");
+	bool creating = result == RESULT_OK && item_check(m->body) &&
+	                bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING");
 	struct bytes name = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
 
@@ -282,13 +286,15 @@ void op_backup_list(struct api_req *q)
 	struct bytes table = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
 
-	if (q->m[API_TIME_LOWER].given && q->m[API_TIME_UPPER].given && q->m[API_TIME_LOWER].i > q->m[API_TIME_UPPER].i) {
+	if (q->m[API_TIME_LOWER].given && q->m[API_TIME_UPPER].given &&
+	    q->m[API_TIME_LOWER].i > q->m[API_TIME_UPPER].i) {
 		api_refuse(q, RESULT_INVALID, "TimeRangeLowerBound must not be later than TimeRangeUpperBound");
 		return;
 	}
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Type")), item_build_s(b, q->m[API_BACKUP_TYPE].given ? q->m[API_BACKUP_TYPE].s : BYTES_LIT("USER"));
+	item_build_name(b, BYTES_LIT("Type")),
+		item_build_s(b, q->m[API_BACKUP_TYPE].given ? q->m[API_BACKUP_TYPE].s : BYTES_LIT("USER"));
 	if (table.n > 0)
 		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, table);
 	put_bound(q, API_TIME_LOWER, "From");

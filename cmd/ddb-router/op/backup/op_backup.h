@@ -1,4 +1,7 @@
-/* op_backup: backups as ddb-archive describes them (cmd/ddb-archive/agent/agent.h), for the operations that show or use one. */
+/*
+ * op_backup: backups as ddb-archive describes them (cmd/ddb-archive/agent/agent.h), for the operations that show or use
+ * one.
+ */
 #ifndef ROUTER_OP_BACKUP_OP_BACKUP_H
 #define ROUTER_OP_BACKUP_OP_BACKUP_H
 
@@ -11,7 +14,10 @@ bool op_backup_named(struct api_req *q);
 /* The definition of a backup's table, as it was then; ITEM_EMPTY: it is damaged. */
 struct bytes op_backup_definition(struct bytes backup);
 
-/* Members of a description, from a definition: BillingMode and throughput; a list of indexes.  zeros: also what is on demand has units. */
+/*
+ * Members of a description, from a definition: BillingMode and throughput; a list of indexes.  zeros: also what is on
+ * demand has units.
+ */
 void op_backup_write_throughput(struct json_write *w, struct bytes definition, bool zeros);
 void op_backup_write_indexes(struct json_write *w, struct bytes definition, const char *name, bool global, bool zeros);
 

@@ -1,6 +1,6 @@
 /*
- * ExportTableToPointInTime, DescribeExport, ListExports.  Source: the API reference; the developer guide on exports to S3, for the length
- * of incremental ones and for filters.
+ * ExportTableToPointInTime, DescribeExport, ListExports.  Source: the API reference; the developer guide on exports to
+ * S3, for the length of incremental ones and for filters.
  */
 #include "base/clock.h"
 #include "base/timestamp.h"
@@ -11,14 +11,26 @@
 #define MINUTE ((uint64_t)60 * 1000000)
 
 const uint8_t op_export_members[] = {
-	API_TABLE_ARN | API_REQUIRED, API_EXPORT_TIME, API_CLIENT_TOKEN, API_S3_BUCKET | API_REQUIRED, API_S3_OWNER, API_S3_PREFIX,
-	API_S3_ALGORITHM, API_S3_KEY, API_EXPORT_FORMAT, API_EXPORT_TYPE, API_EXPORT_CHANGES, API_EXPORT_FILTER, API_NO_MEMBER
+	API_TABLE_ARN | API_REQUIRED,
+	API_EXPORT_TIME,
+	API_CLIENT_TOKEN,
+	API_S3_BUCKET | API_REQUIRED,
+	API_S3_OWNER,
+	API_S3_PREFIX,
+	API_S3_ALGORITHM,
+	API_S3_KEY,
+	API_EXPORT_FORMAT,
+	API_EXPORT_TYPE,
+	API_EXPORT_CHANGES,
+	API_EXPORT_FILTER,
+	API_NO_MEMBER,
 };
 const uint8_t op_export_describe_members[] = { API_EXPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_export_list_members[] = { API_TABLE_ARN, API_MAX_RESULTS, API_NEXT_TOKEN, API_NO_MEMBER };
 static const uint8_t changes[] = { API_EXPORT_FROM, API_EXPORT_TO, API_EXPORT_VIEW, API_NO_MEMBER };
 static const uint8_t filter[] = {
-	API_EXPRESSION_NAMES, API_EXPRESSION_VALUES, API_FILTER_EXPRESSION, API_KEY_CONDITION_EXPRESSION, API_PROJECTION_EXPRESSION, API_NO_MEMBER
+	API_EXPRESSION_NAMES,         API_EXPRESSION_VALUES,     API_FILTER_EXPRESSION,
+	API_KEY_CONDITION_EXPRESSION, API_PROJECTION_EXPRESSION, API_NO_MEMBER,
 };
 
 enum djson_result op_export_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
@@ -45,7 +57,9 @@ void op_export_test(struct api_req *q)
 static void write_changes(struct json_write *w, struct bytes export)
 {
 	static const struct op_job_member members[] = {
-		{ "From", "ExportFromTime", OP_JOB_US }, { "To", "ExportToTime", OP_JOB_US }, { "View", "ExportViewType", OP_JOB_VALUE },
+		{ "From", "ExportFromTime", OP_JOB_US },
+		{ "To", "ExportToTime", OP_JOB_US },
+		{ "View", "ExportViewType", OP_JOB_VALUE },
 	};
 
 	if (!bytes_is(op_recovery_s(export, "Type"), "INCREMENTAL_EXPORT"))
@@ -65,7 +79,10 @@ static void write_filter(struct json_write *w, struct bytes export)
 		json_write_name(w, "FilterSpecification"), json_write_raw(w, text);
 }
 
-/* What the client has left open.  An export without a time is as of its start, and tells the exact time when it is done. */
+/*
+ * What the client has left open.  An export without a time is as of its start, and tells the exact time when it is
+ * done.
+ */
 static void write_defaults(struct json_write *w, struct bytes export)
 {
 	struct value v;
@@ -73,19 +90,31 @@ static void write_defaults(struct json_write *w, struct bytes export)
 	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
 		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
 	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
-		json_write_name(w, "S3SseAlgorithm"), json_write_str(w, op_recovery_s(export, "SseKey").n > 0 ? "KMS" : "AES256");
+		json_write_name(w, "S3SseAlgorithm"),
+			json_write_str(w, op_recovery_s(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	static const struct op_job_member members[] = {
-		{ "ExportArn", "ExportArn", OP_JOB_VALUE }, { "Status", "ExportStatus", OP_JOB_VALUE }, { "Started", "StartTime", OP_JOB_MS },
-		{ "Ended", "EndTime", OP_JOB_MS }, { "Manifest", "ExportManifest", OP_JOB_VALUE }, { "TableId", "TableId", OP_JOB_VALUE },
-		{ "Time", "ExportTime", OP_JOB_US }, { "ClientToken", "ClientToken", OP_JOB_VALUE }, { "Bucket", "S3Bucket", OP_JOB_VALUE },
-		{ "BucketOwner", "S3BucketOwner", OP_JOB_VALUE }, { "Prefix", "S3Prefix", OP_JOB_VALUE },
-		{ "SseAlgorithm", "S3SseAlgorithm", OP_JOB_VALUE }, { "SseKey", "S3SseKmsKeyId", OP_JOB_VALUE },
-		{ "FailureCode", "FailureCode", OP_JOB_VALUE }, { "FailureMessage", "FailureMessage", OP_JOB_VALUE },
-		{ "Format", "ExportFormat", OP_JOB_VALUE }, { "Bytes", "BilledSizeBytes", OP_JOB_VALUE }, { "Items", "ItemCount", OP_JOB_VALUE },
+		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
+		{ "Status", "ExportStatus", OP_JOB_VALUE },
+		{ "Started", "StartTime", OP_JOB_MS },
+		{ "Ended", "EndTime", OP_JOB_MS },
+		{ "Manifest", "ExportManifest", OP_JOB_VALUE },
+		{ "TableId", "TableId", OP_JOB_VALUE },
+		{ "Time", "ExportTime", OP_JOB_US },
+		{ "ClientToken", "ClientToken", OP_JOB_VALUE },
+		{ "Bucket", "S3Bucket", OP_JOB_VALUE },
+		{ "BucketOwner", "S3BucketOwner", OP_JOB_VALUE },
+		{ "Prefix", "S3Prefix", OP_JOB_VALUE },
+		{ "SseAlgorithm", "S3SseAlgorithm", OP_JOB_VALUE },
+		{ "SseKey", "S3SseKmsKeyId", OP_JOB_VALUE },
+		{ "FailureCode", "FailureCode", OP_JOB_VALUE },
+		{ "FailureMessage", "FailureMessage", OP_JOB_VALUE },
+		{ "Format", "ExportFormat", OP_JOB_VALUE },
+		{ "Bytes", "BilledSizeBytes", OP_JOB_VALUE },
+		{ "Items", "ItemCount", OP_JOB_VALUE },
 		{ "Type", "ExportType", OP_JOB_VALUE },
 	};
 	struct json_write *w;
@@ -113,7 +142,9 @@ void op_export_describe(struct api_req *q)
 static void summary(struct json_write *w, struct bytes export)
 {
 	static const struct op_job_member members[] = {
-		{ "ExportArn", "ExportArn", OP_JOB_VALUE }, { "Status", "ExportStatus", OP_JOB_VALUE }, { "Type", "ExportType", OP_JOB_VALUE },
+		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
+		{ "Status", "ExportStatus", OP_JOB_VALUE },
+		{ "Type", "ExportType", OP_JOB_VALUE },
 	};
 
 	op_job_write(w, export, members, N(members));
@@ -140,12 +171,25 @@ static bool is_incremental(const struct api_req *q)
 
 static void create(struct api_req *q, struct bytes definition)
 {
-	static const struct { enum api_member m; const char *name; } given[] = {
-		{ API_CLIENT_TOKEN, "ClientToken" }, { API_S3_BUCKET, "Bucket" }, { API_S3_OWNER, "BucketOwner" }, { API_S3_PREFIX, "Prefix" },
-		{ API_S3_ALGORITHM, "SseAlgorithm" }, { API_S3_KEY, "SseKey" }, { API_EXPORT_FILTER, "FilterSpecification" },
+	static const struct {
+		enum api_member m;
+		const char *name;
+	} given[] = {
+		{ API_CLIENT_TOKEN, "ClientToken" },
+		{ API_S3_BUCKET, "Bucket" },
+		{ API_S3_OWNER, "BucketOwner" },
+		{ API_S3_PREFIX, "Prefix" },
+		{ API_S3_ALGORITHM, "SseAlgorithm" },
+		{ API_S3_KEY, "SseKey" },
+		{ API_EXPORT_FILTER, "FilterSpecification" },
 	};
-	static const struct { enum api_prog prog; const char *name; } programs[] = {
-		{ API_PROG_CONDITION, "KeyCondition" }, { API_PROG_FILTER, "Filter" }, { API_PROG_PROJECTION, "Projection" },
+	static const struct {
+		enum api_prog prog;
+		const char *name;
+	} programs[] = {
+		{ API_PROG_CONDITION, "KeyCondition" },
+		{ API_PROG_FILTER, "Filter" },
+		{ API_PROG_PROJECTION, "Projection" },
 	};
 	struct item_build *b = &q->item;
 
@@ -161,7 +205,8 @@ static void create(struct api_req *q, struct bytes definition)
 	item_build_s(b, q->m[API_EXPORT_FORMAT].given ? q->m[API_EXPORT_FORMAT].s : BYTES_LIT("DYNAMODB_JSON"));
 	if (is_incremental(q)) {
 		item_build_name(b, BYTES_LIT("View"));
-		item_build_s(b, q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
+		item_build_s(b,
+		             q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
 	}
 	for (size_t i = 0; i < N(programs); i++)
 		if (q->prog[programs[i].prog].n > 0)
@@ -182,7 +227,8 @@ static void put_time(struct buf *out, uint64_t us)
 /* What is wrong with the times of an incremental export; nothing: they are fine. */
 static void test_period(const struct api_req *q, const struct op_recovery_window *w, struct buf *wrong)
 {
-	uint64_t own = clock_wall_us(), now = own > w->latest ? own : w->latest, from = (uint64_t)q->m[API_EXPORT_FROM].i;
+	uint64_t own = clock_wall_us(), now = own > w->latest ? own : w->latest,
+		 from = (uint64_t)q->m[API_EXPORT_FROM].i;
 	uint64_t to = q->m[API_EXPORT_TO].given ? (uint64_t)q->m[API_EXPORT_TO].i : now;
 
 	if (from < w->earliest) {
@@ -192,11 +238,14 @@ static void test_period(const struct api_req *q, const struct op_recovery_window
 		buf_str(wrong, "Incremental export period to time cannot be greater than the current time : ");
 		put_time(wrong, to);
 	} else if (from >= to) {
-		buf_str(wrong, "Incremental export period from time should not be greater or equal to incremental export period to time");
+		buf_str(wrong, "Incremental export period from time should not be greater or equal to incremental "
+		               "export period to time");
 	} else if (to < from + 15 * MINUTE) {
-		buf_str(wrong, "Difference between export period from time and export period to time is less than 15 minutes");
+		buf_str(wrong,
+		        "Difference between export period from time and export period to time is less than 15 minutes");
 	} else if (to > from + 24 * 60 * MINUTE) {
-		buf_str(wrong, "Difference between export period from time and export period to time is greater than 24 hours");
+		buf_str(wrong, "Difference between export period from time and export period to time is greater than "
+		               "24 hours");
 	}
 }
 
@@ -227,7 +276,10 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	buf_fini(&wrong);
 }
 
-/* The expressions of the filter.  ddb-archive looks at each item, so a condition on the key is one like any other.  False after refusing. */
+/*
+ * The expressions of the filter.  ddb-archive looks at each item, so a condition on the key is one like any other.
+ * False after refusing.
+ */
 static bool compile(struct api_req *q, struct bytes definition)
 {
 	struct buf *keys = &q->progs[API_PROG_CONDITION];
@@ -271,12 +323,14 @@ static const char *mistake(const struct api_req *q)
 {
 	bool changes_given = q->m[API_EXPORT_CHANGES].given;
 
-	if (q->m[API_EXPORT_FILTER].given && !q->m[API_FILTER_EXPRESSION].given && !q->m[API_KEY_CONDITION_EXPRESSION].given &&
-	    !q->m[API_PROJECTION_EXPRESSION].given)
+	if (q->m[API_EXPORT_FILTER].given && !q->m[API_FILTER_EXPRESSION].given &&
+	    !q->m[API_KEY_CONDITION_EXPRESSION].given && !q->m[API_PROJECTION_EXPRESSION].given)
 		return "Invalid FilterSpecification: The specification can not be empty";
 	if (!is_incremental(q) && changes_given)
-		return q->m[API_EXPORT_TYPE].given ? "When Export Type is Full Export , Incremental Export Specification should not be provided" :
-			"Export Type expected to be Incremental Export when incremental export specification is provided";
+		return q->m[API_EXPORT_TYPE].given ? "When Export Type is Full Export , Incremental Export "
+		                                     "Specification should not be provided"
+		                                   : "Export Type expected to be Incremental Export when incremental "
+		                                     "export specification is provided";
 	if (is_incremental(q) && !changes_given)
 		return "Incremental Export Specification expected when export type is set as Incremental Export";
 	if (is_incremental(q) && !q->m[API_EXPORT_FROM].given)

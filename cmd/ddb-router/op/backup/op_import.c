@@ -1,5 +1,6 @@
 /*
- * ImportTable, DescribeImport, ListImports.  The new table is described as in CreateTable, so the same functions read and check that.
+ * ImportTable, DescribeImport, ListImports.  The new table is described as in CreateTable, so the same functions read
+ * and check that.
  * Source: the API reference.
  */
 #include <stdio.h>
@@ -9,14 +10,15 @@
 #include "op/backup/op_backup.h"
 #include "op/backup/op_job.h"
 
-#define AGAIN_MAX 25                             /* imports of one table name among which a repeated request is looked for */
+#define AGAIN_MAX 25 /* imports of one table name among which a repeated request is looked for */
 #define HEADERS_MAX 255
 #define HEADER_BYTES_MAX 65536
-#define HEADERS_BYTES_MAX ((size_t)1 << 20)      /* of all together; the model has no bound */
+#define HEADERS_BYTES_MAX ((size_t)1 << 20) /* of all together; the model has no bound */
 
 const uint8_t op_import_members[] = {
-	API_CLIENT_TOKEN, API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED, API_INPUT_OPTIONS, API_INPUT_COMPRESSION,
-	API_CREATION | API_REQUIRED, API_NO_MEMBER
+	API_CLIENT_TOKEN,  API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED,
+	API_INPUT_OPTIONS, API_INPUT_COMPRESSION,        API_CREATION | API_REQUIRED,
+	API_NO_MEMBER,
 };
 const uint8_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
@@ -25,8 +27,15 @@ static const uint8_t source[] = { API_S3_OWNER, API_S3_BUCKET | API_REQUIRED, AP
 static const uint8_t options[] = { API_CSV, API_NO_MEMBER };
 static const uint8_t csv[] = { API_DELIMITER, API_HEADERS, API_NO_MEMBER };
 static const uint8_t creation[] = {
-	API_TABLE_NAME | API_REQUIRED, API_ATTRIBUTE_DEFINITIONS | API_REQUIRED, API_KEY_SCHEMA | API_REQUIRED, API_BILLING_MODE,
-	API_PROVISIONED_THROUGHPUT, API_ON_DEMAND_THROUGHPUT, API_SSE, API_GLOBAL_INDEXES, API_NO_MEMBER
+	API_TABLE_NAME | API_REQUIRED,
+	API_ATTRIBUTE_DEFINITIONS | API_REQUIRED,
+	API_KEY_SCHEMA | API_REQUIRED,
+	API_BILLING_MODE,
+	API_PROVISIONED_THROUGHPUT,
+	API_ON_DEMAND_THROUGHPUT,
+	API_SSE,
+	API_GLOBAL_INDEXES,
+	API_NO_MEMBER,
 };
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -50,7 +59,8 @@ static void test_header(struct api_req *q, size_t number, struct bytes v)
 	else if (v.n > HEADER_BYTES_MAX)
 		api_constraint(q, where, v, "Member must have length less than or equal to 65536");
 	else if (!is_header(v))
-		api_constraint(q, where, v, "Member must satisfy regular expression pattern: [\\x20-\\x21\\x23-\\x2B\\x2D-\\x7E]*");
+		api_constraint(q, where, v,
+		               "Member must satisfy regular expression pattern: [\\x20-\\x21\\x23-\\x2B\\x2D-\\x7E]*");
 }
 
 /* Into q->value, as a list. */
@@ -130,7 +140,9 @@ void op_import_test(struct api_req *q)
 static void write_bucket(struct json_write *w, struct bytes import)
 {
 	static const struct op_job_member members[] = {
-		{ "BucketOwner", "S3BucketOwner", OP_JOB_VALUE }, { "Bucket", "S3Bucket", OP_JOB_VALUE }, { "Prefix", "S3KeyPrefix", OP_JOB_VALUE },
+		{ "BucketOwner", "S3BucketOwner", OP_JOB_VALUE },
+		{ "Bucket", "S3Bucket", OP_JOB_VALUE },
+		{ "Prefix", "S3KeyPrefix", OP_JOB_VALUE },
 	};
 
 	json_write_name(w, "S3BucketSource");
@@ -142,7 +154,8 @@ static void write_bucket(struct json_write *w, struct bytes import)
 static void write_options(struct json_write *w, struct bytes import)
 {
 	static const struct op_job_member members[] = {
-		{ "Delimiter", "Delimiter", OP_JOB_VALUE }, { "Headers", "HeaderList", OP_JOB_VALUE },
+		{ "Delimiter", "Delimiter", OP_JOB_VALUE },
+		{ "Headers", "HeaderList", OP_JOB_VALUE },
 	};
 	struct value v;
 
@@ -184,7 +197,8 @@ static void write_creation(struct json_write *w, struct bytes d)
 /* Until its first step an import has no counters. */
 static void write_zeros(struct json_write *w, struct bytes import)
 {
-	static const char *const counters[] = { "ErrorCount", "ProcessedSizeBytes", "ProcessedItemCount", "ImportedItemCount" };
+	static const char *const counters[] = { "ErrorCount", "ProcessedSizeBytes", "ProcessedItemCount",
+		                                "ImportedItemCount" };
 	struct value v;
 
 	for (size_t i = 0; i < N(counters) && !item_get(import, BYTES_LIT("Read"), &v); i++)
@@ -195,11 +209,18 @@ static void write_zeros(struct json_write *w, struct bytes import)
 static void answer(struct api_req *q, struct bytes import, struct bytes table)
 {
 	static const struct op_job_member members[] = {
-		{ "ImportArn", "ImportArn", OP_JOB_VALUE }, { "Status", "ImportStatus", OP_JOB_VALUE }, { "ClientToken", "ClientToken", OP_JOB_VALUE },
-		{ "Errors", "ErrorCount", OP_JOB_VALUE }, { "Format", "InputFormat", OP_JOB_VALUE },
-		{ "Compression", "InputCompressionType", OP_JOB_VALUE }, { "Started", "StartTime", OP_JOB_MS }, { "Ended", "EndTime", OP_JOB_MS },
-		{ "Bytes", "ProcessedSizeBytes", OP_JOB_VALUE }, { "Read", "ProcessedItemCount", OP_JOB_VALUE },
-		{ "Items", "ImportedItemCount", OP_JOB_VALUE }, { "FailureCode", "FailureCode", OP_JOB_VALUE },
+		{ "ImportArn", "ImportArn", OP_JOB_VALUE },
+		{ "Status", "ImportStatus", OP_JOB_VALUE },
+		{ "ClientToken", "ClientToken", OP_JOB_VALUE },
+		{ "Errors", "ErrorCount", OP_JOB_VALUE },
+		{ "Format", "InputFormat", OP_JOB_VALUE },
+		{ "Compression", "InputCompressionType", OP_JOB_VALUE },
+		{ "Started", "StartTime", OP_JOB_MS },
+		{ "Ended", "EndTime", OP_JOB_MS },
+		{ "Bytes", "ProcessedSizeBytes", OP_JOB_VALUE },
+		{ "Read", "ProcessedItemCount", OP_JOB_VALUE },
+		{ "Items", "ImportedItemCount", OP_JOB_VALUE },
+		{ "FailureCode", "FailureCode", OP_JOB_VALUE },
 		{ "FailureMessage", "FailureMessage", OP_JOB_VALUE },
 	};
 	struct bytes d = op_backup_definition(import);
@@ -220,7 +241,8 @@ static void answer(struct api_req *q, struct bytes import, struct bytes table)
 
 static void table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	answer(q, buf_view(&op_table_spec_of(q)->old), result == RESULT_OK && item_check(m->body) ? m->body : BYTES_NONE);
+	answer(q, buf_view(&op_table_spec_of(q)->old),
+	       result == RESULT_OK && item_check(m->body) ? m->body : BYTES_NONE);
 }
 
 /* The record learns the table's id only at the end. */
@@ -234,7 +256,8 @@ static void show(struct api_req *q, struct bytes import)
 	}
 	buf_clear(kept);
 	buf_bytes(kept, import);
-	api_admin(q, "describe", op_recovery_s(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0, table_described);
+	api_admin(q, "describe", op_recovery_s(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
+	          table_described);
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -252,8 +275,9 @@ void op_import_describe(struct api_req *q)
 static void summary(struct json_write *w, struct bytes import)
 {
 	static const struct op_job_member members[] = {
-		{ "ImportArn", "ImportArn", OP_JOB_VALUE }, { "Status", "ImportStatus", OP_JOB_VALUE }, { "Format", "InputFormat", OP_JOB_VALUE },
-		{ "Started", "StartTime", OP_JOB_MS }, { "Ended", "EndTime", OP_JOB_MS },
+		{ "ImportArn", "ImportArn", OP_JOB_VALUE }, { "Status", "ImportStatus", OP_JOB_VALUE },
+		{ "Format", "InputFormat", OP_JOB_VALUE },  { "Started", "StartTime", OP_JOB_MS },
+		{ "Ended", "EndTime", OP_JOB_MS },
 	};
 
 	op_job_write(w, import, members, N(members));
@@ -275,9 +299,12 @@ void op_import_list(struct api_req *q)
 
 static void create(struct api_req *q)
 {
-	static const struct { enum api_member m; const char *name; } given[] = {
-		{ API_CLIENT_TOKEN, "ClientToken" }, { API_S3_BUCKET, "Bucket" }, { API_S3_OWNER, "BucketOwner" }, { API_S3_KEY_PREFIX, "Prefix" },
-		{ API_INPUT_FORMAT, "Format" }, { API_DELIMITER, "Delimiter" },
+	static const struct {
+		enum api_member m;
+		const char *name;
+	} given[] = {
+		{ API_CLIENT_TOKEN, "ClientToken" }, { API_S3_BUCKET, "Bucket" },    { API_S3_OWNER, "BucketOwner" },
+		{ API_S3_KEY_PREFIX, "Prefix" },     { API_INPUT_FORMAT, "Format" }, { API_DELIMITER, "Delimiter" },
 	};
 	struct item_build b;
 
@@ -332,7 +359,8 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 void op_import(struct api_req *q)
 {
 	if (q->m[API_CSV].given && !api_is(q, API_INPUT_FORMAT, "CSV"))
-		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "InputFormatOptions for Csv can only be specified when InputFormat is CSV");
+		api_refuse(q, RESULT_INVALID,
+		           DJSON_PREFIX "InputFormatOptions for Csv can only be specified when InputFormat is CSV");
 	else if (op_table_create_define(q))
 		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, looked);
 	else

@@ -8,7 +8,7 @@
 #include "op/backup/op_backup.h"
 
 #define LIST_MAX 25
-#define TOKEN_WORD 8                             /* tokens have 16 hexadecimal digits for so many bytes */
+#define TOKEN_WORD 8 /* tokens have 16 hexadecimal digits for so many bytes */
 #define TOKEN_BYTES_MIN 56
 #define TOKEN_BYTES_MAX 512
 
@@ -56,9 +56,11 @@ bool op_job_named(struct api_req *q, struct bytes arn, const char *kind, const c
 	char mark[16];
 
 	snprintf(mark, sizeof mark, "/%s/", kind);
-	if (bytes_starts(arn, BYTES_LIT("arn:")) && bytes_starts((struct bytes){ arn.p + table, arn.n - table }, bytes_str(mark)))
+	if (bytes_starts(arn, BYTES_LIT("arn:")) &&
+	    bytes_starts((struct bytes){ arn.p + table, arn.n - table }, bytes_str(mark)))
 		return true;
-	api_refuse(q, RESULT_INVALID, "Invalid %s ARN: it must be the ARN of a table, followed by %s and an id", title, mark);
+	api_refuse(q, RESULT_INVALID, "Invalid %s ARN: it must be the ARN of a table, followed by %s and an id", title,
+	           mark);
 	return false;
 }
 
@@ -86,10 +88,12 @@ static bool is_account(struct bytes v)
 void op_job_test_bucket(struct api_req *q)
 {
 	if (q->m[API_S3_BUCKET].given && !is_bucket(q->m[API_S3_BUCKET].s))
-		api_constraint(q, "s3Bucket", q->m[API_S3_BUCKET].s, "Member must satisfy regular expression pattern: "
+		api_constraint(q, "s3Bucket", q->m[API_S3_BUCKET].s,
+		               "Member must satisfy regular expression pattern: "
 		               "^[a-z0-9A-Z]+[\\.\\-\\w]*[a-z0-9A-Z]+$");
 	if (q->m[API_S3_OWNER].given && !is_account(q->m[API_S3_OWNER].s))
-		api_constraint(q, "s3BucketOwner", q->m[API_S3_OWNER].s, "Member must satisfy regular expression pattern: [0-9]{12}");
+		api_constraint(q, "s3BucketOwner", q->m[API_S3_OWNER].s,
+		               "Member must satisfy regular expression pattern: [0-9]{12}");
 }
 
 void op_job_test_token(struct api_req *q)
@@ -130,7 +134,8 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
 	size_t n = 0;
 
 	if (q->m[API_NEXT_TOKEN].given && !get_token(q->m[API_NEXT_TOKEN].s, arn, &n)) {
-		buf_fmt(&q->failed, "Invalid Request: Provided nextToken is invalid: %.*s", BYTES_ARG(q->m[API_NEXT_TOKEN].s));
+		buf_fmt(&q->failed, "Invalid Request: Provided nextToken is invalid: %.*s",
+		        BYTES_ARG(q->m[API_NEXT_TOKEN].s));
 		r = RESULT_INVALID;
 	} else if (q->m[API_TABLE_ARN].given) {
 		r = api_arn_resource(table, q->op->name, api_arn_region(q), &q->failed);
@@ -144,7 +149,8 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
 	if (q->m[API_TABLE_ARN].given)
 		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, api_table_name(table));
 	item_build_close(b);
-	api_archive(q, verb, (struct bytes){ arn, n }, item_build_view(b), q->m[limit].given ? (uint32_t)q->m[limit].i : LIST_MAX, listed);
+	api_archive(q, verb, (struct bytes){ arn, n }, item_build_view(b),
+	            q->m[limit].given ? (uint32_t)q->m[limit].i : LIST_MAX, listed);
 }
 
 struct bytes op_job_write_list(struct json_write *w, const char *name, struct bytes list, const char *arn,
@@ -169,8 +175,8 @@ struct bytes op_job_write_list(struct json_write *w, const char *name, struct by
 	return last;
 }
 
-void op_job_listed(struct api_req *q, enum result result, const struct msg_admin_done *m, const char *name, const char *arn,
-                   void (*each)(struct json_write *w, struct bytes job))
+void op_job_listed(struct api_req *q, enum result result, const struct msg_admin_done *m, const char *name,
+                   const char *arn, void (*each)(struct json_write *w, struct bytes job))
 {
 	struct buf token = { 0 };
 	struct bytes last;

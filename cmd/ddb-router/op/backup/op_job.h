@@ -1,5 +1,6 @@
 /*
- * op_job: what exports and imports have in common.  Both are jobs of ddb-archive, which describes them as items (cmd/ddb-archive/agent/agent.h).
+ * op_job: what exports and imports have in common.  Both are jobs of ddb-archive, which describes them as items
+ * (cmd/ddb-archive/agent/agent.h).
  */
 #ifndef ROUTER_OP_BACKUP_OP_JOB_H
 #define ROUTER_OP_BACKUP_OP_JOB_H
@@ -9,7 +10,7 @@
 /* An attribute of the item, and the member of the API's structure that it becomes. */
 struct op_job_member {
 	const char *from, *as;
-	enum { OP_JOB_VALUE, OP_JOB_US, OP_JOB_MS } kind;        /* OP_JOB_US, OP_JOB_MS: a time */
+	enum { OP_JOB_VALUE, OP_JOB_US, OP_JOB_MS } kind; /* OP_JOB_US, OP_JOB_MS: a time */
 };
 
 /* Write those that the item has; n of them. */
@@ -36,9 +37,12 @@ void op_job_test_token(struct api_req *q);
  */
 void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
                  void (*listed)(struct api_req *q, enum result result, const struct msg_admin_done *m));
-void op_job_listed(struct api_req *q, enum result result, const struct msg_admin_done *m, const char *name, const char *arn,
-                   void (*each)(struct json_write *w, struct bytes job));
-/* The array `name` of such an answer alone; backups have one, too.  Returns the ARN of the last job; none: the list is empty. */
+void op_job_listed(struct api_req *q, enum result result, const struct msg_admin_done *m, const char *name,
+                   const char *arn, void (*each)(struct json_write *w, struct bytes job));
+/*
+ * The array `name` of such an answer alone; backups have one, too.  Returns the ARN of the last job; none: the list is
+ * empty.
+ */
 struct bytes op_job_write_list(struct json_write *w, const char *name, struct bytes list, const char *arn,
                                void (*each)(struct json_write *w, struct bytes job));
 

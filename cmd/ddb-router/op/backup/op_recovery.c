@@ -1,6 +1,7 @@
 /*
- * DescribeContinuousBackups and UpdateContinuousBackups.  The setting is in the table's definition; ddb-archive sees it there, and knows
- * to which times the table can be restored.  Source: the API reference; the developer guide on point-in-time recovery.
+ * DescribeContinuousBackups and UpdateContinuousBackups.  The setting is in the table's definition; ddb-archive sees it
+ * there, and knows to which times the table can be restored.  Source: the API reference; the developer guide on
+ * point-in-time recovery.
  */
 #include "op/backup/op_recovery.h"
 
@@ -13,9 +14,9 @@
 
 #define SECOND ((uint64_t)1000000)
 #define DAY (86400 * SECOND)
-#define LOOK_MS 20                               /* whether the first snapshot is there */
-#define FIRST_MS 8000                            /* so long UpdateContinuousBackups waits for it */
-#define ANSWER_MS 2000                           /* kept of the request's time */
+#define LOOK_MS 20     /* whether the first snapshot is there */
+#define FIRST_MS 8000  /* so long UpdateContinuousBackups waits for it */
+#define ANSWER_MS 2000 /* kept of the request's time */
 
 const uint8_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
@@ -137,7 +138,10 @@ static void answer(struct api_req *q, const struct op_recovery *r, const struct 
 	api_end(q);
 }
 
-/* While nothing is archived, or ddb-archive does not say, the times are left out: each that is announced can be restored. */
+/*
+ * While nothing is archived, or ddb-archive does not say, the times are left out: each that is announced can be
+ * restored.
+ */
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_recovery r = op_recovery_of(buf_view(&op_table_spec_of(q)->old));
@@ -189,7 +193,8 @@ void op_recovery_test(struct api_req *q)
 		return;
 	snprintf(days, sizeof days, "%lld", (long long)n);
 	if (!s->recovery_given)
-		api_constraint(q, "pointInTimeRecoverySpecification.pointInTimeRecoveryEnabled", BYTES_NONE, "Member must not be null");
+		api_constraint(q, "pointInTimeRecoverySpecification.pointInTimeRecoveryEnabled", BYTES_NONE,
+		               "Member must not be null");
 	if (s->recovery_days.given && n < 1)
 		api_constraint(q, where, bytes_str(days), "Member must have value greater than or equal to 1");
 	if (s->recovery_days.given && n > OP_RECOVERY_DAYS_MAX)
@@ -208,7 +213,8 @@ static enum result change(struct api_req *q, struct bytes definition)
 	if (s->recovery) {
 		item_build_name(b, BYTES_LIT("Days"));
 		item_build_u64(b, s->recovery_days.given ? (uint64_t)s->recovery_days.v : OP_RECOVERY_DAYS_MAX);
-		item_build_name(b, BYTES_LIT("Since")), item_build_u64(b, (old.enabled ? old.since : clock_wall_us()) / 1000);
+		item_build_name(b, BYTES_LIT("Since")),
+			item_build_u64(b, (old.enabled ? old.since : clock_wall_us()) / 1000);
 	}
 	item_build_close(b);
 	item_build_close(b);
@@ -223,7 +229,8 @@ static void begun(struct api_req *q, enum result result, const struct msg_admin_
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct op_recovery r = op_recovery_of(buf_view(&s->old));
 
-	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 && clock_ms() < s->wait_until_ms)
+	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 &&
+	    clock_ms() < s->wait_until_ms)
 		pause_for(q->r->loop, LOOK_MS, look, q);
 	else
 		looked(q, result, m);
@@ -238,7 +245,8 @@ static void begin(struct api_req *q, struct bytes definition)
 {
 	uint64_t until_ms = clock_ms() + FIRST_MS;
 
-	op_table_spec_of(q)->wait_until_ms = until_ms + ANSWER_MS < q->deadline_ms ? until_ms : q->deadline_ms - ANSWER_MS;
+	op_table_spec_of(q)->wait_until_ms = until_ms + ANSWER_MS < q->deadline_ms ? until_ms
+	                                                                           : q->deadline_ms - ANSWER_MS;
 	show_after(q, definition, "push", begun);
 }
 
@@ -258,7 +266,8 @@ static void to_update(struct api_req *q, enum result result, const struct msg_ad
 	if (!op_recovery_table(q, name, result, m))
 		return;
 	if (bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
-		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later", BYTES_ARG(name));
+		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later",
+		           BYTES_ARG(name));
 	else if (op_table_spec_of(q)->recovery)
 		op_recovery_ask(q, m->body, "probe", reached);
 	else
@@ -270,7 +279,9 @@ void op_recovery_update(struct api_req *q)
 	const struct op_table_spec *s = op_table_spec_of(q);
 
 	if (!s->recovery && s->recovery_days.given)
-		api_refuse(q, RESULT_INVALID, "Invalid Request: Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery.");
+		api_refuse(
+			q, RESULT_INVALID,
+			"Invalid Request: Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery.");
 	else
 		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, to_update);
 }

@@ -1,6 +1,6 @@
 /*
- * op_recovery: point-in-time recovery of a table, as its definition has it (common/data/table.h); and what is common to the operations on
- * backups, restores and exports.  Times are microseconds since 1970.
+ * op_recovery: point-in-time recovery of a table, as its definition has it (common/data/table.h); and what is common to
+ * the operations on backups, restores and exports.  Times are microseconds since 1970.
  */
 #ifndef ROUTER_OP_BACKUP_OP_RECOVERY_H
 #define ROUTER_OP_BACKUP_OP_RECOVERY_H
@@ -12,11 +12,11 @@
 struct op_recovery {
 	bool enabled;
 	uint64_t days;
-	uint64_t since;                          /* when it was enabled */
+	uint64_t since; /* when it was enabled */
 };
 
 struct op_recovery_window {
-	uint64_t earliest, latest;               /* latest 0: the table cannot be restored to any time yet */
+	uint64_t earliest, latest; /* latest 0: the table cannot be restored to any time yet */
 };
 
 struct op_recovery op_recovery_of(struct bytes definition);
@@ -25,13 +25,22 @@ struct op_recovery op_recovery_of(struct bytes definition);
  *   archived  what ddb-archive answers to `window`
  */
 struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct bytes archived, uint64_t now);
-/* Clients send the earliest time back without a part of its fraction.  Such a time means the earliest; any other is returned as it is. */
+/*
+ * Clients send the earliest time back without a part of its fraction.  Such a time means the earliest; any other is
+ * returned as it is.
+ */
 uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked);
-/* Ask ddb-archive for the window of the table with this definition.  first: NULL, or what it is to do before (cmd/ddb-archive/agent/agent.h). */
+/*
+ * Ask ddb-archive for the window of the table with this definition.  first: NULL, or what it is to do before
+ * (cmd/ddb-archive/agent/agent.h).
+ */
 void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
                      void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 
-/* Did autoadmin answer with the definition of this table?  If not, q has been answered, with TableNotFoundException if there is none. */
+/*
+ * Did autoadmin answer with the definition of this table?  If not, q has been answered, with TableNotFoundException if
+ * there is none.
+ */
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m);
 /* Is recovery enabled?  If not, q has been answered. */
 bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definition);

@@ -1,18 +1,21 @@
 /*
- * RestoreTableFromBackup and RestoreTableToPointInTime.  ddb-archive has autoadmin create the table, and fills it; until it is full, the
- * table is CREATING.  Source: the API reference; the order of the checks is the service's.
+ * RestoreTableFromBackup and RestoreTableToPointInTime.  ddb-archive has autoadmin create the table, and fills it;
+ * until it is full, the table is CREATING.  Source: the API reference; the order of the checks is the service's.
  */
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"
 #include "op/table/op_table_settings.h"
 
-#define OVERRIDES API_BILLING_OVERRIDE, API_GLOBAL_OVERRIDE, API_LOCAL_OVERRIDE, API_UNITS_OVERRIDE, API_LIMITS_OVERRIDE, API_SSE_OVERRIDE, \
-	API_VECTOR_OVERRIDE
+#define OVERRIDES                                                                                               \
+	API_BILLING_OVERRIDE, API_GLOBAL_OVERRIDE, API_LOCAL_OVERRIDE, API_UNITS_OVERRIDE, API_LIMITS_OVERRIDE, \
+		API_SSE_OVERRIDE, API_VECTOR_OVERRIDE
 
-const uint8_t op_restore_backup_members[] = { API_TARGET_TABLE | API_REQUIRED, API_BACKUP_ARN | API_REQUIRED, OVERRIDES, API_NO_MEMBER };
+const uint8_t op_restore_backup_members[] = { API_TARGET_TABLE | API_REQUIRED, API_BACKUP_ARN | API_REQUIRED, OVERRIDES,
+	                                      API_NO_MEMBER };
 const uint8_t op_restore_time_members[] = {
-	API_SOURCE_ARN, API_SOURCE_NAME, API_TARGET_TABLE | API_REQUIRED, API_USE_LATEST, API_RESTORE_TIME, OVERRIDES, API_NO_MEMBER
+	API_SOURCE_ARN, API_SOURCE_NAME, API_TARGET_TABLE | API_REQUIRED, API_USE_LATEST, API_RESTORE_TIME,
+	OVERRIDES,      API_NO_MEMBER,
 };
 
 void op_restore_test(struct api_req *q)
@@ -111,7 +114,8 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	if (result != RESULT_OK)
 		api_fail(q, result, m->text);
 	else if (w.latest == 0 || time < w.earliest || time > w.latest)
-		api_refuse(q, RESULT_RESTORE_TIME, "An invalid restore time was specified. RestoreDateTime must be between "
+		api_refuse(q, RESULT_RESTORE_TIME,
+		           "An invalid restore time was specified. RestoreDateTime must be between "
 		           "EarliestRestorableDateTime and LatestRestorableDateTime.");
 	else
 		restore(q, buf_view(&s->old), "Source", s->name, time);

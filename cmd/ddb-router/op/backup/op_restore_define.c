@@ -1,6 +1,6 @@
 /*
- * A restored table has the keys, indexes, throughput, class and encryption of its source, but not its stream, time to live, recovery, tags
- * and protection.  Source: the API reference, RestoreTableToPointInTime.
+ * A restored table has the keys, indexes, throughput, class and encryption of its source, but not its stream, time to
+ * live, recovery, tags and protection.  Source: the API reference, RestoreTableToPointInTime.
  */
 #include "op/backup/op_restore.h"
 
@@ -32,7 +32,8 @@ static struct op_table_number number(uint64_t v)
 }
 
 /* What was asked for, and the rest as it was. */
-static struct op_table_throughput merge(const struct define *d, const struct op_table_throughput *asked, const struct op_table_settings *was)
+static struct op_table_throughput merge(const struct define *d, const struct op_table_throughput *asked,
+                                        const struct op_table_settings *was)
 {
 	struct op_table_throughput t = *asked;
 
@@ -111,7 +112,9 @@ static struct bytes list_of(struct bytes source, const char *name)
 	return item_get(source, bytes_str(name), &v) && v.tag == ITEM_L ? v.body : ITEM_EMPTY;
 }
 
-/* The index of the source that has the keys and the projection of x, be it under another name.  Empty: there is none. */
+/*
+ * The index of the source that has the keys and the projection of x, be it under another name.  Empty: there is none.
+ */
 static struct bytes original(struct bytes list, const struct op_index_spec *x)
 {
 	struct item_iter it = item_iter(list);
@@ -119,7 +122,8 @@ static struct bytes original(struct bytes list, const struct op_index_spec *x)
 	struct value v;
 
 	while (item_next_value(&it, &v))
-		if (same_keys(x, v.body) && same_projection(x, v.body) && (found.n == 0 || bytes_eq(op_recovery_s(v.body, "IndexName"), x->name)))
+		if (same_keys(x, v.body) && same_projection(x, v.body) &&
+		    (found.n == 0 || bytes_eq(op_recovery_s(v.body, "IndexName"), x->name)))
 			found = v.body;
 	return found;
 }
@@ -170,10 +174,12 @@ static void test_known(const struct define *d, const struct op_index_list *asked
 static void put_global(const struct define *d, struct bytes index, const struct op_index_spec *asked)
 {
 	struct op_table_settings was = op_table_settings_of_index(d->source, index, d->now_ms);
-	struct op_index_spec x = asked != NULL ? *asked : (struct op_index_spec){ .name = op_recovery_s(index, "IndexName") };
+	struct op_index_spec x = asked != NULL ? *asked
+	                                       : (struct op_index_spec){ .name = op_recovery_s(index, "IndexName") };
 
 	if (asked == NULL || d->on_demand)
-		x.t = merge(d, &x.t, &was);      /* a provisioned index that is named needs its throughput, as in CreateTable */
+		/* a provisioned index that is named needs its throughput, as in CreateTable */
+		x.t = merge(d, &x.t, &was);
 	if (d->err->n == 0)
 		op_index_test_throughput(&x, d->on_demand, d->err);
 	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
@@ -184,7 +190,8 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 static void put_index(const struct define *d, struct bytes index, const struct op_index_spec *asked, bool global)
 {
 	item_build_open(d->b, ITEM_M);
-	item_build_name(d->b, BYTES_LIT("IndexName")), item_build_s(d->b, asked != NULL ? asked->name : op_recovery_s(index, "IndexName"));
+	item_build_name(d->b, BYTES_LIT("IndexName")),
+		item_build_s(d->b, asked != NULL ? asked->name : op_recovery_s(index, "IndexName"));
 	copy(d->b, index, "KeySchema");
 	copy(d->b, index, "Projection");
 	if (global)
@@ -192,7 +199,8 @@ static void put_index(const struct define *d, struct bytes index, const struct o
 	item_build_close(d->b);
 }
 
-static void put_indexes(const struct define *d, const char *name, enum api_member override, const struct op_index_list *asked, bool global)
+static void put_indexes(const struct define *d, const char *name, enum api_member override,
+                        const struct op_index_list *asked, bool global)
 {
 	struct bytes list = list_of(d->source, name);
 	struct item_iter it = item_iter(list);
@@ -221,11 +229,13 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 static void test_units(const struct define *d, const struct op_table_throughput *t)
 {
 	if (d->on_demand && t->units_given)
-		buf_str(d->err, DJSON_PREFIX "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "
-					     "PAY_PER_REQUEST");
+		buf_str(d->err, DJSON_PREFIX
+		        "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "
+		        "PAY_PER_REQUEST");
 	else if (!d->on_demand && !t->units_given)
-		buf_str(d->err, DJSON_PREFIX "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is "
-					     "PROVISIONED");
+		buf_str(d->err, DJSON_PREFIX
+		        "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is "
+		        "PROVISIONED");
 	else
 		op_table_units_test(t, BYTES_NONE, d->err);
 	if (d->err->n == 0)
@@ -247,7 +257,8 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	struct define d = { .q = q, .s = op_table_spec_of(q), .source = source, .now_ms = now_ms, .b = b, .err = err };
 	struct op_table_throughput t;
 
-	d.on_demand = q->m[API_BILLING_OVERRIDE].given ? api_is(q, API_BILLING_OVERRIDE, "PAY_PER_REQUEST") : was.on_demand;
+	d.on_demand = q->m[API_BILLING_OVERRIDE].given ? api_is(q, API_BILLING_OVERRIDE, "PAY_PER_REQUEST")
+	                                               : was.on_demand;
 	t = merge(&d, &d.s->t, &was);
 	test_units(&d, &t);
 	if (err->n == 0)
@@ -256,7 +267,8 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TARGET_TABLE].s);
 	copy(b, source, "AttributeDefinitions");
 	copy(b, source, "KeySchema");
-	item_build_name(b, BYTES_LIT("BillingMode")), item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	item_build_name(b, BYTES_LIT("BillingMode")),
+		item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
 	put_throughput(&d, &t);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local, false);
 	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global, true);

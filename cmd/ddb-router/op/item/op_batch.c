@@ -18,7 +18,7 @@ static void batch_free(void *own)
 	for (size_t i = 0; i < b->ntables; i++) {
 		struct op_batch_table *t = &b->table[i];
 
-		if (t->refresh_due)                      /* refused before its keys were known */
+		if (t->refresh_due) /* refused before its keys were known */
 			route_refresh(r, t->table, BYTES_NONE);
 		route_release(t->table);
 		api_units_fini(&t->units);
@@ -41,7 +41,7 @@ enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct jso
 	struct op_batch *b;
 
 	(void)m;
-	if (q->own_free != NULL)                         /* RequestItems twice: the reader will say so */
+	if (q->own_free != NULL) /* RequestItems twice: the reader will say so */
 		q->own_free(q->own);
 	b = mem_new(sizeof *b);
 	b->table = mem_new(OP_BATCH_TABLES_MAX * sizeof *b->table);
@@ -69,7 +69,8 @@ static bool admit(struct op_batch_row *row, enum throttle_kind kind)
 	const struct route_table *t = row->table->table;
 	struct api_req *q = row->batch->q;
 	struct bytes item = row->put ? op_batch_item(row) : BYTES_NONE;
-	uint64_t halves = kind == THROTTLE_READ ? capacity_read_halves(0, row->table->consistent) : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
+	uint64_t halves = kind == THROTTLE_READ ? capacity_read_halves(0, row->table->consistent)
+	                                        : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
 	const struct index *by;
 
 	if (!throttle_holds(q->r, t))
@@ -119,7 +120,8 @@ struct bytes op_batch_text(const struct op_batch_row *row, enum result result, s
 
 	if (result != RESULT_THROTTLED)
 		return text;
-	return throttle_say_cap(q, t, throttle_short(t, units), q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
+	return throttle_say_cap(q, t, throttle_short(t, units),
+	                        q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
 }
 
 void op_batch_settle(struct op_batch_row *row, enum result result, struct bytes text)
@@ -154,20 +156,27 @@ bool op_batch_succeeded(struct op_batch *b)
 }
 
 void op_batch_call(struct op_batch *b, unsigned type,
-                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out),
+                   void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                                  struct buf *out),
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b))
 {
 	begin(b, next);
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_row *row = &b->row[i];
-		struct call_request call = { .type = type, .key = op_batch_key(row), .deadline_ms = b->q->deadline_ms,
-		                             .encode = encode, .done = done, .arg = row };
+		struct call_request call = { .type = type,
+			                     .key = op_batch_key(row),
+			                     .deadline_ms = b->q->deadline_ms,
+			                     .encode = encode,
+			                     .done = done,
+			                     .arg = row };
 
 		b->pending++;
 		if (!admit(row, type == MSG_write ? THROTTLE_WRITE : THROTTLE_READ))
 			continue;
-		call.kind = type == MSG_write ? CALL_WRITE : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER : CALL_READ_ANY;
+		call.kind = type == MSG_write                                     ? CALL_WRITE
+		            : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER
+		                                                                  : CALL_READ_ANY;
 		call_start(b->q->r, row->table->table, &call);
 	}
 	settled(b);
@@ -228,7 +237,7 @@ static bool keys(struct op_batch *b)
 
 static void routed(struct op_batch *b)
 {
-	void (*next)(struct op_batch *b) = b->then;
+	void (*next)(struct op_batch * b) = b->then;
 
 	for (size_t i = 0; i < b->ntables; i++)
 		if (b->table[i].result != RESULT_OK) {
@@ -240,7 +249,7 @@ static void routed(struct op_batch *b)
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_table *t = b->row[i].table;
 
-		if (t->refresh_due)                      /* once a table, be there as many rows as there may */
+		if (t->refresh_due) /* once a table, be there as many rows as there may */
 			route_refresh(b->q->r, t->table, op_batch_key(&b->row[i]));
 		t->refresh_due = false;
 	}
@@ -283,8 +292,7 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-void op_batch_left(const struct op_batch *b, struct json_write *w, const char *name,
-                   void (*open)(struct json_write *w),
+void op_batch_left(const struct op_batch *b, struct json_write *w, const char *name, void (*open)(struct json_write *w),
                    void (*row)(struct json_write *w, const struct op_batch_row *row),
                    void (*close)(struct json_write *w, const struct op_batch_table *t))
 {

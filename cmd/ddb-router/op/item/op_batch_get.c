@@ -5,12 +5,17 @@
 #include "throttle/throttle.h"
 
 const uint8_t op_batch_get_members[] = {
-	API_REQUEST_ITEMS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY, API_NO_MEMBER,
+	API_REQUEST_ITEMS | API_REQUIRED,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_NO_MEMBER,
 };
 
 /* --- projections -------------------------------------------------------------------------------------------------- */
 
-/* The rule is for the whole request: two tables may not differ in this, either (ExtendDB/extenddb#178 asked the service). */
+/*
+ * The rule is for the whole request: two tables may not differ in this, either (ExtendDB/extenddb#178 asked the
+ * service).
+ */
 static bool unmixed(const struct op_batch *b, struct buf *err)
 {
 	bool old = false, new = false;
@@ -38,9 +43,9 @@ static bool compile(struct op_batch_table *t, struct buf *err)
 		buf_fmt(err, "Invalid AttributesToGet: %s", limit);
 		return false;
 	}
-	return !t->projection_given || ((!t->names_given || expr_subst_seal(&t->names, err)) &&
-	                                expr_compile_projection(t->projection, &t->names, &t->program, err) &&
-	                                expr_unused(&t->names, err));
+	return !t->projection_given ||
+	       ((!t->names_given || expr_subst_seal(&t->names, err)) &&
+	        expr_compile_projection(t->projection, &t->names, &t->program, err) && expr_unused(&t->names, err));
 }
 
 /* Equal keys can be found before the table is known, because equal items have equal bytes. */
@@ -152,15 +157,21 @@ static void answer(struct op_batch *b)
 
 /* --- the rows ----------------------------------------------------------------------------------------------------- */
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                   struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 
 	/* The table's id is the one that the key was made for, not that of a successor of the same name. */
-	msg_put_get(out, &(struct msg_get){
-		.group = part->group, .table = row->table->table->table.id, .schema = t->table.schema,
-		.consistent = call_is_consistent(row->batch->q->r, row->table->consistent), .key = op_batch_key(row),
-		.projection = buf_view(&row->table->program), .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_READ) }, version);
+	msg_put_get(out,
+	            &(struct msg_get){ .group = part->group,
+	                               .table = row->table->table->table.id,
+	                               .schema = t->table.schema,
+	                               .consistent = call_is_consistent(row->batch->q->r, row->table->consistent),
+	                               .key = op_batch_key(row),
+	                               .projection = buf_view(&row->table->program),
+	                               .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_READ) },
+	            version);
 }
 
 /* Keep the item until all are there, if there is room in the answer and in memory. */

@@ -8,17 +8,20 @@
 
 #define WHERE_MAX 512
 #define SHOWN(t) api_words_shown((t)->given, TABLE_NAME_MAX), (const char *)(t)->given.p
-#define KEYS_LENGTH API_ONE_ERROR "Value at 'RequestItems.%.*s.member.Keys' failed to satisfy constraint: Member must have length "
-#define NAME_RULE                                                                                                      \
-	"Map keys must satisfy constraint: [Member must have length less than or equal to 255, "                       \
-	"Member must have length greater than or equal to 3, Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+]"
+#define KEYS_LENGTH                                                                                              \
+	API_ONE_ERROR "Value at 'RequestItems.%.*s.member.Keys' failed to satisfy constraint: Member must have " \
+		      "length "
+#define NAME_RULE                                                                                              \
+	"Map keys must satisfy constraint: [Member must have length less than or equal to 255, "               \
+	"Member must have length greater than or equal to 3, Member must satisfy regular expression pattern: " \
+	"[a-zA-Z0-9_.-]+]"
 
 struct reading {
 	struct op_batch *b;
-	struct op_batch_table *t;                /* the current one */
+	struct op_batch_table *t; /* the current one */
 	struct json_read *r;
 	struct djson_error *e;
-	bool bad_name;                           /* of some table of BatchGetItem */
+	bool bad_name; /* of some table of BatchGetItem */
 };
 
 static bool writes(const struct op_batch *b)
@@ -197,8 +200,9 @@ static enum djson_result read_write(struct reading *x)
 		}
 	}
 	if (halves != 1 && x->r->token != JSON_ERROR)
-		api_invalid(x->b->q, "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the "
-		                     "supported datatypes");    /* sic, also of none */
+		api_invalid(x->b->q,
+		            "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the "
+		            "supported datatypes"); /* sic, also of none */
 	return djson_ended(x->r, x->e);
 }
 
@@ -248,7 +252,9 @@ static void check_name(struct reading *x)
 	if (!api_arn_ok(b->q, t->given))
 		return;
 	if (bad && writes(b))
-		api_invalid(b->q, API_ONE_ERROR "Value '%.*s' at 'requestItems' failed to satisfy constraint: " NAME_RULE, SHOWN(t));
+		api_invalid(b->q,
+		            API_ONE_ERROR "Value '%.*s' at 'requestItems' failed to satisfy constraint: " NAME_RULE,
+		            SHOWN(t));
 	else if (bad)
 		x->bad_name = true;
 	for (const struct op_batch_table *other = b->table; other < t; other++)

@@ -3,7 +3,10 @@
 #include "throttle/throttle.h"
 
 const uint8_t op_batch_write_members[] = {
-	API_REQUEST_ITEMS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY, API_RETURN_COLLECTION_METRICS, API_NO_MEMBER,
+	API_REQUEST_ITEMS | API_REQUIRED,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_RETURN_COLLECTION_METRICS,
+	API_NO_MEMBER,
 };
 
 static void left_row(struct json_write *w, const struct op_batch_row *row)
@@ -77,20 +80,27 @@ static void answer(struct op_batch *b)
 	api_end(b->q);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                   struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	const struct msg_op op = {
-		.kind = row->put ? MSG_OP_PUT : MSG_OP_DELETE, .key = op_batch_key(row),
-		.item = row->put ? op_batch_item(row) : BYTES_NONE, .measure = api_wants_capacity(row->batch->q) || throttle_holds(row->batch->q->r, t),
+		.kind = row->put ? MSG_OP_PUT : MSG_OP_DELETE,
+		.key = op_batch_key(row),
+		.item = row->put ? op_batch_item(row) : BYTES_NONE,
+		.measure = api_wants_capacity(row->batch->q) || throttle_holds(row->batch->q->r, t),
 	};
 	struct buf ops = { .p = NULL };
 
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
 	/* The table's id is the one that the key was made for, not that of a successor of the same name. */
-	msg_put_write(out, &(struct msg_write){
-		.group = part->group, .table = row->table->table->table.id, .schema = t->table.schema,
-		.ops = buf_view(&ops), .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_WRITE) }, version);
+	msg_put_write(out,
+	              &(struct msg_write){ .group = part->group,
+	                                   .table = row->table->table->table.id,
+	                                   .schema = t->table.schema,
+	                                   .ops = buf_view(&ops),
+	                                   .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_WRITE) },
+	              version);
 	buf_fini(&ops);
 }
 
@@ -110,7 +120,8 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 		api_units_written(&of->units, &of->table->indexes, m.indexes);
 		row->group_bytes = m.group_bytes;
 	}
-	op_batch_settle(row, result, op_batch_text(row, result, readable ? m.text : BYTES_NONE, readable ? m.indexes : BYTES_NONE));
+	op_batch_settle(row, result,
+	                op_batch_text(row, result, readable ? m.text : BYTES_NONE, readable ? m.indexes : BYTES_NONE));
 }
 
 static void write_all(struct op_batch *b)

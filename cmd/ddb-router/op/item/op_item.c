@@ -9,23 +9,40 @@
 #include "throttle/throttle.h"
 
 const uint8_t op_item_put_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED, API_CONDITION_EXPRESSION, API_EXPRESSION_NAMES, API_EXPRESSION_VALUES,
-	API_RETURN_VALUES, API_RETURN_VALUES_ON_FAILURE, API_RETURN_CONSUMED_CAPACITY, API_RETURN_COLLECTION_METRICS, API_EXPECTED,
-	API_CONDITIONAL_OPERATOR, API_NO_MEMBER
+	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED,
+	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
+	API_EXPRESSION_VALUES,         API_RETURN_VALUES,
+	API_RETURN_VALUES_ON_FAILURE,  API_RETURN_CONSUMED_CAPACITY,
+	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
+	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
 const uint8_t op_item_delete_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED, API_CONDITION_EXPRESSION, API_EXPRESSION_NAMES, API_EXPRESSION_VALUES,
-	API_RETURN_VALUES, API_RETURN_VALUES_ON_FAILURE, API_RETURN_CONSUMED_CAPACITY, API_RETURN_COLLECTION_METRICS, API_EXPECTED,
-	API_CONDITIONAL_OPERATOR, API_NO_MEMBER
+	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,
+	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
+	API_EXPRESSION_VALUES,         API_RETURN_VALUES,
+	API_RETURN_VALUES_ON_FAILURE,  API_RETURN_CONSUMED_CAPACITY,
+	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
+	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
 const uint8_t op_item_update_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED, API_UPDATE_EXPRESSION, API_CONDITION_EXPRESSION, API_EXPRESSION_NAMES,
-	API_EXPRESSION_VALUES, API_RETURN_VALUES, API_RETURN_VALUES_ON_FAILURE, API_RETURN_CONSUMED_CAPACITY,
-	API_RETURN_COLLECTION_METRICS, API_ATTRIBUTE_UPDATES, API_EXPECTED, API_CONDITIONAL_OPERATOR, API_NO_MEMBER
+	API_TABLE_NAME | API_REQUIRED,
+	API_KEY | API_REQUIRED,
+	API_UPDATE_EXPRESSION,
+	API_CONDITION_EXPRESSION,
+	API_EXPRESSION_NAMES,
+	API_EXPRESSION_VALUES,
+	API_RETURN_VALUES,
+	API_RETURN_VALUES_ON_FAILURE,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_RETURN_COLLECTION_METRICS,
+	API_ATTRIBUTE_UPDATES,
+	API_EXPECTED,
+	API_CONDITIONAL_OPERATOR,
+	API_NO_MEMBER,
 };
 const uint8_t op_item_get_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED, API_CONSISTENT_READ, API_PROJECTION_EXPRESSION, API_EXPRESSION_NAMES,
-	API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER
+	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,       API_CONSISTENT_READ,   API_PROJECTION_EXPRESSION,
+	API_EXPRESSION_NAMES,          API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER,
 };
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
@@ -37,10 +54,12 @@ static uint8_t kind_of(const struct api_req *q)
 
 static uint8_t returns_of(const struct api_req *q)
 {
+	/* clang-format off */
 	static const char *const names[] = {
 		[MSG_RETURN_NONE] = "NONE",           [MSG_RETURN_ALL_OLD] = "ALL_OLD",         [MSG_RETURN_UPDATED_OLD] = "UPDATED_OLD",
 		[MSG_RETURN_ALL_NEW] = "ALL_NEW",     [MSG_RETURN_UPDATED_NEW] = "UPDATED_NEW",
 	};
+	/* clang-format on */
 
 	for (uint8_t i = 0; i < ARRAY_LEN(names); i++)
 		if (api_is(q, API_RETURN_VALUES, names[i]))
@@ -50,18 +69,24 @@ static uint8_t returns_of(const struct api_req *q)
 
 static bool updates_nothing(const struct api_req *q)
 {
-	return q->told == NULL && !q->m[API_UPDATE_EXPRESSION].given && (q->legacy == NULL || q->legacy->map[LEGACY_UPDATES].n == 0);
+	return q->told == NULL && !q->m[API_UPDATE_EXPRESSION].given &&
+	       (q->legacy == NULL || q->legacy->map[LEGACY_UPDATES].n == 0);
 }
 
-static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_write(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                         struct buf *out)
 {
 	struct api_req *q = arg;
 	struct buf *ops = &q->api->scratch;
 	uint8_t kind = kind_of(q);
 	struct msg_op op = {
-		.kind = kind, .returns = returns_of(q), .return_on_fail = api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD"),
-		.key = buf_view(&q->key), .item = kind == MSG_OP_PUT ? q->m[API_ITEM].s : q->m[API_KEY].s,
-		.update = q->prog[API_PROG_UPDATE], .condition = q->prog[API_PROG_CONDITION],
+		.kind = kind,
+		.returns = returns_of(q),
+		.return_on_fail = api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD"),
+		.key = buf_view(&q->key),
+		.item = kind == MSG_OP_PUT ? q->m[API_ITEM].s : q->m[API_KEY].s,
+		.update = q->prog[API_PROG_UPDATE],
+		.condition = q->prog[API_PROG_CONDITION],
 		.measure = api_wants_capacity(q) || throttle_holds(q->r, t),
 	};
 
@@ -72,13 +97,19 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 		op.returns = MSG_RETURN_NONE;
 	buf_clear(ops);
 	MSG_LIST_PUT(ops, op, &op, MSG_VERSION);
-	msg_put_write(out, &(struct msg_write){ .group = p->group, .table = t->table.id, .schema = t->table.schema,
-	                                        .ops = buf_view(ops), .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_WRITE) }, version);
+	msg_put_write(out,
+	              &(struct msg_write){ .group = p->group,
+	                                   .table = t->table.id,
+	                                   .schema = t->table.schema,
+	                                   .ops = buf_view(ops),
+	                                   .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_WRITE) },
+	              version);
 }
 
 static struct api_units costs_of(const struct api_req *q, const struct msg_written *m)
 {
-	struct api_units u = { .table = capacity_write_halves(m->old_bytes > m->new_bytes ? m->old_bytes : m->new_bytes) };
+	struct api_units u = { .table = capacity_write_halves(m->old_bytes > m->new_bytes ? m->old_bytes
+		                                                                          : m->new_bytes) };
 
 	if (q->table->indexes.n > 0)
 		api_units_written(&u, &q->table->indexes, m->indexes);
@@ -98,7 +129,10 @@ static void write_costs(struct json_write *w, const struct api_req *q, const str
 	}
 }
 
-/* What a write costs at least, whatever was there before.  An item is measured once, and only if its table is throttled. */
+/*
+ * What a write costs at least, whatever was there before.  An item is measured once, and only if its table is
+ * throttled.
+ */
 static uint64_t least_of(const struct api_req *q)
 {
 	return capacity_write_halves((size_t)q->m[API_ITEM].i);
@@ -121,8 +155,12 @@ static void tell(struct api_req *q, struct bytes item, bool found, uint64_t read
 	buf_clear(&q->failed);
 	if (found)
 		buf_lenbytes(&q->failed, item);
-	api_told(q, &(struct api_outcome){ .result = RESULT_OK, .items = buf_view(&q->failed), .looked_at = found, .read_bytes = read_bytes,
-	                                   .last_key = q->m[API_KEY].s, .units = u });
+	api_told(q, &(struct api_outcome){ .result = RESULT_OK,
+	                                   .items = buf_view(&q->failed),
+	                                   .looked_at = found,
+	                                   .read_bytes = read_bytes,
+	                                   .last_key = q->m[API_KEY].s,
+	                                   .units = u });
 }
 
 static void tell_written(struct api_req *q, const struct msg_written *m)
@@ -176,8 +214,8 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 }
 
 /*
- * An update without any change creates an item that has only the key, if there is no item.  The program for this sets the
- * partition key to its own value.  It is compiled without the schema, which forbids changes of the key.
+ * An update without any change creates an item that has only the key, if there is no item.  The program for this sets
+ * the partition key to its own value.  It is compiled without the schema, which forbids changes of the key.
  */
 static bool update_nothing(struct api_req *q)
 {
@@ -191,7 +229,8 @@ static bool update_nothing(struct api_req *q)
 	expr_subst_name(&s, BYTES_LIT("#k"), name);
 	expr_subst_value(&s, BYTES_LIT(":k"), v.raw);
 	buf_clear(prog);
-	ok = expr_subst_seal(&s, &err) && expr_compile_update(BYTES_LIT("SET #k = if_not_exists(#k, :k)"), &s, NULL, prog, &err);
+	ok = expr_subst_seal(&s, &err) &&
+	     expr_compile_update(BYTES_LIT("SET #k = if_not_exists(#k, :k)"), &s, NULL, prog, &err);
 	q->prog[API_PROG_UPDATE] = buf_view(prog);
 	expr_subst_fini(&s);
 	if (!ok)
@@ -201,8 +240,8 @@ static bool update_nothing(struct api_req *q)
 }
 
 /*
- * Check a put against the keys of the table's indexes; false after refusing.  The leader checks updates, because only it knows
- * their result.
+ * Check a put against the keys of the table's indexes; false after refusing.  The leader checks updates, because only
+ * it knows their result.
  */
 static bool fits_indexes(struct api_req *q)
 {
@@ -228,8 +267,14 @@ static void write_routed(struct api_req *q)
 	if (!throttle_admit(q, NULL, THROTTLE_WRITE, put ? q->m[API_ITEM].s : BYTES_NONE, least_of(q)))
 		return;
 	api_routed(q, buf_view(&q->key));
-	call_start(q->r, q->table, &(struct call_request){ .kind = CALL_WRITE, .type = MSG_write, .key = buf_view(&q->key),
-	           .deadline_ms = q->deadline_ms, .encode = encode_write, .done = written, .arg = q });
+	call_start(q->r, q->table,
+	           &(struct call_request){ .kind = CALL_WRITE,
+	                                   .type = MSG_write,
+	                                   .key = buf_view(&q->key),
+	                                   .deadline_ms = q->deadline_ms,
+	                                   .encode = encode_write,
+	                                   .done = written,
+	                                   .arg = q });
 }
 
 static void start_write(struct api_req *q)
@@ -262,14 +307,20 @@ void op_item_update(struct api_req *q)
 
 /* --- get ---------------------------------------------------------------------------------------------------------- */
 
-static void encode_get(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_get(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                       struct buf *out)
 {
 	struct api_req *q = arg;
 
-	msg_put_get(out, &(struct msg_get){ .group = p->group, .table = t->table.id, .schema = t->table.schema,
-	                                    .consistent = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false)), .key = buf_view(&q->key),
-	                                    .projection = q->prog[API_PROG_PROJECTION],
-	                                    .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_READ) }, version);
+	msg_put_get(out,
+	            &(struct msg_get){ .group = p->group,
+	                               .table = t->table.id,
+	                               .schema = t->table.schema,
+	                               .consistent = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false)),
+	                               .key = buf_view(&q->key),
+	                               .projection = q->prog[API_PROG_PROJECTION],
+	                               .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_READ) },
+	            version);
 }
 
 static void got(void *arg, enum result result, struct route_table *t, struct bytes body)
@@ -287,16 +338,19 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 		return;
 	}
 	if (result == RESULT_THROTTLED) {
-		throttle_refuse_cap(q, NULL, THROTTLE_READ, capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
+		throttle_refuse_cap(q, NULL, THROTTLE_READ,
+		                    capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
 		return;
 	}
 	if (result != RESULT_OK) {
 		api_fail(q, result, m.text);
 		return;
 	}
-	units = (struct api_units){ .table = capacity_read_halves(m.item_bytes, api_true(q, API_CONSISTENT_READ, false)) };
+	units = (struct api_units){ .table = capacity_read_halves(m.item_bytes,
+		                                                  api_true(q, API_CONSISTENT_READ, false)) };
 	if (throttle_holds(q->r, q->table))
-		throttle_settle(q->r, q->table, NULL, THROTTLE_READ, &units, capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
+		throttle_settle(q->r, q->table, NULL, THROTTLE_READ, &units,
+		                capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
 	if (q->told != NULL) {
 		tell(q, m.item, m.found, m.item_bytes, &units);
 		return;
@@ -313,12 +367,20 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 static void get_routed(struct api_req *q)
 {
 	if (!api_key(q, q->m[API_KEY].s, true) ||
-	    !throttle_admit(q, NULL, THROTTLE_READ, BYTES_NONE, capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false))))
+	    !throttle_admit(q, NULL, THROTTLE_READ, BYTES_NONE,
+	                    capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false))))
 		return;
 	api_routed(q, buf_view(&q->key));
-	call_start(q->r, q->table, &(struct call_request){
-		.kind = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false)) ? CALL_READ_LEADER : CALL_READ_ANY, .type = MSG_get,
-		.key = buf_view(&q->key), .deadline_ms = q->deadline_ms, .encode = encode_get, .done = got, .arg = q });
+	call_start(q->r, q->table,
+	           &(struct call_request){ .kind = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false))
+	                                                   ? CALL_READ_LEADER
+	                                                   : CALL_READ_ANY,
+	                                   .type = MSG_get,
+	                                   .key = buf_view(&q->key),
+	                                   .deadline_ms = q->deadline_ms,
+	                                   .encode = encode_get,
+	                                   .done = got,
+	                                   .arg = q });
 }
 
 void op_item_get(struct api_req *q)

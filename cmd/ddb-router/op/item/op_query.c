@@ -3,10 +3,24 @@
 #include <assert.h>
 
 const uint8_t op_query_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_INDEX_NAME, API_SELECT, API_ATTRIBUTES_TO_GET, API_LIMIT,
-	API_CONSISTENT_READ, API_KEY_CONDITIONS, API_QUERY_FILTER, API_CONDITIONAL_OPERATOR, API_SCAN_INDEX_FORWARD,
-	API_EXCLUSIVE_START_KEY, API_RETURN_CONSUMED_CAPACITY, API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION,
-	API_KEY_CONDITION_EXPRESSION, API_EXPRESSION_NAMES, API_EXPRESSION_VALUES, API_NO_MEMBER,
+	API_TABLE_NAME | API_REQUIRED,
+	API_INDEX_NAME,
+	API_SELECT,
+	API_ATTRIBUTES_TO_GET,
+	API_LIMIT,
+	API_CONSISTENT_READ,
+	API_KEY_CONDITIONS,
+	API_QUERY_FILTER,
+	API_CONDITIONAL_OPERATOR,
+	API_SCAN_INDEX_FORWARD,
+	API_EXCLUSIVE_START_KEY,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_PROJECTION_EXPRESSION,
+	API_FILTER_EXPRESSION,
+	API_KEY_CONDITION_EXPRESSION,
+	API_EXPRESSION_NAMES,
+	API_EXPRESSION_VALUES,
+	API_NO_MEMBER,
 };
 
 /* Append the key prefix, with another component if there is one; or the first key behind all that start with it. */
@@ -20,7 +34,7 @@ static void bound(struct buf *out, struct bytes prefix, struct bytes component, 
 	if (!after)
 		buf_bytes(out, buf_view(&key));
 	else
-		key_after(out, buf_view(&key));          /* there is one: a component starts with a small tag */
+		key_after(out, buf_view(&key)); /* there is one: a component starts with a small tag */
 	buf_fini(&key);
 }
 
@@ -86,9 +100,9 @@ static bool within(const struct op_query_page *p, struct bytes key)
 }
 
 /*
- * p->start must be a key that this query could have returned.  Returns what is wrong with it, or NULL.  As in the service, the
- * sort key is checked first.  If the query has a condition on the sort key, a start key of another partition gets the message
- * of a second row.
+ * p->start must be a key that this query could have returned.  Returns what is wrong with it, or NULL.  As in the
+ * service, the sort key is checked first.  If the query has a condition on the sort key, a start key of another
+ * partition gets the message of a second row.
  */
 static const char *outside(const struct op_query_page *p)
 {
@@ -142,15 +156,17 @@ static void query(struct api_req *q)
 void op_query(struct api_req *q)
 {
 	if (q->m[API_LIMIT].given && q->m[API_LIMIT].i < 1) {
-		api_refuse(q, RESULT_INVALID, API_ONE_ERROR "Value at 'Limit' failed to satisfy constraint: "
-		                              "Member must have value greater than or equal to 1");
+		api_refuse(q, RESULT_INVALID,
+		           API_ONE_ERROR "Value at 'Limit' failed to satisfy constraint: "
+		                         "Member must have value greater than or equal to 1");
 		return;
 	}
 	if (!op_query_page_select(q))
 		return;
 	if (q->told == NULL && !q->m[API_KEY_CONDITION_EXPRESSION].given && !q->m[API_KEY_CONDITIONS].given) {
-		api_refuse(q, RESULT_INVALID, "Either the KeyConditions or KeyConditionExpression parameter must be "
-		                              "specified in the request.");
+		api_refuse(q, RESULT_INVALID,
+		           "Either the KeyConditions or KeyConditionExpression parameter must be "
+		           "specified in the request.");
 		return;
 	}
 	api_table(q, query);

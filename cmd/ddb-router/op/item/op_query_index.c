@@ -1,4 +1,7 @@
-/* The cache may have an old definition of the table.  So the definition is fetched again before an index is reported as missing. */
+/*
+ * The cache may have an old definition of the table.  So the definition is fetched again before an index is reported as
+ * missing.
+ */
 #include "op/item/op_query_index.h"
 
 #include <stdlib.h>
@@ -7,7 +10,7 @@
 #include "expr/expr_eval.h"
 #include "expr/expr_text.h"
 
-#define LACKING_SHOWN_MAX 256                    /* attributes in a message */
+#define LACKING_SHOWN_MAX 256 /* attributes in a message */
 
 /* --- what may be asked -------------------------------------------------------------------------------------------- */
 
@@ -77,7 +80,8 @@ bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf
 		expr_condition_attributes(filter, note_lacking, &l);
 	if (l.n == 0)
 		return true;
-	buf_fmt(err, DJSON_PREFIX "Secondary index %.*s does not project one or more filter attributes: [", BYTES_ARG(x->name));
+	buf_fmt(err, DJSON_PREFIX "Secondary index %.*s does not project one or more filter attributes: [",
+	        BYTES_ARG(x->name));
 	for (size_t i = 0; i < l.n; i++) {
 		buf_str(err, i > 0 ? ", " : "");
 		expr_text_quote(names[i], err);
@@ -90,13 +94,17 @@ bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf
 static bool filters(struct api_req *q, const struct index *x)
 {
 	buf_clear(&q->failed);
-	if (q->op->kind != API_OP_QUERY || q->told != NULL || op_query_index_holds(x, q->prog[API_PROG_FILTER], &q->failed))
+	if (q->op->kind != API_OP_QUERY || q->told != NULL ||
+	    op_query_index_holds(x, q->prog[API_PROG_FILTER], &q->failed))
 		return true;
 	api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	return false;
 }
 
-/* False after refusing.  A local index can return any attribute, because the items of its rows are in the same partition. */
+/*
+ * False after refusing.  A local index can return any attribute, because the items of its rows are in the same
+ * partition.
+ */
 static bool allowed(struct api_req *q, const struct index *x)
 {
 	bool all = x->projection == INDEX_ALL;
@@ -110,8 +118,8 @@ static bool allowed(struct api_req *q, const struct index *x)
 		return false;
 	}
 	if (!all && api_is(q, API_SELECT, "ALL_ATTRIBUTES"))
-		return no(q, DJSON_PREFIX "Select type ALL_ATTRIBUTES is not supported for global secondary index ", x->name,
-		          " because its projection type is not ALL");
+		return no(q, DJSON_PREFIX "Select type ALL_ATTRIBUTES is not supported for global secondary index ",
+		          x->name, " because its projection type is not ALL");
 	return all || q->prog[API_PROG_PROJECTION].n == 0 || projects(q, x);
 }
 
@@ -134,7 +142,7 @@ bool op_query_index_again(struct api_req *q)
 {
 	if (!q->refresh_due)
 		return false;
-	q->refresh_due = false;                          /* memds is asked now */
+	q->refresh_due = false; /* memds is asked now */
 	api_again(q);
 	return true;
 }

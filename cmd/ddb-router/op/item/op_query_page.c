@@ -26,13 +26,13 @@ bool op_query_page_select(struct api_req *q)
 
 	if (api_is(q, API_SELECT, "SPECIFIC_ATTRIBUTES")) {
 		if (by == NULL) {
-			api_refuse(q, RESULT_INVALID, "Must specify the AttributesToGet or ProjectionExpression when "
-			                              "choosing to get SPECIFIC_ATTRIBUTES");
+			api_refuse(q, RESULT_INVALID,
+			           "Must specify the AttributesToGet or ProjectionExpression when "
+			           "choosing to get SPECIFIC_ATTRIBUTES");
 			return false;
 		}
 	} else if (q->m[API_SELECT].given && by != NULL) {
-		api_refuse(q, RESULT_INVALID, "Cannot specify the %s when choosing to get %.*s", by,
-		           BYTES_ARG(what));
+		api_refuse(q, RESULT_INVALID, "Cannot specify the %s when choosing to get %.*s", by, BYTES_ARG(what));
 		return false;
 	}
 	if (api_is(q, API_SELECT, "ALL_PROJECTED_ATTRIBUTES") && !q->m[API_INDEX_NAME].given) {
@@ -62,7 +62,7 @@ static void page_free(void *own)
 	struct op_query_page *p = own;
 
 	p->q->r->held_bytes -= p->items.n;
-	if (p->refresh_due)                              /* refused before its place was known */
+	if (p->refresh_due) /* refused before its place was known */
 		route_refresh(p->q->r, p->rows, BYTES_NONE);
 	route_release(p->rows);
 	buf_fini(&p->low);
@@ -79,7 +79,7 @@ struct op_query_page *op_query_page_new(struct api_req *q, const struct index *x
 	struct op_query_page *p = mem_new(sizeof *p);
 	int64_t limit = q->m[API_LIMIT].given ? q->m[API_LIMIT].i : 0;
 
-	if (q->own_free != NULL)                         /* of an attempt that found the table outdated */
+	if (q->own_free != NULL) /* of an attempt that found the table outdated */
 		q->own_free(q->own);
 	p->q = q;
 	p->index = x;
@@ -105,7 +105,9 @@ static size_t attributes(const struct key_schema *s)
 	return n;
 }
 
-/* Does item have valid values for the parts of the key by which rows are read?  If not, the reason is appended to why. */
+/*
+ * Does item have valid values for the parts of the key by which rows are read?  If not, the reason is appended to why.
+ */
 static bool own_parts(const struct op_query_page *p, struct bytes item, struct buf *why)
 {
 	size_t n = p->index != NULL ? p->index->own : p->key->n;
@@ -166,7 +168,7 @@ static void write_items(struct json_write *w, struct bytes items)
 /* LastEvaluatedKey, or BYTES_NONE: no row was looked at, or it has no key of this table, and the peer is at fault. */
 static struct bytes last_key(struct op_query_page *p)
 {
-	struct item_build *b = &p->q->item;              /* ExclusiveStartKey was there, and is p->start now */
+	struct item_build *b = &p->q->item; /* ExclusiveStartKey was there, and is p->start now */
 
 	item_build_reset(b);
 	item_build_item(b);
@@ -209,8 +211,13 @@ static void tell(struct op_query_page *p, struct bytes items, bool more)
 {
 	struct api_units u = consumed(p);
 
-	api_told(p->q, &(struct api_outcome){ .result = RESULT_OK, .items = buf_view(&p->items), .more = items, .looked_at = p->scanned,
-	                                      .read_bytes = p->read_bytes - p->q->page_bytes, .last_key = last_key(p), .unfinished = more,
+	api_told(p->q, &(struct api_outcome){ .result = RESULT_OK,
+	                                      .items = buf_view(&p->items),
+	                                      .more = items,
+	                                      .looked_at = p->scanned,
+	                                      .read_bytes = p->read_bytes - p->q->page_bytes,
+	                                      .last_key = last_key(p),
+	                                      .unfinished = more,
 	                                      .units = &u });
 	api_units_fini(&u);
 }
@@ -271,8 +278,8 @@ static struct bytes from(const struct op_query_page *p)
 }
 
 /*
- * How much of API_PAGE_BYTES_MAX the page uses, with n more bytes of items.  For fetched items their own size counts, not that
- * of the rows.
+ * How much of API_PAGE_BYTES_MAX the page uses, with n more bytes of items.  For fetched items their own size counts,
+ * not that of the rows.
  */
 static uint64_t filled(const struct op_query_page *p, size_t n)
 {
@@ -286,10 +293,11 @@ static struct bytes lower(struct bytes a, struct bytes b)
 }
 
 /*
- * No scan asks for keys behind the end of its partition.  So a partition that has been split refuses the scan, and tells where the others are.
- * It would end the page early otherwise, and the keys behind it would be missed.
+ * No scan asks for keys behind the end of its partition.  So a partition that has been split refuses the scan, and
+ * tells where the others are.  It would end the page early otherwise, and the keys behind it would be missed.
  */
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                   struct buf *out)
 {
 	struct op_query_page *p = arg;
 	const struct api_req *q = p->q;
@@ -297,15 +305,24 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	struct bytes begin = p->reverse ? lower(from(p), part->high) : from(p);
 
 	set(&p->edge, p->reverse ? part->low : part->high);
-	msg_put_scan(out, &(struct msg_scan){
-		.group = part->group, .table = rows->table.id, .schema = t->table.schema,
-		.consistent = call_is_consistent(q->r, p->consistent), .reverse = p->reverse, .count_only = p->count_only,
-		.from = begin, .to = p->reverse ? buf_view(&p->low) : lower(buf_view(&p->high), part->high),
-		.from_exclusive = p->reverse || p->start.n > 0, .limit = p->limit > 0 ? p->limit - p->scanned : 0,
-		.bytes_max = (uint32_t)(API_PAGE_BYTES_MAX - filled(p, 0)), .filter = q->prog[API_PROG_FILTER],
-		.projection = q->prog[API_PROG_PROJECTION],
-		.index = p->index != NULL && p->index->local ? p->index->id : 0, .fetch = p->fetch,
-		.cap = throttle_cap(q->r, q->table, limited_by(p), rows, THROTTLE_READ) }, version);
+	msg_put_scan(out,
+	             &(struct msg_scan){ .group = part->group,
+	                                 .table = rows->table.id,
+	                                 .schema = t->table.schema,
+	                                 .consistent = call_is_consistent(q->r, p->consistent),
+	                                 .reverse = p->reverse,
+	                                 .count_only = p->count_only,
+	                                 .from = begin,
+	                                 .to = p->reverse ? buf_view(&p->low) : lower(buf_view(&p->high), part->high),
+	                                 .from_exclusive = p->reverse || p->start.n > 0,
+	                                 .limit = p->limit > 0 ? p->limit - p->scanned : 0,
+	                                 .bytes_max = (uint32_t)(API_PAGE_BYTES_MAX - filled(p, 0)),
+	                                 .filter = q->prog[API_PROG_FILTER],
+	                                 .projection = q->prog[API_PROG_PROJECTION],
+	                                 .index = p->index != NULL && p->index->local ? p->index->id : 0,
+	                                 .fetch = p->fetch,
+	                                 .cap = throttle_cap(q->r, q->table, limited_by(p), rows, THROTTLE_READ) },
+	             version);
 }
 
 static bool at_end(const struct op_query_page *p)
@@ -320,8 +337,8 @@ static bool at_end(const struct op_query_page *p)
 }
 
 /*
- * Append a string that is less than edge, and not less than any key below edge.  So it lies in the partition before edge.  edge
- * is not empty.
+ * Append a string that is less than edge, and not less than any key below edge.  So it lies in the partition before
+ * edge.  edge is not empty.
  */
 static void below(struct buf *out, struct bytes edge, size_t tail)
 {
@@ -340,8 +357,13 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 static void ask(struct op_query_page *p, struct bytes key)
 {
 	struct call_request call = {
-		.kind = call_is_consistent(p->q->r, p->consistent) ? CALL_READ_LEADER : CALL_READ_ANY, .type = MSG_scan, .key = key,
-		.deadline_ms = p->q->deadline_ms, .encode = encode, .done = got, .arg = p,
+		.kind = call_is_consistent(p->q->r, p->consistent) ? CALL_READ_LEADER : CALL_READ_ANY,
+		.type = MSG_scan,
+		.key = key,
+		.deadline_ms = p->q->deadline_ms,
+		.encode = encode,
+		.done = got,
+		.arg = p,
 	};
 
 	call_start(p->q->r, p->rows != NULL ? p->rows : p->q->table, &call);
@@ -370,7 +392,9 @@ static void failed(struct op_query_page *p, enum result result, struct bytes tex
 		api_again(q);
 		return;
 	}
-	/* The items read so far are a valid page, if the client can continue behind them: pages may always be shorter. */
+	/*
+	 * The items read so far are a valid page, if the client can continue behind them: pages may always be shorter.
+	 */
 	if (p->last_key.n > 0 && result_info(result)->retry != RESULT_NOBODY)
 		answer(p, BYTES_NONE, true);
 	else if (result == RESULT_THROTTLED)
@@ -387,8 +411,8 @@ static bool no_room(const struct op_query_page *p, size_t n)
 }
 
 /*
- * Each partition is rounded up by itself, and costs one step even if it is empty: the service charges 4 units for a consistent Scan
- * of a new table on demand, which has four.
+ * Each partition is rounded up by itself, and costs one step even if it is empty: the service charges 4 units for a
+ * consistent Scan of a new table on demand, which has four.
  */
 static void add_read(struct op_query_page *p, uint64_t bytes)
 {
@@ -415,8 +439,8 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	if (m.last_key.n > 0)
 		set(&p->last_key, m.last_key);
 	/*
-	 * A page that has reached its Limit gets a LastEvaluatedKey even if no items follow, because the service does not look
-	 * ahead.  It gets none if that key would be refused as the start of the next page.
+	 * A page that has reached its Limit gets a LastEvaluatedKey even if no items follow, because the service does
+	 * not look ahead.  It gets none if that key would be refused as the start of the next page.
 	 */
 	limited = p->limit > 0 && p->scanned >= p->limit && !op_query_page_over(p, buf_view(&p->last_key));
 	more = m.paused.n > 0 || !at_end(p);

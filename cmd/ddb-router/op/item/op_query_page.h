@@ -14,27 +14,27 @@
 
 struct op_query_page {
 	struct api_req *q;
-	const struct index *index;               /* of q->table, whose rows and keys are meant; NULL: items */
-	const struct key_schema *key;            /* of these */
-	struct buf low, high;                    /* low <= key < high; high empty: to the end */
-	struct buf start;                        /* key of ExclusiveStartKey, within low..high; empty: none */
+	const struct index *index;    /* of q->table, whose rows and keys are meant; NULL: items */
+	const struct key_schema *key; /* of these */
+	struct buf low, high;         /* low <= key < high; high empty: to the end */
+	struct buf start;             /* key of ExclusiveStartKey, within low..high; empty: none */
 	bool reverse;
-	bool one_row;                            /* the range is one key */
+	bool one_row; /* the range is one key */
 
 	/* private */
 	bool count_only, consistent;
-	bool fetch;                              /* of the items behind a local index's rows */
-	struct route_table *rows;                /* held: of a global index; NULL: they are the table's */
-	bool refresh_due;                        /* memds has not been asked about rows */
-	void (*next)(struct op_query_page *p);   /* when rows are found */
-	uint32_t limit;                          /* 0: none */
+	bool fetch;                            /* of the items behind a local index's rows */
+	struct route_table *rows;              /* held: of a global index; NULL: they are the table's */
+	bool refresh_due;                      /* memds has not been asked about rows */
+	void (*next)(struct op_query_page *p); /* when rows are found */
+	uint32_t limit;                        /* 0: none */
 	uint32_t count, scanned;
 	uint64_t read_bytes, fetched_units;
-	uint64_t part_bytes, part_half_units;    /* of the partition asked last */
-	uint64_t half_units;                     /* of those before it */
-	struct buf items;                        /* of the partitions before the last one asked */
-	struct buf last_key;                     /* looked at; empty: none yet */
-	struct buf edge;                         /* end, in the page's direction, of the partition asked last */
+	uint64_t part_bytes, part_half_units; /* of the partition asked last */
+	uint64_t half_units;                  /* of those before it */
+	struct buf items;                     /* of the partitions before the last one asked */
+	struct buf last_key;                  /* looked at; empty: none yet */
+	struct buf edge;                      /* end, in the page's direction, of the partition asked last */
 };
 
 /* The rules of Select.  False after refusing. */
@@ -44,8 +44,8 @@ bool op_query_page_select(struct api_req *q);
 struct op_query_page *op_query_page_new(struct api_req *q, const struct index *x);
 
 /*
- * Encode ExclusiveStartKey, if there is one, as p->start.  Of an index it has the attributes of the index's key and of the
- * table's.  False if it is none, with the API's text appended to why.
+ * Encode ExclusiveStartKey, if there is one, as p->start.  Of an index it has the attributes of the index's key and of
+ * the table's.  False if it is none, with the API's text appended to why.
  */
 bool op_query_page_start(struct op_query_page *p, struct buf *why);
 

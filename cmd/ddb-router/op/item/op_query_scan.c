@@ -1,10 +1,23 @@
 #include "op/item/op_query_index.h"
 
 const uint8_t op_query_scan_members[] = {
-	API_TABLE_NAME | API_REQUIRED, API_INDEX_NAME, API_SELECT, API_ATTRIBUTES_TO_GET, API_LIMIT, API_SCAN_FILTER,
-	API_CONDITIONAL_OPERATOR, API_TOTAL_SEGMENTS, API_SEGMENT, API_EXCLUSIVE_START_KEY,
-	API_RETURN_CONSUMED_CAPACITY, API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION, API_EXPRESSION_NAMES,
-	API_EXPRESSION_VALUES, API_CONSISTENT_READ, API_NO_MEMBER,
+	API_TABLE_NAME | API_REQUIRED,
+	API_INDEX_NAME,
+	API_SELECT,
+	API_ATTRIBUTES_TO_GET,
+	API_LIMIT,
+	API_SCAN_FILTER,
+	API_CONDITIONAL_OPERATOR,
+	API_TOTAL_SEGMENTS,
+	API_SEGMENT,
+	API_EXCLUSIVE_START_KEY,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_PROJECTION_EXPRESSION,
+	API_FILTER_EXPRESSION,
+	API_EXPRESSION_NAMES,
+	API_EXPRESSION_VALUES,
+	API_CONSISTENT_READ,
+	API_NO_MEMBER,
 };
 
 /* The first hash of a segment: segment * 2^128 / total, rounded down, by long division. */
@@ -24,14 +37,17 @@ static bool segments_make_sense(struct api_req *q)
 	const struct api_value *segment = &q->m[API_SEGMENT], *total = &q->m[API_TOTAL_SEGMENTS];
 
 	if (segment->given && !total->given)
-		api_refuse(q, RESULT_INVALID, "The TotalSegments parameter is required but was not present in the "
-		                              "request when Segment parameter is present");
+		api_refuse(q, RESULT_INVALID,
+		           "The TotalSegments parameter is required but was not present in the "
+		           "request when Segment parameter is present");
 	else if (!segment->given && total->given)
-		api_refuse(q, RESULT_INVALID, "The Segment parameter is required but was not present in the request "
-		                              "when parameter TotalSegments is present");
+		api_refuse(q, RESULT_INVALID,
+		           "The Segment parameter is required but was not present in the request "
+		           "when parameter TotalSegments is present");
 	else if (segment->given && segment->i >= total->i)
-		api_refuse(q, RESULT_INVALID, "The Segment parameter is zero-based and must be less than parameter "
-		                              "TotalSegments: Segment: %lld is not less than TotalSegments: %lld",
+		api_refuse(q, RESULT_INVALID,
+		           "The Segment parameter is zero-based and must be less than parameter "
+		           "TotalSegments: Segment: %lld is not less than TotalSegments: %lld",
 		           (long long)segment->i, (long long)total->i);
 	else
 		return true;
@@ -49,8 +65,9 @@ static bool start(struct op_query_page *p)
 	if (!ok)
 		api_fail(q, RESULT_INVALID, buf_view(&why));
 	else if (!within)
-		api_refuse(q, RESULT_INVALID, "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use "
-		                              "ExclusiveStartKey with correct Segment. TotalSegments: %lld Segment: %lld",
+		api_refuse(q, RESULT_INVALID,
+		           "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use "
+		           "ExclusiveStartKey with correct Segment. TotalSegments: %lld Segment: %lld",
 		           (long long)q->m[API_TOTAL_SEGMENTS].i, (long long)q->m[API_SEGMENT].i);
 	buf_fini(&why);
 	return ok && within;

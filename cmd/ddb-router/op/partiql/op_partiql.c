@@ -1,6 +1,6 @@
 /*
- * ExecuteStatement.  A NextToken is, in base64: u8 version = 1, 16 bytes of a hash of the statement and its parameters, varint index of the read
- * (partiql_plan), and ExclusiveStartKey as an item, or nothing.
+ * ExecuteStatement.  A NextToken is, in base64: u8 version = 1, 16 bytes of a hash of the statement and its parameters,
+ * varint index of the read (partiql_plan), and ExclusiveStartKey as an item, or nothing.
  */
 #include "op/partiql/op_partiql.h"
 
@@ -15,8 +15,8 @@
 #define HASH_N 16
 
 const uint8_t op_partiql_members[] = {
-	API_STATEMENT | API_REQUIRED, API_PARAMETERS, API_CONSISTENT_READ, API_NEXT_TOKEN, API_RETURN_CONSUMED_CAPACITY, API_LIMIT,
-	API_RETURN_VALUES_ON_FAILURE, API_NO_MEMBER
+	API_STATEMENT | API_REQUIRED, API_PARAMETERS, API_CONSISTENT_READ,          API_NEXT_TOKEN,
+	API_RETURN_CONSUMED_CAPACITY, API_LIMIT,      API_RETURN_VALUES_ON_FAILURE, API_NO_MEMBER,
 };
 
 /* --- NextToken ---------------------------------------------------------------------------------------------------- */
@@ -27,9 +27,9 @@ static void hash(const struct op_partiql_given *g, struct buf *out)
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 
 	store_u64(n, g->text.n);
-	assert(ctx != NULL && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1 && EVP_DigestUpdate(ctx, n, sizeof n) == 1 &&
-	       EVP_DigestUpdate(ctx, g->text.p, g->text.n) == 1 && EVP_DigestUpdate(ctx, g->bytes.p, g->bytes.n) == 1 &&
-	       EVP_DigestFinal_ex(ctx, digest, NULL) == 1);
+	assert(ctx != NULL && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1 &&
+	       EVP_DigestUpdate(ctx, n, sizeof n) == 1 && EVP_DigestUpdate(ctx, g->text.p, g->text.n) == 1 &&
+	       EVP_DigestUpdate(ctx, g->bytes.p, g->bytes.n) == 1 && EVP_DigestFinal_ex(ctx, digest, NULL) == 1);
 	EVP_MD_CTX_free(ctx);
 	buf_put(out, digest, HASH_N);
 }

@@ -5,7 +5,8 @@
 
 #define NO_ROOM "The item does not fit into the answer of this batch; send the statement again"
 
-const uint8_t op_partiql_batch_members[] = { API_STATEMENTS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY, API_NO_MEMBER };
+const uint8_t op_partiql_batch_members[] = { API_STATEMENTS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY,
+	                                     API_NO_MEMBER };
 
 /* BatchStatementErrorCodeEnum */
 static const char *code_of(const struct op_partiql_run *r)
@@ -54,7 +55,10 @@ static struct bytes message_of(const struct op_partiql_run *r)
 	return bytes_str(message != NULL ? message : "");
 }
 
-/* Without room for its item a SELECT fails.  A write keeps its outcome, because it must not be sent again, and only lacks the item. */
+/*
+ * Without room for its item a SELECT fails.  A write keeps its outcome, because it must not be sent again, and only
+ * lacks the item.
+ */
 static void write_response(struct json_write *w, const struct op_partiql_run *r, bool room)
 {
 	struct cur c = cur_of(buf_view(&r->items));
@@ -96,7 +100,10 @@ static bool same_table(const struct op_partiql_run *a, const struct op_partiql_r
 	return a->table != NULL && b->table != NULL && a->table->table.id == b->table->table.id;
 }
 
-/* The entry of a table, unless an earlier statement has written it.  first has succeeded; writes that failed their conditions count, too. */
+/*
+ * The entry of a table, unless an earlier statement has written it.  first has succeeded; writes that failed their
+ * conditions count, too.
+ */
 static void write_consumed(struct json_write *w, const struct op_partiql *all, const struct op_partiql_run *first)
 {
 	const struct index_set *indexes = &first->table->indexes;
@@ -143,7 +150,8 @@ static bool has_duplicates(const struct op_partiql *all)
 		const struct op_partiql_run *r = &all->run[i];
 		size_t part;
 
-		if (r->result != RESULT_OK || key_of_item(&key[i], all->q->r->hasher, &r->table->table.key, op_partiql_row(r), &part) != KEY_OK)
+		if (r->result != RESULT_OK ||
+		    key_of_item(&key[i], all->q->r->hasher, &r->table->table.key, op_partiql_row(r), &part) != KEY_OK)
 			continue;
 		for (size_t j = 0; j < i; j++)
 			twice |= same_table(r, &all->run[j]) && bytes_eq(buf_view(&key[i]), buf_view(&key[j]));
@@ -183,7 +191,8 @@ void op_partiql_batch(struct api_req *q)
 	struct op_partiql *all = q->own;
 
 	if (mixed(all)) {
-		api_refuse(q, RESULT_INVALID, "A batch must consist of either read statements or write statements");      /* unconfirmed */
+		/* unconfirmed */
+		api_refuse(q, RESULT_INVALID, "A batch must consist of either read statements or write statements");
 		return;
 	}
 	op_partiql_runs(all);

@@ -59,7 +59,8 @@ static void add_value(struct op_partiql_given *g, struct bytes raw)
 	g->values_n++;
 }
 
-static enum djson_result read_values(struct api_req *q, struct op_partiql_given *g, struct json_read *r, struct djson_error *e)
+static enum djson_result read_values(struct api_req *q, struct op_partiql_given *g, struct json_read *r,
+                                     struct djson_error *e)
 {
 	if (r->token == JSON_NULL)
 		return DJSON_OK;
@@ -82,7 +83,8 @@ static enum djson_result read_values(struct api_req *q, struct op_partiql_given 
 
 /* --- elements of Statements and TransactStatements ---------------------------------------------------------------- */
 
-static enum djson_result read_return(struct api_req *q, struct op_partiql_given *g, struct json_read *r, struct djson_error *e)
+static enum djson_result read_return(struct api_req *q, struct op_partiql_given *g, struct json_read *r,
+                                     struct djson_error *e)
 {
 	struct bytes v = BYTES_NONE;
 	bool given;
@@ -91,11 +93,13 @@ static enum djson_result read_return(struct api_req *q, struct op_partiql_given 
 		return e->result;
 	g->return_item = bytes_is(v, "ALL_OLD");
 	if (given && !g->return_item && !bytes_is(v, "NONE"))
-		api_constraint(q, "returnValuesOnConditionCheckFailure", v, "Member must satisfy enum value set: [ALL_OLD, NONE]");
+		api_constraint(q, "returnValuesOnConditionCheckFailure", v,
+		               "Member must satisfy enum value set: [ALL_OLD, NONE]");
 	return DJSON_OK;
 }
 
-static enum djson_result read_element(struct api_req *q, struct op_partiql_given *g, struct json_read *r, struct djson_error *e)
+static enum djson_result read_element(struct api_req *q, struct op_partiql_given *g, struct json_read *r,
+                                      struct djson_error *e)
 {
 	bool given;
 

@@ -1,6 +1,6 @@
 /*
- * One statement.  Its table is found first, because only the table's key tells what WHERE asks for.  If a request inside finds that the table has
- * changed, the table is found again, and the statement goes on where it was.
+ * One statement.  Its table is found first, because only the table's key tells what WHERE asks for.  If a request
+ * inside finds that the table has changed, the table is found again, and the statement goes on where it was.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "throttle/throttle.h"
 
 #define RESTARTS_MAX 3
-#define FILTER_BYTES_MAX (16u << 20)             /* sent for one page: each read of a plan takes the whole condition along */
+#define FILTER_BYTES_MAX (16u << 20) /* sent for one page: each read of a plan takes the whole condition along */
 #define SINGLE "Select statements within BatchExecuteStatement must specify the primary key in the where clause."
 
 /* --- lifetime ----------------------------------------------------------------------------------------------------- */
@@ -42,7 +42,7 @@ void op_partiql_runs(struct op_partiql *all)
 
 static void run_fini(struct op_partiql_run *r)
 {
-	if (r->refresh_due)                              /* refused before its key was known */
+	if (r->refresh_due) /* refused before its key was known */
 		route_refresh(r->q->r, r->table, BYTES_NONE);
 	route_release(r->table);
 	r->q->r->held_bytes -= r->items.n;
@@ -89,7 +89,8 @@ static void set(struct buf *b, struct bytes v)
 /* attribute_not_exists(name) */
 static uint16_t absent(struct expr_ast *a, struct bytes name)
 {
-	uint16_t step = expr_ast_step(a, (struct expr_step){ .name = name }), path = expr_ast_node(a, EXPR_N_PATH, BYTES_NONE), node;
+	uint16_t step = expr_ast_step(a, (struct expr_step){ .name = name }),
+		 path = expr_ast_node(a, EXPR_N_PATH, BYTES_NONE), node;
 
 	a->nodes[path].step = step;
 	a->nodes[path].steps = 1;
@@ -134,8 +135,8 @@ static bool lacks(const struct expr_ast *a, const struct expr_node *n, const str
 }
 
 /*
- * To a filter, what the index does not project is missing.  But a node that fetches items for the columns filters these.  So each test of such
- * an attribute becomes its outcome, written NULL = NULL or NULL <> NULL.
+ * To a filter, what the index does not project is missing.  But a node that fetches items for the columns filters
+ * these.  So each test of such an attribute becomes its outcome, written NULL = NULL or NULL <> NULL.
  */
 static void hide_unprojected(struct expr_ast *a, uint16_t node, const struct index *x)
 {
@@ -181,7 +182,8 @@ static void compile_what(struct op_partiql_run *r)
 static void find(struct op_partiql_run *r);
 static void step(struct op_partiql_run *r);
 
-static struct api_req *inner(struct op_partiql_run *r, const char *op, void (*told)(void *arg, const struct api_outcome *o))
+static struct api_req *inner(struct op_partiql_run *r, const char *op,
+                             void (*told)(void *arg, const struct api_outcome *o))
 {
 	struct api_req *q = api_inner(r->q, op, told, r);
 
@@ -204,7 +206,8 @@ static void give_int(struct api_req *q, enum api_member m, int64_t i)
 	q->m[m] = (struct api_value){ .given = true, .i = i };
 }
 
-void op_partiql_add_units(struct api_units *sum, const struct index_set *sum_indexes, const struct api_units *u, const struct index_set *indexes)
+void op_partiql_add_units(struct api_units *sum, const struct index_set *sum_indexes, const struct api_units *u,
+                          const struct index_set *indexes)
 {
 	sum->table += u->table;
 	for (size_t i = 0; u->index != NULL && i < indexes->n; i++)
@@ -285,7 +288,8 @@ static bool prepare_write(struct op_partiql_run *r)
 
 	if (r->s.index.p != NULL)
 		return refuse(r, "This operation is not supported on an index");
-	if (r->s.kind != PARTIQL_INSERT && !(partiql_key(&r->s, key, &r->key, &r->text) && expr_compile_keeps_key(&r->s.what, key, &r->text)))
+	if (r->s.kind != PARTIQL_INSERT &&
+	    !(partiql_key(&r->s, key, &r->key, &r->text) && expr_compile_keeps_key(&r->s.what, key, &r->text)))
 		return false;
 	return op_partiql_condition(&r->s, key, &r->condition, &r->text);
 }
@@ -304,7 +308,8 @@ static void change(struct op_partiql_run *r)
 	give(q, insert ? API_ITEM : API_KEY, op_partiql_row(r));
 	if (r->s.returns != NULL)
 		give(q, API_RETURN_VALUES, bytes_str(r->s.returns));
-	if (r->given->return_item || (r->single && api_wants_capacity(r->q)))    /* only the item tells what a failure costs */
+	/* only the item tells what a failure costs */
+	if (r->given->return_item || (r->single && api_wants_capacity(r->q)))
 		give(q, API_RETURN_VALUES_ON_FAILURE, BYTES_LIT("ALL_OLD"));
 	q->prog[API_PROG_CONDITION] = buf_view(&r->condition);
 	q->prog[API_PROG_UPDATE] = buf_view(&r->what);
@@ -315,16 +320,21 @@ static void change(struct op_partiql_run *r)
 
 static bool is_full(const struct op_partiql_run *r)
 {
-	return (r->limit > 0 && r->looked_at >= r->limit) || r->read_bytes >= API_PAGE_BYTES_MAX || r->filter_bytes >= FILTER_BYTES_MAX ||
-	       r->q->r->held_bytes > ROUTER_HELD_BYTES_MAX || http_gone(r->q->http);
+	return (r->limit > 0 && r->looked_at >= r->limit) || r->read_bytes >= API_PAGE_BYTES_MAX ||
+	       r->filter_bytes >= FILTER_BYTES_MAX || r->q->r->held_bytes > ROUTER_HELD_BYTES_MAX ||
+	       http_gone(r->q->http);
 }
 
-/* Has the page before read all rows of this key of a local index?  Then the service goes on with the next key, and charges only that. */
+/*
+ * Has the page before read all rows of this key of a local index?  Then the service goes on with the next key, and
+ * charges only that.
+ */
 static bool was_exhausted(const struct op_partiql_run *r, const struct api_outcome *o)
 {
 	const struct index *x = r->s.index.p != NULL ? index_set_find(&r->table->indexes, r->s.index) : NULL;
 
-	return x != NULL && x->local && r->start.n > 0 && o->looked_at == 0 && r->at + 1 < r->plan.n && r->plan.read[r->at].whole;
+	return x != NULL && x->local && r->start.n > 0 && o->looked_at == 0 && r->at + 1 < r->plan.n &&
+	       r->plan.read[r->at].whole;
 }
 
 static void got(void *arg, const struct api_outcome *o)
@@ -341,7 +351,8 @@ static void got(void *arg, const struct api_outcome *o)
 	add_items(r, o->more);
 	r->looked_at += o->looked_at;
 	r->read_bytes += o->read_bytes;
-	if (r->s.index.p != NULL && r->read_bytes < r->items.n)  /* fetched items are larger than the rows that were read */
+	/* fetched items are larger than the rows that were read */
+	if (r->s.index.p != NULL && r->read_bytes < r->items.n)
 		r->read_bytes = r->items.n;
 	r->filter_bytes += r->condition.n;
 	if (o->last_key.n > 0)
@@ -455,14 +466,14 @@ static void found(struct op_partiql_run *r)
 
 	if (x != NULL && x->status == INDEX_DELETING)
 		x = NULL;
-	if (on_index && x == NULL && r->refresh_due) {   /* the cache may be behind */
+	if (on_index && x == NULL && r->refresh_due) { /* the cache may be behind */
 		find(r);
 		return;
 	}
 	buf_clear(&r->condition);
 	buf_clear(&r->what);
 	if (r->s.kind == PARTIQL_EXISTS)
-		ok = refuse(r, "EXISTS can only be used in ExecuteTransaction");       /* unconfirmed */
+		ok = refuse(r, "EXISTS can only be used in ExecuteTransaction"); /* unconfirmed */
 	else
 		ok = r->s.kind == PARTIQL_SELECT ? prepare_read(r, x) : prepare_write(r);
 	if (ok)
@@ -494,14 +505,14 @@ static void find(struct op_partiql_run *r)
 	struct buf err = { 0 };
 
 	for (size_t i = 0; r->units.index != NULL && i < r->table->indexes.n; i++)
-		r->units.table += r->units.index[i];     /* its indexes may be others now */
+		r->units.table += r->units.index[i]; /* its indexes may be others now */
 	api_units_fini(&r->units);
 	route_release(r->table);
 	r->table = NULL;
 	r->refresh_due = false;
 	partiql_plan_fini(&r->plan);
 	partiql_fini(&r->s);
-	op_partiql_parse(&r->s, r->given, &err);         /* it was good the first time */
+	op_partiql_parse(&r->s, r->given, &err); /* it was good the first time */
 	buf_fini(&err);
 	r->table_name = api_table_name(r->s.table);
 	route_fetch(r->q->r, r->table_name, BYTES_NONE, fetched, r);

@@ -1,6 +1,6 @@
 /*
- * ExecuteTransaction: each statement is an item of an op_tx.  Its key and its programs are made when the table is known, and again if that changes
- * meanwhile.
+ * ExecuteTransaction: each statement is an item of an op_tx.  Its key and its programs are made when the table is
+ * known, and again if that changes meanwhile.
  */
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
@@ -12,12 +12,15 @@
 #define TOO_LARGE "Transaction request size cannot exceed %u bytes"
 
 const uint8_t op_partiql_tx_members[] = {
-	API_TRANSACT_STATEMENTS | API_REQUIRED, API_CLIENT_REQUEST_TOKEN, API_RETURN_CONSUMED_CAPACITY, API_NO_MEMBER
+	API_TRANSACT_STATEMENTS | API_REQUIRED,
+	API_CLIENT_REQUEST_TOKEN,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_NO_MEMBER,
 };
 
 static const uint8_t kinds[] = {
-	[PARTIQL_SELECT] = OP_TX_GET, [PARTIQL_EXISTS] = MSG_OP_CHECK, [PARTIQL_INSERT] = MSG_OP_PUT, [PARTIQL_UPDATE] = MSG_OP_UPDATE,
-	[PARTIQL_DELETE] = MSG_OP_DELETE,
+	[PARTIQL_SELECT] = OP_TX_GET,     [PARTIQL_EXISTS] = MSG_OP_CHECK,  [PARTIQL_INSERT] = MSG_OP_PUT,
+	[PARTIQL_UPDATE] = MSG_OP_UPDATE, [PARTIQL_DELETE] = MSG_OP_DELETE,
 };
 
 static const struct op_partiql_given *given_of(const struct op_tx *tx, const struct op_tx_item *i)
@@ -46,7 +49,8 @@ static bool is_get(const struct partiql *s, const struct key_schema *key, struct
 	bool ok = partiql_plan(s, key, &plan, err);
 
 	if (ok && !partiql_plan_is_get(&plan))
-		ok = refuse(err, "Select statements within ExecuteTransaction must specify the primary key in the where clause.");
+		ok = refuse(err, "Select statements within ExecuteTransaction must specify the primary key in the "
+		                 "where clause.");
 	partiql_plan_fini(&plan);
 	return ok;
 }
@@ -152,7 +156,7 @@ static bool add(struct op_tx *tx, const struct op_partiql_given *given, struct b
 	ok = op_partiql_parse(&s, given, err) &&
 	     api_arn_table(s.table, tx->q->op->name, api_arn_region(tx->q), err) == RESULT_OK;
 	if (ok && s.returns != NULL)
-		ok = refuse(err, "RETURNING is not supported in transactions");        /* unconfirmed */
+		ok = refuse(err, "RETURNING is not supported in transactions"); /* unconfirmed */
 	if (ok) {
 		buf_clear(err);
 		i->kind = kinds[s.kind];
@@ -173,12 +177,12 @@ void op_partiql_tx(struct api_req *q)
 	struct op_tx *tx;
 	size_t reads = 0;
 
-	q->own_free = NULL;                              /* the transaction frees it */
+	q->own_free = NULL; /* the transaction frees it */
 	tx = op_tx_new(q);
 	tx->statements = &statements;
 	tx->statements_arg = all;
 	for (size_t i = 0; i < all->n; i++)
-		if (all->given[i].invalid.n > 0) {       /* the service does not say whose parameter it is */
+		if (all->given[i].invalid.n > 0) { /* the service does not say whose parameter it is */
 			api_fail(q, RESULT_INVALID, buf_view(&all->given[i].invalid));
 			return;
 		}
@@ -190,8 +194,9 @@ void op_partiql_tx(struct api_req *q)
 		}
 		reads += tx->item[i].kind == OP_TX_GET;
 	}
-	if (reads > 0 && reads < tx->nitems)             /* unconfirmed */
-		api_refuse(q, RESULT_INVALID, "A transaction must consist of either read statements or write statements");
+	if (reads > 0 && reads < tx->nitems) /* unconfirmed */
+		api_refuse(q, RESULT_INVALID,
+		           "A transaction must consist of either read statements or write statements");
 	else if (tx->bytes > LEDGER_TX_BYTES_MAX)
 		api_refuse(q, RESULT_INVALID, TOO_LARGE, LEDGER_TX_BYTES_MAX);
 	else if (reads > 0)

@@ -8,7 +8,8 @@
 #define LIST_MAX 100
 
 const uint8_t op_stream_list_members[] = { API_TABLE_NAME, API_LIMIT, API_EXCLUSIVE_START_STREAM, API_NO_MEMBER };
-const uint8_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_EXCLUSIVE_START_SHARD, API_SHARD_FILTER, API_NO_MEMBER };
+const uint8_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_EXCLUSIVE_START_SHARD, API_SHARD_FILTER,
+	                                       API_NO_MEMBER };
 
 static void write_text(struct json_write *w, const char *name, struct buf *text)
 {
@@ -68,7 +69,8 @@ void op_stream_list(struct api_req *q)
 	struct op_stream_arn at = { .table = BYTES_NONE };
 
 	if (limit_of(q) > LIST_MAX) {
-		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum allowed size: %d", LIST_MAX);
+		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum allowed size: %d",
+		           LIST_MAX);
 		return;
 	}
 	if (start.n > 0 && !op_stream_arn_read(start, api_arn_region(q), &at)) {
@@ -85,7 +87,9 @@ void op_stream_list(struct api_req *q)
 
 /* --- DescribeStream ----------------------------------------------------------------------------------------------- */
 
-/* The filter's Type is kept as the member's value, its ShardId as that of a member that this operation does not have. */
+/*
+ * The filter's Type is kept as the member's value, its ShardId as that of a member that this operation does not have.
+ */
 enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
 	struct op_table_field f[] = { OP_TABLE_FIELD("Type", JSON_STRING), OP_TABLE_FIELD("ShardId", JSON_STRING) };
@@ -141,13 +145,15 @@ static bool is_wanted(const struct api_req *q, const struct op_stream_shard *s, 
 	uint64_t after, group;
 
 	if (q->m[API_SHARD_FILTER].given && q->m[API_SHARD_ID].given)
-		return op_stream_id_read(q->m[API_SHARD_ID].s, stream, &after, &group) && s->parent_after == after && s->parent_group == group;
+		return op_stream_id_read(q->m[API_SHARD_ID].s, stream, &after, &group) && s->parent_after == after &&
+		       s->parent_group == group;
 	/* The shard with which the last page ended may be gone by now. */
 	return !op_stream_id_read(q->m[API_EXCLUSIVE_START_SHARD].s, stream, &after, &group) || s->after > after ||
 	       (s->after == after && s->group > group);
 }
 
-static void write_shards(struct json_write *w, const struct api_req *q, const struct route_whole *t, const struct op_stream *stream)
+static void write_shards(struct json_write *w, const struct api_req *q, const struct route_whole *t,
+                         const struct op_stream *stream)
 {
 	const struct op_stream_shard *last = NULL;
 	struct op_stream_shards all;

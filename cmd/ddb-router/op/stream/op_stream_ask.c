@@ -2,8 +2,8 @@
 
 #include "base/clock.h"
 
-#define ASK_MS 3000                              /* a leader that dies has a successor by then */
-#define NEWEST UINT64_MAX                        /* as changes.after_time */
+#define ASK_MS 3000       /* a leader that dies has a successor by then */
+#define NEWEST UINT64_MAX /* as changes.after_time */
 
 void op_stream_ask_init(struct op_stream_ask *a, struct api_req *q, uint64_t group, uint64_t label_ms)
 {
@@ -39,7 +39,8 @@ static uint32_t next_replica(const struct op_stream_ask *a)
 	return 0;
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                   struct buf *out)
 {
 	struct op_stream_ask *a = arg;
 
@@ -82,12 +83,19 @@ static void ask_next(struct op_stream_ask *a)
 	if (replica != 0)
 		a->asked[a->nasked++] = replica;
 	q->r->turn++;
-	call_start(q->r, q->table, &(struct call_request){
-		.kind = a->m.after_time == NEWEST ? CALL_READ_LEADER : CALL_READ_ANY, .type = MSG_changes, .key = buf_view(&q->key),
-		.replica = replica, .deadline_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms, .encode = encode, .done = answered, .arg = a });
+	call_start(q->r, q->table,
+	           &(struct call_request){ .kind = a->m.after_time == NEWEST ? CALL_READ_LEADER : CALL_READ_ANY,
+	                                   .type = MSG_changes,
+	                                   .key = buf_view(&q->key),
+	                                   .replica = replica,
+	                                   .deadline_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms,
+	                                   .encode = encode,
+	                                   .done = answered,
+	                                   .arg = a });
 }
 
-void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max, op_stream_told *told)
+void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max,
+                           op_stream_told *told)
 {
 	a->m.after_time = at.time;
 	a->m.after_n = at.n;

@@ -1,8 +1,10 @@
 /*
- * A shard's id is "shardId-", the time at which it begins in 20 digits, "-", and at least 8 hex digits.  If the time is in milliseconds, the
- * first 3 of these are its microseconds, because a group may split twice in a millisecond.  The others are the group.
- * A sequence number is 1, the time in 18 digits, the place in 5: all have 24 digits.  An iterator is the ARN, "|1|" and 57 bytes in hex.
- * An iterator's checksum is in the upper bits of the time at which it was issued, so that routers of earlier versions can read it.
+ * A shard's id is "shardId-", the time at which it begins in 20 digits, "-", and at least 8 hex digits.  If the time is
+ * in milliseconds, the first 3 of these are its microseconds, because a group may split twice in a millisecond.  The
+ * others are the group.
+ * A sequence number is 1, the time in 18 digits, the place in 5: all have 24 digits.  An iterator is the ARN, "|1|" and
+ * 57 bytes in hex.  An iterator's checksum is in the upper bits of the time at which it was issued, so that routers of
+ * earlier versions can read it.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,7 +19,7 @@
 #define LABEL_BYTES 23
 #define STREAM "/stream/"
 #define SHARD "shardId-"
-#define SHARD_TIME 20                            /* digits */
+#define SHARD_TIME 20 /* digits */
 #define SHARD_SUFFIX_MIN 8
 #define SHARD_MICROS 3
 #define SHARD_GROUP_MAX 16
@@ -25,10 +27,13 @@
 #define SEQUENCE_PLACE 5
 #define MARK "|1|"
 #define ITERATOR_BYTES 57
-#define ISSUED_BITS 44                           /* enough until the year 2527 */
+#define ISSUED_BITS 44 /* enough until the year 2527 */
 #define ISSUED_MASK (((uint64_t)1 << ISSUED_BITS) - 1)
 #define CHECKSUM_MAX (UINT64_MAX >> ISSUED_BITS)
-/* The groups of a table learn that its stream has ended a little later.  What they have recorded until then belongs to it. */
+/*
+ * The groups of a table learn that its stream has ended a little later.  What they have recorded until then belongs to
+ * it.
+ */
 #define ENDING_US 1000000u
 
 /* Digits alone: no sign, no blank. */
@@ -72,12 +77,13 @@ static bool read_label(struct bytes label, uint64_t *ms)
 
 bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_arn *out)
 {
-	const size_t end = sizeof STREAM - 1 + LABEL_BYTES;      /* a table may be named "stream", too */
+	const size_t end = sizeof STREAM - 1 + LABEL_BYTES; /* a table may be named "stream", too */
 	struct buf why = { 0 };
 	struct bytes table;
 	bool ok;
 
-	if (text.n <= end || !bytes_starts(text, BYTES_LIT("arn:")) || !bytes_starts(part(text, text.n - end, end), BYTES_LIT(STREAM)))
+	if (text.n <= end || !bytes_starts(text, BYTES_LIT("arn:")) ||
+	    !bytes_starts(part(text, text.n - end, end), BYTES_LIT(STREAM)))
 		return false;
 	table = part(text, 0, text.n - end);
 	ok = api_arn_table(table, "DescribeStream", region, &why) == RESULT_OK;
@@ -108,19 +114,21 @@ void op_stream_arn(struct buf *out, const char *region, struct bytes table, uint
 void op_stream_id(struct buf *out, const struct op_stream *s, uint64_t after, uint64_t group)
 {
 	if (s->ids_in_ms)
-		buf_fmt(out, SHARD "%0*" PRIu64 "-%0*x%0*" PRIx64, SHARD_TIME, after / 1000, SHARD_MICROS, (unsigned)(after % 1000),
-			SHARD_SUFFIX_MIN - SHARD_MICROS, group);
+		buf_fmt(out, SHARD "%0*" PRIu64 "-%0*x%0*" PRIx64, SHARD_TIME, after / 1000, SHARD_MICROS,
+		        (unsigned)(after % 1000), SHARD_SUFFIX_MIN - SHARD_MICROS, group);
 	else
 		buf_fmt(out, SHARD "%0*" PRIu64 "-%0*" PRIx64, SHARD_TIME, after, SHARD_SUFFIX_MIN, group);
 }
 
 bool op_stream_id_read(struct bytes id, const struct op_stream *s, uint64_t *after, uint64_t *group)
 {
-	size_t head = sizeof SHARD - 1, suffix = head + SHARD_TIME + 1, rest = suffix + (s->ids_in_ms ? SHARD_MICROS : 0);
+	size_t head = sizeof SHARD - 1, suffix = head + SHARD_TIME + 1,
+	       rest = suffix + (s->ids_in_ms ? SHARD_MICROS : 0);
 	uint64_t micros;
 
-	if (!bytes_starts(id, BYTES_LIT(SHARD)) || id.n < suffix + SHARD_SUFFIX_MIN || id.n > rest + SHARD_GROUP_MAX || id.p[suffix - 1] != '-' ||
-	    !read_number(part(id, head, SHARD_TIME), 10, after) || !read_number(part(id, rest, id.n - rest), 16, group))
+	if (!bytes_starts(id, BYTES_LIT(SHARD)) || id.n < suffix + SHARD_SUFFIX_MIN || id.n > rest + SHARD_GROUP_MAX ||
+	    id.p[suffix - 1] != '-' || !read_number(part(id, head, SHARD_TIME), 10, after) ||
+	    !read_number(part(id, rest, id.n - rest), 16, group))
 		return false;
 	if (!s->ids_in_ms)
 		return true;
@@ -141,7 +149,8 @@ bool op_stream_sequence_read(struct bytes text, struct op_stream_at *out)
 {
 	uint64_t n;
 
-	if (text.n != 1 + SEQUENCE_TIME + SEQUENCE_PLACE || text.p[0] != '1' || !read_number(part(text, 1, SEQUENCE_TIME), 10, &out->time) ||
+	if (text.n != 1 + SEQUENCE_TIME + SEQUENCE_PLACE || text.p[0] != '1' ||
+	    !read_number(part(text, 1, SEQUENCE_TIME), 10, &out->time) ||
 	    !read_number(part(text, 1 + SEQUENCE_TIME, SEQUENCE_PLACE), 10, &n) || n > OP_STREAM_LAST)
 		return false;
 	out->n = (uint16_t)n;
@@ -163,7 +172,8 @@ struct op_stream_at op_stream_before(struct op_stream_at at)
 /* A group that is older than the stream has its first changes from whatever moment on it knew of the stream. */
 struct op_stream_at op_stream_start(uint64_t after, const struct op_stream *s)
 {
-	return after == s->label_ms * 1000 ? (struct op_stream_at){ 0, 0 } : (struct op_stream_at){ after, OP_STREAM_LAST };
+	return after == s->label_ms * 1000 ? (struct op_stream_at){ 0, 0 }
+	                                   : (struct op_stream_at){ after, OP_STREAM_LAST };
 }
 
 struct op_stream_at op_stream_first(uint64_t after, const struct op_stream *s)

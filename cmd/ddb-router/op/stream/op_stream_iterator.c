@@ -1,6 +1,6 @@
 /*
- * GetShardIterator.  LATEST and sequence numbers need to ask a node.  Source: the API reference; the order of the checks and their words are as
- * others have recorded them of the service.
+ * GetShardIterator.  LATEST and sequence numbers need to ask a node.  Source: the API reference; the order of the
+ * checks and their words are as others have recorded them of the service.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,18 +11,23 @@
 #include "op/stream/op_stream_ask.h"
 #include "op/stream/op_stream_queue.h"
 
-#define FUTURE_US 1000000u                       /* by which AT_TIMESTAMP may lie ahead */
-#define FLINK "DynamoDb Streams Connector"       /* in its User-Agent */
+#define FUTURE_US 1000000u                 /* by which AT_TIMESTAMP may lie ahead */
+#define FLINK "DynamoDb Streams Connector" /* in its User-Agent */
 
 struct placing {
 	struct op_stream_iterator i;
-	struct op_stream_at sequence;            /* that the client has named */
+	struct op_stream_at sequence; /* that the client has named */
 	struct op_stream_ask ask;
 	struct op_stream_queue_turn turn;
 };
 
 const uint8_t op_stream_iterator_members[] = {
-	API_STREAM_ARN, API_SHARD_ID | API_REQUIRED, API_SHARD_ITERATOR_TYPE | API_REQUIRED, API_SEQUENCE_NUMBER, API_TIMESTAMP, API_NO_MEMBER
+	API_STREAM_ARN,
+	API_SHARD_ID | API_REQUIRED,
+	API_SHARD_ITERATOR_TYPE | API_REQUIRED,
+	API_SEQUENCE_NUMBER,
+	API_TIMESTAMP,
+	API_NO_MEMBER,
 };
 
 static bool is_of(const struct api_req *q, const char *type)
@@ -88,13 +93,18 @@ static void place_time(const struct api_req *q, struct op_stream_iterator *i)
 		i->at = at;
 }
 
-/* False: the number is outside of the shard.  There is no change at its StartingSequenceNumber, so that stands for the oldest that is left. */
-static bool place_sequence(const struct api_req *q, const struct op_stream_shard *s, const struct op_stream *stream, struct placing *x)
+/*
+ * False: the number is outside of the shard.  There is no change at its StartingSequenceNumber, so that stands for the
+ * oldest that is left.
+ */
+static bool place_sequence(const struct api_req *q, const struct op_stream_shard *s, const struct op_stream *stream,
+                           struct placing *x)
 {
 	struct op_stream_at at, first = op_stream_first(s->after, stream);
 	bool split = s->upto > 0 && s->upto != stream->ended_ms * 1000;
 
-	if (!op_stream_sequence_read(q->m[API_SEQUENCE_NUMBER].s, &at) || op_stream_is_before(at, x->i.at) || (split && at.time > s->upto))
+	if (!op_stream_sequence_read(q->m[API_SEQUENCE_NUMBER].s, &at) || op_stream_is_before(at, x->i.at) ||
+	    (split && at.time > s->upto))
 		return false;
 	if (at.time == first.time && at.n == first.n)
 		return true;
@@ -129,7 +139,8 @@ static struct op_stream_at needed(const struct api_req *q)
 {
 	const struct placing *x = q->own;
 
-	return is_of(q, "AT_SEQUENCE_NUMBER") ? op_stream_before((struct op_stream_at){ x->sequence.time, 0 }) : x->sequence;
+	return is_of(q, "AT_SEQUENCE_NUMBER") ? op_stream_before((struct op_stream_at){ x->sequence.time, 0 })
+	                                      : x->sequence;
 }
 
 /* If no replica answers, GetRecords will find out. */
@@ -143,7 +154,10 @@ static void told_oldest(struct api_req *q, enum result result, const struct msg_
 		answer(q, &x->i);
 }
 
-/* Flink would give the shard up after a refusal here.  After one of GetRecords it goes on with what is left (DESIGN, Streams). */
+/*
+ * Flink would give the shard up after a refusal here.  After one of GetRecords it goes on with what is left (DESIGN,
+ * Streams).
+ */
 static bool is_flink(const struct api_req *q)
 {
 	struct bytes agent = httpmsg_header(http_msg(q->http), "user-agent", NULL);
@@ -207,7 +221,8 @@ static void free_placing(void *own)
 	free(x);
 }
 
-static void ask_replicas(struct api_req *q, const struct placing *like, const struct route_whole *t, const struct op_stream *stream)
+static void ask_replicas(struct api_req *q, const struct placing *like, const struct route_whole *t,
+                         const struct op_stream *stream)
 {
 	struct placing *x = mem_copy(like, sizeof *like);
 	struct bytes table = BYTES_NONE;
@@ -217,13 +232,14 @@ static void ask_replicas(struct api_req *q, const struct placing *like, const st
 	op_stream_ask_init(&x->ask, q, x->i.group, stream->label_ms);
 	buf_clear(&q->key);
 	buf_put(&q->key, x->i.key, x->i.key_n);
-	attr_s(t->definition, "TableName", &table);    /* of a deleted table it is not that in the ARN */
+	attr_s(t->definition, "TableName", &table); /* of a deleted table it is not that in the ARN */
 	route_fetch(q->r, table, buf_view(&q->key), routed, q);
 }
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
-static const struct op_stream_shard *shard_of(const struct api_req *q, const struct op_stream *stream, const struct op_stream_shards *all)
+static const struct op_stream_shard *shard_of(const struct api_req *q, const struct op_stream *stream,
+                                              const struct op_stream_shards *all)
 {
 	uint64_t after, group;
 
@@ -242,9 +258,12 @@ static bool is_ending(const struct op_stream_shard *s, const struct op_stream *s
 	return s->upto > 0 && at.time == last.time && at.n == last.n;
 }
 
-static void begin(struct api_req *q, const struct op_stream_shard *s, const struct route_whole *t, const struct op_stream *stream)
+static void begin(struct api_req *q, const struct op_stream_shard *s, const struct route_whole *t,
+                  const struct op_stream *stream)
 {
-	struct placing x = { .i = { .after = s->after, .group = s->group, .range = op_stream_range(s->high, s->upto == 0) } };
+	struct placing x = {
+		.i = { .after = s->after, .group = s->group, .range = op_stream_range(s->high, s->upto == 0) }
+	};
 	bool latest = is_of(q, "LATEST"), closed = s->upto > 0;
 
 	op_stream_key(s->low, &x.i);
@@ -256,7 +275,8 @@ static void begin(struct api_req *q, const struct op_stream_shard *s, const stru
 	if (wants_sequence(q) && !place_sequence(q, s, stream, &x))
 		refuse_sequence(q);
 	else if (!wants_sequence(q) && q->m[API_SEQUENCE_NUMBER].given)
-		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "SequenceNumber should not be passed for this iterator type");
+		api_refuse(q, RESULT_INVALID,
+		           DJSON_PREFIX "SequenceNumber should not be passed for this iterator type");
 	else if (latest ? !closed : !x.i.oldest && !is_ending(s, stream, x.sequence))
 		ask_replicas(q, &x, t, stream);
 	else

@@ -6,14 +6,14 @@
 #include "base/mem.h"
 #include "route/pause.h"
 
-#define LOOK_MS 10                               /* nobody tells the queue when answers have been sent */
+#define LOOK_MS 10 /* nobody tells the queue when answers have been sent */
 
 struct op_stream_queue {
 	uv_loop_t *loop;
 	const struct http_counts *http;
 	STAILQ_HEAD(, op_stream_queue_turn) waiting;
 	unsigned nwaiting, nturns;
-	bool looking;                            /* a call of look is due */
+	bool looking; /* a call of look is due */
 };
 
 struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_counts *http)
@@ -50,7 +50,9 @@ static void grant(struct op_stream_queue *s, struct op_stream_queue_turn *t)
 
 static void refuse(struct api_req *q)
 {
-	api_refuse(q, RESULT_LIMIT, "Rate exceeded: this router has too many readers of streams; try again later, or use another router");
+	api_refuse(
+		q, RESULT_LIMIT,
+		"Rate exceeded: this router has too many readers of streams; try again later, or use another router");
 }
 
 static void admit(void *queue)

@@ -76,7 +76,10 @@ uint64_t op_stream_record(const struct op_stream_writer *x, const struct msg_cha
 
 	json_write_object(w);
 	write_id(x, c);
-	write_str(w, "eventName", c->kind == MSG_CHANGE_INSERT ? "INSERT" : c->kind == MSG_CHANGE_REMOVE ? "REMOVE" : "MODIFY");
+	write_str(w, "eventName",
+	          c->kind == MSG_CHANGE_INSERT   ? "INSERT"
+	          : c->kind == MSG_CHANGE_REMOVE ? "REMOVE"
+	                                         : "MODIFY");
 	write_str(w, "eventVersion", "1.1");
 	write_str(w, "eventSource", "aws:dynamodb");
 	write_str(w, "awsRegion", x->region);

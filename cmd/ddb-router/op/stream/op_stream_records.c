@@ -1,16 +1,18 @@
 /*
  * GetRecords.
  *
- * A group may have split before the router's map shows that.  What it tells then may belong to the next shard.  The replica also tells the
- * range that it has: if that is smaller than the shard's, and no split is known, the client gets an empty page until the map has the split.
+ * A group may have split before the router's map shows that.  What it tells then may belong to the next shard.  The
+ * replica also tells the range that it has: if that is smaller than the shard's, and no split is known, the client gets
+ * an empty page until the map has the split.
  *
- * What others have read of the end of a shard a moment ago comes from its tail (op_stream_tail.h); only what is behind that is asked for.
+ * What others have read of the end of a shard a moment ago comes from its tail (op_stream_tail.h); only what is behind
+ * that is asked for.
  *
- * A client's page may have 1 MB.  Replicas are asked for small parts of it, one after the other: a large message would keep everybody waiting
- * whose answer comes behind it, and so would writing all of its records at once.
+ * A client's page may have 1 MB.  Replicas are asked for small parts of it, one after the other: a large message would
+ * keep everybody waiting whose answer comes behind it, and so would writing all of its records at once.
  *
- * With --any-key a page has every write that was answered before it was asked for.  The leader tells how far its log reaches, and is asked for
- * changes until its store is there, too.
+ * With --any-key a page has every write that was answered before it was asked for.  The leader tells how far its log
+ * reaches, and is asked for changes until its store is there, too.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -23,13 +25,14 @@
 #include "route/pause.h"
 
 #define INVALID "Invalid ShardIterator"
-#define ITERATOR_MS 900000                       /* so long one can be used */
+#define ITERATOR_MS 900000 /* so long one can be used */
 #define RECORDS_MAX 1000
 #define PART_BYTES 65536u
-#define TEXT_BYTES_MAX (4u << 20)                /* a page with so much JSON gets no further record; small values grow tenfold in JSON */
-#define CATCH_UP_MS 3000                         /* with --any-key, a page waits so long for the newest changes */
-#define STORE_PAUSE_MS 1                         /* until a replica is asked again for them, */
-#define MAP_PAUSE_MS 10                          /* and memds for a split */
+/* a page with so much JSON gets no further record; small values grow tenfold in JSON */
+#define TEXT_BYTES_MAX (4u << 20)
+#define CATCH_UP_MS 3000 /* with --any-key, a page waits so long for the newest changes */
+#define STORE_PAUSE_MS 1 /* until a replica is asked again for them, */
+#define MAP_PAUSE_MS 10  /* and memds for a split */
 
 const uint8_t op_stream_records_members[] = { API_SHARD_ITERATOR, API_LIMIT, API_NO_MEMBER };
 
@@ -37,16 +40,17 @@ struct reading {
 	struct op_stream_iterator i;
 	struct op_stream_arn arn;
 	struct op_stream stream;
-	uint64_t closed;                         /* when the shard closed; 0: it is open */
-	bool ended;                              /* it did so because the stream has ended */
-	bool deleted;                            /* the table with the ARN's name, if there is one, does not have the stream */
-	uint64_t newest, newest_by_ms;           /* the page is to have all changes up to that time, if they come by then; 0: it need not */
+	uint64_t closed; /* when the shard closed; 0: it is open */
+	bool ended;      /* it did so because the stream has ended */
+	bool deleted;    /* the table with the ARN's name, if there is one, does not have the stream */
+	/* the page is to have all changes up to that time, if they come by then; 0: it need not */
+	uint64_t newest, newest_by_ms;
 	struct op_stream_queue_turn turn;
 	struct op_stream_ask ask;
-	struct buf text;                         /* the answer: the records so far, and an open list for more */
-	struct json_write w;                     /* writes it */
+	struct buf text;     /* the answer: the records so far, and an open list for more */
+	struct json_write w; /* writes it */
 	unsigned nrecords;
-	size_t bytes;                            /* of old and new items in them */
+	size_t bytes; /* of old and new items in them */
 };
 
 static void free_reading(void *own)
@@ -101,17 +105,21 @@ static struct op_stream_tail *tail_of(const struct api_req *q)
 {
 	const struct reading *x = q->own;
 
-	return x->closed == 0 && strcmp(q->region, q->r->region) == 0 ? op_stream_tail(q->r->tails, x->i.after, x->i.group, clock_ms()) : NULL;
+	return x->closed == 0 && strcmp(q->region, q->r->region) == 0
+	               ? op_stream_tail(q->r->tails, x->i.after, x->i.group, clock_ms())
+	               : NULL;
 }
 
 /* TRIM_HORIZON asks for all changes, and gets what is left. */
 static struct op_stream_at begin_of(const struct reading *x, const struct msg_changes_page *m)
 {
-	return x->i.oldest && x->i.at.time <= m->oldest_time ? (struct op_stream_at){ m->oldest_time, OP_STREAM_LAST } : x->i.at;
+	return x->i.oldest && x->i.at.time <= m->oldest_time ? (struct op_stream_at){ m->oldest_time, OP_STREAM_LAST }
+	                                                     : x->i.at;
 }
 
 /* Others may have read it since we asked. */
-static void write_record(struct reading *x, const struct op_stream_writer *out, struct op_stream_tail *tail, const struct msg_change *c)
+static void write_record(struct reading *x, const struct op_stream_writer *out, struct op_stream_tail *tail,
+                         const struct msg_change *c)
 {
 	struct op_stream_at at = { c->time, c->n };
 	struct bytes text = op_stream_tail_find(tail, at);
@@ -130,7 +138,8 @@ static bool has_room(const struct api_req *q, size_t bytes)
 {
 	const struct reading *x = q->own;
 
-	return x->nrecords == 0 || (x->nrecords < limit_of(q) && x->bytes + bytes <= API_PAGE_BYTES_MAX && x->text.n < TEXT_BYTES_MAX);
+	return x->nrecords == 0 ||
+	       (x->nrecords < limit_of(q) && x->bytes + bytes <= API_PAGE_BYTES_MAX && x->text.n < TEXT_BYTES_MAX);
 }
 
 /* Adds the changes up to the time `last` to the page.  False: it has no room for all of them. */
@@ -185,7 +194,8 @@ static bool is_cut(const struct reading *x, struct bytes partition)
 {
 	struct msg_partition p;
 
-	return x->closed == 0 && msg_get_partition(partition, &p, MSG_VERSION) && op_stream_range(p.high, true) != x->i.range;
+	return x->closed == 0 && msg_get_partition(partition, &p, MSG_VERSION) &&
+	       op_stream_range(p.high, true) != x->i.range;
 }
 
 /* What was read before is not lost: the client learns of the trouble when it asks for more. */
@@ -204,8 +214,8 @@ static void told(struct api_req *q, enum result result, const struct msg_changes
 	struct reading *x = q->own;
 
 	/*
-	 * The group has not begun the stream yet, or no replica has anything new.  Or the table was deleted just now, and the next request
-	 * looks for what is left of it.
+	 * The group has not begun the stream yet, or no replica has anything new.  Or the table was deleted just now,
+	 * and the next request looks for what is left of it.
 	 */
 	if (result == RESULT_NOT_READY || (!x->deleted && (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)))
 		answer(q, true);
@@ -283,14 +293,15 @@ static void begin(struct api_req *q)
 	if (x->closed > 0 && x->i.at.time >= (x->ended ? OP_STREAM_END.time : x->closed))
 		answer(q, false);
 	else if (x->newest > 0)
-		ask(q);                                  /* it has its turn, and has waited for the map */
+		ask(q); /* it has its turn, and has waited for the map */
 	else
 		op_stream_queue_enter(&x->turn, q, fill);
 }
 
 static bool has_stream(struct reading *x, const struct route_table *t)
 {
-	return route_serves(t) && op_stream_find(t->table.definition, x->arn.label_ms, clock_wall_us() / 1000, &x->stream);
+	return route_serves(t) &&
+	       op_stream_find(t->table.definition, x->arn.label_ms, clock_wall_us() / 1000, &x->stream);
 }
 
 static bool has_shard(const struct api_req *q, const struct route_table *t)
@@ -298,7 +309,8 @@ static bool has_shard(const struct api_req *q, const struct route_table *t)
 	const struct route_part *p = route_part(t, buf_view(&q->key));
 	const struct reading *x = q->own;
 
-	return p != NULL && p->group == x->i.group && op_stream_begins(t->table.definition, &x->stream, x->i.group, x->i.after);
+	return p != NULL && p->group == x->i.group &&
+	       op_stream_begins(t->table.definition, &x->stream, x->i.group, x->i.after);
 }
 
 static void take(struct api_req *q, struct route_table *t)
@@ -342,7 +354,7 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 	else if (has_shard(q, t))
 		take(q, t);
 	else if (x->i.checked)
-		answer(q, true);                         /* the router that made the iterator has a newer map */
+		answer(q, true); /* the router that made the iterator has a newer map */
 	else
 		api_refuse(q, RESULT_INVALID, INVALID);
 }
@@ -369,7 +381,8 @@ static enum result check(const struct api_req *q, struct reading *x)
 {
 	uint64_t now_ms = clock_wall_us() / 1000;
 
-	if (!op_stream_iterator_read(q->m[API_SHARD_ITERATOR].s, &x->i) || !op_stream_arn_read(x->i.arn, api_arn_region(q), &x->arn))
+	if (!op_stream_iterator_read(q->m[API_SHARD_ITERATOR].s, &x->i) ||
+	    !op_stream_arn_read(x->i.arn, api_arn_region(q), &x->arn))
 		return RESULT_INVALID;
 	return x->i.issued_ms + ITERATOR_MS < now_ms ? RESULT_EXPIRED_ITERATOR : RESULT_OK;
 }

@@ -19,8 +19,9 @@ bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out
 	struct value v, flag;
 
 	while (item_next_value(it, &v)) {
-		if (v.tag != ITEM_M || !attr_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) || out->label_ms == 0 ||
-		    !attr_s(v.body, "View", &out->view) || !attr_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
+		if (v.tag != ITEM_M || !attr_u64(v.body, "Label", UINT64_MAX / 1000, &out->label_ms) ||
+		    out->label_ms == 0 || !attr_s(v.body, "View", &out->view) ||
+		    !attr_u64(v.body, "Ended", UINT64_MAX / 1000, &out->ended_ms) ||
 		    !attr_u64(v.body, "FirstSplit", UINT64_MAX, &out->first_split))
 			return false;
 		out->ids_in_ms = item_get(v.body, BYTES_LIT("IdsInMs"), &flag);
@@ -43,9 +44,9 @@ bool op_stream_find(struct bytes definition, uint64_t label_ms, uint64_t now_ms,
 /* --- shards ------------------------------------------------------------------------------------------------------- */
 
 struct splits {
-	struct lineage *v;                         /* owned */
+	struct lineage *v; /* owned */
 	size_t n;
-	uint64_t begun, ended;                   /* of the stream, in microseconds; ended 0: not yet */
+	uint64_t begun, ended; /* of the stream, in microseconds; ended 0: not yet */
 };
 
 static struct splits splits_of(struct bytes definition, const struct op_stream *s)
@@ -56,10 +57,11 @@ static struct splits splits_of(struct bytes definition, const struct op_stream *
 
 	for (uint64_t place = 1; lineage_next(&it, &one); place++) {
 		/* The label is by a router's clock, which may have been ahead of the groups'. */
-		bool later = one.time > x.begun || (one.time < x.begun && s->first_split > 0 && place >= s->first_split);
+		bool later = one.time > x.begun ||
+		             (one.time < x.begun && s->first_split > 0 && place >= s->first_split);
 
 		if (!later || (x.ended > 0 && one.time >= x.ended))
-			continue;                        /* the stream did not see it */
+			continue; /* the stream did not see it */
 		MEM_PUSH(x.v, x.n, one);
 	}
 	return x;
@@ -71,7 +73,8 @@ static uint64_t end_of(const struct splits *x, uint64_t group, uint64_t after)
 	uint64_t first = x->ended;
 
 	for (size_t i = 0; i < x->n; i++)
-		if (x->v[i].parent == group && (x->v[i].time > after || after == x->begun) && (first == 0 || x->v[i].time < first))
+		if (x->v[i].parent == group && (x->v[i].time > after || after == x->begun) &&
+		    (first == 0 || x->v[i].time < first))
 			first = x->v[i].time;
 	return first;
 }
@@ -103,10 +106,13 @@ static void add(struct op_stream_shards *out, const struct op_stream_shard *s)
 }
 
 /* All shards that a group has had. */
-static void add_group(const struct splits *x, const struct route_range *p, uint64_t now_ms, struct op_stream_shards *out)
+static void add_group(const struct splits *x, const struct route_range *p, uint64_t now_ms,
+                      struct op_stream_shards *out)
 {
 	const struct lineage *birth = birth_of(x, p->group);
-	struct op_stream_shard s = { .after = birth != NULL ? birth->time : x->begun, .group = p->group, .low = p->low, .high = p->high };
+	struct op_stream_shard s = {
+		.after = birth != NULL ? birth->time : x->begun, .group = p->group, .low = p->low, .high = p->high
+	};
 
 	if (birth != NULL) {
 		s.parent_group = birth->parent;
@@ -128,10 +134,12 @@ static int by_id(const void *a, const void *b)
 {
 	const struct op_stream_shard *x = a, *y = b;
 
-	return x->after != y->after ? (x->after > y->after) - (x->after < y->after) : (x->group > y->group) - (x->group < y->group);
+	return x->after != y->after ? (x->after > y->after) - (x->after < y->after)
+	                            : (x->group > y->group) - (x->group < y->group);
 }
 
-void op_stream_shards(const struct route_whole *t, const struct op_stream *s, uint64_t now_ms, struct op_stream_shards *out)
+void op_stream_shards(const struct route_whole *t, const struct op_stream *s, uint64_t now_ms,
+                      struct op_stream_shards *out)
 {
 	struct splits x = splits_of(t->definition, s);
 

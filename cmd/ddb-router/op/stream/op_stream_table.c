@@ -7,11 +7,11 @@
 struct finding {
 	struct op_stream_arn arn;
 	op_stream_found *done;
-	bool deleted;                            /* the table with the ARN's name, if there is one, does not have the stream */
+	bool deleted; /* the table with the ARN's name, if there is one, does not have the stream */
 };
 
 void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
-		       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+                       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	uint8_t label[8];
 
@@ -22,7 +22,9 @@ void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
 /* An autoadmin of an earlier version keeps no such streams.  A question that was not answered has changed nothing. */
 enum result op_stream_deleted_result(enum result result)
 {
-	return result == RESULT_NOT_SUPPORTED ? RESULT_NO_TABLE : result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result;
+	return result == RESULT_NOT_SUPPORTED ? RESULT_NO_TABLE
+	       : result == RESULT_UNKNOWN     ? RESULT_UNAVAILABLE
+	                                      : result;
 }
 
 static void finish(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)

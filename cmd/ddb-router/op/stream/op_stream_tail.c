@@ -7,7 +7,7 @@
 
 struct record {
 	struct op_stream_at at;
-	size_t end;                              /* of its text, and the comma that follows */
+	size_t end; /* of its text, and the comma that follows */
 	size_t bytes;
 };
 
@@ -20,14 +20,14 @@ struct op_stream_tail {
 	struct shard shard;
 	struct op_stream_tails *all;
 	uint64_t used_ms;
-	struct op_stream_at from, upto;          /* it has all records behind `from`, up to `upto` */
+	struct op_stream_at from, upto; /* it has all records behind `from`, up to `upto` */
 	struct buf text;
 	struct record *v;
 	size_t n, cap;
 };
 
 struct op_stream_tails {
-	struct op_stream_tail *v;                /* uthash by shard */
+	struct op_stream_tail *v; /* uthash by shard */
 };
 
 struct op_stream_tails *op_stream_tails_new(void)
@@ -126,7 +126,8 @@ static size_t begin_of(const struct op_stream_tail *t, size_t i)
 	return i > 0 ? t->v[i - 1].end : 0;
 }
 
-bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at, unsigned limit, size_t bytes_max, struct op_stream_part *out)
+bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at, unsigned limit, size_t bytes_max,
+                         struct op_stream_part *out)
 {
 	size_t first, end;
 
@@ -134,7 +135,8 @@ bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at,
 		return false;
 	*out = (struct op_stream_part){ .n = 0 };
 	first = behind(t, at);
-	for (end = first; end < t->n && out->n < limit && (out->n == 0 || out->bytes + t->v[end].bytes <= bytes_max); end++) {
+	for (end = first; end < t->n && out->n < limit && (out->n == 0 || out->bytes + t->v[end].bytes <= bytes_max);
+	     end++) {
 		out->bytes += t->v[end].bytes;
 		out->n++;
 	}
@@ -172,7 +174,7 @@ static void forget(struct op_stream_tail *t, size_t n)
 void op_stream_tail_begin(struct op_stream_tail *t, struct op_stream_at from)
 {
 	if (t != NULL && op_stream_is_before(t->upto, from))
-		begin_anew(t, from);                     /* there would be a gap */
+		begin_anew(t, from); /* there would be a gap */
 }
 
 void op_stream_tail_add(struct op_stream_tail *t, struct op_stream_at at, struct bytes text, size_t bytes)

@@ -75,7 +75,7 @@ static void test_order(const struct op_index_spec *x, struct buf *err)
 	if (err->n > 0 || (hashes <= INDEX_KEY_PARTS_MAX && n - hashes <= INDEX_KEY_PARTS_MAX))
 		return;
 	buf_fmt(err, DJSON_PREFIX "Index KeySchema has more than %d %s keys for index: ", INDEX_KEY_PARTS_MAX,
-		hashes > INDEX_KEY_PARTS_MAX ? "HASH" : "RANGE");
+	        hashes > INDEX_KEY_PARTS_MAX ? "HASH" : "RANGE");
 	buf_bytes(err, x->name);
 }
 
@@ -92,7 +92,8 @@ static void test_local(const struct op_index_spec *x, const struct op_table_spec
 		buf_str(err, DJSON_PREFIX "Index KeySchema does not have a range key for index: ");
 		buf_bytes(err, x->name);
 	} else if (!bytes_eq(x->schema[0].a, s->schema[0].a)) {
-		buf_str(err, DJSON_PREFIX "Index KeySchema does not have the same leading hash key as table KeySchema for index: ");
+		buf_str(err, DJSON_PREFIX
+		        "Index KeySchema does not have the same leading hash key as table KeySchema for index: ");
 		buf_bytes(err, x->name);
 		buf_str(err, ". index hash key: ");
 		buf_bytes(err, x->schema[0].a);
@@ -121,7 +122,8 @@ static void test_projection(const struct op_index_spec *x, struct buf *err)
 	} else if (include != x->included_given) {
 		buf_str(err, DJSON_PREFIX "ProjectionType is ");
 		buf_bytes(err, x->projection);
-		buf_str(err, include ? ", but NonKeyAttributes is not specified" : ", but NonKeyAttributes is specified");
+		buf_str(err,
+		        include ? ", but NonKeyAttributes is not specified" : ", but NonKeyAttributes is specified");
 	} else if (includes_twice(x)) {
 		buf_str(err, "Cannot have two attributes with the same name");
 	}
@@ -130,7 +132,8 @@ static void test_projection(const struct op_index_spec *x, struct buf *err)
 void op_index_test_included(size_t n, struct buf *err)
 {
 	if (n > INDEX_PROJECTED_MAX)
-		buf_fmt(err, DJSON_PREFIX "NonKeyAttributes count exceeds the per-table limit of %d", INDEX_PROJECTED_MAX);
+		buf_fmt(err, DJSON_PREFIX "NonKeyAttributes count exceeds the per-table limit of %d",
+		        INDEX_PROJECTED_MAX);
 }
 
 void op_index_test_global(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
@@ -181,8 +184,9 @@ static void test_locals(const struct op_table_spec *s, struct buf *err)
 	if (s->local.n == 0)
 		buf_str(err, DJSON_PREFIX "List of LocalSecondaryIndexes is empty");
 	else if (s->schemas < 2)
-		buf_str(err, DJSON_PREFIX "Table KeySchema does not have a range key, which is required when specifying a "
-					  "LocalSecondaryIndex");
+		buf_str(err,
+		        DJSON_PREFIX "Table KeySchema does not have a range key, which is required when specifying a "
+		                     "LocalSecondaryIndex");
 	for (size_t i = 0; err->n == 0 && i < s->local.kept; i++) {
 		const struct op_index_spec *x = &s->local.v[i];
 
@@ -193,7 +197,8 @@ static void test_locals(const struct op_table_spec *s, struct buf *err)
 			duplicate(err, x->name);
 	}
 	if (err->n == 0 && s->local.n > INDEX_LOCAL_MAX)
-		buf_fmt(err, DJSON_PREFIX "Number of LocalSecondaryIndexes exceeds per-table limit of %d", INDEX_LOCAL_MAX);
+		buf_fmt(err, DJSON_PREFIX "Number of LocalSecondaryIndexes exceeds per-table limit of %d",
+		        INDEX_LOCAL_MAX);
 }
 
 static void test_globals(const struct op_table_spec *s, bool on_demand, struct buf *err)
@@ -210,7 +215,8 @@ static void test_globals(const struct op_table_spec *s, bool on_demand, struct b
 			duplicate(err, x->name);
 	}
 	if (err->n == 0 && s->global.n > INDEX_GLOBAL_MAX)
-		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d", INDEX_GLOBAL_MAX);
+		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
+		        INDEX_GLOBAL_MAX);
 }
 
 static void use(struct op_table_pair *used, size_t *n, const struct op_table_pair *schema, size_t schemas)
@@ -234,8 +240,9 @@ static void test_used(const struct op_table_spec *s, struct buf *err)
 	if (n == s->definitions)
 		return;
 	if (s->local.v == NULL && s->global.v == NULL) {
-		buf_str(err, DJSON_PREFIX "Number of attributes in KeySchema does not exactly match number of attributes defined in "
-		                          "AttributeDefinitions");
+		buf_str(err, DJSON_PREFIX
+		        "Number of attributes in KeySchema does not exactly match number of attributes defined in "
+		        "AttributeDefinitions");
 		return;
 	}
 	buf_str(err, DJSON_PREFIX "Some AttributeDefinitions are not used. AttributeDefinitions: ");
@@ -263,8 +270,8 @@ void op_index_test(const struct op_table_spec *s, bool on_demand, struct buf *er
 
 /* --- into a definition -------------------------------------------------------------------------------------------- */
 
-void op_index_put_pairs(struct item_build *b, const char *name, const struct op_table_pair *p, size_t n, const char *first,
-                        const char *second)
+void op_index_put_pairs(struct item_build *b, const char *name, const struct op_table_pair *p, size_t n,
+                        const char *first, const char *second)
 {
 	item_build_name(b, bytes_str(name));
 	item_build_open(b, ITEM_L);
@@ -342,7 +349,8 @@ bool op_index_names(struct bytes map, struct bytes attribute)
 	if (!item_get(map, BYTES_LIT("KeySchema"), &list) || list.tag != ITEM_L)
 		return false;
 	for (it = item_iter(list.body); item_next_value(&it, &v);)
-		if (v.tag == ITEM_M && item_get(v.body, BYTES_LIT("AttributeName"), &name) && bytes_eq(name.body, attribute))
+		if (v.tag == ITEM_M && item_get(v.body, BYTES_LIT("AttributeName"), &name) &&
+		    bytes_eq(name.body, attribute))
 			return true;
 	return false;
 }

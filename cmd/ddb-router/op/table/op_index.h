@@ -1,8 +1,9 @@
 /*
- * op_index: checks the secondary indexes in CreateTable and UpdateTable, and writes them to a table's definition (index.h).
- * There a global index also has ProvisionedThroughput, WarmThroughput and OnDemandThroughput, like a table
+ * op_index: checks the secondary indexes in CreateTable and UpdateTable, and writes them to a table's definition
+ * (index.h).  There a global index also has ProvisionedThroughput, WarmThroughput and OnDemandThroughput, like a table
  * (op_table_settings.h).
- * Source: the API reference; the developer guide on indexes.  Messages are the service's; the first mistake is appended to err.
+ * Source: the API reference; the developer guide on indexes.  Messages are the service's; the first mistake is appended
+ * to err.
  */
 #ifndef ROUTER_OP_TABLE_OP_INDEX_H
 #define ROUTER_OP_TABLE_OP_INDEX_H
@@ -24,13 +25,15 @@ void op_index_test_keys(const struct op_table_pair *schema, size_t n, const stru
 /* Write the lists of indexes into a new table's definition, an open item.  The indexes have passed op_index_test. */
 void op_index_put(struct item_build *b, const struct op_table_spec *s, bool on_demand);
 /* Write a list of maps, each with two strings. */
-void op_index_put_pairs(struct item_build *b, const char *name, const struct op_table_pair *p, size_t n, const char *first,
-                        const char *second);
-/* Write a new global index, a map, into an open list.  creating: with IndexStatus CREATING, because it must be filled. */
+void op_index_put_pairs(struct item_build *b, const char *name, const struct op_table_pair *p, size_t n,
+                        const char *first, const char *second);
+/*
+ * Write a new global index, a map, into an open list.  creating: with IndexStatus CREATING, because it must be filled.
+ */
 void op_index_put_global(struct item_build *b, const struct op_index_spec *x, bool on_demand, bool creating);
 /* Does one of the key schemas of a definition, of the table or its indexes, name this attribute? */
 bool op_index_uses(struct bytes definition, struct bytes attribute);
-bool op_index_names(struct bytes schema_of, struct bytes attribute);     /* the KeySchema of this map */
+bool op_index_names(struct bytes schema_of, struct bytes attribute); /* the KeySchema of this map */
 /* The global index of this name in a definition; ITEM_EMPTY: there is none. */
 struct bytes op_index_in(struct bytes definition, struct bytes name);
 /* Does a global index of a definition serve, according to an older routing map? */

@@ -40,23 +40,32 @@ void op_index_change_test(const struct op_table_spec *s, struct buf *err)
 		const struct op_index_spec *x = &list->v[i];
 
 		if (x->actions == 0)
-			buf_str(err, DJSON_PREFIX "One of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
-					          "GlobalSecondaryIndexUpdate.Delete must not be null");
+			buf_str(err, DJSON_PREFIX
+			        "One of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
+			        "GlobalSecondaryIndexUpdate.Delete must not be null");
 		else if (!is_one(x->actions))
-			buf_str(err, DJSON_PREFIX "Only one of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
-					          "GlobalSecondaryIndexUpdate.Delete can be specified");
+			buf_str(err, DJSON_PREFIX
+			        "Only one of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, "
+			        "GlobalSecondaryIndexUpdate.Delete can be specified");
 		for (size_t j = 0; err->n == 0 && j < i; j++)
 			if (bytes_eq(list->v[j].name, x->name))
-				say(err, DJSON_PREFIX "Only one global secondary index update per index is allowed simultaneously. Index: ",
+				say(err,
+				    DJSON_PREFIX "Only one global secondary index update per index is allowed "
+				                 "simultaneously. Index: ",
 				    x->name);
 		if (err->n == 0 && x->actions == OP_INDEX_CREATE)
 			op_index_test_global(x, s, err);
-		if (err->n == 0 && x->actions == OP_INDEX_UPDATE && !x->t.units_given && !x->t.limits_given && !x->t.warm_given)
-			say(err, DJSON_PREFIX "At least one of ProvisionedThroughput, OnDemandThroughput or WarmThroughput is required for "
-					      "index: ", x->name);
+		if (err->n == 0 && x->actions == OP_INDEX_UPDATE && !x->t.units_given && !x->t.limits_given &&
+		    !x->t.warm_given)
+			say(err,
+			    DJSON_PREFIX "At least one of ProvisionedThroughput, OnDemandThroughput or WarmThroughput "
+			                 "is required for "
+			                 "index: ",
+			    x->name);
 	}
 	if (err->n == 0 && list->n > list->kept)
-		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d", INDEX_GLOBAL_MAX);
+		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
+		        INDEX_GLOBAL_MAX);
 }
 
 /* --- at this moment ----------------------------------------------------------------------------------------------- */
@@ -100,8 +109,10 @@ static size_t online(const struct op_table_spec *s, struct bytes but)
 	return n;
 }
 
-/* A table cannot be updated before a new index is being filled, and while an index is deleted.  An index that is being filled may be
- * deleted. */
+/*
+ * A table cannot be updated before a new index is being filled, and while an index is deleted.  An index that is being
+ * filled may be deleted.
+ */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err)
 {
 	struct item_iter it = indexes(old, "GlobalSecondaryIndexes");
@@ -111,7 +122,8 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
 	while (item_next_value(&it, &v)) {
 		bool creating = has(v.body, "IndexStatus", "CREATING");
 
-		if (creating && item_get(v.body, BYTES_LIT("Backfilling"), &backfilling) && backfilling.tag == ITEM_TRUE)
+		if (creating && item_get(v.body, BYTES_LIT("Backfilling"), &backfilling) &&
+		    backfilling.tag == ITEM_TRUE)
 			filling |= online(s, name_of(v.body)) > 0;
 		else
 			busy |= creating || has(v.body, "IndexStatus", "DELETING");
@@ -121,7 +133,8 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
 		return RESULT_IN_USE;
 	}
 	if (filling) {
-		buf_str(err, "Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously per table");
+		buf_str(err, "Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously "
+		             "per table");
 		return RESULT_LIMIT;
 	}
 	return RESULT_OK;
@@ -179,7 +192,8 @@ static void test_room(const struct change *c)
 			n++;
 		}
 	if (n > INDEX_GLOBAL_MAX)
-		buf_fmt(c->err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d", INDEX_GLOBAL_MAX);
+		buf_fmt(c->err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
+		        INDEX_GLOBAL_MAX);
 	else
 		op_index_test_included(included, c->err);
 }
@@ -195,20 +209,26 @@ static void test_units(const struct change *c)
 
 		if (x != NULL && (x->actions == OP_INDEX_DELETE || x->t.units_given))
 			continue;
-		say(c->err, first ? DJSON_PREFIX "ProvisionedThroughput must be specified for index: " : ",", name_of(v.body));
+		say(c->err, first ? DJSON_PREFIX "ProvisionedThroughput must be specified for index: " : ",",
+		    name_of(v.body));
 		first = false;
 	}
 	for (size_t i = 0; c->err->n == 0 && i < c->s->updates.kept; i++) {
 		const struct op_index_spec *x = &c->s->updates.v[i];
 
 		if (c->on_demand && x->t.units_given) {
-			say(c->err, DJSON_PREFIX "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: ", x->name);
+			say(c->err,
+			    DJSON_PREFIX
+			    "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: ",
+			    x->name);
 			buf_str(c->err, " when BillingMode is PAY_PER_REQUEST");
 		} else if (x->actions == OP_INDEX_CREATE) {
 			op_index_test_throughput(x, c->on_demand, c->err);
-		} else if (x->t.units_given && (x->t.read.v > OP_TABLE_UNITS_MAX || x->t.write.v > OP_TABLE_UNITS_MAX)) {
-			buf_str(c->err, "This operation cannot be performed with given input values. Please contact DynamoDB service "
-					"team for more info: Action Blocked: IndexUpdate");
+		} else if (x->t.units_given &&
+		           (x->t.read.v > OP_TABLE_UNITS_MAX || x->t.write.v > OP_TABLE_UNITS_MAX)) {
+			buf_str(c->err, "This operation cannot be performed with given input values. Please contact "
+			                "DynamoDB service "
+			                "team for more info: Action Blocked: IndexUpdate");
 		}
 	}
 }
@@ -288,8 +308,8 @@ static enum result set(struct change *c, const struct op_index_spec *x, struct o
 
 static bool is_changed(struct bytes name)
 {
-	return bytes_is(name, "ProvisionedThroughput") || bytes_is(name, "WarmThroughput") || bytes_is(name, "OnDemandThroughput") ||
-	       bytes_is(name, "IndexStatus");
+	return bytes_is(name, "ProvisionedThroughput") || bytes_is(name, "WarmThroughput") ||
+	       bytes_is(name, "OnDemandThroughput") || bytes_is(name, "IndexStatus");
 }
 
 static enum result put_old(struct change *c, struct bytes map)
@@ -339,11 +359,16 @@ static enum result put_indexes(struct change *c)
 	return r;
 }
 
-enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms, struct item_build *b,
-                            struct buf *err)
+enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms,
+                            struct item_build *b, struct buf *err)
 {
-	struct change c = { .s = s, .old = old, .on_demand = on_demand, .was_on_demand = op_table_settings_of(old, now_ms).on_demand,
-			    .now_ms = now_ms, .b = b, .err = err };
+	struct change c = { .s = s,
+		            .old = old,
+		            .on_demand = on_demand,
+		            .was_on_demand = op_table_settings_of(old, now_ms).on_demand,
+		            .now_ms = now_ms,
+		            .b = b,
+		            .err = err };
 	struct item_iter it = indexes(old, "GlobalSecondaryIndexes");
 	enum result r;
 

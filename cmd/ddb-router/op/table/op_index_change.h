@@ -1,8 +1,8 @@
 /*
- * op_index_change: applies UpdateTable to the global secondary indexes in a table's definition.  It adds a new index without an
- * Id, and gives an index that shall be deleted the IndexStatus DELETING.  Autoadmin does the rest.
- * Source: the API reference, UpdateTable; the developer guide, "Managing global secondary indexes".  Does not: read a clock,
- * ask anybody.
+ * op_index_change: applies UpdateTable to the global secondary indexes in a table's definition.  It adds a new index
+ * without an Id, and gives an index that shall be deleted the IndexStatus DELETING.  Autoadmin does the rest.
+ * Source: the API reference, UpdateTable; the developer guide, "Managing global secondary indexes".  Does not: read a
+ * clock, ask anybody.
  */
 #ifndef ROUTER_OP_TABLE_OP_INDEX_CHANGE_H
 #define ROUTER_OP_TABLE_OP_INDEX_CHANGE_H
@@ -13,8 +13,8 @@
 void op_index_change_test(const struct op_table_spec *s, struct buf *err);
 bool op_index_change_creates(const struct op_table_spec *s);
 /*
- * May a table with the definition old be updated now?  RESULT_OK; or RESULT_IN_USE or RESULT_LIMIT, with the reason appended,
- * while an index is being created or deleted.
+ * May a table with the definition old be updated now?  RESULT_OK; or RESULT_IN_USE or RESULT_LIMIT, with the reason
+ * appended, while an index is being created or deleted.
  */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err);
 /*
@@ -22,7 +22,7 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
  *   on_demand  the table's billing afterwards
  * RESULT_OK, or the refusal, with its text appended unless there is one for it in result.def.
  */
-enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms, struct item_build *b,
-                            struct buf *err);
+enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms,
+                            struct item_build *b, struct buf *err);
 
 #endif

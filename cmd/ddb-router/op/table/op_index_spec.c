@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 
-#define PREFIX_MAX 80                            /* "globalSecondaryIndexUpdates.1.member.create" */
+#define PREFIX_MAX 80 /* "globalSecondaryIndexUpdates.1.member.create" */
 
 size_t op_index_spec_keys(const struct op_index_spec *x)
 {
@@ -47,7 +47,7 @@ static enum djson_result read_projection(struct json_read *r, void *to, struct d
 {
 	struct op_index_spec *x = to;
 	struct op_table_field f[] = { OP_TABLE_FIELD("ProjectionType", JSON_STRING),
-				      OP_TABLE_FIELD_OF("NonKeyAttributes", read_included, x) };
+		                      OP_TABLE_FIELD_OF("NonKeyAttributes", read_included, x) };
 	enum djson_result result = op_table_model_read(r, f, 2, e);
 
 	x->projection_given = true;
@@ -60,7 +60,8 @@ static enum djson_result read_one(struct json_read *r, void *to, struct djson_er
 {
 	struct op_index_spec *x = to;
 	struct op_table_field f[] = {
-		OP_TABLE_FIELD("IndexName", JSON_STRING), OP_TABLE_FIELD_OF("KeySchema", read_schema, x),
+		OP_TABLE_FIELD("IndexName", JSON_STRING),
+		OP_TABLE_FIELD_OF("KeySchema", read_schema, x),
 		OP_TABLE_FIELD_OF("Projection", read_projection, x),
 		OP_TABLE_FIELD_OF("ProvisionedThroughput", op_table_model_read_units, &x->t),
 		OP_TABLE_FIELD_OF("OnDemandThroughput", op_table_model_read_limits, &x->t),
@@ -76,8 +77,9 @@ static enum djson_result read_one(struct json_read *r, void *to, struct djson_er
 static enum djson_result read_update(struct json_read *r, void *to, struct djson_error *e)
 {
 	struct op_index_spec *x = to;
-	struct op_table_field f[] = { OP_TABLE_FIELD_OF("Update", read_one, x), OP_TABLE_FIELD_OF("Create", read_one, x),
-				      OP_TABLE_FIELD_OF("Delete", read_one, x) };
+	struct op_table_field f[] = { OP_TABLE_FIELD_OF("Update", read_one, x),
+		                      OP_TABLE_FIELD_OF("Create", read_one, x),
+		                      OP_TABLE_FIELD_OF("Delete", read_one, x) };
 	enum djson_result result = op_table_model_read(r, f, 3, e);
 
 	for (size_t i = 0; i < 3; i++)
@@ -86,7 +88,8 @@ static enum djson_result read_update(struct json_read *r, void *to, struct djson
 }
 
 static enum djson_result read_list(struct json_read *r, struct op_index_list *list, size_t max,
-                                   enum djson_result (*each)(struct json_read *r, void *to, struct djson_error *e), struct djson_error *e)
+                                   enum djson_result (*each)(struct json_read *r, void *to, struct djson_error *e),
+                                   struct djson_error *e)
 {
 	struct op_index_spec beyond;
 
@@ -161,7 +164,8 @@ static void test_projection(struct api_req *q, const char *where, const struct o
 		api_constraint(q, path, BYTES_NONE, "Member must not be null");
 	snprintf(path, sizeof path, "%s.projection.projectionType", where);
 	if (x->projection.p != NULL)
-		op_table_model_test_word(q, path, x->projection, types, "Member must satisfy enum value set: [ALL, INCLUDE, KEYS_ONLY]");
+		op_table_model_test_word(q, path, x->projection, types,
+		                         "Member must satisfy enum value set: [ALL, INCLUDE, KEYS_ONLY]");
 	snprintf(path, sizeof path, "%s.projection.nonKeyAttributes", where);
 	if (x->included_given)
 		test_included_length(q, path, x);

@@ -29,8 +29,8 @@ void op_info_endpoints(struct api_req *q)
 
 void op_info_limits(struct api_req *q)
 {
-	static const char *const names[] = { "AccountMaxReadCapacityUnits", "AccountMaxWriteCapacityUnits", "TableMaxReadCapacityUnits",
-					     "TableMaxWriteCapacityUnits" };
+	static const char *const names[] = { "AccountMaxReadCapacityUnits", "AccountMaxWriteCapacityUnits",
+		                             "TableMaxReadCapacityUnits", "TableMaxWriteCapacityUnits" };
 	static const uint64_t usual[] = { 80000, 80000, 40000, 40000 };
 	const struct throughput_limits *f = &q->r->figures;
 	const uint64_t given[] = { f->account_read, f->account_write, f->table_read, f->table_write };
@@ -43,7 +43,7 @@ void op_info_limits(struct api_req *q)
 	api_end(q);
 }
 
-/* --- what no table has: nothing here can make it, and that is the answer -------------------------------------------- */
+/* --- what no table has: nothing here can make it, and that is the answer ------------------------------------------ */
 
 void op_info_none(struct api_req *q)
 {
@@ -113,7 +113,8 @@ static void policy(struct api_req *q, enum result result, const struct msg_admin
 	struct bytes arn = q->m[API_RESOURCE_ARN].s;
 
 	if (op_table_given(q, result, m))
-		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s", BYTES_ARG(arn));
+		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s",
+		           BYTES_ARG(arn));
 }
 
 void op_info_policy(struct api_req *q)

@@ -61,7 +61,8 @@ static void refuse_arn(struct api_req *q, struct bytes arn)
 	if (q->m[API_TAG_KEYS].given)
 		api_fail(q, RESULT_NO_TABLE, BYTES_NONE);
 	else
-		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: ResourcArn: %.*s not found", BYTES_ARG(arn));
+		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: ResourcArn: %.*s not found",
+		           BYTES_ARG(arn));
 }
 
 bool op_table_given(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -86,7 +87,9 @@ static bool is_older(const struct route_table *t, struct bytes definition)
 	       t->table.version < version;
 }
 
-/* Autoadmin may know a table, or an index, before memds does.  Until memds knows it, requests for its items would fail. */
+/*
+ * Autoadmin may know a table, or an index, before memds does.  Until memds knows it, requests for its items would fail.
+ */
 static void mapped(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
@@ -94,8 +97,11 @@ static void mapped(void *arg, enum result result, struct route_table *t)
 	struct bytes definition = buf_view(q->own);
 	bool waits = serves && t != NULL && is_older(t, definition) && !op_index_all_known(definition, &t->indexes);
 
-	answer_table(q, definition, (struct op_table_view){ .status = !serves ? "CREATING" : waits ? "UPDATING" : NULL,
-							    .map = waits ? &t->indexes : NULL });
+	answer_table(q, definition,
+	             (struct op_table_view){ .status = !serves ? "CREATING"
+	                                               : waits ? "UPDATING"
+	                                                       : NULL,
+	                                     .map = waits ? &t->indexes : NULL });
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -138,7 +144,8 @@ static void to_edit(struct api_req *q, enum result result, const struct msg_admi
 	if (!op_table_given(q, result, m))
 		return;
 	if (item_get(m->body, BYTES_LIT("TableStatus"), &status) && bytes_is(status.body, "CREATING")) {
-		api_refuse(q, RESULT_IN_USE, "Attempt to change a resource which is still in use: Table is being created: %.*s",
+		api_refuse(q, RESULT_IN_USE,
+		           "Attempt to change a resource which is still in use: Table is being created: %.*s",
 		           BYTES_ARG(s->name));
 		return;
 	}

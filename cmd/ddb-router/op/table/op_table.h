@@ -6,10 +6,10 @@
 
 /* Where a TableDescription differs from the table's definition; NULL: it does not. */
 struct op_table_view {
-	const char *region;                      /* of ARNs; never NULL */
+	const char *region; /* of ARNs; never NULL */
 	const char *status;
-	const struct index_set *map;             /* of an older routing map: global indexes that do not serve there are CREATING */
-	struct bytes old;                        /* the definition before an update that is shown as going on: the units are taken from it */
+	const struct index_set *map; /* of an older routing map: global indexes that do not serve there are CREATING */
+	struct bytes old; /* the definition before an update that is shown as going on: the units are taken from it */
 };
 
 /* Write a definition as the API's TableDescription. */
@@ -18,8 +18,8 @@ void op_table_write(struct json_write *w, struct bytes definition, struct op_tab
 void op_table_write_deleted(struct json_write *w, struct bytes definition, const char *region);
 
 /*
- * Make the definition of a new table from the members of CreateTable, in q->item.  Their constraints are met.  False: the first mistake is
- * appended to q->failed.
+ * Make the definition of a new table from the members of CreateTable, in q->item.  Their constraints are met.  False:
+ * the first mistake is appended to q->failed.
  */
 bool op_table_create_define(struct api_req *q);
 
@@ -30,8 +30,9 @@ bool op_table_given(struct api_req *q, enum result result, const struct msg_admi
 
 /*
  * Change the definition of a table that is active.  q->own is a struct op_table_spec.
- *   change   puts the attributes that autoadmin shall set in the definition old, and its Version, into q->item.  Returns RESULT_OK, or a
- *            refusal with its text in q->failed.  It is called again if another request has changed the definition meanwhile.
+ *   change   puts the attributes that autoadmin shall set in the definition old, and its Version, into q->item.
+ *            Returns RESULT_OK, or a refusal with its text in q->failed.  It is called again if another request has
+ *            changed the definition meanwhile.
  *   changed  answers the request; definition is the new one
  */
 void op_table_edit(struct api_req *q, struct bytes name, enum result (*change)(struct api_req *q, struct bytes old),

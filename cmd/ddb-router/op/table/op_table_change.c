@@ -12,7 +12,7 @@ struct change {
 	const struct op_table_spec *s;
 	struct bytes old;
 	struct op_table_settings now;
-	bool on_demand;                          /* afterwards */
+	bool on_demand; /* afterwards */
 	uint64_t now_ms;
 	struct item_build *b;
 	struct buf *err;
@@ -28,10 +28,21 @@ static bool given(const struct api_req *q, enum api_member m)
 /* Does the request have members other than these two? */
 static bool others(const struct api_req *q, enum api_member a, enum api_member b)
 {
-	static const uint8_t all[] = { API_PROVISIONED_THROUGHPUT, API_BILLING_MODE, API_ON_DEMAND_THROUGHPUT, API_STREAM, API_SSE,
-				       API_TABLE_CLASS, API_DELETION_PROTECTION, API_WARM_THROUGHPUT, API_GLOBAL_INDEX_UPDATES,
-				       API_REPLICA_UPDATES, API_MULTI_REGION, API_GLOBAL_TABLE_WITNESSES, API_GLOBAL_TABLE_SETTINGS,
-				       API_DISASSOCIATION_PROTECTION, API_VECTOR_INDEX_UPDATES };
+	static const uint8_t all[] = { API_PROVISIONED_THROUGHPUT,
+		                       API_BILLING_MODE,
+		                       API_ON_DEMAND_THROUGHPUT,
+		                       API_STREAM,
+		                       API_SSE,
+		                       API_TABLE_CLASS,
+		                       API_DELETION_PROTECTION,
+		                       API_WARM_THROUGHPUT,
+		                       API_GLOBAL_INDEX_UPDATES,
+		                       API_REPLICA_UPDATES,
+		                       API_MULTI_REGION,
+		                       API_GLOBAL_TABLE_WITNESSES,
+		                       API_GLOBAL_TABLE_SETTINGS,
+		                       API_DISASSOCIATION_PROTECTION,
+		                       API_VECTOR_INDEX_UPDATES };
 
 	for (size_t i = 0; i < sizeof all; i++)
 		if (all[i] != a && all[i] != b && given(q, all[i]))
@@ -54,7 +65,8 @@ static const char *not_alone(const struct api_req *q)
 		return "Replica modification must be the only operation in the request";
 	if (given(q, API_ON_DEMAND_THROUGHPUT) && (given(q, API_STREAM) || given(q, API_PROVISIONED_THROUGHPUT)))
 		return "OnDemandThroughput can only be combined with BillingMode in an UpdateTable request";
-	if (given(q, API_STREAM) && (given(q, API_PROVISIONED_THROUGHPUT) || api_is(q, API_BILLING_MODE, "PROVISIONED")))
+	if (given(q, API_STREAM) &&
+	    (given(q, API_PROVISIONED_THROUGHPUT) || api_is(q, API_BILLING_MODE, "PROVISIONED")))
 		return "You cannot modify stream status while updating table IOPS";
 	return NULL;
 }
@@ -63,8 +75,8 @@ static void test_stream(const struct api_req *q, const struct op_table_spec *s, 
 {
 	if (!given(q, API_STREAM) || s->stream == (s->view.p != NULL))
 		return;
-	buf_str(err, s->stream ? DJSON_PREFIX "If stream is being enabled then UpdateViewType is required" :
-		DJSON_PREFIX "If stream is being disabled, then UpdateViewType must not be specified");
+	buf_str(err, s->stream ? DJSON_PREFIX "If stream is being enabled then UpdateViewType is required"
+	                       : DJSON_PREFIX "If stream is being disabled, then UpdateViewType must not be specified");
 }
 
 void op_table_change_test(struct api_req *q, struct buf *err)
@@ -73,15 +85,18 @@ void op_table_change_test(struct api_req *q, struct buf *err)
 	const char *alone = not_alone(q);
 
 	if (!others(q, API_NO_MEMBER, API_NO_MEMBER))
-		buf_str(err, "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates, "
-			     "SSESpecification, ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, MultiRegionConsistency, "
-			     "DeletionProtectionEnabled, OnDemandThroughput, WarmThroughput or TableClass is required");
+		buf_str(err, "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, "
+		             "GlobalSecondaryIndexUpdates, "
+		             "SSESpecification, ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, "
+		             "MultiRegionConsistency, "
+		             "DeletionProtectionEnabled, OnDemandThroughput, WarmThroughput or TableClass is required");
 	else if (alone != NULL)
 		buf_fmt(err, DJSON_PREFIX "%s", alone);
 	else if (api_is(q, API_BILLING_MODE, "PROVISIONED") && !given(q, API_PROVISIONED_THROUGHPUT))
 		buf_str(err, DJSON_PREFIX "ProvisionedThroughput must be specified when BillingMode is PROVISIONED");
 	else if (api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST") && given(q, API_PROVISIONED_THROUGHPUT))
-		buf_str(err, DJSON_PREFIX "ProvisionedThroughput cannot be specified when BillingMode is PAY_PER_REQUEST");
+		buf_str(err,
+		        DJSON_PREFIX "ProvisionedThroughput cannot be specified when BillingMode is PAY_PER_REQUEST");
 	else
 		op_table_units_test(&s->t, BYTES_NONE, err);
 	if (err->n == 0)
@@ -102,7 +117,7 @@ void op_table_change_test_sse(const struct op_table_spec *s, struct buf *err)
 	if (!op_table_change_encrypts(s)) {
 		if (s->sse_type.p != NULL || s->sse_key.p != NULL)
 			buf_fmt(err, DJSON_PREFIX "%s can not be specified if Enabled is false",
-				s->sse_type.p != NULL ? "SSEType" : "KMSMasterKeyId");
+			        s->sse_type.p != NULL ? "SSEType" : "KMSMasterKeyId");
 	} else if (bytes_is(s->sse_type, "AES256")) {
 		buf_str(err, DJSON_PREFIX "SSEType AES256 is not supported");
 	} else if (s->sse_key.p != NULL && s->sse_type.p == NULL) {
@@ -131,8 +146,9 @@ static enum result invalid(const struct change *c, const char *text)
 static enum result to_on_demand(struct change *c)
 {
 	if (given(c->q, API_PROVISIONED_THROUGHPUT))
-		return invalid(c, DJSON_PREFIX "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "
-					       "PAY_PER_REQUEST");
+		return invalid(c, DJSON_PREFIX
+		               "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "
+		               "PAY_PER_REQUEST");
 	if (c->now.on_demand)
 		return RESULT_OK;
 	op_table_units_end(&c->now);
@@ -155,7 +171,7 @@ static enum result to_units(struct change *c)
 	if (on_demand) {
 		since = op_table_settings_time(c->old, "LastUpdateToPayPerRequestDateTime");
 		op_table_settings_put_time(c->b, "LastUpdateToPayPerRequestDateTime",
-					   since > 0 ? since : op_table_settings_time(c->old, "CreationDateTime"));
+		                           since > 0 ? since : op_table_settings_time(c->old, "CreationDateTime"));
 		put_null(c->b, "OnDemandThroughput");
 	}
 	op_table_settings_put_throughput(c->b, &c->now);
@@ -205,8 +221,9 @@ static enum result stream(struct change *c)
 	bool enabled = item_get(c->old, BYTES_LIT("StreamSpecification"), &v);
 
 	if (c->s->stream == enabled) {
-		buf_fmt(c->err, "%s: TableName: %.*s", enabled ? "Table already has an enabled stream" : "Table has no stream to disable",
-			BYTES_ARG(name));
+		buf_fmt(c->err, "%s: TableName: %.*s",
+		        enabled ? "Table already has an enabled stream" : "Table has no stream to disable",
+		        BYTES_ARG(name));
 		return RESULT_INVALID;
 	}
 	if (enabled)
@@ -222,9 +239,12 @@ static enum result encryption(struct change *c)
 	bool encrypted = item_get(c->old, BYTES_LIT("SSEDescription"), &old) && old.tag == ITEM_M;
 
 	if (op_table_change_encrypts(c->s)) {
-		if (encrypted && item_get(old.body, BYTES_LIT("KMSMasterKeyArn"), &arn) && bytes_eq(arn.body, c->s->sse_key))
-			return invalid(c, DJSON_PREFIX "Table is already encrypted with given KMSMasterKeyId. Use KMSMasterKeyId parameter "
-					               "if you want to change Master Key");
+		if (encrypted && item_get(old.body, BYTES_LIT("KMSMasterKeyArn"), &arn) &&
+		    bytes_eq(arn.body, c->s->sse_key))
+			return invalid(
+				c, DJSON_PREFIX
+				"Table is already encrypted with given KMSMasterKeyId. Use KMSMasterKeyId parameter "
+				"if you want to change Master Key");
 		op_table_settings_put_sse(c->b, c->s, c->q->region);
 		return RESULT_OK;
 	}
@@ -238,7 +258,8 @@ static void class(struct change *c)
 {
 	struct bytes wanted = c->q->m[API_TABLE_CLASS].s;
 	struct value old;
-	bool same = item_get(c->old, BYTES_LIT("TableClass"), &old) ? bytes_eq(old.body, wanted) : bytes_is(wanted, "STANDARD");
+	bool same = item_get(c->old, BYTES_LIT("TableClass"), &old) ? bytes_eq(old.body, wanted)
+	                                                            : bytes_is(wanted, "STANDARD");
 
 	if (same)
 		return;
@@ -252,8 +273,9 @@ static bool is_defined(struct bytes list, const struct op_table_pair *p)
 	struct value v, name, type;
 
 	while (item_next_value(&it, &v))
-		if (v.tag == ITEM_M && item_get(v.body, BYTES_LIT("AttributeName"), &name) && bytes_eq(name.body, p->a) &&
-		    item_get(v.body, BYTES_LIT("AttributeType"), &type) && bytes_eq(type.body, p->b))
+		if (v.tag == ITEM_M && item_get(v.body, BYTES_LIT("AttributeName"), &name) &&
+		    bytes_eq(name.body, p->a) && item_get(v.body, BYTES_LIT("AttributeType"), &type) &&
+		    bytes_eq(type.body, p->b))
 			return true;
 	return false;
 }
@@ -296,8 +318,13 @@ static enum result definitions(const struct change *c)
 
 enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms, struct item_build *b, struct buf *err)
 {
-	struct change c = { .q = q, .s = op_table_spec_of(q), .old = old, .now = op_table_settings_of(old, now_ms), .now_ms = now_ms, .b = b,
-			    .err = err };
+	struct change c = { .q = q,
+		            .s = op_table_spec_of(q),
+		            .old = old,
+		            .now = op_table_settings_of(old, now_ms),
+		            .now_ms = now_ms,
+		            .b = b,
+		            .err = err };
 	enum result r = op_index_change_may(c.s, q->m[API_TABLE_NAME].s, old, err);
 
 	c.on_demand = given(q, API_BILLING_MODE) ? api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST") : c.now.on_demand;
@@ -319,6 +346,7 @@ enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms
 	if (r == RESULT_OK && given(q, API_TABLE_CLASS))
 		class(&c);
 	if (r == RESULT_OK && given(q, API_DELETION_PROTECTION))
-		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")), item_build_bool(b, q->m[API_DELETION_PROTECTION].i != 0);
+		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")),
+			item_build_bool(b, q->m[API_DELETION_PROTECTION].i != 0);
 	return r == RESULT_OK && item_build_close(b) ? RESULT_OK : r;
 }

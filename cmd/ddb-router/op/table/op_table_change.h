@@ -14,10 +14,11 @@ void op_table_change_test(struct api_req *q, struct buf *err);
  *   now_ms  since 1970
  * RESULT_OK, or RESULT_INVALID or RESULT_LIMIT with the reason appended to err.
  */
-enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms, struct item_build *b, struct buf *err);
+enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms, struct item_build *b,
+                            struct buf *err);
 
 /* Check a specification by itself.  Mistakes are appended to err. */
 void op_table_change_test_sse(const struct op_table_spec *s, struct buf *err);
-bool op_table_change_encrypts(const struct op_table_spec *s);  /* with a key that somebody asked for */
+bool op_table_change_encrypts(const struct op_table_spec *s); /* with a key that somebody asked for */
 
 #endif

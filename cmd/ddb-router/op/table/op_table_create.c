@@ -1,6 +1,6 @@
 /*
- * CreateTable: makes a definition from the request.  Autoadmin creates the table, or refuses if it exists.  Messages are those
- * of the service.
+ * CreateTable: makes a definition from the request.  Autoadmin creates the table, or refuses if it exists.  Messages
+ * are those of the service.
  */
 #include "base/clock.h"
 #include "op/table/op_index.h"
@@ -9,10 +9,25 @@
 #include "op/table/op_tag.h"
 
 const uint8_t op_table_create_members[] = {
-	API_ATTRIBUTE_DEFINITIONS | API_REQUIRED, API_TABLE_NAME, API_KEY_SCHEMA | API_REQUIRED, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT,
-	API_TABLE_CLASS, API_DELETION_PROTECTION, API_WARM_THROUGHPUT, API_ON_DEMAND_THROUGHPUT, API_LOCAL_INDEXES, API_GLOBAL_INDEXES,
-	API_STREAM, API_SSE, API_TAGS, API_RESOURCE_POLICY, API_GLOBAL_TABLE_SOURCE, API_GLOBAL_TABLE_SETTINGS,
-	API_VECTOR_INDEXES, API_NO_MEMBER
+	API_ATTRIBUTE_DEFINITIONS | API_REQUIRED,
+	API_TABLE_NAME,
+	API_KEY_SCHEMA | API_REQUIRED,
+	API_BILLING_MODE,
+	API_PROVISIONED_THROUGHPUT,
+	API_TABLE_CLASS,
+	API_DELETION_PROTECTION,
+	API_WARM_THROUGHPUT,
+	API_ON_DEMAND_THROUGHPUT,
+	API_LOCAL_INDEXES,
+	API_GLOBAL_INDEXES,
+	API_STREAM,
+	API_SSE,
+	API_TAGS,
+	API_RESOURCE_POLICY,
+	API_GLOBAL_TABLE_SOURCE,
+	API_GLOBAL_TABLE_SETTINGS,
+	API_VECTOR_INDEXES,
+	API_NO_MEMBER,
 };
 
 /* --- what belongs together ---------------------------------------------------------------------------------------- */
@@ -21,8 +36,9 @@ static void test_stream(const struct api_req *q, const struct op_table_spec *c, 
 {
 	if (!q->m[API_STREAM].given || c->stream == (c->view.p != NULL))
 		return;
-	buf_str(err, c->stream ? DJSON_PREFIX "Table is being created with a stream enabled, UpdateViewType is required" :
-		DJSON_PREFIX "Table is being created with a stream disabled, UpdateViewType should not be specified");
+	buf_str(err, c->stream ? DJSON_PREFIX "Table is being created with a stream enabled, UpdateViewType is required"
+	                       : DJSON_PREFIX
+	                     "Table is being created with a stream disabled, UpdateViewType should not be specified");
 }
 
 /* The first mistake, appended; nothing if there is none. */
@@ -34,7 +50,8 @@ static void test_billing(const struct api_req *q, const struct op_table_spec *c,
 		buf_str(err, DJSON_PREFIX "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when "
 		                          "BillingMode is PAY_PER_REQUEST");
 	else if (!on_demand && !units)
-		buf_str(err, DJSON_PREFIX "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is PROVISIONED");
+		buf_str(err, DJSON_PREFIX "ReadCapacityUnits and WriteCapacityUnits must both be specified when "
+		                          "BillingMode is PROVISIONED");
 	else
 		op_table_units_test(&c->t, BYTES_NONE, err);
 	if (err->n == 0)
@@ -69,7 +86,8 @@ static void build(struct api_req *q, const struct op_table_spec *c)
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TABLE_NAME].s);
 	op_index_put_pairs(b, "AttributeDefinitions", c->definition, c->definitions, "AttributeName", "AttributeType");
 	op_index_put_pairs(b, "KeySchema", c->schema, c->schemas, "AttributeName", "KeyType");
-	item_build_name(b, BYTES_LIT("BillingMode")), item_build_s(b, bytes_str(on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	item_build_name(b, BYTES_LIT("BillingMode")),
+		item_build_s(b, bytes_str(on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
 	op_index_put(b, c, on_demand);
 	op_table_settings_put_throughput(b, &t);
 	if (c->t.warm_given)

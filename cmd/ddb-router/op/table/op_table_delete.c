@@ -1,6 +1,6 @@
 /*
- * DeleteTable.  A table with point-in-time recovery leaves a backup: it is made first, because the log of a deleted table is gone.
- * For the same reason it waits for the backups that users have asked for.
+ * DeleteTable.  A table with point-in-time recovery leaves a backup: it is made first, because the log of a deleted
+ * table is gone.  For the same reason it waits for the backups that users have asked for.
  * Source: developer guide, point-in-time recovery, for its name.
  */
 #include <stdlib.h>
@@ -10,17 +10,17 @@
 #include "op/backup/op_backup.h"
 #include "route/pause.h"
 
-#define LOOK_MS 50                               /* how often one looks whether the backup is complete */
-#define DROP_MS 3000                             /* kept for what comes behind the backup */
-#define PENDING_MS 6000                          /* kept for what comes behind the backups of users */
-#define ASK_MS 1000                              /* so long ddb-archive has to say that there are some */
+#define LOOK_MS 50      /* how often one looks whether the backup is complete */
+#define DROP_MS 3000    /* kept for what comes behind the backup */
+#define PENDING_MS 6000 /* kept for what comes behind the backups of users */
+#define ASK_MS 1000     /* so long ddb-archive has to say that there are some */
 
 const uint8_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 struct deletion {
-	struct buf definition;                   /* of the deleted table */
-	struct buf backup;                       /* ARN */
-	uint64_t deadline_ms;                    /* the request's, while it has a shorter one */
+	struct buf definition; /* of the deleted table */
+	struct buf backup;     /* ARN */
+	uint64_t deadline_ms;  /* the request's, while it has a shorter one */
 };
 
 static void free_deletion(void *own)
@@ -58,7 +58,7 @@ static void deleted(struct api_req *q, enum result result, const struct msg_admi
 	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, unmapped, q);
 }
 
-static void delete(struct api_req *q)
+static void delete (struct api_req *q)
 {
 	api_admin(q, "delete", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, deleted);
 }
@@ -70,7 +70,8 @@ static void given_up(struct api_req *q, enum result result, const struct msg_adm
 {
 	(void)result;
 	(void)m;
-	api_refuse(q, RESULT_UNAVAILABLE, "The table has point-in-time recovery, and its last changes are not archived yet. Please retry");
+	api_refuse(q, RESULT_UNAVAILABLE,
+	           "The table has point-in-time recovery, and its last changes are not archived yet. Please retry");
 }
 
 static void look(void *arg);
@@ -84,10 +85,13 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		return;
 	lost = op_recovery_s(m->body, "Lost");
 	if (bytes_is(op_recovery_s(m->body, "Status"), "AVAILABLE"))
-		delete(q);
+		delete (q);
 	else if (lost.n > 0)
-		api_refuse(q, RESULT_NO_BACKUPS, "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery off to delete "
-		           "it without one", BYTES_ARG(lost));
+		api_refuse(q, RESULT_NO_BACKUPS,
+		           "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery "
+		           "off to delete "
+		           "it without one",
+		           BYTES_ARG(lost));
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
 		pause_for(q->r->loop, LOOK_MS, look, q);
 	else
@@ -146,7 +150,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 	if (op_recovery_of(m->body).enabled && can_go(m->body))
 		back_up(q, m->body);
 	else
-		delete(q);
+		delete (q);
 }
 
 /* --- backups that wait for their turn ----------------------------------------------------------------------------- */
@@ -165,8 +169,11 @@ static void told_pending(struct api_req *q, enum result result, const struct msg
 	else if (clock_ms() + PENDING_MS < q->deadline_ms)
 		pause_for(q->r->loop, LOOK_MS, ask_pending, q);
 	else
-		api_refuse(q, RESULT_IN_USE, "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry when the backup "
-		           "is AVAILABLE, or delete the backup", BYTES_ARG(name));
+		api_refuse(q, RESULT_IN_USE,
+		           "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry "
+		           "when the backup "
+		           "is AVAILABLE, or delete the backup",
+		           BYTES_ARG(name));
 }
 
 static void ask_pending(void *arg)

@@ -48,8 +48,8 @@ enum djson_result op_table_model_read(struct json_read *r, struct op_table_field
 	return r->token == JSON_OBJECT_END ? DJSON_OK : op_table_model_syntax(e);
 }
 
-enum djson_result op_table_model_read_pairs(struct json_read *r, const char *a, const char *b, struct op_table_pair *out, size_t max,
-                                            size_t *n, struct djson_error *e)
+enum djson_result op_table_model_read_pairs(struct json_read *r, const char *a, const char *b,
+                                            struct op_table_pair *out, size_t max, size_t *n, struct djson_error *e)
 {
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
@@ -64,7 +64,8 @@ enum djson_result op_table_model_read_pairs(struct json_read *r, const char *a, 
 	return DJSON_OK;
 }
 
-enum djson_result op_table_model_read_strings(struct json_read *r, struct bytes *out, size_t max, size_t *n, struct djson_error *e)
+enum djson_result op_table_model_read_strings(struct json_read *r, struct bytes *out, size_t max, size_t *n,
+                                              struct djson_error *e)
 {
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
@@ -127,7 +128,8 @@ void op_table_model_test_name(struct api_req *q, const char *where, struct bytes
 		api_constraint(q, where, name, "Member must have length less than or equal to 255");
 }
 
-void op_table_model_test_word(struct api_req *q, const char *where, struct bytes v, const char *const *words, const char *set)
+void op_table_model_test_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
+                              const char *set)
 {
 	for (; *words != NULL; words++)
 		if (bytes_is(v, *words))
@@ -149,7 +151,8 @@ static void print_schema(const struct op_table_pair *schema, size_t n, struct bu
 	buf_str(out, "]");
 }
 
-static void test_length(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t kept, const char *what)
+static void test_length(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t kept,
+                        const char *what)
 {
 	struct buf list = { 0 };
 
@@ -158,8 +161,8 @@ static void test_length(struct api_req *q, const char *where, const struct op_ta
 	buf_fini(&list);
 }
 
-void op_table_model_test_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n, size_t max,
-                                size_t most)
+void op_table_model_test_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
+                                size_t max, size_t most)
 {
 	static const char *const kinds[] = { "HASH", "RANGE", NULL };
 	size_t kept = n < max ? n : max;
@@ -174,7 +177,8 @@ void op_table_model_test_schema(struct api_req *q, const char *where, const stru
 		snprintf(path, sizeof path, "%s.%zu.member.attributeName", where, i + 1);
 		op_table_model_test_name(q, path, schema[i].a);
 		snprintf(path, sizeof path, "%s.%zu.member.keyType", where, i + 1);
-		op_table_model_test_word(q, path, schema[i].b, kinds, "Member must satisfy enum value set: [HASH, RANGE]");
+		op_table_model_test_word(q, path, schema[i].b, kinds,
+		                         "Member must satisfy enum value set: [HASH, RANGE]");
 	}
 }
 

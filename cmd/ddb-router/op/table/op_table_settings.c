@@ -60,15 +60,20 @@ static uint64_t decreases_of(struct bytes d, uint64_t now_ms)
 {
 	struct bytes units = get_map(d, "ProvisionedThroughput");
 
-	return op_table_settings_time(units, "LastDecreaseDateTime") / DAY_MS == now_ms / DAY_MS ? get_u64(units, "NumberOfDecreasesToday") : 0;
+	return op_table_settings_time(units, "LastDecreaseDateTime") / DAY_MS == now_ms / DAY_MS
+	               ? get_u64(units, "NumberOfDecreasesToday")
+	               : 0;
 }
 
 static struct op_table_settings settings_of(struct bytes d, bool on_demand, uint64_t now_ms)
 {
 	struct bytes units = get_map(d, "ProvisionedThroughput");
 	struct op_table_settings t = {
-		.on_demand = on_demand, .read = get_u64(units, "ReadCapacityUnits"), .write = get_u64(units, "WriteCapacityUnits"),
-		.increased_ms = op_table_settings_time(units, "LastIncreaseDateTime"), .decreased_ms = op_table_settings_time(units, "LastDecreaseDateTime"),
+		.on_demand = on_demand,
+		.read = get_u64(units, "ReadCapacityUnits"),
+		.write = get_u64(units, "WriteCapacityUnits"),
+		.increased_ms = op_table_settings_time(units, "LastIncreaseDateTime"),
+		.decreased_ms = op_table_settings_time(units, "LastDecreaseDateTime"),
 		.decreases = decreases_of(d, now_ms),
 		.max_read = get_u64(get_map(d, "OnDemandThroughput"), "MaxReadRequestUnits"),
 		.max_write = get_u64(get_map(d, "OnDemandThroughput"), "MaxWriteRequestUnits"),
@@ -123,7 +128,8 @@ void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t
 }
 
 /* 0: nothing */
-static void put_pair(struct item_build *b, const char *name, const char *first, uint64_t a, const char *second, uint64_t c)
+static void put_pair(struct item_build *b, const char *name, const char *first, uint64_t a, const char *second,
+                     uint64_t c)
 {
 	item_build_name(b, bytes_str(name));
 	item_build_open(b, ITEM_M);
@@ -178,7 +184,8 @@ static void key_arn(const struct op_table_spec *s, const char *region, struct bu
 	struct bytes key = s->sse_key.n > 0 ? s->sse_key : BYTES_LIT("alias/aws/dynamodb");
 
 	if (!bytes_starts(key, BYTES_LIT("arn:")))
-		buf_fmt(out, "arn:aws:kms:%s:" API_ACCOUNT ":%s", region, bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
+		buf_fmt(out, "arn:aws:kms:%s:" API_ACCOUNT ":%s", region,
+		        bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
 	buf_bytes(out, key);
 }
 

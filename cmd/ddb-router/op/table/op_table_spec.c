@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 
-#define KMS_KEY_MAX 2048                         /* as KMS has it; the model has no bound, but a definition has */
+#define KMS_KEY_MAX 2048 /* as KMS has it; the model has no bound, but a definition has */
 
 static void free_spec(void *own)
 {
@@ -42,7 +42,8 @@ static enum djson_result read_keys(struct json_read *r, struct op_table_spec *s,
 
 static enum djson_result read_stream(struct json_read *r, struct op_table_spec *s, struct djson_error *e)
 {
-	struct op_table_field f[] = { OP_TABLE_FIELD("StreamEnabled", JSON_TRUE), OP_TABLE_FIELD("StreamViewType", JSON_STRING) };
+	struct op_table_field f[] = { OP_TABLE_FIELD("StreamEnabled", JSON_TRUE),
+		                      OP_TABLE_FIELD("StreamViewType", JSON_STRING) };
 	enum djson_result result = op_table_model_read(r, f, 2, e);
 
 	s->stream_given = f[0].given;
@@ -54,7 +55,7 @@ static enum djson_result read_stream(struct json_read *r, struct op_table_spec *
 static enum djson_result read_sse(struct json_read *r, struct op_table_spec *s, struct djson_error *e)
 {
 	struct op_table_field f[] = { OP_TABLE_FIELD("Enabled", JSON_TRUE), OP_TABLE_FIELD("SSEType", JSON_STRING),
-				      OP_TABLE_FIELD("KMSMasterKeyId", JSON_STRING) };
+		                      OP_TABLE_FIELD("KMSMasterKeyId", JSON_STRING) };
 	enum djson_result result = op_table_model_read(r, f, 3, e);
 
 	s->sse_given = f[0].given;
@@ -66,7 +67,8 @@ static enum djson_result read_sse(struct json_read *r, struct op_table_spec *s, 
 
 static enum djson_result read_ttl(struct json_read *r, struct op_table_spec *s, struct djson_error *e)
 {
-	struct op_table_field f[] = { OP_TABLE_FIELD("AttributeName", JSON_STRING), OP_TABLE_FIELD("Enabled", JSON_TRUE) };
+	struct op_table_field f[] = { OP_TABLE_FIELD("AttributeName", JSON_STRING),
+		                      OP_TABLE_FIELD("Enabled", JSON_TRUE) };
 	enum djson_result result = op_table_model_read(r, f, 2, e);
 
 	s->ttl_attribute = f[0].s;
@@ -78,7 +80,7 @@ static enum djson_result read_ttl(struct json_read *r, struct op_table_spec *s, 
 static enum djson_result read_recovery(struct json_read *r, struct op_table_spec *s, struct djson_error *e)
 {
 	struct op_table_field f[] = { OP_TABLE_FIELD("PointInTimeRecoveryEnabled", JSON_TRUE),
-				      OP_TABLE_NUMBER("RecoveryPeriodInDays", "Integer") };
+		                      OP_TABLE_NUMBER("RecoveryPeriodInDays", "Integer") };
 	enum djson_result result = op_table_model_read(r, f, 2, e);
 
 	s->recovery_given = f[0].given;
@@ -106,10 +108,11 @@ enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struc
 
 	switch (m) {
 	case API_ATTRIBUTE_DEFINITIONS:
-		return op_table_model_read_pairs(r, "AttributeName", "AttributeType", s->definition, OP_TABLE_DEFINITIONS_MAX,
-						 &s->definitions, e);
+		return op_table_model_read_pairs(r, "AttributeName", "AttributeType", s->definition,
+		                                 OP_TABLE_DEFINITIONS_MAX, &s->definitions, e);
 	case API_KEY_SCHEMA:
-		return op_table_model_read_pairs(r, "AttributeName", "KeyType", s->schema, OP_TABLE_SCHEMA_MAX, &s->schemas, e);
+		return op_table_model_read_pairs(r, "AttributeName", "KeyType", s->schema, OP_TABLE_SCHEMA_MAX,
+		                                 &s->schemas, e);
 	case API_TAGS:
 		return op_table_model_read_pairs(r, "Key", "Value", s->tag, OP_TABLE_TAGS_READ_MAX, &s->tags, e);
 	case API_TAG_KEYS:
@@ -141,7 +144,7 @@ enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struc
 		return op_index_spec_read(r, &s->global, INDEX_GLOBAL_MAX, e);
 	case API_REPLICA_UPDATES:
 		return read_count(r, &s->replica_updates, e);
-	default:                                 /* lists of what is not supported yet */
+	default: /* lists of what is not supported yet */
 		return read_count(r, &(size_t){ 0 }, e);
 	}
 }
@@ -156,7 +159,8 @@ void op_table_spec_test_sse(struct api_req *q, const char *where)
 
 	snprintf(path, sizeof path, "%s.sSEType", where);
 	if (s->sse_type.p != NULL)
-		op_table_model_test_word(q, path, s->sse_type, types, "Member must satisfy enum value set: [AES256, KMS]");
+		op_table_model_test_word(q, path, s->sse_type, types,
+		                         "Member must satisfy enum value set: [AES256, KMS]");
 	snprintf(path, sizeof path, "%s.kMSMasterKeyId", where);
 	if (s->sse_key.p != NULL && s->sse_key.n == 0)
 		api_constraint(q, path, s->sse_key, "Member must have length greater than or equal to 1");
@@ -176,7 +180,8 @@ void op_table_spec_test(struct api_req *q)
 		snprintf(where, sizeof where, "attributeDefinitions.%zu.member.attributeName", i + 1);
 		op_table_model_test_name(q, where, s->definition[i].a);
 		snprintf(where, sizeof where, "attributeDefinitions.%zu.member.attributeType", i + 1);
-		op_table_model_test_word(q, where, s->definition[i].b, types, "Member must satisfy enum value set: [B, N, S]");
+		op_table_model_test_word(q, where, s->definition[i].b, types,
+		                         "Member must satisfy enum value set: [B, N, S]");
 	}
 	if (q->m[API_KEY_SCHEMA].given)
 		op_table_model_test_schema(q, "keySchema", s->schema, s->schemas, OP_TABLE_SCHEMA_MAX, 2);
@@ -186,9 +191,11 @@ void op_table_spec_test(struct api_req *q)
 	if (q->m[API_STREAM].given && !s->stream_given)
 		api_constraint(q, "streamSpecification.streamEnabled", BYTES_NONE, "Member must not be null");
 	if (s->view.p != NULL)
-		op_table_model_test_word(q, "streamSpecification.streamViewType", s->view, views,
-					 "Member must satisfy enum value set: [OLD_IMAGE, KEYS_ONLY, NEW_AND_OLD_IMAGES, NEW_IMAGE]");
+		op_table_model_test_word(
+			q, "streamSpecification.streamViewType", s->view, views,
+			"Member must satisfy enum value set: [OLD_IMAGE, KEYS_ONLY, NEW_AND_OLD_IMAGES, NEW_IMAGE]");
 	op_table_spec_test_sse(q, "sSESpecification");
 	if (q->m[API_REPLICA_UPDATES].given && s->replica_updates == 0)
-		api_constraint(q, "replicaUpdates", BYTES_LIT("[]"), "Member must have length greater than or equal to 1");
+		api_constraint(q, "replicaUpdates", BYTES_LIT("[]"),
+		               "Member must have length greater than or equal to 1");
 }

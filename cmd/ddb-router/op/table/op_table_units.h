@@ -8,22 +8,25 @@
 
 #include "op/table/op_table_settings.h"
 
-#define OP_TABLE_DECREASES_MAX 4                 /* of throughput in a day (UTC); then one an hour */
+#define OP_TABLE_DECREASES_MAX 4 /* of throughput in a day (UTC); then one an hour */
 #define OP_TABLE_UNITS_MAX 1000000000000
 
 /* Check t by itself.  clears: -1 removes a limit. */
 void op_table_units_test(const struct op_table_throughput *t, struct bytes index, struct buf *err);
-void op_table_units_test_limits(const struct op_table_throughput *t, struct bytes index, bool on_demand, bool clears, struct buf *err);
-void op_table_units_test_warm(const struct op_table_throughput *t, struct bytes index, bool on_demand, struct buf *err); /* for a new table or index */
+void op_table_units_test_limits(const struct op_table_throughput *t, struct bytes index, bool on_demand, bool clears,
+                                struct buf *err);
+/* for a new table or index */
+void op_table_units_test_warm(const struct op_table_throughput *t, struct bytes index, bool on_demand, struct buf *err);
 
 struct op_table_settings op_table_units_new(const struct op_table_throughput *t, bool on_demand);
 /* From provisioned to on demand. */
 void op_table_units_end(struct op_table_settings *now);
 /* Change *now.  RESULT_OK; or RESULT_INVALID or RESULT_LIMIT with the reason appended. */
-enum result op_table_units_set(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index, uint64_t now_ms,
-                               struct buf *err);
-enum result op_table_units_limit(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index, bool on_demand,
-                                 struct buf *err);
-enum result op_table_units_warm(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index, struct buf *err);
+enum result op_table_units_set(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,
+                               uint64_t now_ms, struct buf *err);
+enum result op_table_units_limit(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,
+                                 bool on_demand, struct buf *err);
+enum result op_table_units_warm(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,
+                                struct buf *err);
 
 #endif

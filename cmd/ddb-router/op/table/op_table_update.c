@@ -1,17 +1,19 @@
 /*
- * UpdateTable.  When it answers, all changes but those of indexes are in force.  The answer says UPDATING, as that of the
- * service.
+ * UpdateTable.  When it answers, all changes but those of indexes are in force.  The answer says UPDATING, as that of
+ * the service.
  */
 #include "base/clock.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_change.h"
 
+/* clang-format off */
 const uint8_t op_table_update_members[] = {
-	API_ATTRIBUTE_DEFINITIONS, API_TABLE_NAME, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT, API_GLOBAL_INDEX_UPDATES, API_STREAM, API_SSE,
-	API_REPLICA_UPDATES, API_TABLE_CLASS, API_DELETION_PROTECTION, API_MULTI_REGION, API_GLOBAL_TABLE_WITNESSES,
-	API_GLOBAL_TABLE_SETTINGS, API_ON_DEMAND_THROUGHPUT, API_WARM_THROUGHPUT, API_DISASSOCIATION_PROTECTION,
-	API_VECTOR_INDEX_UPDATES, API_NO_MEMBER
+	API_ATTRIBUTE_DEFINITIONS, API_TABLE_NAME, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT,
+	API_GLOBAL_INDEX_UPDATES, API_STREAM, API_SSE, API_REPLICA_UPDATES, API_TABLE_CLASS, API_DELETION_PROTECTION,
+	API_MULTI_REGION, API_GLOBAL_TABLE_WITNESSES, API_GLOBAL_TABLE_SETTINGS, API_ON_DEMAND_THROUGHPUT,
+	API_WARM_THROUGHPUT, API_DISASSOCIATION_PROTECTION, API_VECTOR_INDEX_UPDATES, API_NO_MEMBER,
 };
+/* clang-format on */
 
 static enum result change(struct api_req *q, struct bytes old)
 {
@@ -25,11 +27,14 @@ static enum result change(struct api_req *q, struct bytes old)
 static void changed(struct api_req *q, struct bytes definition)
 {
 	bool slow = q->m[API_BILLING_MODE].given || q->m[API_PROVISIONED_THROUGHPUT].given || q->m[API_STREAM].given ||
-		    q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0;
+	            q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0;
 	struct json_write *w = api_begin(q);
 
 	json_write_name(w, "TableDescription");
-	op_table_write(w, definition, (struct op_table_view){ .region = q->region, .status = slow ? "UPDATING" : NULL, .old = buf_view(&op_table_spec_of(q)->old) });
+	op_table_write(w, definition,
+	               (struct op_table_view){ .region = q->region,
+	                                       .status = slow ? "UPDATING" : NULL,
+	                                       .old = buf_view(&op_table_spec_of(q)->old) });
 	api_end(q);
 }
 

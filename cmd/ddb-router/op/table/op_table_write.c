@@ -14,7 +14,8 @@ static void copy(struct json_write *w, struct bytes item, const char *name)
 }
 
 /* was: the settings before an update that is shown as going on; all zero: there is no such update. */
-static void write_throughput(struct json_write *w, struct bytes d, const struct op_table_settings *t, const struct op_table_settings *was)
+static void write_throughput(struct json_write *w, struct bytes d, const struct op_table_settings *t,
+                             const struct op_table_settings *was)
 {
 	const struct op_table_settings *u = !t->on_demand && was->read > 0 ? was : t;
 	struct value v;
@@ -34,7 +35,10 @@ static void write_throughput(struct json_write *w, struct bytes d, const struct 
 	json_write_object_end(w);
 }
 
-/* A table that was never on demand has no BillingModeSummary.  While the table is being created, the summary has no time. */
+/*
+ * A table that was never on demand has no BillingModeSummary.  While the table is being created, the summary has no
+ * time.
+ */
 static void write_billing(struct json_write *w, struct bytes d, const struct op_table_settings *t, bool creating)
 {
 	struct value v;
@@ -47,7 +51,8 @@ static void write_billing(struct json_write *w, struct bytes d, const struct op_
 	json_write_name(w, "BillingMode");
 	json_write_str(w, t->on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 	if (changed || !creating)
-		pjson_write_member(w, d, changed ? "LastUpdateToPayPerRequestDateTime" : "CreationDateTime", "LastUpdateToPayPerRequestDateTime");
+		pjson_write_member(w, d, changed ? "LastUpdateToPayPerRequestDateTime" : "CreationDateTime",
+		                   "LastUpdateToPayPerRequestDateTime");
 	json_write_object_end(w);
 }
 
@@ -65,7 +70,8 @@ static void write_warm(struct json_write *w, const struct op_table_settings *t, 
 }
 
 /* The table's ARN, or that of something of it: kind is "/stream/" or "/index/", or "". */
-static void write_arn(struct json_write *w, const char *name, struct bytes d, const char *region, const char *kind, struct bytes which)
+static void write_arn(struct json_write *w, const char *name, struct bytes d, const char *region, const char *kind,
+                      struct bytes which)
 {
 	struct buf arn = { 0 };
 	struct value table;
@@ -145,7 +151,8 @@ static void write_attributes(struct json_write *w, struct bytes d)
 	json_write_array_end(w);
 }
 
-static void write_index_state(struct json_write *w, struct bytes index, bool creating, bool updating, const struct index_set *map)
+static void write_index_state(struct json_write *w, struct bytes index, bool creating, bool updating,
+                              const struct index_set *map)
 {
 	struct value v;
 
@@ -155,7 +162,9 @@ static void write_index_state(struct json_write *w, struct bytes index, bool cre
 		return;
 	}
 	if (!item_get(index, BYTES_LIT("IndexStatus"), &v) || bytes_is(v.body, "ACTIVE")) {
-		json_write_str(w, map != NULL && !op_index_known(index, map) ? "CREATING" : updating ? "UPDATING" : "ACTIVE");
+		json_write_str(w, map != NULL && !op_index_known(index, map) ? "CREATING"
+		                  : updating                                 ? "UPDATING"
+		                                                             : "ACTIVE");
 		return;
 	}
 	json_write_string(w, v.body);
@@ -173,7 +182,8 @@ static void write_local(struct json_write *w, struct bytes d, struct bytes index
 		write_arn(w, "IndexArn", d, region, "/index/", name.body);
 }
 
-static void write_global(struct json_write *w, struct bytes d, struct bytes index, bool creating, struct op_table_view view)
+static void write_global(struct json_write *w, struct bytes d, struct bytes index, bool creating,
+                         struct op_table_view view)
 {
 	uint64_t now_ms = clock_wall_us() / 1000;
 	struct op_table_settings t = op_table_settings_of_index(d, index, now_ms), was = t;
@@ -188,7 +198,8 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 	write_warm(w, &t, &was);
 }
 
-static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool global, bool creating, struct op_table_view view)
+static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool global, bool creating,
+                          struct op_table_view view)
 {
 	struct value list, v;
 	struct item_iter it;
@@ -216,7 +227,8 @@ static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
 {
 	struct value v;
 
-	if (old.n == 0 || item_get(old, BYTES_LIT("SSEDescription"), &v) || !item_get(d, BYTES_LIT("SSEDescription"), &v)) {
+	if (old.n == 0 || item_get(old, BYTES_LIT("SSEDescription"), &v) ||
+	    !item_get(d, BYTES_LIT("SSEDescription"), &v)) {
 		copy(w, d, "SSEDescription");
 		return;
 	}
@@ -259,8 +271,8 @@ static void write_restore(struct json_write *w, struct bytes d, const char *regi
 }
 
 /* Throughput, sizes, ARN, id and billing of the table. */
-static void write_counts(struct json_write *w, struct bytes d, const struct op_table_settings *t, const struct op_table_settings *was,
-                         bool creating, const char *region)
+static void write_counts(struct json_write *w, struct bytes d, const struct op_table_settings *t,
+                         const struct op_table_settings *was, bool creating, const char *region)
 {
 	write_throughput(w, d, t, was);
 	write_size(w, d, "TableSizeBytes");
@@ -281,10 +293,12 @@ static void write_protection(struct json_write *w, struct bytes d)
 void op_table_write(struct json_write *w, struct bytes d, struct op_table_view view)
 {
 	uint64_t now_ms = clock_wall_us() / 1000;
-	struct op_table_settings t = op_table_settings_of(d, now_ms), was = view.old.n > 0 ? op_table_settings_of(view.old, now_ms) : t;
+	struct op_table_settings t = op_table_settings_of(d, now_ms),
+				 was = view.old.n > 0 ? op_table_settings_of(view.old, now_ms) : t;
 	struct value v;
-	struct bytes status = view.status != NULL ? bytes_str(view.status) : item_get(d, BYTES_LIT("TableStatus"), &v) ? v.body :
-		BYTES_LIT("ACTIVE");
+	struct bytes status = view.status != NULL                         ? bytes_str(view.status)
+	                      : item_get(d, BYTES_LIT("TableStatus"), &v) ? v.body
+	                                                                  : BYTES_LIT("ACTIVE");
 	bool creating = bytes_is(status, "CREATING");
 
 	json_write_object(w);

@@ -7,7 +7,7 @@
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
 
-#define KEY_MAX 128                              /* characters */
+#define KEY_MAX 128 /* characters */
 #define VALUE_MAX 256
 
 const uint8_t op_tag_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_TAGS | API_REQUIRED, API_NO_MEMBER };
@@ -18,13 +18,13 @@ const uint8_t op_tag_list_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NEX
 
 static bool is_ascii_ok(uint32_t c)
 {
-	return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == ' ' || c == '+' || c == '-' || c == '=' ||
-	       c == '.' || c == '_' || c == ':' || c == '/' || c == '@';
+	return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == ' ' || c == '+' ||
+	       c == '-' || c == '=' || c == '.' || c == '_' || c == ':' || c == '/' || c == '@';
 }
 
 /*
- * Letters and digits of any script.  There is no table of them, so all characters outside the blocks of symbols and pictures
- * pass.
+ * Letters and digits of any script.  There is no table of them, so all characters outside the blocks of symbols and
+ * pictures pass.
  */
 static bool is_ok(uint32_t c)
 {
@@ -82,7 +82,8 @@ static void test_one(const struct op_table_spec *s, size_t i, bool values, struc
 void op_tag_test(const struct op_table_spec *s, bool values, struct buf *err)
 {
 	if (s->tags == 0)
-		buf_str(err, values ? "Atleast one Tag needs to be provided as Input." : "Atleast one Tag Key needs to be provided as Input.");
+		buf_str(err, values ? "Atleast one Tag needs to be provided as Input."
+		                    : "Atleast one Tag Key needs to be provided as Input.");
 	else if (s->tags > OP_TABLE_TAGS_MAX)
 		buf_str(err, "Number of Tags exceed the current limit for the provided ResourceArn");
 	for (size_t i = 0; err->n == 0 && i < s->tags; i++)

@@ -1,6 +1,6 @@
 /*
- * DescribeTimeToLive and UpdateTimeToLive.  A table's definition says which attribute it is (common/data/table.h); autoadmin
- * tells the nodes.  Source: the API reference; the refusals are in the words that users of the service quote.
+ * DescribeTimeToLive and UpdateTimeToLive.  A table's definition says which attribute it is (common/data/table.h);
+ * autoadmin tells the nodes.  Source: the API reference; the refusals are in the words that users of the service quote.
  */
 #include "base/clock.h"
 #include "data/table.h"
@@ -13,7 +13,7 @@ const uint8_t op_ttl_update_members[] = { API_TABLE_NAME, API_TIME_TO_LIVE | API
 struct setting {
 	struct bytes name;
 	bool enabled;
-	uint64_t changed_ms;                     /* since 1970; 0: never */
+	uint64_t changed_ms; /* since 1970; 0: never */
 };
 
 /* The setting in a definition; by default nothing expires. */

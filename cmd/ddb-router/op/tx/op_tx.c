@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "route/hot_keys.h"
 
-#define LOCATE_MAX 3                             /* times that memds is asked for the partitions */
+#define LOCATE_MAX 3 /* times that memds is asked for the partitions */
 #define RESTARTS_MAX 2
 
 struct bytes op_tx_row(const struct op_tx *tx, const struct op_tx_item *i)
@@ -37,7 +37,7 @@ static void free_item(struct op_tx_item *i)
 static void free_tables(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->ntables; i++) {
-		if (tx->table[i].refresh_due)            /* refused before its keys were known */
+		if (tx->table[i].refresh_due) /* refused before its keys were known */
 			route_refresh(tx->r, tx->table[i].route, BYTES_NONE);
 		route_release(tx->table[i].route);
 		api_units_fini(&tx->table[i].units);
@@ -125,7 +125,7 @@ struct op_tx_item *op_tx_add(struct op_tx *tx, uint8_t kind)
 enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
 	(void)m;
-	if (q->own_free != NULL)                         /* TransactItems twice: the reader will say so */
+	if (q->own_free != NULL) /* TransactItems twice: the reader will say so */
 		q->own_free(q->own);
 	return op_tx_read_items(op_tx_new(q), r, e);
 }
@@ -175,7 +175,10 @@ static bool is_whole(void *arg, const struct route_part *p)
 
 static void send_share(struct op_tx_share *s);
 
-/* The partition was split.  The items that are not with the first one any more become a share of their own, which may be parted again. */
+/*
+ * The partition was split.  The items that are not with the first one any more become a share of their own, which may
+ * be parted again.
+ */
 static void part(struct op_tx_share *s, struct route_table *t)
 {
 	struct op_tx *tx = s->tx;
@@ -183,7 +186,7 @@ static void part(struct op_tx_share *s, struct route_table *t)
 	struct op_tx_share *other = &tx->share[tx->nshares];
 	struct op_tx_item *i = s->first->next, *next;
 
-	assert(tx->nshares < tx->nitems);                /* each share has an item at least */
+	assert(tx->nshares < tx->nitems); /* each share has an item at least */
 	if (t != s->table->route) {
 		route_hold(t);
 		route_release(s->table->route);
@@ -225,17 +228,24 @@ static void send_share(struct op_tx_share *s)
 
 	tx->pending++;
 	/* All of them may be done twice. */
-	call_start(tx->r, s->table->route, &(struct call_request){
-		.kind = CALL_READ_LEADER, .type = tx->sending.type, .key = op_tx_key(tx, s->first), .deadline_ms = tx->sending.deadline_ms,
-		.encode = tx->sending.encode, .whole = is_whole, .done = answered, .arg = s });
+	call_start(tx->r, s->table->route,
+	           &(struct call_request){ .kind = CALL_READ_LEADER,
+	                                   .type = tx->sending.type,
+	                                   .key = op_tx_key(tx, s->first),
+	                                   .deadline_ms = tx->sending.deadline_ms,
+	                                   .encode = tx->sending.encode,
+	                                   .whole = is_whole,
+	                                   .done = answered,
+	                                   .arg = s });
 }
 
 void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
-                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out),
+                void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                               struct buf *out),
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx))
 {
-	size_t n = tx->nshares;                          /* a share that is parted sends both parts itself */
+	size_t n = tx->nshares; /* a share that is parted sends both parts itself */
 
 	begin(tx, next);
 	tx->sending = (struct op_tx_sending){ type, deadline_ms, encode, done };
@@ -295,7 +305,8 @@ static uint64_t least_of(const struct op_tx *tx, const struct op_tx_item *i, enu
 {
 	struct bytes item = written(tx, i);
 
-	return 2 * (kind == THROTTLE_READ ? capacity_read_halves(0, true) : capacity_write_halves(item.n > 0 ? item_size(item) : 0));
+	return 2 * (kind == THROTTLE_READ ? capacity_read_halves(0, true)
+	                                  : capacity_write_halves(item.n > 0 ? item_size(item) : 0));
 }
 
 static bool is_left(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
@@ -303,7 +314,8 @@ static bool is_left(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind k
 	const struct route_table *t = i->table->route;
 	const struct index *by;
 
-	if (!throttle_holds(tx->r, t) || throttle_left(tx->r, t, NULL, kind, written(tx, i), least_of(tx, i, kind), &by))
+	if (!throttle_holds(tx->r, t) ||
+	    throttle_left(tx->r, t, NULL, kind, written(tx, i), least_of(tx, i, kind), &by))
 		return true;
 	i->result = RESULT_THROTTLED;
 	buf_clear(&i->text);
@@ -531,7 +543,7 @@ static void routed(struct op_tx *tx)
 	for (size_t n = 0; n < tx->nitems; n++) {
 		struct op_tx_table *t = tx->item[n].table;
 
-		if (t->refresh_due)                      /* once a table */
+		if (t->refresh_due) /* once a table */
 			route_refresh(tx->r, t->route, op_tx_key(tx, &tx->item[n]));
 		t->refresh_due = false;
 	}

@@ -29,7 +29,9 @@ static const char *code_of(const struct op_tx_item *i)
 
 static const char *message_of(const struct op_tx_item *i)
 {
-	const char *message = result_info(i->insert && i->result == RESULT_CONDITION_FAILED ? RESULT_DUPLICATE_ITEM : i->result)->message;
+	const char *message = result_info(i->insert && i->result == RESULT_CONDITION_FAILED ? RESULT_DUPLICATE_ITEM
+	                                                                                    : i->result)
+	                              ->message;
 
 	if (strcmp(code_of(i), "ThrottlingError") == 0)
 		return "Throughput exceeds the current capacity of your table or index. DynamoDB is automatically "

@@ -1,7 +1,7 @@
 /*
- * Reads items of several partitions as of one moment.  All items are read in two rounds.  If the rounds agree and no item was
- * locked, nothing changed between the end of the first round and the beginning of the second.  For one partition, one round is
- * enough.
+ * Reads items of several partitions as of one moment.  All items are read in two rounds.  If the rounds agree and no
+ * item was locked, nothing changed between the end of the first round and the beginning of the second.  For one
+ * partition, one round is enough.
  */
 #include <string.h>
 
@@ -9,14 +9,16 @@
 #include "op/tx/op_tx.h"
 #include "route/pause.h"
 
-#define PAUSE_MS_MIN 2                           /* after a conflict; twice as long each time */
+#define PAUSE_MS_MIN 2 /* after a conflict; twice as long each time */
 
 const uint8_t op_tx_get_members[] = {
-	API_TRANSACT_ITEMS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY, API_NO_MEMBER,
+	API_TRANSACT_ITEMS | API_REQUIRED,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_NO_MEMBER,
 };
 
-static void put(const struct op_tx_share *s, const struct route_table *t, const struct route_part *p, uint32_t cap, unsigned version,
-                struct buf *out)
+static void put(const struct op_tx_share *s, const struct route_table *t, const struct route_part *p, uint32_t cap,
+                unsigned version, struct buf *out)
 {
 	struct buf gets = { 0 };
 
@@ -28,8 +30,13 @@ static void put(const struct op_tx_share *s, const struct route_table *t, const 
 
 		MSG_LIST_PUT(&gets, tx_key, &get, MSG_VERSION);
 	}
-	msg_put_tx_get(out, &(struct msg_tx_get){ .group = p->group, .table = s->table->route->table.id,
-	                                          .schema = t->table.schema, .gets = buf_view(&gets), .cap = cap }, version);
+	msg_put_tx_get(out,
+	               &(struct msg_tx_get){ .group = p->group,
+	                                     .table = s->table->route->table.id,
+	                                     .schema = t->table.schema,
+	                                     .gets = buf_view(&gets),
+	                                     .cap = cap },
+	               version);
 	buf_fini(&gets);
 }
 
@@ -46,14 +53,16 @@ static enum result take(struct op_tx *tx, struct op_tx_item *i, const struct msg
 }
 
 /* The first round is charged: the API counts each item once. */
-static void encode_first(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_first(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                         struct buf *out)
 {
 	const struct op_tx_share *s = arg;
 
 	put(s, t, p, throttle_cap(s->tx->r, t, NULL, t, THROTTLE_READ), version, out);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                   struct buf *out)
 {
 	put(arg, t, p, 0, version, out);
 }
@@ -119,8 +128,10 @@ static void answer(struct op_tx *tx)
 	}
 	json_write_array_end(w);
 	op_tx_consumed(tx, w, "ReadCapacityUnits");
-	if (w->b->over || w->b->n >= HTTP_ANSWER_BYTES_MAX)      /* JSON can take six bytes for one of an item */
-		api_refuse(q, RESULT_INVALID, "The items have more than %zu MB as JSON.  Read fewer items at once, or fewer of their attributes",
+	if (w->b->over || w->b->n >= HTTP_ANSWER_BYTES_MAX) /* JSON can take six bytes for one of an item */
+		api_refuse(q, RESULT_INVALID,
+		           "The items have more than %zu MB as JSON.  Read fewer items at once, or fewer of their "
+		           "attributes",
 		           HTTP_ANSWER_BYTES_MAX >> 20);
 	else
 		api_end(q);
@@ -180,7 +191,8 @@ static void round_done(struct op_tx *tx)
 	}
 	if (result == RESULT_THROTTLED) {
 		for (size_t i = 0; i < tx->nshares; i++)
-			tx->share[i].first->result = tx->share[i].result == RESULT_THROTTLED ? RESULT_THROTTLED : RESULT_OK;
+			tx->share[i].first->result = tx->share[i].result == RESULT_THROTTLED ? RESULT_THROTTLED
+			                                                                     : RESULT_OK;
 		op_tx_cancelled(tx);
 		return;
 	}

@@ -1,6 +1,6 @@
 /*
- * Source: common/data/ledger.h.  If the row is missing, or has another id, the transaction is cancelled.  So a transaction is
- * cancelled by deleting its row, and a row that is not committed may be deleted or replaced at any time.
+ * Source: common/data/ledger.h.  If the row is missing, or has another id, the transaction is cancelled.  So a
+ * transaction is cancelled by deleting its row, and a row that is not committed may be deleted or replaced at any time.
  */
 #include <assert.h>
 #include <string.h>
@@ -13,9 +13,9 @@
 
 #define ATTEMPT_MS 2000
 #define ATTEMPTS_MAX 16
-#define FIND_MS 20                               /* between questions whether the ledger is there by now */
-#define AHEAD_US_MAX 86400000000u                /* a day: if the ledger is further ahead, its clock was wrong once */
-#define VALUES_MAX 1024                          /* bytes of a condition's values */
+#define FIND_MS 20                /* between questions whether the ledger is there by now */
+#define AHEAD_US_MAX 86400000000u /* a day: if the ledger is further ahead, its clock was wrong once */
+#define VALUES_MAX 1024           /* bytes of a condition's values */
 
 /* --- finding it --------------------------------------------------------------------------------------------------- */
 
@@ -35,7 +35,7 @@ static void key(struct op_tx *tx)
 
 static void found(struct op_tx *tx, struct route_table *t)
 {
-	void (*next)(struct op_tx *tx) = tx->next;
+	void (*next)(struct op_tx * tx) = tx->next;
 
 	route_hold(t);
 	route_release(tx->ledger.route);
@@ -56,7 +56,9 @@ static void made(struct api_req *q, enum result result, const struct msg_admin_d
 		api_fail(q, result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result, m->text);
 }
 
-/* The first transaction of a cluster has the ledger created.  Until memds knows the ledger, autoadmin answers IN_USE. */
+/*
+ * The first transaction of a cluster has the ledger created.  Until memds knows the ledger, autoadmin answers IN_USE.
+ */
 static void fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct op_tx *tx = arg;
@@ -115,12 +117,13 @@ static uint64_t until(const struct op_tx *tx)
 {
 	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(tx->r);
 
-	return (ledger_us > own_us && ledger_us < own_us + AHEAD_US_MAX ? ledger_us : own_us) / 1000000 + OP_TX_WINDOW_S;
+	return (ledger_us > own_us && ledger_us < own_us + AHEAD_US_MAX ? ledger_us : own_us) / 1000000 +
+	       OP_TX_WINDOW_S;
 }
 
 /* --- one step ----------------------------------------------------------------------------------------------------- */
 
-struct words {                                   /* of a condition or an update */
+struct words { /* of a condition or an update */
 	struct expr_subst s;
 	struct buf values;
 };
@@ -206,10 +209,12 @@ static void begin_condition(const struct op_tx *tx, struct words *w, struct buf 
 	word(w, ":x", ITEM_S, BYTES_LIT(LEDGER_CANCELLED));
 	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
 	word_number(w, ":stale", now_us - OP_TX_STALE_US);
-	word_number(w, ":soon", now_us + OP_TX_STALE_US);        /* or else clocks have been put back since */
+	word_number(w, ":soon", now_us + OP_TX_STALE_US); /* or else clocks have been put back since */
 	word_number(w, ":now", op_tx_ledger_passed(tx->r) / 1000000);
-	compile(w, "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
-	           "#until < :now", NULL, c, NULL);
+	compile(w,
+	        "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
+	        "#until < :now",
+	        NULL, c, NULL);
 }
 
 /* A repeated request is charged for reading the larger image of each item, before or after the transaction. */
@@ -220,7 +225,9 @@ static void put_reads(const struct op_tx *tx, struct buf *out)
 
 		for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++)
 			if (i->table == t)
-				halves += 2 * capacity_read_halves(i->old_bytes > i->new_bytes ? i->old_bytes : i->new_bytes, true);
+				halves += 2 * capacity_read_halves(i->old_bytes > i->new_bytes ? i->old_bytes
+				                                                               : i->new_bytes,
+				                                   true);
 		buf_u32(out, (uint32_t)halves);
 	}
 }
@@ -242,8 +249,10 @@ static void commit(const struct op_tx *tx, struct words *w, struct buf *c, struc
 		word_name(w, "#reads", LEDGER_READS);
 		word(w, ":reads", ITEM_B, buf_view(&reads));
 	}
-	compile(w, "#id = :id AND #state = :p", has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until" :
-	                                                        "SET #state = :c, #commit = :commit REMOVE #until", c, u);
+	compile(w, "#id = :id AND #state = :p",
+	        has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until"
+	                      : "SET #state = :c, #commit = :commit REMOVE #until",
+	        c, u);
 	buf_fini(&reads);
 }
 
@@ -301,7 +310,8 @@ static void key_item(const struct op_tx *tx, struct item_build *b)
 	item_build_close(b);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                   struct buf *out)
 {
 	struct op_tx *tx = arg;
 	struct buf c = { 0 }, u = { 0 }, ops = { 0 };
@@ -319,8 +329,12 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	op.condition = buf_view(&c);
 	op.update = buf_view(&u);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
-	msg_put_write(out, &(struct msg_write){ .group = p->group, .table = tx->ledger.route->table.id,
-	                                        .schema = t->table.schema, .ops = buf_view(&ops) }, version);
+	msg_put_write(out,
+	              &(struct msg_write){ .group = p->group,
+	                                   .table = tx->ledger.route->table.id,
+	                                   .schema = t->table.schema,
+	                                   .ops = buf_view(&ops) },
+	              version);
 	item_build_fini(&row);
 	expr_subst_fini(&w.s);
 	buf_fini(&w.values);
@@ -338,7 +352,9 @@ static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes
 	return item_get(row, bytes_str(name), &found_v) && found_v.tag == tag && bytes_eq(found_v.body, v);
 }
 
-/* The condition of the step has failed, perhaps because an earlier attempt was carried out.  The row tells which it is. */
+/*
+ * The condition of the step has failed, perhaps because an earlier attempt was carried out.  The row tells which it is.
+ */
 static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 {
 	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
@@ -350,7 +366,7 @@ static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 		return ours && committed ? OP_TX_WRITTEN : OP_TX_LOST;
 	case OP_TX_CANCEL:
 	case OP_TX_DONE:
-		return OP_TX_WRITTEN;                    /* it is gone */
+		return OP_TX_WRITTEN; /* it is gone */
 	}
 	if (ours)
 		return OP_TX_WRITTEN;
@@ -410,9 +426,14 @@ static void attempt(struct op_tx *tx)
 
 	tx->ledger.attempts++;
 	tx->ledger.asked_us = clock_us();
-	call_start(tx->r, tx->ledger.route, &(struct call_request){
-		.kind = CALL_WRITE, .type = MSG_write, .key = buf_view(&tx->ledger.key), .encode = encode,
-		.deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms, .done = written, .arg = tx });
+	call_start(tx->r, tx->ledger.route,
+	           &(struct call_request){ .kind = CALL_WRITE,
+	                                   .type = MSG_write,
+	                                   .key = buf_view(&tx->ledger.key),
+	                                   .encode = encode,
+	                                   .deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms,
+	                                   .done = written,
+	                                   .arg = tx });
 }
 
 void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadline_ms,

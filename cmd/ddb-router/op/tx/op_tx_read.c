@@ -14,18 +14,21 @@ struct action {
 };
 
 static const struct action actions[] = {
-	{ "ConditionCheck", "conditionCheck", MSG_OP_CHECK }, { "Put", "put", MSG_OP_PUT },
-	{ "Delete", "delete", MSG_OP_DELETE }, { "Update", "update", MSG_OP_UPDATE }, { "Get", "get", OP_TX_GET },
+	{ "ConditionCheck", "conditionCheck", MSG_OP_CHECK },
+	{ "Put", "put", MSG_OP_PUT },
+	{ "Delete", "delete", MSG_OP_DELETE },
+	{ "Update", "update", MSG_OP_UPDATE },
+	{ "Get", "get", OP_TX_GET },
 };
 
 struct reading {
 	struct op_tx *tx;
-	struct op_tx_item *i;                    /* the current one */
+	struct op_tx_item *i; /* the current one */
 	const struct action *action;
 	struct json_read *r;
 	struct djson_error *e;
 	bool table_given, table_ok, row_given;
-	bool key_too_deep;                       /* reported after the action's expressions */
+	bool key_too_deep; /* reported after the action's expressions */
 };
 
 static bool writes(const struct op_tx *tx)
@@ -52,7 +55,8 @@ static void bad_row(struct reading *x)
 	if (x->i->kind != MSG_OP_PUT && strcmp(message, ITEM_TOO_DEEP) == 0)
 		x->key_too_deep = true;
 	else
-		api_invalid(x->tx->q, "%s", writes(x->tx) && strcmp(message, ITEM_NAME_EMPTY) == 0 ? "Empty attribute name" : message);
+		api_invalid(x->tx->q, "%s",
+		            writes(x->tx) && strcmp(message, ITEM_NAME_EMPTY) == 0 ? "Empty attribute name" : message);
 }
 
 static enum djson_result read_row(struct reading *x)
@@ -185,7 +189,7 @@ static bool compile(struct op_tx_item *i, struct buf *err)
 		return false;
 	if (i->projection.given && !expr_compile_projection(i->projection.s, s, &i->program, err))
 		return false;
-	if (i->update.s.n > EXPR_TEXT_BYTES_MAX) {       /* only here the service does not tell the size */
+	if (i->update.s.n > EXPR_TEXT_BYTES_MAX) { /* only here the service does not tell the size */
 		buf_str(err, "Invalid UpdateExpression: Expression size has exceeded the maximum allowed size;");
 		return false;
 	}

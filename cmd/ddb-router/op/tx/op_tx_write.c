@@ -1,6 +1,6 @@
 /*
- * Source: "Distributed Transactions at Scale in Amazon DynamoDB", section 4.  The functions stand in reverse order: the last
- * step is first.
+ * Source: "Distributed Transactions at Scale in Amazon DynamoDB", section 4.  The functions stand in reverse order: the
+ * last step is first.
  */
 #include <assert.h>
 #include <string.h>
@@ -14,11 +14,14 @@
 #include "route/pause.h"
 
 #define FINISH_PAUSE_MS 20
-#define RANDOM_KEY_N 20                          /* bytes; in hexadecimal longer than any token */
+#define RANDOM_KEY_N 20 /* bytes; in hexadecimal longer than any token */
 
 const uint8_t op_tx_write_members[] = {
-	API_TRANSACT_ITEMS | API_REQUIRED, API_CLIENT_REQUEST_TOKEN, API_RETURN_CONSUMED_CAPACITY,
-	API_RETURN_COLLECTION_METRICS, API_NO_MEMBER,
+	API_TRANSACT_ITEMS | API_REQUIRED,
+	API_CLIENT_REQUEST_TOKEN,
+	API_RETURN_CONSUMED_CAPACITY,
+	API_RETURN_COLLECTION_METRICS,
+	API_NO_MEMBER,
 };
 
 static void start(struct op_tx *tx);
@@ -35,30 +38,40 @@ static bool stopped(struct op_tx *tx, const char *fault)
 /* What the client hears of a transaction that is certainly cancelled. */
 static enum result why(enum result failed)
 {
-	return failed == RESULT_NO_TABLE || failed == RESULT_OVERLOADED || failed == RESULT_DISK_FULL ? failed : RESULT_UNAVAILABLE;
+	return failed == RESULT_NO_TABLE || failed == RESULT_OVERLOADED || failed == RESULT_DISK_FULL
+	               ? failed
+	               : RESULT_UNAVAILABLE;
 }
 
 /* --- finish ------------------------------------------------------------------------------------------------------- */
 
-static void encode_finish(const struct op_tx_share *s, const struct route_part *p, unsigned version, struct buf *out, bool commit)
+static void encode_finish(const struct op_tx_share *s, const struct route_part *p, unsigned version, struct buf *out,
+                          bool commit)
 {
 	struct buf keys = { 0 };
 
 	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next)
 		buf_lenbytes(&keys, op_tx_key(s->tx, i));
-	msg_put_tx_finish(out, &(struct msg_tx_finish){
-		.group = p->group, .table = s->table->route->table.id,
-		.txid = { s->tx->id, sizeof s->tx->id }, .commit = commit, .keys = buf_view(&keys), .time = commit ? s->tx->commit : 0 }, version);
+	msg_put_tx_finish(out,
+	                  &(struct msg_tx_finish){ .group = p->group,
+	                                           .table = s->table->route->table.id,
+	                                           .txid = { s->tx->id, sizeof s->tx->id },
+	                                           .commit = commit,
+	                                           .keys = buf_view(&keys),
+	                                           .time = commit ? s->tx->commit : 0 },
+	                  version);
 	buf_fini(&keys);
 }
 
-static void encode_commit(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_commit(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                          struct buf *out)
 {
 	(void)t;
 	encode_finish(arg, p, version, out, true);
 }
 
-static void encode_abort(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_abort(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                         struct buf *out)
 {
 	(void)t;
 	encode_finish(arg, p, version, out, false);
@@ -72,7 +85,7 @@ static void finished(void *arg, enum result result, struct route_table *t, struc
 	if (result == RESULT_OK && !msg_get_tx_finished(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
 	if (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)
-		result = RESULT_OK;                      /* its items went with their table */
+		result = RESULT_OK; /* its items went with their table */
 	op_tx_settle(arg, result);
 }
 
@@ -118,7 +131,7 @@ static void finish(struct op_tx *tx, void (*then)(struct op_tx *tx))
 
 static void done(struct op_tx *tx, unsigned fate)
 {
-	(void)fate;                                      /* if it was not written, the row stays */
+	(void)fate; /* if it was not written, the row stays */
 	op_tx_free(tx);
 }
 
@@ -130,7 +143,7 @@ static void answer(struct op_tx *tx, bool repeated)
 	struct api_req *q = tx->q;
 	struct json_write *w = api_begin(q);
 
-	if (tx->statements != NULL) {                    /* ExecuteTransaction answers writes with an empty list */
+	if (tx->statements != NULL) { /* ExecuteTransaction answers writes with an empty list */
 		json_write_name(w, "Responses");
 		json_write_array(w);
 		json_write_array_end(w);
@@ -176,7 +189,10 @@ static void repeated(struct op_tx *tx)
 		answer_done(tx, true);
 }
 
-/* The transaction is certainly cancelled, so the client never hears that the outcome is unknown, whatever the nodes answered. */
+/*
+ * The transaction is certainly cancelled, so the client never hears that the outcome is unknown, whatever the nodes
+ * answered.
+ */
 static void refuse(struct op_tx *tx)
 {
 	metrics_add(&tx->r->metrics.tx_cancelled, 1);
@@ -192,7 +208,7 @@ static void refuse(struct op_tx *tx)
 
 static void let_go(struct op_tx *tx, unsigned fate)
 {
-	(void)fate;                                      /* only this router could write C, so the transaction is cancelled in any case */
+	(void)fate; /* only this router could write C, so the transaction is cancelled in any case */
 	op_tx_send(tx, MSG_tx_finish, clock_ms() + OP_TX_FINISH_MS, encode_abort, finished, refuse);
 }
 
@@ -223,7 +239,8 @@ static void decided(struct op_tx *tx, unsigned fate)
 
 /* --- prepare ------------------------------------------------------------------------------------------------------ */
 
-static void encode_prepare(void *arg, const struct route_table *t, const struct route_part *p, unsigned version, struct buf *out)
+static void encode_prepare(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                           struct buf *out)
 {
 	const struct op_tx_share *s = arg;
 	const struct op_tx *tx = s->tx;
@@ -232,7 +249,9 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next) {
 		bool row = i->kind == MSG_OP_PUT || i->kind == MSG_OP_UPDATE;
 		const struct msg_op op = {
-			.kind = i->kind, .return_on_fail = i->return_item, .key = op_tx_key(tx, i),
+			.kind = i->kind,
+			.return_on_fail = i->return_item,
+			.key = op_tx_key(tx, i),
 			.item = row ? op_tx_row(tx, i) : BYTES_NONE,
 			.update = i->kind == MSG_OP_UPDATE ? buf_view(&i->program) : BYTES_NONE,
 			.condition = buf_view(&i->condition_program),
@@ -240,11 +259,17 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 
 		MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
 	}
-	msg_put_tx_prepare(out, &(struct msg_tx_prepare){
-		.group = p->group, .table = s->table->route->table.id, .schema = t->table.schema,
-		.txid = { tx->id, sizeof tx->id }, .timestamp = tx->timestamp, .ledger_group = tx->ledger.group,
-		.ledger_key = buf_view(&tx->ledger.key), .ops = buf_view(&ops),
-		.cap = throttle_cap(tx->r, t, NULL, t, THROTTLE_WRITE) }, version);
+	msg_put_tx_prepare(out,
+	                   &(struct msg_tx_prepare){ .group = p->group,
+	                                             .table = s->table->route->table.id,
+	                                             .schema = t->table.schema,
+	                                             .txid = { tx->id, sizeof tx->id },
+	                                             .timestamp = tx->timestamp,
+	                                             .ledger_group = tx->ledger.group,
+	                                             .ledger_key = buf_view(&tx->ledger.key),
+	                                             .ops = buf_view(&ops),
+	                                             .cap = throttle_cap(tx->r, t, NULL, t, THROTTLE_WRITE) },
+	                   version);
 	buf_fini(&ops);
 }
 
@@ -257,9 +282,11 @@ static void take_result(struct op_tx *tx, struct op_tx_item *i, const struct msg
 	buf_clear(&i->text);
 	/* UpdateItem tells the types; the cancellation reasons of the API reference do not. */
 	if (i->kind == MSG_OP_UPDATE && bytes_starts(m->text, BYTES_LIT(INDEX_WRONG_TYPE)))
-		buf_str(&i->text, "The update expression attempted to update the secondary index key to unsupported type");
+		buf_str(&i->text,
+		        "The update expression attempted to update the secondary index key to unsupported type");
 	else if (m->result == RESULT_THROTTLED)
-		buf_bytes(&i->text, throttle_say_cap(tx->q, i->table->route, throttle_short(i->table->route, m->indexes), THROTTLE_WRITE));
+		buf_bytes(&i->text, throttle_say_cap(tx->q, i->table->route,
+		                                     throttle_short(i->table->route, m->indexes), THROTTLE_WRITE));
 	else
 		buf_bytes(&i->text, m->text);
 	buf_clear(&i->indexes);
@@ -303,14 +330,17 @@ static void prepared_one(void *arg, enum result result, struct route_table *t, s
 	} else if (result == RESULT_OK) {
 		result = RESULT_INTERNAL;
 	} else if (result == RESULT_INVALID || result == RESULT_THROTTLED || result == RESULT_CONFLICT) {
-		s->first->result = result;               /* the share as a whole, such as too large an entry */
+		s->first->result = result; /* the share as a whole, such as too large an entry */
 		buf_clear(&s->first->text);
 		buf_bytes(&s->first->text, m.text);
 	}
 	op_tx_settle(s, result);
 }
 
-/* Can another round of prepares succeed?  Yes, if items only had a later time than the transaction, or leaders have changed. */
+/*
+ * Can another round of prepares succeed?  Yes, if items only had a later time than the transaction, or leaders have
+ * changed.
+ */
 static bool worth_another(const struct op_tx *tx)
 {
 	bool conflict = false;
@@ -328,8 +358,8 @@ static bool worth_another(const struct op_tx *tx)
 }
 
 /*
- * Each node checks the limit for its own items.  An item counts with its old or its new size, whichever is larger, as for its
- * capacity.
+ * Each node checks the limit for its own items.  An item counts with its old or its new size, whichever is larger, as
+ * for its capacity.
  */
 static bool is_too_large(struct op_tx *tx)
 {
@@ -347,7 +377,9 @@ static bool is_too_large(struct op_tx *tx)
 	return false;
 }
 
-/* Later than every lock, by the clocks of the groups.  So no group has called that time complete (DESIGN, The archive). */
+/*
+ * Later than every lock, by the clocks of the groups.  So no group has called that time complete (DESIGN, The archive).
+ */
 static uint64_t commit_time(const struct op_tx *tx)
 {
 	uint64_t latest = 0;
@@ -388,8 +420,8 @@ static void prepared(struct op_tx *tx)
 }
 
 /*
- * The timestamp is taken as late as possible, because an item that was written after it refuses the prepare.  But it moves the clocks of the
- * groups, which never go back.  So the router's clock alone does not decide it.
+ * The timestamp is taken as late as possible, because an item that was written after it refuses the prepare.  But it
+ * moves the clocks of the groups, which never go back.  So the router's clock alone does not decide it.
  */
 static void prepare(struct op_tx *tx)
 {
@@ -446,7 +478,7 @@ static void begun(struct op_tx *tx, unsigned fate)
 		             "DynamoDB rejected the request because you retried a request with a different payload but "
 		             "with an idempotent token that was already used.");
 		return;
-	default:                                         /* nothing is locked, and nobody will commit it */
+	default: /* nothing is locked, and nobody will commit it */
 		api_refuse(tx->q, why(tx->ledger.failed), NULL);
 	}
 }
@@ -478,7 +510,7 @@ static void hash(struct op_tx *tx)
 	EVP_MD_CTX_free(ctx);
 }
 
-static void throw(uint8_t *p, size_t n)
+static void throw(uint8_t * p, size_t n)
 {
 	assert(getrandom(p, n, 0) == (ssize_t)n);
 }

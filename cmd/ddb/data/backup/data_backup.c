@@ -1,4 +1,7 @@
-/* ddb backup: keeps tables as they are now.  ddb recovery: has every write kept, so that any second of the last days can be restored. */
+/*
+ * ddb backup: keeps tables as they are now.  ddb recovery: has every write kept, so that any second of the last days
+ * can be restored.
+ */
 #include "data/backup/data_backup.h"
 
 #include <stdlib.h>
@@ -14,7 +17,7 @@
 #include "cli/term_table.h"
 #include "cmd.h"
 
-#define LOOK_MS 200                              /* at a backup that is being made */
+#define LOOK_MS 200 /* at a backup that is being made */
 
 bool data_backup_is_arn(const char *text)
 {
@@ -74,7 +77,8 @@ static int wait_for(struct data *d, const char *arn)
 		if (code == 0 && strcmp(status, "DELETED") == 0) {
 			char *why = member(description, "BackupDetails", "FailureMessage");
 
-			log_err("table %s: the backup has failed: %s", d->table, why[0] != '\0' ? why : "it was deleted");
+			log_err("table %s: the backup has failed: %s", d->table,
+			        why[0] != '\0' ? why : "it was deleted");
 			free(why);
 			code = DDB_EXIT_NEGATIVE;
 		}
@@ -113,7 +117,8 @@ static int create(struct data *d, const char *name, bool wait)
 
 static void add_line(void *t, struct bytes summary)
 {
-	static const char *const members[] = { "TableName", "BackupName", NULL, "BackupSizeBytes", "BackupStatus", "BackupArn" };
+	static const char *const members[] = { "TableName",       "BackupName",   NULL,
+		                               "BackupSizeBytes", "BackupStatus", "BackupArn" };
 	struct libscols_line *line = scols_table_new_line(t, NULL);
 	struct buf time = { 0 };
 	char *created;
@@ -129,7 +134,8 @@ static void add_line(void *t, struct bytes summary)
 }
 
 /* One page.  *last: the ARN behind which the next one begins, to be freed; NULL: there is none. */
-static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary), void *arg)
+static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary),
+                     void *arg)
 {
 	struct bytes list, summary;
 	struct json_read r;
@@ -173,8 +179,8 @@ static int list_all(struct data *d, const char *type, void (*each)(void *arg, st
 }
 
 struct newest {
-	char *arn;                               /* of those that are AVAILABLE */
-	double created, created_other;           /* of that one, and of the newest that is not */
+	char *arn;                     /* of those that are AVAILABLE */
+	double created, created_other; /* of that one, and of the newest that is not */
 };
 
 static void keep_newest(void *arg, struct bytes summary)
@@ -230,9 +236,15 @@ int data_backup_run(int argc, char **argv)
 		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
 		OPT_FLAG(0, "no-wait", "do not wait until it is there", &no_wait),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb backup", "[TABLE | ARN]", "keep a table as it is now, for ddb restore", opts, 0, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb backup",
+		.operands = "[TABLE | ARN]",
+		.what = "keep a table as it is now, for ddb restore",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	const char *what = i < argc ? argv[i] : NULL;
 
@@ -240,11 +252,13 @@ int data_backup_run(int argc, char **argv)
 		opt_fail(&usage, "--system goes with --list");
 	if (what == NULL && !show)
 		opt_fail(&usage, "a table is missing; --list shows all backups");
-	if (delete && (show || !data_backup_is_arn(what)))
+	if (delete &&(show || !data_backup_is_arn(what)))
 		opt_fail(&usage, "--delete wants the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)
-		code = delete ? call_for(&d, "DeleteBackup", what) : show ? list(&d, system) : create(&d, name != NULL ? name : what, !no_wait);
+		code = delete ? call_for(&d, "DeleteBackup", what)
+		       : show ? list(&d, system)
+		              : create(&d, name != NULL ? name : what, !no_wait);
 	return data_close(&d, code);
 }
 
@@ -280,7 +294,8 @@ static int show_recovery(struct data *d)
 	data_member(description, "PointInTimeRecoveryDescription", &recovery);
 	status = member(recovery, "PointInTimeRecoveryStatus", NULL);
 	buf_str(&d->out, strcmp(status, "ENABLED") == 0 ? "on" : "off");
-	if (data_member(recovery, "EarliestRestorableDateTime", &first) && data_member(recovery, "LatestRestorableDateTime", &last)) {
+	if (data_member(recovery, "EarliestRestorableDateTime", &first) &&
+	    data_member(recovery, "LatestRestorableDateTime", &last)) {
 		buf_str(&d->out, " ");
 		data_backup_put_time(&d->out, first);
 		buf_str(&d->out, " ");
@@ -298,10 +313,16 @@ int data_recovery_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_U64(0, "days", "N", "how far back a restore may go (35)", &days, 1, 35),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb recovery", "TABLE [on | off]",
-		"let a table be restored to any second of the last days, or say whether it can be", opts, 1, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb recovery",
+		.operands = "TABLE [on | off]",
+		.what = "let a table be restored to any second of the last days, or say whether it can be",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	const char *wanted = argc - i > 1 ? argv[i + 1] : NULL;
 

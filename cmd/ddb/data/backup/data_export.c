@@ -13,14 +13,21 @@
 #include "data/backup/data_job.h"
 
 static const struct data_job_kind exports = {
-	.name = "export", .describe = "DescribeExport", .description = "ExportDescription", .list = "ListExports", .summaries = "ExportSummaries",
-	.arn = "ExportArn", .status = "ExportStatus", .items = "ItemCount",
+	.name = "export",
+	.describe = "DescribeExport",
+	.description = "ExportDescription",
+	.list = "ListExports",
+	.summaries = "ExportSummaries",
+	.arn = "ExportArn",
+	.status = "ExportStatus",
+	.items = "ItemCount",
 };
 
-struct export {
+struct export
+{
 	const char *table, *format, *view;
 	struct data_job_place to;
-	uint64_t from_us, to_us;                 /* 0: not given */
+	uint64_t from_us, to_us; /* 0: not given */
 };
 
 static void put_time(struct data *d, const char *name, uint64_t us)
@@ -64,7 +71,8 @@ static int start(struct data *d, const struct export *e)
 	free(arn);
 	code = data_call(d, "ExportTableToPointInTime");
 	if (code != 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
-		log_err("an export needs `ddb recovery %s on` first; `ddb dump %s FILE` writes a local file without it", e->table, e->table);
+		log_err("an export needs `ddb recovery %s on` first; `ddb dump %s FILE` writes a local file without it",
+		        e->table, e->table);
 	if (code != 0 && strcmp(d->answer.type, "InvalidExportTimeException") == 0)
 		log_err("`ddb recovery %s` shows the times that can be exported", e->table);
 	return code;
@@ -73,7 +81,9 @@ static int start(struct data *d, const struct export *e)
 /* A cluster without an object store has its buckets in the home. */
 static void say_where(const struct data *d, const char *bucket, const char *manifest)
 {
-	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL ? home_find(d->where.home) : NULL;
+	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL
+	                     ? home_find(d->where.home)
+	                     : NULL;
 	char *name = mem_fmt("buckets/%s/%s", bucket, manifest);
 
 	if (home != NULL && home_exists(home) && home_has(home, name))
@@ -85,8 +95,10 @@ static void say_where(const struct data *d, const char *bucket, const char *mani
 static void tell(struct data *d)
 {
 	struct bytes description = data_job_description(d, &exports);
-	char *bucket = data_schema_text(description, "S3Bucket"), *manifest = data_schema_text(description, "ExportManifest");
-	char *items = data_schema_text(description, exports.items), *url = mem_fmt(DATA_JOB_S3 "%s/%s", bucket, manifest);
+	char *bucket = data_schema_text(description, "S3Bucket"),
+	     *manifest = data_schema_text(description, "ExportManifest");
+	char *items = data_schema_text(description, exports.items),
+	     *url = mem_fmt(DATA_JOB_S3 "%s/%s", bucket, manifest);
 
 	log_info("items exported: %s", items);
 	say_where(d, bucket, manifest);
@@ -107,8 +119,8 @@ static int dump(int argc, char **argv)
 	struct stat st;
 	int code;
 
-	if (!data_job_peek(&(struct opt_usage){ "ddb export", "", "", opts, 0, 2, false }, argc, argv, operand) || stat(operand[1], &st) != 0 ||
-	    !S_ISDIR(st.st_mode)) {
+	if (!data_job_peek(&(struct opt_usage){ "ddb export", "", "", opts, 0, 2, false }, argc, argv, operand) ||
+	    stat(operand[1], &st) != 0 || !S_ISDIR(st.st_mode)) {
 		log_info("without s3://BUCKET this is ddb dump");
 		return data_dump_run(argc, argv);
 	}
@@ -124,7 +136,8 @@ static uint64_t read_time(const struct opt_usage *usage, const char *option, con
 	uint64_t us = 0;
 
 	if (text != NULL && !timestamp_parse(text, clock_wall_us(), &us))
-		opt_fail(usage, "%s \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option, text);
+		opt_fail(usage, "%s \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
+		         option, text);
 	return text != NULL && us == 0 ? 1 : us;
 }
 
@@ -145,24 +158,34 @@ int data_export_run(int argc, char **argv)
 	bool new_image = false, list = false, no_wait = false, json = false, completed = false;
 	const struct opt opts[] = {
 		OPT_STR('f', "format", "FORMAT", "json or ion (json)", &format),
-		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (now)", &to),
-		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then: 15 minutes to 24 hours", &from),
+		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (now)",
+		        &to),
+		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then: 15 minutes to 24 hours",
+		        &from),
 		OPT_FLAG(0, "new-image", "of changes: leave out how the items were before", &new_image),
 		OPT_FLAG('l', "list", "show the exports, of one table or of all", &list),
 		OPT_FLAG(0, "no-wait", "print the export's ARN, and do not wait for its end", &no_wait),
 		OPT_FLAG('j', "json", "print the API's description", &json),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb export", "TABLE s3://BUCKET[/PREFIX] | ARN",
-		"write a table to a bucket; without s3:// this is ddb dump", opts, 0, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb export",
+		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
+		.what = "write a table to a bucket; without s3:// this is ddb dump",
+		.opts = opts,
+		.operands_max = 2,
+	};
 	int i, code;
 
 	if (!data_job_is_meant(argc, argv))
 		return dump(argc, argv);
 	i = opt_parse(&usage, argc, argv);
-	e = (struct export){ .table = argv[i], .format = read_format(&usage, format), .view = new_image ? "NEW_IMAGE" : NULL,
-		.from_us = read_time(&usage, "--incremental-from", from), .to_us = read_time(&usage, "--to-time", to) };
+	e = (struct export){ .table = argv[i],
+		             .format = read_format(&usage, format),
+		             .view = new_image ? "NEW_IMAGE" : NULL,
+		             .from_us = read_time(&usage, "--incremental-from", from),
+		             .to_us = read_time(&usage, "--to-time", to) };
 	if (new_image && from == NULL)
 		opt_fail(&usage, "--new-image goes with --incremental-from");
 	data_job_operands(&usage, &exports, list, argc - i, argv + i, &e.to);

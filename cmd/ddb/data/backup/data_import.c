@@ -15,8 +15,14 @@
 #define SUMMARY "manifest-summary.json"
 
 static const struct data_job_kind imports = {
-	.name = "import", .describe = "DescribeImport", .description = "ImportTableDescription", .list = "ListImports",
-	.summaries = "ImportSummaryList", .arn = "ImportArn", .status = "ImportStatus", .items = "ImportedItemCount",
+	.name = "import",
+	.describe = "DescribeImport",
+	.description = "ImportTableDescription",
+	.list = "ListImports",
+	.summaries = "ImportSummaryList",
+	.arn = "ImportArn",
+	.status = "ImportStatus",
+	.items = "ImportedItemCount",
 };
 
 struct import {
@@ -104,7 +110,8 @@ static int put_table(struct data *d, const struct import *m)
 
 	if (!ok)
 		return DDB_EXIT_USAGE;
-	ok = data_spec_attribute(&spec, bytes_str(m->key), &hash) && (m->sort == NULL || data_spec_attribute(&spec, bytes_str(m->sort), &sort));
+	ok = data_spec_attribute(&spec, bytes_str(m->key), &hash) &&
+	     (m->sort == NULL || data_spec_attribute(&spec, bytes_str(m->sort), &sort));
 	if (m->globals.n > 0) {
 		json_write_name(&d->w, "GlobalSecondaryIndexes");
 		json_write_array(&d->w);
@@ -143,17 +150,20 @@ static int start(struct data *d, struct import *m)
 	json_write_object_end(&d->w);
 	code = data_call(d, "ImportTable");
 	if (code != 0 && strcmp(d->answer.type, "ResourceInUseException") == 0)
-		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists", m->table);
+		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists",
+		        m->table);
 	return code;
 }
 
 /* A local file with --key: ddb create, and then ddb load. */
-static int create_and_load(struct data *d, const struct opt_usage *usage, const struct import *m, const char *table, const char *path)
+static int create_and_load(struct data *d, const struct opt_usage *usage, const struct import *m, const char *table,
+                           const char *path)
 {
 	int code;
 
 	if (m->format != NULL || m->compression != NULL || m->delimiter != NULL || m->header != NULL)
-		opt_fail(usage, "--format, --compression, --delimiter and --header are for s3://BUCKET; ddb load has options for local files");
+		opt_fail(usage, "--format, --compression, --delimiter and --header are for s3://BUCKET; ddb load has "
+		                "options for local files");
 	if (strcmp(path, "-") != 0 && access(path, R_OK) != 0)
 		opt_fail(usage, "%s: %s; give a file or s3://BUCKET/PREFIX", path, strerror(errno));
 	log_info("without s3://BUCKET this is ddb create and ddb load");
@@ -176,7 +186,8 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 static int tell(const struct data *d, int code, bool completed)
 {
 	struct bytes description = data_job_description(d, &imports);
-	char *items = data_schema_text(description, imports.items), *failure = data_schema_text(description, "FailureCode");
+	char *items = data_schema_text(description, imports.items),
+	     *failure = data_schema_text(description, "FailureCode");
 	bool none = strcmp(items, "0") == 0;
 
 	if (completed && none) {
@@ -224,15 +235,21 @@ int data_import_run(int argc, char **argv)
 		OPT_STR('f', "format", "FORMAT", "json, ion or csv (by the end of PREFIX, or json)", &m.format),
 		OPT_STR(0, "compression", "NAME", "gzip, zstd or none (by the end of PREFIX)", &m.compression),
 		OPT_STR(0, "delimiter", "CHAR", "between the cells of CSV, or tab (,)", &m.delimiter),
-		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them", &m.header),
+		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them",
+		        &m.header),
 		OPT_FLAG('l', "list", "show the imports, of one table or of all", &list),
 		OPT_FLAG(0, "no-wait", "print the import's ARN, and do not wait for its end", &no_wait),
 		OPT_FLAG('j', "json", "print the API's description", &json),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb import", "TABLE s3://BUCKET[/PREFIX] | ARN",
-		"make a table from files in a bucket; without s3:// this is ddb load", opts, 0, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb import",
+		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
+		.what = "make a table from files in a bucket; without s3:// this is ddb load",
+		.opts = opts,
+		.operands_max = 2,
+	};
 	char *operand[2];
 	int i, code;
 

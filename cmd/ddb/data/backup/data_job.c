@@ -13,7 +13,7 @@
 #include "base/out.h"
 #include "cli/term_table.h"
 
-#define LOOK_MS 50                               /* the first pause; each next one is longer by half */
+#define LOOK_MS 50 /* the first pause; each next one is longer by half */
 #define LOOK_MS_MAX 2000
 
 bool data_job_is_meant(int argc, char **argv)
@@ -48,8 +48,9 @@ int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), co
 {
 	char timeout[32];
 	const char *words[][2] = {
-		{ "--home", d->where.home }, { "--endpoint", d->where.endpoint }, { "--region", d->where.region }, { "--profile", d->where.profile },
-		{ "--timeout", timeout }, { "--", table },
+		{ "--home", d->where.home },     { "--endpoint", d->where.endpoint },
+		{ "--region", d->where.region }, { "--profile", d->where.profile },
+		{ "--timeout", timeout },        { "--", table },
 	};
 	const char *argv[2 * ARRAY_LEN(words) + 3] = { "ddb" };
 	int argc = 1;
@@ -100,7 +101,8 @@ void data_job_operands(const struct opt_usage *usage, const struct data_job_kind
 	if (list || (n == 1 && is_arn(k, operand[0])))
 		return;
 	if (n < 2 || strncmp(operand[0], DATA_JOB_S3, strlen(DATA_JOB_S3)) == 0)
-		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of an %s; --list shows them", k->name);
+		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of an %s; --list shows them",
+		         k->name);
 	if (!read_place(place, operand[1]))
 		opt_fail(usage, "\"%s\" is not s3://BUCKET or s3://BUCKET/PREFIX", operand[1]);
 }
@@ -161,8 +163,8 @@ static int wait_for(struct data *d, const struct data_job_kind *k, const char *a
 	while (code == 0 && (has_status(d, k, "IN_PROGRESS") || has_status(d, k, "CANCELLING"))) {
 		char *items = data_schema_text(data_job_description(d, k), k->items);
 
-		log_progress("%s in progress: %" PRIu64 " s%s%s%s", k->name, (clock_ms() - start_ms) / 1000, items[0] != '\0' ? ", " : "", items,
-		             items[0] != '\0' ? " items" : "");
+		log_progress("%s in progress: %" PRIu64 " s%s%s%s", k->name, (clock_ms() - start_ms) / 1000,
+		             items[0] != '\0' ? ", " : "", items, items[0] != '\0' ? " items" : "");
 		free(items);
 		ms = data_pause(ms, LOOK_MS_MAX);
 		code = data_job_describe(d, k, arn);
@@ -175,7 +177,8 @@ static int wait_for(struct data *d, const struct data_job_kind *k, const char *a
 
 static int failed(const struct data_job_kind *k, struct bytes description)
 {
-	char *code = data_schema_text(description, "FailureCode"), *message = data_schema_text(description, "FailureMessage");
+	char *code = data_schema_text(description, "FailureCode"),
+	     *message = data_schema_text(description, "FailureMessage");
 	char *status = data_schema_text(description, k->status);
 
 	if (code[0] != '\0')
@@ -210,8 +213,8 @@ int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bo
 struct listing {
 	const struct data_job_kind *kind;
 	const char *table;
-	struct libscols_table *grid;             /* NULL: JSON */
-	char *token;                             /* of the next page; NULL: there is none */
+	struct libscols_table *grid; /* NULL: JSON */
+	char *token;                 /* of the next page; NULL: there is none */
 };
 
 /* The summary of an export names neither table nor time.  The table is a part of the ARN. */

@@ -1,6 +1,7 @@
 /*
- * data_job: what ddb export and ddb import share.  Both have the server start a job, wait for its end, and list the jobs.
- * Functions that return int return 0, or an exit code after saying why.  d->table is NULL: these requests have no TableName.
+ * data_job: what ddb export and ddb import share.  Both have the server start a job, wait for its end, and list the
+ * jobs.  Functions that return int return 0, or an exit code after saying why.  d->table is NULL: these requests have
+ * no TableName.
  */
 #ifndef DDB_DATA_BACKUP_DATA_JOB_H
 #define DDB_DATA_BACKUP_DATA_JOB_H
@@ -11,19 +12,25 @@
 
 /* The names that the API has for a kind of job. */
 struct data_job_kind {
-	const char *name;                        /* "export" */
-	const char *describe, *description, *list, *summaries;   /* operations, and the members of their answers */
+	const char *name;                                      /* "export" */
+	const char *describe, *description, *list, *summaries; /* operations, and the members of their answers */
 	const char *arn, *status;
-	const char *items;                       /* so far */
+	const char *items; /* so far */
 };
 
 struct data_job_place {
-	char *bucket, *prefix;                   /* owned; prefix may be empty */
+	char *bucket, *prefix; /* owned; prefix may be empty */
 };
 
-/* Is the command line meant for the API?  It is if it has an s3:// URL or an ARN, asks for a list or for help, or is empty. */
+/*
+ * Is the command line meant for the API?  It is if it has an s3:// URL or an ARN, asks for a list or for help, or is
+ * empty.
+ */
 bool data_job_is_meant(int argc, char **argv);
-/* Is the command line TABLE PATH, with no options but those of usage?  Then they are read, and operand points into argv, which stays as it is. */
+/*
+ * Is the command line TABLE PATH, with no options but those of usage?  Then they are read, and operand points into
+ * argv, which stays as it is.
+ */
 bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *operand[2]);
 /* Run ddb dump or ddb load with these operands, at d's server. */
 int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path);

@@ -10,7 +10,7 @@
 #include "cmd.h"
 #include "data/backup/data_backup.h"
 
-#define STALLED_MS 30000                         /* a restore that adds no items for so long is worth a word */
+#define STALLED_MS 30000 /* a restore that adds no items for so long is worth a word */
 
 static int from_backup(struct data *d, const char *arn, const char *as)
 {
@@ -70,8 +70,11 @@ static int from_table(struct data *d, const char *source, const char *as, uint64
 	if (us == 0 && strcmp(d->answer.type, "TableNotFoundException") == 0)
 		return from_newest(d, source, as, "there is no such table, and ", client_exit(&d->answer));
 	code = data_fail(d);
-	if (strcmp(d->answer.type, "InvalidRestoreTimeException") == 0 || strcmp(d->answer.type, "TableNotFoundException") == 0)
-		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` also has dropped tables", source);
+	if (strcmp(d->answer.type, "InvalidRestoreTimeException") == 0 ||
+	    strcmp(d->answer.type, "TableNotFoundException") == 0)
+		log_err("`ddb recovery %s` shows the times that can be restored; `ddb-archive restore` also has "
+		        "dropped tables",
+		        source);
 	return code;
 }
 
@@ -84,7 +87,8 @@ static void put_source(struct buf *out, struct bytes answer, const char *source)
 	data_member(answer, "TableDescription", &table);
 	data_member(table, "RestoreSummary", &summary);
 	backup = data_member(summary, "SourceBackupArn", &raw) ? data_text(raw) : NULL;
-	buf_fmt(out, "from %s %s", backup != NULL || data_backup_is_arn(source) ? "the backup" : "table", backup != NULL ? backup : source);
+	buf_fmt(out, "from %s %s", backup != NULL || data_backup_is_arn(source) ? "the backup" : "table",
+	        backup != NULL ? backup : source);
 	if (data_member(summary, "RestoreDateTime", &raw)) {
 		buf_str(out, ", as of ");
 		data_backup_put_time(out, raw);
@@ -100,7 +104,8 @@ static int failed(const struct data *d)
 	if (strstr(d->answer.message, "The restore of table ") == d->answer.message)
 		log_err("%s", d->answer.message);
 	else
-		log_err("table %s was dropped before it was full, or its restore has failed: ddb events says which", d->table);
+		log_err("table %s was dropped before it was full, or its restore has failed: ddb events says which",
+		        d->table);
 	return DDB_EXIT_NEGATIVE;
 }
 
@@ -118,8 +123,8 @@ static int wait_until_filled(struct data *d)
 			log_progress("%s", "");
 			return failed(d);
 		}
-		active = data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table) &&
-			 data_schema_is(&d->schema, "ACTIVE");
+		active = data_member(buf_view(&d->answer.body), "Table", &table) &&
+		         data_schema_read(&d->schema, table) && data_schema_is(&d->schema, "ACTIVE");
 		data_member(table, "ItemCount", &items);
 		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, BYTES_ARG(items));
 		if (active)
@@ -128,7 +133,8 @@ static int wait_until_filled(struct data *d)
 			before = bytes_fnv(BYTES_FNV, items);
 			stalled_at = clock_ms() + STALLED_MS;
 		} else if (clock_ms() >= stalled_at) {
-			log_warn("table %s has got no items for %d s, and the restore goes on.  It may wait for other restores; ddb status shows if "
+			log_warn("table %s has got no items for %d s, and the restore goes on.  It may wait for other "
+			         "restores; ddb status shows if "
 			         "something is wrong; ddb drop %s ends it",
 			         d->table, STALLED_MS / 1000, d->table);
 			stalled_at = UINT64_MAX;
@@ -146,13 +152,21 @@ int data_restore_run(int argc, char **argv)
 	struct buf source = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "as", "NAME", "the new table", &as),
-		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)", &when),
+		OPT_STR('t', "to-time", "TIME",
+		        "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)", &when),
 		OPT_FLAG('b', "backup", "from the table's newest backup, although its recovery is on", &backup),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &no_wait),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb restore", "TABLE | ARN", "make a table as another one was, or as a backup has it", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb restore",
+		.operands = "TABLE | ARN",
+		.what = "make a table as another one was, or as a backup has it",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	arn = data_backup_is_arn(argv[i]);
@@ -161,12 +175,16 @@ int data_restore_run(int argc, char **argv)
 	if ((arn || backup) && when != NULL)
 		opt_fail(&usage, "a backup has only one time; --to-time goes with a table");
 	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &us))
-		opt_fail(&usage, "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", when);
+		opt_fail(&usage,
+		         "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
+		         when);
 	if (when != NULL && us == 0)
-		us = 1;                                  /* 0 would be the latest */
+		us = 1; /* 0 would be the latest */
 	code = data_open(&d, NULL);
 	if (code == 0)
-		code = arn ? from_backup(&d, argv[i], as) : backup ? from_newest(&d, argv[i], as, "", DDB_EXIT_NEGATIVE) : from_table(&d, argv[i], as, us);
+		code = arn      ? from_backup(&d, argv[i], as)
+		       : backup ? from_newest(&d, argv[i], as, "", DDB_EXIT_NEGATIVE)
+		                : from_table(&d, argv[i], as, us);
 	if (code == 0)
 		put_source(&source, buf_view(&d.answer.body), argv[i]);
 	d.table = as;

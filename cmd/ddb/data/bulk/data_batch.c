@@ -27,11 +27,13 @@ bool data_batch_has(const struct data_batch *b, uint64_t key_hash)
 	return false;
 }
 
-static bool add(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes item_json, bool gone)
+static bool add(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes item_json,
+                bool gone)
 {
 	if (b->n == DATA_BATCH_LINES_MAX || (b->n > 0 && b->items.n + item_json.n > DATA_BATCH_BYTES_MAX))
 		return false;
-	b->lines[b->n++] = (struct data_batch_line){ number, key_hash, b->text.n, line.n, b->items.n, item_json.n, gone };
+	b->lines[b->n++] =
+		(struct data_batch_line){ number, key_hash, b->text.n, line.n, b->items.n, item_json.n, gone };
 	buf_bytes(&b->text, line);
 	buf_bytes(&b->items, item_json);
 	b->width = b->n;
@@ -43,7 +45,8 @@ bool data_batch_add(struct data_batch *b, uint64_t number, uint64_t key_hash, st
 	return add(b, number, key_hash, line, item_json, false);
 }
 
-bool data_batch_delete(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes key_json)
+bool data_batch_delete(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
+                       struct bytes key_json)
 {
 	return add(b, number, key_hash, line, key_json, true);
 }
@@ -135,8 +138,8 @@ enum data_batch_result data_batch_refused(struct data_batch *b, const struct dat
 	*refused = NULL;
 	if (b->width > 1) {
 		/*
-		 * Lines that are already written are written again.  That changes nothing: no other item with their keys was
-		 * sent meanwhile.
+		 * Lines that are already written are written again.  That changes nothing: no other item with their
+		 * keys was sent meanwhile.
 		 */
 		b->width = 1;
 		b->left = 0;

@@ -1,8 +1,8 @@
 /*
  * data_batch: up to 25 lines on their way to a table, until each is written or refused.
  *
- * All lines go in one BatchWriteItem.  Items that the server leaves unprocessed are sent again, after a pause that grows.
- * A batch that the server refuses is sent again line by line, so that one bad item does not stop the others.
+ * All lines go in one BatchWriteItem.  Items that the server leaves unprocessed are sent again, after a pause that
+ * grows.  A batch that the server refuses is sent again line by line, so that one bad item does not stop the others.
  * Does not: send, read a clock, roll dice.
  */
 #ifndef DDB_DATA_BULK_DATA_BATCH_H
@@ -12,33 +12,33 @@
 #include "json/json.h"
 
 #define DATA_BATCH_LINES_MAX 25
-#define DATA_BATCH_BYTES_MAX ((size_t)15 << 20)          /* of a request; the API's bound is 16 MB */
-#define DATA_BATCH_PAUSE_MS 50                           /* the first, at most; doubled each time */
+#define DATA_BATCH_BYTES_MAX ((size_t)15 << 20) /* of a request; the API's bound is 16 MB */
+#define DATA_BATCH_PAUSE_MS 50                  /* the first, at most; doubled each time */
 #define DATA_BATCH_PAUSE_MS_MAX 5000
 
 struct data_batch_line {
-	uint64_t number;                                 /* in the input */
+	uint64_t number; /* in the input */
 	uint64_t key_hash;
-	size_t text_at, text_n;                          /* the line, in text */
-	size_t item_at, item_n;                          /* typed JSON, in items */
-	bool gone;                                       /* that is the key of an item to delete */
+	size_t text_at, text_n; /* the line, in text */
+	size_t item_at, item_n; /* typed JSON, in items */
+	bool gone;              /* that is the key of an item to delete */
 };
 
 struct data_batch {
 	struct data_batch_line lines[DATA_BATCH_LINES_MAX];
 	size_t n;
-	size_t at, width;                                /* the next request has lines[at] .. lines[at + width - 1] */
+	size_t at, width; /* the next request has lines[at] .. lines[at + width - 1] */
 	struct buf text, items;
-	struct buf again;                                /* UnprocessedItems of the last answer, to be sent next; empty: send the lines */
-	size_t left;                                     /* how many items are in again */
-	unsigned tries;                                  /* grows while requests write nothing; gives the pause */
+	struct buf again; /* UnprocessedItems of the last answer, to be sent next; empty: send the lines */
+	size_t left;      /* how many items are in again */
+	unsigned tries;   /* grows while requests write nothing; gives the pause */
 };
 
 enum data_batch_result {
-	DATA_BATCH_DONE,                                 /* each line is written or refused */
-	DATA_BATCH_NEXT,                                 /* send the next request at once */
-	DATA_BATCH_PAUSE,                                /* send the next request after a pause */
-	DATA_BATCH_NONSENSE,                             /* the answer cannot be read */
+	DATA_BATCH_DONE,     /* each line is written or refused */
+	DATA_BATCH_NEXT,     /* send the next request at once */
+	DATA_BATCH_PAUSE,    /* send the next request after a pause */
+	DATA_BATCH_NONSENSE, /* the answer cannot be read */
 };
 
 void data_batch_fini(struct data_batch *b);

@@ -1,6 +1,7 @@
 /*
- * data_keys: finds keys that come twice in an input.  It remembers hashes of up to a million keys, and newer ones replace
- * older ones.  So it misses some in a long input; and one time in four billion it takes two different keys for the same.
+ * data_keys: finds keys that come twice in an input.  It remembers hashes of up to a million keys, and newer ones
+ * replace older ones.  So it misses some in a long input; and one time in four billion it takes two different keys for
+ * the same.
  */
 #ifndef DDB_DATA_BULK_DATA_KEYS_H
 #define DDB_DATA_BULK_DATA_KEYS_H
@@ -9,10 +10,10 @@
 #include <stdint.h>
 
 struct data_keys {
-	uint32_t *hashes;                                /* the high bits of a hash, at the index that its low bits give; 0: none yet */
+	uint32_t *hashes; /* the high bits of a hash, at the index that its low bits give; 0: none yet */
 };
 
 void data_keys_fini(struct data_keys *k);
-bool data_keys_add(struct data_keys *k, uint64_t hash);  /* was it there? */
+bool data_keys_add(struct data_keys *k, uint64_t hash); /* was it there? */
 
 #endif

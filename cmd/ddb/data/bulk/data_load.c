@@ -29,18 +29,18 @@
 #include "data/table/data_create.h"
 #include "json/djson.h"
 
-#define SAID_MAX 20                                      /* how many refused lines are reported one by one */
-#define LULL_MS 100                                      /* without input, after which a part of a batch is sent */
-#define STOP_MS_MAX 2000                                 /* how long to wait for answers after a signal */
-#define CHANGES_MS_MAX 5000                              /* how long changes are taken after a signal, until their input ends */
-#define CHANGES_LOOK_MS 500                              /* how often one looks for a signal meanwhile */
+#define SAID_MAX 20         /* how many refused lines are reported one by one */
+#define LULL_MS 100         /* without input, after which a part of a batch is sent */
+#define STOP_MS_MAX 2000    /* how long to wait for answers after a signal */
+#define CHANGES_MS_MAX 5000 /* how long changes are taken after a signal, until their input ends */
+#define CHANGES_LOOK_MS 500 /* how often one looks for a signal meanwhile */
 
 /* A batch and who sends it. */
 struct lane {
 	struct data_batch batch;
 	bool active, sent;
-	uint64_t ready_ms;                               /* if active and not sent: when to send */
-	uint64_t begun_ms;                               /* when its batch was to be sent first */
+	uint64_t ready_ms; /* if active and not sent: when to send */
+	uint64_t begun_ms; /* when its batch was to be sent first */
 };
 
 struct load {
@@ -48,31 +48,31 @@ struct load {
 	struct data_input in;
 	struct data_input_opts form;
 	struct data_source_opts source;
-	const struct data_source_table *table;           /* that the input has the items of; NULL: the input stands alone */
-	bool in_memory;                                  /* the input is that table's text of items */
-	bool several;                                    /* the command has other files than this input */
-	bool made;                                       /* the table was missing */
-	bool continued;                                  /* another file of that table follows */
+	const struct data_source_table *table; /* that the input has the items of; NULL: the input stands alone */
+	bool in_memory;                        /* the input is that table's text of items */
+	bool several;                          /* the command has other files than this input */
+	bool made;                             /* the table was missing */
+	bool continued;                        /* another file of that table follows */
 	struct signals stop;
 	struct data_pool *pool;
 	struct lane lanes[DATA_POOL_MAX];
-	struct data_batch next;                          /* being filled */
+	struct data_batch next; /* being filled */
 	uint64_t parallel, rate, from;
-	uint64_t patience_ms;                            /* without one item written */
+	uint64_t patience_ms; /* without one item written */
 	const char *rejects;
 	int rejects_fd;
-	bool rejects_begun;                              /* they have the header */
-	struct bytes schema;                             /* the one that the input begins with; owned */
-	char *named;                                     /* the table that it names, if the user names none; owned */
+	bool rejects_begun;  /* they have the header */
+	struct bytes schema; /* the one that the input begins with; owned */
+	char *named;         /* the table that it names, if the user names none; owned */
 	struct buf line, json, key;
 	struct key_hasher *hasher;
-	uint64_t start_ms, progress_ms;                  /* when reading began; when an item was written last */
+	uint64_t start_ms, progress_ms; /* when reading began; when an item was written last */
 	uint64_t begun, written, refused;
 	struct data_keys keys;
-	uint64_t replaced;                               /* items whose key an earlier one of the input has */
+	uint64_t replaced; /* items whose key an earlier one of the input has */
 	struct data_progress progress;
-	bool changes;                                    /* the lines are changes, as ddb tail prints them */
-	uint64_t stop_ms;                                /* when the signal came */
+	bool changes;     /* the lines are changes, as ddb tail prints them */
+	uint64_t stop_ms; /* when the signal came */
 	bool end;
 };
 
@@ -106,8 +106,8 @@ static int open_rejects(struct load *l)
 	l->rejects_fd = -1;
 	if (l->rejects == NULL)
 		return 0;
-	l->rejects_fd = strcmp(l->rejects, "-") == 0 ? STDOUT_FILENO :
-	                open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+	l->rejects_fd = strcmp(l->rejects, "-") == 0 ? STDOUT_FILENO
+	                                             : open(l->rejects, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 	if (l->rejects_fd >= 0)
 		return 0;
 	log_err("%s: %m", l->rejects);
@@ -203,8 +203,8 @@ static int take_answer(struct load *l, unsigned i)
 }
 
 /*
- * Is it time to stop?  The signal that ends this command also ends the `ddb tail` in front of it.  What that has printed must be written, for it
- * will not print it again.  So changes are taken until their input ends.
+ * Is it time to stop?  The signal that ends this command also ends the `ddb tail` in front of it.  What that has
+ * printed must be written, for it will not print it again.  So changes are taken until their input ends.
  */
 static bool stops(struct load *l)
 {
@@ -299,8 +299,8 @@ static const char *key_problem(enum key_result r)
 /* gone: the item, of which the key is known, is to be deleted. */
 static int add_item(struct load *l, struct bytes text, bool gone)
 {
-	bool (*add)(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes json) =
-		gone ? data_batch_delete : data_batch_add;
+	bool (*add)(struct data_batch * b, uint64_t number, uint64_t key_hash, struct bytes line,
+	            struct bytes json) = gone ? data_batch_delete : data_batch_add;
 	struct json_write w = { .b = &l->json };
 	struct bytes item = item_build_view(&l->d.build);
 	const struct key_schema *schema = &l->d.schema.key;
@@ -314,7 +314,8 @@ static int add_item(struct load *l, struct bytes text, bool gone)
 	if (r != KEY_OK) {
 		char why[DATA_INPUT_MESSAGE_MAX];
 
-		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), BYTES_ARG(schema->part[part].name), item_type_name(schema->part[part].tag));
+		snprintf(why, sizeof why, "%s %.*s (%s)", key_problem(r), BYTES_ARG(schema->part[part].name),
+		         item_type_name(schema->part[part].tag));
 		return refuse(l, l->in.line, text, why);
 	}
 	hash = bytes_fnv(BYTES_FNV, buf_view(&l->key));
@@ -342,7 +343,8 @@ static int add_change(struct load *l, struct bytes text)
 	char why[DATA_CHANGE_MESSAGE_MAX];
 	bool gone;
 
-	return data_change_read(text, &l->d.build, &gone, why) ? add_item(l, text, gone) : refuse(l, l->in.line, text, why);
+	return data_change_read(text, &l->d.build, &gone, why) ? add_item(l, text, gone)
+	                                                       : refuse(l, l->in.line, text, why);
 }
 
 /* The next item or change, or what stands in place of one. */
@@ -425,7 +427,7 @@ static int begin(struct load *l)
 	bool typed = false, schema;
 	int code;
 
-	if (l->changes)                                  /* the first one may come much later */
+	if (l->changes) /* the first one may come much later */
 		return data_describe(&l->d);
 	schema = data_input_schema(&l->in, &l->schema, &typed);
 	if (l->d.table == NULL)
@@ -441,7 +443,8 @@ static int begin(struct load *l)
 	} else if (schema) {
 		code = create(l);
 	} else {
-		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like", l->d.table);
+		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like",
+		        l->d.table);
 		if (data_dir_is_file(l->d.table) || data_dir_is_directory(l->d.table))
 			log_err("to load the tables of the file of that name: ddb load --all %s", l->d.table);
 		return DDB_EXIT_NEGATIVE;
@@ -497,8 +500,9 @@ static int finish(struct load *l, int code)
 
 	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
 		settle(l);
-		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64 " goes on", table,
-		        l->written, l->refused, line_to_go_on(l));
+		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64
+		        " goes on",
+		        table, l->written, l->refused, line_to_go_on(l));
 		say_file(l);
 		return code;
 	}
@@ -509,8 +513,9 @@ static int finish(struct load *l, int code)
 			if (l->lanes[k].active)
 				keep_rest(l, &l->lanes[k].batch);
 		keep_rest(l, &l->next);
-		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64 "; --from %" PRIu64
-		        " goes on", table, l->written, l->refused, l->in.line, line);
+		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64
+		        "; --from %" PRIu64 " goes on",
+		        table, l->written, l->refused, l->in.line, line);
 		say_file(l);
 		return code;
 	}
@@ -519,7 +524,8 @@ static int finish(struct load *l, int code)
 	if (l->from > 0 && l->written + l->refused == 0)
 		log_warn("%s: %s has no items from line %" PRIu64 " on", table, l->in.name, l->from);
 	if (l->replaced > 0)
-		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table, l->replaced, l->in.name);
+		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table,
+		         l->replaced, l->in.name);
 	if (l->refused > 0 || l->progress.on)
 		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines refused", table, l->written, l->refused);
 	return l->refused > 0 ? DDB_EXIT_LINES : 0;
@@ -570,7 +576,8 @@ static int leave(struct load *l, int code)
 /* --- inputs */
 
 /* File i of a table of a source, by the options of given; if the table has no files, its items in memory. */
-static int load_part(const struct load *given, const struct data_source *s, const struct data_source_table *table, size_t i)
+static int load_part(const struct load *given, const struct data_source *s, const struct data_source_table *table,
+                     size_t i)
 {
 	struct load l = *given;
 	int code = 0;
@@ -590,7 +597,8 @@ static int load_part(const struct load *given, const struct data_source *s, cons
 	if (code == 0)
 		code = run(&l);
 	if (code == 0 && l.in_memory && table->items.n == 0)
-		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table is there already", s->name);
+		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table is there already",
+		         s->name);
 	return leave(&l, code);
 }
 
@@ -697,19 +705,28 @@ int data_load_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG('a', "all", "load all tables of a directory of dumps, a model or a template", &all),
 		DATA_SOURCE_OPTS(l.source),
-		OPT_FLAG(0, "changes", "the lines are changes, as ddb tail prints them: keep a copy of that table up to date", &l.changes),
+		OPT_FLAG(0, "changes",
+		         "the lines are changes, as ddb tail prints them: keep a copy of that table up to date",
+		         &l.changes),
 		OPT_U64(0, "rate", "N", "at most so many items a second", &l.rate, 1, 1000000),
 		OPT_U64(0, "parallel", "N", "so many requests at the same time (4)", &l.parallel, 1, DATA_POOL_MAX),
-		OPT_MS(0, "patience", "TIME", "give up when nothing was written for so long (5m)", &l.patience_ms, 1, 7 * 86400000ull),
+		OPT_MS(0, "patience", "TIME", "give up when nothing was written for so long (5m)", &l.patience_ms, 1,
+		       7 * 86400000ull),
 		OPT_STR(0, "rejects", "FILE", "write lines that are refused here", &l.rejects),
 		OPT_U64(0, "from", "LINE", "go on at this line of the input", &l.from, 1, UINT64_MAX),
 		DATA_INPUT_OPTS(l.form),
 		DATA_TYPED(l.d),
 		DATA_OPTS(l.d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb load", "TABLE [FILE... | -] | --all DIRECTORY | --all FILE", "write many items: JSON, CSV or TSV",
-		opts, 1, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb load",
+		.operands = "TABLE [FILE... | -] | --all DIRECTORY | --all FILE",
+		.what = "write many items: JSON, CSV or TSV",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv), code = 0;
 	const char *table = all ? NULL : argv[i++];
 	struct data_dir_files files = { NULL, 0 };

@@ -10,10 +10,16 @@
 
 #include "data/core/data_dir.h"
 
-/* The directory of the export that path stands for, to be freed; NULL: none.  path may be that directory, its data, or its summary. */
+/*
+ * The directory of the export that path stands for, to be freed; NULL: none.  path may be that directory, its data, or
+ * its summary.
+ */
 char *data_manifest_find(const char *path);
 
-/* Append the files that the manifest lists.  0, or an exit code after saying why: the export is not whole, or not of items in JSON. */
+/*
+ * Append the files that the manifest lists.  0, or an exit code after saying why: the export is not whole, or not of
+ * items in JSON.
+ */
 int data_manifest_files(const char *directory, struct data_dir_files *files);
 
 #endif

@@ -48,7 +48,10 @@ void data_begin(struct data *d)
 	}
 }
 
-/* Single writes put a count before their one mistake.  It tells people nothing, unless it heads a list of failed constraints. */
+/*
+ * Single writes put a count before their one mistake.  It tells people nothing, unless it heads a list of failed
+ * constraints.
+ */
 static void drop_count(char *message)
 {
 	const size_t n = sizeof ONE_ERROR - 1;
@@ -86,7 +89,8 @@ int data_call(struct data *d, const char *op)
 
 int data_fail(const struct data *d)
 {
-	static const char *const of_tables[] = { "ResourceNotFoundException", "ResourceInUseException", "TableNotFoundException" };
+	static const char *const of_tables[] = { "ResourceNotFoundException", "ResourceInUseException",
+		                                 "TableNotFoundException" };
 	bool named = d->table == NULL || strstr(d->answer.message, d->table) != NULL;
 
 	for (size_t i = 0; !named && i < ARRAY_LEN(of_tables); i++) {
@@ -119,8 +123,7 @@ int data_describe(struct data *d)
 
 static void say_part(const struct key_part *part, const char *text, const char *why)
 {
-	log_err("key %.*s (%s): \"%s\" %s", BYTES_ARG(part->name), item_type_name(part->tag),
-	        text, why);
+	log_err("key %.*s (%s): \"%s\" %s", BYTES_ARG(part->name), item_type_name(part->tag), text, why);
 }
 
 int data_key_value(struct data *d, const struct key_part *part, const char *text, struct value *out)

@@ -22,8 +22,8 @@
 #include "item/item_build.h"
 #include "json/json.h"
 
-#define DATA_BODY_BYTES_MAX ((size_t)16 << 20)           /* the API's bound on a request */
-#define DATA_DEPTH_MAX 128                               /* of answers: 32 levels, typed, and what is around */
+#define DATA_BODY_BYTES_MAX ((size_t)16 << 20) /* the API's bound on a request */
+#define DATA_DEPTH_MAX 128                     /* of answers: 32 levels, typed, and what is around */
 
 struct data {
 	struct client_opts where;
@@ -31,20 +31,25 @@ struct data {
 	const char *table;
 	struct client *client;
 	struct client_answer answer;
-	struct data_schema schema;                       /* after data_describe */
-	struct buf body, out;                            /* body: of a request; out: text for standard output, not yet written */
+	struct data_schema schema; /* after data_describe */
+	struct buf body, out;      /* body: of a request; out: text for standard output, not yet written */
 	struct json_write w;
 	struct item_build build;
 };
 
-#define DATA_INIT { .where = CLIENT_OPTS_INIT, .body = { .max = DATA_BODY_BYTES_MAX } }
+#define DATA_INIT                                                                \
+	{                                                                        \
+		.where = CLIENT_OPTS_INIT, .body = {.max = DATA_BODY_BYTES_MAX } \
+	}
 
 #define DATA_OPTS(d) CLIENT_OPTS((d).where)
-#define DATA_TYPED(d)                                                                                                  \
+#define DATA_TYPED(d) \
 	OPT_FLAG(0, "typed", "items with their types, as the API has them: {\"n\":{\"N\":\"1\"}}", &(d).typed)
 
-int data_open(struct data *d, const char *table);        /* table may be NULL */
-/* Writes d->out and frees all.  Returns code; but if that is 0 and d->out could not be written, an exit code for that. */
+int data_open(struct data *d, const char *table); /* table may be NULL */
+/*
+ * Writes d->out and frees all.  Returns code; but if that is 0 and d->out could not be written, an exit code for that.
+ */
 int data_close(struct data *d, int code);
 
 /* Fill d->schema, with one DescribeTable; later calls do nothing. */
@@ -77,11 +82,11 @@ void data_put_item(const struct data *d, struct buf *out, struct bytes item); /*
  */
 int data_show_member(struct data *d, const char *name, bool *found);
 
-int data_flush(struct data *d);                          /* writes d->out to standard output, with out.h */
+int data_flush(struct data *d);                            /* writes d->out to standard output, with out.h */
 int data_write(int fd, const char *name, struct buf *out); /* the same to any descriptor; empties out */
 
 /* The raw text of a member of a JSON object; false if object is not one, or has none of that name. */
 bool data_member(struct bytes object, const char *name, struct bytes *raw);
-char *data_text(struct bytes raw);                       /* of a JSON string, to be freed; NULL if it is none */
+char *data_text(struct bytes raw); /* of a JSON string, to be freed; NULL if it is none */
 
 #endif

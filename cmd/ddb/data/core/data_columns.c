@@ -11,7 +11,7 @@
 #include "json/djson.h"
 #include "json/pjson.h"
 
-#define SHOWN_MAX 60                                     /* bytes of a cell in a message */
+#define SHOWN_MAX 60 /* bytes of a cell in a message */
 
 void data_columns_init(struct data_columns *c)
 {
@@ -64,7 +64,7 @@ static struct bytes without_guard(struct bytes cell)
 	return (struct bytes){ cell.p + 1, cell.n - 1 };
 }
 
-/* --- the header ---------------------------------------------------------------------------------------------------- */
+/* --- the header --------------------------------------------------------------------------------------------------- */
 
 static bool same_letters(struct bytes a, struct bytes b)
 {
@@ -90,7 +90,8 @@ static struct attributes read_attributes(const struct data_schema *schema)
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
 		char *name = data_schema_text(element, "AttributeName");
 
-		MEM_PUSH(a.v, a.n, (struct data_column){ .name = bytes_str(name), .tag = data_schema_type(schema, name) });
+		MEM_PUSH(a.v, a.n,
+		         (struct data_column){ .name = bytes_str(name), .tag = data_schema_type(schema, name) });
 	}
 	json_read_fini(&r);
 	return a;
@@ -109,7 +110,7 @@ static const struct data_column *find_attribute(const struct attributes *a, stru
 
 static uint8_t type_named(struct bytes text)
 {
-	for (uint8_t tag = ITEM_M; tag >= ITEM_S; tag--)  /* BOOL is ITEM_TRUE */
+	for (uint8_t tag = ITEM_M; tag >= ITEM_S; tag--) /* BOOL is ITEM_TRUE */
 		if (same_letters(text, bytes_str(item_type_name(tag))))
 			return tag;
 	return ITEM_NONE;
@@ -125,7 +126,10 @@ static bool is_ratio(struct bytes name)
 	return end[-1] == 'b' || memcmp(end - 3, "A:B", 3) == 0 || (name.n > 3 && end[-1] >= 'a');
 }
 
-/* The type that is written behind name, as in "score:N" or else "score (N)"; name becomes shorter.  ITEM_NONE: there is none. */
+/*
+ * The type that is written behind name, as in "score:N" or else "score (N)"; name becomes shorter.  ITEM_NONE: there is
+ * none.
+ */
 static uint8_t cut_type(struct bytes *name, bool parentheses)
 {
 	const uint8_t *mark = name->n > 0 ? memrchr(name->p, parentheses ? '(' : ':', name->n) : NULL, *end;
@@ -142,7 +146,10 @@ static uint8_t cut_type(struct bytes *name, bool parentheses)
 	return tag;
 }
 
-/* "size (M)" may be a name.  It has a type only if the partition key has one in parentheses, too, and no column without. */
+/*
+ * "size (M)" may be a name.  It has a type only if the partition key has one in parentheses, too, and no column
+ * without.
+ */
 static bool is_of_console(const struct input_csv_row *row, struct bytes key)
 {
 	bool typed = false;
@@ -166,8 +173,8 @@ static bool is_key(const struct key_schema *key, struct bytes name)
 }
 
 /* False: the type that the header names is not the table's. */
-static bool read_name(struct data_columns *c, struct data_column *column, struct bytes cell, const struct attributes *all,
-                      const struct key_schema *key)
+static bool read_name(struct data_columns *c, struct data_column *column, struct bytes cell,
+                      const struct attributes *all, const struct key_schema *key)
 {
 	struct bytes name = input_csv_trim(c->formulas ? without_guard(cell) : cell);
 	const struct data_column *known = find_attribute(all, name);
@@ -183,7 +190,8 @@ static bool read_name(struct data_columns *c, struct data_column *column, struct
 	column->partition_key = column->key && bytes_eq(column->name, key->part[0].name);
 	if (typed == ITEM_NONE || typed == column->tag)
 		return true;
-	return refuse(c, "column %.*s is of type %s here, of type %s in the table's keys", BYTES_ARG(column->name), item_type_name(typed), item_type_name(column->tag));
+	return refuse(c, "column %.*s is of type %s here, of type %s in the table's keys", BYTES_ARG(column->name),
+	              item_type_name(typed), item_type_name(column->tag));
 }
 
 static bool has_key(const struct data_columns *c, const struct key_schema *key)
@@ -232,7 +240,7 @@ enum data_columns_result data_columns_header(struct data_columns *c, const struc
 	return ok && check_names(c) ? DATA_COLUMNS_OK : DATA_COLUMNS_BAD;
 }
 
-/* --- cells --------------------------------------------------------------------------------------------------------- */
+/* --- cells -------------------------------------------------------------------------------------------------------- */
 
 static bool refuse_cell(struct data_columns *c, struct bytes cell, const char *why)
 {
@@ -261,18 +269,23 @@ static bool read_number(struct data_columns *c, struct bytes cell, struct num *n
 	bool by_point, by_comma;
 
 	if (c->decimal == INPUT_DECIMAL_EITHER && input_decimal_of(cell) == INPUT_DECIMAL_EITHER)
-		return refuse_cell(c, cell, "has a point that may separate thousands: so it does with --decimal-comma, not with --decimal-point");
+		return refuse_cell(c, cell,
+		                   "has a point that may separate thousands: so it does with --decimal-comma, not with "
+		                   "--decimal-point");
 	if (r == NUM_OK)
 		return true;
 	if (r != NUM_MALFORMED)
-		return refuse_cell(c, cell, r == NUM_TOO_PRECISE ? "has more than 38 digits" : "is out of the range of numbers");
+		return refuse_cell(c, cell,
+		                   r == NUM_TOO_PRECISE ? "has more than 38 digits" : "is out of the range of numbers");
 	by_point = input_decimal_parse(n, cell, '.', true) == NUM_OK;
 	by_comma = input_decimal_parse(n, cell, ',', true) == NUM_OK;
 	if (by_point && by_comma)
-		return refuse_cell(c, cell, "is not a plain number: --decimal-point or --decimal-comma says how it is written");
+		return refuse_cell(c, cell,
+		                   "is not a plain number: --decimal-point or --decimal-comma says how it is written");
 	if (by_point)
-		return refuse_cell(c, cell, comma ? "is not a number with a decimal comma; --decimal-point reads it" :
-		                                    "has separators of thousands; --decimal-point reads it");
+		return refuse_cell(c, cell,
+		                   comma ? "is not a number with a decimal comma; --decimal-point reads it"
+		                         : "has separators of thousands; --decimal-point reads it");
 	if (by_comma)
 		return refuse_cell(c, cell, "is not a number; if its comma is a decimal one, --decimal-comma reads it");
 	return refuse_cell(c, cell, "is not a number");
@@ -281,8 +294,11 @@ static bool read_number(struct data_columns *c, struct bytes cell, struct num *n
 /* Spreadsheets save booleans in the user's language. */
 static bool add_bool(struct data_columns *c, struct bytes cell, struct item_build *b)
 {
-	static const char *const words[][2] = { { "false", "true" }, { "0", "1" }, { "no", "yes" }, { "falsch", "wahr" }, { "faux", "vrai" },
-		{ "falso", "verdadero" }, { "falso", "verdadeiro" }, { "falso", "vero" }, { "onwaar", "waar" }, { "falskt", "sant" } };
+	static const char *const words[][2] = { { "false", "true" },       { "0", "1" },
+		                                { "no", "yes" },           { "falsch", "wahr" },
+		                                { "faux", "vrai" },        { "falso", "verdadero" },
+		                                { "falso", "verdadeiro" }, { "falso", "vero" },
+		                                { "onwaar", "waar" },      { "falskt", "sant" } };
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
 		if (same_letters(cell, bytes_str(words[i][0])) || same_letters(cell, bytes_str(words[i][1]))) {
@@ -340,7 +356,8 @@ static bool read_plain(struct data_columns *c, struct bytes cell)
 
 static bool add_document(struct data_columns *c, struct bytes cell, uint8_t tag, struct item_build *b)
 {
-	if (!((c->console && read_typed(c, cell, tag)) || read_plain(c, cell)) || item_value(item_build_view(&c->part)).tag != tag)
+	if (!((c->console && read_typed(c, cell, tag)) || read_plain(c, cell)) ||
+	    item_value(item_build_view(&c->part)).tag != tag)
 		return refuse_cell(c, cell, tag == ITEM_L ? "is no list in JSON" : "is no object in JSON");
 	item_build_raw(b, item_build_view(&c->part));
 	return true;
@@ -352,7 +369,8 @@ static bool add_element(struct data_columns *c, uint8_t tag, struct item_build *
 	uint8_t encoded[NUM_BYTES_MAX];
 	struct buf bytes = { 0 };
 	struct num n;
-	bool ok = r->token == (tag == ITEM_NS ? JSON_NUMBER : JSON_STRING) || (tag == ITEM_NS && r->token == JSON_STRING);
+	bool ok = r->token == (tag == ITEM_NS ? JSON_NUMBER : JSON_STRING) ||
+	          (tag == ITEM_NS && r->token == JSON_STRING);
 
 	if (ok && tag == ITEM_NS) {
 		ok = num_parse(&n, r->str) == NUM_OK;
@@ -418,7 +436,8 @@ static bool is_rounded(struct bytes cell)
 		return false;
 	fraction = count_digits(behind(cell, 2));
 	cell = behind(cell, 2 + fraction);
-	return fraction > 0 && bytes_starts(cell, BYTES_LIT("E+")) && cell.n > 2 && count_digits(behind(cell, 2)) == cell.n - 2;
+	return fraction > 0 && bytes_starts(cell, BYTES_LIT("E+")) && cell.n > 2 &&
+	       count_digits(behind(cell, 2)) == cell.n - 2;
 }
 
 /* 12.0: how programs without integers write whole numbers. */
@@ -432,8 +451,8 @@ static bool is_pointed(struct bytes cell)
 /* Is this a row of totals, by its partition key and its few other cells? */
 static bool is_total(const struct input_csv_row *row, struct bytes key)
 {
-	static const char *const words[] = { "total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt", "suma",
-		"totale", "totaal" };
+	static const char *const words[] = { "total", "totals", "grand total", "subtotal", "sum",
+		                             "summe", "gesamt", "suma",        "totale",   "totaal" };
 	size_t filled = 0;
 	bool found = false;
 
@@ -445,12 +464,15 @@ static bool is_total(const struct input_csv_row *row, struct bytes key)
 }
 
 /* Refuse keys that a spreadsheet has probably changed.  A type in the header, as "id:S", says that they are right. */
-static bool check_key(struct data_columns *c, const struct data_column *column, const struct input_csv_row *row, struct bytes cell)
+static bool check_key(struct data_columns *c, const struct data_column *column, const struct input_csv_row *row,
+                      struct bytes cell)
 {
 	if (column->key && is_rounded(cell))
 		return refuse_cell(c, cell, "is a long number that a spreadsheet has rounded: save the column as text");
 	if (column->partition_key && column->tag == ITEM_S && is_pointed(cell))
-		return refuse_cell(c, cell, "is perhaps a whole number that a program wrote with a point; --format csv takes it as it is");
+		return refuse_cell(
+			c, cell,
+			"is perhaps a whole number that a program wrote with a point; --format csv takes it as it is");
 	if (column->partition_key && is_total(row, cell))
 		return refuse_cell(c, cell, "begins what may be a row of totals; --format csv takes it as an item");
 	return true;
@@ -517,7 +539,8 @@ bool data_columns_item(struct data_columns *c, const struct input_csv_row *row, 
 	}
 	if (row->n < c->n && !c->short_rows) {
 		*cell = row->n;
-		return refuse(c, "only %zu of %zu cells; if the others are empty, --short-rows reads such rows", row->n, c->n);
+		return refuse(c, "only %zu of %zu cells; if the others are empty, --short-rows reads such rows", row->n,
+		              c->n);
 	}
 	item_build_close(b);
 	*cell = DATA_COLUMNS_ALL;

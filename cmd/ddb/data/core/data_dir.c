@@ -19,7 +19,7 @@
 #define PACKED ".jsonl.gz"
 #define SCHEMA "schema.json"
 #define PAGES "data"
-#define NAME_BYTES_MAX 230                               /* of a table's, in a file's name of at most 255 */
+#define NAME_BYTES_MAX 230 /* of a table's, in a file's name of at most 255 */
 #define CUT_BYTES 200
 
 static int say(const char *path)
@@ -96,7 +96,8 @@ static int each_unfinished(const struct data_dir *d, bool finish)
 
 		if (ends(name, UNFINISHED)) {
 			name[strlen(name) - strlen(UNFINISHED)] = '\0';
-			if (finish ? renameat(d->fd, v[i]->d_name, d->fd, name) != 0 : unlinkat(d->fd, v[i]->d_name, 0) != 0)
+			if (finish ? renameat(d->fd, v[i]->d_name, d->fd, name) != 0
+			           : unlinkat(d->fd, v[i]->d_name, 0) != 0)
 				code = say(d->path);
 		}
 		free(name);
@@ -118,7 +119,7 @@ void data_dir_clean(const struct data_dir *d)
 {
 	each_unfinished(d, false);
 	if (d->made)
-		rmdir(d->path);                          /* fails if others have put something there */
+		rmdir(d->path); /* fails if others have put something there */
 }
 
 /* --- reading */
@@ -182,8 +183,9 @@ int data_dir_read(const char *path, struct data_dir_files *files)
 		add_if_there(files, mem_fmt("%s/%s/%s", path, v[i]->d_name, SCHEMA));
 	free_entries(v, n);
 	if (code == 0 && files->n == 0) {
-		log_err("%s: no dumps; they end in %s or %s, those of dynamodump have a %s, and an export is a directory AWSDynamoDB/ID", path,
-		        PLAIN, PACKED, SCHEMA);
+		log_err("%s: no dumps; they end in %s or %s, those of dynamodump have a %s, and an export is a "
+		        "directory AWSDynamoDB/ID",
+		        path, PLAIN, PACKED, SCHEMA);
 		code = DDB_EXIT_USAGE;
 	}
 	return code;
@@ -208,7 +210,7 @@ int data_dir_items(const char *schema, struct data_dir_files *files)
 	}
 	pages = mem_fmt("%.*s%s", (int)(strlen(schema) - strlen(SCHEMA)), schema, PAGES);
 	n = scandir(pages, &v, is_visible, versionsort);
-	code = n >= 0 || errno == ENOENT ? 0 : say(pages);   /* dynamodump --schemaOnly writes none */
+	code = n >= 0 || errno == ENOENT ? 0 : say(pages); /* dynamodump --schemaOnly writes none */
 	for (int i = 0; i < n; i++) {
 		if (ends(v[i]->d_name, ".json") || ends(v[i]->d_name, ".json.gz"))
 			data_dir_files_add(files, mem_fmt("%s/%s", pages, v[i]->d_name));

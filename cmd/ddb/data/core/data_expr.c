@@ -102,10 +102,10 @@ struct text {
 	struct buf *out;
 	const uint8_t *p, *end;
 	enum data_expr_kind kind;
-	bool due;                                        /* an operand is due */
-	bool member;                                     /* after a dot */
-	bool index;                                      /* inside [ ] of a path */
-	bool pairs;                                      /* in ADD or DELETE: a value stands beside its path */
+	bool due;    /* an operand is due */
+	bool member; /* after a dot */
+	bool index;  /* inside [ ] of a path */
+	bool pairs;  /* in ADD or DELETE: a value stands beside its path */
 };
 
 static uint8_t peek(const struct text *t, size_t i)
@@ -332,7 +332,7 @@ static bool take_word(struct text *t, bool first)
 		if (take_keyword(t, word, first))
 			return true;
 		if (t->due && after_space(t) == '(') {
-			buf_bytes(t->out, word);             /* a function */
+			buf_bytes(t->out, word); /* a function */
 			return true;
 		}
 		if (take_literal(t, word))
@@ -379,8 +379,9 @@ static bool take(struct text *t, bool first)
 		buf_u8(t->out, *t->p++);
 		return true;
 	}
-	if (literals && !t->member && (is_digit(c) || (c == '.' && due && is_digit(next)) ||
-	                               ((c == '-' || c == '+') && due && (is_digit(next) || next == '.'))))
+	if (literals && !t->member &&
+	    (is_digit(c) || (c == '.' && due && is_digit(next)) ||
+	     ((c == '-' || c == '+') && due && (is_digit(next) || next == '.'))))
 		return take_number(t);
 	if (literals && t->due && (c == '[' || c == '{'))
 		return take_json(t);

@@ -17,22 +17,22 @@
 #include "json/json.h"
 
 #define DATA_EXPR_MESSAGE_MAX 320
-#define DATA_EXPR_BYTES_MAX ((size_t)1 << 20)            /* of any expression; the API's bound is 4 KB */
+#define DATA_EXPR_BYTES_MAX ((size_t)1 << 20) /* of any expression; the API's bound is 4 KB */
 
 enum data_expr_kind {
 	DATA_EXPR_CONDITION,
 	DATA_EXPR_UPDATE,
-	DATA_EXPR_PATHS,                                 /* a projection; - is part of a name here */
+	DATA_EXPR_PATHS, /* a projection; - is part of a name here */
 };
 
 /* The names and values of all expressions of one request. */
 struct data_expr {
-	struct buf names, values;                        /* members of the two objects */
+	struct buf names, values; /* members of the two objects */
 	struct json_write names_w, values_w;
 	size_t names_n, values_n;
-	size_t set_at;                                   /* where the actions of SET begin in the last update expression, or 0 */
+	size_t set_at; /* where the actions of SET begin in the last update expression, or 0 */
 	struct item_build build;
-	char message[DATA_EXPR_MESSAGE_MAX];             /* after false */
+	char message[DATA_EXPR_MESSAGE_MAX]; /* after false */
 };
 
 void data_expr_init(struct data_expr *x);

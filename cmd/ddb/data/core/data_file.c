@@ -15,8 +15,8 @@
 #include "base/out.h"
 
 #define PACK_BYTES ((size_t)65536)
-#define GZIP_WINDOW (15 + 16)                            /* the largest, with gzip's header: see deflateInit2 in zlib.h */
-#define MEMORY_LEVEL 8                                   /* zlib's default */
+#define GZIP_WINDOW (15 + 16) /* the largest, with gzip's header: see deflateInit2 in zlib.h */
+#define MEMORY_LEVEL 8        /* zlib's default */
 
 static int say(const char *name)
 {
@@ -36,11 +36,14 @@ static bool ends(const char *s, const char *end)
 /* Compressed forms that ddb does not write. */
 static int refuse_name(const char *path)
 {
-	static const char *const others[][2] = { { ".zst", "zstd" }, { ".xz", "xz" }, { ".bz2", "bzip2" }, { ".lz4", "lz4" } };
+	static const char *const others[][2] = {
+		{ ".zst", "zstd" }, { ".xz", "xz" }, { ".bz2", "bzip2" }, { ".lz4", "lz4" }
+	};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
 		if (ends(path, others[i][0])) {
-			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path, others[i][1]);
+			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path,
+			        others[i][1]);
 			return DDB_EXIT_USAGE;
 		}
 	}
@@ -64,7 +67,7 @@ int data_file_name(struct data_file *f, const char *path, bool gzip)
 		return code;
 	f->name = path;
 	f->gzip = gzip || ends(path, ".gz");
-	f->path = realpath(path, NULL);                  /* of a link, what it leads to */
+	f->path = realpath(path, NULL); /* of a link, what it leads to */
 	if (f->path == NULL)
 		f->path = mem_str(path);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
@@ -112,7 +115,7 @@ static int open_beside(struct data_file *f)
 			f->fd = -1;
 			return DDB_EXIT_BUSY;
 		}
-	} while (!is_there(f->fd, f->beside));           /* the other process has renamed it before we got the lock */
+	} while (!is_there(f->fd, f->beside)); /* the other process has renamed it before we got the lock */
 	if (ftruncate(f->fd, 0) != 0 || (stat(f->path, &old) == 0 && fchmod(f->fd, old.st_mode & 0777) != 0))
 		return say(f->beside);
 	return 0;
@@ -145,8 +148,9 @@ int data_file_open(struct data_file *f)
 			code = say(f->name);
 	}
 	if (code == 0 && f->gzip) {
-		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
-			abort();                         /* out of memory */
+		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL,
+		                 Z_DEFAULT_STRATEGY) != Z_OK)
+			abort(); /* out of memory */
 		f->packing = true;
 	}
 	return code;

@@ -1,7 +1,7 @@
 /*
  * data_file: writes a file that is there whole or not at all.
- * The text goes to NAME.new, which is renamed to NAME when it is complete.  If NAME existed, it is replaced, and the new
- * file gets its permissions.  Pipes and devices are written directly.
+ * The text goes to NAME.new, which is renamed to NAME when it is complete.  If NAME existed, it is replaced, and the
+ * new file gets its permissions.  Pipes and devices are written directly.
  * If the name ends in .gz, the text is compressed.
  *
  *	code = data_file_name(&f, path, false);
@@ -22,11 +22,11 @@
 #include "base/bytes.h"
 
 struct data_file {
-	const char *name;                                /* for messages */
-	int fd;                                          /* -1: not open */
-	char *path, *beside;                             /* beside: NAME.new, or NULL if the text goes to path directly.  Owned */
+	const char *name;    /* for messages */
+	int fd;              /* -1: not open */
+	char *path, *beside; /* beside: NAME.new, or NULL if the text goes to path directly.  Owned */
 	bool gzip;
-	bool packing;                                    /* z and packed are in use */
+	bool packing; /* z and packed are in use */
 	z_stream z;
 	struct buf packed;
 };

@@ -30,7 +30,7 @@ int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg)
 	pid_t parent = getpid(), child;
 	int status;
 
-	signal(SIGCHLD, SIG_DFL);                        /* ignored, it would not tell */
+	signal(SIGCHLD, SIG_DFL); /* ignored, it would not tell */
 	sigemptyset(&signals);
 	sigaddset(&signals, SIGINT);
 	sigaddset(&signals, SIGTERM);
@@ -61,5 +61,5 @@ int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg)
 	signal(WTERMSIG(status), SIG_DFL);
 	raise(WTERMSIG(status));
 	sigprocmask(SIG_UNBLOCK, &ended, NULL);
-	return 128 + WTERMSIG(status);                   /* what a shell calls it, if it was not fatal */
+	return 128 + WTERMSIG(status); /* what a shell calls it, if it was not fatal */
 }

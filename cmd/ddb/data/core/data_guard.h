@@ -7,8 +7,8 @@
 #define DDB_DATA_CORE_DATA_GUARD_H
 
 /*
- * Returns what work returns, an exit code.  If a signal ends the work, calls clean and ends as that signal ends a process.
- * work gets a copy of arg: the caller does not see what work changes there.
+ * Returns what work returns, an exit code.  If a signal ends the work, calls clean and ends as that signal ends a
+ * process. work gets a copy of arg: the caller does not see what work changes there.
  */
 int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg);
 

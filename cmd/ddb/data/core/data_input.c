@@ -13,8 +13,8 @@
 #include "base/log.h"
 #include "json/pjson.h"
 
-#define HEADER_LINES_MAX 20                              /* the header is one of these */
-#define AHEAD_BYTES_MAX ((size_t)1 << 20)                /* of rows that are looked at to find out how numbers are written */
+#define HEADER_LINES_MAX 20               /* the header is one of these */
+#define AHEAD_BYTES_MAX ((size_t)1 << 20) /* of rows that are looked at to find out how numbers are written */
 
 const char *const data_input_formats[] = { "auto", "json", "csv", "tsv", NULL };
 #define SEPARATORS ",;\t|"
@@ -119,7 +119,7 @@ static struct bytes without_end(struct bytes line)
 	return line;
 }
 
-/* --- what it is ---------------------------------------------------------------------------------------------------- */
+/* --- what it is --------------------------------------------------------------------------------------------------- */
 
 /* The rest from the first character that is not blank.  Whole blocks of blanks are skipped. */
 static struct bytes first_text(struct data_input *in)
@@ -165,7 +165,8 @@ struct bytes data_input_head(struct data_input *in)
 {
 	struct bytes text = first_text(in);
 
-	return text.n > 0 && text.p[0] == '{' && input_json_peek(&in->json, &text) ? text : input_window_rest(&in->window);
+	return text.n > 0 && text.p[0] == '{' && input_json_peek(&in->json, &text) ? text
+	                                                                           : input_window_rest(&in->window);
 }
 
 int data_input_rest(struct data_input *in, struct bytes *text)
@@ -180,7 +181,8 @@ int data_input_rest(struct data_input *in, struct bytes *text)
 	}
 	if (in->window.state == INPUT_DECODE_END)
 		return 0;
-	log_err("%s: more than %zu MB, too much for a file that describes tables", in->name, INPUT_WINDOW_BYTES_MAX >> 20);
+	log_err("%s: more than %zu MB, too much for a file that describes tables", in->name,
+	        INPUT_WINDOW_BYTES_MAX >> 20);
 	return DDB_EXIT_USAGE;
 }
 
@@ -190,15 +192,15 @@ bool data_input_schema(struct data_input *in, struct bytes *line, bool *typed)
 
 	*line = BYTES_NONE;
 	*typed = false;
-	if (in->opts->format > DATA_INPUT_JSON || !is_json(text) || text.p[0] != '{' || !input_json_peek(&in->json, &text) ||
-	    !data_schema_is_line(text, typed))
+	if (in->opts->format > DATA_INPUT_JSON || !is_json(text) || text.p[0] != '{' ||
+	    !input_json_peek(&in->json, &text) || !data_schema_is_line(text, typed))
 		return false;
 	*line = bytes_copy(text);
 	input_json_object(&in->json);
 	return true;
 }
 
-/* --- rows: the header ---------------------------------------------------------------------------------------------- */
+/* --- rows: the header --------------------------------------------------------------------------------------------- */
 
 static enum input_csv_style style_of(const struct data_input *in, uint8_t separator)
 {
@@ -229,7 +231,8 @@ static enum data_columns_result try_header(struct data_input *in, size_t at, con
 		enum data_columns_result r;
 
 		/* No attribute has quotes around its name, so that a header tells whether they are a cell's. */
-		if (input_csv_peek(&in->row, &in->window, at, (uint8_t)*s, style == INPUT_CSV_EITHER ? INPUT_CSV_QUOTES : style) != INPUT_CSV_ROW)
+		if (input_csv_peek(&in->row, &in->window, at, (uint8_t)*s,
+		                   style == INPUT_CSV_EITHER ? INPUT_CSV_QUOTES : style) != INPUT_CSV_ROW)
 			continue;
 		r = data_columns_header(&in->columns, &in->row, schema);
 		if (r == DATA_COLUMNS_NONE)
@@ -250,8 +253,10 @@ static int no_header(struct data_input *in, const struct data_schema *schema, co
 	if (ended(in) == DATA_INPUT_FAILED)
 		return DDB_EXIT_IO;
 	data_schema_key_text(&schema->key, &key);
-	log_err("%s: %s: line %" PRIu64 ": neither JSON nor a row that names the key of %s, %.*s; the first row of CSV and TSV names "
-	        "the columns%s%s", table, in->name, in->window.line, table, BYTES_ARG(key),
+	log_err("%s: %s: line %" PRIu64
+	        ": neither JSON nor a row that names the key of %s, %.*s; the first row of CSV and TSV names "
+	        "the columns%s%s",
+	        table, in->name, in->window.line, table, BYTES_ARG(key),
 	        guess != NULL ? "; the text is not UTF-8, --encoding may help: " : "", guess != NULL ? guess : "");
 	buf_fini(&key);
 	return DDB_EXIT_USAGE;
@@ -280,7 +285,8 @@ static int find_header(struct data_input *in, const struct data_schema *schema, 
 
 		r = try_header(in, at, schema);
 		rest = input_window_rest(&in->window);
-		if (r != DATA_COLUMNS_NONE && input_decode_blame((struct bytes){ rest.p + at, in->row.length }, &wrong, blame))
+		if (r != DATA_COLUMNS_NONE &&
+		    input_decode_blame((struct bytes){ rest.p + at, in->row.length }, &wrong, blame))
 			return bad_header(in, at, table, blame);
 		if (r == DATA_COLUMNS_BAD)
 			return bad_header(in, at, table, in->columns.message);
@@ -295,7 +301,7 @@ static int find_header(struct data_input *in, const struct data_schema *schema, 
 			break;
 		line.n = (size_t)(end - line.p) + 1;
 		if (is_json(line) && in->opts->format == DATA_INPUT_AUTO) {
-			in->rows = false;                    /* something that is none stands in front of it */
+			in->rows = false; /* something that is none stands in front of it */
 			return 0;
 		}
 		if (is_separator_line(in, line) && at == 0)
@@ -320,7 +326,7 @@ int data_input_begin(struct data_input *in, const struct data_schema *schema, co
 	return in->rows && first_text(in).n > 0 ? find_header(in, schema, table) : 0;
 }
 
-/* --- reading ------------------------------------------------------------------------------------------------------- */
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 
 /* What is wrong with the row at hand, in the line and the column where that is. */
 static enum data_input_result refuse_row(struct data_input *in, size_t cell)
@@ -343,7 +349,8 @@ static enum data_input_result refuse_row(struct data_input *in, size_t cell)
 	else if (cell == DATA_COLUMNS_ALL)
 		snprintf(in->message, sizeof in->message, "%s", c->message);
 	else if (cell < c->n && cell < row->n && c->column[cell].name.n > 0)
-		snprintf(in->message, sizeof in->message, "column %.*s: %s", BYTES_ARG(c->column[cell].name), c->message);
+		snprintf(in->message, sizeof in->message, "column %.*s: %s", BYTES_ARG(c->column[cell].name),
+		         c->message);
 	else
 		snprintf(in->message, sizeof in->message, "column %zu: %s", cell + 1, c->message);
 	if (row->error != NULL)
@@ -376,8 +383,9 @@ static void look_ahead(struct data_input *in, bool patient)
 
 	for (size_t at = in->row.length; at < AHEAD_BYTES_MAX; at += row.length) {
 		struct bytes rest = input_window_rest(&in->window);
-		enum input_csv_result r = reads ? input_csv_peek(&row, &in->window, at, in->separator, in->style) :
-			input_csv_read(&row, (struct bytes){ rest.p + at, rest.n - at }, false, in->separator, in->style);
+		enum input_csv_result r = reads ? input_csv_peek(&row, &in->window, at, in->separator, in->style)
+		                                : input_csv_read(&row, (struct bytes){ rest.p + at, rest.n - at },
+		                                                 false, in->separator, in->style);
 
 		if (r == INPUT_CSV_MORE || row.length == 0)
 			break;
@@ -388,13 +396,20 @@ static void look_ahead(struct data_input *in, bool patient)
 	input_csv_fini(&row);
 }
 
-/* Spreadsheets write semicolons where the comma is decimal.  Excel's "Unicode text", tabs in UTF-16, has the user's marks, too. */
+/*
+ * Spreadsheets write semicolons where the comma is decimal.  Excel's "Unicode text", tabs in UTF-16, has the user's
+ * marks, too.
+ */
 static bool is_localized(const struct data_input *in)
 {
-	return in->separator == ';' || (in->separator == '\t' && in->window.source.converts && in->opts->encoding == NULL);
+	return in->separator == ';' ||
+	       (in->separator == '\t' && in->window.source.converts && in->opts->encoding == NULL);
 }
 
-/* In a localized file the other numbers must tell what 1.200 is.  Elsewhere it is 1.2, unless a decimal comma raises doubt. */
+/*
+ * In a localized file the other numbers must tell what 1.200 is.  Elsewhere it is 1.2, unless a decimal comma raises
+ * doubt.
+ */
 static void decide_decimal(struct data_input *in)
 {
 	unsigned here = data_columns_decimals(&in->columns, &in->row), sure;
@@ -407,7 +422,9 @@ static void decide_decimal(struct data_input *in)
 		in->columns.decimal = (sure & INPUT_DECIMAL_COMMA) != 0 ? INPUT_DECIMAL_EITHER : INPUT_DECIMAL_POINT;
 		in->assumed |= (here & INPUT_DECIMAL_EITHER) != 0 && in->columns.decimal == INPUT_DECIMAL_POINT;
 	} else if (in->looked) {
-		in->columns.decimal = sure == INPUT_DECIMAL_POINT || sure == INPUT_DECIMAL_COMMA ? (enum input_decimal)sure : INPUT_DECIMAL_EITHER;
+		in->columns.decimal = sure == INPUT_DECIMAL_POINT || sure == INPUT_DECIMAL_COMMA
+		                              ? (enum input_decimal)sure
+		                              : INPUT_DECIMAL_EITHER;
 		in->assumed = (in->decimals & INPUT_DECIMAL_EITHER) != 0 && in->columns.decimal != INPUT_DECIMAL_EITHER;
 		in->decided = true;
 	}
@@ -429,7 +446,7 @@ static enum data_input_result next_row(struct data_input *in, struct item_build 
 	if (in->row.error != NULL || !bytes_utf8(in->text) || !data_columns_item(&in->columns, &in->row, b, &cell))
 		result = refuse_row(in, cell);
 	if (in->style == INPUT_CSV_EITHER && in->row.quotes)
-		in->style = INPUT_CSV_QUOTES;            /* it is known now */
+		in->style = INPUT_CSV_QUOTES; /* it is known now */
 	input_window_skip(&in->window, in->row.length);
 	return result;
 }
@@ -469,7 +486,8 @@ uint64_t data_input_line_next(const struct data_input *in)
 
 bool data_input_ready(const struct data_input *in, int wait_ms)
 {
-	struct pollfd fds[2] = { { .fd = in->fd, .events = POLLIN }, { .fd = in->window.source.stop_fd, .events = POLLIN } };
+	struct pollfd fds[2] = { { .fd = in->fd, .events = POLLIN },
+		                 { .fd = in->window.source.stop_fd, .events = POLLIN } };
 	struct bytes rest = input_window_rest(&in->window);
 	const uint8_t *item = rest.n == 0 ? NULL : in->rows ? rest.p : memchr(rest.p, '{', rest.n);
 
@@ -486,17 +504,24 @@ void data_input_remarks(const struct data_input *in)
 	bool comma = in->columns.decimal == INPUT_DECIMAL_COMMA;
 
 	if (in->json.partial)
-		log_warn("%s: a scan or query that ended before its table did: LastEvaluatedKey or NextToken is there, and "
-		         "items are missing", in->name);
+		log_warn("%s: a scan or query that ended before its table did: LastEvaluatedKey or NextToken is there, "
+		         "and "
+		         "items are missing",
+		         in->name);
 	if (in->columns.numbered)
-		log_warn("%s: the first column has no name and numbers the rows, so it is left out; give it a name to keep it", in->name);
+		log_warn("%s: the first column has no name and numbers the rows, so it is left out; give it a name to "
+		         "keep it",
+		         in->name);
 	if (in->columns.missing)
 		log_warn("%s: cells with NA in place of a number or a boolean were taken for empty", in->name);
 	if (in->assumed && in->columns.decimal == INPUT_DECIMAL_EITHER)
-		log_warn("%s: numbers like 1.200 were stored as 1.2 before a decimal comma came; --decimal-comma reads them as 1200", in->name);
+		log_warn("%s: numbers like 1.200 were stored as 1.2 before a decimal comma came; --decimal-comma reads "
+		         "them as 1200",
+		         in->name);
 	if (in->assumed && is_localized(in))
-		log_warn("%s: numbers like 1.200 were read as %s, since others have a decimal %s; --decimal-%s reads them the other way", in->name,
-		         comma ? "1200" : "1.2", comma ? "comma" : "point", comma ? "point" : "comma");
+		log_warn("%s: numbers like 1.200 were read as %s, since others have a decimal %s; --decimal-%s reads "
+		         "them the other way",
+		         in->name, comma ? "1200" : "1.2", comma ? "comma" : "point", comma ? "point" : "comma");
 }
 
 bool data_input_item(struct data_input *in, struct bytes text, bool typed, struct item_build *b)
@@ -506,12 +531,14 @@ bool data_input_item(struct data_input *in, struct bytes text, bool typed, struc
 
 	json_read_reset(r, text);
 	if (!typed)
-		typed = input_form_glance(r, text) == INPUT_FORM_TYPED && input_form_of(r, text, &in->json.hints).kind == INPUT_FORM_TYPED;
+		typed = input_form_glance(r, text) == INPUT_FORM_TYPED &&
+		        input_form_of(r, text, &in->json.hints).kind == INPUT_FORM_TYPED;
 	json_read_reset(r, text);
 	json_read_next(r);
 	if (!input_json_item(r, typed, b, in->json.message, &located)) {
 		if (located)
-			snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: %s", json_read_where(r), in->json.message);
+			snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: %s", json_read_where(r),
+			         in->json.message);
 		else
 			snprintf(in->message, sizeof in->message, "%s", in->json.message);
 		return false;

@@ -30,21 +30,23 @@ struct data_input_opts {
 
 extern const char *const data_input_formats[];
 
-#define DATA_INPUT_OPTS(o)                                                                                             \
-	OPT_CHOICE(0, "format", "FORM", "json, csv or tsv; by default the input tells", &(o).format, data_input_formats),  \
-	OPT_STR(0, "separator", "CHAR", "between the cells of a row; tab is a word for one", &(o).separator),          \
-	OPT_STR(0, "encoding", "NAME", "what the text is in, as cp1252; UTF-8 and UTF-16 tell", &(o).encoding),       \
-	OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma),                       \
-	OPT_FLAG(0, "decimal-point", "numbers in rows are written 1,234.5", &(o).decimal_point),                       \
-	OPT_FLAG(0, "short-rows", "rows may lack cells at their end", &(o).short_rows)
+#define DATA_INPUT_OPTS(o)                                                                                            \
+	OPT_CHOICE(0, "format", "FORM", "json, csv or tsv; by default the input tells", &(o).format,                  \
+	           data_input_formats),                                                                               \
+		OPT_STR(0, "separator", "CHAR", "between the cells of a row; tab is a word for one", &(o).separator), \
+		OPT_STR(0, "encoding", "NAME", "what the text is in, as cp1252; UTF-8 and UTF-16 tell",               \
+	                &(o).encoding),                                                                               \
+		OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma),              \
+		OPT_FLAG(0, "decimal-point", "numbers in rows are written 1,234.5", &(o).decimal_point),              \
+		OPT_FLAG(0, "short-rows", "rows may lack cells at their end", &(o).short_rows)
 
 struct data_input {
-	const char *name;                                /* for messages */
-	uint64_t line;                                   /* in which the last item begins */
-	uint64_t where;                                  /* after REFUSED: the line that is wrong */
-	struct bytes text;                               /* of the last item, as it is in the input; valid until the next call */
-	struct bytes header;                             /* of CSV and TSV, owned; whoever keeps the text of a row needs it, too */
-	char message[DATA_INPUT_MESSAGE_MAX];            /* after REFUSED */
+	const char *name;                     /* for messages */
+	uint64_t line;                        /* in which the last item begins */
+	uint64_t where;                       /* after REFUSED: the line that is wrong */
+	struct bytes text;                    /* of the last item, as it is in the input; valid until the next call */
+	struct bytes header;                  /* of CSV and TSV, owned; whoever keeps the text of a row needs it, too */
+	char message[DATA_INPUT_MESSAGE_MAX]; /* after REFUSED */
 
 	/* private */
 	const struct data_input_opts *opts;
@@ -54,10 +56,10 @@ struct data_input {
 	struct input_csv_row row;
 	uint8_t separator;
 	enum input_csv_style style;
-	unsigned decimals;                               /* the bits of input_decimal_of, of the cells seen so far */
-	bool looked;                                     /* at the rows ahead */
-	bool assumed;                                    /* a number like 1.200 was read without an option that says how */
-	bool decided;                                    /* columns.decimal stays as it is */
+	unsigned decimals; /* the bits of input_decimal_of, of the cells seen so far */
+	bool looked;       /* at the rows ahead */
+	bool assumed;      /* a number like 1.200 was read without an option that says how */
+	bool decided;      /* columns.decimal stays as it is */
 	int fd;
 	bool own_fd, rows;
 };
@@ -66,8 +68,8 @@ enum data_input_result {
 	DATA_INPUT_ITEM,
 	DATA_INPUT_REFUSED,
 	DATA_INPUT_END,
-	DATA_INPUT_STOPPED,                              /* by data_input_stop_at's descriptor */
-	DATA_INPUT_FAILED,                               /* after saying why */
+	DATA_INPUT_STOPPED, /* by data_input_stop_at's descriptor */
+	DATA_INPUT_FAILED,  /* after saying why */
 };
 
 /* path NULL or "-": standard input.  Close in any case.  opts is borrowed. */
@@ -82,7 +84,10 @@ void data_input_stop_at(struct data_input *in, int fd);
 /* Does the input look like CSV or TSV, not like JSON?  Then data_input_begin needs the table's schema. */
 bool data_input_has_rows(struct data_input *in);
 
-/* What the input begins with, without taking it: its first JSON object, or else what the first read brought.  Valid until the next call. */
+/*
+ * What the input begins with, without taking it: its first JSON object, or else what the first read brought.  Valid
+ * until the next call.
+ */
 struct bytes data_input_head(struct data_input *in);
 /* All that is left, at most INPUT_WINDOW_BYTES_MAX; it begins in line in->line.  Valid until the next call. */
 int data_input_rest(struct data_input *in, struct bytes *text);
@@ -106,7 +111,9 @@ uint64_t data_input_line_next(const struct data_input *in);
 /* Can the next item be read without waiting?  Waits for input for at most wait_ms; -1 waits for ever. */
 bool data_input_ready(const struct data_input *in, int wait_ms);
 
-/* After the end, once: log warnings about an input that was read without an error but may not be what the user meant. */
+/*
+ * After the end, once: log warnings about an input that was read without an error but may not be what the user meant.
+ */
 void data_input_remarks(const struct data_input *in);
 
 /* Read text, which must be exactly one item, into b.  False with a message. */

@@ -10,10 +10,10 @@
 #include "data/core/data_progress.h"
 #include "json/djson.h"
 
-#define LIMIT_MAX ((uint64_t)1 << 30)                    /* the API's is that of an int */
+#define LIMIT_MAX ((uint64_t)1 << 30) /* the API's is that of an int */
 
 struct segment {
-	struct buf from;                                 /* ExclusiveStartKey; empty at first */
+	struct buf from; /* ExclusiveStartKey; empty at first */
 	bool done;
 };
 
@@ -22,7 +22,7 @@ struct run {
 	const struct data_page_job *job;
 	struct data_pool *pool;
 	struct segment *segments;
-	uint64_t shown, counted, columned;               /* items; columned: whose attributes became columns */
+	uint64_t shown, counted, columned; /* items; columned: whose attributes became columns */
 	struct data_progress progress;
 };
 
@@ -225,7 +225,8 @@ int data_page_run(struct data *d, const struct data_page_job *job)
 	if (code == 0)
 		code = write_out(d, job);
 	if (code == 0 && job->rows != NULL && job->rows->lost > 0) {
-		log_warn("%" PRIu64 " values have no column, their attributes came after the first page: %.*s; name the columns with --select",
+		log_warn("%" PRIu64 " values have no column, their attributes came after the first page: %.*s; name "
+		         "the columns with --select",
 		         job->rows->lost, BYTES_ARG(job->rows->lost_names));
 		code = DDB_EXIT_INCOMPLETE;
 	}

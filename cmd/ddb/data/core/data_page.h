@@ -9,18 +9,18 @@
 #include "data/core/data_rows.h"
 
 struct data_page_job {
-	const char *op;                                  /* "Query" or "Scan" */
-	struct bytes fixed;                              /* the members that all requests have, as JSON */
-	uint64_t limit;                                  /* items to show; 0: all */
-	bool filtered;                                   /* the server may leave items out of a page */
-	bool count;                                      /* only the number, at the end */
-	struct data_rows *rows;                          /* the items as a table; NULL: as JSON */
-	bool more_columns;                               /* add a column to rows for each attribute in the first page */
-	unsigned segments;                               /* of a Scan, at the same time; 1 for a Query */
-	struct data_file *to;                            /* NULL: standard output */
-	bool progress;                                   /* on stderr, if that is a terminal */
-	const char *what;                                /* printed before the progress; may be NULL */
-	uint64_t *total;                                 /* the number of items shown is added to it; may be NULL */
+	const char *op;         /* "Query" or "Scan" */
+	struct bytes fixed;     /* the members that all requests have, as JSON */
+	uint64_t limit;         /* items to show; 0: all */
+	bool filtered;          /* the server may leave items out of a page */
+	bool count;             /* only the number, at the end */
+	struct data_rows *rows; /* the items as a table; NULL: as JSON */
+	bool more_columns;      /* add a column to rows for each attribute in the first page */
+	unsigned segments;      /* of a Scan, at the same time; 1 for a Query */
+	struct data_file *to;   /* NULL: standard output */
+	bool progress;          /* on stderr, if that is a terminal */
+	const char *what;       /* printed before the progress; may be NULL */
+	uint64_t *total;        /* the number of items shown is added to it; may be NULL */
 };
 
 /* 0, or an exit code after saying why.  The pages before a failure have been written. */

@@ -24,7 +24,7 @@ struct question {
 };
 
 struct reply {
-	struct client_answer answer;                     /* its body's pointer means nothing here */
+	struct client_answer answer; /* its body's pointer means nothing here */
 	size_t body_n;
 };
 
@@ -37,7 +37,7 @@ struct worker {
 struct data_pool {
 	struct client *client;
 	unsigned n;
-	char op[OP_MAX];                                 /* of size 1: what waits to be done */
+	char op[OP_MAX]; /* of size 1: what waits to be done */
 	struct buf body;
 	bool busy;
 	struct worker workers[DATA_POOL_MAX];

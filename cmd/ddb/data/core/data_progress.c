@@ -20,7 +20,8 @@ void data_progress_show(struct data_progress *p, uint64_t items)
 	if (!p->on || now - p->shown_ms < EVERY_MS)
 		return;
 	p->shown_ms = now;
-	log_progress("%s%s%" PRIu64 " items, %" PRIu64 "/s", p->what != NULL ? p->what : "", p->what != NULL ? ": " : "", items, ms > 0 ? items * 1000 / ms : 0);
+	log_progress("%s%s%" PRIu64 " items, %" PRIu64 "/s", p->what != NULL ? p->what : "",
+	             p->what != NULL ? ": " : "", items, ms > 0 ? items * 1000 / ms : 0);
 }
 
 void data_progress_end(const struct data_progress *p)

@@ -9,7 +9,7 @@
 
 struct data_progress {
 	bool on;
-	const char *what;                                /* printed before the number, such as a table's name; may be NULL */
+	const char *what; /* printed before the number, such as a table's name; may be NULL */
 	uint64_t start_ms, shown_ms;
 };
 

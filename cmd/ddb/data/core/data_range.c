@@ -32,8 +32,8 @@ static bool split(struct data_range *r, const char *text)
 	const char *and = strstr(text, " and "), *blank = strchr(text, ' ');
 
 	if (and != NULL) {
-		r->value[0] = mem_copy(text, (size_t)(and - text));
-		r->value[1] = mem_str(and + strlen(" and "));
+		r->value[0] = mem_copy(text, (size_t)(and-text));
+		r->value[1] = mem_str(and+strlen(" and "));
 		return true;
 	}
 	if (blank == NULL || strchr(blank + 1, ' ') != NULL)

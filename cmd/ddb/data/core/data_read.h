@@ -17,28 +17,36 @@ struct data_read {
 	/* set by data_read_begin and data_read_end: */
 	struct buf fixed;
 	struct json_write w;
-	struct key_schema key;                           /* of the table, or of the index; borrowed unless own_key */
+	struct key_schema key; /* of the table, or of the index; borrowed unless own_key */
 	bool own_key;
 	struct data_rows rows;
 };
 
-#define DATA_READ_INIT { .filter = NULL }
+#define DATA_READ_INIT         \
+	{                      \
+		.filter = NULL \
+	}
 
-#define DATA_READ_OPTS(r)                                                                                              \
-	OPT_STR('f', "filter", "CONDITION", "only items of which this is true: \"n > 3 or a = 'b'\"", &(r).filter), \
-	OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),                      \
-	OPT_U64('n', "limit", "N", "print at most so many items", &(r).limit, 1, UINT64_MAX),                          \
-	OPT_FLAG('c', "count", "print how many there are instead of them", &(r).count),                                \
-	OPT_FLAG(0, "csv", "as a table: a line of names, then a line an item", &(r).csv),                              \
-	OPT_FLAG(0, "csv=raw", "the same; strings that a spreadsheet would run as formulas stay as they are", &(r).csv_raw), \
-	OPT_FLAG(0, "tsv", "the same with tabs", &(r).tsv),                                                            \
-	OPT_STR('i', "index", "NAME", "of this index of the table", &(r).index),                                       \
-	OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &(r).eventual),                          \
-	OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default, save on a global index)",       \
-	         &(r).consistent),                                                                                     \
-	DATA_WORDS_OPTS((r).words)
+#define DATA_READ_OPTS(r)                                                                                             \
+	OPT_STR('f', "filter", "CONDITION", "only items of which this is true: \"n > 3 or a = 'b'\"", &(r).filter),   \
+		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),              \
+		OPT_U64('n', "limit", "N", "print at most so many items", &(r).limit, 1, UINT64_MAX),                 \
+		OPT_FLAG('c', "count", "print how many there are instead of them", &(r).count),                       \
+		OPT_FLAG(0, "csv", "as a table: a line of names, then a line an item", &(r).csv),                     \
+		OPT_FLAG(0, "csv=raw", "the same; strings that a spreadsheet would run as formulas stay as they are", \
+	                 &(r).csv_raw),                                                                               \
+		OPT_FLAG(0, "tsv", "the same with tabs", &(r).tsv),                                                   \
+		OPT_STR('i', "index", "NAME", "of this index of the table", &(r).index),                              \
+		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &(r).eventual),                 \
+		OPT_FLAG(0, "consistent",                                                                             \
+	                 "see every write that was acknowledged (the default, save on a global index)",               \
+	                 &(r).consistent),                                                                            \
+		DATA_WORDS_OPTS((r).words)
 
-/* If the options or want_key need the table's description, get it, and set r->key.  0, or an exit code after saying why. */
+/*
+ * If the options or want_key need the table's description, get it, and set r->key.  0, or an exit code after saying
+ * why.
+ */
 int data_read_begin(struct data_read *r, struct data *d, bool want_key);
 /* Complete r->fixed, with the filter and the other options.  0, or an exit code after saying why. */
 int data_read_end(struct data_read *r);

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "json/item_json.h"
 
-#define NAMES_TOLD_MAX 200                               /* bytes */
+#define NAMES_TOLD_MAX 200 /* bytes */
 
 void data_rows_fini(struct data_rows *r)
 {
@@ -63,7 +63,8 @@ static struct bytes meant(const struct opt_list *aliases, struct bytes name)
 	for (size_t i = 0; i < aliases->n; i++) {
 		const char *equals = strchr(aliases->v[i], '=');
 
-		if (equals != NULL && bytes_eq(name, (struct bytes){ (const uint8_t *)aliases->v[i], (size_t)(equals - aliases->v[i]) }))
+		if (equals != NULL &&
+		    bytes_eq(name, (struct bytes){ (const uint8_t *)aliases->v[i], (size_t)(equals - aliases->v[i]) }))
 			return bytes_str(equals + 1);
 	}
 	return name;
@@ -156,7 +157,7 @@ static struct bytes shown(struct data_rows *r, struct value v)
 	buf_clear(&r->cell);
 	item_json_value(&w, v, false);
 	text = buf_view(&r->cell);
-	if (v.tag == ITEM_B)                             /* base64 needs no quotes */
+	if (v.tag == ITEM_B) /* base64 needs no quotes */
 		text = (struct bytes){ text.p + 1, text.n - 2 };
 	return text;
 }

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 
-#define NEW_READS 12000                                  /* what a new table on demand is ready for, a second */
+#define NEW_READS 12000 /* what a new table on demand is ready for, a second */
 #define NEW_WRITES 4000
 
 /* --- reading */
@@ -128,8 +128,8 @@ uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 {
 	struct bytes definitions;
 
-	return data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) ? type_of(definitions, attribute) :
-	                                                                               ITEM_NONE;
+	return data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) ? type_of(definitions, attribute)
+	                                                                             : ITEM_NONE;
 }
 
 /* Element *i of a list; *i becomes how many are missing to it. */
@@ -175,7 +175,8 @@ bool data_schema_index_key(const struct data_schema *s, struct bytes index, stru
 	struct bytes schema, definitions;
 
 	return data_member(index, "KeySchema", &schema) &&
-	       data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) && read_key(key, schema, definitions);
+	       data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) &&
+	       read_key(key, schema, definitions);
 }
 
 bool data_schema_is(const struct data_schema *s, const char *status)
@@ -231,8 +232,10 @@ static bool is_warmer(struct bytes from, bool provisioned)
 	if (!data_member(from, "WarmThroughput", &warm))
 		return false;
 	data_member(from, "ProvisionedThroughput", &units);
-	return number_of(warm, "ReadUnitsPerSecond") > (provisioned ? number_of(units, "ReadCapacityUnits") : NEW_READS) ||
-	       number_of(warm, "WriteUnitsPerSecond") > (provisioned ? number_of(units, "WriteCapacityUnits") : NEW_WRITES);
+	return number_of(warm, "ReadUnitsPerSecond") >
+	               (provisioned ? number_of(units, "ReadCapacityUnits") : NEW_READS) ||
+	       number_of(warm, "WriteUnitsPerSecond") >
+	               (provisioned ? number_of(units, "WriteCapacityUnits") : NEW_WRITES);
 }
 
 /* Of a table or of a global index. */
@@ -246,7 +249,8 @@ static void copy_throughput(struct json_write *w, struct bytes from, bool provis
 		copy_pair(w, from, "WarmThroughput", "ReadUnitsPerSecond", "WriteUnitsPerSecond");
 }
 
-static void copy_indexes(struct json_write *w, const struct data_schema *s, const char *name, bool global, bool provisioned)
+static void copy_indexes(struct json_write *w, const struct data_schema *s, const char *name, bool global,
+                         bool provisioned)
 {
 	struct json_read r;
 	struct bytes list, index;
@@ -281,7 +285,8 @@ static void put_flag(struct json_write *w, const char *name)
 static void copy_settings(struct json_write *w, struct bytes table)
 {
 	struct bytes part;
-	char *class = data_member(table, "TableClassSummary", &part) ? data_schema_text(part, "TableClass") : mem_str("");
+	char *class = data_member(table, "TableClassSummary", &part) ? data_schema_text(part, "TableClass")
+	                                                             : mem_str("");
 	char *protected = data_schema_text(table, "DeletionProtectionEnabled");
 	char *encrypted = data_member(table, "SSEDescription", &part) ? data_schema_text(part, "Status") : mem_str("");
 
@@ -292,7 +297,7 @@ static void copy_settings(struct json_write *w, struct bytes table)
 	}
 	if (strcmp(protected, "true") == 0)
 		put_flag(w, "DeletionProtectionEnabled");
-	if (strcmp(encrypted, "ENABLED") == 0) {         /* by the account's own key: that of another would be of no use */
+	if (strcmp(encrypted, "ENABLED") == 0) { /* by the account's own key: that of another would be of no use */
 		json_write_name(w, "SSESpecification");
 		json_write_object(w);
 		put_flag(w, "Enabled");
@@ -346,10 +351,12 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 {
 	struct bytes table = buf_view(&s->text), summary;
 	struct json_write w = { .b = out };
-	char *billing = data_member(table, "BillingModeSummary", &summary) ? data_schema_text(summary, "BillingMode") : mem_str("");
+	char *billing = data_member(table, "BillingModeSummary", &summary) ? data_schema_text(summary, "BillingMode")
+	                                                                   : mem_str("");
 	struct bytes units;
 	/* Some servers give no summary for a table on demand, only 0 units. */
-	bool provisioned = strcmp(billing, "PAY_PER_REQUEST") != 0 && data_member(table, "ProvisionedThroughput", &units) &&
+	bool provisioned = strcmp(billing, "PAY_PER_REQUEST") != 0 &&
+	                   data_member(table, "ProvisionedThroughput", &units) &&
 	                   number_of(units, "ReadCapacityUnits") > 0;
 
 	json_write_object(&w);
@@ -446,7 +453,8 @@ static void put_provisioned(struct json_write *w, struct bytes list, const char 
 bool data_schema_members(struct json_write *w, struct bytes line, const char *units, bool own_warm,
                          char message[DATA_SCHEMA_MESSAGE_MAX])
 {
-	static const char *const ours[] = { "DumpVersion", "Items", "TableName", "TimeToLiveSpecification", DATA_SCHEMA_RECOVERY, NULL };
+	static const char *const ours[] = { "DumpVersion",        "Items", "TableName", "TimeToLiveSpecification",
+		                            DATA_SCHEMA_RECOVERY, NULL };
 	static const char *const billing[] = { "BillingMode", "ProvisionedThroughput", NULL };
 	struct json_read r;
 	bool ok = true, has_billing = false;
@@ -457,7 +465,8 @@ bool data_schema_members(struct json_write *w, struct bytes line, const char *un
 		snprintf(message, DATA_SCHEMA_MESSAGE_MAX, "a table's schema is a JSON object");
 	}
 	while (ok && json_read_next(&r) == JSON_KEY) {
-		bool skip = is_one_of(r.str, ours) || (units != NULL && (is_one_of(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
+		bool skip = is_one_of(r.str, ours) ||
+		            (units != NULL && (is_one_of(r.str, billing) || bytes_is(r.str, "OnDemandThroughput"))) ||
 		            (own_warm && bytes_is(r.str, "WarmThroughput"));
 		bool version = bytes_is(r.str, "DumpVersion");
 		struct bytes name = bytes_copy(r.str), raw;

@@ -20,12 +20,12 @@
 #define DATA_SCHEMA_RECOVERY "PointInTimeRecoverySpecification"
 
 struct data_schema {
-	struct buf text;                                 /* the description, JSON, verbatim */
-	struct key_schema key;                           /* n is 0 before reading; names owned */
+	struct buf text;       /* the description, JSON, verbatim */
+	struct key_schema key; /* n is 0 before reading; names owned */
 	/* What data_settings_describe adds: */
-	char *ttl;                                       /* the attribute of time to live; NULL: it is off */
-	struct buf tags;                                 /* an array; empty: not known */
-	bool warm;                                       /* WarmThroughput is as the user set it; AWS raises it by itself */
+	char *ttl;       /* the attribute of time to live; NULL: it is off */
+	struct buf tags; /* an array; empty: not known */
+	bool warm;       /* WarmThroughput is as the user set it; AWS raises it by itself */
 };
 
 /* Copy and read a TableDescription.  False: it has no valid key. */
@@ -38,10 +38,15 @@ char *data_schema_text(struct bytes object, const char *name);
 /* The type of an attribute that is in the key of the table or an index: ITEM_S, ITEM_N, ITEM_B; else ITEM_NONE. */
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
 
-/* The description of index i, from 0, local ones first; *global: it cannot be read consistently.  False: there is none. */
+/*
+ * The description of index i, from 0, local ones first; *global: it cannot be read consistently.  False: there is none.
+ */
 bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *index, bool *global);
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global);
-/* The key attributes of an index, to be freed with data_schema_free_key: first the partition key's, then the sort key's. */
+/*
+ * The key attributes of an index, to be freed with data_schema_free_key: first the partition key's, then the sort
+ * key's.
+ */
 bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key);
 void data_schema_free_key(struct key_schema *key);
 
@@ -58,7 +63,8 @@ bool data_schema_is_line(struct bytes line, bool *typed);
 
 /*
  * Write the members of line that a CreateTable for another table name needs, into an open object.
- *   units     the member ProvisionedThroughput, if the caller writes it and BillingMode; global indexes without units get these
+ *   units     the member ProvisionedThroughput, if the caller writes it and BillingMode; global indexes without units
+ *             get these
  *   own_warm  leave out WarmThroughput, because the caller writes it
  * False with a message: line is from a later version, or no object.
  */

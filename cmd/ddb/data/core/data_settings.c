@@ -28,7 +28,8 @@ bool data_settings_try_ttl(struct data *d, char **attribute)
 	    !data_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
 		return false;
 	status = data_schema_text(ttl, "TimeToLiveStatus");
-	if ((strcmp(status, "ENABLED") == 0 || strcmp(status, "ENABLING") == 0) && data_member(ttl, "AttributeName", &raw))
+	if ((strcmp(status, "ENABLED") == 0 || strcmp(status, "ENABLING") == 0) &&
+	    data_member(ttl, "AttributeName", &raw))
 		*attribute = data_text(raw);
 	free(status);
 	return true;

@@ -9,8 +9,8 @@
 #include "data/core/data_settings.h"
 #include "data/table.h"
 
-#define ACCOUNT "000000000000"                           /* of every cluster of ddb */
-#define LISTED_BYTES_MAX 1000                            /* of the names of tables in a message */
+#define ACCOUNT "000000000000" /* of every cluster of ddb */
+#define LISTED_BYTES_MAX 1000  /* of the names of tables in a message */
 
 /* --- reading */
 
@@ -19,7 +19,8 @@ static bool include(void *arg, const char *path, struct buf *text)
 {
 	const struct data_source *s = arg;
 	const char *slash = strrchr(s->name, '/');
-	char *whole = path[0] == '/' ? mem_str(path) : mem_fmt("%.*s%s", slash != NULL ? (int)(slash - s->name) + 1 : 0, s->name, path);
+	char *whole = path[0] == '/' ? mem_str(path)
+	                             : mem_fmt("%.*s%s", slash != NULL ? (int)(slash - s->name) + 1 : 0, s->name, path);
 	bool ok = data_dir_is_file(whole);
 
 	if (ok) {
@@ -35,7 +36,8 @@ static bool include(void *arg, const char *path, struct buf *text)
 	return ok;
 }
 
-void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form, const struct data *d)
+void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form,
+                      const struct data *d)
 {
 	*s = (struct data_source){ .opts = *opts, .form = form };
 	s->opts.given.region = client_region(d->client);
@@ -69,7 +71,8 @@ static size_t say(void (*log)(const char *fmt, ...), const char *subject, const 
 	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL; lines++) {
 		size_t n = (size_t)(end - rest.p);
 
-		log("%.255s%s%.*s", subject != NULL ? subject : "", subject != NULL ? ": " : "", (int)n, (const char *)rest.p);
+		log("%.255s%s%.*s", subject != NULL ? subject : "", subject != NULL ? ": " : "", (int)n,
+		    (const char *)rest.p);
 		rest = (struct bytes){ end + 1, rest.n - n - 1 };
 	}
 	if (report->over)
@@ -141,7 +144,8 @@ static int read_input(struct data_source *s, struct data_input *in, bool dump)
 		buf_bytes(&text, rest);
 	}
 	if (code == 0 && text.over) {
-		log_err("%s: more than %zu MB, too much for a file that describes tables", in->name, INPUT_WINDOW_BYTES_MAX >> 20);
+		log_err("%s: more than %zu MB, too much for a file that describes tables", in->name,
+		        INPUT_WINDOW_BYTES_MAX >> 20);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)
@@ -217,12 +221,14 @@ static void say_not_found(const struct data_source *s, const char *wanted)
 
 		say(log_err, table->id, &table->name_problems);
 		if (label(table) != NULL)
-			buf_fmt(&names, "%s%.255s%s%.255s%s", names.n > 0 ? ", " : "", label(table), both ? " (" : "", both ? table->name : "", both ? ")" : "");
+			buf_fmt(&names, "%s%.255s%s%.255s%s", names.n > 0 ? ", " : "", label(table), both ? " (" : "",
+			        both ? table->name : "", both ? ")" : "");
 	}
 	if (wanted == NULL || names.n == 0)
 		log_err("%s: no schema: it has no table%s", s->name, t->n > 0 ? " with a name" : "");
 	else
-		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name, wanted, BYTES_ARG(names), names.over ? ", ..." : "");
+		log_err("%s: no table %s; it has %.*s%s.  --like NAME takes one of them, --all takes all", s->name,
+		        wanted, BYTES_ARG(names), names.over ? ", ..." : "");
 	buf_fini(&names);
 }
 
@@ -265,8 +271,10 @@ static size_t check_name(const struct data_source *s, const struct template_tabl
 		return say(log_err, table->id, &table->name_problems);
 	if (table_name_ok(bytes_str(table->name)))
 		return 0;
-	log_err("%s: \"%.255s\" cannot be the name of a table, which has %d to %d letters, digits, _, - and dots; rename it there, or "
-	        "in place of --all name a new table and add --like '%.255s'", s->name, table->name, TABLE_NAME_MIN, TABLE_NAME_MAX, table->name);
+	log_err("%s: \"%.255s\" cannot be the name of a table, which has %d to %d letters, digits, _, - and dots; "
+	        "rename it there, or "
+	        "in place of --all name a new table and add --like '%.255s'",
+	        s->name, table->name, TABLE_NAME_MIN, TABLE_NAME_MAX, table->name);
 	return 1;
 }
 
@@ -289,8 +297,8 @@ static size_t take(struct data_source *s, size_t i, const char *name)
 			break;
 		}
 	}
-	s->v[s->n++] = (struct data_source_table){ name != NULL ? name : table->name, buf_view(&table->schema), buf_view(&table->items),
-		i < s->files_n ? &s->files[i] : &none };
+	s->v[s->n++] = (struct data_source_table){ name != NULL ? name : table->name, buf_view(&table->schema),
+		                                   buf_view(&table->items), i < s->files_n ? &s->files[i] : &none };
 	return problems;
 }
 
@@ -314,7 +322,9 @@ int data_source_choose(struct data_source *s, const char *table)
 		return DDB_EXIT_USAGE;
 	}
 	if (wanted == NULL && say(log_err, NULL, &t->gaps) > 0) {
-		log_err("%s: there may be tables in what cannot be read; the others can be made one by one, by their names", s->name);
+		log_err("%s: there may be tables in what cannot be read; the others can be made one by one, by their "
+		        "names",
+		        s->name);
 		problems++;
 	}
 	s->v = mem_new((t->n - from) * sizeof *s->v);

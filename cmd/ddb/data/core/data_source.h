@@ -23,34 +23,37 @@ struct data_source_opts {
 	const char *like;
 };
 
-#define DATA_SOURCE_OPTS(o)                                                                                            \
-	OPT_STR(0, "like", "NAME", "of several tables in the file, this one; by default the one called TABLE", &(o).like), \
-	OPT_LIST('p', "parameter", "NAME=VALUE", "a parameter of a template, or a variable of a serverless.yml", &(o).given.parameters), \
-	OPT_STR(0, "stage", "NAME", "the stage of a serverless.yml", &(o).given.stage)
+#define DATA_SOURCE_OPTS(o)                                                                                      \
+	OPT_STR(0, "like", "NAME", "of several tables in the file, this one; by default the one called TABLE",   \
+	        &(o).like),                                                                                      \
+		OPT_LIST('p', "parameter", "NAME=VALUE",                                                         \
+	                 "a parameter of a template, or a variable of a serverless.yml", &(o).given.parameters), \
+		OPT_STR(0, "stage", "NAME", "the stage of a serverless.yml", &(o).given.stage)
 
 /* All is borrowed from the source. */
 struct data_source_table {
-	const char *name;                                /* of the table to make */
-	struct bytes schema;                             /* as the first line of a dump */
-	struct bytes items;                              /* typed JSON, with the lines of the file */
-	const struct data_dir_files *files;              /* that have its items */
+	const char *name;                   /* of the table to make */
+	struct bytes schema;                /* as the first line of a dump */
+	struct bytes items;                 /* typed JSON, with the lines of the file */
+	const struct data_dir_files *files; /* that have its items */
 };
 
 struct data_source {
-	const char *name;                                /* for messages */
-	struct data_source_table *v;                     /* those that were chosen */
+	const char *name;            /* for messages */
+	struct data_source_table *v; /* those that were chosen */
 	size_t n;
 
 	/* private */
 	struct data_source_opts opts;
 	const struct data_input_opts *form;
 	struct template template;
-	struct data_dir_files *files;                    /* of a directory: for each table of template */
+	struct data_dir_files *files; /* of a directory: for each table of template */
 	size_t files_n;
 };
 
 /* d is open, and tells the region.  form is borrowed. */
-void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form, const struct data *d);
+void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form,
+                      const struct data *d);
 void data_source_fini(struct data_source *s);
 
 /* Is any of the options given, which only such files take? */
@@ -62,8 +65,8 @@ int data_source_text(struct data_source *s, const char *name, struct bytes text)
 int data_source_directory(struct data_source *s, const char *path);
 
 /*
- * Fill s->v, and warn of what is left out.  table NULL: all, under their own names.  Otherwise one, under that name: the one that
- * --like names; else the one that has this name, or whose resource or construct has; else the only one.
+ * Fill s->v, and warn of what is left out.  table NULL: all, under their own names.  Otherwise one, under that name:
+ * the one that --like names; else the one that has this name, or whose resource or construct has; else the only one.
  * A table that has several dumps in a directory is in s->v once for each.
  */
 int data_source_choose(struct data_source *s, const char *table);

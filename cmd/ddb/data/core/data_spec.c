@@ -35,7 +35,8 @@ static bool add(struct data_spec *s, char *name, char type, const char **out)
 	}
 	*out = s->attribute[i].name;
 	if (type != 0 && s->attribute[i].type != 0 && s->attribute[i].type != type) {
-		snprintf(s->message, sizeof s->message, "%.200s is of type %c and of type %c", *out, s->attribute[i].type, type);
+		snprintf(s->message, sizeof s->message, "%.200s is of type %c and of type %c", *out,
+		         s->attribute[i].type, type);
 		return false;
 	}
 	if (type != 0)
@@ -53,8 +54,8 @@ bool data_spec_attribute(struct data_spec *s, struct bytes text, const char **na
 	}
 	/* "id:n" and "id:number" are mistakes, not names. */
 	if (type == 0 && text.n > 0 && memchr(text.p, ':', text.n) != NULL) {
-		snprintf(s->message, sizeof s->message, "%.*s: behind the colon stands S, N or B", (int)(text.n < 200 ? text.n : 200),
-		         (const char *)text.p);
+		snprintf(s->message, sizeof s->message, "%.*s: behind the colon stands S, N or B",
+		         (int)(text.n < 200 ? text.n : 200), (const char *)text.p);
 		return false;
 	}
 	if (text.n > 0)
@@ -156,10 +157,11 @@ bool data_spec_index(struct data_spec *s, const char *text, const char *hash, st
 	struct bytes name = before(bytes_str(text), '=', &rest), keys = before(rest, '=', &projection);
 	struct bytes first = before(keys, '/', &sort);
 
-	if (name.n == 0 || first.n == 0 || (hash != NULL && (sort.p != NULL || memchr(first.p, ',', first.n) != NULL))) {
+	if (name.n == 0 || first.n == 0 ||
+	    (hash != NULL && (sort.p != NULL || memchr(first.p, ',', first.n) != NULL))) {
 		snprintf(s->message, sizeof s->message, "\"%.150s\" is not %s", text,
-		         hash != NULL ? "NAME=SORT[:TYPE][=all|keys|ATTR,...]" :
-		                        "NAME=KEY[:TYPE][,KEY...][/SORT[:TYPE]...][=all|keys|ATTR,...]");
+		         hash != NULL ? "NAME=SORT[:TYPE][=all|keys|ATTR,...]"
+		                      : "NAME=KEY[:TYPE][,KEY...][/SORT[:TYPE]...][=all|keys|ATTR,...]");
 		return false;
 	}
 	json_write_object(w);
@@ -169,7 +171,8 @@ bool data_spec_index(struct data_spec *s, const char *text, const char *hash, st
 	json_write_array(w);
 	if (hash != NULL)
 		put_pair(w, hash, "KeyType", BYTES_LIT("HASH"));
-	if (!put_parts(s, first, hash != NULL ? "RANGE" : "HASH", w) || (sort.p != NULL && !put_parts(s, sort, "RANGE", w)))
+	if (!put_parts(s, first, hash != NULL ? "RANGE" : "HASH", w) ||
+	    (sort.p != NULL && !put_parts(s, sort, "RANGE", w)))
 		return false;
 	json_write_array_end(w);
 	if (!put_projection(s, projection, w))

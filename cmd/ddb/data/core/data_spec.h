@@ -21,12 +21,12 @@
 /* The attributes of all keys of a table, in the order they came. */
 struct data_spec {
 	struct {
-		char *name;                              /* owned */
-		char type;                               /* 'S', 'N' or 'B'; 0: nobody said yet */
+		char *name; /* owned */
+		char type;  /* 'S', 'N' or 'B'; 0: nobody said yet */
 	} attribute[DATA_SPEC_ATTRIBUTES_MAX];
 	size_t n;
-	const char *units;                               /* JSON: the throughput that each global index gets; NULL: none */
-	char message[DATA_SPEC_MESSAGE_MAX];             /* after false */
+	const char *units;                   /* JSON: the throughput that each global index gets; NULL: none */
+	char message[DATA_SPEC_MESSAGE_MAX]; /* after false */
 };
 
 void data_spec_fini(struct data_spec *s);

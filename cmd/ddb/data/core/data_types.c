@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "json/djson.h"
 
-#define ENOUGH 500                                       /* items with an attribute */
+#define ENOUGH 500 /* items with an attribute */
 
 static uint64_t seen(const struct data_types *t)
 {

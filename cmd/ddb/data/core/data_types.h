@@ -6,13 +6,13 @@
 
 #include "data/core/data.h"
 
-#define DATA_TYPES_ATTRIBUTES_MAX 8                      /* an index has at most four in each of its two keys */
+#define DATA_TYPES_ATTRIBUTES_MAX 8 /* an index has at most four in each of its two keys */
 
 struct data_types {
 	const char *name;
-	uint64_t s, n, b;                                /* items that have it as a type that a key may have */
-	uint64_t other;                                  /* and as one that no key may have */
-	char other_name[8];                              /* such a type: "BOOL" */
+	uint64_t s, n, b;   /* items that have it as a type that a key may have */
+	uint64_t other;     /* and as one that no key may have */
+	char other_name[8]; /* such a type: "BOOL" */
 };
 
 /*

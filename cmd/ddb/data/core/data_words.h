@@ -21,9 +21,9 @@ struct data_words {
 	struct data_expr x;
 };
 
-#define DATA_WORDS_OPTS(w)                                                                                             \
-	OPT_LIST(0, "value", ":NAME=VALUE", "a value that expressions use as :NAME", &(w).values),                     \
-	OPT_LIST(0, "name", "#NAME=ATTR", "an attribute that expressions use as #NAME", &(w).names)
+#define DATA_WORDS_OPTS(w)                                                                         \
+	OPT_LIST(0, "value", ":NAME=VALUE", "a value that expressions use as :NAME", &(w).values), \
+		OPT_LIST(0, "name", "#NAME=ATTR", "an attribute that expressions use as #NAME", &(w).names)
 
 int data_words_begin(struct data_words *words, bool typed);
 /* Write the expression text as member.  Does nothing if text is NULL. */

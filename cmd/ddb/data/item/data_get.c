@@ -37,9 +37,16 @@ int data_get_run(int argc, char **argv)
 		OPT_LIST(0, "name", "#NAME=ATTR", "an attribute that --select has as #NAME", &words.names),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb get", "TABLE KEY [SORT]", "print one item", opts, 2, 3, false };
+	const struct opt_usage usage = {
+		.program = "ddb get",
+		.operands = "TABLE KEY [SORT]",
+		.what = "print one item",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 3,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = begin(&d, &words, argv + i, (size_t)(argc - i));
 
@@ -68,9 +75,16 @@ int data_del_run(int argc, char **argv)
 		DATA_WORDS_OPTS(words),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb del", "TABLE KEY [SORT]", "delete one item", opts, 2, 3, false };
+	const struct opt_usage usage = {
+		.program = "ddb del",
+		.operands = "TABLE KEY [SORT]",
+		.what = "delete one item",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 3,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = begin(&d, &words, argv + i, (size_t)(argc - i));
 

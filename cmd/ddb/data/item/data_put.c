@@ -14,7 +14,7 @@ struct put {
 	struct data d;
 	struct data_input in;
 	struct data_input_opts form;
-	struct bytes fixed;                              /* the members that all requests share */
+	struct bytes fixed; /* the members that all requests share */
 	uint64_t done, refused;
 };
 
@@ -81,10 +81,16 @@ int data_put_run(int argc, char **argv)
 		DATA_INPUT_OPTS(p.form),
 		DATA_TYPED(p.d),
 		DATA_OPTS(p.d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb put", "TABLE [FILE | - | JSON]", "write items, one request each", opts,
-		1, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb put",
+		.operands = "TABLE [FILE | - | JSON]",
+		.what = "write items, one request each",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct buf fixed = { 0 };
 	struct json_write w = { .b = &fixed };

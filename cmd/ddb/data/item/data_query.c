@@ -48,8 +48,8 @@ static int put_hash(struct data_read *r, struct data *d, char **operands, size_t
 
 	if (n < r->key.hash_n) {
 		data_schema_key_text(&r->key, &text);
-		log_err("the key of %s is %.*s: %u values of the partition key expected", r->index != NULL ? r->index : d->table,
-		        BYTES_ARG(text), r->key.hash_n);
+		log_err("the key of %s is %.*s: %u values of the partition key expected",
+		        r->index != NULL ? r->index : d->table, BYTES_ARG(text), r->key.hash_n);
 		buf_fini(&text);
 		return DDB_EXIT_USAGE;
 	}
@@ -78,8 +78,11 @@ static int put_sort(struct data_read *r, struct data *d, char **operands, size_t
 		took = data_range_takes(operands, n);
 		if (!data_range_read(&range, operands, took) || i == r->key.n ||
 		    (took < n && strcmp(range.op, "=") != 0)) {
-			log_err("the sort key's condition is one of: X, '> X' (and = < <= >=), begins_with X, between A B%s",
-			        r->key.n - r->key.hash_n > 1 ? "; of several attributes only the last one has other than X" : "");
+			log_err("the sort key's condition is one of: X, '> X' (and = < <= >=), begins_with X, between "
+			        "A B%s",
+			        r->key.n - r->key.hash_n > 1
+			                ? "; of several attributes only the last one has other than X"
+			                : "");
 			code = DDB_EXIT_USAGE;
 		} else {
 			code = put_range(r, d, &r->key.part[i], &range, out);
@@ -112,10 +115,16 @@ int data_query_run(int argc, char **argv)
 		DATA_READ_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb query", "TABLE KEY... [SORT | '> SORT' | begins_with TEXT | between A B]",
-		"print the items of one partition key, one a line", opts, 2, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb query",
+		.operands = "TABLE KEY... [SORT | '> SORT' | begins_with TEXT | between A B]",
+		.what = "print the items of one partition key, one a line",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 

@@ -13,10 +13,16 @@ int data_scan_run(int argc, char **argv)
 		DATA_READ_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb scan", "TABLE", "print the items of a table, one a line", opts, 1, 1,
-		false };
+	const struct opt_usage usage = {
+		.program = "ddb scan",
+		.operands = "TABLE",
+		.what = "print the items of a table, one a line",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 

@@ -14,17 +14,18 @@
 #include "data/core/data_expr.h"
 #include "json/djson.h"
 
-#define TEXT_MAX ((size_t)64 << 10)                      /* the server has a lower limit, and says so */
+#define TEXT_MAX ((size_t)64 << 10) /* the server has a lower limit, and says so */
 #define MALFORMED "Statement wasn't well formed"
 #define KEY_TYPE "Key attribute's data type should match"
 #define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
-#define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"      /* of routers that are not upgraded */
+/* of routers that are not upgraded */
+#define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"
 
 struct sql {
 	struct data d;
-	struct buf text, parameters, token;              /* parameters: a JSON array, or empty */
-	bool eventual, consistent;                       /* as the user wants it */
-	bool strong;                                     /* what is asked for */
+	struct buf text, parameters, token; /* parameters: a JSON array, or empty */
+	bool eventual, consistent;          /* as the user wants it */
+	bool strong;                        /* what is asked for */
 	uint64_t limit, shown;
 };
 
@@ -119,7 +120,8 @@ static bool has_bare_hyphen(const char *text)
 	regex_t pattern;
 	bool found;
 
-	if (regcomp(&pattern, "(^|[[:space:]])(from|into|update)[[:space:]]+[[:alnum:]_]+-", REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
+	if (regcomp(&pattern, "(^|[[:space:]])(from|into|update)[[:space:]]+[[:alnum:]_]+-",
+	            REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
 		return false;
 	found = regexec(&pattern, text, 0, NULL, 0) == 0;
 	regfree(&pattern);
@@ -133,11 +135,13 @@ static int fail(struct sql *s)
 	bool malformed = bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(MALFORMED));
 	int code = data_fail(&s->d);
 
-	if (malformed && (strstr(text, "\u2018") != NULL || strstr(text, "\u2019") != NULL || strstr(text, "\u201c") != NULL))
+	if (malformed &&
+	    (strstr(text, "\u2018") != NULL || strstr(text, "\u2019") != NULL || strstr(text, "\u201c") != NULL))
 		log_err("the statement has typographic quotes; write 'strings' and \"names\" with plain ones");
 	else if (malformed && has_bare_hyphen(text))
 		log_err("a table's name with a hyphen needs double quotes, as in FROM \"dev-orders\"");
-	else if (s->parameters.n > 0 && !s->d.typed && bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
+	else if (s->parameters.n > 0 && !s->d.typed &&
+	         bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
 		log_err("a parameter that looks like a number is one; write '\"1\"' for the string");
 	free(text);
 	return code;
@@ -152,7 +156,8 @@ static int run(struct sql *s)
 		code = ask(s);
 		/* Without --consistent that is no mistake of the user's. */
 		if (code != 200 && s->strong && !s->consistent &&
-		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 || strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
+		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 ||
+		     strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
 			s->strong = false;
 			code = ask(s);
 		}
@@ -176,13 +181,20 @@ int data_sql_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_U64('n', "limit", "N", "print at most so many items", &s.limit, 1, UINT64_MAX),
 		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &s.eventual),
-		OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default, save on a global index)", &s.consistent),
+		OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default, save on a global index)",
+		         &s.consistent),
 		DATA_TYPED(s.d),
 		DATA_OPTS(s.d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb sql", "STATEMENT | - [PARAMETER...]", "carry out a statement of PartiQL, and print its items",
-		opts, 1, -1, false };
+	const struct opt_usage usage = {
+		.program = "ddb sql",
+		.operands = "STATEMENT | - [PARAMETER...]",
+		.what = "carry out a statement of PartiQL, and print its items",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = read_text(&s, argv[i]);
 

@@ -13,29 +13,30 @@
 #include "data/core/data_words.h"
 #include "json/djson.h"
 
-#define ACTIONS_MAX 100                                  /* the API's bound */
+#define ACTIONS_MAX 100 /* the API's bound */
 #define TOKEN_BYTES 16
 
 enum verb { PUT, UPDATE, DELETE, CHECK, GET, VERBS };
 
 static const struct {
-	const char *word, *action;                       /* in a line, and in the API */
+	const char *word, *action; /* in a line, and in the API */
 } verbs[VERBS] = {
-	[PUT] = { "put", "Put" }, [UPDATE] = { "update", "Update" }, [DELETE] = { "delete", "Delete" },
-	[CHECK] = { "check", "ConditionCheck" }, [GET] = { "get", "Get" },
+	[PUT] = { "put", "Put" },          [UPDATE] = { "update", "Update" },
+	[DELETE] = { "delete", "Delete" }, [CHECK] = { "check", "ConditionCheck" },
+	[GET] = { "get", "Get" },
 };
 
 /* What one line says. */
 struct action {
-	enum verb verb;                                  /* VERBS: nothing yet */
-	char *table, *condition, *expression, *select;   /* owned */
-	struct bytes item, key, values;                  /* raw JSON, in the line */
+	enum verb verb;                                /* VERBS: nothing yet */
+	char *table, *condition, *expression, *select; /* owned */
+	struct bytes item, key, values;                /* raw JSON, in the line */
 };
 
 struct transact {
 	struct data d;
 	struct data_input in;
-	uint64_t line[ACTIONS_MAX];                      /* where each action began */
+	uint64_t line[ACTIONS_MAX]; /* where each action began */
 	size_t n, gets;
 };
 
@@ -62,22 +63,30 @@ static bool take_object(struct json_read *r, struct bytes *raw)
 
 static bool take_member(struct json_read *r, struct action *a)
 {
-	struct { const char *name; char **text; struct bytes *object; } members[] = {
-		{ "item", NULL, &a->item }, { "key", NULL, &a->key }, { "values", NULL, &a->values },
-		{ "if", &a->condition, NULL }, { "expression", &a->expression, NULL }, { "select", &a->select, NULL },
+	struct {
+		const char *name;
+		char **text;
+		struct bytes *object;
+	} members[] = {
+		{ "item", NULL, &a->item },
+		{ "key", NULL, &a->key },
+		{ "values", NULL, &a->values },
+		{ "if", &a->condition, NULL },
+		{ "expression", &a->expression, NULL },
+		{ "select", &a->select, NULL },
 	};
 
 	for (enum verb v = PUT; v < VERBS; v++)
 		if (bytes_is(r->str, verbs[v].word)) {
-			a->verb = v;                         /* a second one finds a table there */
+			a->verb = v; /* a second one finds a table there */
 			json_read_next(r);
 			return take_text(r, &a->table);
 		}
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (bytes_is(r->str, members[i].name)) {
 			json_read_next(r);
-			return members[i].text != NULL ? take_text(r, members[i].text) :
-			                                 take_object(r, members[i].object);
+			return members[i].text != NULL ? take_text(r, members[i].text)
+			                               : take_object(r, members[i].object);
 		}
 	return false;
 }
@@ -89,7 +98,8 @@ static const char *fault_of(const struct action *a)
 	if (a->verb == VERBS)
 		return "none of put, update, delete, check and get";
 	if (item != (a->verb == PUT) || key == item)
-		return a->verb == PUT ? "put wants an \"item\", and no \"key\"" : "this wants a \"key\", and no \"item\"";
+		return a->verb == PUT ? "put wants an \"item\", and no \"key\""
+		                      : "this wants a \"key\", and no \"item\"";
 	if ((a->expression != NULL) != (a->verb == UPDATE))
 		return a->verb == UPDATE ? "update wants an \"expression\"" : "only update has an \"expression\"";
 	if (a->verb == CHECK && a->condition == NULL)
@@ -113,7 +123,8 @@ static int read_action(struct transact *t, struct bytes text, struct action *a)
 	if (r->token == JSON_ERROR)
 		return bad(t, r->error);
 	if (!ok)
-		return bad(t, "not {\"put\", \"update\", \"delete\", \"check\" or \"get\": TABLE, \"item\" or \"key\": {...}, ...}");
+		return bad(t, "not {\"put\", \"update\", \"delete\", \"check\" or \"get\": TABLE, \"item\" or \"key\": "
+		              "{...}, ...}");
 	fault = fault_of(a);
 	return fault != NULL ? bad(t, fault) : 0;
 }
@@ -240,8 +251,8 @@ static void show_reasons(const struct transact *t)
 		char *message = data_member(reason, "Message", &raw) ? data_text(raw) : NULL;
 
 		if (why != NULL && strcmp(why, "None") != 0)
-			log_err("%s: line %" PRIu64 ": %s%s%s", t->in.name, t->line[i], why, message != NULL ? ": " : "",
-			        message != NULL ? message : "");
+			log_err("%s: line %" PRIu64 ": %s%s%s", t->in.name, t->line[i], why,
+			        message != NULL ? ": " : "", message != NULL ? message : "");
 		free(why);
 		free(message);
 	}
@@ -318,10 +329,16 @@ int data_transact_run(int argc, char **argv)
 		OPT_STR(0, "token", "TEXT", "the same again, within ten minutes, is done once", &token),
 		DATA_TYPED(t.d),
 		DATA_OPTS(t.d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb transact", "[FILE | -]",
-		"write, or read, up to 100 items at one moment, all or none: a line each, as {\"put\":\"t\",\"item\":{...}}", opts, 0, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb transact",
+		.operands = "[FILE | -]",
+		.what = "write, or read, up to 100 items at one moment, all or none: a line each, as "
+			"{\"put\":\"t\",\"item\":{...}}",
+		.opts = opts,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_input_open(&t.in, argc > i ? argv[i] : "-", NULL);
 

@@ -64,10 +64,16 @@ int data_update_run(int argc, char **argv)
 		DATA_WORDS_OPTS(words),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb update", "TABLE KEY [SORT] [EXPRESSION]", "change one item, or make it",
-		opts, 2, 4, false };
+	const struct opt_usage usage = {
+		.program = "ddb update",
+		.operands = "TABLE KEY [SORT] [EXPRESSION]",
+		.what = "change one item, or make it",
+		.opts = opts,
+		.operands_min = 2,
+		.operands_max = 4,
+	};
 	int i = opt_parse(&usage, argc, argv), operands;
 	int code = data_open(&d, argv[i]);
 

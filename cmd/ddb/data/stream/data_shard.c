@@ -10,8 +10,8 @@
 #include "base/mem.h"
 
 /*
- * The service ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  Of one that has so much there is probably
- * more.  If the guess is wrong, the next changes come a little later.
+ * The service ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  Of one that has so
+ * much there is probably more.  If the guess is wrong, the next changes come a little later.
  */
 #define PAGE_RECORDS 1000
 #define PAGE_BYTES ((size_t)512 << 10)
@@ -49,14 +49,16 @@ static int nonsense(const char *op)
 /* Changes are gone that nobody has seen. */
 static bool is_trimmed(const struct data *d)
 {
-	return strcmp(d->answer.type, "TrimmedDataAccessException") == 0 || strstr(d->answer.message, "Shard does not exist") != NULL;
+	return strcmp(d->answer.type, "TrimmedDataAccessException") == 0 ||
+	       strstr(d->answer.message, "Shard does not exist") != NULL;
 }
 
 static int fail(const struct data *d)
 {
 	if (!is_trimmed(d))
 		return data_fail(d);
-	log_err("%s: the stream no longer has the changes from which to go on; begin anew, with a copy of the table", d->table);
+	log_err("%s: the stream no longer has the changes from which to go on; begin anew, with a copy of the table",
+	        d->table);
 	return DDB_EXIT_WINDOW;
 }
 
@@ -80,7 +82,10 @@ static bool take_iterator(const struct data *d, char **out)
 
 int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char *arn)
 {
-	const char *type = x->last != NULL ? "AFTER_SEQUENCE_NUMBER" : x->latest ? "LATEST" : x->from_ms > 0 ? "AT_TIMESTAMP" : "TRIM_HORIZON";
+	const char *type = x->last != NULL  ? "AFTER_SEQUENCE_NUMBER"
+	                   : x->latest      ? "LATEST"
+	                   : x->from_ms > 0 ? "AT_TIMESTAMP"
+	                                    : "TRIM_HORIZON";
 
 	begin_iterator(x, d, arn, type);
 	if (x->last != NULL) {
@@ -112,14 +117,16 @@ static int get_records(struct data *d, const char *iterator, unsigned limit)
 static bool read_change(struct json_read *r, struct data_shard_place *p)
 {
 	while (json_read_next(r) == JSON_KEY) {
-		bool sequence = bytes_is(r->str, "SequenceNumber"), time = bytes_is(r->str, "ApproximateCreationDateTime");
+		bool sequence = bytes_is(r->str, "SequenceNumber"),
+		     time = bytes_is(r->str, "ApproximateCreationDateTime");
 		char text[32];
 
 		json_read_next(r);
 		if (sequence && r->token == JSON_STRING && r->str.n < sizeof p->sequence) {
 			memcpy(p->sequence, r->str.p, r->str.n);
 		} else if (time && r->token == JSON_NUMBER) {
-			snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : 0), (const char *)r->str.p);
+			snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : 0),
+			         (const char *)r->str.p);
 			p->time = strtod(text, NULL);
 		} else if (!json_read_skip(r)) {
 			return false;
@@ -214,7 +221,8 @@ int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn
 	return 0;
 }
 
-int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn, const char *sequence, bool *has, double *time)
+int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn, const char *sequence, bool *has,
+                   double *time)
 {
 	struct data_shard_place p = { .at = 0 };
 	char *iterator = NULL, *next = NULL;
@@ -224,7 +232,8 @@ int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn,
 	json_write_name(&d->w, "SequenceNumber");
 	json_write_str(&d->w, sequence);
 	if (data_try(d, DATA_SHARD_OP("GetShardIterator")) != 200)
-		return strcmp(d->answer.type, "ValidationException") == 0 || is_trimmed(d) ? 0 : data_fail(d);      /* a number of another shard */
+		/* a number of another shard */
+		return strcmp(d->answer.type, "ValidationException") == 0 || is_trimmed(d) ? 0 : data_fail(d);
 	if (!take_iterator(d, &iterator))
 		code = nonsense("GetShardIterator");
 	else if (get_records(d, iterator, 1) != 200)

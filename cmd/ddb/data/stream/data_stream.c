@@ -11,8 +11,8 @@
 #include "base/mem.h"
 #include "data/stream/data_shard.h"
 
-#define LIST_MS 10000                                    /* how often new shards are looked for, beside those behind a closed one */
-#define EARLIER_MS 10000                                 /* by which other shards go back if one goes on behind a change */
+#define LIST_MS 10000    /* how often new shards are looked for, beside those behind a closed one */
+#define EARLIER_MS 10000 /* by which other shards go back if one goes on behind a change */
 
 static int nonsense(const char *op)
 {
@@ -53,7 +53,8 @@ static bool take_shard(struct data_stream *s, struct bytes text)
 	else
 		free(id);
 	x->listed = true;
-	x->closed = data_member(text, "SequenceNumberRange", &range) && data_member(range, "EndingSequenceNumber", &raw);
+	x->closed = data_member(text, "SequenceNumberRange", &range) &&
+	            data_member(range, "EndingSequenceNumber", &raw);
 	if (x->parent == NULL && data_member(text, "ParentShardId", &raw))
 		x->parent = data_text(raw);
 	return true;
@@ -121,7 +122,7 @@ static int list_shards(struct data_stream *s)
 	return code;
 }
 
-/* --- where to begin ------------------------------------------------------------------------------------------------ */
+/* --- where to begin ----------------------------------------------------------------------------------------------- */
 
 /* The newest stream of a table that was deleted; NULL: none is left. */
 static char *left_stream(struct data *d)
@@ -131,7 +132,8 @@ static char *left_stream(struct data *d)
 	char *arn = NULL;
 
 	data_begin(d);
-	if (data_try(d, DATA_SHARD_OP("ListStreams")) != 200 || !data_member(buf_view(&d->answer.body), "Streams", &list))
+	if (data_try(d, DATA_SHARD_OP("ListStreams")) != 200 ||
+	    !data_member(buf_view(&d->answer.body), "Streams", &list))
 		return NULL;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &first) &&
@@ -156,7 +158,7 @@ static int find_stream(struct data_stream *s, struct data *d)
 		if (s->arn != NULL)
 			return 0;
 		data_begin(d);
-		code = data_call(d, "DescribeTable");    /* says what is missing */
+		code = data_call(d, "DescribeTable"); /* says what is missing */
 	}
 	if (code != 0)
 		return code;
@@ -222,7 +224,7 @@ int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_sta
 	return code == 0 && start == DATA_STREAM_BEHIND ? begin_behind(s, sequence) : code;
 }
 
-/* --- the state ------------------------------------------------------------------------------------------------------ */
+/* --- the state ---------------------------------------------------------------------------------------------------- */
 
 void data_stream_state(const struct data_stream *s, struct buf *out)
 {
@@ -275,7 +277,9 @@ int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text,
 		log_err("%s: not a file that --state has written", name);
 		code = DDB_EXIT_USAGE;
 	} else if (strcmp(arn, s->arn) != 0) {
-		log_err("%s: that stream of %s has ended, and there is a new one; without the file the command begins anew", name, d->table);
+		log_err("%s: that stream of %s has ended, and there is a new one; without the file the command begins "
+		        "anew",
+		        name, d->table);
 		code = DDB_EXIT_WINDOW;
 	}
 	free(arn);
@@ -291,7 +295,7 @@ void data_stream_fini(struct data_stream *s)
 	*s = (struct data_stream){ .n = 0 };
 }
 
-/* --- reading -------------------------------------------------------------------------------------------------------- */
+/* --- reading ------------------------------------------------------------------------------------------------------ */
 
 /* May it be read now? */
 static bool is_open(const struct data_stream *s, const struct data_stream_shard *x)
@@ -309,11 +313,15 @@ int data_stream_fill(struct data_stream *s)
 	for (size_t i = 0; code == 0 && i < s->n; i++) {
 		struct data_stream_shard *x = s->v[i];
 
-		/* Small pages cost nearly as much as large ones, and a table that is always written to has always one more. */
-		if (!is_open(s, x) || data_shard_left(x) || (!x->full && x->read_ms > 0 && now < x->read_ms + DATA_STREAM_POLL_MS))
+		/*
+		 * Small pages cost nearly as much as large ones, and a table that is always written to has always one
+		 * more.
+		 */
+		if (!is_open(s, x) || data_shard_left(x) ||
+		    (!x->full && x->read_ms > 0 && now < x->read_ms + DATA_STREAM_POLL_MS))
 			continue;
 		code = data_shard_read(x, s->d, s->arn);
-		if (x->iterator == NULL)                 /* closed and read: its children are due */
+		if (x->iterator == NULL) /* closed and read: its children are due */
 			s->listed_ms = 0;
 	}
 	return code;

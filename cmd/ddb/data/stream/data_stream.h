@@ -8,8 +8,8 @@
  *	}
  *	data_stream_fini(&s);
  *
- * A shard is read when its parent was read to the end, so the changes of an item come in their order.  Changes of several shards come by their
- * time, as far as they are known.  Expired iterators are replaced.
+ * A shard is read when its parent was read to the end, so the changes of an item come in their order.  Changes of
+ * several shards come by their time, as far as they are known.  Expired iterators are replaced.
  * Source: the developer guide, "Change data capture for DynamoDB Streams".
  * Functions that return int return 0, or an exit code after saying why.
  * Does not: wait, write to standard output, keep state in a file.
@@ -19,12 +19,12 @@
 
 #include "data/core/data.h"
 
-#define DATA_STREAM_POLL_MS 250                          /* between two questions about one shard: the service allows five a second */
+#define DATA_STREAM_POLL_MS 250 /* between two questions about one shard: the service allows five a second */
 #define DATA_STREAM_SEQUENCE_MAX 40
 
 struct data_stream_record {
-	struct bytes text;                               /* JSON, as the API has it; valid until the next data_stream_fill */
-	double time;                                     /* seconds since 1970 */
+	struct bytes text; /* JSON, as the API has it; valid until the next data_stream_fill */
+	double time;       /* seconds since 1970 */
 	char sequence[DATA_STREAM_SEQUENCE_MAX + 1];
 };
 
@@ -32,31 +32,36 @@ struct data_stream_shard;
 
 struct data_stream {
 	struct data *d;
-	char *arn;                                       /* owned, as is: */
+	char *arn; /* owned, as is: */
 	struct data_stream_shard **v;
 	size_t n;
-	bool enabled;                                    /* as last heard */
-	uint64_t listed_ms;                              /* when the shards were listed last; 0: they must be listed now */
-	uint64_t begun_ms;                               /* wall clock */
+	bool enabled;       /* as last heard */
+	uint64_t listed_ms; /* when the shards were listed last; 0: they must be listed now */
+	uint64_t begun_ms;  /* wall clock */
 };
 
 enum data_stream_start { DATA_STREAM_NOW, DATA_STREAM_OLDEST, DATA_STREAM_BEHIND };
 
 /*
  * d has its table.  A table without a stream is reported, and *enabled false.
- *   sequence  with BEHIND: of a change; what came after it in its shard is wanted, and of the other shards what came at most 10 s earlier
+ *   sequence  with BEHIND: of a change; what came after it in its shard is wanted, and of the other shards what came at
+ *             most 10 s earlier
  */
 int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_start start, const char *sequence);
 /* Go on where data_stream_state was called; text is what it appended, JSON. */
 int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text, const char *name);
-void data_stream_state(const struct data_stream *s, struct buf *out);    /* everything that data_stream_next gave is behind us */
+/* everything that data_stream_next gave is behind us */
+void data_stream_state(const struct data_stream *s, struct buf *out);
 void data_stream_fini(struct data_stream *s);
 
-/* Ask about the shards from which nothing is left, each at most every DATA_STREAM_POLL_MS, unless it has more than a page. */
+/*
+ * Ask about the shards from which nothing is left, each at most every DATA_STREAM_POLL_MS, unless it has more than a
+ * page.
+ */
 int data_stream_fill(struct data_stream *s);
 /* The next change; false: fill first. */
 bool data_stream_next(struct data_stream *s, struct data_stream_record *out);
-bool data_stream_ended(const struct data_stream *s);     /* the stream was disabled, and all of it was read */
-bool data_stream_idle(const struct data_stream *s);      /* all that had happened when the stream was opened was read */
+bool data_stream_ended(const struct data_stream *s); /* the stream was disabled, and all of it was read */
+bool data_stream_idle(const struct data_stream *s);  /* all that had happened when the stream was opened was read */
 
 #endif

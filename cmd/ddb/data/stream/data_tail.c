@@ -17,9 +17,9 @@
 #include "json/djson.h"
 #include "json/pjson.h"
 
-#define STATE_MS 5000                                    /* how often the state is written */
+#define STATE_MS 5000 /* how often the state is written */
 #define STATE_BYTES_MAX ((size_t)4 << 20)
-#define ONCE_MS 1000                                     /* a change can be read some time after its write was answered */
+#define ONCE_MS 1000 /* a change can be read some time after its write was answered */
 #define FLUSH_BYTES ((size_t)64 << 10)
 
 struct tail {
@@ -28,11 +28,11 @@ struct tail {
 	struct signals stop;
 	const char *from, *state;
 	bool plain, once, quiet, enable;
-	struct buf held;                                 /* the state some seconds ago: whoever reads the lines has had time for them */
+	struct buf held; /* the state some seconds ago: whoever reads the lines has had time for them */
 	uint64_t saved_ms;
 };
 
-/* --- where to begin ------------------------------------------------------------------------------------------------ */
+/* --- where to begin ----------------------------------------------------------------------------------------------- */
 
 /* Gives the table a stream, if it has none, and waits until it is there. */
 static int enable(struct tail *t)
@@ -43,7 +43,8 @@ static int enable(struct tail *t)
 
 	data_begin(d);
 	code = data_call(d, "DescribeTable");
-	if (code != 0 || (data_member(buf_view(&d->answer.body), "Table", &table) && data_member(table, "StreamSpecification", &raw)))
+	if (code != 0 || (data_member(buf_view(&d->answer.body), "Table", &table) &&
+	                  data_member(table, "StreamSpecification", &raw)))
 		return code;
 	data_begin(d);
 	json_write_name(&d->w, "StreamSpecification");
@@ -75,19 +76,24 @@ static int resume(struct tail *t, bool *found)
 
 static int begin(struct tail *t)
 {
-	bool now = t->from == NULL || strcmp(t->from, "now") == 0, oldest = !now && strcmp(t->from, "start") == 0, found = false;
+	bool now = t->from == NULL || strcmp(t->from, "now") == 0, oldest = !now && strcmp(t->from, "start") == 0,
+	     found = false;
 	int code = t->enable ? enable(t) : 0;
 
 	if (code == 0)
 		code = resume(t, &found);
 	if (code == 0 && !found)
-		code = data_stream_open(&t->stream, &t->d, now ? DATA_STREAM_NOW : oldest ? DATA_STREAM_OLDEST : DATA_STREAM_BEHIND, t->from);
+		code = data_stream_open(&t->stream, &t->d,
+		                        now      ? DATA_STREAM_NOW
+		                        : oldest ? DATA_STREAM_OLDEST
+		                                 : DATA_STREAM_BEHIND,
+		                        t->from);
 	if (code == 0 && !t->quiet && !t->once && isatty(STDERR_FILENO))
 		log_info("%s: waiting for changes", t->d.table);
 	return code;
 }
 
-/* --- lines --------------------------------------------------------------------------------------------------------- */
+/* --- lines -------------------------------------------------------------------------------------------------------- */
 
 /* An attribute map with types, as plain JSON. */
 static bool put_plain(struct data *d, struct json_write *w, struct bytes object, const char *name)
@@ -125,7 +131,8 @@ static bool put_line(struct tail *t, const struct data_stream_record *record)
 	json_write_object(&w);
 	json_write_name(&w, "eventName");
 	json_write_raw(&w, raw);
-	ok = put_plain(&t->d, &w, change, "Keys") && put_plain(&t->d, &w, change, "NewImage") && put_plain(&t->d, &w, change, "OldImage");
+	ok = put_plain(&t->d, &w, change, "Keys") && put_plain(&t->d, &w, change, "NewImage") &&
+	     put_plain(&t->d, &w, change, "OldImage");
 	json_write_name(&w, "SequenceNumber");
 	json_write_str(&w, record->sequence);
 	json_write_object_end(&w);
@@ -150,7 +157,7 @@ static int print(struct tail *t, bool *some)
 	return code == 0 ? data_flush(&t->d) : code;
 }
 
-/* --- state --------------------------------------------------------------------------------------------------------- */
+/* --- state -------------------------------------------------------------------------------------------------------- */
 
 /* last: the command ends in order.  Until then the state lags, so that lines which nobody has read come again. */
 static int save(struct tail *t, bool last)
@@ -188,7 +195,7 @@ static void rest(struct tail *t)
 static int follow(struct tail *t)
 {
 	uint64_t begun_ms = clock_ms();
-	int code = save(t, false);                       /* from now on the file says where to begin */
+	int code = save(t, false); /* from now on the file says where to begin */
 
 	while (code == 0 && !signals_asked(&t->stop)) {
 		bool some = false;
@@ -216,17 +223,24 @@ int data_tail_run(int argc, char **argv)
 {
 	struct tail t = { .d = DATA_INIT, .stop.fd = -1 };
 	const struct opt opts[] = {
-		OPT_STR(0, "from", "WHERE", "now (the default), start, or behind the change with this SequenceNumber", &t.from),
+		OPT_STR(0, "from", "WHERE", "now (the default), start, or behind the change with this SequenceNumber",
+		        &t.from),
 		OPT_STR(0, "state", "FILE", "note here how far it came, and go on from there the next time", &t.state),
 		OPT_FLAG(0, "once", "end when all changes so far were printed", &t.once),
 		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
 		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
 		OPT_FLAG('q', "quiet", "say nothing but errors", &t.quiet),
 		DATA_OPTS(t.d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb tail", "TABLE", "print the changes of a table's items, a line each, as they happen", opts, 1, 1,
-		false };
+	const struct opt_usage usage = {
+		.program = "ddb tail",
+		.operands = "TABLE",
+		.what = "print the changes of a table's items, a line each, as they happen",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_open(&t.d, argv[i]);
 

@@ -13,9 +13,9 @@
 #include "data/core/data_source.h"
 #include "data/core/data_spec.h"
 
-#define WAIT_MS_MAX 600000                               /* AWS takes seconds, and minutes with many indexes */
+#define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
-#define POLL_MS 20                                       /* the first pause; each next one is longer by half */
+#define POLL_MS 20 /* the first pause; each next one is longer by half */
 #define POLL_MS_MAX 1000
 #define UNITS_MAX ((uint64_t)1 << 40)
 
@@ -61,7 +61,7 @@ int data_create_ready(struct data *d)
 struct create {
 	const char *key, *sort, *provisioned;
 	struct opt_list locals, globals;
-	char *units;                                     /* of provisioned, as a member; owned */
+	char *units; /* of provisioned, as a member; owned */
 	uint64_t warm_read, warm_write;
 	bool no_wait, all;
 	struct data_input_opts form;
@@ -102,7 +102,8 @@ int data_create_units(const char *text, char **member)
 		return DDB_EXIT_USAGE;
 	}
 	if (text != NULL)
-		*member = mem_fmt("\"ProvisionedThroughput\":{\"ReadCapacityUnits\":%" PRIu64 ",\"WriteCapacityUnits\":%" PRIu64 "}",
+		*member = mem_fmt("\"ProvisionedThroughput\":{\"ReadCapacityUnits\":%" PRIu64
+		                  ",\"WriteCapacityUnits\":%" PRIu64 "}",
 		                  read, write);
 	return 0;
 }
@@ -174,8 +175,8 @@ static bool wants_recovery(struct bytes line, struct bytes *specification)
 {
 	struct bytes on;
 
-	return data_member(line, DATA_SCHEMA_RECOVERY, specification) && data_member(*specification, "PointInTimeRecoveryEnabled", &on) &&
-	       bytes_is(on, "true");
+	return data_member(line, DATA_SCHEMA_RECOVERY, specification) &&
+	       data_member(*specification, "PointInTimeRecoveryEnabled", &on) && bytes_is(on, "true");
 }
 
 /* AWS refuses this for some seconds after a table has become ACTIVE. */
@@ -211,7 +212,8 @@ static int from_schema(struct data *d, struct bytes line, const struct create *o
 	ttl = data_schema_line_ttl(line);
 	code = send_request(d, !o->no_wait || ttl != NULL || recovery);
 	if (code == 0 && ttl != NULL && (code = data_settings_set_ttl(d, ttl, true)) != 0)
-		log_err("%s: the table was made, but without time to live%s", d->table, recovery ? " and point-in-time recovery" : "");
+		log_err("%s: the table was made, but without time to live%s", d->table,
+		        recovery ? " and point-in-time recovery" : "");
 	if (code == 0 && recovery && set_recovery(d, specification) != 0) {
 		log_err("%s: the table was made, but without point-in-time recovery", d->table);
 		code = DDB_EXIT_INCOMPLETE;
@@ -227,13 +229,15 @@ int data_create_from(struct data *d, struct bytes line)
 
 /* --- the command */
 
-static int read_source(struct data_source *s, const char *path, struct data_input *in, const struct data_input_opts *form)
+static int read_source(struct data_source *s, const char *path, struct data_input *in,
+                       const struct data_input_opts *form)
 {
 	int code = data_input_open(in, path, form);
 
 	if (code == 0)
 		code = data_dir_is_directory(path) ? data_source_directory(s, path) : data_source_read(s, in);
-	return code == DDB_EXIT_IO ? DDB_EXIT_USAGE : code;  /* an input without a schema is a wrong argument, whatever the cause */
+	/* an input without a schema is a wrong argument, whatever the cause */
+	return code == DDB_EXIT_IO ? DDB_EXIT_USAGE : code;
 }
 
 static bool is_repeated(const struct data_source *s, size_t i)
@@ -245,7 +249,10 @@ static bool is_repeated(const struct data_source *s, size_t i)
 	return k < i;
 }
 
-/* The table of d, or all if it has none.  A table that is there already, or gets no recovery, does not keep the others from being made. */
+/*
+ * The table of d, or all if it has none.  A table that is there already, or gets no recovery, does not keep the others
+ * from being made.
+ */
 static int from_file(struct data *d, const char *path, const struct create *o)
 {
 	const char *wanted = d->table;
@@ -294,27 +301,38 @@ int data_create_run(int argc, char **argv)
 		OPT_STR('k', "key", "NAME:TYPE", "partition key; TYPE is S, N or B, S if it is left out", &o.key),
 		OPT_STR(0, "sort", "NAME:TYPE", "sort key; none by default", &o.sort),
 		OPT_LIST(0, "local", "NAME=SORT:TYPE", "a local index, by another sort key", &o.locals),
-		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index; see ddb-tables(1) for more", &o.globals),
+		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index; see ddb-tables(1) for more",
+		         &o.globals),
 		OPT_FLAG('a', "all", "make all tables of the file, under their own names", &o.all),
 		DATA_SOURCE_OPTS(o.source),
-		OPT_STR(0, "encoding", "NAME", "what the file is in, as cp1252; UTF-8 and UTF-16 tell", &o.form.encoding),
+		OPT_STR(0, "encoding", "NAME", "what the file is in, as cp1252; UTF-8 and UTF-16 tell",
+		        &o.form.encoding),
 		OPT_STR(0, "provisioned", "R:W", "units to provide for; on demand by default", &o.provisioned),
 		OPT_U64(0, "warm-read", "N", "be ready for so many read units a second", &o.warm_read, 1, UNITS_MAX),
 		OPT_U64(0, "warm-write", "N", "be ready for so many write units a second", &o.warm_write, 1, UNITS_MAX),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.no_wait),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb create", "TABLE [FILE | -] | [--all] FILE",
-		"make a table of given keys, or the tables of a template, a model or a dump", opts, 1, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb create",
+		.operands = "TABLE [FILE | -] | [--all] FILE",
+		.what = "make a table of given keys, or the tables of a template, a model or a dump",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
-	bool alone = argc - i == 1, path = data_dir_is_file(argv[i]) || data_dir_is_directory(argv[i]) || strcmp(argv[i], "-") == 0 || argv[i][0] == '/';
+	bool alone = argc - i == 1, path = data_dir_is_file(argv[i]) || data_dir_is_directory(argv[i]) ||
+	                                   strcmp(argv[i], "-") == 0 || argv[i][0] == '/';
 	const char *from = !alone ? argv[i + 1] : o.all || (o.key == NULL && path) ? argv[i] : NULL;
 
 	if (o.all && !alone)
 		opt_fail(&usage, "--all wants a file or a directory, and no table");
 	if ((from == NULL) == (o.key == NULL))
-		opt_fail(&usage, "%s", from == NULL ? "--key is missing, or a file that describes the table" : "a schema has its own --key");
+		opt_fail(&usage, "%s",
+		         from == NULL ? "--key is missing, or a file that describes the table"
+		                      : "a schema has its own --key");
 	if (from != NULL && (o.sort != NULL || o.locals.n + o.globals.n > 0))
 		opt_fail(&usage, "a schema has its own %s", o.sort != NULL ? "--sort" : "indexes");
 	if (from == NULL && data_source_is_wanted(&o.source))

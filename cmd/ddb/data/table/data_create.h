@@ -4,12 +4,14 @@
 
 #include "data/core/data.h"
 
-/* Make the table of a schema that data_source has read, with time to live and recovery, and wait until it can be used. */
+/*
+ * Make the table of a schema that data_source has read, with time to live and recovery, and wait until it can be used.
+ */
 int data_create_from(struct data *d, struct bytes line);
 
 /*
- * Make the member of a request from the argument of --provisioned, READS:WRITES.  *member is to be freed; NULL if text is.
- * 0, or an exit code after saying why.
+ * Make the member of a request from the argument of --provisioned, READS:WRITES.  *member is to be freed; NULL if text
+ * is.  0, or an exit code after saying why.
  */
 int data_create_units(const char *text, char **member);
 

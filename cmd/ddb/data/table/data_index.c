@@ -16,9 +16,9 @@
 #include "data/core/data_types.h"
 #include "data/table/data_create.h"
 
-#define WAIT_MS_MAX 86400000                             /* a large table takes long */
-#define BEGIN_MS_MAX 30000                               /* some servers take such requests and do nothing */
-#define POLL_MS 50                                       /* the first pause; each next one is longer by half */
+#define WAIT_MS_MAX 86400000 /* a large table takes long */
+#define BEGIN_MS_MAX 30000   /* some servers take such requests and do nothing */
+#define POLL_MS 50           /* the first pause; each next one is longer by half */
 #define POLL_MS_MAX 2000
 
 /* --- the list */
@@ -183,7 +183,8 @@ static void put_counts(struct buf *out, const struct data_types *t)
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		if (kinds[i].n == 0)
 			continue;
-		buf_fmt(out, "%s%s in %" PRIu64 " item%s", between, kinds[i].name, kinds[i].n, kinds[i].n == 1 ? "" : "s");
+		buf_fmt(out, "%s%s in %" PRIu64 " item%s", between, kinds[i].name, kinds[i].n,
+		        kinds[i].n == 1 ? "" : "s");
 		between = ", ";
 	}
 }
@@ -201,7 +202,9 @@ static uint64_t count_of(const struct data_types *t, char type)
 	return type == 'S' ? t->s : type == 'N' ? t->n : t->b;
 }
 
-/* Give an attribute the type that items have it in, unless the user has said one; tell what will not be in the index. */
+/*
+ * Give an attribute the type that items have it in, unless the user has said one; tell what will not be in the index.
+ */
 static int judge(const struct data *d, const struct data_types *t, char *type)
 {
 	uint64_t all = t->s + t->n + t->b + t->other;
@@ -210,11 +213,13 @@ static int judge(const struct data *d, const struct data_types *t, char *type)
 
 	put_counts(&counts, t);
 	if (all == 0 && *type == 0) {
-		log_info("%s: no item has %s yet: it is taken for a string; for a number say %s:N", d->table, t->name, t->name);
+		log_info("%s: no item has %s yet: it is taken for a string; for a number say %s:N", d->table, t->name,
+		         t->name);
 	} else if (all > 0 && *type == 0) {
 		*type = only_type(t);
 		if (*type == 0) {
-			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table, BYTES_ARG(counts), t->name, t->n > 0 ? "N" : "S");
+			log_err("%s: %.*s; an index holds one type, S, N or B: say which, as in %s:%s", d->table,
+			        BYTES_ARG(counts), t->name, t->n > 0 ? "N" : "S");
 			code = DDB_EXIT_USAGE;
 		}
 	}
@@ -226,8 +231,8 @@ static int judge(const struct data *d, const struct data_types *t, char *type)
 }
 
 /*
- * The types of all attributes in spec: an attribute that is in a key of the table already has one, and no item has it in
- * another; of the others the items tell.
+ * The types of all attributes in spec: an attribute that is in a key of the table already has one, and no item has it
+ * in another; of the others the items tell.
  */
 static int find_types(struct data *d, struct data_spec *spec)
 {
@@ -329,14 +334,21 @@ int data_index_run(int argc, char **argv)
 	const char *provisioned = NULL;
 	bool no_wait = false, json = false;
 	const struct opt opts[] = {
-		OPT_STR(0, "provisioned", "R:W", "units to provide for (the table's), if the table has such", &provisioned),
+		OPT_STR(0, "provisioned", "R:W", "units to provide for (the table's), if the table has such",
+		        &provisioned),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
 		OPT_FLAG(0, "json", "list them as the API has them, a line each", &json),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb index", "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
-		"list the indexes of a table, add or drop a global one", opts, 1, 3, false };
+	const struct opt_usage usage = {
+		.program = "ddb index",
+		.operands = "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
+		.what = "list the indexes of a table, add or drop a global one",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 3,
+	};
 	int i = opt_parse(&usage, argc, argv), n = argc - i, code;
 	bool adds = n > 1 && strcmp(argv[i + 1], "add") == 0;
 

@@ -34,7 +34,8 @@ static char *key_of(const struct key_schema *key)
 static char *billing_of(struct bytes table)
 {
 	struct bytes part;
-	char *mode = data_member(table, "BillingModeSummary", &part) ? data_schema_text(part, "BillingMode") : mem_str("");
+	char *mode = data_member(table, "BillingModeSummary", &part) ? data_schema_text(part, "BillingMode")
+	                                                             : mem_str("");
 	char *read, *write, *text;
 
 	if (strcmp(mode, "PAY_PER_REQUEST") == 0 || !data_member(table, "ProvisionedThroughput", &part)) {
@@ -68,15 +69,17 @@ static void show_indexes(struct data *d)
 	bool global;
 
 	for (size_t i = 0; data_schema_index(&d->schema, i, &index, &global); i++) {
-		char *name = data_schema_text(index, "IndexName"), *status = data_schema_text(index, "IndexStatus"), *keys;
+		char *name = data_schema_text(index, "IndexName"), *status = data_schema_text(index, "IndexStatus"),
+		     *keys;
 		struct key_schema key;
 		struct buf has = { 0 };
 
 		if (data_schema_index_key(&d->schema, index, &key)) {
 			keys = key_of(&key);
 			data_schema_projection_text(index, &has);
-			line(&d->out, "index", mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local",
-			                               BYTES_ARG(has), status[0] == '\0' ? "" : "; ", status));
+			line(&d->out, "index",
+			     mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local", BYTES_ARG(has),
+			             status[0] == '\0' ? "" : "; ", status));
 			free(keys);
 			data_schema_free_key(&key);
 		}
@@ -103,7 +106,8 @@ static char *stream_of(struct bytes table)
 	struct bytes stream, on;
 	char *view, *arn, *text;
 
-	if (!data_member(table, "StreamSpecification", &stream) || !data_member(stream, "StreamEnabled", &on) || !bytes_is(on, "true"))
+	if (!data_member(table, "StreamSpecification", &stream) || !data_member(stream, "StreamEnabled", &on) ||
+	    !bytes_is(on, "true"))
 		return mem_str("off");
 	view = data_schema_text(stream, "StreamViewType");
 	arn = data_schema_text(table, "LatestStreamArn");
@@ -117,7 +121,8 @@ static char *deletion_of(struct bytes table)
 {
 	struct bytes on;
 
-	return mem_str(data_member(table, "DeletionProtectionEnabled", &on) && bytes_is(on, "true") ? "protected" : "allowed");
+	return mem_str(data_member(table, "DeletionProtectionEnabled", &on) && bytes_is(on, "true") ? "protected"
+	                                                                                            : "allowed");
 }
 
 /* This and the next are "" if the server does not tell: it may lack the operation, or the user the permission. */
@@ -138,7 +143,8 @@ static char *recovery_of(struct data *d)
 	char *status, *days, *first, *last, *text;
 
 	data_begin(d);
-	if (data_try(d, "DescribeContinuousBackups") != 200 || !data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &backups) ||
+	if (data_try(d, "DescribeContinuousBackups") != 200 ||
+	    !data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &backups) ||
 	    !data_member(backups, "PointInTimeRecoveryDescription", &recovery))
 		return mem_str("");
 	status = data_schema_text(recovery, "PointInTimeRecoveryStatus");
@@ -148,7 +154,10 @@ static char *recovery_of(struct data *d)
 	if (strcmp(status, "ENABLED") != 0)
 		text = mem_str("off");
 	else
-		text = mem_fmt("on%s%s%s%s%s%s%s", days[0] != '\0' ? ", " : "", days, days[0] == '\0' ? "" : strcmp(days, "1") == 0 ? " day" : " days",
+		text = mem_fmt("on%s%s%s%s%s%s%s", days[0] != '\0' ? ", " : "", days,
+		               days[0] == '\0'          ? ""
+		               : strcmp(days, "1") == 0 ? " day"
+		                                        : " days",
 		               first[0] != '\0' ? "; from " : "", first, last[0] != '\0' ? " to " : "", last);
 	free(status);
 	free(days);
@@ -185,9 +194,16 @@ int data_desc_run(int argc, char **argv)
 		OPT_FLAG(0, "json", "all of it, as the API has it", &json),
 		OPT_FLAG(0, "schema", "what `ddb create TABLE -` makes such a table of", &schema),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb desc", "TABLE", "describe a table", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb desc",
+		.operands = "TABLE",
+		.what = "describe a table",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 
@@ -285,7 +301,7 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 		data_schema_fini(&d->schema);
 		code = data_describe(d);
 		if (code == DDB_EXIT_NEGATIVE)
-			continue;                            /* dropped since */
+			continue; /* dropped since */
 		if (code != 0)
 			return code;
 		if (t != NULL) {
@@ -326,9 +342,13 @@ int data_tables_run(int argc, char **argv)
 		OPT_FLAG('l', "long", "with state, keys and size", &wide),
 		OPT_FLAG(0, "json", "the description of each, a line of JSON", &json),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb tables", NULL, "list the tables, one a line", opts, 0, 0, false };
+	const struct opt_usage usage = {
+		.program = "ddb tables",
+		.what = "list the tables, one a line",
+		.opts = opts,
+	};
 	int code;
 
 	opt_parse(&usage, argc, argv);
@@ -370,9 +390,16 @@ int data_drop_run(int argc, char **argv)
 		OPT_FLAG('y', "yes", "do not ask", &yes),
 		OPT_FLAG(0, "no-wait", "do not wait until it is gone", &no_wait),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb drop", "TABLE", "delete a table", opts, 1, 1, false };
+	const struct opt_usage usage = {
+		.program = "ddb drop",
+		.operands = "TABLE",
+		.what = "delete a table",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 1,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 
 	if (!yes && !isatty(STDIN_FILENO))

@@ -5,7 +5,7 @@
 #include "data/core/data.h"
 
 struct data_tables_names {
-	char **v;                                        /* owned */
+	char **v; /* owned */
 	size_t n;
 };
 

@@ -102,10 +102,16 @@ int data_tag_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_LIST('r', "remove", "KEY", "take this tag away", &removed),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb tag", "TABLE [KEY=VALUE...]", "set, remove or list the tags of a table", opts, 1, -1,
-		false };
+	const struct opt_usage usage = {
+		.program = "ddb tag",
+		.operands = "TABLE [KEY=VALUE...]",
+		.what = "set, remove or list the tags of a table",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = -1,
+	};
 	int i = opt_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 	char *arn = code == 0 ? data_settings_arn(&d, &code) : NULL;
@@ -129,10 +135,16 @@ int data_ttl_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_FLAG(0, "off", "let nothing expire any more", &off),
 		DATA_OPTS(d),
-		OPT_END
+		OPT_END,
 	};
-	const struct opt_usage usage = { "ddb ttl", "TABLE [ATTRIBUTE | --off]",
-		"let items expire at the time, in seconds since 1970, that an attribute holds", opts, 1, 2, false };
+	const struct opt_usage usage = {
+		.program = "ddb ttl",
+		.operands = "TABLE [ATTRIBUTE | --off]",
+		.what = "let items expire at the time, in seconds since 1970, that an attribute holds",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 2,
+	};
 	int i = opt_parse(&usage, argc, argv), code;
 	char *now = NULL;
 
