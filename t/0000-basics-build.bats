@@ -17,12 +17,12 @@ programs() {
 # A copy of what the build rules need, with one small program.
 small_tree() {
 	temp_dir
-	mkdir -p "$TEMP/cmd/prog" "$TEMP/common"
+	mkdir -p "$TEMP/cmd/prog" "$TEMP/common/base"
 	cp "$DDB_ROOT/Makefile" "$TEMP"
-	cp "$DDB_ROOT"/common/{mem,bytes,escape,exit,opt,out,log,clock,version}.[ch] "$TEMP/common"
+	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,clock,version}.[ch] "$TEMP/common/base"
 	cat >"$TEMP/cmd/prog/main.c" <<-'C'
-		#include "opt.h"
-		#include "log.h"
+		#include "base/opt.h"
+		#include "base/log.h"
 
 		int main(int argc, char **argv)
 		{

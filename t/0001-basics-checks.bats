@@ -216,16 +216,29 @@ broken_target() {
 	assert_equal "$(grep 'kept in' <<<"$output")" "$first"
 }
 
-# A tree with the folders of ddb-node, in which everything is included as it may be.
+# A small tree with its table of layers, in which everything is included as it may be.
 house() {
 	temp_dir
-	mkdir -p "$TEMP"/common "$TEMP"/cmd/{ddb-node/{paxos,log,store,replica,service,disk},ddb}
 	cd "$TEMP" || return 1
-	touch common/base/mem.h cmd/ddb/ask.h cmd/ddb-node/{node.h,paxos/px.h,paxos/px_impl.h,replica/replica.h,replica/replica_impl.h,service/service.h}
-	echo '#include "px_impl.h"' >cmd/ddb-node/paxos/px.c
-	printf '#include "%s"\n' mem.h paxos/px.h replica_impl.h >cmd/ddb-node/replica/group.c
-	printf '#include "%s"\n' replica/replica.h service.h >cmd/ddb-node/service/exec.c
-	printf '#include "%s"\n' replica/replica.h service/service.h >cmd/ddb-node/node.c
+	mkdir -p t common/{base,net} cmd/{ddb-node/{paxos,replica/rows,service},ddb}
+	cat >t/layers <<-'E'
+		common
+		 base
+		 net
+		cmd/ddb-node
+		 paxos                  exports px.h
+		 replica replica/rows
+		 service                uses replica
+		 .
+		cmd/ddb
+		 .
+	E
+	touch common/{base/mem.h,net/net.h} cmd/ddb/ask.h cmd/ddb-node/{node.h,paxos/px{,_lead}.h,replica/{replica{,_impl},rows/overlay}.h,service/service.h}
+	echo '#include "paxos/px_lead.h"' >cmd/ddb-node/paxos/px.c
+	printf '#include "%s"\n' base/mem.h paxos/px.h replica/rows/overlay.h >cmd/ddb-node/replica/group.c
+	echo '#include "replica/replica_impl.h"' >cmd/ddb-node/replica/rows/overlay.c
+	printf '#include "%s"\n' replica/replica.h service/service.h >cmd/ddb-node/service/exec.c
+	printf '#include "%s"\n' node.h replica/replica.h service/service.h >cmd/ddb-node/node.c
 	run -0 "$DDB_ROOT/t/includes" .
 	assert_output ""
 }
@@ -239,16 +252,29 @@ house() {
 		assert_output --regexp "^$file includes $included: .*$why"
 		mv kept "$file"
 	done <<-'E'
-		cmd/ddb-node/replica/group.c service/service.h stands below service/
-		cmd/ddb-node/paxos/px.c replica/replica.h stands below replica/
-		cmd/ddb-node/service/exec.c node.h stands below the top
-		cmd/ddb-node/service/exec.c replica/replica_impl.h private to replica/
-		cmd/ddb-node/node.c paxos/px_impl.h private to paxos/
+		cmd/ddb-node/replica/group.c service/service.h does not let cmd/ddb-node/replica/ use cmd/ddb-node/service/
+		cmd/ddb-node/service/exec.c paxos/px.h does not let cmd/ddb-node/service/ use cmd/ddb-node/paxos/
+		cmd/ddb-node/service/exec.c node.h does not let cmd/ddb-node/service/ use cmd/ddb-node/$
+		common/base/mem.h net/net.h does not let common/base/ use common/net/
+		cmd/ddb-node/service/exec.c replica/replica_impl.h private to cmd/ddb-node/replica/
+		cmd/ddb-node/node.c paxos/px_lead.h private to cmd/ddb-node/paxos/
+		cmd/ddb-node/paxos/px.c px.h name the header's folder
 		cmd/ddb-node/node.c cmd/ddb/ask.h another program
-		cmd/ddb/ask.h cmd/ddb-node/node.h another program
 		common/base/mem.h cmd/ddb/ask.h knows no program
 	E
 	run -0 "$DDB_ROOT/t/includes" .
+}
+
+@test "a folder that is too large or not in the table is found, and so is a header that hides another one" {
+	house
+	touch common/net/more{1..23}.{c,h}
+	run -0 "$DDB_ROOT/t/includes" .
+	mkdir cmd/ddb-node/base
+	touch common/net/more24.c cmd/ddb-node/base/mem.h
+	run -1 "$DDB_ROOT/t/includes" .
+	assert_line 'common/net/ has 25 modules, more than 24'
+	assert_line 'cmd/ddb-node/base/ is not in t/layers'
+	assert_line 'cmd/ddb-node/replica/group.c includes base/mem.h: several headers have that name'
 }
 
 @test "tests know the cluster that setup_file has started, and never the caller's" {
