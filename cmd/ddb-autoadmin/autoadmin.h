@@ -26,25 +26,21 @@
 #include <uthash.h>
 
 #include "base/metrics.h"
-#include "cluster/daemon.h"
-#include "cluster/trouble.h"
+#include "core.h"
 #include "data/index.h"
 #include "data/table.h"
 #include "item/item_build.h"
+#include "peer.h"
 #include "proto/paxos.h"
 #include "proto/result.h"
-#include "proto/throughput_limits.h"
 
 #define AA_NODES_MAX CLUSTER_NODES_MAX
-#define AA_INCARNATION_MAX 0xffffffu        /* of a ballot, 24 bits name its replica */
-#define AA_ATTEMPT_NONE 1                   /* attempts of nodes to join are random */
-#define AA_JOBS_MAX 1024                    /* changes of the catalogue that wait for their turn */
-#define AA_PARTITIONS_MAX 512               /* of a table */
-#define AA_TABLES_MAX NODE_GROUPS_MAX       /* those of global indexes included */
-#define AA_SPLITS_MAX 4                     /* at the same time */
-#define AA_SPLIT_BYTES ((uint64_t)10 << 30) /* a partition of the service has about as many at most */
-#define AA_STREAM_MS (24u * 3600000)        /* a stream can be read for so long after it has ended */
-#define AA_SPLIT_HOT_MS 60000u
+#define AA_INCARNATION_MAX 0xffffffu  /* of a ballot, 24 bits name its replica */
+#define AA_ATTEMPT_NONE 1             /* attempts of nodes to join are random */
+#define AA_JOBS_MAX 1024              /* changes of the catalogue that wait for their turn */
+#define AA_PARTITIONS_MAX 512         /* of a table */
+#define AA_TABLES_MAX NODE_GROUPS_MAX /* those of global indexes included */
+#define AA_SPLITS_MAX 4               /* at the same time */
 /* A table, the tables of all its indexes, old and new, the list of dropped groups, and splits that end with them */
 #define AA_JOB_OPS_MAX (2 + 2 * INDEX_GLOBAL_MAX + AA_SPLITS_MAX)
 #define AA_WRITE_BYTES_ENOUGH (256u << 10) /* a write of the catalogue that is as large takes no further change */
@@ -103,9 +99,11 @@ void cat_scan(struct aa *a, void (*each)(void *arg, struct bytes row), void (*do
 bool cat_u64(struct bytes row, const char *name, uint64_t *out); /* a number in a row, or in a map of one */
 /*
  * The process is about to exit.  Requests that wait for another attempt end now, requests that were sent end in
- * net_free.
+ * peer_end_calls.
  */
 void cat_stop(struct aa *a);
+void cat_tick(struct aa *a);
+uint64_t cat_tick_at(const struct aa *a); /* of the next attempt; UINT64_MAX: none waits */
 
 /* --- lease.c ------------------------------------------------------------------------------------------------------ */
 
@@ -147,7 +145,7 @@ struct aa_node { /* the present incarnation of a node */
 	enum node_wanted wanted;
 	uint64_t attempt;
 	char *name, *zone, *addr;
-	struct net_peer *peer;
+	struct peer *peer;
 	bool polling, known; /* known: the node has reported `states` since it connected */
 	bool silent;         /* connected, but it did not answer the last status request */
 	uint64_t asked_at, polled_at, log_bytes;
@@ -261,7 +259,7 @@ struct aa_table {
 
 struct aa_drop {
 	struct aa_drop *next;
-	uint64_t table, since; /* since: clock_ms() when this process learned of it */
+	uint64_t table, since; /* since: a->now when this process learned of it */
 	size_t n;
 	uint64_t *group; /* owned */
 };
@@ -301,14 +299,16 @@ struct aa_job {
 enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
 
 struct aa {
-	struct daemon *d;
+	struct core_env env;
+	struct core_options options;
+	uint64_t now, tick_at;
+	struct peers *peers;
 	struct item_build build;
 	struct key_hasher *hasher;
-	bool stopping; /* functions of net must not be called any more */
+	bool stopping; /* the host must not be called any more */
 	LIST_HEAD(, cat_call) calls;
 
-	uint64_t owner, epoch, until_ms; /* lease */
-	uint64_t lease_ms;               /* how long one lasts */
+	uint64_t epoch, until_ms; /* lease */
 	bool asking, active, loaded;
 	uint64_t loaded_at;
 	uint64_t lease_at, lease_asked; /* when to take or renew the lease next; when this was last tried */
@@ -332,7 +332,6 @@ struct aa {
 	size_t logs, logs_changing, logs_filling;
 	uint64_t logs_epoch;       /* of that look */
 	bool logs_away;            /* a node is away now */
-	uint64_t replace_ms;       /* a node that is down for longer is LOST; 0: never */
 	uint32_t catalogue_leader; /* as last heard */
 	size_t catalogue_turn;     /* which node to ask next when that is not known */
 	struct aa_partition catalogue;
@@ -347,35 +346,28 @@ struct aa {
 	struct aa_table *tables;         /* uthash by name */
 	size_t creating;                 /* tables that are not serving */
 	size_t deleted;                  /* tables that are */
-	uint64_t stream_ms;              /* how long they stay */
 	uint64_t created_at;             /* when a table was last added, or began to serve */
 	bool moving;                     /* some table has an index that is CREATING or DELETING */
 	struct aa_drop *drops;
 	struct aa_failure *failures; /* uthash by name, oldest first */
 	struct aa_split *splits;     /* oldest first, as are: */
 	struct aa_split *refused;    /* those that a leader has refused, until whoever asked for them has heard it */
-	struct throughput_limits figures;
-	uint64_t split_bytes;  /* larger partitions are split; 0: none is */
-	uint64_t sizes_at;     /* when to look for such next */
-	uint64_t split_hot_ms; /* partitions that are hot for so long are split; 0: none is */
-	bool one_partition;    /* new tables and indexes have one, whatever their throughput */
-	uint64_t hot_at;       /* when to ask nodes for such next */
-	struct aa_hot *hot;    /* uthash by group */
+	uint64_t sizes_at;           /* when to look for such next */
+	uint64_t hot_at;             /* when to ask nodes for such next */
+	struct aa_hot *hot;          /* uthash by group */
 	struct aa_job *jobs, **jobs_end;
 	size_t njobs;
 	bool job_running;
 	TAILQ_HEAD(, await) awaits; /* oldest first */
-	uint64_t await_ms;          /* how long one waits at most */
 
 	struct push_link *links; /* push.c */
 	size_t nlinks;
 	uint64_t pushes;            /* so far */
 	uint64_t learn_at, learned; /* learn.c: when to ask again; the version of the last list */
 	bool learning;
-	struct net_server *server;
 	struct events *events;
-	uint64_t leaders_at;  /* when to look who leads next */
-	struct net_peer *gac; /* NULL: there is none */
+	uint64_t leaders_at; /* when to look who leads next */
+	struct peer *gac;    /* NULL: there is none */
 	struct events_limit *limits;
 	uint64_t limits_at;
 	bool limits_known;           /* what was refused before this process began is not news */
@@ -383,10 +375,18 @@ struct aa {
 	/* the last event of that kind, if it is a beginning and nobody has told of it since */
 	char *recalled[TROUBLES_KINDS];
 	uint64_t troubles_at, recalled_until;
-	struct trouble findings;     /* of the scrub, in this home */
-	struct net_peer *autoadmins; /* the active one is told of them; NULL: there were none yet */
 	struct metrics_count changes, heals, moved, split;
 };
+
+static inline uint64_t aa_wall_ms(const struct aa *a)
+{
+	return a->env.wall_us(a->env.ctx) / 1000;
+}
+
+static inline uint64_t aa_cpu_ms(const struct aa *a)
+{
+	return a->env.cpu_ms(a->env.ctx);
+}
 
 void state_load(struct aa *a); /* call it when this autoadmin has got the lease */
 void state_clear(struct aa *a);
@@ -691,7 +691,7 @@ bool figures_allow(struct aa *a, const struct table *new, char *why, size_t size
  * the change is not allowed, because it changes the key or projection of an index, or removes one that was not
  * DELETING.  level: as of tables_stream_list.
  */
-bool tables_index_number(struct table *t, struct bytes old, unsigned level);
+bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms);
 /* defines the table of x's rows */
 void tables_index_define(struct item_build *b, const struct table *t, const struct index *x);
 /* for group_indexes: all but DELETING ones */
@@ -713,7 +713,8 @@ unsigned tables_stream_level(struct bytes definition); /* that its newest stream
  * Add Streams as they are now that the definition has changed; old is the one before.  A new stream gets the format of
  * `level`.  True: groups must be told.
  */
-bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level);
+bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level,
+                        uint64_t wall_ms);
 /* its streams can be read, in ms since 1970; 0: it has none */
 uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t);
 bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label); /* and it can be read */
@@ -750,9 +751,10 @@ void push_init(struct aa *a);
 void push_table(struct aa *a, struct aa_table *t, bool gone);
 bool push_heard(const struct aa *a, uint64_t pushed); /* every memds that is up knows what this push said */
 void push_nodes(struct aa *a);
-struct net_peer *push_memds(const struct aa *a); /* one that is up; NULL: none is */
-void push_list(struct aa *a, struct buf *list);  /* appends all nodes: list of node */
-void push_all(struct aa *a);                     /* everything again, to everybody */
+struct peer *push_memds(const struct aa *a); /* one that is up; NULL: none is */
+bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
+                     void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg);
+void push_all(struct aa *a); /* everything again, to everybody */
 
 void report_write(struct aa *a, struct buf *out);
 

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 
 struct await {
@@ -28,7 +27,7 @@ static void add(struct aa *a, const struct await *like)
 	w = mem_copy(like, sizeof *like);
 	w->answer = bytes_copy(like->answer);
 	w->name = bytes_copy(like->name);
-	w->until_ms = clock_ms() + a->await_ms;
+	w->until_ms = a->now + a->options.await_ms;
 	TAILQ_INSERT_TAIL(&a->awaits, w, all);
 }
 
@@ -65,7 +64,7 @@ static bool is_ready(struct aa *a, const struct await *w)
 
 void await_run(struct aa *a)
 {
-	uint64_t now = clock_ms();
+	uint64_t now = a->now;
 	struct await *w, *next;
 
 	for (w = TAILQ_FIRST(&a->awaits); w != NULL; w = next) {

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
@@ -29,7 +28,7 @@ struct cat_call {
 	bool write;
 	uint64_t deadline_ms;
 	uint32_t tried;
-	uv_timer_t again;
+	uint64_t retry_at; /* 0: an attempt is under way */
 	void (*done)(struct cat_call *c, enum result r, struct bytes body);
 	/* the caller's */
 	void (*on_write)(void *arg, enum result r);
@@ -38,34 +37,20 @@ struct cat_call {
 	void *arg;
 };
 
-static void try(struct cat_call *c);
-
-static void closed(uv_handle_t *h)
-{
-	struct cat_call *c = h->data;
-
-	buf_fini(&c->body);
-	free(c);
-}
-
 static void finish(struct cat_call *c, enum result r, struct bytes body)
 {
 	LIST_REMOVE(c, all);
 	c->done(c, r, body);
-	uv_close((uv_handle_t *)&c->again, closed);
-}
-
-static void on_again(uv_timer_t *t)
-{
-	try(t->data);
+	buf_fini(&c->body);
+	free(c);
 }
 
 static void later(struct cat_call *c, enum result r, struct bytes body)
 {
-	if (c->a->stopping || clock_ms() + PAUSE_MS >= c->deadline_ms)
+	if (c->a->stopping || c->a->now + PAUSE_MS >= c->deadline_ms)
 		finish(c, r, body);
 	else
-		uv_timer_start(&c->again, on_again, PAUSE_MS, 0);
+		c->retry_at = c->a->now + PAUSE_MS;
 }
 
 static void hint(struct aa *a, struct bytes partition)
@@ -77,7 +62,7 @@ static void hint(struct aa *a, struct bytes partition)
 		a->catalogue_leader = p.leader;
 }
 
-static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct cat_call *c = arg;
 	struct cur cur = cur_of(body);
@@ -85,12 +70,12 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	enum result r;
 
 	(void)type;
-	if (outcome == NET_LOST && c->write) {
+	if (outcome == CORE_LOST && c->write) {
 		c->a->catalogue_leader = 0;
 		finish(c, RESULT_UNKNOWN, BYTES_NONE);
 		return;
 	}
-	if (outcome != NET_ANSWERED) {
+	if (outcome != CORE_ANSWERED) {
 		c->a->catalogue_leader = 0;
 		later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
@@ -112,11 +97,6 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	finish(c, r, body);
 }
 
-static bool is_up(const struct aa_node *n)
-{
-	return n->peer != NULL && net_is_up(n->peer);
-}
-
 /*
  * The leader is chosen by what nodes answer, because the catalogue may not have been read yet.  A write that a hanging
  * node has got is over, so the next one must begin elsewhere.
@@ -127,14 +107,14 @@ static struct aa_node *choose(struct cat_call *c)
 	struct aa_node *hangs = NULL;
 
 	for (size_t i = 0; a->catalogue_leader != 0 && i < a->nnodes; i++)
-		if (is_up(a->node[i]) && net_peer_incarnation(a->node[i]->peer) == a->catalogue_leader)
+		if (peer_is_up(a->node[i]->peer) && peer_incarnation(a->node[i]->peer) == a->catalogue_leader)
 			return a->node[i];
 	for (size_t i = 0; i < a->nnodes; i++) {
 		struct aa_node *n = a->node[a->catalogue_turn++ % a->nnodes];
 
-		if (is_up(n) && !n->silent)
+		if (peer_is_up(n->peer) && !n->silent)
 			return n;
-		hangs = is_up(n) ? n : hangs;
+		hangs = peer_is_up(n->peer) ? n : hangs;
 	}
 	return hangs;
 }
@@ -142,19 +122,35 @@ static struct aa_node *choose(struct cat_call *c)
 static void try(struct cat_call *c)
 {
 	struct aa_node *n = choose(c);
-	uint64_t deadline = clock_ms() + ATTEMPT_MS;
-	struct buf *b;
+	uint64_t left_ms = c->deadline_ms > c->a->now ? c->deadline_ms - c->a->now : 0;
 
-	b = n != NULL
-	            ? net_request(n->peer, c->type, deadline < c->deadline_ms ? deadline : c->deadline_ms, on_answer, c)
-	            : NULL;
-	if (b == NULL) {
+	c->retry_at = 0;
+	if (n != NULL &&
+	    peer_call(n->peer, c->type, buf_view(&c->body), left_ms < ATTEMPT_MS ? left_ms : ATTEMPT_MS, on_answer, c))
+		c->tried = peer_incarnation(n->peer);
+	else
 		later(c, RESULT_UNAVAILABLE, BYTES_NONE);
-		return;
+}
+
+void cat_tick(struct aa *a)
+{
+	struct cat_call *c, *next;
+
+	for (c = LIST_FIRST(&a->calls); c != NULL; c = next) {
+		next = LIST_NEXT(c, all);
+		if (c->retry_at != 0 && a->now >= c->retry_at)
+			try(c);
 	}
-	c->tried = net_peer_incarnation(n->peer);
-	buf_bytes(b, buf_view(&c->body));
-	net_requested(n->peer);
+}
+
+uint64_t cat_tick_at(const struct aa *a)
+{
+	uint64_t at = UINT64_MAX;
+
+	for (const struct cat_call *c = LIST_FIRST(&a->calls); c != NULL; c = LIST_NEXT(c, all))
+		if (c->retry_at != 0 && c->retry_at < at)
+			at = c->retry_at;
+	return at;
 }
 
 static struct cat_call *call_new(struct aa *a, unsigned type,
@@ -167,9 +163,7 @@ static struct cat_call *call_new(struct aa *a, unsigned type,
 	LIST_INSERT_HEAD(&a->calls, c, all);
 	c->type = type;
 	c->done = done;
-	c->deadline_ms = clock_ms() + CALL_MS;
-	uv_timer_init(&a->d->loop, &c->again);
-	c->again.data = c;
+	c->deadline_ms = a->now + CALL_MS;
 	return c;
 }
 
@@ -179,7 +173,7 @@ void cat_stop(struct aa *a)
 
 	for (c = LIST_FIRST(&a->calls); c != NULL; c = next) {
 		next = LIST_NEXT(c, all);
-		if (uv_is_active((uv_handle_t *)&c->again))
+		if (c->retry_at != 0)
 			finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 	}
 }

@@ -1,6 +1,5 @@
 /* Asks each node how its wall clock compares with the others', and notes when that changes.  Source: DESIGN, Clocks. */
 #include "autoadmin.h"
-#include "base/clock.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000
@@ -21,13 +20,13 @@ static void note(const struct aa_node *n, uint64_t spread_us)
 		events_say(n->a, "clock", n->name, "the clock of node %s agrees with the majority's again", n->name);
 }
 
-static void on_state(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_clock_state m;
 
 	n->clock.asking = false;
-	if (outcome != NET_ANSWERED || type != MSG_clock_state || !msg_get_clock_state(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_clock_state || !msg_get_clock_state(body, &m, MSG_VERSION))
 		return;
 	n->clock.known = true;
 	n->clock.ahead_us = (int64_t)m.ahead_us;
@@ -39,15 +38,14 @@ static void on_state(void *arg, enum net_outcome outcome, unsigned type, struct 
 
 void clocks_ask(struct aa_node *n)
 {
-	if (net_peer_version(n->peer) < 3) {
+	if (peer_version(n->peer) < 3) {
 		n->clock.known = false;
 		n->clock.verdict = MSG_CLOCK_GOOD;
 		return;
 	}
-	if (n->clock.asking || clock_ms() < n->clock.ask_at ||
-	    net_request(n->peer, MSG_clock_status, clock_ms() + ASK_MS, on_state, n) == NULL)
+	if (n->clock.asking || n->a->now < n->clock.ask_at ||
+	    !peer_call(n->peer, MSG_clock_status, BYTES_NONE, ASK_MS, on_state, n))
 		return;
-	net_requested(n->peer);
 	n->clock.asking = true;
-	n->clock.ask_at = clock_ms() + EVERY_MS;
+	n->clock.ask_at = n->a->now + EVERY_MS;
 }

@@ -8,7 +8,6 @@
 #include <stdio.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "proto/format_level.h"
@@ -27,8 +26,8 @@ struct bytes deleted_name(struct bytes definition)
 
 bool deleted_may(struct aa *a, const struct aa_table *t)
 {
-	return !t->deleted && !t->t.restoring && a->stream_ms > 0 &&
-	       tables_stream_until(a, t) > clock_wall_us() / 1000 && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
+	return !t->deleted && !t->t.restoring && a->options.stream_ms > 0 &&
+	       tables_stream_until(a, t) > aa_wall_ms(a) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, struct table *rest)
@@ -51,7 +50,7 @@ void deleted_put(struct aa *a, struct cat_write *w, const struct aa_table *t, st
 	item_build_name(b, BYTES_LIT("DeletedTable")), item_build_s(b, t->t.name);
 	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->next.version);
 	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, a->next.version);
-	tables_stream_list(b, ITEM_EMPTY, t->t.definition, a->level);
+	tables_stream_list(b, ITEM_EMPTY, t->t.definition, a->level, aa_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(rest, item_build_view(b));
 	assert(ok);
 	state_partitions(t, &partitions);
@@ -78,14 +77,14 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 
 /* --- their end ---------------------------------------------------------------------------------------------------- */
 
-static bool stays(const struct aa_table *t)
+static bool stays(const struct aa *a, const struct aa_table *t)
 {
-	return t->deleted && (t->moved_at == 0 || clock_ms() >= t->moved_at + AGAIN_MS);
+	return t->deleted && (t->moved_at == 0 || a->now >= t->moved_at + AGAIN_MS);
 }
 
 static void end(struct aa *a, struct aa_table *t)
 {
-	t->moved_at = clock_ms();
+	t->moved_at = a->now;
 	tables_delete(a, t->t.name);
 }
 
@@ -117,8 +116,8 @@ static bool is_in_the_way(const struct aa *a, struct aa_table *t)
 	if (!is_on_full_disks(a, t))
 		t->full_at = 0;
 	else if (t->full_at == 0)
-		t->full_at = clock_ms();
-	return t->full_at != 0 && clock_ms() >= t->full_at + FULL_MS;
+		t->full_at = a->now;
+	return t->full_at != 0 && a->now >= t->full_at + FULL_MS;
 }
 
 static struct aa_table *oldest(struct aa *a)
@@ -126,23 +125,23 @@ static struct aa_table *oldest(struct aa *a)
 	struct aa_table *old = NULL;
 
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
-		if (stays(t) && (old == NULL || t->t.version < old->t.version))
+		if (stays(a, t) && (old == NULL || t->t.version < old->t.version))
 			old = t;
 	return old;
 }
 
 void deleted_settle(struct aa *a)
 {
-	uint64_t ms = clock_wall_us() / 1000;
+	uint64_t ms = aa_wall_ms(a);
 	size_t partitions = 0;
 	struct aa_table *t;
 
 	for (t = a->deleted > 0 ? a->tables : NULL; t != NULL; t = t->hh.next)
-		if (stays(t) && tables_stream_until(a, t) <= ms)
+		if (stays(a, t) && tables_stream_until(a, t) <= ms)
 			end(a, t);
-		else if (stays(t) && is_in_the_way(a, t))
+		else if (stays(a, t) && is_in_the_way(a, t))
 			end_early(a, t, "disks are full, so the streams of deleted tables go early: ");
-		else if (stays(t))
+		else if (stays(a, t))
 			partitions += t->nparts;
 	while (partitions > PARTITIONS_MAX && (t = oldest(a)) != NULL) {
 		partitions -= t->nparts < partitions ? t->nparts : partitions;

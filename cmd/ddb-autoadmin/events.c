@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
@@ -124,14 +123,14 @@ void events_add(struct aa *a, const struct event *e)
 	w = alike(v, e);
 	if (w == NULL && v->waiting < WAITING_MAX) {
 		w = mem_new(sizeof *w);
-		*w = (struct waiting){ .us = clock_wall_us(),
+		*w = (struct waiting){ .us = a->env.wall_us(a->env.ctx),
 			               .kind = e->kind,
 			               .node = e->node != NULL ? mem_str(e->node) : NULL,
 			               .of = e->of,
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
 		if (v->first == NULL)
-			v->write_at = clock_ms() + WRITE_MS;
+			v->write_at = a->now + WRITE_MS;
 		*v->end = w;
 		v->end = &w->next;
 		v->waiting++;
@@ -283,7 +282,7 @@ static void on_written(void *arg, enum result r)
 	struct buf line = { 0 };
 
 	v->writing = 0;
-	v->write_at = clock_ms() + WRITE_MS;
+	v->write_at = a->now + WRITE_MS;
 	for (; r == RESULT_OK && n > 0; n--) {
 		/* else they are read with the catalogue */
 		if (a->active && a->loaded && a->epoch == v->writing_epoch) {
@@ -305,7 +304,7 @@ void events_tick(struct aa *a)
 	if (!lease_active(a))
 		return;
 	events_look(a);
-	if (v->first == NULL || v->writing > 0 || clock_ms() < v->write_at)
+	if (v->first == NULL || v->writing > 0 || a->now < v->write_at)
 		return;
 	v->writing_epoch = a->epoch;
 	cat_begin(a, &w, true);

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 
 #define EVERY_MS 5000
@@ -20,19 +19,10 @@ struct events_limit { /* one that has refused requests */
 
 void events_limits_open(struct aa *a)
 {
-	const struct cluster_addrs *gac = &a->d->cluster.gac;
+	const struct cluster_addrs *gac = &a->options.cluster->gac;
 
-	for (size_t i = 0; i < gac->n; i++) {
-		char *addr = daemon_addr(a->d, gac->v[i]);
-
-		if (a->gac == NULL)
-			a->gac = net_dial(a->d->net, addr, NULL, NULL);
-		else
-			net_also(a->gac, addr);
-		free(addr);
-	}
-	if (a->gac != NULL)
-		net_expect(a->gac, NET_GAC);
+	if (gac->n > 0)
+		a->gac = peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL);
 }
 
 static void look(struct aa *a, const struct msg_limit *m)
@@ -50,16 +40,16 @@ static void look(struct aa *a, const struct msg_limit *m)
 	more = m->refused > l->refused;
 	l->refused = m->refused;
 	l->there = true;
-	if (!more || (l->said_ms > 0 && clock_ms() < l->said_ms + QUIET_MS))
+	if (!more || (l->said_ms > 0 && a->now < l->said_ms + QUIET_MS))
 		return;
-	l->said_ms = clock_ms();
+	l->said_ms = a->now;
 	if (a->limits_known)
 		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused",
 		           BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }
 
-static void on_limits(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa *a = arg;
 	struct events_limit *l, *next;
@@ -67,7 +57,7 @@ static void on_limits(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct msg_limit m;
 	struct bytes part;
 
-	if (outcome != NET_ANSWERED || type != MSG_limits || !msg_get_limits(body, &all, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_limits || !msg_get_limits(body, &all, MSG_VERSION))
 		return;
 	while (msg_list_next(&all.limits, &part))
 		if (msg_get_limit(part, &m, MSG_VERSION))
@@ -85,11 +75,10 @@ static void on_limits(void *arg, enum net_outcome outcome, unsigned type, struct
 
 void events_limits(struct aa *a)
 {
-	if (a->gac == NULL || clock_ms() < a->limits_at || !net_is_up(a->gac))
+	if (a->now < a->limits_at || !peer_is_up(a->gac))
 		return;
-	a->limits_at = clock_ms() + EVERY_MS;
-	if (net_request(a->gac, MSG_limits_ask, clock_ms() + ASK_MS, on_limits, a) != NULL)
-		net_requested(a->gac);
+	a->limits_at = a->now + EVERY_MS;
+	peer_call(a->gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
 }
 
 void events_limits_free(struct aa *a)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 
 #define START_MS 3000 /* for nodes to be there when this autoadmin becomes active */
@@ -60,7 +59,7 @@ void events_recall(struct aa *a, const char *line)
 
 static void look_whether_there(struct aa *a, struct aa_node *n)
 {
-	uint64_t now = clock_ms();
+	uint64_t now = a->now;
 
 	if (nodes_up(n)) {
 		n->was_there = true;
@@ -88,14 +87,14 @@ static void look_at_disk(struct aa *a, struct aa_node *n)
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);
 }
 
-static void on_metrics(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_metrics_text m;
 	const uint8_t *at, *end;
 	struct bytes version;
 
-	if (outcome != NET_ANSWERED || type != MSG_metrics_text || !msg_get_metrics_text(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_metrics_text || !msg_get_metrics_text(body, &m, MSG_VERSION))
 		return;
 	at = memmem(m.text.p, m.text.n, VERSION, strlen(VERSION));
 	end = at != NULL ? memchr(at + strlen(VERSION), '"', (size_t)(m.text.p + m.text.n - at) - strlen(VERSION))
@@ -112,15 +111,8 @@ static void on_metrics(void *arg, enum net_outcome outcome, unsigned type, struc
 /* Once a connection. */
 static void ask_version(struct aa_node *n)
 {
-	struct buf *b;
-
-	if (n->version_asked || !nodes_up(n) || !n->known)
-		return;
-	b = net_request(n->peer, MSG_metrics, clock_ms() + ASK_MS, on_metrics, n);
-	if (b == NULL)
-		return;
-	net_requested(n->peer);
-	n->version_asked = true;
+	if (!n->version_asked && nodes_up(n) && n->known)
+		n->version_asked = peer_call(n->peer, MSG_metrics, BYTES_NONE, ASK_MS, on_metrics, n);
 }
 
 /* --- leaders ------------------------------------------------------------------------------------------------------ */
@@ -130,7 +122,7 @@ static void look_at_leader(struct aa *a, struct aa_partition *p)
 	const struct aa_node *leader = groups_leader(a, p->group), *before;
 	char *text, *old;
 
-	p->unled_at = leader != NULL ? 0 : p->unled_at != 0 ? p->unled_at : clock_ms();
+	p->unled_at = leader != NULL ? 0 : p->unled_at != 0 ? p->unled_at : a->now;
 	if (leader == NULL || p->led_by == leader->incarnation)
 		return;
 	if (p->led_by != 0) { /* else nobody knows who has led it, or it is new */
@@ -151,11 +143,11 @@ static void look_at_leader(struct aa *a, struct aa_partition *p)
 
 static void look_at_leaders(struct aa *a)
 {
-	uint64_t began = clock_cpu_ms();
+	uint64_t began = aa_cpu_ms(a);
 	struct buf unled = { 0 };
 	size_t more = 0;
 
-	if (clock_ms() < a->leaders_at)
+	if (a->now < a->leaders_at)
 		return;
 	look_at_leader(a, &a->catalogue);
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
@@ -163,7 +155,7 @@ static void look_at_leaders(struct aa *a)
 			struct aa_partition *p = &t->part[i];
 
 			look_at_leader(a, p);
-			if (p->unled_at == 0 || clock_ms() < p->unled_at + UNLED_MS)
+			if (p->unled_at == 0 || a->now < p->unled_at + UNLED_MS)
 				continue;
 			if (unled.n > 0)
 				more++;
@@ -178,7 +170,7 @@ static void look_at_leaders(struct aa *a)
 		        more > 0 ? "have" : "has");
 	troubles_set(a, TROUBLES_QUORUM, BYTES_LIT(""), buf_view(&unled));
 	buf_fini(&unled);
-	a->leaders_at = clock_ms() + LEADERS_MS + aa_rest_ms(clock_cpu_ms() - began, LEADERS_REST);
+	a->leaders_at = a->now + LEADERS_MS + aa_rest_ms(aa_cpu_ms(a) - began, LEADERS_REST);
 }
 
 void events_look(struct aa *a)

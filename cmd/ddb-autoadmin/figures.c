@@ -70,8 +70,8 @@ static struct units units_of_others(const struct aa *a, struct bytes name)
 bool figures_allow(struct aa *a, const struct table *new, char *why, size_t size)
 {
 	static const char *const names[] = { "Read", "Write" };
-	const uint64_t table[] = { a->figures.table_read, a->figures.table_write };
-	const uint64_t account[] = { a->figures.account_read, a->figures.account_write };
+	const uint64_t table[] = { a->options.figures.table_read, a->options.figures.table_write };
+	const uint64_t account[] = { a->options.figures.account_read, a->options.figures.account_write };
 	const struct aa_table *t = state_table(a, new->name);
 	struct units wanted = units_in(new), old = { { 0, 0 } }, others = { { 0, 0 } };
 

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
@@ -128,13 +127,26 @@ static void command_free(struct command *c)
 	free(c);
 }
 
+/* Sends the command in peer_scratch.  done gets c, or n if c is NULL.  Takes ownership of c. */
+static bool send_command(struct aa_node *n, unsigned type,
+                         void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body),
+                         struct command *c)
+{
+	bool sent = peer_call_scratch(n->peer, type, COMMAND_MS, done, c != NULL ? (void *)c : n);
+
+	n->commands += sent;
+	if (!sent && c != NULL)
+		command_free(c);
+	return sent;
+}
+
 /* Takes note that a command is over.  True if the node has carried it out. */
-static bool is_done(struct aa_node *n, enum net_outcome outcome, unsigned type, struct bytes body)
+static bool is_done(struct aa_node *n, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct msg_done m;
 
 	n->commands -= n->commands > 0;
-	if (outcome != NET_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
 		return false;
 	if (m.result == RESULT_FENCED)
 		lease_doubt(n->a);
@@ -145,7 +157,7 @@ static bool is_done(struct aa_node *n, enum net_outcome outcome, unsigned type, 
 	return m.result == RESULT_OK;
 }
 
-static void on_done(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_done(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 
@@ -154,7 +166,7 @@ static void on_done(void *arg, enum net_outcome outcome, unsigned type, struct b
 }
 
 /* The command is over: its table, if the node has carried it out and the table still exists. */
-static struct aa_table *table_of(const struct command *c, enum net_outcome outcome, unsigned type, struct bytes body)
+static struct aa_table *table_of(const struct command *c, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_table *t = NULL;
 
@@ -163,7 +175,7 @@ static struct aa_table *table_of(const struct command *c, enum net_outcome outco
 	return t != NULL && t->t.id == c->table ? t : NULL;
 }
 
-static void on_created(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_created(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
 	struct aa_table *t = table_of(c, outcome, type, body);
@@ -195,21 +207,14 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 	bool new = !joins &&is_new(p, s);
 	struct command *c = new &&t != NULL ? command_new(n, p->group, t) : NULL;
 	struct buf config = { 0 };
-	struct buf *b = net_request(n->peer, type, clock_ms() + COMMAND_MS, c != NULL ? on_created : on_done,
-	                            c != NULL ? (void *)c : n);
 
-	if (b == NULL) {
-		if (c != NULL)
-			command_free(c);
-		return false;
-	}
 	if (c != NULL)
 		c->leads = PX_BALLOT_REPLICA(p->ballot) == n->incarnation;
 	if (new)
 		put_config(&config, p->member, NULL, p->nmembers);
 	else
 		put_config(&config, s->member, s->roles, s->nmembers);
-	msg_put_group_create(b,
+	msg_put_group_create(peer_scratch(n->peer),
 	                     &(struct msg_group_create){
 				     .epoch = a->epoch,
 				     .group = p->group,
@@ -223,10 +228,8 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 				     .ballot = new ? p->ballot : 0,
 			     },
 	                     MSG_VERSION);
-	net_requested(n->peer);
-	n->commands++;
 	buf_fini(&config);
-	return true;
+	return send_command(n, type, c != NULL ? on_created : on_done, c);
 }
 
 static bool are_dropped(struct aa *a, const struct aa_drop *d)
@@ -238,7 +241,7 @@ static bool are_dropped(struct aa *a, const struct aa_drop *d)
 	return true;
 }
 
-static void on_dropped(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_dropped(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
 	struct aa *a = c->n->a;
@@ -255,33 +258,24 @@ static void on_dropped(void *arg, enum net_outcome outcome, unsigned type, struc
 static bool send_drop(struct aa *a, struct aa_node *n, const struct aa_drop *d, uint64_t group)
 {
 	struct command *c = command_new(n, group, NULL);
-	struct buf *b = net_request(n->peer, MSG_group_drop, clock_ms() + COMMAND_MS, on_dropped, c);
 
-	if (b == NULL) {
-		command_free(c);
-		return false;
-	}
 	c->table = d->table;
-	msg_put_group_drop(b, &(struct msg_group_drop){ a->epoch, group, n->incarnation }, MSG_VERSION);
-	net_requested(n->peer);
-	n->commands++;
-	return true;
+	msg_put_group_drop(peer_scratch(n->peer), &(struct msg_group_drop){ a->epoch, group, n->incarnation },
+	                   MSG_VERSION);
+	return send_command(n, MSG_group_drop, on_dropped, c);
 }
 
 static bool send_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
 {
-	struct buf *b = net_request(n->peer, MSG_group_ttl, clock_ms() + COMMAND_MS, on_done, n);
-
-	if (b == NULL)
+	msg_put_group_ttl(peer_scratch(n->peer), &(struct msg_group_ttl){ a->epoch, group, n->incarnation, ttl },
+	                  MSG_VERSION);
+	if (!send_command(n, MSG_group_ttl, on_done, NULL))
 		return false;
-	msg_put_group_ttl(b, &(struct msg_group_ttl){ a->epoch, group, n->incarnation, ttl }, MSG_VERSION);
-	net_requested(n->peer);
-	n->commands++;
 	replicas_told_ttl(n, group, ttl);
 	return true;
 }
 
-static void on_indexes(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_indexes(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
 	struct aa_table *t = table_of(c, outcome, type, body);
@@ -296,23 +290,17 @@ static void on_indexes(void *arg, enum net_outcome outcome, unsigned type, struc
 bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t)
 {
 	struct command *c = command_new(leader, p->group, t);
-	struct buf *b = net_request(leader->peer, MSG_group_indexes, clock_ms() + COMMAND_MS, on_indexes, c);
 	struct item_build definition;
 
-	if (b == NULL) {
-		command_free(c);
-		return false;
-	}
 	c->version = t->indexes.version;
 	item_build_init(&definition);
 	tables_index_told(a, t, &definition);
-	msg_put_group_indexes(
-		b, &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version, item_build_view(&definition) },
-		MSG_VERSION);
-	net_requested(leader->peer);
-	leader->commands++;
+	msg_put_group_indexes(peer_scratch(leader->peer),
+	                      &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version,
+	                                                   item_build_view(&definition) },
+	                      MSG_VERSION);
 	item_build_fini(&definition);
-	return true;
+	return send_command(leader, MSG_group_indexes, on_indexes, c);
 }
 
 bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t)
@@ -327,24 +315,16 @@ bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition 
 
 void groups_leave(struct aa *a, struct aa_node *n, uint64_t group)
 {
-	struct buf *b = net_request(n->peer, MSG_group_leave, clock_ms() + COMMAND_MS, on_done, n);
-
-	if (b == NULL)
-		return;
-	msg_put_group_leave(b, &(struct msg_group_leave){ a->epoch, group, n->incarnation }, MSG_VERSION);
-	net_requested(n->peer);
-	n->commands++;
+	msg_put_group_leave(peer_scratch(n->peer), &(struct msg_group_leave){ a->epoch, group, n->incarnation },
+	                    MSG_VERSION);
+	send_command(n, MSG_group_leave, on_done, NULL);
 }
 
 void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to)
 {
-	struct buf *b = net_request(leader->peer, MSG_group_lead, clock_ms() + COMMAND_MS, on_done, leader);
-
-	if (b == NULL)
-		return;
-	msg_put_group_lead(b, &(struct msg_group_lead){ a->epoch, group, to->incarnation }, MSG_VERSION);
-	net_requested(leader->peer);
-	leader->commands++;
+	msg_put_group_lead(peer_scratch(leader->peer), &(struct msg_group_lead){ a->epoch, group, to->incarnation },
+	                   MSG_VERSION);
+	send_command(leader, MSG_group_lead, on_done, NULL);
 }
 
 struct aa_partition *groups_partition(struct aa *a, uint64_t group, const struct aa_table **of)
@@ -359,14 +339,14 @@ struct aa_partition *groups_partition(struct aa *a, uint64_t group, const struct
 	return a->catalogue.group == group ? &a->catalogue : NULL;
 }
 
-static void on_configured(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_configured(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct command *c = arg;
 	const struct aa_table *t;
 	struct aa_partition *p = is_done(c->n, outcome, type, body) ? NULL : groups_partition(c->n->a, c->group, &t);
 
 	if (p != NULL)
-		p->asked_at = clock_ms() + REFUSED_MS - RECONFIGURE_EVERY_MS;
+		p->asked_at = c->n->a->now + REFUSED_MS - RECONFIGURE_EVERY_MS;
 	c->n->polled_at = 0;
 	command_free(c);
 }
@@ -378,28 +358,21 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct aa_group_
 	uint32_t member[PX_MEMBERS_MAX];
 	uint8_t roles[PX_MEMBERS_MAX];
 	struct buf config = { 0 };
-	struct command *c;
-	struct buf *b;
 
-	if (leader == NULL || clock_ms() < p->asked_at + RECONFIGURE_EVERY_MS)
+	if (leader == NULL || a->now < p->asked_at + RECONFIGURE_EVERY_MS)
 		return;
-	p->asked_at = clock_ms();
-	c = command_new(leader, p->group, NULL);
-	b = net_request(leader->peer, MSG_group_config, clock_ms() + COMMAND_MS, on_configured, c);
-	if (b == NULL) {
-		command_free(c);
-		return;
-	}
+	p->asked_at = a->now;
 	memcpy(member, s->member, sizeof member);
 	memcpy(roles, s->roles, sizeof roles);
 	member[at] = new->incarnation;
 	roles[at] = role;
 	put_config(&config, member, roles, s->nmembers);
-	msg_put_group_config(b, &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) },
+	msg_put_group_config(peer_scratch(leader->peer),
+	                     &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) },
 	                     MSG_VERSION);
-	net_requested(leader->peer);
-	leader->commands++;
 	buf_fini(&config);
+	if (!send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL)))
+		return;
 	metrics_add(&a->heals, 1);
 	events_replaced(a, p, s, at, new, role);
 	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group,
@@ -491,10 +464,10 @@ unsigned groups_settle(struct aa *a, struct aa_partition *p, const struct aa_tab
 				groups_replace(a, p, s, i, next, s->roles[i]);
 		} else if (replicas_on(node, p->group) != NULL) {
 			sent += settle_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
-		} else if (clock_ms() >= p->created_at[i] + CREATE_EVERY_MS && nodes_up(node) && node->known &&
+		} else if (a->now >= p->created_at[i] + CREATE_EVERY_MS && nodes_up(node) && node->known &&
 		           (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
 			sent += send_create(a, node, p, t, false, MSG_group_create);
-			p->created_at[i] = clock_ms();
+			p->created_at[i] = a->now;
 		}
 	}
 	return sent;

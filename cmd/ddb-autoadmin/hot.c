@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "proto/hot.h"
@@ -40,10 +39,10 @@ static struct aa_hot *note(struct aa *a, uint64_t group)
 	if (h == NULL) {
 		h = mem_new(sizeof *h);
 		h->group = group;
-		h->since = clock_ms();
+		h->since = a->now;
 		HASH_ADD(hh, a->hot, group, sizeof h->group, h);
 	}
-	h->seen = clock_ms();
+	h->seen = a->now;
 	return h;
 }
 
@@ -52,7 +51,7 @@ static void forget_cool(struct aa *a)
 	struct aa_hot *h, *next;
 
 	HASH_ITER(hh, a->hot, h, next)
-		if (h->seen + GAP_MS < clock_ms()) {
+		if (h->seen + GAP_MS < a->now) {
 			HASH_DEL(a->hot, h);
 			free(h);
 		}
@@ -86,7 +85,7 @@ static void look(struct aa *a, const struct msg_hot_group *m)
 	const struct aa_table *t = table_of(a, m);
 	struct aa_hot *h = t != NULL ? note(a, m->group) : NULL;
 
-	if (h == NULL || h->seen < h->since + a->split_hot_ms || m->advice == MSG_HOT_UNKNOWN)
+	if (h == NULL || h->seen < h->since + a->options.split_hot_ms || m->advice == MSG_HOT_UNKNOWN)
 		return;
 	if (m->advice != MSG_HOT_SPLIT) {
 		say(a, h, t, m);
@@ -99,7 +98,7 @@ static void look(struct aa *a, const struct msg_hot_group *m)
 	}
 }
 
-static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_told(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_hot_group m;
@@ -107,7 +106,7 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 	struct bytes part;
 
 	/* Nodes of earlier versions do not know the question. */
-	if (outcome != NET_ANSWERED || type != MSG_hot_told || !lease_active(n->a) ||
+	if (outcome != CORE_ANSWERED || type != MSG_hot_told || !lease_active(n->a) ||
 	    !msg_get_hot_told(body, &told, MSG_VERSION))
 		return;
 	while (msg_list_next(&told.groups, &part))
@@ -117,15 +116,11 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 
 void hot_tick(struct aa *a)
 {
-	if (a->split_hot_ms == 0 || !lease_active(a) || clock_ms() < a->hot_at)
+	if (a->options.split_hot_ms == 0 || !lease_active(a) || a->now < a->hot_at)
 		return;
-	a->hot_at = clock_ms() + ASK_MS;
+	a->hot_at = a->now + ASK_MS;
 	forget_cool(a);
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct net_peer *peer = a->node[i]->peer;
-
-		if (nodes_up(a->node[i]) &&
-		    net_request(peer, MSG_hot_ask, clock_ms() + ANSWER_MS, on_told, a->node[i]) != NULL)
-			net_requested(peer); /* the question has no fields */
-	}
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (nodes_up(a->node[i]))
+			peer_call(a->node[i]->peer, MSG_hot_ask, BYTES_NONE, ANSWER_MS, on_told, a->node[i]);
 }

@@ -9,7 +9,6 @@
  * because earlier versions go by it.
  */
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 
 #define RETRY_MS 100
@@ -33,25 +32,25 @@ void lease_doubt(struct aa *a)
 
 bool lease_active(const struct aa *a)
 {
-	return a->active && a->loaded && clock_ms() < a->until_ms;
+	return a->active && a->loaded && a->now < a->until_ms;
 }
 
 /* The lease counts from the time of the request, which is not later than the time in the catalogue's row. */
 static void held(struct aa *a)
 {
-	a->lease_at = a->lease_asked + a->lease_ms / 3;
-	a->until_ms = a->lease_asked + a->lease_ms;
+	a->lease_at = a->lease_asked + a->options.lease_ms / 3;
+	a->until_ms = a->lease_asked + a->options.lease_ms;
 }
 
 /* Somebody else has the lease. */
 static void watch(struct aa *a, struct bytes row)
 {
-	uint64_t now = clock_ms(), epoch, until, length, pause;
+	uint64_t now = a->now, epoch, until, length, pause;
 
 	if (!cat_u64(row, "epoch", &epoch) || !cat_u64(row, "until_ms", &until))
 		return;
 	if (!cat_u64(row, "length_ms", &length))
-		length = a->lease_ms;
+		length = a->options.lease_ms;
 	if (epoch != a->other.epoch || until != a->other.until_ms)
 		a->other = (struct aa_other_lease){ epoch, until, now + length };
 	pause = length / LOOKS < LOOK_MS_MAX ? length / LOOKS : LOOK_MS_MAX;
@@ -64,7 +63,7 @@ static void on_taken(void *arg, enum result r, struct bytes row)
 	uint64_t epoch;
 
 	a->asking = false;
-	a->lease_at = clock_ms() + RETRY_MS;
+	a->lease_at = a->now + RETRY_MS;
 	if (r == RESULT_CONDITION_FAILED)
 		watch(a, row);
 	if (r != RESULT_OK || !cat_u64(row, "epoch", &epoch))
@@ -82,7 +81,7 @@ static void on_renewed(void *arg, enum result r, struct bytes row)
 
 	(void)row;
 	a->asking = false;
-	a->lease_at = clock_ms() + RETRY_MS;
+	a->lease_at = a->now + RETRY_MS;
 	if (r == RESULT_OK) {
 		held(a);
 	} else if (r == RESULT_CONDITION_FAILED) {
@@ -100,12 +99,12 @@ static void renew(struct aa *a, uint64_t until)
 /* No row has epoch 0. */
 static void take(struct aa *a, uint64_t until)
 {
-	const struct cat_value values[] = { { ":o", a->owner },
+	const struct cat_value values[] = { { ":o", a->options.owner },
 		                            { ":u", until },
-		                            { ":l", a->lease_ms },
+		                            { ":l", a->options.lease_ms },
 		                            { ":one", 1 },
 		                            { ":zero", 0 },
-		                            { ":e", clock_ms() >= a->other.over_at ? a->other.epoch : 0 },
+		                            { ":e", a->now >= a->other.over_at ? a->other.epoch : 0 },
 		                            { ":seen", a->other.until_ms } };
 
 	cat_update(a, "lease", "autoadmin",
@@ -116,12 +115,12 @@ static void take(struct aa *a, uint64_t until)
 
 void lease_tick(struct aa *a)
 {
-	if (a->asking || clock_ms() < a->lease_at)
+	if (a->asking || a->now < a->lease_at)
 		return;
 	a->asking = true;
-	a->lease_asked = clock_ms();
+	a->lease_asked = a->now;
 	if (a->active)
-		renew(a, clock_wall_us() / 1000 + a->lease_ms);
+		renew(a, aa_wall_ms(a) + a->options.lease_ms);
 	else
-		take(a, clock_wall_us() / 1000 + a->lease_ms);
+		take(a, aa_wall_ms(a) + a->options.lease_ms);
 }

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -66,9 +65,9 @@ static bool build(struct aa *a, void *arg, struct cat_write *w)
 
 		if (!nodes_up(n))
 			return refuse(a, r, RESULT_IN_USE, mem_fmt("node %s does not answer", n->name));
-		if (net_peer_version(n->peer) < r->level)
+		if (peer_version(n->peer) < r->level)
 			return refuse(a, r, RESULT_IN_USE,
-			              mem_fmt("node %s can do level %u only", n->name, net_peer_version(n->peer)));
+			              mem_fmt("node %s can do level %u only", n->name, peer_version(n->peer)));
 	}
 	if (r->level <= a->level)
 		return refuse(a, r, RESULT_OK, NULL);
@@ -131,8 +130,8 @@ unsigned level_reach(const struct aa *a)
 	unsigned level = a->born < FORMAT_LEVEL_LAST ? a->born : FORMAT_LEVEL_LAST;
 
 	for (size_t i = 0; i < a->nnodes; i++)
-		if (nodes_up(a->node[i]) && net_peer_version(a->node[i]->peer) < level)
-			level = net_peer_version(a->node[i]->peer);
+		if (nodes_up(a->node[i]) && peer_version(a->node[i]->peer) < level)
+			level = peer_version(a->node[i]->peer);
 	return level > a->level ? level : a->level;
 }
 
@@ -141,7 +140,7 @@ bool level_may(struct aa *a, unsigned level)
 	struct raising *r;
 
 	for (size_t i = 0; i < a->nnodes; i++)
-		if (nodes_up(a->node[i]) && net_peer_version(a->node[i]->peer) < level)
+		if (nodes_up(a->node[i]) && peer_version(a->node[i]->peer) < level)
 			return false;
 	if (a->level >= level || a->born < level || a->rising)
 		return a->level >= level;
@@ -157,12 +156,13 @@ bool level_may(struct aa *a, unsigned level)
 
 /* --- nodes learn of it -------------------------------------------------------------------------------------------- */
 
-static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_told(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_done m;
 
-	if (outcome == NET_ANSWERED && type == MSG_done && msg_get_done(body, &m, MSG_VERSION) && m.result == RESULT_OK)
+	if (outcome == CORE_ANSWERED && type == MSG_done && msg_get_done(body, &m, MSG_VERSION) &&
+	    m.result == RESULT_OK)
 		n->noted_level = n->told_level;
 	else
 		n->told_level = 0;
@@ -170,14 +170,10 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 
 void level_tell(struct aa *a, struct aa_node *n)
 {
-	struct buf *b;
+	const struct msg_level m = { a->epoch, a->level };
 
-	if (a->level <= FORMAT_LEVEL_FIRST || n->told_level == a->level || net_peer_version(n->peer) < a->level)
+	if (a->level <= FORMAT_LEVEL_FIRST || n->told_level == a->level || peer_version(n->peer) < a->level)
 		return;
-	b = net_request(n->peer, MSG_level, clock_ms() + TELL_MS, on_told, n);
-	if (b == NULL)
-		return;
-	msg_put_level(b, &(struct msg_level){ a->epoch, a->level }, MSG_VERSION);
-	net_requested(n->peer);
-	n->told_level = a->level;
+	if (PEER_CALL(n->peer, level, &m, TELL_MS, on_told, n))
+		n->told_level = a->level;
 }

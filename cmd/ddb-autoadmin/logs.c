@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "data/catalogue.h"
 
 #define AWAY_MS 1000  /* a process that died is up again by then, as a rule */
@@ -31,7 +30,7 @@ struct turn {
 
 static bool is_away(const struct aa_node *n)
 {
-	return clock_ms() >= n->seen_at + AWAY_MS;
+	return n->a->now >= n->seen_at + AWAY_MS;
 }
 
 /* True if some node is away. */
@@ -43,9 +42,9 @@ static bool look_at_nodes(struct aa *a)
 		struct aa_node *n = a->node[i];
 
 		if (nodes_up(n) && !n->sick)
-			n->seen_at = clock_ms();
+			n->seen_at = a->now;
 		else if (n->seen_at == 0)
-			n->seen_at = clock_ms() + START_MS;
+			n->seen_at = a->now + START_MS;
 		away |= is_away(n);
 	}
 	return away;
@@ -106,9 +105,9 @@ static void help(struct aa *a, struct turn *turn, struct aa_partition *p, const 
 		return;
 	}
 	n->load++; /* until moves.c counts anew: others go elsewhere */
-	if (clock_ms() < p->log_at + ASK_MS || n->noted_level < FORMAT_LEVEL_LOG_REPLICAS)
+	if (a->now < p->log_at + ASK_MS || n->noted_level < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
-	p->log_at = clock_ms();
+	p->log_at = a->now;
 	groups_join_log(a, n, p, t);
 }
 
@@ -216,14 +215,14 @@ static bool all_known(struct aa *a)
 void logs_tick(struct aa *a)
 {
 	bool away = look_at_nodes(a), news = away && !a->logs_away;
-	uint64_t began = clock_cpu_ms(), took;
+	uint64_t began = aa_cpu_ms(a), took;
 	struct turn turn = { 0 };
 
 	a->logs_away = away;
 	if (lease_active(a) && a->nnodes > CATALOGUE_REPLICAS)
 		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* asked before a node is away, for then every moment counts */
 	if (!lease_active(a) || !all_known(a) || (!away && a->logs == 0 && a->logs_epoch == a->epoch) ||
-	    (clock_ms() < a->logs_at && !news))
+	    (a->now < a->logs_at && !news))
 		return;
 	look(a, &turn, &a->catalogue, NULL);
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
@@ -233,6 +232,6 @@ void logs_tick(struct aa *a)
 	a->logs_changing = turn.changing;
 	a->logs_filling = turn.filling + turn.more;
 	a->logs_epoch = a->epoch;
-	took = clock_cpu_ms() - began;
-	a->logs_at = clock_ms() + (turn.changing > 0 ? TURN_MS : IDLE_MS) + aa_rest_ms(took, TURN_REST);
+	took = aa_cpu_ms(a) - began;
+	a->logs_at = a->now + (turn.changing > 0 ? TURN_MS : IDLE_MS) + aa_rest_ms(took, TURN_REST);
 }

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "proto/paxos.h"
 
@@ -142,11 +141,11 @@ static void count_surplus(struct aa *a)
 
 /* --- one group ---------------------------------------------------------------------------------------------------- */
 
-static bool may_ask(struct group_now *g)
+static bool may_ask(const struct aa *a, struct group_now *g)
 {
-	if (clock_ms() < g->p->moved_at + ASK_MS)
+	if (a->now < g->p->moved_at + ASK_MS)
 		return false;
-	g->p->moved_at = clock_ms();
+	g->p->moved_at = a->now;
 	return true;
 }
 
@@ -185,7 +184,7 @@ static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool
 
 static void hand_over(struct aa *a, struct turn *turn, struct group_now *g, struct aa_node *to)
 {
-	if (to == NULL || turn->leads >= LEADS_MAX || !may_ask(g))
+	if (to == NULL || turn->leads >= LEADS_MAX || !may_ask(a, g))
 		return;
 	turn->leads++;
 	g->leader->leads--;
@@ -212,7 +211,7 @@ static void begin(struct aa *a, struct turn *turn, struct group_now *g, uint32_t
 	turn->moves++;
 	g->node[from]->load--;
 	to->load++;
-	if (!may_ask(g) || !groups_join(a, to, g->p, g->t))
+	if (!may_ask(a, g) || !groups_join(a, to, g->p, g->t))
 		return;
 	metrics_add(&a->moved, 1);
 	log_info("group %llu: its replica moves from node %s to %s", (unsigned long long)g->p->group,
@@ -271,8 +270,8 @@ static struct aa_node *joining(struct aa *a, struct group_now *g, uint32_t *from
 		    (*from < g->n || g->node[of]->load >= n->load + 2)) {
 			to = n;
 			*from = of;
-		} else if (nodes_up(n) && n->known && may_leave(g, s) && clock_ms() >= g->p->left_at + ASK_MS) {
-			g->p->left_at = clock_ms();
+		} else if (nodes_up(n) && n->known && may_leave(g, s) && a->now >= g->p->left_at + ASK_MS) {
+			g->p->left_at = a->now;
 			groups_leave(a, n, g->p->group);
 		}
 	}
@@ -305,7 +304,7 @@ static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
 	uint32_t from = leaving(g);
 	struct aa_node *to;
 
-	if (g->leader == NULL && a->nnodes > g->n && may_ask(g))
+	if (g->leader == NULL && a->nnodes > g->n && may_ask(a, g))
 		proposed_ask(a, g->p->group);
 	if (!g->whole)
 		return; /* it is healed first (groups.c, logs.c) */
@@ -383,11 +382,11 @@ static void look_at_nodes(struct aa *a)
 		struct aa_node *n = a->node[i];
 
 		if (nodes_up(n))
-			n->up_at = clock_ms();
+			n->up_at = a->now;
 		if (n->wanted == NODE_LOST && nodes_up(n))
 			wanted_set(a, n, NODE_ACTIVE);
-		else if (a->replace_ms > 0 && n->wanted == NODE_ACTIVE && clock_ms() > n->up_at + a->replace_ms &&
-		         has_company(a, n))
+		else if (a->options.replace_ms > 0 && n->wanted == NODE_ACTIVE &&
+		         a->now > n->up_at + a->options.replace_ms && has_company(a, n))
 			wanted_set(a, n, NODE_LOST);
 	}
 }
@@ -426,9 +425,9 @@ static size_t zones(struct aa *a)
 void moves_tick(struct aa *a)
 {
 	struct turn turn = { 0 };
-	uint64_t began = clock_cpu_ms(), took;
+	uint64_t began = aa_cpu_ms(a), took;
 
-	if (!lease_active(a) || clock_ms() < a->moves_at || !all_known(a))
+	if (!lease_active(a) || a->now < a->moves_at || !all_known(a))
 		return;
 	look_at_nodes(a);
 	recount(a);
@@ -443,8 +442,8 @@ void moves_tick(struct aa *a)
 			each(a, &turn, balance_leads);
 	}
 	a->moves = turn.moves + turn.leads;
-	took = clock_cpu_ms() - began;
-	a->moves_at = clock_ms() +
+	took = aa_cpu_ms(a) - began;
+	a->moves_at = a->now +
 	              (a->moves > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST) : IDLE_MS + aa_rest_ms(took, IDLE_REST));
 }
 

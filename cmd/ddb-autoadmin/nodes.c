@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -25,7 +24,7 @@ struct aa_node *nodes_find(struct aa *a, uint32_t incarnation)
 
 static bool is_connected(const struct aa_node *n)
 {
-	return n->peer != NULL && net_is_up(n->peer) && net_peer_incarnation(n->peer) == n->incarnation;
+	return peer_is_up(n->peer) && peer_incarnation(n->peer) == n->incarnation;
 }
 
 bool nodes_up(const struct aa_node *n)
@@ -43,7 +42,7 @@ static bool has_node(const struct aa *a, const char *zone)
 
 bool nodes_arriving(const struct aa *a)
 {
-	if (clock_ms() >= a->loaded_at + ARRIVE_MS_MAX)
+	if (a->now >= a->loaded_at + ARRIVE_MS_MAX)
 		return false;
 	for (size_t i = 0; i < a->nnodes; i++)
 		if (a->node[i]->attempt != AA_ATTEMPT_NONE && !has_node(a, a->node[i]->zone))
@@ -65,11 +64,7 @@ static void on_up(void *arg, bool up)
 
 void nodes_dial(struct aa *a, struct aa_node *n)
 {
-	char *addr = daemon_addr(a->d, n->addr);
-
-	n->peer = net_dial(a->d->net, addr, on_up, n);
-	net_expect(n->peer, NET_NODE);
-	free(addr);
+	n->peer = peer_dial(a, CORE_NODE, &n->addr, 1, on_up, n);
 }
 
 /* --- status ------------------------------------------------------------------------------------------------------- */
@@ -93,26 +88,26 @@ static void settle(struct aa *a)
 {
 	uint64_t began;
 
-	if (!a->unsettled || clock_ms() < a->settle_at)
+	if (!a->unsettled || a->now < a->settle_at)
 		return;
-	began = clock_cpu_ms();
+	began = aa_cpu_ms(a);
 	a->unsettled = false;
 	settle_all(a);
-	a->settle_took = clock_cpu_ms() - began;
-	a->settle_at = clock_ms() + aa_rest_ms(a->settle_took, POLL_REST_FAST);
+	a->settle_took = aa_cpu_ms(a) - began;
+	a->settle_at = a->now + aa_rest_ms(a->settle_took, POLL_REST_FAST);
 }
 
-static void on_state(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_node_state m;
-	uint64_t began = clock_cpu_ms();
+	uint64_t began = aa_cpu_ms(n->a);
 
 	n->polling = false;
-	n->polled_at = n->answered_at = clock_ms();
+	n->polled_at = n->answered_at = n->a->now;
 	if (is_connected(n))
-		heard(n, outcome == NET_ANSWERED);
-	if (outcome != NET_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
+		heard(n, outcome == CORE_ANSWERED);
+	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
 	    m.incarnation != n->incarnation)
 		return;
 	n->sick = m.result == RESULT_UNAVAILABLE;
@@ -123,47 +118,35 @@ static void on_state(void *arg, enum net_outcome outcome, unsigned type, struct 
 	n->known = true;
 	if (n->asked_clean)
 		n->clean_at = n->asked_at;
-	n->took_ms = clock_cpu_ms() - began + n->a->settle_took;
+	n->took_ms = aa_cpu_ms(n->a) - began + n->a->settle_took;
 	n->a->unsettled = true;
 	settle(n->a);
 }
 
 static void poll(struct aa_node *n)
 {
-	struct buf *b = net_request(n->peer, MSG_node_status, clock_ms() + POLL_DEADLINE_MS, on_state, n);
-
-	if (b == NULL)
+	if (!PEER_CALL(n->peer, node_status, &(struct msg_node_status){ n->a->epoch }, POLL_DEADLINE_MS, on_state, n))
 		return;
-	msg_put_node_status(b, &(struct msg_node_status){ n->a->epoch }, MSG_VERSION);
-	net_requested(n->peer);
 	n->polling = true;
-	n->asked_at = clock_ms();
+	n->asked_at = n->a->now;
 	n->asked_clean = n->commands == 0;
 }
 
-static void on_listed(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_listed(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
 	struct msg_done m;
 
 	/* One that was not told is told again when it answers a status. */
-	if (outcome != NET_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
 		n->listed = 0;
 }
 
 /* Nodes must know each other. */
 static void tell_list(struct aa *a, struct aa_node *n)
 {
-	struct buf list = { 0 };
-	struct buf *b = net_request(n->peer, MSG_map_nodes, clock_ms() + POLL_DEADLINE_MS, on_listed, n);
-
-	if (b == NULL)
-		return;
-	push_list(a, &list);
-	msg_put_map_nodes(b, &(struct msg_map_nodes){ a->epoch, a->counters.version, buf_view(&list) }, MSG_VERSION);
-	net_requested(n->peer);
-	buf_fini(&list);
-	n->listed = a->listed;
+	if (push_send_nodes(a, n->peer, POLL_DEADLINE_MS, on_listed, n))
+		n->listed = a->listed;
 }
 
 void nodes_tick(struct aa *a)
@@ -172,7 +155,7 @@ void nodes_tick(struct aa *a)
 	 * The nodes' answers tell when a new table's groups are up.  If no table has come up for a while, an answer may
 	 * be lost.
 	 */
-	bool late = a->creating > 0 && clock_ms() >= a->created_at + POLL_FAST_MS;
+	bool late = a->creating > 0 && a->now >= a->created_at + POLL_FAST_MS;
 	bool fast = late || a->moving || a->moves > 0 || a->logs_changing > 0;
 	uint64_t every = fast ? POLL_FAST_MS : POLL_MS;
 
@@ -186,11 +169,11 @@ void nodes_tick(struct aa *a)
 			level_tell(a, n);
 		if (n->known && is_connected(n))
 			clocks_ask(n);
-		if (clock_ms() <
+		if (a->now <
 		    n->answered_at + aa_rest_ms(n->took_ms, fast || n->polled_at == 0 ? POLL_REST_FAST : POLL_REST))
 			continue;
 		if (is_connected(n) && !n->polling &&
-		    (!n->known || clock_ms() >= n->polled_at + (n->sick ? POLL_FAST_MS : every)))
+		    (!n->known || a->now >= n->polled_at + (n->sick ? POLL_FAST_MS : every)))
 			poll(n);
 	}
 }
@@ -204,12 +187,12 @@ struct joining {
 
 static void joined(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, uint32_t incarnation)
 {
-	struct buf *b = a->stopping ? NULL : net_answer(a->d->net, conn, rid, MSG_joined);
+	struct buf b = { 0 };
 
-	if (b == NULL)
-		return;
-	msg_put_joined(b, &(struct msg_joined){ (uint16_t)r, bytes_str(text), incarnation }, MSG_VERSION);
-	net_answered(a->d->net, conn);
+	msg_put_joined(&b, &(struct msg_joined){ (uint16_t)r, bytes_str(text), incarnation }, MSG_VERSION);
+	if (!a->stopping)
+		a->env.reply(a->env.ctx, conn, rid, MSG_joined, buf_view(&b));
+	buf_fini(&b);
 }
 
 static void free_joining(struct joining *j)

@@ -5,7 +5,6 @@
  * autoadmin asks the replicas what is proposed, and creates what is missing.
  */
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "proto/paxos.h"
 
@@ -29,7 +28,7 @@ static void create_missing(struct aa *a, const struct aa_partition *p, const str
 	}
 }
 
-static void on_proposed(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_proposed(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	const struct aa_group_state *newest;
 	const struct aa_partition *p;
@@ -37,7 +36,7 @@ static void on_proposed(void *arg, enum net_outcome outcome, unsigned type, stru
 	struct msg_group_proposed m;
 	struct aa *a = arg;
 
-	if (outcome != NET_ANSWERED || type != MSG_group_proposed || !msg_get_group_proposed(body, &m, MSG_VERSION) ||
+	if (outcome != CORE_ANSWERED || type != MSG_group_proposed || !msg_get_group_proposed(body, &m, MSG_VERSION) ||
 	    !lease_active(a))
 		return;
 	newest = groups_newest(a, m.group);
@@ -48,14 +47,8 @@ static void on_proposed(void *arg, enum net_outcome outcome, unsigned type, stru
 
 void proposed_ask(struct aa *a, uint64_t group)
 {
-	for (const struct aa_group_state *s = replicas_of(a, group); s != NULL; s = s->next) {
-		struct buf *b = nodes_up(s->node) ? net_request(s->node->peer, MSG_group_proposal,
-		                                                clock_ms() + ANSWER_MS, on_proposed, a)
-		                                  : NULL;
-
-		if (b == NULL)
-			continue;
-		msg_put_group_proposal(b, &(struct msg_group_proposal){ group }, MSG_VERSION);
-		net_requested(s->node->peer);
-	}
+	for (const struct aa_group_state *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (nodes_up(s->node))
+			PEER_CALL(s->node->peer, group_proposal, &(struct msg_group_proposal){ group }, ANSWER_MS,
+			          on_proposed, a);
 }

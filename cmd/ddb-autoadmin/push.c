@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -10,7 +9,7 @@
 
 struct push_link {
 	struct aa *a;
-	struct net_peer *peer;
+	struct peer *peer;
 	uint64_t heard;   /* number of the last push of a table that it has answered */
 	unsigned waiting; /* pushes that it has not answered yet; it answers in order */
 };
@@ -21,19 +20,19 @@ struct telling {
 	uint64_t push; /* number */
 };
 
-static void on_ack(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_ack(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct push_link *l = arg;
 	struct msg_map_ack m;
 
-	if (outcome != NET_ANSWERED || type != MSG_map_ack || !msg_get_map_ack(body, &m, MSG_VERSION))
+	if (outcome != CORE_ANSWERED || type != MSG_map_ack || !msg_get_map_ack(body, &m, MSG_VERSION))
 		return;
 	if (m.result == RESULT_FENCED && m.epoch > l->a->epoch)
 		lease_lost(l->a);
 }
 
 /* A memds that went down without an answer gets the whole map when it is back. */
-static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_told(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct telling *t = arg;
 	struct push_link *l = t->l;
@@ -42,7 +41,6 @@ static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct b
 	l->waiting--;
 	free(t);
 	on_ack(l, outcome, type, body);
-	await_run(l->a);
 }
 
 bool push_heard(const struct aa *a, uint64_t pushed)
@@ -56,65 +54,60 @@ bool push_heard(const struct aa *a, uint64_t pushed)
 static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 {
 	struct aa *a = l->a;
-	struct telling *telling = mem_new(sizeof *telling);
+	struct msg_map_table m = { .epoch = a->epoch, .version = a->counters.version, .name = t->t.name };
 	struct buf partitions = { 0 };
-	struct buf *b = net_request(l->peer, MSG_map_table, clock_ms() + PUSH_MS, on_told, telling);
+	struct telling *telling;
 
-	if (b == NULL) {
-		free(telling);
+	if (!peer_is_up(l->peer))
 		return;
+	if (!gone) {
+		state_partitions(t, &partitions);
+		m.version = t->t.version;
+		m.definition = t->t.definition;
+		m.partitions = buf_view(&partitions);
 	}
+	telling = mem_new(sizeof *telling);
 	*telling = (struct telling){ l, a->pushes };
-	l->waiting++;
-	state_partitions(t, &partitions);
-	msg_put_map_table(b,
-	                  &(struct msg_map_table){
-				  .epoch = a->epoch,
-				  .version = gone ? a->counters.version : t->t.version,
-				  .name = t->t.name,
-				  .definition = gone ? BYTES_NONE : t->t.definition,
-				  .partitions = gone ? BYTES_NONE : buf_view(&partitions),
-			  },
-	                  MSG_VERSION);
-	net_requested(l->peer);
+	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_told, telling))
+		l->waiting++;
+	else
+		free(telling);
 	buf_fini(&partitions);
 }
 
-void push_list(struct aa *a, struct buf *list)
+bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
+                     void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg)
 {
+	struct buf list = { 0 };
+	bool sent;
+
 	for (size_t i = 0; i < a->nnodes; i++) {
 		const struct aa_node *n = a->node[i];
-		char *addr = daemon_addr(a->d, n->addr);
+		char *addr = cluster_addr(a->options.home, n->addr);
 
-		MSG_LIST_PUT(list, node,
+		MSG_LIST_PUT(&list, node,
 		             (&(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
 		                                  bytes_str(addr), 0 }),
 		             MSG_VERSION);
 		free(addr);
 	}
+	sent = PEER_CALL(to, map_nodes, (&(struct msg_map_nodes){ a->epoch, a->counters.version, buf_view(&list) }),
+	                 timeout_ms, done, arg);
+	buf_fini(&list);
+	return sent;
 }
 
 static void send_nodes(struct push_link *l)
 {
-	struct aa *a = l->a;
-	struct buf list = { 0 };
-	struct buf *b = net_request(l->peer, MSG_map_nodes, clock_ms() + PUSH_MS, on_ack, l);
-
-	if (b == NULL)
-		return;
-	push_list(a, &list);
-	msg_put_map_nodes(b, &(struct msg_map_nodes){ a->epoch, a->counters.version, buf_view(&list) }, MSG_VERSION);
-	net_requested(l->peer);
-	buf_fini(&list);
+	push_send_nodes(l->a, l->peer, PUSH_MS, on_ack, l);
 }
 
 static void send_all(struct push_link *l)
 {
 	struct aa *a = l->a;
-	struct buf *b;
 	uint32_t n = 0;
 
-	if (!a->loaded || !net_is_up(l->peer))
+	if (!a->loaded || !peer_is_up(l->peer))
 		return;
 	send_nodes(l);
 	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
@@ -124,11 +117,7 @@ static void send_all(struct push_link *l)
 		send_table(l, t, false);
 		n++;
 	}
-	b = net_request(l->peer, MSG_map_complete, clock_ms() + PUSH_MS, on_ack, l);
-	if (b == NULL)
-		return;
-	msg_put_map_complete(b, &(struct msg_map_complete){ a->epoch, n }, MSG_VERSION);
-	net_requested(l->peer);
+	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->epoch, n }), PUSH_MS, on_ack, l);
 }
 
 static void on_up(void *arg, bool up)
@@ -139,25 +128,22 @@ static void on_up(void *arg, bool up)
 
 void push_init(struct aa *a)
 {
-	const struct cluster_addrs *m = &a->d->cluster.memds;
+	const struct cluster_addrs *m = &a->options.cluster->memds;
 
 	a->links = mem_new((m->n + 1) * sizeof *a->links);
 	for (size_t i = 0; i < m->n; i++) {
 		struct push_link *l = &a->links[a->nlinks];
-		char *addr = daemon_addr(a->d, m->v[i]);
 
 		l->a = a;
-		l->peer = net_dial(a->d->net, addr, on_up, l);
-		net_expect(l->peer, NET_MEMDS);
+		l->peer = peer_dial(a, CORE_MEMDS, &m->v[i], 1, on_up, l);
 		a->nlinks += l->peer != NULL;
-		free(addr);
 	}
 }
 
-struct net_peer *push_memds(const struct aa *a)
+struct peer *push_memds(const struct aa *a)
 {
 	for (size_t i = 0; i < a->nlinks; i++)
-		if (net_is_up(a->links[i].peer))
+		if (peer_is_up(a->links[i].peer))
 			return a->links[i].peer;
 	return NULL;
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/paxos.h"
 
@@ -191,7 +190,7 @@ void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partit
 	s->leading = leads ? 2 : 0;
 	s->role = PX_STORAGE;
 	s->nmembers = p->nmembers;
-	s->told_at = clock_ms();
+	s->told_at = n->a->now;
 	memcpy(s->member, p->member, sizeof s->member);
 	memset(s->roles, PX_STORAGE, sizeof s->roles);
 }

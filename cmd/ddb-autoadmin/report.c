@@ -34,7 +34,7 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	/* What has not reported yet is not empty. */
 	put_u64(w, "to_move", n->wanted == NODE_ACTIVE ? n->surplus : n->known ? n->nstates : n->surplus + 1);
 	put_u64(w, "log_bytes", n->log_bytes);
-	put_u64(w, "level", nodes_up(n) ? net_peer_version(n->peer) : 0);
+	put_u64(w, "level", nodes_up(n) ? peer_version(n->peer) : 0);
 	if (nodes_up(n) && n->clock.known) {
 		put_str(w, "clock",
 		        n->clock.verdict == MSG_CLOCK_FAR    ? "far"
@@ -157,11 +157,11 @@ void report_write(struct aa *a, struct buf *out)
 	struct json_write w = { .b = out };
 	struct buf id = { 0 };
 
-	buf_hex(&id, (struct bytes){ a->d->cluster.id, 16 });
+	buf_hex(&id, (struct bytes){ a->options.cluster->id, 16 });
 	json_write_object(&w);
 	json_write_name(&w, "cluster");
 	json_write_string(&w, buf_view(&id));
-	put_str(&w, "region", a->d->cluster.region);
+	put_str(&w, "region", a->options.cluster->region);
 	json_write_name(&w, "active");
 	json_write_bool(&w, lease_active(a));
 	put_u64(&w, "epoch", a->epoch);

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -65,11 +64,11 @@ static bool settle_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 		if (s != NULL && s->indexes >= t->indexes.version)
 			continue;
 		all = false;
-		if (s == NULL || (p->told_version == t->indexes.version && clock_ms() < p->told_at + TELL_EVERY_MS) ||
+		if (s == NULL || (p->told_version == t->indexes.version && a->now < p->told_at + TELL_EVERY_MS) ||
 		    *sent >= GROUPS_COMMANDS_MAX)
 			continue;
 		p->told_version = t->indexes.version;
-		p->told_at = clock_ms();
+		p->told_at = a->now;
 		*sent += groups_send_indexes(a, n, p, t);
 	}
 	t->told = all;
@@ -109,7 +108,7 @@ static void move_indexes(struct aa *a, struct aa_table *t)
 		           x->status == INDEX_DELETING ? "gone" : "active");
 		item_build_init(&change);
 		tables_index_step(t, x, &change);
-		t->moved_at = clock_ms();
+		t->moved_at = a->now;
 		tables_update(a, 0, 0, t->t.name, item_build_view(&change));
 		item_build_fini(&change);
 		return;
@@ -124,7 +123,7 @@ static void begin_stream(struct aa *a, struct aa_table *t)
 	item_build_init(&nothing);
 	item_build_item(&nothing);
 	item_build_close(&nothing);
-	t->moved_at = clock_ms();
+	t->moved_at = a->now;
 	tables_update(a, 0, 0, t->t.name, item_build_view(&nothing));
 	item_build_fini(&nothing);
 }
@@ -157,15 +156,15 @@ static void settle(struct aa *a, struct aa_table *t, unsigned *sent)
 	}
 	up = up && settle_indexes(a, t, sent);
 	a->moving |= tables_index_moving(t);
-	if (up && t->serving && clock_ms() >= t->moved_at + MOVE_EVERY_MS) {
+	if (up && t->serving && a->now >= t->moved_at + MOVE_EVERY_MS) {
 		if (t->told)
 			move_indexes(a, t);
 		if (tables_stream_is_due(t->t.definition))
 			begin_stream(a, t);
 	}
 	if (up && t->t.status == TABLE_CREATING) {
-		if (clock_ms() >= t->moved_at + MOVE_EVERY_MS) {
-			t->moved_at = clock_ms();
+		if (a->now >= t->moved_at + MOVE_EVERY_MS) {
+			t->moved_at = a->now;
 			tables_open(a, t);
 		}
 	} else if (up && !t->serving) {

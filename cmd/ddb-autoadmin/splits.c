@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -403,7 +402,7 @@ static bool get_answer(unsigned type, struct bytes body, struct msg_group_parted
 	return true;
 }
 
-static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct asking *q = arg;
 	struct aa *a = q->a;
@@ -415,8 +414,8 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	if (s == NULL)
 		return;
 	s->asked = false;
-	s->ask_at = clock_ms() + ASK_MS;
-	if (outcome != NET_ANSWERED || !get_answer(type, body, &m)) {
+	s->ask_at = a->now + ASK_MS;
+	if (outcome != CORE_ANSWERED || !get_answer(type, body, &m)) {
 		say(s, RESULT_UNAVAILABLE, BYTES_LIT("its leader does not answer"));
 		return;
 	}
@@ -439,23 +438,20 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 static void ask(struct aa *a, struct aa_split *s)
 {
 	struct aa_node *leader = groups_leader(a, s->group);
+	const struct msg_group_split m = { a->epoch, s->group, s->child, s->key };
 	struct asking *q;
-	struct buf *b;
 
-	s->ask_at = clock_ms() + ASK_MS;
+	s->ask_at = a->now + ASK_MS;
 	if (leader == NULL) {
 		say(s, RESULT_NOT_READY, BYTES_LIT("it has no leader"));
 		return;
 	}
 	q = mem_new(sizeof *q);
 	*q = (struct asking){ a, leader, s->child };
-	b = net_request(leader->peer, MSG_group_split, clock_ms() + COMMAND_MS, on_answer, q);
-	if (b == NULL) {
+	if (!PEER_CALL(leader->peer, group_split, &m, COMMAND_MS, on_answer, q)) {
 		free(q);
 		return;
 	}
-	msg_put_group_split(b, &(struct msg_group_split){ a->epoch, s->group, s->child, s->key }, MSG_VERSION);
-	net_requested(leader->peer);
 	leader->commands++;
 	s->asked = true;
 }
@@ -535,9 +531,9 @@ static bool build_save(struct aa *a, void *arg, struct cat_write *w)
 	msg_get_partition(s->partition, &m, MSG_VERSION);
 	state_get_partition(&m, &child);
 	child.parent = s->group;
-	child.cut_at = clock_ms();
+	child.cut_at = a->now;
 	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
-		child.created_at[i] = clock_ms() + HEAL_MS;
+		child.created_at[i] = a->now + HEAL_MS;
 	v->at = part_of(t, s->group);
 	v->parted = state_parted(t, v->at, &child);
 	a->next.version++;
@@ -651,13 +647,14 @@ static bool is_refused(const struct aa_split *s)
 
 static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa_partition *p)
 {
-	uint64_t bytes = bytes_of(a, p), now = clock_ms();
+	uint64_t bytes = bytes_of(a, p), now = a->now;
 
 	for (size_t i = 0; i < t->nparts; i++) /* what both have is known a while after the cut */
 		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
 		    now < t->part[i].cut_at + REST_MS)
 			return false;
-	return bytes > a->split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 && split_of(a, p->group) == NULL;
+	return bytes > a->options.split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 &&
+	       split_of(a, p->group) == NULL;
 }
 
 /* By itself. */
@@ -681,7 +678,7 @@ static void look_at_sizes(struct aa *a)
 {
 	size_t begun = count(a->splits);
 
-	a->sizes_at = clock_ms() + SIZES_MS;
+	a->sizes_at = a->now + SIZES_MS;
 	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
 		if (!may_part(t))
 			continue;
@@ -705,10 +702,10 @@ void splits_tick(struct aa *a)
 			queue(a, s, build_save, on_saved);
 		else if (is_refused(s))
 			queue(a, s, build_end, on_ended);
-		else if (clock_ms() >= s->ask_at)
+		else if (a->now >= s->ask_at)
 			ask(a, s);
 	}
-	if (a->split_bytes > 0 && clock_ms() >= a->sizes_at)
+	if (a->options.split_bytes > 0 && a->now >= a->sizes_at)
 		look_at_sizes(a);
 }
 

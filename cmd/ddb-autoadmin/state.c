@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
@@ -58,7 +57,7 @@ bool state_get_partition(const struct msg_partition *m, struct aa_partition *out
 	return rest.n == 0 && out->nmembers > 0;
 }
 
-static bool add_partition(struct aa_table *t, const struct msg_partition *m)
+static bool add_partition(struct aa *a, struct aa_table *t, const struct msg_partition *m)
 {
 	struct aa_partition p;
 	struct lineage l;
@@ -67,7 +66,7 @@ static bool add_partition(struct aa_table *t, const struct msg_partition *m)
 		return false;
 	lineage_of(t->t.definition, p.group, &l);
 	p.parent = l.parent;
-	p.cut_at = clock_ms();
+	p.cut_at = a->now;
 	p.low = bytes_copy(p.low);
 	p.high = bytes_copy(p.high);
 	MEM_PUSH(t->part, t->nparts, p);
@@ -108,7 +107,7 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 	while (ok && msg_list_next(&partitions, &part)) {
 		struct msg_partition m;
 
-		ok = msg_get_partition(part, &m, MSG_VERSION) && add_partition(t, &m);
+		ok = msg_get_partition(part, &m, MSG_VERSION) && add_partition(a, t, &m);
 	}
 	if (!ok || partitions.n > 0 || t->nparts == 0 || state_table(a, t->t.name) != NULL) {
 		free_table(t);
@@ -118,7 +117,7 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 	t->deleted = tables_hidden(t->t.name) && deleted_name(definition).n > 0;
 	a->deleted += t->deleted;
 	a->creating++;
-	a->created_at = clock_ms();
+	a->created_at = a->now;
 	return t;
 }
 
@@ -126,7 +125,7 @@ void state_serving(struct aa *a, struct aa_table *t, bool serving)
 {
 	a->creating -= serving && !t->serving;
 	a->creating += !serving && t->serving;
-	a->created_at = clock_ms();
+	a->created_at = a->now;
 	t->serving = serving;
 }
 
@@ -183,7 +182,7 @@ struct aa_node *state_add_node(struct aa *a, const struct aa_node *like)
 		n = a->node[i];
 		if (n->incarnation >= like->incarnation)
 			return n;
-		net_hangup(n->peer);
+		peer_hangup(n->peer);
 		HASH_DEL(a->by_incarnation, n);
 		replicas_forget(n);
 		free(n->name);
@@ -203,7 +202,7 @@ struct aa_node *state_add_node(struct aa *a, const struct aa_node *like)
 		               .attempt = like->attempt,
 		               .commands = n->commands,
 		               .wanted = like->wanted,
-		               .up_at = clock_ms(),
+		               .up_at = a->now,
 		               .name = mem_str(like->name),
 		               .zone = mem_str(like->zone),
 		               .addr = mem_str(like->addr),
@@ -224,7 +223,7 @@ void state_remove_node(struct aa *a, struct aa_node *n)
 	MEM_PUSH(a->gone, a->ngone, n);
 	HASH_DEL(a->by_incarnation, n);
 	replicas_forget(n);
-	net_hangup(n->peer);
+	peer_hangup(n->peer);
 	n->peer = NULL;
 	n->incarnation = 0;
 	a->listed++;
@@ -343,7 +342,7 @@ static bool build(struct aa *a, struct aa_job *j, struct cat_write *w)
 	struct aa_counters next = a->next;
 	size_t bytes = w->ops.n, n = w->n;
 
-	if (clock_ms() - j->queued_at > AA_JOB_MS_MAX)
+	if (a->now - j->queued_at > AA_JOB_MS_MAX)
 		j->done(a, j->arg, RESULT_OVERLOADED);
 	else if (j->build(a, j->arg, w))
 		return true;
@@ -418,7 +417,7 @@ bool state_job(struct aa *a, const struct aa_job *job)
 		return false;
 	j = mem_copy(job, sizeof *job);
 	j->next = NULL;
-	j->queued_at = clock_ms();
+	j->queued_at = a->now;
 	*a->jobs_end = j;
 	a->jobs_end = &j->next;
 	a->njobs++;
@@ -499,7 +498,7 @@ static bool load_drop(struct aa *a, struct bytes row)
 	d->group = mem_new(groups.n);
 	for (size_t i = 0; i < d->n; i++)
 		d->group[i] = load_u64(groups.p + 8 * i);
-	d->since = clock_ms();
+	d->since = a->now;
 	d->next = a->drops;
 	a->drops = d;
 	return true;
@@ -562,9 +561,9 @@ static void on_row(void *arg, struct bytes row)
 static void ready(struct aa *a)
 {
 	a->loaded = true;
-	a->loaded_at = clock_ms();
+	a->loaded_at = a->now;
 	for (size_t i = 0; i < a->nnodes; i++)
-		a->node[i]->up_at = clock_ms();
+		a->node[i]->up_at = a->now;
 	log_info("catalogue read: %u tables, %zu nodes", HASH_COUNT(a->tables), a->nnodes);
 	push_all(a);
 	settle_all(a);

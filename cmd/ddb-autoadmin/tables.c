@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 
 #define LIST_MAX 100
@@ -11,14 +10,15 @@
 void tables_answer(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body,
                    bool more)
 {
-	struct buf *b = a->stopping ? NULL : net_answer(a->d->net, conn, rid, MSG_admin_done);
+	struct buf b = { 0 };
 
-	if (b == NULL)
+	if (a->stopping || conn == 0)
 		return;
 	msg_put_admin_done(
-		b, &(struct msg_admin_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, more, body },
+		&b, &(struct msg_admin_done){ (uint16_t)r, text != NULL ? bytes_str(text) : BYTES_NONE, more, body },
 		MSG_VERSION);
-	net_answered(a->d->net, conn);
+	a->env.reply(a->env.ctx, conn, rid, MSG_admin_done, buf_view(&b));
+	buf_fini(&b);
 }
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
@@ -265,7 +265,7 @@ void tables_gone(struct aa *a, struct bytes name)
 
 void tables_dropped(struct aa *a, struct aa_drop *d)
 {
-	d->since = clock_ms();
+	d->since = a->now;
 	d->next = a->drops;
 	a->drops = d;
 	settle_drop(a, d);
@@ -288,7 +288,7 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
 		rest = deleted_add(a, t, &d->rest);
-	else if (!t->deleted && a->stream_ms > 0 && tables_stream_until(a, t) > clock_wall_us() / 1000)
+	else if (!t->deleted && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a))
 		events_say(a, "table", NULL,
 		           "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day",
 		           BYTES_ARG(d->name));

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/paxos.h"
 
@@ -52,7 +51,7 @@ static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct
 	char text[40];
 	struct bytes attribute;
 	struct value v;
-	uint64_t ms = clock_wall_us() / 1000;
+	uint64_t ms = aa_wall_ms(a);
 	bool ok;
 
 	item_build_reset(b);
@@ -67,7 +66,7 @@ static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct
 		item_build_name(b, attribute);
 		item_build_raw(b, v.raw);
 	}
-	table_arn(&arn, a->d->cluster.region, "000000000000", name);
+	table_arn(&arn, a->options.cluster->region, "000000000000", name);
 	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->next.table);
 	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->next.version);
 	item_build_name(b, BYTES_LIT("Schema")), item_build_u64(b, 1);
@@ -78,7 +77,7 @@ static bool complete(struct aa *a, struct bytes asked, struct bytes name, struct
 	item_build_name(b, BYTES_LIT("TableStatus"));
 	item_build_s(b, bytes_str(table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE)));
 	item_build_name(b, BYTES_LIT("TableArn")), item_build_s(b, buf_view(&arn));
-	table_uuid(text, a->d->cluster.id, a->next.table);
+	table_uuid(text, a->options.cluster->id, a->next.table);
 	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, bytes_str(text));
 	snprintf(text, sizeof text, "%llu.%03u", (unsigned long long)(ms / 1000), (unsigned)(ms % 1000));
 	num_parse(&when, bytes_str(text));
@@ -200,7 +199,7 @@ static size_t count_partitions(const struct aa *a)
 static enum result place_all(struct aa *a, const struct table *t, struct bytes *out)
 {
 	struct place_node *nodes = mem_new(AA_NODES_MAX * sizeof *nodes);
-	size_t parts = a->one_partition ? 1 : place_partitions(t, &a->figures, count_partitions(a));
+	size_t parts = a->options.one_partition ? 1 : place_partitions(t, &a->options.figures, count_partitions(a));
 	struct buf partitions = { 0 };
 	enum result r = RESULT_OK;
 	bool full;
@@ -233,7 +232,7 @@ enum result tables_make(struct aa *a, struct cat_write *w, struct bytes asked, s
 	if (!item_get(asked, BYTES_LIT("TableName"), &name) || name.tag != ITEM_S)
 		return RESULT_INVALID;
 	a->next.table++;
-	if (!complete(a, asked, name.body, t) || !tables_index_number(t, BYTES_NONE, level_reach(a)))
+	if (!complete(a, asked, name.body, t) || !tables_index_number(t, BYTES_NONE, level_reach(a), aa_wall_ms(a)))
 		return RESULT_INVALID;
 	assert(new->n < ARRAY_LEN(new->v));
 	r = place_all(a, t, &new->v[new->n].partitions);

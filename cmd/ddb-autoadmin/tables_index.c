@@ -152,7 +152,7 @@ static void put_list(struct numbering *x, int which)
 		}
 }
 
-bool tables_index_number(struct table *t, struct bytes old, unsigned level)
+bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms)
 {
 	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "NextIndex",
 		                            "IndexVersion", "Streams" };
@@ -173,7 +173,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level)
 	put_list(&x, LOCAL);
 	put_list(&x, GLOBAL);
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
-		x.changed |= tables_stream_list(&b, t->definition, old, level);
+		x.changed |= tables_stream_list(&b, t->definition, old, level, wall_ms);
 	item_build_name(&b, BYTES_LIT("NextIndex")), item_build_u64(&b, x.next);
 	item_build_name(&b, BYTES_LIT("IndexVersion")),
 		item_build_u64(&b, x.changed ? t->version : number_in(old, "IndexVersion"));

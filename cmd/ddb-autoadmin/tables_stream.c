@@ -15,7 +15,6 @@
 #include <stdlib.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/lineage.h"
@@ -137,21 +136,21 @@ static uint64_t count_splits(struct bytes definition)
 	return n;
 }
 
-bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level)
+bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level,
+                        uint64_t wall_ms)
 {
 	struct stream now = enabled(definition), s;
 	struct item_iter it = listed(old);
-	uint64_t ms = clock_wall_us() / 1000;
 	bool changed = false, found = false;
 
 	item_build_name(b, BYTES_LIT("Streams")), item_build_open(b, ITEM_L);
 	while (next(&it, &s)) {
 		found |= s.label == now.label;
 		if (s.ended == 0 && s.label != now.label) {
-			s.ended = end_ms(&s, old, ms);
+			s.ended = end_ms(&s, old, wall_ms);
 			changed = true;
 		}
-		if (s.ended == 0 || s.ended + AA_STREAM_MS > ms)
+		if (s.ended == 0 || s.ended + CORE_STREAM_MS_MAX > wall_ms)
 			put(b, &s);
 	}
 	if (now.label > 0 && !found) {
@@ -179,7 +178,7 @@ void tables_stream_told(struct bytes definition, struct item_build *b)
 
 static uint64_t until(const struct aa *a, const struct aa_table *t, const struct stream *s)
 {
-	return s->ended == 0 ? UINT64_MAX : s->ended + (t->deleted ? a->stream_ms : AA_STREAM_MS);
+	return s->ended == 0 ? UINT64_MAX : s->ended + (t->deleted ? a->options.stream_ms : CORE_STREAM_MS_MAX);
 }
 
 uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t)
@@ -196,7 +195,7 @@ bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t la
 
 	while (next(&it, &s))
 		if (s.label == label)
-			return until(a, t, &s) > clock_wall_us() / 1000;
+			return until(a, t, &s) > aa_wall_ms(a);
 	return false;
 }
 
@@ -231,7 +230,7 @@ static int newest_first(const void *a, const void *b)
 /* Those of one table, or of all if name is empty; owned. */
 static struct found *find(const struct aa *a, struct bytes name, size_t *n)
 {
-	uint64_t ms = clock_wall_us() / 1000;
+	uint64_t ms = aa_wall_ms(a);
 	struct found *v = NULL;
 	struct stream s;
 

@@ -156,7 +156,7 @@ static bool build_update(struct aa *a, void *arg, struct cat_write *w)
 	u->rows.next = a->making;
 	a->making = &u->rows;
 	r = tables_change(&a->build, t->t.definition, u->change, a->next.version, &u->new);
-	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a)))
+	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), aa_wall_ms(a)))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !figures_allow(a, &u->new, limit, sizeof limit)) {
 		r = RESULT_LIMIT;

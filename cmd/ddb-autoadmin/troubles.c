@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/mem.h"
+#include "cluster/trouble.h"
 #include "json/json.h"
 
 #define TROUBLES_MAX (2 * AA_NODES_MAX) /* of each kind that is told one for each host */
@@ -54,7 +54,7 @@ void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
 		forget_recalled(a, k);
 		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
 			a->recalled[k] = mem_copy(text.p, text.n);
-		a->recalled_until = clock_ms() + TROUBLE_KEPT_MS;
+		a->recalled_until = a->now + TROUBLE_KEPT_MS;
 	}
 }
 
@@ -91,7 +91,7 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 	forget_recalled(a, kind);
 	free(t->text);
 	t->text = mem_copy(text.p, text.n);
-	t->until_ms = clock_ms() + TROUBLE_KEPT_MS;
+	t->until_ms = a->now + TROUBLE_KEPT_MS;
 }
 
 static bool is_text(struct bytes v)
@@ -114,28 +114,13 @@ void troubles_told(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	tables_answer(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed", BYTES_NONE, false);
 }
 
-/* The active autoadmin tells itself, so there is one way for all. */
-static void tell_findings(struct aa *a)
-{
-	char *text = trouble_of_scrub(a->d->home);
-
-	if (text != NULL && a->autoadmins == NULL) {
-		a->autoadmins = daemon_dial(a->d, &a->d->cluster.autoadmin, NET_AUTOADMIN);
-		a->findings = (struct trouble){ .kind = kinds[TROUBLES_SCRUB].name, .home = a->d->home };
-	}
-	if (a->autoadmins != NULL)
-		trouble_tell(&a->findings, a->autoadmins, text);
-	free(text);
-}
-
 void troubles_tick(struct aa *a)
 {
-	uint64_t now = clock_ms();
+	uint64_t now = a->now;
 
 	if (now < a->troubles_at)
 		return;
 	a->troubles_at = now + TROUBLE_TELL_MS;
-	tell_findings(a);
 	for (struct aa_trouble **at = &a->troubles; *at != NULL;) {
 		if (now < (*at)->until_ms) {
 			at = &(*at)->next;

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "autoadmin.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 

@@ -4,35 +4,19 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "base/clock.h"
 #include "golden.h"
 #include "base/mem.h"
+#include "cluster/trouble.h"
 
-static uint64_t now_ms = 1000;
-
-uint64_t clock_ms(void)
+static uint64_t cpu_ms(void *ctx)
 {
-	return now_ms;
-}
-
-uint64_t clock_us(void)
-{
-	return now_ms * 1000;
-}
-
-uint64_t clock_cpu_ms(void)
-{
+	(void)ctx;
 	return 0;
 }
 
-uint64_t clock_wall_us(void)
+static uint64_t wall_us(void *ctx)
 {
-	return 1798041600000000u + now_ms * 1000;
-}
-
-void clock_boot_id(char out[CLOCK_BOOT_ID_MAX])
-{
-	out[0] = '\0';
+	return 1798041600000000u + ((const struct aa *)ctx)->now * 1000;
 }
 
 /* --- the catalogue ------------------------------------------------------------------------------------------------------- */
@@ -149,7 +133,8 @@ static void forget_all(void)
 
 static void begin(struct aa *a, uint64_t epoch)
 {
-	*a = (struct aa){ .active = true, .loaded = true, .until_ms = UINT64_MAX, .epoch = epoch };
+	*a = (struct aa){ .active = true, .loaded = true, .until_ms = UINT64_MAX, .epoch = epoch, .now = 1000,
+	                  .env = { .ctx = a, .wall_us = wall_us, .cpu_ms = cpu_ms } };
 	item_build_init(&a->build);
 	events_open(a);
 	for (size_t i = 0; i < EVENTS_MAX; i++)
@@ -166,10 +151,10 @@ static void end(struct aa *a)
 
 static void write_all(struct aa *a)
 {
-	now_ms += 1000;
+	a->now += 1000;
 	for (events_tick(a); cat.done != NULL; events_tick(a)) {
 		answer(RESULT_OK, true);
-		now_ms += 1000;
+		a->now += 1000;
 	}
 }
 
@@ -205,7 +190,6 @@ TEST(a_row_matches_the_golden_file)
 	struct buf text = { 0 };
 	struct aa a;
 
-	now_ms = 1000;
 	begin(&a, 1);
 	leads(&a, 5);
 	leads(&a, 6);
@@ -244,7 +228,7 @@ TEST(a_write_without_an_answer_is_repeated_in_place)
 	begin(&a, 1);
 	write_all(&a);
 	events_say(&a, "away", "a", "node a does not answer");
-	now_ms += 1000;
+	a.now += 1000;
 	events_tick(&a);
 	answer(RESULT_UNKNOWN, true);
 	events_say(&a, "back", "a", "node a answers again");
@@ -316,14 +300,9 @@ TEST(only_the_newest_stay)
 	forget_all();
 }
 
-/* Time passes for an autoadmin whose home has no findings. */
 static void pass(struct aa *a, uint64_t ms)
 {
-	static char home[] = "t/golden";
-	static struct daemon d = { .home = home };
-
-	a->d = &d;
-	now_ms += ms;
+	a->now += ms;
 	troubles_tick(a);
 	write_all(a);
 }

@@ -10,6 +10,7 @@ static struct aa_node node[3];
 static void start(void)
 {
 	a = mem_new(sizeof *a);
+	a->now = 1000;
 	for (uint32_t i = 0; i < 3; i++)
 		node[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .asked_at = 1, .a = a };
 }
@@ -81,12 +82,12 @@ TEST(the_answer_to_a_command_stays_until_a_status_that_was_asked_for_later)
 	struct aa_partition p = { .group = 7, .nmembers = 3, .member = { 1, 2, 3 } };
 
 	start();
-	node[0].asked_at = clock_ms();
+	node[0].asked_at = a->now;
 	replicas_told_new(&node[0], 9, &p, true);
 	reports(0, 1, 1, 10);                    /* asked for before the group was there */
 	CHECK_INT(who(7), 1);
 	CHECK_INT(replicas_on(&node[0], 7)->leading, 2);
-	node[0].asked_at = clock_ms() + 1;
+	node[0].asked_at = a->now + 1;
 	reports(0, 1, 1, 10);
 	CHECK_INT(who(7), 0);
 	replicas_told_dropped(&node[0], 1);

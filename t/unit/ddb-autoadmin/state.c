@@ -4,8 +4,7 @@
 
 #define JOBS_MAX 64
 
-static struct daemon d;
-static struct aa aa, *const a = &aa;
+static struct aa *a;
 
 struct change {
 	const char *table;                       /* "": the change needs a write of its own */
@@ -18,25 +17,17 @@ struct change {
 
 static void start(void)
 {
-	d = (struct daemon){ .open = false };
-	aa = (struct aa){ .d = &d, .active = true, .loaded = true, .epoch = 1, .counters = { .version = 10 } };
-	uv_loop_init(&d.loop);
-	LIST_INIT(&a->calls);
-	TAILQ_INIT(&a->awaits);
-	a->jobs_end = &a->jobs;
-	a->hasher = key_hasher_new();
-	item_build_init(&a->build);
+	static const struct cluster no_nodes;
+
+	a = core_new(&(struct core_env){ .ctx = NULL }, &(struct core_options){ .cluster = &no_nodes }, 1000);
+	a->active = a->loaded = true;
+	a->epoch = 1;
+	a->counters.version = 10;
 }
 
 static void stop(void)
 {
-	a->stopping = true;
-	state_abandon(a);
-	cat_stop(a);
-	uv_run(&d.loop, UV_RUN_DEFAULT);
-	CHECK_INT(uv_loop_close(&d.loop), 0);
-	key_hasher_free(a->hasher);
-	item_build_fini(&a->build);
+	core_free(a);
 }
 
 /* Writes of the catalogue that have begun, the present one included. */

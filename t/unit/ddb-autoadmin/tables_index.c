@@ -102,7 +102,7 @@ static const char *numbered(const char *definition, const char *before)
 	struct table t;
 
 	CHECK(table_init(&t, new));
-	if (tables_index_number(&t, old, FORMAT_LEVEL_LAST))
+	if (tables_index_number(&t, old, FORMAT_LEVEL_LAST, 0))
 		text = text_of(t.definition);
 	table_fini(&t);
 	free((void *)new.p);
@@ -314,7 +314,7 @@ static const char *after(struct aa_table *t, uint32_t id)
 	item_build_init(&b);
 	tables_index_step(t, index_set_of(&t->indexes, id), &step);
 	CHECK_INT(tables_change(&b, t->t.definition, item_build_view(&step), 9, &new), RESULT_OK);
-	if (tables_index_number(&new, t->t.definition, FORMAT_LEVEL_LAST))
+	if (tables_index_number(&new, t->t.definition, FORMAT_LEVEL_LAST, 0))
 		text = text_of(new.definition);
 	table_fini(&new);
 	item_build_fini(&step);

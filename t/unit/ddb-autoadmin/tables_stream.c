@@ -58,7 +58,7 @@ static void become_at(struct table *t, const char *label, unsigned level)
 	cat_u64(old, "IndexVersion", &told);
 	table_fini(t);
 	*t = table(version + 1, label, streams.raw, told);
-	CHECK(tables_index_number(t, old, level));
+	CHECK(tables_index_number(t, old, level, clock_wall_us() / 1000));
 	free((void *)old.p);
 }
 

@@ -1,0 +1,109 @@
+/*
+ * core: the control plane without I/O.  It elects the active autoadmin, keeps the catalogue, and decides where replicas
+ * live.  Source: DESIGN in this folder.
+ * Does not: know sockets, threads, files or clocks, or draw random numbers.  It runs over struct core_env, which the
+ * program (host.c) and the simulator (t/sim) supply.  Any number of instances can live in one process.
+ *
+ * Order of a turn: any number of core_request, core_answer, core_peer_up, core_peer_down and core_tick; then
+ * core_flush.  No function of the env may call into the core.
+ *
+ * Each call says what time it is, in milliseconds of a monotonic clock.  Every interval and deadline is measured on
+ * that clock, so a host that wants the core to act ten times as fast gives it a clock that runs ten times as fast.
+ */
+#ifndef AUTOADMIN_CORE_H
+#define AUTOADMIN_CORE_H
+
+#include "base/bytes.h"
+#include "cluster/cluster.h"
+#include "proto/throughput_limits.h"
+
+#define CORE_TICK_MS 50
+#define CORE_STREAM_MS_MAX (24u * 3600000)
+
+struct aa;
+
+enum core_peer_kind { CORE_NODE, CORE_MEMDS, CORE_GAC };
+
+enum core_outcome {
+	CORE_ANSWERED,
+	CORE_UNSENT, /* the request never left: it was certainly not carried out */
+	CORE_LOST,   /* the connection broke or the deadline passed: it may have been carried out */
+};
+
+/* What the host does for the core.  Strings and bodies are valid only during the call. */
+struct core_env {
+	void *ctx;
+	/*
+	 * Connect to one of n addresses, and reconnect until hangup.  Tell every change with core_peer_up and
+	 * core_peer_down.  The core numbers its peers from 1 and uses no number twice.  False: the address is
+	 * malformed.
+	 */
+	bool (*dial)(void *ctx, uint32_t peer, enum core_peer_kind kind, char *const *addrs, size_t n);
+	void (*hangup)(void *ctx, uint32_t peer); /* calls that are outstanding must still be ended */
+	/*
+	 * Send a request to a peer that is up.  Requests to one peer arrive in order.  The host ends the call with one
+	 * core_answer, at deadline_ms at the latest.  False: nothing was sent, and no core_answer follows.
+	 */
+	bool (*call)(void *ctx, uint32_t peer, uint64_t call, unsigned type, struct bytes body, uint64_t deadline_ms);
+	/* Answer a core_request; dropped if the connection is gone. */
+	void (*reply)(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+	uint64_t (*wall_us)(void *ctx); /* since 1970; may jump.  For timestamps and the retention of streams */
+	/* CPU time used so far: the core spaces out work that is expensive.  A constant makes all work free. */
+	uint64_t (*cpu_ms)(void *ctx);
+	/* memds has a newer list of the nodes with tls: addresses (list of msg_node); keep it for the next start. */
+	void (*nodes_discovered)(void *ctx, struct bytes nodes);
+};
+
+struct core_options {
+	/* The cluster file: id, region, nodes, memds and gac are used.  It must outlive the core, as must home. */
+	const struct cluster *cluster;
+	const char *home; /* relative unix: addresses are below it */
+	/* Names this autoadmin in the lease.  A restarted one with the same number need not wait for its old lease. */
+	uint64_t owner;
+	uint64_t lease_ms;
+	uint64_t await_ms;     /* the answer to a change of a table waits at most this long for the table to be ready */
+	uint64_t replace_ms;   /* a node that is down for longer is given up; 0: never */
+	uint64_t split_bytes;  /* larger partitions are split; 0: never */
+	uint64_t split_hot_ms; /* partitions that are hot for this long are split; 0: never */
+	uint64_t stream_ms;    /* the stream of a deleted table can be read for this long */
+	bool one_partition;    /* new tables and indexes have one partition, whatever their throughput */
+	struct throughput_limits figures;
+};
+
+void core_options_default(struct core_options *o); /* all but cluster, home and owner */
+
+/* Copies env and options, and dials the nodes, memds and gac. */
+struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now);
+/* Refuse the changes that have not begun, so that their clients can ask another autoadmin.  core_free follows. */
+void core_stop(struct aa *a, uint64_t now);
+/* Between any two calls.  Sends nothing and hangs nothing up; the host forgets the peers and outstanding calls. */
+void core_free(struct aa *a);
+
+struct core_client {
+	uint64_t conn;   /* for reply */
+	bool is_node;    /* only nodes may send MSG_join */
+	uint32_t number; /* of the node, as its certificate says; 0: it has shown none */
+};
+
+/* MSG_admin or MSG_join.  Returns NULL, or why the connection is to be dropped. */
+const char *core_request(struct aa *a, const struct core_client *from, uint64_t rid, unsigned type, struct bytes body,
+                         uint64_t now);
+/*
+ * End a call.  type and body are those of the answer, else 0 and empty.  When a connection breaks, core_peer_down comes
+ * first.  A call that has already ended is ignored.
+ */
+void core_answer(struct aa *a, uint64_t call, enum core_outcome outcome, unsigned type, struct bytes body,
+                 uint64_t now);
+/* incarnation: of a node, else 0.  version: of the protocol that the connection speaks. */
+void core_peer_up(struct aa *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now);
+void core_peer_down(struct aa *a, uint32_t peer, uint64_t now);
+
+void core_tick(struct aa *a, uint64_t now);  /* does nothing before core_tick_at */
+uint64_t core_tick_at(const struct aa *a);   /* at most CORE_TICK_MS away; any event may make it earlier */
+void core_flush(struct aa *a, uint64_t now); /* end of a turn: act on what the turn's events have changed */
+
+/* The epoch of the lease, if this autoadmin holds it at `now` and has read the catalogue; else 0. */
+uint64_t core_epoch(const struct aa *a, uint64_t now);
+void core_metrics(struct aa *a, struct buf *out, uint64_t now);
+
+#endif
