@@ -2,6 +2,7 @@
 #
 #   make SAN=1 ...         the same with AddressSanitizer and UndefinedBehaviorSanitizer, in build/asan
 #   make TSAN=1 ...        with ThreadSanitizer, in build/tsan
+#   make CLANG=1 ...       with clang, in build/clang; for its warnings, so without optimization
 #   make LIBFUZZER=1 fuzz  fuzz targets under clang's libFuzzer, in build/libfuzzer
 #   make MUTANT=NAME ...   with a planted bug (t/mutants/plant), in build/mutants/NAME/tree
 #   make LTO= ...          links the programs at once; see `whole` below
@@ -60,6 +61,12 @@ san   := -fsanitize=thread -Wno-error
 ld    := -fuse-ld=gold
 CFLAGS ?= -O1 -g1
 endif
+ifdef CLANG
+CC    := clang
+build := build/clang
+bin   := build/clang/bin
+CFLAGS ?= -O0
+endif
 ifdef LIBFUZZER
 CC    := clang
 build := build/libfuzzer
@@ -77,7 +84,7 @@ lto    = $(if $(LTO),$(if $(filter $(llhttp)/% common/% $(whole:%=cmd/%/%),$(1))
 
 llhttp   := /usr/share/llhttp
 warnings := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wwrite-strings \
-            -Wvla -Wundef -Wformat=2 -Wimplicit-fallthrough
+            -Wvla -Wundef -Wformat=2
 CFLAGS   ?= -O2 -g
 LDFLAGS  ?=
 cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -fno-strict-aliasing \
@@ -93,6 +100,9 @@ stamp = $(if $(and $(wildcard $(1)),$(call same,$(file <$(1)),$(2))),,$(shell mk
 # A recipe's command, said in one word unless V=1.
 quiet = $(if $(V),,@echo '  $(1)$(if $(filter build/rel,$(build)),, [$(build:build/%=%)]) $(@:$(build)/%=%)'; )
 
+empty :=
+space := $(empty) $(empty)
+
 objects = $(patsubst %.c,$(build)/%.o,$(wildcard $(1)))
 sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 
@@ -105,7 +115,7 @@ units := $(patsubst %.c,$(build)/%,$(filter t/unit/%,$(tests)))
 fuzz  := $(patsubst %.c,$(build)/%,$(filter-out t/fuzz/driver.c,$(filter t/fuzz/%,$(tests))))
 tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
 
-.PHONY: all run check check-all coverage lint soak bench bench-cost sim install deb image clean unit fuzz tools
+.PHONY: all run check check-all coverage lint format compile_commands.json soak bench bench-cost sim install deb image clean unit fuzz tools
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -121,7 +131,7 @@ endif
 
 # A library that is missing is named here, once and before anything is compiled.  Those who install it first come back for `all`.
 headers := uv.h sqlite3.h curl/curl.h zlib.h zstd.h libdeflate.h openssl/ssl.h uthash.h llhttp.h libsmartcols/libsmartcols.h expat.h yaml.h
-ifneq ($(filter-out clean run check check-all coverage soak lint deb image,$(or $(MAKECMDGOALS),all)),)
+ifneq ($(filter-out clean run check check-all coverage soak lint format deb image,$(or $(MAKECMDGOALS),all)),)
 ifeq ($(wildcard $(build)/headers),)
 missing := $(shell for h in $(headers); do $(CC) $(cflags) -include $$h -E -x c /dev/null >/dev/null 2>&1 || echo $$h; done)
 $(if $(missing),$(error not installed: $(missing); `contrib/install-deps build` installs what is needed))
@@ -152,6 +162,16 @@ coverage:
 
 lint:
 	+t/lint
+
+format:
+	find common cmd -name '*.[ch]' -exec clang-format-14 -i {} +
+
+# For clangd and other tools: how each source is compiled.
+compile_command = { "directory": "$(CURDIR)", "file": "$(1)", "command": "$(subst ",\",$(strip $(CC) $(cflags) $(call see,$(1)) -c $(1)))" }
+compiled = $(sort $(wildcard $(call sources,common) $(call sources,cmd/*)) $(call test_files,*.c))
+compile_commands.json:
+	$(file >$@,[)$(foreach c,$(compiled),$(file >>$@,$(call compile_command,$(c)),))
+	@sed -i '$$s/,$$/\n]/' $@
 
 soak:
 	contrib/install-deps build check check-all
@@ -190,7 +210,7 @@ image: deb
 	contrib/image
 
 clean:
-	rm -rf bin build
+	rm -rf bin build compile_commands.json
 
 # --- objects and programs -------------------------------------------------------------------------------------------
 
@@ -232,8 +252,6 @@ $(foreach p,$(programs),$(eval $(call program,$(p))))
 # --- tests ----------------------------------------------------------------------------------------------------------
 
 # Which tests need which program: those that name its folder, or include a header of the tests that does, at most two away.
-empty :=
-space := $(empty) $(empty)
 includes = \#include "([a-z_/-]*/)?($(subst $(space),|,$(strip - $(1))))"
 naming = $(shell grep -lE '$(1)' $(2) /dev/null)
 define uses

@@ -54,6 +54,12 @@ def lint(_: Depth) -> Plan:
     return Plan([Job("lint", "lint", ["t/lint"], computes=True)], PROGRAMS, needs_npm=True)
 
 
+def clang(_: Depth) -> Plan:
+    programs = [f"build/clang/bin/{path.parent.name}" for path in files("cmd/*/main.c")]
+    run = 'for p; do "$p" --version >/dev/null || exit; done; echo 1..1; echo ok 1 the programs build with clang, and start'
+    return Plan([Job("clang", "clang", ["sh", "-c", run, "sh", *programs], computes=True)], programs)
+
+
 def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
     # A check rolls the same dice each time; without SEED a test takes new ones (t/unit/seed.h).
     env = {} if depth == Depth.SOAK else {"SEED": os.environ.get("SEED", "1")}
@@ -139,6 +145,7 @@ def terraform(_: Depth) -> Plan:
 
 FAMILIES = [
     Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)"),
+    Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
     Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
            "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
     Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
