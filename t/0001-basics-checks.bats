@@ -265,6 +265,16 @@ house() {
 	run -0 "$DDB_ROOT/t/includes" .
 }
 
+@test "a header that declares a function of another layer is found" {
+	house
+	printf 'int exec_get(void)\n{\n}\n' >>cmd/ddb-node/service/exec.c
+	echo 'int exec_get(void);' >cmd/ddb-node/service/service.h
+	run -0 "$DDB_ROOT/t/includes" .
+	echo 'int exec_get(void); /* from above */' >cmd/ddb-node/replica/replica.h
+	run -1 "$DDB_ROOT/t/includes" .
+	assert_output 'cmd/ddb-node/replica/replica.h declares exec_get, which belongs to cmd/ddb-node/service/exec.c'
+}
+
 @test "a folder that is too large or not in the table is found, and so is a header that hides another one" {
 	house
 	touch common/net/more{1..23}.{c,h}
