@@ -3,12 +3,12 @@
 #include <stdlib.h>
 
 #include "agent/agent_impl.h"
+#include "agent/health.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cmd.h"
-#include "run/health.h"
 
 #define LOOK_MS 2000          /* how often it looks which tables are archived or restored */
 #define PRUNE_MS 3600000      /* how often it deletes what no restore needs any more */
@@ -25,7 +25,7 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 	static const char *const follow[] = { "push", "--follow", NULL };
 	struct agent *g = arg;
 	struct msg_admin_done m;
-	bool recovery = g->a.everything;
+	bool recovery = g->a.archives_all;
 	struct agent_closed *closed = NULL;
 	size_t n = 0;
 	struct cur c;
@@ -45,11 +45,11 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 		if (restoring) {
 			MEM_PUSH(closed, n, (struct agent_closed){ id, name });
 		} else {
-			agent_know_table(g, id, name);
+			agent_remember_table(g, id, name);
 		}
 		recovery |= !restoring;
 	}
-	agent_fill(g, closed, n);
+	agent_queue_restores(g, closed, n);
 	free(closed);
 	if (recovery)
 		job_start(g->jobs, follow);
@@ -93,7 +93,7 @@ static void on_end(uv_prepare_t *p)
 {
 	struct agent *g = p->data;
 
-	if (job_over(g->jobs)) {
+	if (job_all_ended(g->jobs)) {
 		uv_prepare_stop(p);
 		daemon_end(&g->d, DDB_EXIT_DONE);
 	}
@@ -106,7 +106,7 @@ static void drain(void *arg)
 	uv_timer_stop(&g->look);
 	uv_timer_stop(&g->prune);
 	uv_timer_stop(&g->mend);
-	job_stop(g->jobs);
+	job_stop_all(g->jobs);
 	uv_prepare_start(&g->end, on_end);
 }
 
@@ -132,7 +132,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
-	agent_go_on(g);
+	agent_resume_jobs(g);
 	daemon_ready(&g->d);
 	return daemon_run(&g->d, drain, g);
 }

@@ -8,9 +8,9 @@
 #include "cmd.h"
 #include "format/backup.h"
 #include "format/object.h"
-#include "push/mend.h"
 #include "push/push.h"
-#include "run/mark.h"
+#include "push/repair.h"
+#include "run/sentinel.h"
 
 #define SYSTEM_READ_MS 10000 /* DeleteTable waits for such a backup, and has half a minute */
 
@@ -19,20 +19,20 @@ static int fulfil(struct archive *a, struct job_state *r)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char name[TABLE_NAME_MAX + 1];
-	struct push p = { .reach = 0 };
+	struct push p = { .watermark = 0 };
 	uint64_t time = 0;
 	int code, lock;
 
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(is));
 	lock = push_lock(a, name);
 	code = push_begin(a, name, &p);
-	if (code == 0 && p.place.table.id != object_u64(r->asked, "Table")) {
+	if (code == 0 && p.location.table.id != object_u64(r->asked, "Table")) {
 		log_err("table %s was deleted, and made anew", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
-		code = mend_table(a, &p, &time,
-		                  bytes_is(object_bytes(r->asked, "Type"), "SYSTEM") ? SYSTEM_READ_MS : 0);
+		code = repair_table(a, &p, &time,
+		                    bytes_is(object_bytes(r->asked, "Type"), "SYSTEM") ? SYSTEM_READ_MS : 0);
 	if (code == 0)
 		code = backup_done(r, time, push_newest(&p));
 	push_end(&p);
@@ -45,13 +45,13 @@ static int conclude(struct archive *a, const char *id, struct job_state *r)
 {
 	int code = fulfil(a, r);
 
-	for (unsigned i = 1; i < MEND_TRIES && code == DDB_EXIT_IO; i++) {
-		rpc_rest(a->link, i * MEND_AGAIN_MS);
+	for (unsigned i = 1; i < REPAIR_TRIES && code == DDB_EXIT_IO; i++) {
+		rpc_rest(a->link, i * REPAIR_RETRY_MS);
 		code = fulfil(a, r);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
-		backup_lose(a, id, log_last_error());
-	return code == 0 ? backup_regain(a, id) : code;
+		backup_mark_lost(a, id, log_last_error());
+	return code == 0 ? backup_unmark_lost(a, id) : code;
 }
 
 static int ask(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
@@ -62,7 +62,7 @@ static int ask(struct archive *a, const char *table, const char *name, char id[J
 	int code;
 
 	if (r == RESULT_OK) {
-		code = backup_ask(a, bytes_str(name), m.body, "USER", id);
+		code = backup_create(a, bytes_str(name), m.body, "USER", id);
 	} else {
 		log_err("table %s: %.*s", table, BYTES_ARG(m.text));
 		code = r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
@@ -99,13 +99,13 @@ int cmd_backup(int argc, char **argv)
 	snprintf(id, sizeof id, "%s", wanted != NULL ? wanted : "");
 	code = archive_open(&a, &o);
 	if (code == 0)
-		mark_keep(&a, mark);
+		sentinel_ensure(&a, mark);
 	if (code == 0 && wanted == NULL)
 		code = ask(&a, argv[i], name != NULL ? name : argv[i], id);
 	if (code == 0)
 		code = job_state_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)
-		code = give_up != NULL ? backup_lose(&a, id, give_up) : conclude(&a, id, &r);
+		code = give_up != NULL ? backup_mark_lost(&a, id, give_up) : conclude(&a, id, &r);
 	if (code == 0 && wanted == NULL)
 		code = out_write(bytes_str(strcat(id, "\n")));
 	job_state_close(&r);

@@ -119,7 +119,7 @@ static int cat_group(struct cat *c, const struct inventory *i, const struct inve
 {
 	bool over = false;
 	size_t s = 0;
-	int code = c->from > 0 ? inventory_later(&c->a, i, g, 0, c->from - 1, &s) : 0;
+	int code = c->from > 0 ? inventory_segment_after(&c->a, i, g, 0, c->from - 1, &s) : 0;
 
 	for (s -= s > 0; s < g->segments && code == 0 && !over; s++)
 		code = cat_segment(c, i, g, s, &over);

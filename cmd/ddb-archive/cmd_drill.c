@@ -19,12 +19,12 @@
 struct drill {
 	struct archive a;
 	struct cron cron;
-	uint64_t seed, dice;
+	uint64_t seed, prng;
 	uint64_t *table; /* that can be restored */
 	size_t tables;
-	uint64_t floor, reach; /* of the one that is chosen */
+	uint64_t floor, watermark; /* of the one that is chosen */
 	uint64_t time;
-	struct tally restored;
+	struct naive_restore_tally restored;
 };
 
 /* Each table is as likely as any other, though their number is known only at the end. */
@@ -32,13 +32,13 @@ static int take(void *arg, struct inventory *i)
 {
 	struct drill *d = arg;
 
-	if (i->floor == 0 || i->reach < i->floor || prng_roll(&d->dice) % ++d->tables != 0)
+	if (i->floor == 0 || i->watermark < i->floor || prng_roll(&d->prng) % ++d->tables != 0)
 		return 0;
 	if (d->table == NULL)
 		d->table = mem_new(sizeof *d->table);
 	*d->table = i->table;
 	d->floor = i->floor;
-	d->reach = i->reach;
+	d->watermark = i->watermark;
 	return 0;
 }
 
@@ -46,14 +46,14 @@ static int add(void *arg, struct bytes item)
 {
 	struct drill *d = arg;
 
-	naive_restore_add(&d->restored, item);
-	cron_show(&d->cron, "drill: %" PRIu64 " items", d->restored.items);
-	return cron_over(&d->cron) ? DDB_EXIT_INCOMPLETE : 0;
+	naive_restore_tally_item(&d->restored, item);
+	cron_progress(&d->cron, "drill: %" PRIu64 " items", d->restored.items);
+	return cron_must_stop(&d->cron) ? DDB_EXIT_INCOMPLETE : 0;
 }
 
 static int compare(struct drill *d, const struct inventory *i, const struct pitr *p)
 {
-	struct tally wanted;
+	struct naive_restore_tally wanted;
 	struct buf when = { 0 };
 	int code = 0;
 
@@ -86,7 +86,7 @@ static int run(struct drill *d, char *const *tables, size_t n)
 
 	if (code != 0 || d->table == NULL)
 		return code; /* nothing is archived, so nothing can be wrong */
-	d->time = d->floor + prng_roll(&d->dice) % (d->reach - d->floor + 1);
+	d->time = d->floor + prng_roll(&d->prng) % (d->watermark - d->floor + 1);
 	code = inventory_read(&d->a, *d->table, &i);
 	if (code == 0)
 		code = inventory_times(&d->a, &i);
@@ -123,7 +123,7 @@ int cmd_drill(int argc, char **argv)
 	if (getrandom(&d.seed, 4, 0) != 4)
 		abort();
 	i = opt_parse(&usage, argc, argv);
-	d.dice = prng_seed(d.seed);
+	d.prng = prng_seed(d.seed);
 	code = archive_open(&d.a, &o);
 	if (code == 0)
 		code = cron_begin(&d.cron, &d.a, "drill", CRON_READ, &when);

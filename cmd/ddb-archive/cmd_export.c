@@ -66,7 +66,7 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 		code = DDB_EXIT_USAGE;
 	item_build_close(&b);
 	if (code == 0)
-		code = job_state_ask(a, EXPORT_KIND, id, &b);
+		code = job_state_create(a, EXPORT_KIND, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
 	return code;
@@ -132,12 +132,12 @@ int cmd_export(int argc, char **argv)
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
-	if (code == 0 && i < argc && q.bucket != NULL && !job_state_is_there(&a, EXPORT_KIND, id))
+	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
 		code = ask(&a, &q, id);
 	if (code == 0)
 		code = job_state_open(&a, EXPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done         ? job_state_told(&r)
+		code = r.is_done         ? job_state_result(&r)
 		       : give_up != NULL ? job_state_give_up(&r, give_up)
 		                         : export_run(&r, &o);
 	if (code == 0 && i < argc) /* not for the agent, which has no use for it */

@@ -98,7 +98,7 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 		item_build_name(&b, BYTES_LIT("FilesNeeded")), item_build_bool(&b, true);
 		object_put_u64(&b, "Started", clock_wall_us() / 1000);
 		item_build_close(&b);
-		code = job_state_ask(a, IMPORT_KIND, id, &b);
+		code = job_state_create(a, IMPORT_KIND, id, &b);
 	}
 	item_build_fini(&definition);
 	item_build_fini(&b);
@@ -157,12 +157,12 @@ int cmd_import(int argc, char **argv)
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
-	if (code == 0 && whole && !job_state_is_there(&a, IMPORT_KIND, id))
+	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
 		code = ask(&a, &q, id);
 	if (code == 0)
 		code = job_state_open(&a, IMPORT_KIND, id, &r);
 	if (code == 0)
-		code = r.is_done         ? job_state_told(&r)
+		code = r.is_done         ? job_state_result(&r)
 		       : give_up != NULL ? restore_give_up_import(&r, give_up)
 		                         : import_run(&r, &o);
 	job_state_close(&r);

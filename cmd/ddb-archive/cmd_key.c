@@ -44,7 +44,7 @@ static int tell(const struct archive_options *o, const char *path)
 	with.key_file = path;
 	code = archive_open(&a, &with);
 	if (code == 0) {
-		r = repo_note_key(a.repo);
+		r = repo_announce_key(a.repo);
 		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
 	}
 	if (code == 0) {

@@ -7,7 +7,7 @@
 #include "format/chain.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
-#include "format/loss.h"
+#include "format/lost_range.h"
 #include "format/object.h"
 #include "run/report.h"
 
@@ -30,7 +30,7 @@ static int show_table(struct list *l, const struct inventory *i)
 	                  (const struct report_value[]){
 				  { .name = "table", .text = i->name },
 				  { .name = "from", REPORT_TIME, .number = i->floor },
-				  { .name = "to", REPORT_TIME, .number = i->floor > 0 ? i->reach : 0 },
+				  { .name = "to", REPORT_TIME, .number = i->floor > 0 ? i->watermark : 0 },
 				  { .name = "size", REPORT_BYTES, .number = i->bytes },
 				  { .name = "partitions", REPORT_NUMBER, .number = i->groups },
 				  { .name = "snapshots", REPORT_NUMBER, .number = snapshots },
@@ -136,7 +136,7 @@ struct losses {
 	const char *table;
 };
 
-static int show_loss(void *arg, const struct loss *loss)
+static int show_loss(void *arg, const struct lost_range *loss)
 {
 	const struct losses *of = arg;
 
@@ -163,7 +163,8 @@ static int show(void *arg, struct inventory *i)
 		code = l->segments    ? show_segments(l, i, &i->group[g])
 		       : l->snapshots ? show_snapshots(l, i, &i->group[g])
 		                      : show_gaps(l, i, &i->group[g]);
-	return code == 0 && l->gaps ? loss_each(&l->a, i->table, show_loss, &(struct losses){ l, i->name }) : code;
+	return code == 0 && l->gaps ? lost_range_each(&l->a, i->table, show_loss, &(struct losses){ l, i->name })
+	                            : code;
 }
 
 int cmd_list(int argc, char **argv)

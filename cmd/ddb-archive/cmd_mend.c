@@ -3,8 +3,8 @@
 #include "base/log.h"
 #include "cmd.h"
 #include "format/inventory.h"
-#include "push/mend.h"
-#include "run/live.h"
+#include "push/repair.h"
+#include "run/control_plane.h"
 
 struct mending {
 	struct archive a;
@@ -15,16 +15,16 @@ struct mending {
 static int mend_one(void *arg, struct inventory *i)
 {
 	struct mending *m = arg;
-	enum live_there there = live_table(&m->a, i->name, i->table);
-	int code = there == LIVE_THERE ? mend_named(&m->a, i->name) : 0;
+	enum control_plane_presence there = control_plane_table(&m->a, i->name, i->table);
+	int code = there == CONTROL_PLANE_PRESENT ? repair_by_name(&m->a, i->name) : 0;
 	size_t lost = 0;
 
-	if (there == LIVE_UNKNOWN) {
+	if (there == CONTROL_PLANE_UNKNOWN) {
 		log_err("table %s: a new snapshot needs the cluster, which does not answer", i->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	if (code == 0 && m->backups)
-		code = mend_backups(&m->a, i->table, true, &lost);
+		code = repair_backups(&m->a, i->table, true, &lost);
 	if (m->code == 0)
 		m->code = code == 0 && lost > 0 ? DDB_EXIT_NEGATIVE : code;
 	return 0;
@@ -33,7 +33,7 @@ static int mend_one(void *arg, struct inventory *i)
 static int mend_followed(void *arg, const char *name, uint64_t id)
 {
 	struct mending *m = arg;
-	int code = mend_named(&m->a, name);
+	int code = repair_by_name(&m->a, name);
 
 	(void)id;
 	m->code = m->code == 0 ? code : m->code;
@@ -58,8 +58,8 @@ int cmd_mend(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code = archive_open(&m.a, &o);
 
-	if (code == 0 && i == argc && !m.backups && !m.a.everything)
-		code = live_archived(&m.a, mend_followed, &m);
+	if (code == 0 && i == argc && !m.backups && !m.a.archives_all)
+		code = control_plane_pitr_tables(&m.a, mend_followed, &m);
 	else if (code == 0)
 		code = inventory_each(&m.a, argv + i, (size_t)(argc - i), mend_one, &m);
 	archive_close(&m.a);

@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/health.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "cmd.h"
 #include "format/archive.h"
-#include "run/health.h"
 
 #define RETRY_MS 2000 /* whoever asks wants to know soon */
 
@@ -60,7 +60,7 @@ int cmd_probe(int argc, char **argv)
 	code = archive_open(&a, &o);
 	if (code == 0) {
 		r = repo_probe(a.repo);
-		repo_about(a.repo, &about);
+		repo_describe(a.repo, &about);
 		code = out_write(buf_view(&about));
 		if (r != REPO_OK)
 			code = archive_failed(&a, "probe", r);

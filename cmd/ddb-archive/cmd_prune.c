@@ -23,9 +23,9 @@
 #include "format/object.h"
 #include "format/retention.h"
 #include "format/watermark.h"
+#include "prune/purge.h"
+#include "run/control_plane.h"
 #include "run/cron.h"
-#include "run/live.h"
-#include "run/purge.h"
 #include "run/report.h"
 
 #define DAY_US 86400000000u
@@ -65,7 +65,7 @@ static int end_of(struct prune *p, const struct inventory_group *g, uint64_t fro
 
 	while (begin < g->segments && g->segment[begin].first < from)
 		begin++;
-	code = inventory_later(&p->a, p->i, g, begin, time, &s);
+	code = inventory_segment_after(&p->a, p->i, g, begin, time, &s);
 	if (code == 0 && (s < g->segments || s > begin))
 		code = inventory_segment_times(&p->a, p->i, g, s < g->segments ? s : s - 1, &t);
 	*next = t.last + 1;
@@ -100,7 +100,7 @@ static int keep_parent(struct prune *p, const struct inventory_group *g, uint64_
 	if (parent == NULL)
 		return 0;
 	time = time < l.time ? time : l.time;
-	s = inventory_at(parent, time);
+	s = inventory_snapshot_at(parent, time);
 	if (s == NULL)
 		code = keep_parent(p, parent, time);
 	if (code == 0)
@@ -113,7 +113,7 @@ static int keep_parent(struct prune *p, const struct inventory_group *g, uint64_
 /* What a restore of the backup needs. */
 static int retention_backup(struct prune *p, const struct inventory_group *g, const struct retention_backup *b)
 {
-	const struct inventory_snapshot *s = inventory_at(g, b->time);
+	const struct inventory_snapshot *s = inventory_snapshot_at(g, b->time);
 	const struct retention_range *range = s != NULL ? retention_of(&p->keep, g->group, s->slot) : NULL;
 	struct lineage l;
 	uint64_t next;
@@ -132,7 +132,7 @@ static int retention_backup(struct prune *p, const struct inventory_group *g, co
 static int keep_group(struct prune *p, const struct inventory_group *g, const struct retention_backup *backup,
                       size_t backups, bool ends)
 {
-	const struct inventory_snapshot *s = inventory_at(g, p->limit);
+	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
 	int code = 0;
 
 	if (!ends) {
@@ -199,7 +199,7 @@ static void choose(struct prune *p, const struct inventory_group *g)
 /* What is older may go only if the snapshot that takes its place is sound.  That is read once for each that does so. */
 static int check_first(struct prune *p, const struct inventory_group *g)
 {
-	const struct inventory_snapshot *s = inventory_at(g, p->limit);
+	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
 	struct buf raw = { 0 };
 	int code = 0;
 
@@ -230,7 +230,7 @@ static void choose_rest(struct prune *p)
 	const struct {
 		const char *dir;
 		uint64_t time;
-	} times[] = { { "reach", p->i->told }, { "floor", p->i->floor }, { "pruned", p->now } };
+	} times[] = { { "reach", p->i->own_watermark }, { "floor", p->i->floor }, { "pruned", p->now } };
 	char *dir = archive_table(&p->a, p->i->table);
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
@@ -352,8 +352,8 @@ static int carry_out(struct prune *p)
 	int code = note(p), looked;
 
 	for (; n < p->names && code == 0; n++) {
-		cron_show(&p->cron, "%s: %zu of %zu objects", p->i->name, n, p->names);
-		if (p->left == 0 || cron_over(&p->cron)) {
+		cron_progress(&p->cron, "%s: %zu of %zu objects", p->i->name, n, p->names);
+		if (p->left == 0 || cron_must_stop(&p->cron)) {
 			code = DDB_EXIT_INCOMPLETE;
 			break;
 		}
@@ -408,8 +408,8 @@ static int one(void *arg, struct inventory *i)
 	within = period(p, &created);
 	p->limit = p->present > within ? p->present - within : 0;
 	p->floor = p->bytes = 0;
-	end = i->reach > 0 ? i->reach : created;
-	ends = end < p->limit && live_table(&p->a, i->name, i->table) == LIVE_GONE;
+	end = i->watermark > 0 ? i->watermark : created;
+	ends = end < p->limit && control_plane_table(&p->a, i->name, i->table) == CONTROL_PLANE_GONE;
 	if (code == 0 && !p->dry)
 		code = purge_table(&p->a, &p->cron, i, &p->left);
 	if (code == 0)
@@ -511,7 +511,7 @@ static int find_present(struct prune *p)
 	for (size_t i = 0; i < n; i++)
 		end = all[i].followed && all[i].time > end ? all[i].time : end;
 	free(all);
-	p->present = end > 0 && end + DAY_US < p->now && live_is_up(&p->a) ? end : p->now;
+	p->present = end > 0 && end + DAY_US < p->now && control_plane_is_up(&p->a) ? end : p->now;
 	if (p->present < p->now)
 		log_warn("prune: the archive ends %" PRIu64
 		         " days before this host's clock, so retention counts from its end; check the clock, "
@@ -559,7 +559,7 @@ int cmd_prune(int argc, char **argv)
 	if (code == 0 && max_bytes > 0 && !p.dry)
 		code = shrink(&p, argv + i, (size_t)(argc - i), max_bytes);
 	if (code == 0 && !p.dry)
-		code = purge_reach(&p.a, &p.cron, &p.left);
+		code = purge_watermarks(&p.a, &p.cron, &p.left);
 	if (code == 0)
 		warn_of_versions(&p);
 	code = cron_end(&p.cron, code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code);

@@ -5,16 +5,16 @@
 #include "cmd.h"
 #include "push/follow.h"
 #include "push/push.h"
+#include "run/control_plane.h"
 #include "run/cron.h"
 #include "run/job.h"
-#include "run/live.h"
 
 #define NICE 15 /* clients wait for the nodes, nobody for this */
 
 static int push_one(struct archive *a, const char *table)
 {
-	struct push p = { .reach = 0 };
-	int lock = job_is_one() ? push_lock(a, table) : -1, code = push_begin(a, table, &p);
+	struct push p = { .watermark = 0 };
+	int lock = job_is_child() ? push_lock(a, table) : -1, code = push_begin(a, table, &p);
 
 	if (code == 0)
 		code = push_run(a, &p);
@@ -47,7 +47,7 @@ static int push_next(void *arg, const char *name, uint64_t id)
 	int code;
 
 	(void)id;
-	if (cron_over(&all->cron))
+	if (cron_must_stop(&all->cron))
 		return DDB_EXIT_INCOMPLETE;
 	code = push_one(all->a, name);
 	all->code = all->code == 0 ? code : all->code;
@@ -61,7 +61,7 @@ static int push_all(struct archive *a, const struct cron_options *when)
 	int code = cron_begin(&all.cron, a, "push", CRON_PUSH, when);
 
 	if (code == 0)
-		code = live_archived(a, push_next, &all);
+		code = control_plane_pitr_tables(a, push_next, &all);
 	return cron_end(&all.cron, code != 0 ? code : all.code);
 }
 

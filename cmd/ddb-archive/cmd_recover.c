@@ -15,15 +15,15 @@
 #include "format/object.h"
 #include "format/retention.h"
 #include "format/watermark.h"
+#include "restore/recover_plan.h"
 #include "restore/restore.h"
-#include "restore/salvage.h"
-#include "run/live.h"
+#include "run/control_plane.h"
 #include "run/report.h"
 #include "verify/verify.h"
 
 struct recover {
-	struct archive old;    /* this cluster, with the lost one's id */
-	struct salvage *table; /* ascending by id */
+	struct archive old;         /* this cluster, with the lost one's id */
+	struct recover_plan *table; /* ascending by id */
 	size_t tables;
 	char **names; /* of the tables that are wanted; none: all */
 	size_t names_n;
@@ -40,7 +40,7 @@ static bool take_first(void *arg, const char *name, uint64_t bytes)
 	return false;
 }
 
-static struct salvage *find(struct recover *r, uint64_t id)
+static struct recover_plan *find(struct recover *r, uint64_t id)
 {
 	for (size_t i = 0; i < r->tables; i++)
 		if (r->table[i].id == id)
@@ -71,20 +71,20 @@ static int add_table(void *arg, struct inventory *i)
 		recovery = t.recovery;
 		table_fini(&t);
 	}
-	if (!ended && verify_tail(&r->old, i) > 0) {
+	if (!ended && verify_missing_tail(&r->old, i) > 0) {
 		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is "
 		        "listed",
 		        i->name);
 		r->incomplete = true;
 	}
 	MEM_PUSH(r->table, r->tables,
-	         (struct salvage){ .id = i->table,
-	                           .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
-	                           .begins = inventory_begins(i),
-	                           .floor = i->floor,
-	                           .reach = ended ? 0 : i->reach,
-	                           .dropped = ended,
-	                           .recovery = recovery });
+	         (struct recover_plan){ .id = i->table,
+	                                .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
+	                                .begins = inventory_created(i),
+	                                .floor = i->floor,
+	                                .watermark = ended ? 0 : i->watermark,
+	                                .dropped = ended,
+	                                .recovery = recovery });
 	return 0;
 }
 
@@ -108,7 +108,7 @@ static bool add_backup(void *arg, const char *id)
 {
 	struct recover *r = arg;
 	struct bytes is, name;
-	struct salvage *s;
+	struct recover_plan *s;
 
 	if (backup_get(&r->old, id, false, &r->build) != 0) {
 		r->incomplete = true;
@@ -133,19 +133,19 @@ static bool add_backup(void *arg, const char *id)
 static int read_followed(struct recover *r)
 {
 	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
-	struct watermark *reach;
+	struct watermark *watermark;
 	size_t n;
-	int code = watermark_get(&r->old, &reach, &n);
+	int code = watermark_get(&r->old, &watermark, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct salvage *s = find(r, reach[i].table);
+		struct recover_plan *s = find(r, watermark[i].table);
 
 		if (s != NULL) {
 			/* The list is not written again when recovery is turned off for the last table. */
-			s->followed = reach[i].followed && !s->dropped && (s->recovery || r->old.everything);
-		} else if (reach[i].followed && r->names_n == 0) {
+			s->followed = watermark[i].followed && !s->dropped && (s->recovery || r->old.archives_all);
+		} else if (watermark[i].followed && r->names_n == 0) {
 			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing",
-			        reach[i].table);
+			        watermark[i].table);
 			r->incomplete = true;
 		}
 	}
@@ -158,7 +158,7 @@ static int read_followed(struct recover *r)
 	}
 	free(there);
 	free(prefix);
-	free(reach);
+	free(watermark);
 	return code;
 }
 
@@ -179,7 +179,7 @@ static int read_archive(struct recover *r)
 
 /* --- bringing it back --------------------------------------------------------------------------------------------- */
 
-static int remake(struct recover *r, const struct salvage *s)
+static int remake(struct recover *r, const struct recover_plan *s)
 {
 	struct pitr p;
 	int code = pitr_table(&r->old, s->id, &p);
@@ -191,23 +191,24 @@ static int remake(struct recover *r, const struct salvage *s)
 }
 
 /* Returns the word for the list.  If the archive is damaged, an earlier backup is better than nothing. */
-static const char *bring_back(struct recover *r, struct salvage *s)
+static const char *bring_back(struct recover *r, struct recover_plan *s)
 {
 	bool first = true;
 	int code;
 
-	if (s->how == SALVAGE_LATER)
+	if (s->how == RECOVER_PLAN_CREATED_LATER)
 		return "made later";
-	if (s->how == SALVAGE_NONE) {
+	if (s->how == RECOVER_PLAN_NONE) {
 		log_err("table %s (%" PRIu64 ") is left out: %s", s->name != NULL ? s->name : "?", s->id,
 		        s->name == NULL ? "its definition is damaged or missing"
 		                        : "the archive has no snapshot or backup of it that is early enough");
-	} else if (live_table(&r->old, s->as, 0) == LIVE_THERE) {
+	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
 		log_err("table %s is left out: this cluster has one of that name", s->as);
 	} else if (r->dry) {
 		return "planned";
 	} else {
-		while (((code = remake(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) && salvage_fall_back(s))
+		while (((code = remake(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) &&
+		       recover_plan_fall_back(s))
 			first = false;
 		r->incomplete |= !first;
 		if (code == 0)
@@ -218,12 +219,12 @@ static const char *bring_back(struct recover *r, struct salvage *s)
 	return "left out";
 }
 
-static int show(struct report *report, const struct salvage *s, const char *result)
+static int show(struct report *report, const struct recover_plan *s, const char *result)
 {
-	const char *source = s->time == 0               ? "-"
-	                     : s->how == SALVAGE_COMMON ? "common time"
-	                     : s->how == SALVAGE_OWN    ? "own time"
-	                                                : "backup";
+	const char *source = s->time == 0                         ? "-"
+	                     : s->how == RECOVER_PLAN_COMMON_TIME ? "common time"
+	                     : s->how == RECOVER_PLAN_OWN_TIME    ? "own time"
+	                                                          : "backup";
 
 	return report_row(report,
 	                  (const struct report_value[]){
@@ -232,8 +233,8 @@ static int show(struct report *report, const struct salvage *s, const char *resu
 	                            .text = s->dropped || s->earlier ? "dropped"
 	                                    : s->followed            ? "followed"
 	                                                             : "not followed" },
-				  { .name = "from", REPORT_TIME, .number = s->reach > 0 ? s->floor : 0 },
-				  { .name = "to", REPORT_TIME, .number = s->reach },
+				  { .name = "from", REPORT_TIME, .number = s->watermark > 0 ? s->floor : 0 },
+				  { .name = "to", REPORT_TIME, .number = s->watermark },
 				  { .name = "backups", REPORT_NUMBER, .number = s->backups },
 				  { .name = "as", .text = s->time > 0 ? s->as : "-" },
 				  { .name = "time", REPORT_TIME, .number = s->time },
@@ -243,9 +244,9 @@ static int show(struct report *report, const struct salvage *s, const char *resu
 	                  9);
 }
 
-static int run(struct recover *r, const struct salvage_wish *wish, bool json)
+static int run(struct recover *r, const struct recover_plan_options *wish, bool json)
 {
-	uint64_t common = salvage_common(r->table, r->tables);
+	uint64_t common = recover_plan_common_time(r->table, r->tables);
 	struct buf end = { 0 };
 	struct report report;
 	int code = 0, ended;
@@ -259,17 +260,17 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
 	}
-	salvage_plan(r->table, r->tables, wish);
+	recover_plan_make(r->table, r->tables, wish);
 	report_begin(&report, json);
-	for (struct salvage *s = r->table; s < r->table + r->tables && code == 0; s++) {
+	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {
 		const char *result = bring_back(r, s);
 
 		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX &&
-		    s->how != SALVAGE_COMMON && !wish->apart)
+		    s->how != RECOVER_PLAN_COMMON_TIME && !wish->apart)
 			log_warn("table %s does not have the common time, so its transactions with other tables may be "
 			         "torn",
 			         s->name);
-		later += s->how == SALVAGE_LATER;
+		later += s->how == RECOVER_PLAN_CREATED_LATER;
 		code = show(&report, s, result);
 	}
 	ended = report_end(&report);
@@ -283,7 +284,7 @@ static int run(struct recover *r, const struct salvage_wish *wish, bool json)
 int cmd_recover(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct salvage_wish wish = { .time = 0 };
+	struct recover_plan_options wish = { .time = 0 };
 	struct recover r = { .tables = 0 };
 	const char *cluster = NULL, *when = NULL;
 	bool json = false;
@@ -335,7 +336,7 @@ int cmd_recover(int argc, char **argv)
 		code = read_archive(&r);
 	if (code == 0)
 		code = run(&r, &wish, json);
-	salvage_free(r.table, r.tables);
+	recover_plan_free(r.table, r.tables);
 	item_build_fini(&r.build);
 	archive_close(&a);
 	return code;

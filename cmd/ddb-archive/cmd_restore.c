@@ -16,7 +16,7 @@
 
 struct restore {
 	struct archive a;
-	struct pitr past;
+	struct pitr pitr;
 	uint64_t time;
 	struct json_write json;
 	struct buf out;
@@ -43,8 +43,8 @@ static int print_items(struct restore *r)
 {
 	int code = 0;
 
-	for (size_t i = 0; i < r->past.groups && code == 0; i++)
-		code = pitr_items(&r->a, &r->past, i, r->time, print_item, r);
+	for (size_t i = 0; i < r->pitr.groups && code == 0; i++)
+		code = pitr_items(&r->a, &r->pitr, i, r->time, print_item, r);
 	if (code == 0)
 		code = out_write(buf_view(&r->out));
 	buf_fini(&r->out);
@@ -81,25 +81,25 @@ static int choose(void *arg, struct inventory *i)
 {
 	struct choice *c = arg;
 
-	if (c->time == 0 || c->table == 0 || inventory_begins(i) <= c->time)
+	if (c->time == 0 || c->table == 0 || inventory_created(i) <= c->time)
 		c->table = i->table;
 	c->last = i->table;
 	return 0;
 }
 
 /* reach: of the table that has the name now; 0: unknown. */
-static int find_table(struct restore *r, char *name, uint64_t reach)
+static int find_table(struct restore *r, char *name, uint64_t watermark)
 {
 	struct choice c = { .time = r->time };
 	int code = inventory_each(&r->a, &name, 1, choose, &c);
 
 	if (code != 0)
 		return code;
-	code = pitr_table(&r->a, c.table, &r->past);
+	code = pitr_table(&r->a, c.table, &r->pitr);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: its definition in the archive is damaged", name);
-	if (reach > 0 && c.table == c.last)
-		r->past.reach = reach;
+	if (watermark > 0 && c.table == c.last)
+		r->pitr.watermark = watermark;
 	return code;
 }
 
@@ -109,10 +109,10 @@ static int choose_time(struct restore *r, const char *text)
 	struct buf end = { 0 };
 
 	if (r->time == 0)
-		r->time = r->past.reach;
-	if (r->time <= r->past.reach)
+		r->time = r->pitr.watermark;
+	if (r->time <= r->pitr.watermark)
 		return 0;
-	timestamp_print(&end, r->past.reach);
+	timestamp_print(&end, r->pitr.watermark);
 	log_err("--to-time %s: the archive ends at %.*s", text, BYTES_ARG(end));
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
@@ -120,13 +120,13 @@ static int choose_time(struct restore *r, const char *text)
 
 static int make_table(struct restore *r, const char *name, bool quiet)
 {
-	int code = restore_table(&r->a, &r->past, r->time, name, false);
+	int code = restore_table(&r->a, &r->pitr, r->time, name, false);
 	struct buf time = { 0 };
 
 	timestamp_print(&time, r->time);
 	log_limit(quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
-		log_info("table %s is restored from table %.*s, as of %.*s", name, BYTES_ARG(r->past.table.name),
+		log_info("table %s is restored from table %.*s, as of %.*s", name, BYTES_ARG(r->pitr.table.name),
 		         BYTES_ARG(time));
 	buf_fini(&time);
 	return code;
@@ -158,7 +158,7 @@ int cmd_restore(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct restore r = { .time = 0 };
-	uint64_t reach = 0;
+	uint64_t watermark = 0;
 
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
@@ -173,19 +173,19 @@ int cmd_restore(int argc, char **argv)
 	if (fill) {
 		if (code == 0)
 			code = go_on(&r.a, &o, argv[i], give_up);
-		pitr_fini(&r.past);
+		pitr_fini(&r.pitr);
 		archive_close(&r.a);
 		return code;
 	}
 	if (code == 0 && !offline)
-		reach = push_now(&r.a, argv[i]);
+		watermark = push_now(&r.a, argv[i]);
 	if (code == 0)
-		code = find_table(&r, argv[i], reach);
+		code = find_table(&r, argv[i], watermark);
 	if (code == 0)
 		code = choose_time(&r, text);
 	if (code == 0)
 		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
-	pitr_fini(&r.past);
+	pitr_fini(&r.pitr);
 	archive_close(&r.a);
 	return code;
 }

@@ -11,13 +11,13 @@
 #include "cmd.h"
 #include "data/table.h"
 #include "format/inventory.h"
+#include "run/control_plane.h"
 #include "run/cron.h"
-#include "run/live.h"
 #include "run/report.h"
 
 struct row {
 	char *name;
-	uint64_t table, floor, reach, bytes;
+	uint64_t table, floor, watermark, bytes;
 	bool recovery;
 };
 
@@ -50,7 +50,7 @@ static int take_archived(void *arg, struct inventory *i)
 		r = add(s, i->name);
 	r->table = i->table;
 	r->floor = i->floor;
-	r->reach = i->reach;
+	r->watermark = i->watermark;
 	r->bytes = i->bytes;
 	r->recovery = table_init(&t, i->definition) && t.recovery;
 	table_fini(&t);
@@ -69,23 +69,23 @@ static int take_live(void *arg, const char *name, uint64_t id)
 	if (r == NULL)
 		r = add(s, name);
 	if (r->table != id)
-		r->floor = r->reach = r->bytes = 0; /* of an earlier table of that name */
+		r->floor = r->watermark = r->bytes = 0; /* of an earlier table of that name */
 	r->recovery = true;
 	return 0;
 }
 
 static int ask_cluster(struct status *s)
 {
-	if (!live_is_up(&s->a))
+	if (!control_plane_is_up(&s->a))
 		return 0;
 	for (size_t k = 0; k < s->rows; k++)
 		s->row[k].recovery = false;
-	return live_archived(&s->a, take_live, s);
+	return control_plane_pitr_tables(&s->a, take_live, s);
 }
 
 static uint64_t lag_us(const struct status *s, const struct row *r)
 {
-	return s->now > r->reach ? s->now - r->reach : 0;
+	return s->now > r->watermark ? s->now - r->watermark : 0;
 }
 
 static int show(struct status *s, bool json)
@@ -104,9 +104,9 @@ static int show(struct status *s, bool json)
 					  { .name = "lag",
 		                            REPORT_SECONDS,
 		                            .number = lag_us(s, r) / 1000000,
-		                            .none = r->reach == 0 },
+		                            .none = r->watermark == 0 },
 					  { .name = "from", REPORT_TIME, .number = r->floor },
-					  { .name = "to", REPORT_TIME, .number = r->reach },
+					  { .name = "to", REPORT_TIME, .number = r->watermark },
 					  { .name = "size", REPORT_BYTES, .number = r->bytes },
 				  },
 		                  6);
@@ -124,7 +124,7 @@ static int judge(const struct status *s)
 
 		if (!r->recovery || lag_us(s, r) <= s->max_lag_ms * 1000)
 			continue;
-		if (r->reach == 0)
+		if (r->watermark == 0)
 			log_err("table %s: it has point-in-time recovery, and nothing is archived", r->name);
 		else
 			log_err("table %s: the archive lags by %" PRIu64 " s, and %" PRIu64 " s are allowed", r->name,
@@ -151,7 +151,7 @@ static void of_tables(const struct status *s, struct buf *out, const char *name,
 		const struct row *r = &s->row[k];
 		uint64_t v = what == LAG      ? lag_us(s, r)
 		             : what == OLDEST ? r->floor
-		             : what == NEWEST ? r->reach
+		             : what == NEWEST ? r->watermark
 		                              : r->bytes;
 
 		if (what == SIZE)
@@ -164,7 +164,7 @@ static void of_tables(const struct status *s, struct buf *out, const char *name,
 static void of_commands(const struct archive *a, struct buf *out, const char *name, const char *help, bool done)
 {
 	static const char *const commands[] = { "push", "verify", "prune", "drill" };
-	struct cron_past last;
+	struct cron_result last;
 
 	metric(out, name, help);
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)

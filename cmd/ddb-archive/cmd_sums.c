@@ -19,7 +19,7 @@
 
 struct summing {
 	struct archive a;
-	struct pitr past;
+	struct pitr pitr;
 	struct key_hasher *keys;
 	struct digest_hasher *sums;
 	struct digest_range range;
@@ -44,7 +44,7 @@ static int take(void *arg, struct bytes item)
 	size_t part;
 
 	buf_clear(&s->key);
-	if (key_of_item(&s->key, s->keys, &s->past.table.key, item, &part) != KEY_OK) {
+	if (key_of_item(&s->key, s->keys, &s->pitr.table.key, item, &part) != KEY_OK) {
 		log_err("an item without a key");
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -74,13 +74,13 @@ static int print(struct summing *s)
 /* What was written just now may not be archived yet. */
 static int bring_up_to(struct archive *a, const char *table, uint64_t time)
 {
-	uint64_t reach = push_now(a, table);
+	uint64_t watermark = push_now(a, table);
 
-	for (int i = 1; i < PUSHES_MAX && reach < time; i++) {
+	for (int i = 1; i < PUSHES_MAX && watermark < time; i++) {
 		rpc_rest(a->link, AGAIN_MS);
-		reach = push_now(a, table);
+		watermark = push_now(a, table);
 	}
-	if (reach >= time)
+	if (watermark >= time)
 		return 0;
 	log_err("table %s: the archive does not get up to that time", table);
 	return DDB_EXIT_UNAVAILABLE;
@@ -90,25 +90,25 @@ static int sum(struct summing *s, const char *table, uint64_t partition, uint64_
 {
 	uint64_t begins;
 	size_t i = 0;
-	int code = pitr_find(&s->a, table, &s->past);
+	int code = pitr_find(&s->a, table, &s->pitr);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return DDB_EXIT_WINDOW; /* nobody has asked for an archive of this table */
-	pitr_fini(&s->past);
+	pitr_fini(&s->pitr);
 	if (code == 0)
 		code = bring_up_to(&s->a, table, time);
 	if (code == 0)
-		code = pitr_find(&s->a, table, &s->past); /* its partitions may have been split since */
+		code = pitr_find(&s->a, table, &s->pitr); /* its partitions may have been split since */
 	if (code == 0)
-		code = pitr_begins(&s->a, &s->past, &begins);
+		code = pitr_earliest(&s->a, &s->pitr, &begins);
 	if (code == 0 && begins > time)
 		return DDB_EXIT_WINDOW; /* the table is so new that its first snapshot came later */
-	s->past.alone = true;
-	while (code == 0 && i < s->past.groups && s->past.group[i] != partition)
+	s->pitr.alone = true;
+	while (code == 0 && i < s->pitr.groups && s->pitr.group[i] != partition)
 		i++;
-	if (code == 0 && i == s->past.groups)
+	if (code == 0 && i == s->pitr.groups)
 		return DDB_EXIT_WINDOW;
-	return code == 0 ? pitr_items(&s->a, &s->past, i, time, take, s) : code;
+	return code == 0 ? pitr_items(&s->a, &s->pitr, i, time, take, s) : code;
 }
 
 static bool get_key(const char *hex, uint8_t out[8], struct bytes *key)
@@ -164,7 +164,7 @@ int cmd_sums(int argc, char **argv)
 		code = print(s);
 	key_hasher_free(s->keys);
 	digest_hasher_free(s->sums);
-	pitr_fini(&s->past);
+	pitr_fini(&s->pitr);
 	archive_close(&s->a);
 	buf_fini(&s->key);
 	buf_fini(&s->out);

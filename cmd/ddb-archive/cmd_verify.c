@@ -11,7 +11,7 @@
 #include "cmd.h"
 #include "format/clusters.h"
 #include "run/cron.h"
-#include "run/mark.h"
+#include "run/sentinel.h"
 #include "verify/verify.h"
 
 #define STATE "verify-state"
@@ -64,7 +64,7 @@ static int run(struct verify *c, struct state *s, bool sums, char *const *tables
 
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = sums ? verify_digest(c) : inventory_each(c->a, tables, n, one, c);
+	code = sums ? verify_checksums(c) : inventory_each(c->a, tables, n, one, c);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
@@ -81,11 +81,11 @@ static int run(struct verify *c, struct state *s, bool sums, char *const *tables
 static bool has_vanished(const struct archive *a)
 {
 	char id[JOB_STATE_ID_MAX], *text;
-	uint64_t lost_at = mark_lost_at(a);
+	uint64_t lost_at = sentinel_lost_at(a);
 
 	if (lost_at == 0)
-		return mark_check(a, id) && mark_lost_at(a) > 0; /* which says so */
-	text = mark_notice(a, lost_at);
+		return sentinel_check(a, id) && sentinel_lost_at(a) > 0; /* which says so */
+	text = sentinel_notice(a, lost_at);
 	log_err("%s", text);
 	free(text);
 	return true;

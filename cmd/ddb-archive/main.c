@@ -36,7 +36,7 @@ static const struct opt_command commands[] = {
 int main(int argc, char **argv)
 {
 	log_open_tool("ddb-archive");
-	job_follow();
+	job_exit_with_parent();
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;
 	return opt_run("ddb-archive", "archive and restore tables", commands, argc, argv);

@@ -28,7 +28,7 @@ static const struct opt opts[] = {
 	OPT_STR(0, "region", "REGION", "of the bucket", &o.region),
 	OPT_STR(0, "cacert", "FILE", "who signs the server's certificate", &o.cacert),
 	OPT_FLAG(0, "path-style", "the bucket is in the path, not in the host name", &o.path_style),
-	OPT_STR(0, "turns", "FILE", "with which writers take turns, if they must", &o.turns),
+	OPT_STR(0, "turns", "FILE", "with which writers take turns, if they must", &o.write_lock),
 	OPT_SIZE(0, "bytes-per-s", "N", "no faster", &o.bytes_per_s, 1, UINT64_MAX),
 	OPT_MS(0, "retry", "TIME", "how long to try again", &o.retry_ms, 1, 600000),
 	OPT_END

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "format/backup.h"
 #include "format/object.h"
-#include "format/restore_schema.h"
+#include "restore/restore_schema.h"
 
 /* --- tables that are archived all the time ------------------------------------------------------------------------ */
 
@@ -21,7 +21,7 @@ void agent_forget_tables(struct agent *g)
 	}
 }
 
-void agent_know_table(struct agent *g, uint64_t table, struct bytes name)
+void agent_remember_table(struct agent *g, uint64_t table, struct bytes name)
 {
 	struct agent_table *k = mem_new(sizeof *k + name.n + 1);
 
@@ -67,7 +67,7 @@ static int try_writing(struct archive *a)
 	return code;
 }
 
-void agent_window(const struct asker *q, const struct msg_admin *m)
+void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, first = object_bytes(body, "First");
 	struct agent *g = q->g;
@@ -87,10 +87,10 @@ void agent_window(const struct asker *q, const struct msg_admin *m)
 	}
 	item_build_reset(&g->build);
 	item_build_item(&g->build);
-	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_begins(&g->a, &p, &begins) == 0 &&
-	    begins <= p.reach) {
+	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_earliest(&g->a, &p, &begins) == 0 &&
+	    begins <= p.watermark) {
 		object_put_u64(&g->build, "Earliest", begins);
-		object_put_u64(&g->build, "Latest", p.reach);
+		object_put_u64(&g->build, "Latest", p.watermark);
 	}
 	item_build_close(&g->build);
 	agent_answer_built(q);
@@ -99,7 +99,7 @@ void agent_window(const struct asker *q, const struct msg_admin *m)
 
 /* --- backups ------------------------------------------------------------------------------------------------------ */
 
-static void create(const struct asker *q, struct bytes body)
+static void create(const struct agent_caller *q, struct bytes body)
 {
 	struct bytes definition = object_bytes(body, "Definition"), name = object_bytes(body, "BackupName");
 	bool last = bytes_is(object_bytes(body, "Type"), "SYSTEM");
@@ -110,9 +110,9 @@ static void create(const struct asker *q, struct bytes body)
 		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"), BYTES_NONE, false);
 		return;
 	}
-	if (!agent_has_room(q, last ? JOB_LAST_BACKUP : JOB_BACKUP))
+	if (!agent_has_room(q, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP))
 		return;
-	code = backup_ask(&q->g->a, name, definition, last ? "SYSTEM" : "USER", id);
+	code = backup_create(&q->g->a, name, definition, last ? "SYSTEM" : "USER", id);
 	if (code == 0)
 		code = backup_get(&q->g->a, id, false, &q->g->build);
 	if (code != 0) {
@@ -120,11 +120,11 @@ static void create(const struct asker *q, struct bytes body)
 		return;
 	}
 	agent_answer_built(q);
-	agent_start(q->g, last ? JOB_LAST_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
+	agent_start(q->g, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
 }
 
 /* Builds the backup with this ARN.  False: it is refused. */
-static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
+static bool find_backup(const struct agent_caller *q, struct bytes arn, bool deleted)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
@@ -140,7 +140,7 @@ static bool find_backup(const struct asker *q, struct bytes arn, bool deleted)
 	return false;
 }
 
-static void delete (const struct asker *q, struct bytes arn)
+static void delete (const struct agent_caller *q, struct bytes arn)
 {
 	char id[JOB_STATE_ID_MAX];
 	int code;
@@ -171,7 +171,7 @@ static bool is_wanted(struct agent *g, const char *id, void *arg)
 	       created >= object_u64(wanted, "From") && (until == 0 || created < until);
 }
 
-void agent_backup(const struct asker *q, const struct msg_admin *m)
+void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 {
 	struct bytes wanted = item_check(m->body) ? m->body : ITEM_EMPTY;
 
@@ -195,7 +195,7 @@ void agent_backup(const struct asker *q, const struct msg_admin *m)
 /* --- restores ----------------------------------------------------------------------------------------------------- */
 
 /* The next look at autoadmin's list of restores starts a job that fills the table. */
-static void created(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table)
+static void created(const struct agent_caller *q, const struct msg_admin_done *m, const char *id, struct bytes table)
 {
 	(void)id, (void)table;
 	agent_answer(q, m->result == RESULT_IN_USE ? RESULT_TABLE_EXISTS : (enum result)m->result, m->text, m->body,
@@ -203,7 +203,7 @@ static void created(const struct asker *q, const struct msg_admin_done *m, const
 }
 
 /* Where a restore takes the table from: a backup, or a table as of some time.  False: it is refused. */
-static bool find_source(const struct asker *q, struct bytes body, struct pitr *p, uint64_t *time)
+static bool find_source(const struct agent_caller *q, struct bytes body, struct pitr *p, uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
 	struct agent *g = q->g;
@@ -241,8 +241,8 @@ static bool find_source(const struct asker *q, struct bytes body, struct pitr *p
 	if (backup.n > 0)
 		return true; /* what it needs is kept, however old it is */
 	if (*time == 0)
-		*time = p->reach;
-	if (pitr_begins(&g->a, p, &begins) != 0 || *time < begins || *time > p->reach) {
+		*time = p->watermark;
+	if (pitr_earliest(&g->a, p, &begins) != 0 || *time < begins || *time > p->watermark) {
 		agent_answer(q, RESULT_RESTORE_TIME,
 		             BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE,
 		             false);
@@ -251,7 +251,7 @@ static bool find_source(const struct asker *q, struct bytes body, struct pitr *p
 	return true;
 }
 
-void agent_restore(const struct asker *q, const struct msg_admin *m)
+void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, definition = object_bytes(body, "Definition");
 	struct pitr p = { .groups = 0 };
@@ -263,9 +263,9 @@ void agent_restore(const struct asker *q, const struct msg_admin *m)
 		return;
 	}
 	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
-		restore_schema_restore(&g->build, definition,
-		                       &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"), time,
-		                                                        NULL });
+		restore_schema_for_restore(&g->build, definition,
+		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
+		                                                            time, NULL });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), created, "");
 	}
 	pitr_fini(&p);

@@ -43,17 +43,18 @@ struct agent {
 	struct item_build build;     /* scratch */
 };
 
-struct asker {
+struct agent_caller {
 	struct agent *g;
 	uint64_t conn, rid;
 };
 
 /* --- agent.c */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
-void agent_answer(const struct asker *q, enum result r, struct bytes text, struct bytes body, bool more);
-void agent_refuse(const struct asker *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
-void agent_answer_built(const struct asker *q);                                               /* what is in g->build */
-void agent_fail(const struct asker *q, int code); /* an exit code of the archive's functions, which have said why */
+void agent_answer(const struct agent_caller *q, enum result r, struct bytes text, struct bytes body, bool more);
+void agent_refuse(const struct agent_caller *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
+void agent_answer_built(const struct agent_caller *q); /* what is in g->build */
+/* an exit code of the archive's functions, which have said why */
+void agent_fail(const struct agent_caller *q, int code);
 
 /* ARN is that of a record if it ends with /KIND/ID. */
 const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: it is none */
@@ -71,19 +72,19 @@ struct agent_list {
 	bool (*get)(struct agent *g, const char *id, void *arg);
 	void *arg;
 };
-void agent_list(const struct asker *q, const struct agent_list *l);
+void agent_list(const struct agent_caller *q, const struct agent_list *l);
 
 /* --- agent_queue.c */
-bool agent_has_room(const struct asker *q, enum job_queue queue); /* if not, q has been refused */
+bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, q has been refused */
 /* queue the job of a record */
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
-void agent_go_on(struct agent *g); /* with what was asked for before the agent ended */
+void agent_resume_jobs(struct agent *g); /* with what was asked for before the agent ended */
 /*
  * Have autoadmin make the table that a job of this queue will fill.  id: of the job's record, or empty.
  * done is called once; m's result is UNAVAILABLE if nobody has answered.
  */
-void agent_create(const struct asker *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id,
+void agent_create(const struct agent_caller *q, enum job_queue queue, struct bytes definition,
+                  void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
                                struct bytes table),
                   const char *id);
 
@@ -92,17 +93,17 @@ struct agent_closed { /* a table that waits to be filled */
 	struct bytes name;
 };
 /* These are all: queue their restores.  Sorts them. */
-void agent_fill(struct agent *g, struct agent_closed *table, size_t n);
+void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n);
 
 /* --- agent_backup.c */
-void agent_know_table(struct agent *g, uint64_t table, struct bytes name);
+void agent_remember_table(struct agent *g, uint64_t table, struct bytes name);
 void agent_forget_tables(struct agent *g);
-void agent_window(const struct asker *q, const struct msg_admin *m);
-void agent_backup(const struct asker *q, const struct msg_admin *m); /* verbs backup-* */
-void agent_restore(const struct asker *q, const struct msg_admin *m);
+void agent_window(const struct agent_caller *q, const struct msg_admin *m);
+void agent_backup(const struct agent_caller *q, const struct msg_admin *m); /* verbs backup-* */
+void agent_restore(const struct agent_caller *q, const struct msg_admin *m);
 
 /* --- agent_file.c */
-void agent_export(const struct asker *q, const struct msg_admin *m); /* verbs export-* */
-void agent_import(const struct asker *q, const struct msg_admin *m); /* verbs import-* */
+void agent_export(const struct agent_caller *q, const struct msg_admin *m); /* verbs export-* */
+void agent_import(const struct agent_caller *q, const struct msg_admin *m); /* verbs import-* */
 
 #endif

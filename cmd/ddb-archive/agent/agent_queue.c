@@ -20,14 +20,14 @@
 #define RESTORES_MAX 50
 #define CREATE_MS 10000
 
-bool agent_has_room(const struct asker *q, enum job_queue queue)
+bool agent_has_room(const struct agent_caller *q, enum job_queue queue)
 {
 	static const struct {
 		size_t most;
 		const char *what;
 	} limits[JOB_QUEUES] = {
 		[JOB_BACKUP] = { BACKUPS_MAX, "backups" },
-		[JOB_LAST_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
+		[JOB_SYSTEM_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
 		[JOB_EXPORT] = { EXPORTS_MAX, "exports" },
 		[JOB_IMPORT] = { IMPORTS_MAX, "imports" },
 		[JOB_RESTORE] = { RESTORES_MAX, "restores" },
@@ -61,7 +61,7 @@ static bool go_on_backup(void *arg, const char *id)
 	struct bytes is = backup_get(&g->a, id, false, &g->build) == 0 ? item_build_view(&g->build) : ITEM_EMPTY;
 
 	if (bytes_is(object_bytes(is, "Status"), "CREATING"))
-		agent_start(g, bytes_is(object_bytes(is, "Type"), "SYSTEM") ? JOB_LAST_BACKUP : JOB_BACKUP, id,
+		agent_start(g, bytes_is(object_bytes(is, "Type"), "SYSTEM") ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id,
 		            object_bytes(is, "TableName"));
 	return true;
 }
@@ -92,7 +92,7 @@ static bool go_on_import(void *arg, const char *id)
 	return true;
 }
 
-void agent_go_on(struct agent *g)
+void agent_resume_jobs(struct agent *g)
 {
 	job_state_list(&g->a, BACKUP_KIND, go_on_backup, g);
 	job_state_list(&g->a, EXPORT_KIND, go_on_export, g);
@@ -102,9 +102,9 @@ void agent_go_on(struct agent *g)
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
 
 struct creation {
-	struct asker q;
+	struct agent_caller q;
 	enum job_queue queue;
-	void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id, struct bytes table);
+	void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id, struct bytes table);
 	char id[JOB_STATE_ID_MAX];
 	struct bytes table; /* owned */
 };
@@ -126,8 +126,8 @@ static void created(void *arg, enum net_outcome outcome, unsigned type, struct b
 	free(c);
 }
 
-void agent_create(const struct asker *q, enum job_queue queue, struct bytes definition,
-                  void (*done)(const struct asker *q, const struct msg_admin_done *m, const char *id,
+void agent_create(const struct agent_caller *q, enum job_queue queue, struct bytes definition,
+                  void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
                                struct bytes table),
                   const char *id)
 {
@@ -136,7 +136,10 @@ void agent_create(const struct asker *q, enum job_queue queue, struct bytes defi
 	struct buf *b;
 
 	*c = (struct creation){
-		.q = *q, .queue = queue, .done = done, .table = bytes_copy(object_bytes(definition, "TableName"))
+		.q = *q,
+		.queue = queue,
+		.done = done,
+		.table = bytes_copy(object_bytes(definition, "TableName")),
 	};
 	snprintf(c->id, sizeof c->id, "%s", id);
 	g->creating[queue]++;
@@ -160,7 +163,7 @@ static int by_id(const void *a, const void *b)
  * Autoadmin does not say which tables are those of imports, so nothing is queued while one may lack its job.  An import
  * that this agent has not queued, as a killed `ddb-archive import`, goes on as a restore.
  */
-void agent_fill(struct agent *g, struct agent_closed *table, size_t n)
+void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 {
 	if (g->creating[JOB_IMPORT] > 0)
 		return;

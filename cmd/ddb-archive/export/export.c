@@ -24,7 +24,7 @@ struct export
 {
 	struct job_state *r;
 	struct export_target bucket;
-	struct pitr past;
+	struct pitr pitr;
 	char *root, *dir; /* PREFIX/AWSDynamoDB, and that of this export in it */
 	const char *id;
 	bool ion, changes, old_images;
@@ -65,20 +65,20 @@ static int fix_times(struct export *e, const char *table)
 
 	if (e->r->steps > 0) {
 		code = job_state_steps(e->r, take_times, e);
-		return code == 0 ? pitr_version(e->r->a, e->version, &e->past) : code;
+		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
 	}
 	e->from = object_u64(e->r->asked, "From");
 	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
 	if (e->time == 0)
-		e->time = e->past.reach;
-	if (e->time > e->past.reach || e->from > e->time)
+		e->time = e->pitr.watermark;
+	if (e->time > e->pitr.watermark || e->from > e->time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
 		                      "table %s: the archive does not reach the time that is asked for", table);
 	item_build_init(&b);
 	item_build_item(&b);
 	object_put_u64(&b, "From", e->from);
 	object_put_u64(&b, "Time", e->time);
-	object_put_u64(&b, "Version", e->past.table.version);
+	object_put_u64(&b, "Version", e->pitr.table.version);
 	item_build_close(&b);
 	code = job_state_step(e->r, &b);
 	item_build_fini(&b);
@@ -143,7 +143,7 @@ static int add_item(void *arg, struct bytes item)
 static int add_change(void *arg, const struct export_change *c)
 {
 	struct export *e = arg;
-	const struct key_schema *key = &e->past.table.key;
+	const struct key_schema *key = &e->pitr.table.key;
 	struct bytes some = c->new.n > 0 ? c->new : c->old;
 	struct item_build *b = &e->build;
 	struct buf *text = &e->file.text;
@@ -177,7 +177,7 @@ static int add_change(void *arg, const struct export_change *c)
 /* A partition is a step. */
 static int export_part(struct export *e, size_t i)
 {
-	uint64_t group = e->past.group[i];
+	uint64_t group = e->pitr.group[i];
 	char *stem = mem_fmt("%s/data/%s-%" PRIx64, e->changes ? e->root : e->dir, e->id, group);
 	struct item_build b;
 	int code;
@@ -189,8 +189,8 @@ static int export_part(struct export *e, size_t i)
 	item_build_name(&b, BYTES_LIT("Files")), item_build_open(&b, ITEM_L);
 	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
 	if (code == 0)
-		code = e->changes ? export_changes_read(e->r->a, &e->past, i, e->from, e->time, add_change, e)
-		                  : pitr_items(e->r->a, &e->past, i, e->time, add_item, e);
+		code = e->changes ? export_changes_read(e->r->a, &e->pitr, i, e->from, e->time, add_change, e)
+		                  : pitr_items(e->r->a, &e->pitr, i, e->time, add_item, e);
 	if (code == 0)
 		code = export_file_end(&e->file);
 	export_file_fini(&e->file);
@@ -274,8 +274,8 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	put_string(&w, "exportArn", object_bytes(asked, "ExportArn"));
 	put_time(&w, "startTime", object_u64(asked, "Started") * 1000);
 	put_time(&w, "endTime", e->ended * 1000);
-	put_string(&w, "tableArn", e->past.table.arn);
-	put_string(&w, "tableId", object_bytes(e->past.table.definition, "TableId"));
+	put_string(&w, "tableArn", e->pitr.table.arn);
+	put_string(&w, "tableId", object_bytes(e->pitr.table.definition, "TableId"));
 	if (e->changes) {
 		put_time(&w, "exportFromTime", e->from);
 		put_time(&w, "exportToTime", e->time);
@@ -388,30 +388,30 @@ static int take_source(void *arg, struct inventory *i)
 }
 
 /* While the export waited for its turn, its table may have been dropped, and another one may have got the name. */
-static int find_source(struct export *e, char *table, uint64_t *reach)
+static int find_source(struct export *e, char *table, uint64_t *watermark)
 {
 	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
-	int code = pitr_find(e->r->a, table, &e->past);
+	int code = pitr_find(e->r->a, table, &e->pitr);
 
-	if (code != 0 || s.uuid.n == 0 || bytes_eq(object_bytes(e->past.table.definition, "TableId"), s.uuid))
+	if (code != 0 || s.uuid.n == 0 || bytes_eq(object_bytes(e->pitr.table.definition, "TableId"), s.uuid))
 		return code;
-	pitr_fini(&e->past);
-	e->past = (struct pitr){ .groups = 0 };
-	*reach = 0;
+	pitr_fini(&e->pitr);
+	e->pitr = (struct pitr){ .groups = 0 };
+	*watermark = 0;
 	code = inventory_each(e->r->a, &table, 1, take_source, &s);
-	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->past);
+	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->pitr);
 }
 
 static int run(struct export *e, const struct archive_options *o, char *table)
 {
-	uint64_t reach = e->r->steps == 0 ? push_now(e->r->a, table) : 0;
-	int code = find_source(e, table, &reach);
+	uint64_t watermark = e->r->steps == 0 ? push_now(e->r->a, table) : 0;
+	int code = find_source(e, table, &watermark);
 
 	if (code == DDB_EXIT_NEGATIVE)
 		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name",
 		                      table);
-	if (reach > 0)
-		e->past.reach = reach;
+	if (watermark > 0)
+		e->pitr.watermark = watermark;
 	if (code == 0 && !read_filter(e))
 		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
 		                      "table %s: the filter is of another version of ddb", table);
@@ -419,7 +419,7 @@ static int run(struct export *e, const struct archive_options *o, char *table)
 		code = fix_times(e, table);
 	if (code == 0)
 		code = open_bucket(e, o);
-	for (size_t i = e->r->steps - 1; i < e->past.groups && code == 0; i++)
+	for (size_t i = e->r->steps - 1; i < e->pitr.groups && code == 0; i++)
 		code = export_part(e, i);
 	log_progress("%s", "");
 	return code == 0 ? put_manifests(e) : code;
@@ -452,7 +452,7 @@ int export_run(struct job_state *r, const struct archive_options *o)
 	item_build_fini(&end);
 	item_build_fini(&e.build);
 	export_target_close(&e.bucket);
-	pitr_fini(&e.past);
+	pitr_fini(&e.pitr);
 	buf_fini(&e.files);
 	buf_fini(&e.projected);
 	free(e.root);

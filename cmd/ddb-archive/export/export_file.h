@@ -10,7 +10,7 @@
 #ifndef ARCHIVE_EXPORT_EXPORT_FILE_H
 #define ARCHIVE_EXPORT_EXPORT_FILE_H
 
-#include "format/export_target.h"
+#include "export/export_target.h"
 
 struct export_file {
 	struct job_state *record;

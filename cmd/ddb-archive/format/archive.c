@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/health.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
 #include "format/object.h"
-#include "run/health.h"
 
 #define LOCK_NAME_MAX 200 /* of a table in a file's name; a longer one is cut, and its hash follows */
 
@@ -55,18 +55,18 @@ static bool is_on_one_host(const struct cluster *c)
 static int open_repo(struct archive *a, const struct archive_options *o)
 {
 	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" ARCHIVE_KEY, a->home);
-	char *turns = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_TURNS, a->home) : mem_str("");
+	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
 
 	a->repo_hash = r.url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(r.url)) : 0;
 	if (r.url == NULL)
 		r.url = here;
-	r.careful = true;
+	r.check_encryption = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;
-	a->everything = strncmp(r.url, "s3:", 3) == 0;
-	r.turns = a->everything ? turns : NULL;
+	a->archives_all = strncmp(r.url, "s3:", 3) == 0;
+	r.write_lock = a->archives_all ? write_lock : NULL;
 	a->repo = repo_open(&r, &why);
 	a->dir = strncmp(r.url, "dir:", 4) == 0 ? mem_str(r.url + 4) : NULL;
 	if (a->repo == NULL) {
@@ -77,7 +77,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	buf_fini(&why);
 	free(here);
 	free(key);
-	free(turns);
+	free(write_lock);
 	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;
 }
 
@@ -186,7 +186,7 @@ int archive_failed(const struct archive *a, const char *name, enum repo_result r
 	case REPO_DAMAGED:
 		return DDB_EXIT_NEGATIVE;
 	case REPO_REFUSED:
-	case REPO_SEALED:
+	case REPO_NO_KEY:
 		return DDB_EXIT_REFUSED;
 	case REPO_UNAVAILABLE:
 		return DDB_EXIT_UNAVAILABLE;

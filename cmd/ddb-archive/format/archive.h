@@ -30,8 +30,8 @@ struct archive_options {
 	uint64_t retry_ms; /* 0: the repository's default */
 };
 
-#define ARCHIVE_KEY "archive.key"     /* in the home */
-#define ARCHIVE_TURNS "archive.turns" /* there, too; for repo/turns.h */
+#define ARCHIVE_KEY "archive.key"          /* in the home */
+#define ARCHIVE_WRITE_LOCK "archive.turns" /* there, too; for repo/turns.h */
 
 #define ARCHIVE_OPTS(o)                                                                                                \
 	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                           \
@@ -56,7 +56,7 @@ struct archive {
 	struct repo *repo;
 	char *dir;          /* the repository, if that is a directory; else NULL */
 	uint64_t repo_hash; /* of its URL; tells what the home keeps about several repositories apart */
-	bool everything;    /* all tables are archived all the time, not only those with point-in-time recovery */
+	bool archives_all;  /* all tables are archived all the time, not only those with point-in-time recovery */
 	char id[33];        /* of the cluster, as in names */
 	bool verbose;
 };

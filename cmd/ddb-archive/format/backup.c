@@ -16,8 +16,8 @@ static void copy(struct item_build *b, struct bytes from, const char *name, cons
 	}
 }
 
-int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type,
-               char id[JOB_STATE_ID_MAX])
+int backup_create(struct archive *a, struct bytes name, struct bytes definition, const char *type,
+                  char id[JOB_STATE_ID_MAX])
 {
 	struct buf arn = { 0 };
 	struct item_build b;
@@ -38,7 +38,7 @@ int backup_ask(struct archive *a, struct bytes name, struct bytes definition, co
 	copy(&b, definition, "TableSizeBytes", "Bytes");
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, definition);
 	item_build_close(&b);
-	code = job_state_ask(a, BACKUP_KIND, id, &b);
+	code = job_state_create(a, BACKUP_KIND, id, &b);
 	item_build_fini(&b);
 	buf_fini(&arn);
 	return code;
@@ -58,7 +58,7 @@ int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
 	return code;
 }
 
-int backup_lose(struct archive *a, const char *id, const char *why)
+int backup_mark_lost(struct archive *a, const char *id, const char *why)
 {
 	struct item_build b;
 	int code;
@@ -68,12 +68,12 @@ int backup_lose(struct archive *a, const char *id, const char *why)
 	item_build_name(&b, BYTES_LIT("Lost")), item_build_b(&b, bytes_str(why));
 	item_build_close(&b);
 	log_warn("backup %s cannot be restored: %s", id, why);
-	code = job_state_is_there(a, LOST_KIND, id) ? 0 : job_state_ask(a, LOST_KIND, id, &b);
+	code = job_state_exists(a, LOST_KIND, id) ? 0 : job_state_create(a, LOST_KIND, id, &b);
 	item_build_fini(&b);
 	return code;
 }
 
-int backup_regain(struct archive *a, const char *id)
+int backup_unmark_lost(struct archive *a, const char *id)
 {
 	return job_state_delete(a, LOST_KIND, id);
 }
@@ -82,7 +82,7 @@ int backup_delete(struct archive *a, const char *id)
 {
 	int code = job_state_delete(a, BACKUP_KIND, id);
 
-	return code == 0 ? backup_regain(a, id) : code;
+	return code == 0 ? backup_unmark_lost(a, id) : code;
 }
 
 struct bytes backup_why_lost(struct bytes backup)

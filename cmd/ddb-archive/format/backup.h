@@ -15,16 +15,16 @@
  * Write down that a backup is wanted.  definition: the table's, as autoadmin describes it; type: USER or SYSTEM.  id is
  * set.
  */
-int backup_ask(struct archive *a, struct bytes name, struct bytes definition, const char *type,
-               char id[JOB_STATE_ID_MAX]);
+int backup_create(struct archive *a, struct bytes name, struct bytes definition, const char *type,
+                  char id[JOB_STATE_ID_MAX]);
 /* The archive has everything up to `time`.  finished: as in struct retention_backup. */
 int backup_done(struct job_state *r, uint64_t time, uint64_t finished);
 /*
  * It cannot be restored, for that reason; it is DELETED from now on.  The mark is a record of its own, which earlier
  * versions pass over.
  */
-int backup_lose(struct archive *a, const char *id, const char *why);
-int backup_regain(struct archive *a, const char *id); /* the mark goes */
+int backup_mark_lost(struct archive *a, const char *id, const char *why);
+int backup_unmark_lost(struct archive *a, const char *id); /* the mark goes */
 int backup_delete(struct archive *a, const char *id);
 /* The item that agent.h describes, whole and closed.  DDB_EXIT_NEGATIVE, without a message: there is no such backup. */
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out);

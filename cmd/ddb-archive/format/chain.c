@@ -132,7 +132,7 @@ static int load_last(struct archive *a, const char *group, uint64_t from, struct
 	return code;
 }
 
-bool chain_begins(struct bytes end)
+bool chain_has_gap_before(struct bytes end)
 {
 	return object_u64(end, "Begins") > 0;
 }
@@ -153,7 +153,7 @@ static int load(struct archive *a, uint64_t table, uint64_t group, uint64_t firs
 		out->next = out->whole = out->snapshot;
 		if (object_bytes(head, "Before").n == sizeof out->before)
 			memcpy(out->before, object_bytes(head, "Before").p, sizeof out->before);
-		out->begins = chain_begins(head);
+		out->begins = chain_has_gap_before(head);
 		out->number = object_u64(head, "Number");
 		code = load_last(a, prefix, out->snapshot, out);
 	} else if (code == 0 && first > 0) {
@@ -295,7 +295,7 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 	return put(a, c, &s);
 }
 
-int chain_lose(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
+int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
 {
 	uint64_t time = after > c->time ? after : c->time;
 

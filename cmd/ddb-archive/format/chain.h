@@ -44,7 +44,7 @@ int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *
 int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out);
 
 /* Has it no gap since it came from a split?  Then no snapshot is needed to restore what was before the first one. */
-static inline bool chain_goes_on(const struct chain *c)
+static inline bool chain_continues_parent(const struct chain *c)
 {
 	return c->first > 0 && c->whole == c->first;
 }
@@ -53,7 +53,7 @@ static inline bool chain_goes_on(const struct chain *c)
 int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t *slot, struct buf *end);
 
 /* Is there a gap before the snapshot with this head, or nothing? */
-bool chain_begins(struct bytes end);
+bool chain_has_gap_before(struct bytes end);
 
 /*
  * Append the entries of the slots from c->next on, each with its length in front; at least one.  If another process was
@@ -63,7 +63,7 @@ bool chain_begins(struct bytes end);
  */
 int chain_append(struct archive *a, struct chain *c, struct bytes entries);
 /* The entries before that slot are lost; they were later than `after`.  The same. */
-int chain_lose(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
+int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
 
 /* Is this segment a gap? */
 bool chain_is_gap(struct bytes head);

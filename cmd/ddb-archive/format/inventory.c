@@ -145,7 +145,7 @@ static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 	const struct {
 		const char *dir;
 		uint64_t *to;
-	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->told } };
+	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->own_watermark } };
 	uint64_t v;
 
 	if (strncmp(s, "g/", 2) == 0)
@@ -183,8 +183,8 @@ static bool take(void *arg, const char *name, uint64_t bytes)
 	i->objects++;
 	i->bytes += bytes;
 	if (!take_one(i, name + r->skip, bytes)) {
-		i->strange = grow(i->strange, i->stranges, sizeof *i->strange);
-		i->strange[i->stranges++] = mem_str(name);
+		i->unknown = grow(i->unknown, i->unknowns, sizeof *i->unknown);
+		i->unknown[i->unknowns++] = mem_str(name);
 	}
 	return true;
 }
@@ -240,9 +240,9 @@ void inventory_fini(struct inventory *i)
 		free(i->group[g].snapshot);
 		free(i->group[g].segment);
 	}
-	for (size_t s = 0; s < i->stranges; s++)
-		free(i->strange[s]);
-	free(i->strange);
+	for (size_t s = 0; s < i->unknowns; s++)
+		free(i->unknown[s]);
+	free(i->unknown);
 	free(i->group);
 	free(i->version);
 	free(i->name);
@@ -263,7 +263,7 @@ static int read_end(struct archive *a, const struct inventory *i, uint64_t group
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 		s->read = object_u64(head, "Parts") == s->parts &&
 		          (object_u64(head, "Bytes") == 0 || object_u64(head, "Bytes") == s->bytes);
-		s->begins = chain_begins(head);
+		s->begins = chain_has_gap_before(head);
 		s->time = object_u64(head, "Time");
 		s->items = object_u64(head, "Items");
 		s->previous = object_u64(head, "Previous");
@@ -284,7 +284,7 @@ int inventory_times(struct archive *a, struct inventory *i)
 	return code;
 }
 
-uint64_t inventory_begins(const struct inventory *i)
+uint64_t inventory_created(const struct inventory *i)
 {
 	uint64_t time = i->floor > 0 ? i->floor : UINT64_MAX;
 	struct table t;
@@ -304,7 +304,7 @@ const struct inventory_group *inventory_group(const struct inventory *i, uint64_
 	return NULL;
 }
 
-const struct inventory_snapshot *inventory_at(const struct inventory_group *g, uint64_t time)
+const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_group *g, uint64_t time)
 {
 	for (size_t s = g->snapshots; s > 0; s--)
 		if (g->snapshot[s - 1].read && g->snapshot[s - 1].time <= time)
@@ -333,8 +333,8 @@ int inventory_segment_times(struct archive *a, const struct inventory *i, const 
 	return code;
 }
 
-int inventory_later(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
-                    uint64_t time, size_t *out)
+int inventory_segment_after(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
+                            uint64_t time, size_t *out)
 {
 	size_t low = begin, high = g->segments;
 	int code = 0;
@@ -367,23 +367,23 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
                    void *arg)
 {
 	bool *found = mem_new(n + 1);
-	struct watermark *reach = NULL;
+	struct watermark *watermark = NULL;
 	uint64_t *table;
-	size_t tables, reaches = 0;
+	size_t tables, watermarks = 0;
 	int code = inventory_tables(a, &table, &tables);
 
 	if (code == 0)
-		code = watermark_get(a, &reach, &reaches);
+		code = watermark_get(a, &watermark, &watermarks);
 
 	for (size_t t = 0; t < tables && code == 0; t++) {
 		struct inventory i = { .table = table[t] };
 
 		code = inventory_read(a, table[t], &i);
-		i.reach = i.told;
-		for (size_t k = 0; k < reaches; k++)
-			if (reach[k].table == table[t]) {
-				i.reach = reach[k].time > i.reach ? reach[k].time : i.reach;
-				i.slots = reach[k].slots;
+		i.watermark = i.own_watermark;
+		for (size_t k = 0; k < watermarks; k++)
+			if (watermark[k].table == table[t]) {
+				i.watermark = watermark[k].time > i.watermark ? watermark[k].time : i.watermark;
+				i.slots = watermark[k].slots;
 			}
 		if (code == 0 && is_wanted(i.name, names, n, found))
 			code = each(arg, &i);
@@ -394,7 +394,7 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 			log_err("table %s: the archive has none of this name", names[k]);
 			code = DDB_EXIT_NEGATIVE;
 		}
-	free(reach);
+	free(watermark);
 	free(table);
 	free(found);
 	return code;

@@ -40,15 +40,15 @@ struct inventory {
 	struct bytes definition; /* the same; owned; empty if it cannot be read */
 	uint64_t *version;       /* of its definitions */
 	size_t versions;
-	uint64_t floor, reach; /* it can be restored to times between them; 0: to none.  reach: by inventory_each */
-	uint64_t told;         /* what the table's own object says of reach; 0: there is none */
-	uint64_t slots;        /* of reach.h; 0: unknown.  By inventory_each */
-	uint64_t pruned;       /* when it last was; 0: never */
+	uint64_t floor, watermark; /* it can be restored to times between them; 0: to none.  reach: by inventory_each */
+	uint64_t own_watermark;    /* what the table's own object says of reach; 0: there is none */
+	uint64_t slots;            /* of reach.h; 0: unknown.  By inventory_each */
+	uint64_t pruned;           /* when it last was; 0: never */
 	struct inventory_group *group;
 	size_t groups;
 	uint64_t objects, bytes;
-	char **strange; /* names that mean nothing */
-	size_t stranges;
+	char **unknown; /* names that mean nothing */
+	size_t unknowns;
 };
 
 /*
@@ -63,11 +63,11 @@ int inventory_times(struct archive *a, struct inventory *i);
 /*
  * When the table was made, or its floor if that is earlier, as the clock of a leader may be.  UINT64_MAX: nothing says.
  */
-uint64_t inventory_begins(const struct inventory *i);
+uint64_t inventory_created(const struct inventory *i);
 const struct inventory_group *inventory_group(const struct inventory *i, uint64_t group); /* NULL: nothing is there */
 
 /* The newest sound snapshot as of `time` or earlier, after inventory_times; NULL: there is none. */
-const struct inventory_snapshot *inventory_at(const struct inventory_group *g, uint64_t time);
+const struct inventory_snapshot *inventory_snapshot_at(const struct inventory_group *g, uint64_t time);
 
 struct inventory_times { /* what the head of a segment says */
 	uint64_t last, first_time, last_time;
@@ -77,8 +77,8 @@ struct inventory_times { /* what the head of a segment says */
 int inventory_segment_times(struct archive *a, const struct inventory *i, const struct inventory_group *g,
                             size_t segment, struct inventory_times *out);
 /* The first segment from `begin` on whose first entry is later than `time`; g->segments: there is none. */
-int inventory_later(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
-                    uint64_t time, size_t *out);
+int inventory_segment_after(struct archive *a, const struct inventory *i, const struct inventory_group *g, size_t begin,
+                            uint64_t time, size_t *out);
 
 /*
  * Each table that the archive has, oldest first, or those with the names[0..n); a table that was created again is there

@@ -24,11 +24,11 @@
 
 void job_state_id(char id[JOB_STATE_ID_MAX])
 {
-	uint32_t dice;
+	uint32_t prng;
 
-	if (getrandom(&dice, sizeof dice, 0) != sizeof dice)
+	if (getrandom(&prng, sizeof prng, 0) != sizeof prng)
 		abort();
-	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, clock_wall_us() / 1000, dice);
+	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, clock_wall_us() / 1000, prng);
 }
 
 bool job_state_is_id(const char *id)
@@ -48,7 +48,7 @@ static int put(struct archive *a, const char *dir, const char *which, const stru
 	int code;
 
 	object_make(head, BYTES_NONE, &raw);
-	object_mend_text(&raw);
+	object_sanitize_text(&raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
 	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 	buf_fini(&raw);
@@ -64,7 +64,7 @@ static int get(struct archive *a, const char *dir, const char *which, struct buf
 	int code = r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, name, r);
 
 	if (code == 0)
-		object_mend_text(raw); /* earlier versions wrote messages that are not UTF-8 */
+		object_sanitize_text(raw); /* earlier versions wrote messages that are not UTF-8 */
 	if (code == 0 && !object_open(buf_view(raw), head, NULL)) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_IO;
@@ -78,7 +78,7 @@ static char *dir_of(const struct archive *a, const char *kind, const char *id)
 	return mem_fmt("%s/%s/%s", a->id, kind, id);
 }
 
-int job_state_ask(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
+int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
 {
 	char *dir = dir_of(a, kind, id);
 	int code = put(a, dir, ASKED, asked);
@@ -87,7 +87,7 @@ int job_state_ask(struct archive *a, const char *kind, const char *id, const str
 	return code;
 }
 
-enum repo_result job_state_look(const struct archive *a, const char *kind, const char *id)
+enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id)
 {
 	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/" ASKED, dir);
 	struct buf raw = { 0 };
@@ -99,9 +99,9 @@ enum repo_result job_state_look(const struct archive *a, const char *kind, const
 	return r;
 }
 
-bool job_state_is_there(struct archive *a, const char *kind, const char *id)
+bool job_state_exists(struct archive *a, const char *kind, const char *id)
 {
-	return job_state_look(a, kind, id) == REPO_OK;
+	return job_state_lookup(a, kind, id) == REPO_OK;
 }
 
 /* Attributes of `end` stand for those of `asked` that have the same name. */
@@ -292,7 +292,7 @@ void job_state_close(struct job_state *r)
 	buf_fini(&r->why);
 }
 
-int job_state_told(const struct job_state *r)
+int job_state_result(const struct job_state *r)
 {
 	if (r->why.n == 0)
 		return 0;

@@ -20,11 +20,11 @@
 
 void job_state_id(char id[JOB_STATE_ID_MAX]); /* a new one */
 bool job_state_is_id(const char *id);
-int job_state_ask(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
+int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
 /* REPO_OK, REPO_ABSENT, or why nobody can tell.  Says nothing, and needs no key. */
-enum repo_result job_state_look(const struct archive *a, const char *kind, const char *id);
+enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id);
 /* False also if nobody can tell. */
-bool job_state_is_there(struct archive *a, const char *kind, const char *id);
+bool job_state_exists(struct archive *a, const char *kind, const char *id);
 /*
  * The whole item, with its Status and how far it is, whole and closed.  DDB_EXIT_NEGATIVE, without a message: there is
  * none.
@@ -54,7 +54,7 @@ struct job_state {
 int job_state_open(struct archive *a, const char *kind, const char *id, struct job_state *r);
 void job_state_close(struct job_state *r);
 /* Of a record that is done: 0, or DDB_EXIT_NEGATIVE after saying why it failed. */
-int job_state_told(const struct job_state *r);
+int job_state_result(const struct job_state *r);
 
 /* Heads of steps: an item each, whole and closed.  each returns 0, or an exit code that ends this. */
 int job_state_step(struct job_state *r, const struct item_build *head);

@@ -96,7 +96,7 @@ static void mend_text(uint8_t *text, size_t n)
 	}
 }
 
-void object_mend_text(struct buf *raw)
+void object_sanitize_text(struct buf *raw)
 {
 	struct bytes head, name;
 	struct cur rest;

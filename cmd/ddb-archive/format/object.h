@@ -21,7 +21,7 @@ bool object_is_whole(struct bytes raw); /* its checksum holds, whatever its head
  * Put "?" for each byte of the head's strings that is not UTF-8, so that the object in raw opens.  One that is not
  * whole stays as it is.
  */
-void object_mend_text(struct buf *raw);
+void object_sanitize_text(struct buf *raw);
 /*
  * The head of the object that begins with these bytes, OBJECT_PEEK_BYTES or all that it has.  Nothing says whether it
  * is damaged.

@@ -11,14 +11,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/index.h"
-#include "format/export_target.h"
+#include "export/export_target.h"
 #include "format/object.h"
-#include "format/restore_schema.h"
 #include "import/import_file.h"
 #include "import/import_manifest.h"
 #include "pitr/last_version.h"
 #include "restore/bulk_load.h"
 #include "restore/restore.h"
+#include "restore/restore_schema.h"
 
 #define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
 #define PIECE_BYTES ((size_t)8 << 20)
@@ -85,7 +85,7 @@ static bool add_source(void *arg, const char *name, uint64_t bytes)
 {
 	struct import *m = arg;
 
-	if (bytes > 0 && !is_manifest(name) && !export_target_is_archives(&m->bucket, name)) {
+	if (bytes > 0 && !is_manifest(name) && !export_target_is_in_archive(&m->bucket, name)) {
 		MEM_PUSH(m->source, m->sources, (struct source){ mem_str(name), bytes });
 	}
 	return true;
@@ -168,7 +168,7 @@ static int make_table(struct import *m)
 	int code = 0;
 
 	item_build_init(&b);
-	restore_schema_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
+	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
 	result = ask_admin(m, "create", &b, &answer, &done);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
 		code = DDB_EXIT_UNAVAILABLE;
@@ -327,7 +327,7 @@ static int take_item(struct import *m)
 	struct bytes item = item_build_view(&m->item);
 
 	fault_hit("import.item");
-	last_version_note(m->newest, buf_view(&m->key), ++m->number);
+	last_version_set(m->newest, buf_view(&m->key), ++m->number);
 	buf_lenbytes(&m->piece, buf_view(&m->key));
 	buf_lenbytes(&m->piece, item);
 	return m->piece.n >= PIECE_BYTES ? write_piece(m) : 0;

@@ -3,9 +3,9 @@
 #include "data/index.h"
 #include "data/table.h"
 #include "format/object.h"
-#include "format/restore_schema.h"
 #include "import/import.h"
 #include "json/pjson.h"
+#include "restore/restore_schema.h"
 
 static bool is_kept(struct bytes name)
 {
@@ -108,7 +108,7 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 	}
 	if (fine) {
 		build(&full, asked, false);
-		restore_schema_like(b, item_build_view(&full), object_bytes(asked, "TableName"), false);
+		restore_schema_copy(b, item_build_view(&full), object_bytes(asked, "TableName"), false);
 	}
 	table_fini(&t);
 	json_read_fini(&r);

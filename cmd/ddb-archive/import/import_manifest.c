@@ -60,8 +60,8 @@ static bool read_md5(struct bytes text, uint8_t md5[MD5_BYTES])
 static int fetch(const struct checking *c, const char *suffix, struct buf *out)
 {
 	char *name = mem_fmt("%s" MANIFEST ".%s", c->dir, suffix);
-	enum repo_result r = export_target_is_archives(c->bucket, name) ? REPO_ABSENT
-	                                                                : repo_get(c->bucket->repo, name, out);
+	enum repo_result r = export_target_is_in_archive(c->bucket, name) ? REPO_ABSENT
+	                                                                  : repo_get(c->bucket->repo, name, out);
 
 	free(name);
 	return r == REPO_UNAVAILABLE ? export_target_failed(c->r, c->bucket->repo, r) : 0;
@@ -192,7 +192,7 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 	struct listed *f;
 	size_t n;
 
-	if (!is_data(name, &n) || export_target_is_archives(c->bucket, name))
+	if (!is_data(name, &n) || export_target_is_in_archive(c->bucket, name))
 		return true;
 	if (c->dir == NULL || !bytes_is((struct bytes){ (const uint8_t *)name, n }, c->dir)) {
 		end_export(c);

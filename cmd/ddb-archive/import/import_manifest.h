@@ -7,7 +7,7 @@
 #ifndef ARCHIVE_IMPORT_IMPORT_MANIFEST_H
 #define ARCHIVE_IMPORT_IMPORT_MANIFEST_H
 
-#include "format/export_target.h"
+#include "export/export_target.h"
 
 /*
  * Of the files whose names begin with prefix, each that a manifest lists must be there and have its MD5; so must that

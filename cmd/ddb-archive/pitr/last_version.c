@@ -74,7 +74,7 @@ static void grow(struct last_version *n)
 	free(old);
 }
 
-void last_version_note(struct last_version *n, struct bytes key, uint64_t number)
+void last_version_set(struct last_version *n, struct bytes key, uint64_t number)
 {
 	uint64_t a, b;
 	struct place_in *p = of(n, key, &a, &b);

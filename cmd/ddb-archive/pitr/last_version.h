@@ -12,7 +12,7 @@ struct last_version;
 struct last_version *last_version_new(void);
 void last_version_free(struct last_version *n); /* NULL is fine */
 /* number > 0; it replaces the one before */
-void last_version_note(struct last_version *n, struct bytes key, uint64_t number);
+void last_version_set(struct last_version *n, struct bytes key, uint64_t number);
 uint64_t last_version_of(struct last_version *n, struct bytes key); /* 0: the key never came */
 
 #endif

@@ -13,9 +13,9 @@
 #include "data/tx_lock.h"
 #include "format/chain.h"
 #include "format/watermark.h"
-#include "pitr/committed.h"
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
+#include "pitr/tx_outcome.h"
 
 #define LOCKED_US 5000000u /* few locks are older */
 
@@ -48,7 +48,7 @@ static bool take_definition(struct pitr *out, struct bytes head)
 	if (!table_init(&out->table, object_bytes(head, "Definition")) ||
 	    !item_get(head, BYTES_LIT("Partitions"), &v) || v.tag != ITEM_L)
 		return false;
-	out->committed = committed_new(true);
+	out->committed = tx_outcome_new(true);
 	out->group = mem_new(item_count(v.body) * sizeof *out->group + 1);
 	out->low = mem_new(item_count(v.body) * sizeof *out->low + 1);
 	out->high = mem_new(item_count(v.body) * sizeof *out->high + 1);
@@ -90,7 +90,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 
 static int read_reach(struct archive *a, struct pitr *p)
 {
-	return watermark_of(a, p->table.id, &p->reach);
+	return watermark_of(a, p->table.id, &p->watermark);
 }
 
 /* From one table to the next: the objects of a table are many, so the list is asked for one name at a time. */
@@ -144,7 +144,7 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 {
 	char *dir = archive_table(a, p->table.id), *name = mem_fmt("%s/def/%016" PRIx64, dir, version);
 	enum repo_result r = REPO_OK;
-	uint64_t reach = p->reach;
+	uint64_t watermark = p->watermark;
 	struct buf raw = { 0 };
 	struct bytes head;
 	int code = 0;
@@ -157,7 +157,7 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	p->reach = reach;
+	p->watermark = watermark;
 	buf_fini(&raw);
 	free(name);
 	free(dir);
@@ -206,7 +206,7 @@ static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *tim
 	return code;
 }
 
-int pitr_begins(struct archive *a, const struct pitr *p, uint64_t *time)
+int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time)
 {
 	int code = watermark_floor(a, p->table.id, time);
 
@@ -223,7 +223,7 @@ void pitr_fini(struct pitr *p)
 	free(p->low);
 	free(p->high);
 	free(p->group);
-	committed_free(p->committed);
+	tx_outcome_free(p->committed);
 	*p = (struct pitr){ .groups = 0 };
 }
 
@@ -239,7 +239,7 @@ struct items {
 	struct replay log;
 	uint64_t number; /* versions seen so far */
 	struct last_version *newest;
-	struct committed *own; /* by the log of this partition; NULL: locked items stay as they are */
+	struct tx_outcome *own; /* by the log of this partition; NULL: locked items stay as they are */
 	struct key_hasher *hasher;
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
@@ -250,9 +250,9 @@ static int note_row(void *arg, const struct entry *e, const struct entry_row *ro
 	struct items *i = arg;
 
 	if (e->timestamp <= i->log.time)
-		last_version_note(i->newest, row->key, ++i->number);
+		last_version_set(i->newest, row->key, ++i->number);
 	if (i->own != NULL)
-		committed_row(i->own, e, row);
+		tx_outcome_row(i->own, e, row);
 	return 0;
 }
 
@@ -260,18 +260,18 @@ static bool own_waits(void *arg)
 {
 	const struct items *i = arg;
 
-	return i->own != NULL && committed_waits(i->own);
+	return i->own != NULL && tx_outcome_has_locks(i->own);
 }
 
 static int commit_row(void *arg, const struct entry *e, const struct entry_row *row)
 {
-	committed_row(arg, e, row);
+	tx_outcome_row(arg, e, row);
 	return 0;
 }
 
 static bool commit_waits(void *arg)
 {
-	return committed_waits(arg);
+	return tx_outcome_has_locks(arg);
 }
 
 /*
@@ -345,7 +345,7 @@ static int read_commits(struct items *i, struct replay *log, uint64_t slot, stru
 	int code = replay_run(log, slot);
 
 	(void)head;
-	committed_end(i->p->committed);
+	tx_outcome_end(i->p->committed);
 	return code;
 }
 
@@ -354,11 +354,11 @@ static int read_commits(struct items *i, struct replay *log, uint64_t slot, stru
  */
 static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 {
-	struct committed *c = i->p->committed;
+	struct tx_outcome *c = i->p->committed;
 	int code = 0;
 
-	if (committed_time(c) != i->log.time) {
-		committed_begin(c, i->log.time);
+	if (tx_outcome_time(c) != i->log.time) {
+		tx_outcome_begin(c, i->log.time);
 		for (size_t g = 0; g < i->p->groups && code == 0; g++) {
 			struct replay log = log_of(i->a, i->p, g, i->log.time);
 
@@ -368,7 +368,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 			code = with_snapshot(i, i->p, &log, read_commits);
 		}
 	}
-	*committed = committed_has(c, txid);
+	*committed = tx_outcome_is_committed(c, txid);
 	return code;
 }
 
@@ -383,10 +383,10 @@ static int emit_row(void *arg, const struct entry *e, const struct entry_row *ro
 	if (last_version_of(i->newest, row->key) != ++i->number || (row->flags & ENTRY_ROW_DELETE))
 		return 0;
 	if (i->own != NULL && row->lock.n > 0 && tx_lock_get(row->lock, &l) && l.kind != TX_LOCK_CHECK) {
-		enum committed_image which = committed_image(i->own, row->key);
-		bool committed = which == COMMITTED_NEW;
+		enum tx_outcome_image which = tx_outcome_image(i->own, row->key);
+		bool committed = which == TX_OUTCOME_NEW;
 
-		if (which == COMMITTED_UNKNOWN)
+		if (which == TX_OUTCOME_UNKNOWN)
 			code = look_up_commit(i, l.txid, &committed);
 		if (code == 0 && committed)
 			image = l.image;
@@ -455,19 +455,19 @@ static int replay(struct items *i, uint64_t slot,
 
 static int read_items(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
 {
-	struct replay_kept kept = { .n = 0 };
+	struct replay_cache kept = { .n = 0 };
 	int code;
 
 	(void)log;
 	i->newest = last_version_new();
 	i->log.kept = &kept;
 	if (i->own != NULL)
-		committed_begin(i->own, i->log.time);
+		tx_outcome_begin(i->own, i->log.time);
 	code = replay(i, slot, note_row, own_waits);
 	if (code == 0)
 		code = replay(i, slot, emit_row, NULL);
 	i->log.kept = NULL;
-	replay_forget(&kept);
+	replay_cache_fini(&kept);
 	if (code == 0)
 		code = read_snapshot(i, slot, object_u64(head, "Parts"));
 	last_version_free(i->newest);
@@ -478,13 +478,18 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
                int (*each)(void *arg, struct bytes item), void *arg)
 {
 	struct items i = {
-		.a = a, .p = p, .log = log_of(a, p, group, time), .each = each, .arg = arg, .hasher = key_hasher_new()
+		.a = a,
+		.p = p,
+		.log = log_of(a, p, group, time),
+		.each = each,
+		.arg = arg,
+		.hasher = key_hasher_new(),
 	};
 	struct buf text = { 0 };
 	int code;
 
 	i.log.arg = &i;
-	i.own = p->alone ? NULL : committed_new(false);
+	i.own = p->alone ? NULL : tx_outcome_new(false);
 	code = with_snapshot(&i, p, &i.log, read_items);
 	if (code == DDB_EXIT_WINDOW) {
 		timestamp_print(&text, time);
@@ -493,7 +498,7 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 		        BYTES_ARG(p->table.name), BYTES_ARG(text));
 	}
 	buf_fini(&text);
-	committed_free(i.own);
+	tx_outcome_free(i.own);
 	key_hasher_free(i.hasher);
 	return code;
 }
@@ -512,9 +517,9 @@ static int note_change(void *arg, const struct entry *e, const struct entry_row 
 	struct changed *c = arg;
 
 	if (e->timestamp > c->from)
-		last_version_note(c->out, row->key, e->commit > c->from ? e->commit : e->timestamp);
+		last_version_set(c->out, row->key, e->commit > c->from ? e->commit : e->timestamp);
 	else if (row->lock.n > 0)
-		last_version_note(c->out, row->key, c->from + 1);
+		last_version_set(c->out, row->key, c->from + 1);
 	return 0;
 }
 

@@ -14,9 +14,9 @@ struct pitr {
 	uint64_t *group;          /* its partitions, as of the newest definition */
 	struct bytes *low, *high; /* their keys */
 	size_t groups;
-	struct committed *committed; /* transactions, as of the time that was last asked for */
-	bool alone;     /* set by the caller: items as the partition had them, also where a transaction was half done */
-	uint64_t reach; /* the archive is complete up to then: microseconds since 1970, as all times are */
+	struct tx_outcome *committed; /* transactions, as of the time that was last asked for */
+	bool alone; /* set by the caller: items as the partition had them, also where a transaction was half done */
+	uint64_t watermark; /* the archive is complete up to then: microseconds since 1970, as all times are */
 };
 
 /*
@@ -33,7 +33,7 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p); /* 0: as 
 void pitr_fini(struct pitr *p);
 
 /* The first time as of which all partitions can be had.  DDB_EXIT_WINDOW, without a message: there is none yet. */
-int pitr_begins(struct archive *a, const struct pitr *p, uint64_t *time);
+int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time);
 
 /*
  * Every item of a partition as of `time`, once, in no order; all of a transaction or nothing of it.  each returns 0, or

@@ -22,14 +22,14 @@ struct replay_segment { /* names ascend */
 	struct buf raw;
 };
 
-void replay_forget(struct replay_kept *k)
+void replay_cache_fini(struct replay_cache *k)
 {
 	for (size_t i = 0; i < k->n; i++) {
 		free(k->v[i].name);
 		buf_fini(&k->v[i].raw);
 	}
 	free(k->v);
-	*k = (struct replay_kept){ .n = 0 };
+	*k = (struct replay_cache){ .n = 0 };
 }
 
 static int by_name(const void *name, const void *segment)
@@ -40,7 +40,7 @@ static int by_name(const void *name, const void *segment)
 /* The object; it lies in *raw, or is kept. */
 static enum repo_result read_segment(struct replay *r, const char *name, struct buf *raw, struct bytes *out)
 {
-	struct replay_kept *k = r->kept;
+	struct replay_cache *k = r->kept;
 	const struct replay_segment *known = k != NULL && k->n > 0 ? bsearch(name, k->v, k->n, sizeof *k->v, by_name)
 	                                                           : NULL;
 	enum repo_result got;
@@ -51,7 +51,7 @@ static enum repo_result read_segment(struct replay *r, const char *name, struct 
 	}
 	got = repo_get(r->a->repo, name, raw);
 	*out = buf_view(raw);
-	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_KEPT_BYTES ||
+	if (got != REPO_OK || k == NULL || k->bytes + raw->cap > REPLAY_CACHE_BYTES ||
 	    (k->n > 0 && by_name(name, &k->v[k->n - 1]) <= 0))
 		return got;
 	if (k->n == k->cap) {
@@ -87,7 +87,7 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 		}
 		if (slot < r->next)
 			continue;
-		r->over = e.timestamp > r->parted || !is_wanted(r, e.timestamp);
+		r->over = e.timestamp > r->split_time || !is_wanted(r, e.timestamp);
 		r->seen = e.timestamp;
 		if (r->over || e.type != ENTRY_WRITE)
 			continue;
@@ -123,7 +123,7 @@ static bool has_all(const struct replay *r)
  */
 static void gap(struct replay *r, uint64_t of, uint64_t known)
 {
-	r->over = r->until <= known || r->seen == r->parted || has_all(r) ||
+	r->over = r->until <= known || r->seen == r->split_time || has_all(r) ||
 	          (r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
@@ -281,8 +281,8 @@ static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, si
 {
 	char *group = archive_group(r->a, r->table, of);
 
-	r->parted = left > 0 ? r->split[left - 1].time : UINT64_MAX;
-	r->until = r->parted < r->time ? r->parted : r->time;
+	r->split_time = left > 0 ? r->split[left - 1].time : UINT64_MAX;
+	r->until = r->split_time < r->time ? r->split_time : r->time;
 	r->next = slot;
 	r->over = false;
 	r->code = 0;

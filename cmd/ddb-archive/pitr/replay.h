@@ -13,12 +13,12 @@
 #define REPLAY_SPLITS_MAX 64
 
 /* Segments that were read, for those who replay the same log twice: as many as fit.  Zeroed, it has none. */
-#define REPLAY_KEPT_BYTES (64u << 20)
-struct replay_kept {
+#define REPLAY_CACHE_BYTES (64u << 20)
+struct replay_cache {
 	struct replay_segment *v;
 	size_t n, cap, bytes;
 };
-void replay_forget(struct replay_kept *k);
+void replay_cache_fini(struct replay_cache *k);
 
 struct replay {
 	struct archive *a;
@@ -37,17 +37,17 @@ struct replay {
 	int (*row)(void *arg, const struct entry *e, const struct entry_row *row);
 	bool (*goes_on)(void *arg); /* is the next entry wanted, though it is later than `time`?  NULL: none is */
 	void *arg;
-	struct replay_kept *kept; /* NULL: none are kept */
-	bool newest;              /* it begins with the newest snapshot before that time */
-	uint64_t since;           /* the slot of the snapshot before the one with which it begins; 0: there is none */
+	struct replay_cache *kept; /* NULL: none are kept */
+	bool newest;               /* it begins with the newest snapshot before that time */
+	uint64_t since;            /* the slot of the snapshot before the one with which it begins; 0: there is none */
 	/* private */
-	uint64_t seen;   /* time of the last entry */
-	uint64_t next;   /* the slot that must follow */
-	uint64_t parted; /* the time of the split after which another log goes on; UINT64_MAX: there is none */
-	uint64_t until;  /* the earlier of that and `time` */
-	bool over;       /* an entry came that is not wanted */
-	bool missing;    /* a segment came that begins behind `next`, or says that no log had these entries */
-	uint64_t known;  /* then: they are later than that */
+	uint64_t seen;       /* time of the last entry */
+	uint64_t next;       /* the slot that must follow */
+	uint64_t split_time; /* the time of the split after which another log goes on; UINT64_MAX: there is none */
+	uint64_t until;      /* the earlier of that and `time` */
+	bool over;           /* an entry came that is not wanted */
+	bool missing;        /* a segment came that begins behind `next`, or says that no log had these entries */
+	uint64_t known;      /* then: they are later than that */
 	int code;
 };
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <uthash.h>
 
+#include "agent/health.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -17,9 +18,8 @@
 #include "base/signals.h"
 #include "format/watermark.h"
 #include "push/push.h"
-#include "run/health.h"
 #include "run/job.h"
-#include "run/mark.h"
+#include "run/sentinel.h"
 
 #define EVERY_MS 10000
 #define LOOK_MS 100    /* whether a snapshot has ended */
@@ -31,11 +31,11 @@ struct followed {
 	UT_hash_handle hh;
 	char *name;
 	struct push p;
-	bool begun;                   /* p is */
-	bool wanted;                  /* as of the last list */
-	unsigned failures;            /* of the last rounds */
-	pid_t snapshot;               /* the process that takes one; 0: none */
-	uint64_t table, reach, slots; /* its id, and how far it is complete (reach.h), once that is known */
+	bool begun;                       /* p is */
+	bool wanted;                      /* as of the last list */
+	unsigned failures;                /* of the last rounds */
+	pid_t snapshot;                   /* the process that takes one; 0: none */
+	uint64_t table, watermark, slots; /* its id, and how far it is complete (reach.h), once that is known */
 };
 
 static struct followed *find_or_add(struct followed **all, struct bytes name)
@@ -73,7 +73,7 @@ static bool read_list(struct archive *a, struct followed **all)
 	struct msg_admin_done m;
 	struct followed *f, *next;
 	bool ok = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE,
-	                       a->everything ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
+	                       a->archives_all ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;
@@ -88,7 +88,7 @@ static bool read_list(struct archive *a, struct followed **all)
 		f->wanted = true;
 		if (f->table != table) { /* it was deleted, and made anew */
 			end_push(f);
-			f->reach = 0;
+			f->watermark = 0;
 		}
 		f->table = table;
 	}
@@ -137,8 +137,8 @@ static void tell(struct archive *a, const struct followed *tables, struct reache
 	for (size_t i = 0; i < n; i++)
 		all->v[i].followed = false;
 	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
-		if (f->reach > 0)
-			note(all, f->table, f->reach, f->slots);
+		if (f->watermark > 0)
+			note(all, f->table, f->watermark, f->slots);
 	if (all->n > 0)
 		watermark_put(a, all->v, all->n, &all->last);
 }
@@ -149,14 +149,14 @@ static bool check_mark(struct archive *a, struct followed *tables, struct reache
 	struct reached now = { .n = 0 };
 
 	strcpy(now.mark, all->mark);
-	mark_keep(a, now.mark);
+	sentinel_ensure(a, now.mark);
 	if (strcmp(now.mark, all->mark) == 0)
 		return true;
 	if (watermark_get(a, &now.v, &now.n) != 0)
 		return false;
 	for (struct followed *f = tables; f != NULL; f = f->hh.next) {
 		end_push(f);
-		f->reach = 0;
+		f->watermark = 0;
 	}
 	free(all->v);
 	*all = now;
@@ -222,16 +222,16 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 		code = push_begin(a, f->name, &f->p);
 		f->p.log_only = f->begun = true;
 	}
-	f->p.wanted = newest > f->reach ? newest : f->reach;
+	f->p.wanted = newest > f->watermark ? newest : f->watermark;
 	if (code == 0)
 		code = push_run(a, &f->p);
 	if (code == 0 && f->p.due && f->snapshot == 0)
 		start_snapshot(f, options, stop);
-	if (code == 0 && f->p.reach > 0) {
-		f->table = f->p.place.table.id;
-		f->reach = f->p.reach;
+	if (code == 0 && f->p.watermark > 0) {
+		f->table = f->p.location.table.id;
+		f->watermark = f->p.watermark;
 		f->slots = 0;
-		for (size_t i = 0; i < f->p.place.parts; i++)
+		for (size_t i = 0; i < f->p.location.parts; i++)
 			f->slots += f->p.chain[i].next;
 	}
 	if (code != 0)
@@ -279,7 +279,7 @@ int follow_run(struct archive *a, char *const *options)
 	struct followed *all = NULL, *f, *next;
 	struct reached reached = { .n = 0 };
 
-	job_lead();
+	job_become_parent();
 	code = signals_open(&stop, signals);
 	if (code != 0)
 		return code;

@@ -50,7 +50,7 @@ static bool make_room(struct archive *a, const char *name)
 
 static int put_definition(struct archive *a, struct push *p)
 {
-	const struct table *t = &p->place.table;
+	const struct table *t = &p->location.table;
 	char *dir = archive_table(a, t->id), *name = mem_fmt("%s/def/%016" PRIx64, dir, t->version);
 	struct item_build head;
 	struct buf raw = { 0 };
@@ -61,7 +61,7 @@ static int put_definition(struct archive *a, struct push *p)
 	item_build_name(&head, BYTES_LIT("TableName")), item_build_s(&head, t->name);
 	item_build_name(&head, BYTES_LIT("Definition")), item_build_b(&head, t->definition);
 	object_put_u64(&head, "Table", t->id);
-	put_partitions(&p->place, &head);
+	put_partitions(&p->location, &head);
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
@@ -79,7 +79,7 @@ static int put_definition(struct archive *a, struct push *p)
 /* One small object in the place of another; its name says a time. */
 static int put_time(struct archive *a, struct push *p, const char *what, uint64_t time, uint64_t *old)
 {
-	char *dir = archive_table(a, p->place.table.id), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
+	char *dir = archive_table(a, p->location.table.id), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
 	char *before = mem_fmt("%s/%s/%016" PRIx64, dir, what, *old);
 	struct item_build head;
 	struct buf raw = { 0 };
@@ -87,10 +87,10 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Table", p->place.table.id);
+	object_put_u64(&head, "Table", p->location.table.id);
 	object_put_u64(&head, "Time", time);
 	item_build_name(&head, BYTES_LIT("Partitions")), item_build_open(&head, ITEM_L);
-	for (size_t i = 0; i < p->place.parts; i++) {
+	for (size_t i = 0; i < p->location.parts; i++) {
 		item_build_open(&head, ITEM_M);
 		object_put_u64(&head, "Group", p->chain[i].group);
 		object_put_u64(&head, "Next", p->chain[i].next);
@@ -123,10 +123,10 @@ static int tell_floor(struct archive *a, struct push *p)
 	uint64_t floor = 0;
 
 	fault_hit("push.floor");
-	for (size_t i = 0; i < p->place.parts; i++)
+	for (size_t i = 0; i < p->location.parts; i++)
 		if (p->chain[i].begins && p->chain[i].snapshot_time > floor)
 			floor = p->chain[i].snapshot_time;
-	return push_floor(a, p, floor);
+	return push_publish_floor(a, p, floor);
 }
 
 struct times {
@@ -149,7 +149,7 @@ static bool take_time(void *arg, const char *name, uint64_t bytes)
 
 static int newest_time(struct archive *a, const struct push *p, const char *what, uint64_t *out)
 {
-	char *dir = archive_table(a, p->place.table.id), *prefix = mem_fmt("%s/%s/", dir, what);
+	char *dir = archive_table(a, p->location.table.id), *prefix = mem_fmt("%s/%s/", dir, what);
 	struct times all = { .a = a };
 	enum repo_result r = repo_list(a->repo, prefix, NULL, take_time, &all);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
@@ -197,19 +197,19 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 {
 	int code = 0;
 
-	p->chain = mem_new(p->place.parts * sizeof *p->chain);
-	for (size_t i = 0; i < p->place.parts && code == 0; i++) {
+	p->chain = mem_new(p->location.parts * sizeof *p->chain);
+	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
 		size_t k = 0;
 
-		while (k < n && old[k].group != p->place.part[i].group)
+		while (k < n && old[k].group != p->location.part[i].group)
 			k++;
 		if (k < n) {
 			p->chain[i] = old[k];
 			continue;
 		}
-		code = load_chain(a, &p->place.table, p->place.part[i].group, &p->chain[i]);
+		code = load_chain(a, &p->location.table, p->location.part[i].group, &p->chain[i]);
 		if (code == 0)
-			code = push_part_check(&(struct push_part){ a, p, &p->place.part[i], &p->chain[i] });
+			code = push_part_check(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] });
 	}
 	return code;
 }
@@ -220,16 +220,16 @@ static int begin(struct archive *a, struct push *p)
 	int code = load_chains(a, p, NULL, 0);
 
 	if (code == 0)
-		code = newest_time(a, p, "reach", &p->told);
+		code = newest_time(a, p, "reach", &p->published);
 	return code == 0 ? newest_time(a, p, "floor", &p->floor) : code;
 }
 
 int push_begin(struct archive *a, const char *table, struct push *p)
 {
-	enum result r = locate_table(a->link, &a->cluster, table, &p->place);
+	enum result r = locate_table(a->link, &a->cluster, table, &p->location);
 
 	p->chain = NULL;
-	p->version = p->reach = p->confirmed = p->told = p->floor = 0;
+	p->version = p->watermark = p->confirmed = p->published = p->floor = 0;
 	if (r == RESULT_OK)
 		return begin(a, p);
 	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
@@ -239,20 +239,20 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 /* The definition may have changed since the last time, replicas may have moved, and partitions may have been split. */
 static int look_again(struct archive *a, struct push *p)
 {
-	char *name = mem_fmt("%.*s", BYTES_ARG(p->place.table.name));
+	char *name = mem_fmt("%.*s", BYTES_ARG(p->location.table.name));
 	struct chain *old = p->chain;
-	size_t n = p->place.parts;
+	size_t n = p->location.parts;
 	struct location now;
 	enum result r = locate_table(a->link, &a->cluster, name, &now);
 	int code = r == RESULT_OK ? 0 : r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 
-	if (code == 0 && now.table.id != p->place.table.id) {
+	if (code == 0 && now.table.id != p->location.table.id) {
 		locate_fini(&now);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0) {
-		locate_fini(&p->place);
-		p->place = now;
+		locate_fini(&p->location);
+		p->location = now;
 		code = load_chains(a, p, old, n);
 		free(old);
 	} else {
@@ -264,16 +264,16 @@ static int look_again(struct archive *a, struct push *p)
 }
 
 /* Every partition once. */
-static int push_parts(struct archive *a, struct push *p, uint64_t *reach)
+static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
 {
 	int code = 0;
 
-	*reach = UINT64_MAX;
-	for (size_t i = 0; i < p->place.parts && code == 0; i++) {
+	*watermark = UINT64_MAX;
+	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
 		uint64_t one = 0;
 
-		code = push_part_run(&(struct push_part){ a, p, &p->place.part[i], &p->chain[i] }, &one);
-		*reach = one < *reach ? one : *reach;
+		code = push_part_run(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] }, &one);
+		*watermark = one < *watermark ? one : *watermark;
 	}
 	return code;
 }
@@ -283,12 +283,12 @@ static uint64_t begins(const struct push *p)
 {
 	uint64_t time = 0;
 
-	for (size_t i = 0; i < p->place.parts; i++) {
+	for (size_t i = 0; i < p->location.parts; i++) {
 		const struct chain *c = &p->chain[i];
 
 		if (c->broken)
 			return UINT64_MAX;
-		if (chain_goes_on(c))
+		if (chain_continues_parent(c))
 			continue;
 		if (c->whole > c->snapshot)
 			return UINT64_MAX;
@@ -300,9 +300,9 @@ static uint64_t begins(const struct push *p)
 static int run_once(struct archive *a, struct push *p)
 {
 	int code = p->version > 0 ? look_again(a, p) : 0;
-	uint64_t reach = 0;
+	uint64_t watermark = 0;
 
-	if (code == 0 && p->version != p->place.table.version)
+	if (code == 0 && p->version != p->location.table.version)
 		code = put_definition(a, p);
 	p->due = false;
 	p->confirmed = 0;
@@ -311,20 +311,20 @@ static int run_once(struct archive *a, struct push *p)
 	 * others have entries of.
 	 */
 	for (int pass = 0;
-	     pass < 3 && code == 0 && !p->due && (pass == 0 || reach < begins(p) || reach + LAG_US < p->wanted);
+	     pass < 3 && code == 0 && !p->due && (pass == 0 || watermark < begins(p) || watermark + LAG_US < p->wanted);
 	     pass++) {
-		code = push_parts(a, p, &reach);
+		code = push_parts(a, p, &watermark);
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
 	}
-	if (code != 0 || reach < begins(p))
+	if (code != 0 || watermark < begins(p))
 		return code;
-	p->confirmed = reach;
-	if (reach > p->reach)
-		p->reach = reach;
+	p->confirmed = watermark;
+	if (watermark > p->watermark)
+		p->watermark = watermark;
 	/* First how far the archive goes, then where it begins: an archive that has a beginning always has an end. */
-	if (!p->log_only || p->told == 0)
-		code = push_tell(a, p);
+	if (!p->log_only || p->published == 0)
+		code = push_publish_watermark(a, p);
 	return code == 0 ? tell_floor(a, p) : code;
 }
 
@@ -340,7 +340,7 @@ int push_run(struct archive *a, struct push *p)
 		if (clock_ms() >= end) {
 			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows "
 			        "whether autoadmin is active",
-			        BYTES_ARG(p->place.table.name));
+			        BYTES_ARG(p->location.table.name));
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		rpc_rest(a->link, AGAIN_MS_MAX);
@@ -348,12 +348,12 @@ int push_run(struct archive *a, struct push *p)
 	return code;
 }
 
-int push_tell(struct archive *a, struct push *p)
+int push_publish_watermark(struct archive *a, struct push *p)
 {
-	return p->reach > p->told ? put_time(a, p, "reach", p->reach, &p->told) : 0;
+	return p->watermark > p->published ? put_time(a, p, "reach", p->watermark, &p->published) : 0;
 }
 
-int push_floor(struct archive *a, struct push *p, uint64_t time)
+int push_publish_floor(struct archive *a, struct push *p, uint64_t time)
 {
 	return time > p->floor ? put_time(a, p, "floor", time, &p->floor) : 0;
 }
@@ -375,7 +375,7 @@ void push_unlock(int lock)
 
 void push_end(struct push *p)
 {
-	locate_fini(&p->place);
+	locate_fini(&p->location);
 	free(p->chain);
 	p->chain = NULL;
 }
@@ -386,7 +386,7 @@ uint64_t push_newest(const struct push *p)
 {
 	uint64_t time = 0;
 
-	for (size_t i = 0; i < p->place.parts; i++) {
+	for (size_t i = 0; i < p->location.parts; i++) {
 		time = p->chain[i].time > time ? p->chain[i].time : time;
 		time = p->chain[i].snapshot_time > time ? p->chain[i].snapshot_time : time;
 	}
@@ -405,7 +405,7 @@ static int run_until(struct archive *a, struct push *p, bool any)
 			return code;
 		end = end == 0 ? clock_ms() + LEADER_LOCK_MS : end;
 		if (clock_ms() >= end) {
-			log_err("table %.*s: %s", BYTES_ARG(p->place.table.name), leader_why(RESULT_CONFLICT));
+			log_err("table %.*s: %s", BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		rpc_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
@@ -421,13 +421,13 @@ static int choose_time(struct archive *a, struct push *p, uint64_t *time)
 	int code = run_until(a, p, true);
 
 	if (code == 0)
-		code = watermark_of(a, p->place.table.id, time);
-	*time = p->reach > *time ? p->reach : *time;
+		code = watermark_of(a, p->location.table.id, time);
+	*time = p->watermark > *time ? p->watermark : *time;
 	*time = push_newest(p) > *time ? push_newest(p) : *time;
 	return code;
 }
 
-int push_settle(struct archive *a, struct push *p, uint64_t *time)
+int push_finalize(struct archive *a, struct push *p, uint64_t *time)
 {
 	bool choose = *time == 0;
 	int code;
@@ -446,10 +446,10 @@ int push_settle(struct archive *a, struct push *p, uint64_t *time)
 uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time)
 {
 	char *name = mem_fmt("%.*s", BYTES_ARG(table));
-	struct push p = { .reach = 0 };
+	struct push p = { .watermark = 0 };
 	bool done = locate_is_reached(a->link, &a->cluster) &&
-	            locate_table(a->link, &a->cluster, name, &p.place) == RESULT_OK &&
-	            (id == 0 || p.place.table.id == id) && begin(a, &p) == 0 && push_settle(a, &p, &time) == 0;
+	            locate_table(a->link, &a->cluster, name, &p.location) == RESULT_OK &&
+	            (id == 0 || p.location.table.id == id) && begin(a, &p) == 0 && push_finalize(a, &p, &time) == 0;
 
 	push_end(&p);
 	free(name);

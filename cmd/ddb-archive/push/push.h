@@ -6,14 +6,14 @@
 #include "format/chain.h"
 
 struct push { /* of one table; it may be pushed again and again */
-	struct location place;
+	struct location location;
 	struct chain *chain; /* one a partition */
 	uint64_t version;    /* of the definition that is archived */
-	uint64_t reach;      /* all partitions are archived up to this time, in microseconds since 1970 */
+	uint64_t watermark;  /* all partitions are archived up to this time, in microseconds since 1970 */
 	uint64_t confirmed;  /* the same, as the leaders said in the last push_run; 0: not all did */
 	uint64_t wanted;     /* a partition whose time is earlier is advanced to this one; the caller may raise it */
 	bool final;          /* and so is one whose log has no entry that is as late */
-	uint64_t told;       /* and the archive says so up to this one */
+	uint64_t published;  /* and the archive says so up to this one */
 	uint64_t floor;      /* since then it has no gap */
 	bool snapshot;       /* set by the caller: take one of each partition that has changed since the last */
 	bool log_only;       /* set by the caller: leave snapshots to another process, and say whether one is */
@@ -22,9 +22,10 @@ struct push { /* of one table; it may be pushed again and again */
 
 /* Each 0, or an exit code after saying why. */
 int push_begin(struct archive *a, const char *table, struct push *p);
-int push_run(struct archive *a, struct push *p);  /* all that was written before; snapshots where one is due */
-int push_tell(struct archive *a, struct push *p); /* say in the archive up to which time it is complete */
-int push_floor(struct archive *a, struct push *p, uint64_t time); /* and that it has no gap only since that time */
+int push_run(struct archive *a, struct push *p); /* all that was written before; snapshots where one is due */
+int push_publish_watermark(struct archive *a, struct push *p); /* say in the archive up to which time it is complete */
+/* and that it has no gap only since that time */
+int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
 void push_end(struct push *p);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
@@ -41,10 +42,10 @@ void push_unlock(int lock);
  * whatever clocks do.  *time = 0: a time is chosen that is later than all writes that were acknowledged before.  0, or
  * an exit code after saying why.
  */
-int push_settle(struct archive *a, struct push *p, uint64_t *time);
+int push_finalize(struct archive *a, struct push *p, uint64_t *time);
 
 /*
- * push_settle for a table that may be gone.  Returns the time up to which that is done; 0: not at all.  id: the
+ * push_finalize for a table that may be gone.  Returns the time up to which that is done; 0: not at all.  id: the
  * table's; 0: any.  A table that is gone, or a cluster that is down, is no mistake here: then the archive ends earlier.
  */
 uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time);

@@ -19,7 +19,7 @@
 
 static int no_answer(const struct push_part *o, enum result r)
 {
-	log_err("table %.*s, partition %" PRIu64 ": %s", BYTES_ARG(o->p->place.table.name), o->at->group,
+	log_err("table %.*s, partition %" PRIu64 ": %s", BYTES_ARG(o->p->location.table.name), o->at->group,
 	        leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
@@ -28,7 +28,7 @@ static int no_answer_elsewhere(const struct push_part *o, uint64_t from)
 {
 	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
 	        ", and a replica that may have it does not answer",
-	        BYTES_ARG(o->p->place.table.name), o->at->group, from);
+	        BYTES_ARG(o->p->location.table.name), o->at->group, from);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -42,7 +42,7 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 
 	msg_put_log_read(&q,
 	                 &(struct msg_log_read){ .group = o->at->group,
-	                                         .table = o->p->place.table.id,
+	                                         .table = o->p->location.table.id,
 	                                         .from = from,
 	                                         .bytes_max = bytes,
 	                                         .consistent = 1 },
@@ -85,7 +85,7 @@ static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf 
 
 	msg_put_log_read(&q,
 	                 &(struct msg_log_read){ .group = o->at->group,
-	                                         .table = o->p->place.table.id,
+	                                         .table = o->p->location.table.id,
 	                                         .from = from,
 	                                         .bytes_max = READ_BYTES },
 	                 MSG_VERSION);
@@ -105,9 +105,10 @@ static void keep_logs(const struct push_part *o)
 {
 	struct buf q = { 0 };
 
-	msg_put_log_read(
-		&q, &(struct msg_log_read){ .group = o->at->group, .table = o->p->place.table.id, .from = o->c->next },
-		MSG_VERSION);
+	msg_put_log_read(&q,
+	                 &(struct msg_log_read){
+				 .group = o->at->group, .table = o->p->location.table.id, .from = o->c->next },
+	                 MSG_VERSION);
 	for (size_t i = 1; i < o->at->replicas; i++)
 		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
 	rpc_wait(o->a->link, 0);
@@ -179,17 +180,18 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 /* What the archive was complete up to can still be restored. */
 static int lose(const struct push_part *o, uint64_t slot)
 {
-	uint64_t reach;
-	int code = watermark_of(o->a, o->p->place.table.id, &reach);
+	uint64_t watermark;
+	int code = watermark_of(o->a, o->p->location.table.id, &watermark);
 
-	return code == 0 ? chain_lose(o->a, o->c, slot, reach > o->p->reach ? reach : o->p->reach) : code;
+	return code == 0 ? chain_append_gap(o->a, o->c, slot, watermark > o->p->watermark ? watermark : o->p->watermark)
+	                 : code;
 }
 
 /*
  * All entries that are chosen by now.  *reach: nothing earlier is still to come; 0: who knows, because the partition
  * was split.
  */
-static int push_log(const struct push_part *o, uint64_t *reach)
+static int push_log(const struct push_part *o, uint64_t *watermark)
 {
 	struct reading r = { .upto = 0 };
 	int code;
@@ -201,7 +203,7 @@ static int push_log(const struct push_part *o, uint64_t *reach)
 		else if (code == 0 && r.lost > 0)
 			code = lose(o, r.lost);
 	} while (code == 0 && o->c->next <= r.upto);
-	*reach = r.split ? 0 : r.time;
+	*watermark = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
 	return code;
 }
@@ -245,18 +247,18 @@ int push_part_check(const struct push_part *o)
  * Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader,
  * whose clock is behind.
  */
-static bool is_behind(const struct push_part *o, uint64_t reach)
+static bool is_behind(const struct push_part *o, uint64_t watermark)
 {
-	return o->c->time < o->p->wanted && (o->p->final || reach < o->p->wanted);
+	return o->c->time < o->p->wanted && (o->p->final || watermark < o->p->wanted);
 }
 
-static int advance(const struct push_part *o, uint64_t *reach)
+static int advance(const struct push_part *o, uint64_t *watermark)
 {
 	uint64_t newest;
-	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->place.table.id, o->at }, o->p->wanted,
+	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, o->p->wanted,
 	                               &newest);
 
-	return r == RESULT_OK ? push_log(o, reach) : no_answer(o, r);
+	return r == RESULT_OK ? push_log(o, watermark) : no_answer(o, r);
 }
 
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */
@@ -275,8 +277,8 @@ static bool is_due(const struct push_part *o, uint64_t now)
 static int push_meanwhile(void *arg)
 {
 	const struct push_part *o = arg;
-	uint64_t reach;
-	int code = push_log(o, &reach);
+	uint64_t watermark;
+	int code = push_log(o, &watermark);
 
 	if (code == 0)
 		keep_logs(o);
@@ -306,7 +308,7 @@ static int take_snapshot(const struct push_part *o)
 	for (unsigned i = 0; i < SNAPSHOT_TRIES && code == 0; i++) {
 		code = push_meanwhile(&m);
 		if (code == 0)
-			code = snapshot_take(o->a, &o->p->place, o->at, o->c, push_meanwhile, &m);
+			code = snapshot_take(o->a, &o->p->location, o->at, o->c, push_meanwhile, &m);
 		if (code != SNAPSHOT_TAKEN)
 			return code;
 		code = 0;
@@ -314,21 +316,21 @@ static int take_snapshot(const struct push_part *o)
 	return code;
 }
 
-int push_part_run(const struct push_part *o, uint64_t *reach)
+int push_part_run(const struct push_part *o, uint64_t *watermark)
 {
 	int code = 0;
 
-	*reach = 0;
+	*watermark = 0;
 	if (o->c->next > 0)
-		code = push_log(o, reach);
-	if (code == 0 && o->c->next > 0 && is_behind(o, *reach))
-		code = advance(o, reach);
-	if (code == 0 && is_due(o, *reach) && o->p->log_only) {
+		code = push_log(o, watermark);
+	if (code == 0 && o->c->next > 0 && is_behind(o, *watermark))
+		code = advance(o, watermark);
+	if (code == 0 && is_due(o, *watermark) && o->p->log_only) {
 		o->p->due = true;
-	} else if (code == 0 && is_due(o, *reach)) {
+	} else if (code == 0 && is_due(o, *watermark)) {
 		code = take_snapshot(o);
 		if (code == 0)
-			code = push_log(o, reach);
+			code = push_log(o, watermark);
 	}
 	if (code == 0 && o->c->next > 0)
 		keep_logs(o);

@@ -19,6 +19,6 @@ int push_part_check(const struct push_part *o);
  * Archive what is chosen by now, and take a snapshot if one is due.  *reach: nothing earlier than that time is still to
  * come.  SNAPSHOT_SPLIT: try again when the new partitions are known.
  */
-int push_part_run(const struct push_part *o, uint64_t *reach);
+int push_part_run(const struct push_part *o, uint64_t *watermark);
 
 #endif

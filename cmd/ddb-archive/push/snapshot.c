@@ -185,7 +185,7 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 	int code;
 
 	t.previous = c->snapshot;
-	t.begins = c->broken || (!chain_goes_on(c) && (c->snapshot == 0 || c->whole > c->snapshot));
+	t.begins = c->broken || (!chain_continues_parent(c) && (c->snapshot == 0 || c->whole > c->snapshot));
 	t.dir = mem_fmt("%s/snap/%016" PRIx64, group, t.slot);
 	memcpy(t.before, c->before, sizeof t.before);
 	t.number = c->number;

@@ -214,7 +214,7 @@ static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *na
 	return ok;
 }
 
-void encrypt_make(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out)
+void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out)
 {
 	const struct key *k = &s->key[0];
 	uint8_t nonce[NONCE_BYTES], sum[SUM_BYTES], *room;
@@ -256,7 +256,7 @@ void encrypt_id_of(struct bytes raw, char id[ENCRYPT_ID_DIGITS + 1])
 	id_text(raw.p + MAGIC_BYTES, id);
 }
 
-enum encrypt_result encrypt_take(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out)
+enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out)
 {
 	enum encrypt_result r = encrypt_check(raw);
 	const struct key *k = r == ENCRYPT_OK ? key_of(s, raw.p + MAGIC_BYTES) : NULL;

@@ -27,7 +27,7 @@ const char *encrypt_id(const struct encrypt_keys *s); /* of the first key, ENCRY
  */
 int encrypt_add_key(const char *path, struct buf *why);
 
-void encrypt_make(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out);
+void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out);
 
 enum encrypt_result {
 	ENCRYPT_OK,
@@ -37,7 +37,7 @@ enum encrypt_result {
 };
 
 /* s: NULL has no keys.  ENCRYPT_OK: the object is appended to out. */
-enum encrypt_result encrypt_take(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out);
+enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out);
 /* The same of the beginning of an object: as much as there is.  Nothing says whether it is damaged. */
 enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begin, struct buf *out);
 /* Is it as it was written?  No key is needed.  ENCRYPT_OK, ENCRYPT_NONE or ENCRYPT_DAMAGED. */

@@ -53,7 +53,7 @@ static bool is_flat(const struct repo *r)
 	return r->any_name && r->kind == &repo_s3;
 }
 
-bool repo_takes(const struct repo *r, const char *name)
+bool repo_accepts_name(const struct repo *r, const char *name)
 {
 	return is_flat(r) ? name[0] != '\0' && is_text(name, true) : is_path(name, r->any_name);
 }
@@ -73,23 +73,23 @@ static enum repo_result read_keys(struct repo *r)
 {
 	struct repo_keys *k = &r->keys;
 	struct buf why = { 0 };
-	struct encrypt_keys *seal;
+	struct encrypt_keys *encryption;
 	struct stat st = { .st_size = 0 };
 	uint64_t ns;
 
-	if (k->path == NULL || (stat(k->path, &st) != 0 && errno == ENOENT && (k->optional || k->seal != NULL)))
+	if (k->path == NULL || (stat(k->path, &st) != 0 && errno == ENOENT && (k->optional || k->encryption != NULL)))
 		return REPO_OK;
 	ns = (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
-	if (k->seal != NULL && k->file == st.st_ino && k->changed_ns == ns)
+	if (k->encryption != NULL && k->file == st.st_ino && k->changed_ns == ns)
 		return REPO_OK;
-	seal = encrypt_open(k->path, &why);
-	if (seal == NULL)
+	encryption = encrypt_open(k->path, &why);
+	if (encryption == NULL)
 		repo_fail(r, REPO_REFUSED, "%.*s", BYTES_ARG(why));
 	buf_fini(&why);
-	if (seal == NULL)
+	if (encryption == NULL)
 		return REPO_REFUSED;
-	encrypt_close(k->seal);
-	k->seal = seal;
+	encrypt_close(k->encryption);
+	k->encryption = encryption;
 	k->file = st.st_ino;
 	k->changed_ns = ns;
 	return REPO_OK;
@@ -107,10 +107,10 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 				return NULL;
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
-			r->turns = o->turns != NULL ? write_lock_new(o->turns) : NULL;
+			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
 				                      .optional = o->key_optional,
-				                      .careful = o->careful };
+				                      .check_encryption = o->check_encryption };
 			if (read_keys(r) == REPO_OK)
 				return r;
 			buf_str(why, r->why);
@@ -126,13 +126,13 @@ void repo_close(struct repo *r)
 {
 	if (r == NULL)
 		return;
-	encrypt_close(r->keys.seal);
+	encrypt_close(r->keys.encryption);
 	free(r->keys.path);
-	write_lock_free(r->turns);
+	write_lock_free(r->write_lock);
 	r->kind->close(r);
 }
 
-void repo_about(struct repo *r, struct buf *out)
+void repo_describe(struct repo *r, struct buf *out)
 {
 	r->kind->about(r, out);
 }
@@ -154,8 +154,8 @@ static enum repo_result opened(struct repo *r, const char *name, enum encrypt_re
 	switch (result) {
 	case ENCRYPT_NO_KEY:
 		encrypt_id_of(raw, id);
-		return repo_fail(r, REPO_SEALED,
-		                 r->keys.seal != NULL
+		return repo_fail(r, REPO_NO_KEY,
+		                 r->keys.encryption != NULL
 		                         ? "%s is encrypted with the key %s, which the key file does not have"
 		                         : "%s is encrypted with the key %s, and there is no key file",
 		                 name, id);
@@ -175,8 +175,8 @@ static enum repo_result get_sealed(struct repo *r, const char *name, size_t n, s
 
 	result = r->kind->get(r, name, 0, n, &raw);
 	if (result == REPO_OK) {
-		taken = n > 0 ? encrypt_peek(r->keys.seal, buf_view(&raw), out)
-		              : encrypt_take(r->keys.seal, name, buf_view(&raw), out);
+		taken = n > 0 ? encrypt_peek(r->keys.encryption, buf_view(&raw), out)
+		              : encrypt_decrypt(r->keys.encryption, name, buf_view(&raw), out);
 		if (taken == ENCRYPT_NONE)
 			buf_bytes(out, buf_view(&raw));
 		result = opened(r, name, taken, buf_view(&raw));
@@ -192,12 +192,12 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	enum repo_result result;
 
 	assert(!out->over);
-	if (!repo_takes(r, name))
+	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
 	result = read_keys(r);
 	if (result != REPO_OK)
 		return result;
-	if (r->keys.seal != NULL) {
+	if (r->keys.encryption != NULL) {
 		assert(from == 0);
 		result = get_sealed(r, name, n, out);
 	} else {
@@ -207,7 +207,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 			                encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
 			                (struct bytes){ out->p + before, out->n - before });
 	}
-	if (result == REPO_OK && n > 0 && r->keys.seal == NULL && out->n - before != n)
+	if (result == REPO_OK && n > 0 && r->keys.encryption == NULL && out->n - before != n)
 		result = repo_fail(r, REPO_FAILED, "%s: %zu bytes came instead of %zu", name, out->n - before, n);
 	if (result != REPO_OK) {
 		out->n = before;
@@ -229,17 +229,17 @@ enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, 
 
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out)
 {
-	return repo_takes(r, name) ? r->kind->get(r, name, 0, 0, out) : bad_name(r, name);
+	return repo_accepts_name(r, name) ? r->kind->get(r, name, 0, 0, out) : bad_name(r, name);
 }
 
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
 {
-	return n + (r->keys.seal != NULL ? ENCRYPT_BYTES : 0);
+	return n + (r->keys.encryption != NULL ? ENCRYPT_BYTES : 0);
 }
 
 const char *repo_key(const struct repo *r)
 {
-	return r->keys.seal != NULL ? encrypt_id(r->keys.seal) : NULL;
+	return r->keys.encryption != NULL ? encrypt_id(r->keys.encryption) : NULL;
 }
 
 static bool take_any(void *arg, const char *name, uint64_t bytes)
@@ -252,14 +252,14 @@ static bool take_any(void *arg, const char *name, uint64_t bytes)
 /* Before the first object is written. */
 static enum repo_result look_for_keys(struct repo *r)
 {
-	bool sealed = false;
-	enum repo_result result = r->kind->list(r, KEYS, "", take_any, &sealed);
+	bool encrypted = false;
+	enum repo_result result = r->kind->list(r, KEYS, "", take_any, &encrypted);
 
-	r->keys.careful = result != REPO_OK || sealed;
-	return sealed ? repo_fail(r, REPO_SEALED, "the archive is encrypted, and there is no key file") : result;
+	r->keys.check_encryption = result != REPO_OK || encrypted;
+	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
 }
 
-enum repo_result repo_note_key(struct repo *r)
+enum repo_result repo_announce_key(struct repo *r)
 {
 	char *name = mem_fmt(KEYS "%s", repo_key(r));
 	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
@@ -285,30 +285,31 @@ static enum repo_result compare(struct repo *r, const char *name, struct bytes d
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
 	enum repo_result result;
-	struct buf sealed = { 0 };
+	struct buf encrypted = { 0 };
 	struct bytes stored = data;
 
-	if (!repo_takes(r, name))
+	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
 	result = read_keys(r);
-	if (result == REPO_OK && r->keys.seal == NULL && r->keys.careful)
+	if (result == REPO_OK && r->keys.encryption == NULL && r->keys.check_encryption)
 		result = look_for_keys(r);
 	if (result != REPO_OK)
 		return result;
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
 		return repo_fail(r, REPO_FAILED, "%s: %zu bytes are more than an object may have", name, data.n);
 	result = REPO_ABSENT;
-	if (r->keys.seal != NULL) {
-		encrypt_make(r->keys.seal, name, data, &sealed);
-		stored = buf_view(&sealed);
+	if (r->keys.encryption != NULL) {
+		encrypt_object(r->keys.encryption, name, data, &encrypted);
+		stored = buf_view(&encrypted);
 	}
 	/* An object that is in the way, but absent when it is read, was deleted in between. */
 	for (int i = 0; i < PUT_TRIES_MAX && result == REPO_ABSENT; i++) {
-		result = r->turns != NULL ? write_lock_put(r->turns, r, name, stored) : r->kind->put(r, name, stored);
+		result = r->write_lock != NULL ? write_lock_put(r->write_lock, r, name, stored)
+		                               : r->kind->put(r, name, stored);
 		if (result == REPO_EXISTS)
 			result = compare(r, name, data);
 	}
-	buf_fini(&sealed);
+	buf_fini(&encrypted);
 	return result == REPO_ABSENT ? repo_fail(r, REPO_FAILED, "%s: neither there nor free", name) : result;
 }
 
@@ -321,12 +322,12 @@ enum repo_result repo_erase(struct repo *r, const char *name)
 
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	return repo_takes(r, name) ? repo_erase(r, name) : bad_name(r, name);
+	return repo_accepts_name(r, name) ? repo_erase(r, name) : bad_name(r, name);
 }
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	return repo_takes(r, name) ? r->kind->delete (r, name) : bad_name(r, name);
+	return repo_accepts_name(r, name) ? r->kind->delete (r, name) : bad_name(r, name);
 }
 
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
@@ -334,7 +335,7 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
 {
 	const char *last = strrchr(prefix, '/');
 	char *folder = last != NULL ? mem_copy(prefix, (size_t)(last - prefix)) : NULL;
-	bool fine = (folder == NULL || is_flat(r) || repo_takes(r, folder)) && is_text(prefix, r->any_name);
+	bool fine = (folder == NULL || is_flat(r) || repo_accepts_name(r, folder)) && is_text(prefix, r->any_name);
 
 	free(folder);
 	if (!fine)
@@ -359,7 +360,9 @@ enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*ea
 
 enum repo_result repo_purge(struct repo *r, const char *name)
 {
-	return !repo_takes(r, name) ? bad_name(r, name) : r->kind->purge != NULL ? r->kind->purge(r, name) : REPO_OK;
+	return !repo_accepts_name(r, name) ? bad_name(r, name)
+	       : r->kind->purge != NULL    ? r->kind->purge(r, name)
+	                                   : REPO_OK;
 }
 
 /* --- probe */
@@ -378,7 +381,7 @@ static bool probe_each(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *turns)
+static enum repo_result probe_rules(struct repo *r, const char *name, const struct write_lock *write_lock)
 {
 	struct bytes first = BYTES_LIT("first"), second = BYTES_LIT("second");
 	struct probe p = { name, repo_stored_bytes(r, first.n), 0 };
@@ -389,7 +392,7 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 	result = repo_put(r, name, second);
 	if (result == REPO_OK)
 		return repo_fail(r, REPO_FAILED,
-		                 turns != NULL && write_lock_are_taken(turns)
+		                 write_lock != NULL && write_lock_is_shared(write_lock)
 		                         ? "an object that exists can be overwritten: only writers with the same home, "
 		                           "who take turns, are safe from each other"
 		                         : "an object that exists can be overwritten: two writers could destroy each "
@@ -410,16 +413,16 @@ enum repo_result repo_probe(struct repo *r)
 {
 	uint64_t random = 0;
 	struct buf gone = { 0 };
-	struct write_lock *turns = r->turns;
+	struct write_lock *write_lock = r->write_lock;
 	enum repo_result result, deleted;
 	char *name, why[REPO_WHY_BYTES_MAX];
 
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
 		return repo_fail(r, REPO_FAILED, "no random numbers: %m");
 	name = mem_fmt("probe/%016llx", (unsigned long long)random);
-	r->turns = NULL; /* what counts is what the server does */
-	result = probe_rules(r, name, turns);
-	r->turns = turns;
+	r->write_lock = NULL; /* what counts is what the server does */
+	result = probe_rules(r, name, write_lock);
+	r->write_lock = write_lock;
 	memcpy(why, r->why, sizeof why);
 	deleted = repo_delete(r, name);
 	if (result != REPO_OK) {

@@ -35,7 +35,7 @@ enum repo_result {
 	REPO_FAILED,      /* a name or an object that may not be, a local I/O error, or an answer that makes no sense */
 	REPO_NO_BUCKET,   /* s3: the bucket does not exist */
 	/* get: the object is encrypted with a key that is not known; put: there is no key, but should be */
-	REPO_SEALED,
+	REPO_NO_KEY,
 	REPO_DAMAGED, /* get: the object is encrypted, and not as it was written under this name */
 };
 
@@ -54,10 +54,10 @@ struct repo_options {
 	const char *owner;  /* the account that must own the bucket */
 	/* how the server is to encrypt what is put: AES256 or aws:kms, and with which key */
 	const char *encryption, *kms_key;
-	bool path_style;      /* https://HOST/BUCKET instead of https://BUCKET.HOST */
-	const char *turns;    /* NULL: the server never overwrites; otherwise see turns.h */
-	uint64_t bytes_per_s; /* 0: no limit */
-	uint64_t retry_ms;    /* how long to try again after the first failure; 0: 30 s */
+	bool path_style;        /* https://HOST/BUCKET instead of https://BUCKET.HOST */
+	const char *write_lock; /* NULL: the server never overwrites; otherwise see turns.h */
+	uint64_t bytes_per_s;   /* 0: no limit */
+	uint64_t retry_ms;      /* how long to try again after the first failure; 0: 30 s */
 	/*
 	 * Encrypt with the first of these keys.  The file is read again when it changes.  NULL, or key_optional and no
 	 * such file: do not encrypt.
@@ -65,7 +65,7 @@ struct repo_options {
 	const char *key_file;
 	bool key_optional;
 	bool any_name; /* the objects are other people's: every name counts that the bucket or the directory can have */
-	bool careful;  /* write nothing without a key where others write with one (repo_note_key) */
+	bool check_encryption; /* write nothing without a key where others write with one (repo_announce_key) */
 };
 
 struct repo;
@@ -91,7 +91,7 @@ enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *o
 /* how much an object of n bytes takes, as repo_list says */
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n);
 const char *repo_key(const struct repo *r);                     /* the id of the key that is used; NULL: none is */
-enum repo_result repo_note_key(struct repo *r);                 /* others see that it is encrypted */
+enum repo_result repo_announce_key(struct repo *r);             /* others see that it is encrypted */
 enum repo_result repo_delete(struct repo *r, const char *name); /* REPO_OK, too, if there is none */
 
 /*
@@ -123,7 +123,7 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
 enum repo_result repo_probe(struct repo *r);
 
 /* Lines for people: where it is, whose key is used, and how wrong the clocks are, as the last answer shows. */
-void repo_about(struct repo *r, struct buf *out);
+void repo_describe(struct repo *r, struct buf *out);
 
 const char *repo_why(const struct repo *r); /* one line about the last result that was not REPO_OK */
 

@@ -84,24 +84,24 @@ static void dir_close(struct repo *r)
 	free(d);
 }
 
-static struct repo *dir_open(const struct repo_options *o, const char *place, struct buf *why)
+static struct repo *dir_open(const struct repo_options *o, const char *path, struct buf *why)
 {
 	struct dir *d = mem_new(sizeof *d);
-	size_t n = strlen(place);
+	size_t n = strlen(path);
 	char *parent;
 	bool fine;
 
 	(void)o;
-	while (n > 1 && place[n - 1] == '/')
+	while (n > 1 && path[n - 1] == '/')
 		n--;
-	d->path = mem_copy(place, n);
+	d->path = mem_copy(path, n);
 	d->fd = -1;
 	parent = parent_of(d->path);
 	fine = n > 0 && (open_root(d) == 0 || (errno == ENOENT && access(parent, X_OK) == 0));
 	free(parent);
 	if (fine)
 		return &d->repo;
-	buf_fmt(why, "dir:%s: %s", place, n > 0 ? strerror(errno) : "the path of a directory is missing");
+	buf_fmt(why, "dir:%s: %s", path, n > 0 ? strerror(errno) : "the path of a directory is missing");
 	dir_close(&d->repo);
 	return NULL;
 }
@@ -391,7 +391,7 @@ static int entry_read(const struct list *l, int fd, const char *folder, const ch
 {
 	struct stat st;
 
-	if (!repo_takes(&l->d->repo, name) || strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
+	if (!repo_accepts_name(&l->d->repo, name) || strlen(folder) + strlen(name) > REPO_NAME_BYTES_MAX ||
 	    (strcmp(folder, TEMPORARY "/") == 0 && is_temporary(name)))
 		return 0;
 	if (fstatat(fd, name, &st, 0) != 0)

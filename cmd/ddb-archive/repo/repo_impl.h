@@ -15,14 +15,14 @@ struct repo {
 	bool marked;   /* the last delete has left versions behind a delete marker */
 	uint64_t kept; /* repo_kept */
 	char kept_why[REPO_WHY_BYTES_MAX];
-	bool any_name;                     /* repo_options */
-	struct write_lock *turns;          /* repo.c's own; NULL: the other side keeps to the rules */
-	struct repo_keys {                 /* repo.c's own */
-		struct encrypt_keys *seal; /* NULL: there is no key */
-		char *path;                /* NULL: there never will be */
+	bool any_name;                           /* repo_options */
+	struct write_lock *write_lock;           /* repo.c's own; NULL: the other side keeps to the rules */
+	struct repo_keys {                       /* repo.c's own */
+		struct encrypt_keys *encryption; /* NULL: there is no key */
+		char *path;                      /* NULL: there never will be */
 		bool optional;
 		uint64_t file, changed_ns; /* which file was read, and when it had changed */
-		bool careful;              /* nothing was written yet, and somebody else may encrypt */
+		bool check_encryption;     /* nothing was written yet, and somebody else may encrypt */
 	} keys;
 };
 
@@ -30,7 +30,7 @@ struct repo {
 struct repo_kind {
 	const char *scheme; /* how its URLs begin */
 	/* place: what follows the scheme */
-	struct repo *(*open)(const struct repo_options *o, const char *place, struct buf *why);
+	struct repo *(*open)(const struct repo_options *o, const char *path, struct buf *why);
 	void (*close)(struct repo *r);
 	/* REPO_EXISTS whatever the object holds */
 	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data);
@@ -48,9 +48,9 @@ struct repo_kind {
 
 extern const struct repo_kind repo_dir, repo_s3;
 
-bool repo_is_name(const char *name);                           /* of an archive's object */
-bool repo_takes(const struct repo *r, const char *name);       /* can r have an object of this name? */
-enum repo_result repo_erase(struct repo *r, const char *name); /* repo_delete, whatever the name */
+bool repo_is_name(const char *name);                            /* of an archive's object */
+bool repo_accepts_name(const struct repo *r, const char *name); /* can r have an object of this name? */
+enum repo_result repo_erase(struct repo *r, const char *name);  /* repo_delete, whatever the name */
 enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -28,17 +28,17 @@ static void s3_close(struct repo *r)
 	free(s);
 }
 
-static struct repo *s3_open(const struct repo_options *o, const char *place, struct buf *why)
+static struct repo *s3_open(const struct repo_options *o, const char *path, struct buf *why)
 {
-	size_t n = strcspn(place, "/");
-	const char *rest = place + n + (place[n] == '/');
+	size_t n = strcspn(path, "/");
+	const char *rest = path + n + (path[n] == '/');
 	size_t rest_n = strlen(rest);
-	char *bucket = mem_copy(place, n), *prefix = mem_copy(rest, rest_n - (rest_n > 0 && rest[rest_n - 1] == '/'));
+	char *bucket = mem_copy(path, n), *prefix = mem_copy(rest, rest_n - (rest_n > 0 && rest[rest_n - 1] == '/'));
 	struct s3 *s = mem_new(sizeof *s);
 
 	s->prefix = mem_fmt("%s%s", prefix, prefix[0] != '\0' ? "/" : "");
 	if (rest_n > 0 && !repo_is_name(prefix))
-		buf_fmt(why, "s3://%.200s: no objects can have this prefix", place);
+		buf_fmt(why, "s3://%.200s: no objects can have this prefix", path);
 	else
 		s->http = s3_http_new(o, bucket, why);
 	free(bucket);
@@ -104,7 +104,7 @@ static enum repo_result s3_delete(struct repo *r, const char *name)
 	enum repo_result result = ask_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
 
 	buf_fini(&none);
-	r->marked = result == REPO_OK && s3_http_marked(((struct s3 *)r)->http);
+	r->marked = result == REPO_OK && s3_http_made_delete_marker(((struct s3 *)r)->http);
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 
@@ -119,7 +119,7 @@ static bool take_deleted(void *arg, const char *key)
 	const struct deleted *d = arg;
 	const char *name = key + strlen(d->s->prefix);
 
-	return !repo_takes(&d->s->repo, name) || d->each(d->arg, name);
+	return !repo_accepts_name(&d->s->repo, name) || d->each(d->arg, name);
 }
 
 static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
@@ -168,7 +168,7 @@ static void take_object(struct page *p)
 	if (key == NULL) {
 		p->bad = true;
 	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->s->prefix, n) == 0 &&
-	           repo_takes(&p->s->repo, key + n)) {
+	           repo_accepts_name(&p->s->repo, key + n)) {
 		if (p->n == p->cap) {
 			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
 			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
@@ -309,7 +309,7 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 
 static void s3_about(struct repo *r, struct buf *out)
 {
-	s3_http_about(((struct s3 *)r)->http, out);
+	s3_http_describe(((struct s3 *)r)->http, out);
 }
 
 const struct repo_kind repo_s3 = { "s3://",   s3_open, s3_close, s3_put,          s3_get,

@@ -14,8 +14,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/prng.h"
-#include "repo/s3_key.h"
-#include "repo/s3_place.h"
+#include "repo/s3_credentials.h"
+#include "repo/s3_endpoint.h"
 #include "repo/s3_xml.h"
 
 #define RETRY_MS 30000
@@ -31,13 +31,13 @@
 struct s3_http {
 	CURL *curl;
 	struct sigv4 *sigv4;
-	struct s3_place place;
-	struct s3_key *key;
+	struct s3_endpoint endpoint;
+	struct s3_credentials *key;
 	char *cacert;
 	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the limit allows the next request */
 	int64_t ahead_s;                         /* the server's clock less ours */
-	uint64_t dice;
+	uint64_t prng;
 	struct buf error; /* the body of an answer that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
@@ -64,7 +64,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	struct repo_options found = *o;
 	uint64_t seed = 0;
 
-	if (!s3_place_init(&h->place, o, bucket, why))
+	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
 	if (!is_value(o->owner) || !is_value(o->kms_key)) {
 		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
@@ -79,15 +79,15 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->encryption = copy(o->encryption);
 	h->kms_key = copy(o->kms_key);
 	h->sigv4 = sigv4_new();
-	found.region = h->place.region;
+	found.region = h->endpoint.region;
 	found.cacert = h->cacert;
-	h->key = s3_key_new(&found);
+	h->key = s3_credentials_new(&found);
 	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
 	h->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
 	if (getrandom(&seed, sizeof seed, 0) != sizeof seed)
 		seed = clock_us();
-	h->dice = prng_seed(seed);
+	h->prng = prng_seed(seed);
 	return h;
 bad:
 	s3_http_free(h);
@@ -100,9 +100,9 @@ void s3_http_free(struct s3_http *h)
 		return;
 	curl_easy_cleanup(h->curl);
 	sigv4_free(h->sigv4);
-	s3_key_free(h->key);
+	s3_credentials_free(h->key);
 	buf_fini(&h->error);
-	s3_place_fini(&h->place);
+	s3_endpoint_fini(&h->endpoint);
 	free(h->cacert);
 	free(h->owner);
 	free(h->encryption);
@@ -117,7 +117,7 @@ const char *s3_http_why(const struct s3_http *h)
 
 enum repo_result s3_http_fail(struct s3_http *h, const char *why)
 {
-	snprintf(h->why, sizeof h->why, "%s%s: %s", h->place.server, h->place.root, why);
+	snprintf(h->why, sizeof h->why, "%s%s: %s", h->endpoint.server, h->endpoint.root, why);
 	return REPO_FAILED;
 }
 
@@ -162,7 +162,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 
 	sigv4_date(now_s, date);
 	sigv4_hash(h->sigv4, r->body, hash);
-	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->place.host) };
+	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->endpoint.host) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-date"), bytes_str(date) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-content-sha256"), bytes_str(hash) };
 	if (key->token.n > 0)
@@ -187,7 +187,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	}
 	signs.headers_n = n;
 	signs.body_hash = bytes_str(hash);
-	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->place.region), BYTES_LIT("s3") }, now_s,
+	sigv4_sign(h->sigv4, &signs, key, (struct sigv4_scope){ bytes_str(h->endpoint.region), BYTES_LIT("s3") }, now_s,
 	           &auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&auth) };
 	for (size_t i = 0; i < n; i++) {
@@ -226,7 +226,7 @@ static const char *header(struct s3_http *h, const char *name)
 	return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : NULL;
 }
 
-bool s3_http_marked(struct s3_http *h)
+bool s3_http_made_delete_marker(struct s3_http *h)
 {
 	const char *marker = header(h, "x-amz-delete-marker");
 
@@ -239,7 +239,7 @@ enum next { DONE, AGAIN, AGAIN_BY_ITS_CLOCK, AGAIN_WITH_A_NEW_KEY, AGAIN_IN_ITS_
 static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum repo_result *result,
                       enum repo_result what, const char *why)
 {
-	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->place.server, h->place.root, r->key, why);
+	snprintf(h->why, sizeof h->why, "%s%s/%s: %s", h->endpoint.server, h->endpoint.root, r->key, why);
 	*result = what;
 	return what == REPO_UNAVAILABLE ? AGAIN : DONE;
 }
@@ -273,14 +273,14 @@ static int64_t clock_error(struct s3_http *h)
 	return t <= 0 ? 0 : (int64_t)t - (int64_t)(clock_wall_us() / 1000000) - h->ahead_s;
 }
 
-void s3_http_about(struct s3_http *h, struct buf *out)
+void s3_http_describe(struct s3_http *h, struct buf *out)
 {
-	const struct cred_key *key = s3_key_get(h->key, server_us(h));
+	const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
 	const char *why;
 	int64_t ahead_s = header(h, "Date") != NULL ? clock_error(h) + h->ahead_s : 0;
 
-	buf_fmt(out, "server %s%s, region %s\n", h->place.server, h->place.root, h->place.region);
-	s3_key_trouble(h->key, &why);
+	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
+	s3_credentials_error(h->key, &why);
 	if (key == NULL)
 		buf_fmt(out, "no key: %s\n", why);
 	else
@@ -314,16 +314,16 @@ static enum next judge_region(struct s3_http *h, const struct s3_http_request *r
 	const char *told = header(h, "x-amz-bucket-region"), *region = told != NULL ? told : e->region;
 	char why[WHY_BYTES_MAX / 2 + 200];
 
-	if (region[0] != '\0' && strcmp(region, h->place.region) != 0)
+	if (region[0] != '\0' && strcmp(region, h->endpoint.region) != 0)
 		snprintf(why, sizeof why, "%.300s; the bucket is in the region %.64s, not %.64s", what, region,
-		         h->place.region);
+		         h->endpoint.region);
 	else if (strcmp(e->code, "AuthorizationHeaderMalformed") == 0)
 		snprintf(why, sizeof why, "%.300s; does the server want another region than %.64s?", what,
-		         h->place.region);
+		         h->endpoint.region);
 	else
 		return fail(h, r, result, REPO_FAILED, what);
 	fail(h, r, result, REPO_FAILED, why);
-	return s3_place_move(&h->place, region) ? AGAIN_IN_ITS_REGION : DONE;
+	return s3_endpoint_change_region(&h->endpoint, region) ? AGAIN_IN_ITS_REGION : DONE;
 }
 
 static enum next judge_status(struct s3_http *h, const struct s3_http_request *r, long status, enum repo_result *result)
@@ -411,7 +411,7 @@ static char *path_of(const struct s3_http *h, const char *key)
 {
 	struct buf path = { 0 };
 
-	buf_fmt(&path, "%s/", h->place.root);
+	buf_fmt(&path, "%s/", h->endpoint.root);
 	sigv4_encode(&path, bytes_str(key), true);
 	buf_u8(&path, 0);
 	return (char *)path.p;
@@ -422,7 +422,7 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 {
 	bool put = strcmp(r->method, "PUT") == 0;
 	char *path = path_of(h, r->key),
-	     *url = mem_fmt("%s%s%s%s", h->place.server, path, r->query[0] != '\0' ? "?" : "", r->query);
+	     *url = mem_fmt("%s%s%s%s", h->endpoint.server, path, r->query[0] != '\0' ? "?" : "", r->query);
 	struct curl_slist *headers = sign(h, r, key, path, put);
 	struct answer a = { .h = h, .out = out };
 	enum next next = DONE;
@@ -471,7 +471,7 @@ static enum next blame_key(struct s3_http *h, bool refused, enum repo_result *re
 {
 	size_t n = refused ? strlen(h->why) : 0;
 	const char *why;
-	enum repo_result trouble = s3_key_trouble(h->key, &why);
+	enum repo_result trouble = s3_credentials_error(h->key, &why);
 
 	if (trouble == REPO_OK)
 		return DONE;
@@ -488,7 +488,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 	size_t n = out->n;
 
 	for (;;) {
-		const struct cred_key *key = s3_key_get(h->key, server_us(h));
+		const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
 		enum next next;
 
 		if (key == NULL)
@@ -500,7 +500,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 		if (tried & 1u << next)
 			return DONE;
 		tried |= 1u << next;
-		if (next == AGAIN_WITH_A_NEW_KEY && !s3_key_renew(h->key, server_us(h)))
+		if (next == AGAIN_WITH_A_NEW_KEY && !s3_credentials_renew(h->key, server_us(h)))
 			return blame_key(h, true, result);
 	}
 }
@@ -529,7 +529,7 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 			end_ms = now + h->retry_ms;
 		if (now >= end_ms)
 			break;
-		pause_ms(prng_below(&h->dice, most_ms < end_ms - now ? most_ms : end_ms - now) + 1);
+		pause_ms(prng_below(&h->prng, most_ms < end_ms - now ? most_ms : end_ms - now) + 1);
 		most_ms = 2 * most_ms < PAUSE_MS_MAX ? 2 * most_ms : PAUSE_MS_MAX;
 	}
 	return result;

@@ -45,7 +45,7 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 const char *s3_http_why(const struct s3_http *h);
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */
 /* the last request, a DELETE, has made a delete marker: the bucket is versioned */
-bool s3_http_marked(struct s3_http *h);
-void s3_http_about(struct s3_http *h, struct buf *out); /* repo_about */
+bool s3_http_made_delete_marker(struct s3_http *h);
+void s3_http_describe(struct s3_http *h, struct buf *out); /* repo_describe */
 
 #endif

@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "repo/s3_place.h"
+#include "repo/s3_endpoint.h"
 #include "repo/s3_xml.h"
 
 #define CONNECT_MS 2000
@@ -141,12 +141,12 @@ static enum repo_result read_token(struct asking *a, const char *path)
 static enum repo_result ask_sts(struct asking *a, const char *arn)
 {
 	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"),
-	     *url = s3_place_configured(a->o, "sts");
+	     *url = s3_endpoint_configured(a->o, "sts");
 	struct buf form = { 0 };
 	enum repo_result result;
 
 	if (url == NULL)
-		url = s3_place_of_aws("sts", a->o->region);
+		url = s3_endpoint_of_aws("sts", a->o->region);
 	buf_str(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
 	sigv4_encode(&form, bytes_str(arn), false);
 	buf_str(&form, "&RoleSessionName=");
@@ -296,7 +296,7 @@ static enum repo_result instance(struct asking *a)
 	return result;
 }
 
-enum repo_result s3_role_ask(const struct repo_options *o, struct s3_grant *out, char *error)
+enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *out, char *error)
 {
 	static const struct {
 		const char *name;

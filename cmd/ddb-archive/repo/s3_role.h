@@ -14,7 +14,7 @@
  * o: with role and region.  REPO_OK; REPO_UNAVAILABLE: asking again may help; REPO_REFUSED.  Unless it is REPO_OK,
  * error says why, in CRED_ERROR_MAX bytes.
  */
-enum repo_result s3_role_ask(const struct repo_options *o, struct s3_grant *out, char *error);
+enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *out, char *error);
 
 /*
  * May a container's token be sent there?  Without TLS only to a loopback address, or to those of the agents of ECS and

@@ -31,7 +31,7 @@ void write_lock_free(struct write_lock *t)
 	free(t);
 }
 
-bool write_lock_are_taken(const struct write_lock *t)
+bool write_lock_is_shared(const struct write_lock *t)
 {
 	return t->path[0] != '\0';
 }
@@ -101,7 +101,7 @@ enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char
 		return result;
 	if (t->server == SERVER_REFUSES)
 		return r->kind->put(r, name, data);
-	if (!write_lock_are_taken(t))
+	if (!write_lock_is_shared(t))
 		return repo_fail(r, REPO_FAILED,
 		                 "the server lets objects be overwritten, and the cluster has several hosts, which "
 		                 "would destroy each "

@@ -21,7 +21,7 @@ struct write_lock;
 /* of the file, which is made when it is needed; "": the writers have none in common */
 struct write_lock *write_lock_new(const char *path);
 void write_lock_free(struct write_lock *t);            /* NULL is fine */
-bool write_lock_are_taken(const struct write_lock *t); /* can writers take them, if they must? */
+bool write_lock_is_shared(const struct write_lock *t); /* can writers take them, if they must? */
 
 /* What put of struct repo_kind promises, over a kind whose put may overwrite. */
 enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data);

@@ -10,11 +10,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "format/object.h"
-#include "format/restore_schema.h"
-#include "push/mend.h"
 #include "push/push.h"
+#include "push/repair.h"
 #include "restore/bulk_load.h"
-#include "run/live.h"
+#include "restore/restore_schema.h"
+#include "run/control_plane.h"
 
 /* The table keeps clients out as long as its definition has `Restore`; so it is never seen half full. */
 static int create(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
@@ -26,9 +26,10 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 
 	item_build_init(&like);
 	item_build_init(&b);
-	restore_schema_like(&like, p->table.definition, bytes_str(name), whole);
-	restore_schema_restore(&b, item_build_view(&like),
-	                       &(struct restore_schema_source){ .table = &p->table, .time = time, .cluster = a->id });
+	restore_schema_copy(&like, p->table.definition, bytes_str(name), whole);
+	restore_schema_for_restore(&b, item_build_view(&like),
+	                           &(struct restore_schema_source){
+					   .table = &p->table, .time = time, .cluster = a->id });
 	result = locate_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
@@ -54,17 +55,17 @@ static bool is_final(int code)
  */
 static int finish(struct archive *a, const char *name, const struct table *t, int code, const char *why)
 {
-	enum live_there there = live_table(a, name, t->id);
+	enum control_plane_presence there = control_plane_table(a, name, t->id);
 	struct buf answer = { 0 };
 	struct item_build change;
 	struct msg_admin_done m;
 	enum result result;
 
-	if (there == LIVE_GONE) {
+	if (there == CONTROL_PLANE_GONE) {
 		log_err("table %s was dropped while it was restored", name);
 		return DDB_EXIT_NEGATIVE;
 	}
-	if (there == LIVE_UNKNOWN || (code != 0 && !is_final(code)))
+	if (there == CONTROL_PLANE_UNKNOWN || (code != 0 && !is_final(code)))
 		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
 	item_build_init(&change);
 	item_build_item(&change);
@@ -75,7 +76,7 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 	item_build_close(&change);
 	result = locate_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
 	                      item_build_view(&change), &answer, &m);
-	if (result == RESULT_STALE_SCHEMA && live_table(a, name, t->id) == LIVE_THERE)
+	if (result == RESULT_STALE_SCHEMA && control_plane_table(a, name, t->id) == CONTROL_PLANE_PRESENT)
 		result = RESULT_OK; /* an attempt whose answer was lost has opened it */
 	if (result != RESULT_OK)
 		log_err("table %s: %s", name, result_info(result)->name);
@@ -176,10 +177,11 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	char *why = mem_str(log_last_error());
 
 	if (damaged && id != NULL && job_state_is_id(id + 1))
-		mend_backup(a, object_u64(restore, "Table"), id + 1);
+		repair_backup(a, object_u64(restore, "Table"), id + 1);
 	code = finish(a, name, &to->table, code, why);
-	if (damaged && mend && live_table(a, source_name, object_u64(restore, "Table")) == LIVE_THERE)
-		mend_named(a, source_name);
+	if (damaged && mend &&
+	    control_plane_table(a, source_name, object_u64(restore, "Table")) == CONTROL_PLANE_PRESENT)
+		repair_by_name(a, source_name);
 	free(why);
 	free(backup);
 	free(source_name);

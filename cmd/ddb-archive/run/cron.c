@@ -92,12 +92,12 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 	return code;
 }
 
-bool cron_over(struct cron *c)
+bool cron_must_stop(struct cron *c)
 {
 	return signals_asked(&c->stop) || (c->end_ms > 0 && clock_ms() >= c->end_ms);
 }
 
-void cron_show(struct cron *c, const char *fmt, ...)
+void cron_progress(struct cron *c, const char *fmt, ...)
 {
 	uint64_t now = clock_ms();
 	char text[LOG_LINE_BYTES_MAX];
@@ -114,7 +114,7 @@ void cron_show(struct cron *c, const char *fmt, ...)
 
 /* --- how it ended ------------------------------------------------------------------------------------------------- */
 
-static bool read_last(const char *path, struct cron_past *out)
+static bool read_last(const char *path, struct cron_result *out)
 {
 	struct buf text = { 0 };
 	bool ok = file_read(path, &text) == 0;
@@ -126,7 +126,7 @@ static bool read_last(const char *path, struct cron_past *out)
 	return ok;
 }
 
-bool cron_last(const struct archive *a, const char *command, struct cron_past *out)
+bool cron_last(const struct archive *a, const char *command, struct cron_result *out)
 {
 	char *path = mem_fmt("%s/" CRON_DIR "/%s", a->home, command);
 	bool ok = read_last(path, out);
@@ -138,7 +138,7 @@ bool cron_last(const struct archive *a, const char *command, struct cron_past *o
 static void note(const struct cron *c, int code)
 {
 	char *path = mem_fmt("%s/%s", c->dir, c->command);
-	struct cron_past last = { 0 };
+	struct cron_result last = { 0 };
 	uint64_t now = clock_wall_us();
 	struct buf text = { 0 };
 

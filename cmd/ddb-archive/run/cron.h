@@ -3,7 +3,7 @@
  * to or when their time is spent, and leave behind how they ended.
  *
  *	code = cron_begin(&c, &a, "verify", CRON_READ | CRON_VERIFY, &o);
- *	while (code == 0 && more) code = cron_over(&c) ? DDB_EXIT_INCOMPLETE : one(...);
+ *	while (code == 0 && more) code = cron_must_stop(&c) ? DDB_EXIT_INCOMPLETE : one(...);
  *	return cron_end(&c, code);
  *
  * HOME/archive-state has a file `lock`, and for each of these commands a file of its name with three lines:
@@ -50,17 +50,17 @@ struct cron {
  */
 int cron_begin(struct cron *c, const struct archive *a, const char *command, unsigned use,
                const struct cron_options *o);
-bool cron_over(struct cron *c); /* told to end, or out of time */
+bool cron_must_stop(struct cron *c); /* told to end, or out of time */
 /* On a terminal, some times a second. */
-void cron_show(struct cron *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void cron_progress(struct cron *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 int cron_end(struct cron *c, int code); /* notes code, unless it is DDB_EXIT_BUSY, and returns it */
 
-struct cron_past {
+struct cron_result {
 	uint64_t code, ran, done;
 };
 
 /* How the command last ended.  False: it never ran. */
-bool cron_last(const struct archive *a, const char *command, struct cron_past *out);
+bool cron_last(const struct archive *a, const char *command, struct cron_result *out);
 
 /* HOME/archive-state/NAME; the directory is there.  To be freed */
 char *cron_file(const struct archive *a, const char *name);

@@ -54,7 +54,7 @@ struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o)
 	if (j->program == NULL)
 		abort();
 	TAILQ_INIT(&j->list);
-	job_lead();
+	job_become_parent();
 	return j;
 }
 
@@ -131,7 +131,7 @@ static char *judge(struct job *job)
 
 	if (job->queue == JOB_QUEUES || job->queue == JOB_PUSH || job->code == DDB_EXIT_BUSY)
 		return NULL;
-	if (passing ? job->queue == JOB_RESTORE || ++job->tries < JOB_TRIES_MAX : ++job->deaths < JOB_DEATHS_MAX)
+	if (passing ? job->queue == JOB_RESTORE || ++job->tries < JOB_TRIES_MAX : ++job->deaths < JOB_CRASHES_MAX)
 		return NULL;
 	return mem_fmt("ddb-archive has given up after %u attempts (%s); log/archive.log in the home tells more",
 	               job->deaths + job->tries, meaning != NULL ? meaning : "unknown exit code");
@@ -175,7 +175,11 @@ static void start(struct job *job)
 	char *args[JOB_ARGS_MAX + OPTIONS_MAX + 4], give_up[] = "--give-up";
 	size_t n = 0;
 	uv_process_options_t o = {
-		.exit_cb = on_exit_of, .file = j->program, .args = args, .stdio = io, .stdio_count = 3
+		.exit_cb = on_exit_of,
+		.file = j->program,
+		.args = args,
+		.stdio = io,
+		.stdio_count = 3,
 	};
 	int r;
 
@@ -264,7 +268,7 @@ void job_cancel(struct jobs *j, const char *const *args)
 		forget(job);
 }
 
-void job_stop(struct jobs *j)
+void job_stop_all(struct jobs *j)
 {
 	struct job *job, *next;
 
@@ -306,7 +310,7 @@ bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table
 	return false;
 }
 
-bool job_over(const struct jobs *j)
+bool job_all_ended(const struct jobs *j)
 {
 	return TAILQ_EMPTY(&j->list);
 }
@@ -319,7 +323,7 @@ void job_list_free(struct jobs *j)
 	free(j);
 }
 
-void job_lead(void)
+void job_become_parent(void)
 {
 	char pid[16];
 
@@ -327,12 +331,12 @@ void job_lead(void)
 	setenv(LEADER, pid, 1);
 }
 
-bool job_is_one(void)
+bool job_is_child(void)
 {
 	return getenv(LEADER) != NULL;
 }
 
-void job_follow(void)
+void job_exit_with_parent(void)
 {
 	const char *leader = getenv(LEADER);
 

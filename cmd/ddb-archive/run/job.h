@@ -18,12 +18,12 @@
 #include "base/bytes.h"
 
 #define JOB_ARGS_MAX 8
-#define JOB_DEATHS_MAX 5 /* attempts that end by a signal or with an I/O error */
-#define JOB_TRIES_MAX 60 /* attempts that find nobody, or are refused: about an hour */
+#define JOB_CRASHES_MAX 5 /* attempts that end by a signal or with an I/O error */
+#define JOB_TRIES_MAX 60  /* attempts that find nobody, or are refused: about an hour */
 
 enum job_queue {
 	JOB_BACKUP,
-	JOB_LAST_BACKUP, /* DeleteTable waits for it */
+	JOB_SYSTEM_BACKUP, /* DeleteTable waits for it */
 	JOB_EXPORT,
 	JOB_IMPORT,
 	JOB_RESTORE, /* not bound by JOB_TRIES_MAX: dropping the table ends it */
@@ -41,8 +41,8 @@ struct job_options {
 };
 
 struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o);
-void job_stop(struct jobs *j); /* SIGTERM to all; none is started any more */
-bool job_over(const struct jobs *j);
+void job_stop_all(struct jobs *j); /* SIGTERM to all; none is started any more */
+bool job_all_ended(const struct jobs *j);
 void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 
 /* args: the sub-command and its operands, NULL ends.  Does nothing if such a job is there. */
@@ -60,8 +60,8 @@ size_t job_count(const struct jobs *j, enum job_queue queue); /* running and wai
 bool job_works_on(const struct jobs *j, enum job_queue queue, struct bytes table);
 
 /* In the process of a job: end when the one that started it does. */
-void job_follow(void);
-bool job_is_one(void); /* is this process a job? */
-void job_lead(void);   /* processes that this one starts from now on end with it */
+void job_exit_with_parent(void);
+bool job_is_child(void);      /* is this process a job? */
+void job_become_parent(void); /* processes that this one starts from now on end with it */
 
 #endif

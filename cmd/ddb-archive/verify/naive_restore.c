@@ -19,7 +19,7 @@
 
 #define LOCKED_US 5000000u /* a snapshot shows no locks, and few of them are held for longer */
 
-void naive_restore_add(struct tally *t, struct bytes item)
+void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item)
 {
 	uint8_t hash[32];
 
@@ -67,7 +67,7 @@ struct replay {
 	const struct pitr *p;
 	struct bytes low, high; /* of the partition: its parent's log has other keys, too */
 	uint64_t time, next;    /* next: the slot that is to be applied */
-	uint64_t parted;        /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
+	uint64_t split_time;    /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
 	sqlite3 *db;
 	sqlite3_stmt *s[STATEMENTS];
 	struct key_hasher *hasher;
@@ -117,15 +117,15 @@ static bool waits(struct replay *r)
 	return any;
 }
 
-static int count(struct replay *r, struct tally *out)
+static int count(struct replay *r, struct naive_restore_tally *out)
 {
 	sqlite3_stmt *s = NULL;
 	int rc = sqlite3_prepare_v2(r->db, result, -1, &s, NULL);
 
 	if (rc == SQLITE_OK)
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW)
-			naive_restore_add(out, (struct bytes){ sqlite3_column_blob(s, 0),
-			                                       (size_t)sqlite3_column_bytes(s, 0) });
+			naive_restore_tally_item(out, (struct bytes){ sqlite3_column_blob(s, 0),
+			                                              (size_t)sqlite3_column_bytes(s, 0) });
 	sqlite3_finalize(s);
 	return rc == SQLITE_DONE ? 0 : failed(r);
 }
@@ -223,7 +223,7 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 			return DDB_EXIT_NEGATIVE;
 		}
 		r->next = slot + 1;
-		r->over = e.timestamp > r->parted || (e.timestamp > r->time && !waits(r));
+		r->over = e.timestamp > r->split_time || (e.timestamp > r->time && !waits(r));
 		for (rows = r->over ? BYTES_NONE : e.rows; code == 0 && entry_row_next(&rows, &row);)
 			if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
 				code = e.timestamp > r->time ? take_later_row(r, &e, &row) : take_row(r, &row);
@@ -239,8 +239,8 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
  */
 static int choose(const struct replay *r, const struct inventory_snapshot **out)
 {
-	uint64_t time = r->time < r->parted ? r->time : r->parted;
-	const struct inventory_snapshot *last = inventory_at(r->g, time), *s = last;
+	uint64_t time = r->time < r->split_time ? r->time : r->split_time;
+	const struct inventory_snapshot *last = inventory_snapshot_at(r->g, time), *s = last;
 	struct retention keep = { .n = 0 };
 	int code = r->i->pruned > 0 ? retention_load(r->a, r->i->table, r->i->pruned, &keep) : 0;
 
@@ -259,7 +259,7 @@ static int replay(struct replay *r);
 static int replay_parent(struct replay *r)
 {
 	const struct inventory_group *g = r->g;
-	uint64_t parted = r->parted;
+	uint64_t split_time = r->split_time;
 	struct lineage l;
 	int code;
 
@@ -268,9 +268,9 @@ static int replay_parent(struct replay *r)
 		r->g = g;
 		return DDB_EXIT_NEGATIVE;
 	}
-	r->parted = l.time;
+	r->split_time = l.time;
 	code = replay(r);
-	r->parted = parted;
+	r->split_time = split_time;
 	r->g = g;
 	return code;
 }
@@ -312,12 +312,14 @@ static int replay(struct replay *r)
 }
 
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
-                        struct tally *out)
+                        struct naive_restore_tally *out)
 {
-	struct replay r = { .a = a, .i = i, .p = p, .time = time, .parted = UINT64_MAX, .hasher = key_hasher_new() };
+	struct replay r = {
+		.a = a, .i = i, .p = p, .time = time, .split_time = UINT64_MAX, .hasher = key_hasher_new()
+	};
 	int code = open_tables(&r);
 
-	*out = (struct tally){ .items = 0 };
+	*out = (struct naive_restore_tally){ .items = 0 };
 	for (size_t g = 0; g < p->groups && code == 0; g++) {
 		r.g = inventory_group(i, p->group[g]);
 		r.low = p->low[g];

@@ -10,17 +10,17 @@
 #include "format/inventory.h"
 #include "pitr/pitr.h"
 
-struct tally { /* of items in any order; equal for equal items */
+struct naive_restore_tally { /* of items in any order; equal for equal items */
 	uint64_t items, sum[4];
 };
 
-void naive_restore_add(struct tally *t, struct bytes item);
+void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item);
 
 /*
  * i: of the table, after inventory_times; p: the same table.
  * 0, or an exit code after saying why: DDB_EXIT_NEGATIVE if an object is damaged or missing.
  */
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
-                        struct tally *out);
+                        struct naive_restore_tally *out);
 
 #endif

@@ -80,7 +80,7 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 	*code = 0;
 	c->objects++;
 	c->bytes += raw->n;
-	cron_show(c->cron, "%s: %" PRIu64 " objects, %" PRIu64 " MB", i->name, c->objects, c->bytes >> 20);
+	cron_progress(c->cron, "%s: %" PRIu64 " objects, %" PRIu64 " MB", i->name, c->objects, c->bytes >> 20);
 	if (r == REPO_FAILED || r == REPO_DAMAGED) {
 		found(c, "table %s: %s cannot be read: %s", i->name, name, repo_why(c->a->repo));
 	} else if (r != REPO_OK && r != REPO_ABSENT) {
@@ -238,7 +238,7 @@ static int stop(struct verify *c, const char *name)
 
 static bool is_over(struct verify *c)
 {
-	return c->far >= READ_MIN && cron_over(c->cron);
+	return c->far >= READ_MIN && cron_must_stop(c->cron);
 }
 
 /* Those that are not read are counted. */
@@ -448,7 +448,7 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 			else if (t.version != i->version[k])
 				found(c, "table %s: %s has version %" PRIu64 " of the definition", i->name, name,
 				      t.version);
-			else if (k + 1 == i->versions && i->reach > 0 && i->pruned == 0)
+			else if (k + 1 == i->versions && i->watermark > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
 						found(c, "table %s, partition %" PRIu64 ": nothing is there", i->name,
@@ -502,23 +502,23 @@ static int await_floor(struct verify *c, const struct inventory *i, uint64_t *fl
 /* How far each partition was archived, as the table's `reach` says. */
 static int read_times(struct verify *c, const struct inventory *i, struct told *told)
 {
-	uint64_t reach = i->reach, floor = i->floor;
+	uint64_t watermark = i->watermark, floor = i->floor;
 	struct buf raw = { 0 };
 	struct value parts, one;
 	struct bytes head;
 	int code;
 
 	/* i->reach was read before the table's objects were listed. */
-	code = floor > 0 && reach == 0 ? watermark_of(c->a, i->table, &reach) : 0;
-	if (code == 0 && floor == 0 && reach + FLOOR_RECENT_US > clock_wall_us())
+	code = floor > 0 && watermark == 0 ? watermark_of(c->a, i->table, &watermark) : 0;
+	if (code == 0 && floor == 0 && watermark + FLOOR_RECENT_US > clock_wall_us())
 		code = await_floor(c, i, &floor);
-	if (code == 0 && (floor == 0) != (reach == 0))
+	if (code == 0 && (floor == 0) != (watermark == 0))
 		found(c, "table %s: the archive does not say %s which time it goes", i->name,
 		      floor == 0 ? "from" : "up to");
 	if (code == 0)
 		code = read_time(c, i, "floor", floor, &raw, &head);
 	if (code == 0)
-		code = read_time(c, i, "reach", i->told, &raw, &head);
+		code = read_time(c, i, "reach", i->own_watermark, &raw, &head);
 	if (code == 0 && item_get(head, BYTES_LIT("Partitions"), &parts))
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			for (size_t g = 0; g < i->groups; g++)
@@ -565,7 +565,7 @@ static uint64_t end_of(struct archive *a, const struct inventory *i, const struc
 	return last > 0 && last < end ? end : last;
 }
 
-uint64_t verify_tail(struct archive *a, const struct inventory *i)
+uint64_t verify_missing_tail(struct archive *a, const struct inventory *i)
 {
 	uint64_t sum = 0;
 
@@ -586,7 +586,7 @@ static void check_ends(struct verify *c, const struct inventory *i, const struct
 	for (size_t g = 0; g < i->groups; g++)
 		if (retention_of(keep, i->group[g].group, UINT64_MAX - 1) == NULL)
 			return;
-	missing = verify_tail(c->a, i);
+	missing = verify_missing_tail(c->a, i);
 	if (missing > 0)
 		found(c, "table %s: the newest %" PRIu64 " slots are missing", i->name, missing);
 }
@@ -601,8 +601,8 @@ int verify_table(struct verify *c, struct inventory *i)
 		c->findings++; /* it is said */
 		code = 0;
 	}
-	for (size_t k = 0; k < i->stranges; k++)
-		found(c, "table %s: %s is no object of an archive", i->name, i->strange[k]);
+	for (size_t k = 0; k < i->unknowns; k++)
+		found(c, "table %s: %s is no object of an archive", i->name, i->unknown[k]);
 	if (code == 0)
 		code = check_definitions(c, i);
 	if (code == 0)

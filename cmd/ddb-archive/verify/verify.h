@@ -7,7 +7,7 @@
  *	sample          the same, and `some` of `of` objects; the next `turn` has others, so that of/some runs read all
  *	all             every object
  *	sums            the checksums of all objects, for which no key is needed if they are encrypted; nothing else
- *                      (verify_digest)
+ *                      (verify_checksums)
  * Does not: repair anything.
  */
 #ifndef ARCHIVE_VERIFY_VERIFY_H
@@ -29,10 +29,10 @@ struct verify {
 	uint64_t far; /* objects that the next run need not read again */
 };
 
-/* 0 whatever is found; DDB_EXIT_INCOMPLETE if cron_over; another exit code after saying why. */
+/* 0 whatever is found; DDB_EXIT_INCOMPLETE if cron_must_stop; another exit code after saying why. */
 int verify_table(struct verify *c, struct inventory *i);
-int verify_digest(struct verify *c); /* of the whole cluster; the same */
+int verify_checksums(struct verify *c); /* of the whole cluster; the same */
 /* How many of the newest slots are missing.  Of a table that is archived all the time, only a sum tells that. */
-uint64_t verify_tail(struct archive *a, const struct inventory *i);
+uint64_t verify_missing_tail(struct archive *a, const struct inventory *i);
 
 #endif

@@ -13,7 +13,7 @@
 
 #include "check.h"
 #include "cmd/ddb-archive/format/chain.h"
-#include "cmd/ddb-archive/pitr/committed.h"
+#include "cmd/ddb-archive/pitr/tx_outcome.h"
 #include "cmd/ddb-archive/pitr/pitr.h"
 #include "proto/entry.h"
 #include "base/file.h"
@@ -164,11 +164,11 @@ static inline const char *items_at(uint64_t time)
 	uint64_t group[] = { 7, 8 };
 	struct bytes none[] = { BYTES_NONE, BYTES_NONE };
 	struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 } },
-		.group = group, .low = none, .high = none, .groups = 2, .committed = committed_new(true) };
+		.group = group, .low = none, .high = none, .groups = 2, .committed = tx_outcome_new(true) };
 	struct buf b = { 0 };
 	int code = pitr_items(&bench, &p, bench_group - 7, time, print_item, &b);
 
-	committed_free(p.committed);
+	tx_outcome_free(p.committed);
 	if (code != 0) {
 		buf_clear(&b);
 		buf_fmt(&b, "exit %d", code);

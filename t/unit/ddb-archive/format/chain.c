@@ -1,4 +1,4 @@
-/* chain, past: segments by several writers, gaps, damage; and what can be restored then. */
+/* chain, pitr: segments by several writers, gaps, damage; and what can be restored then. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "base/exit.h"
 
@@ -179,7 +179,7 @@ TEST(a_gap_is_never_restored_over)
 	a = begin();
 	CHECK_INT(append(&a, 1, 3), 0);
 	b = a;
-	CHECK_INT(chain_lose(&bench, &a, 6, 3300), 0);
+	CHECK_INT(chain_append_gap(&bench, &a, 6, 3300), 0);
 	CHECK_INT(a.next, 6);
 	CHECK_INT(a.whole, 6);
 	CHECK_INT(append(&b, 4, 5), 0);          /* too late: the gap stays, and both go on behind it */

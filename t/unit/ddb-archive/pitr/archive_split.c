@@ -1,4 +1,4 @@
-/* past, chain: a partition that came from a split has its past in the archive of another one. */
+/* pitr, chain: a partition that came from a split has its past in the archive of another one. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "base/exit.h"
 #include "base/exit.h"
@@ -100,14 +100,14 @@ static void check_at(uint64_t time)
 	struct bytes low[] = { BYTES_NONE, buf_view(&middle) }, high[] = { buf_view(&middle), BYTES_NONE };
 	struct pitr p = { .table = { .id = TABLE, .name = BYTES_LIT("t"), .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
 				     .definition = item_build_view(&definition) },
-		.group = group, .low = low, .high = high, .groups = 2, .committed = committed_new(true) };
+		.group = group, .low = low, .high = high, .groups = 2, .committed = tx_outcome_new(true) };
 
 	for (size_t g = 0; g < 2; g++)
 		CHECK_INT(pitr_items(&bench, &p, g, time, take, values), 0);
 	for (size_t i = 0; i < NAMES; i++)
 		CHECK_INT(values[i], time >= (NAMES + i + 1) * 1000 ? NAMES + i + 1 : time >= (i + 1) * 1000 ? i + 1 : 0);
 	CHECK_INT(values[NAMES], 77);
-	committed_free(p.committed);
+	tx_outcome_free(p.committed);
 }
 
 TEST(every_item_is_there_once_before_at_and_after_the_split)
@@ -124,7 +124,7 @@ TEST(a_snapshot_of_the_new_partition_changes_nothing)
 
 	open_archive();
 	CHECK_INT(chain_load_split(&bench, TABLE, CHILD, SLOT + 1, &c), 0);
-	CHECK(chain_goes_on(&c));
+	CHECK(chain_continues_parent(&c));
 	bench_group = CHILD;
 	put_snapshot(c.next, 2 * NAMES * 1000 + 500, "h", 2 * NAMES);
 	CHECK_INT(chain_load(&bench, TABLE, CHILD, &c), 0);

@@ -1,4 +1,4 @@
-/* newest: the last version of each key, of few and of many. */
+/* last_version: the last version of each key, of few and of many. */
 #include <stdlib.h>
 
 #include "check.h"
@@ -19,9 +19,9 @@ TEST(a_key_that_never_came_has_none)
 	struct last_version *n = last_version_new();
 
 	CHECK_INT(last_version_of(n, BYTES_LIT("a")), 0);
-	last_version_note(n, BYTES_LIT("a"), 1);
-	last_version_note(n, BYTES_LIT(""), 2);
-	last_version_note(n, BYTES_LIT("a"), 3);
+	last_version_set(n, BYTES_LIT("a"), 1);
+	last_version_set(n, BYTES_LIT(""), 2);
+	last_version_set(n, BYTES_LIT("a"), 3);
 	CHECK_INT(last_version_of(n, BYTES_LIT("a")), 3);
 	CHECK_INT(last_version_of(n, BYTES_LIT("")), 2);
 	CHECK_INT(last_version_of(n, BYTES_LIT("b")), 0);
@@ -37,7 +37,7 @@ TEST(many_keys)
 	for (uint64_t number = 1; number <= 4 * KEYS; number++) {
 		uint64_t k = prng_below(&dice, KEYS);
 
-		last_version_note(n, key(&k), number);
+		last_version_set(n, key(&k), number);
 		last[k] = number;
 	}
 	for (uint64_t k = 0; k < KEYS; k++)

@@ -1,4 +1,4 @@
-/* seal: encrypted objects, and the keys that open them. */
+/* encrypt: encrypted objects, and the keys that open them. */
 #include "cmd/ddb-archive/repo/encrypt.h"
 
 #include <stdlib.h>
@@ -56,7 +56,7 @@ static struct encrypt_keys *one_key(void)
 static bool opens(const struct encrypt_keys *s, const char *name, struct bytes raw, const char *wanted)
 {
 	struct buf out = { 0 };
-	bool same = encrypt_take(s, name, raw, &out) == ENCRYPT_OK && bytes_is(buf_view(&out), wanted);
+	bool same = encrypt_decrypt(s, name, raw, &out) == ENCRYPT_OK && bytes_is(buf_view(&out), wanted);
 
 	buf_fini(&out);
 	return same;
@@ -67,16 +67,16 @@ TEST(an_object_comes_back_and_is_always_sealed_alike)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, b = { 0 }, c = { 0 };
 
-	encrypt_make(s, "a/1", BYTES_LIT("what is in it"), &a);
-	encrypt_make(s, "a/1", BYTES_LIT("what is in it"), &b);
-	encrypt_make(s, "a/2", BYTES_LIT("what is in it"), &c);
+	encrypt_object(s, "a/1", BYTES_LIT("what is in it"), &a);
+	encrypt_object(s, "a/1", BYTES_LIT("what is in it"), &b);
+	encrypt_object(s, "a/2", BYTES_LIT("what is in it"), &c);
 	CHECK_INT(a.n, strlen("what is in it") + ENCRYPT_BYTES);
 	CHECK(bytes_eq(buf_view(&a), buf_view(&b)));
 	CHECK(memcmp(a.p + ENCRYPT_HEAD_BYTES, c.p + ENCRYPT_HEAD_BYTES, 13) != 0);
 	CHECK(opens(s, "a/1", buf_view(&a), "what is in it"));
 	CHECK(!opens(s, "a/2", buf_view(&a), "what is in it"));
 	buf_clear(&b);
-	encrypt_make(s, "none", BYTES_NONE, &b);
+	encrypt_object(s, "none", BYTES_NONE, &b);
 	CHECK(opens(s, "none", buf_view(&b), ""));
 	buf_fini(&a);
 	buf_fini(&b);
@@ -90,16 +90,16 @@ TEST(damage_is_noticed_at_every_byte_also_without_a_key)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, out = { 0 };
 
-	encrypt_make(s, "a", BYTES_LIT("text"), &a);
+	encrypt_object(s, "a", BYTES_LIT("text"), &a);
 	CHECK_INT(encrypt_check(buf_view(&a)), ENCRYPT_OK);
 	for (size_t i = 0; i < a.n; i++) {
 		a.p[i] ^= 1;
 		CHECK(encrypt_check(buf_view(&a)) != ENCRYPT_OK);
-		CHECK(encrypt_take(s, "a", buf_view(&a), &out) != ENCRYPT_OK);
+		CHECK(encrypt_decrypt(s, "a", buf_view(&a), &out) != ENCRYPT_OK);
 		a.p[i] ^= 1;
 	}
 	for (size_t n = 0; n < a.n; n++)
-		CHECK(encrypt_take(s, "a", (struct bytes){ a.p, n }, &out) != ENCRYPT_OK);
+		CHECK(encrypt_decrypt(s, "a", (struct bytes){ a.p, n }, &out) != ENCRYPT_OK);
 	CHECK_INT(out.n, 0);
 	buf_fini(&a);
 	buf_fini(&out);
@@ -112,7 +112,7 @@ TEST(the_beginning_can_be_read_alone)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, out = { 0 };
 
-	encrypt_make(s, "a", BYTES_LIT("a head and a long rest"), &a);
+	encrypt_object(s, "a", BYTES_LIT("a head and a long rest"), &a);
 	CHECK_INT(encrypt_peek(s, (struct bytes){ a.p, ENCRYPT_HEAD_BYTES + 6 }, &out), ENCRYPT_OK);
 	CHECK(bytes_is(buf_view(&out), "a head"));
 	CHECK_INT(encrypt_peek(s, BYTES_LIT("ddb archive 1\n and nothing that is sealed"), &out), ENCRYPT_NONE);
@@ -130,20 +130,20 @@ TEST(a_new_key_is_used_and_the_old_one_still_opens)
 	struct buf old = { 0 }, new = { 0 }, why = { 0 }, out = { 0 };
 	struct stat st;
 
-	encrypt_make(s, "a", BYTES_LIT("old"), &old);
+	encrypt_object(s, "a", BYTES_LIT("old"), &old);
 	encrypt_close(s);
 	CHECK_INT(encrypt_add_key(path, &why), 0);
 	CHECK(stat(path, &st) == 0 && (st.st_mode & 0777) == 0600);
 	s = encrypt_open(path, &why);
 	CHECK(s != NULL && opens(s, "a", buf_view(&old), "old"));
-	encrypt_make(s, "b", BYTES_LIT("new"), &new);
+	encrypt_object(s, "b", BYTES_LIT("new"), &new);
 	encrypt_id_of(buf_view(&old), before);
 	encrypt_id_of(buf_view(&new), now);
 	CHECK_STR(now, encrypt_id(s));
 	CHECK(strcmp(before, now) != 0);
 	encrypt_close(s);
 	s = open_keys(KEY, 0600, NULL);
-	CHECK_INT(encrypt_take(s, "b", buf_view(&new), &out), ENCRYPT_NO_KEY);
+	CHECK_INT(encrypt_decrypt(s, "b", buf_view(&new), &out), ENCRYPT_NO_KEY);
 	encrypt_close(s);
 	buf_fini(&old);
 	buf_fini(&new);
@@ -171,7 +171,7 @@ TEST(the_golden_object_opens)
 	struct encrypt_keys *s = one_key();
 	struct buf a = { 0 }, text = { 0 };
 
-	encrypt_make(s, "0001/t/5", BYTES_LIT("ddb archive 1\n..."), &a);
+	encrypt_object(s, "0001/t/5", BYTES_LIT("ddb archive 1\n..."), &a);
 	golden_line(&text, "sealed", buf_view(&a));
 	CHECK(golden_same(GOLDEN, &text));
 	buf_fini(&a);

@@ -49,7 +49,7 @@ static const char *run(struct fixture *f)
 	char *log = mem_fmt("%s.log", f->path);
 
 	uv_run(&f->loop, UV_RUN_DEFAULT);
-	CHECK(job_over(f->jobs));
+	CHECK(job_all_ended(f->jobs));
 	CHECK_INT(file_read(log, &f->said), 0);
 	buf_u8(&f->said, 0);
 	unlink(log);

@@ -1,0 +1,175 @@
+#include "export/export_target.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/object.h"
+#include "repo/s3_endpoint.h"
+
+#define NO_BUCKET "S3NoSuchBucket"
+#define DENIED "S3AccessDenied"
+#define S3 "s3://"
+#define DIR "dir:"
+
+int export_target_failed(struct job_state *r, struct repo *bucket, enum repo_result result)
+{
+	switch (result) {
+	case REPO_NO_BUCKET:
+		return job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s", repo_why(bucket));
+	case REPO_REFUSED:
+		return job_state_fail(r, DDB_EXIT_REFUSED, DENIED, "%s", repo_why(bucket));
+	case REPO_UNAVAILABLE:
+		return job_state_fail(r, DDB_EXIT_UNAVAILABLE, "S3Unavailable", "%s", repo_why(bucket));
+	default:
+		return job_state_fail(r, DDB_EXIT_IO, "S3Error", "%s", repo_why(bucket));
+	}
+}
+
+/* --- the archive's prefix */
+
+/*
+ * The path without empty parts, "." and "..".  A last part without a slash stays: it may be the beginning of a longer
+ * one.
+ */
+static char *resolve(const char *path)
+{
+	char *out = mem_str(path);
+	size_t n = 0;
+
+	for (const char *slash; (slash = strchr(path, '/')) != NULL; path = slash + 1) {
+		struct bytes part = { (const uint8_t *)path, (size_t)(slash - path) };
+
+		if (bytes_is(part, "..")) {
+			for (n -= n > 0; n > 0 && out[n - 1] != '/';)
+				n--;
+		} else if (part.n > 0 && !bytes_is(part, ".")) {
+			memcpy(out + n, path, part.n + 1);
+			n += part.n + 1;
+		}
+	}
+	strcpy(out + n, path);
+	return out;
+}
+
+/* A ".." leads out of the bucket if that is a part of the URL's path, and not if it is in the host name. */
+bool export_target_is_in_archive(const struct export_target *b, const char *name)
+{
+	char *inner = resolve(name), *archive = resolve(b->archive);
+	char *paths[] = { mem_fmt("%s%s", b->path, name), mem_fmt("%s%s", b->path, inner) };
+	bool is = bytes_starts(bytes_str(paths[0]), bytes_str(archive));
+
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+		char *resolved = resolve(paths[i]);
+
+		is |= bytes_starts(bytes_str(resolved), bytes_str(archive));
+		free(resolved);
+		free(paths[i]);
+	}
+	free(inner);
+	free(archive);
+	return is;
+}
+
+/* --- opening */
+
+static char *real_folder(const char *path)
+{
+	char *real = realpath(path, NULL), *folder = mem_fmt("%s/", real != NULL ? real : path);
+
+	free(real);
+	return folder;
+}
+
+/* archive: the URL of a directory, or NULL. */
+static int find_directory(struct job_state *r, const char *archive, const char *name, bool make,
+                          struct export_target *b)
+{
+	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name),
+	     *here = mem_fmt("%s/archive", r->a->home);
+	int code = 0;
+
+	if (make && ((mkdir(all, 0700) != 0 && errno != EEXIST) || (mkdir(path, 0700) != 0 && errno != EEXIST)))
+		code = job_state_fail(r, DDB_EXIT_IO, "S3Error", "%s: %s", path, strerror(errno));
+	else if (access(path, X_OK) != 0)
+		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s: %s", path, strerror(errno));
+	b->path = real_folder(path);
+	b->archive = real_folder(archive != NULL ? archive + strlen(DIR) : here);
+	free(here);
+	free(path);
+	free(all);
+	return code;
+}
+
+/* NULL: the record has none. */
+static char *asked(const struct job_state *r, const char *name)
+{
+	struct bytes v = object_bytes(r->asked, name);
+
+	return v.n > 0 ? mem_copy(v.p, v.n) : NULL;
+}
+
+static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct export_target *b)
+{
+	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = asked(r, "BucketOwner"),
+	     *key = asked(r, "SseKey");
+	struct bytes algorithm = object_bytes(r->asked, "SseAlgorithm");
+	struct buf why = { 0 };
+	int code = 0;
+
+	o.url = url;
+	o.any_name = true;
+	o.owner = owner;
+	o.kms_key = key;
+	o.encryption = bytes_is(algorithm, "AES256") ? "AES256" : algorithm.n > 0 || key != NULL ? "aws:kms" : NULL;
+	if (!s3 && o.encryption != NULL)
+		log_warn("%s is a directory, so the files of the export are not encrypted", b->path);
+	b->repo = repo_open(&o, &why);
+	if (b->repo == NULL)
+		code = job_state_fail(r, DDB_EXIT_USAGE, "S3Error", "%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	free(url);
+	free(owner);
+	free(key);
+	return code;
+}
+
+int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write,
+                       struct export_target *out)
+{
+	struct repo_options archive = archive_repo_options(r->a, o);
+	bool s3 = archive.url != NULL && bytes_starts(bytes_str(archive.url), BYTES_LIT(S3));
+	char *name = asked(r, "Bucket");
+	int code = 0;
+
+	*out = (struct export_target){ .repo = NULL };
+	if (name == NULL || !s3_endpoint_is_bucket_name(name)) {
+		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name",
+		                      name != NULL ? name : "");
+	} else if (s3) {
+		out->path = mem_fmt("%s/", name);
+		out->archive = mem_fmt("%s/", archive.url + strlen(S3));
+	} else {
+		code = find_directory(r, archive.url, name, write, out);
+	}
+	if (code == 0 && export_target_is_in_archive(out, prefix))
+		code = job_state_fail(r, DDB_EXIT_REFUSED, DENIED,
+		                      "the cluster keeps its archive at this place of the bucket %s; name another "
+		                      "prefix or another bucket",
+		                      name);
+	free(name);
+	return code == 0 ? open_repo(r, archive, s3, out) : code;
+}
+
+void export_target_close(struct export_target *b)
+{
+	repo_close(b->repo);
+	free(b->path);
+	free(b->archive);
+}

@@ -1,0 +1,86 @@
+#include "format/lost_range.h"
+
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "base/timestamp.h"
+#include "cluster/locate.h"
+#include "format/job_state.h"
+#include "format/object.h"
+
+#define KIND "loss"
+
+/* An autoadmin of an earlier version does not know the verb; the record and the log have it all the same. */
+static void tell(struct archive *a, struct bytes name, const struct lost_range *l)
+{
+	struct buf text = { 0 }, answer = { 0 };
+	struct msg_admin_done m;
+
+	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ",
+	        BYTES_ARG(name), l->group);
+	timestamp_print(&text, l->from);
+	buf_str(&text, " to ");
+	timestamp_print(&text, l->to);
+	buf_str(&text, " are lost; a new snapshot restores later ones");
+	log_warn("%.*s", BYTES_ARG(text));
+	locate_admin(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
+	buf_fini(&text);
+	buf_fini(&answer);
+}
+
+int lost_range_record(struct archive *a, struct bytes table_name, const struct lost_range *l)
+{
+	char id[JOB_STATE_ID_MAX];
+	struct item_build b;
+	int code;
+
+	job_state_id(id);
+	item_build_init(&b);
+	item_build_item(&b);
+	object_put_u64(&b, "Table", l->table);
+	object_put_u64(&b, "Group", l->group);
+	object_put_u64(&b, "From", l->from);
+	object_put_u64(&b, "To", l->to);
+	item_build_name(&b, BYTES_LIT("Why")), item_build_b(&b, l->why);
+	item_build_close(&b);
+	code = job_state_create(a, KIND, id, &b);
+	item_build_fini(&b);
+	tell(a, table_name, l);
+	return code;
+}
+
+struct listing {
+	struct archive *a;
+	uint64_t table;
+	int (*each)(void *arg, const struct lost_range *l);
+	void *arg;
+	struct item_build one;
+	int code;
+};
+
+static bool take(void *arg, const char *id)
+{
+	struct listing *l = arg;
+	struct bytes is;
+
+	l->code = job_state_get(l->a, KIND, id, &l->one);
+	if (l->code != 0)
+		return false;
+	is = item_build_view(&l->one);
+	if (object_u64(is, "Table") == l->table)
+		l->code = l->each(l->arg,
+		                  &(struct lost_range){ l->table, object_u64(is, "Group"), object_u64(is, "From"),
+		                                        object_u64(is, "To"), object_bytes(is, "Why") });
+	return l->code == 0;
+}
+
+int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, const struct lost_range *l), void *arg)
+{
+	struct listing l = { .a = a, .table = table, .each = each, .arg = arg };
+	int code;
+
+	item_build_init(&l.one);
+	code = job_state_list(a, KIND, take, &l);
+	item_build_fini(&l.one);
+	return code != 0 ? code : l.code;
+}

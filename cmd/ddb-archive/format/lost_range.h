@@ -1,0 +1,23 @@
+/*
+ * loss: records (record.h) of the times to which a partition cannot be restored, because an object was damaged or
+ * missing.
+ */
+#ifndef ARCHIVE_FORMAT_LOST_RANGE_H
+#define ARCHIVE_FORMAT_LOST_RANGE_H
+
+#include "format/archive.h"
+
+struct lost_range {
+	uint64_t table, group;
+	uint64_t from, to; /* the times between these are lost */
+	struct bytes why;
+};
+
+/* Each 0, or an exit code after saying why. */
+
+/* Write it down, and tell it to the log and to the cluster's events. */
+int lost_range_record(struct archive *a, struct bytes table_name, const struct lost_range *l);
+/* Those of a table, oldest first.  each returns 0, or an exit code that ends this. */
+int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, const struct lost_range *l), void *arg);
+
+#endif

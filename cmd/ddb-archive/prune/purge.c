@@ -1,0 +1,103 @@
+#include "prune/purge.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/retention.h"
+
+struct purge {
+	struct archive *a;
+	struct cron *cron;
+	uint64_t *left;
+	const struct inventory *i; /* NULL: the objects are those of CLUSTER/reach */
+	struct retention keep;
+	uint64_t newest; /* of CLUSTER/reach */
+	size_t skip;     /* the prefix */
+	int code;
+};
+
+/* name: below the table's folder. */
+static bool is_pruned(const struct purge *p, const char *name)
+{
+	const struct {
+		const char *dir;
+		uint64_t newest;
+	} times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->own_watermark } };
+	uint64_t group, number;
+
+	for (size_t k = 0; k < ARRAY_LEN(times); k++)
+		if (bytes_starts(bytes_str(name), bytes_str(times[k].dir)))
+			return archive_number(name, &number) && number < times[k].newest;
+	if (sscanf(name, "g/%16" SCNx64 "/log/%16" SCNx64, &group, &number) != 2 &&
+	    sscanf(name, "g/%16" SCNx64 "/snap/%16" SCNx64, &group, &number) != 2)
+		return false;
+	return retention_any(&p->keep, group) && retention_of(&p->keep, group, number) == NULL;
+}
+
+/* A bucket that keeps one version by its rules will keep the later ones, too. */
+static bool take_deleted(void *arg, const char *name)
+{
+	struct purge *p = arg;
+	uint64_t kept = repo_kept(p->a->repo, NULL), time;
+	enum repo_result r;
+
+	if (p->i != NULL ? !is_pruned(p, name + p->skip) : !archive_number(name, &time) || time >= p->newest)
+		return true;
+	if (*p->left == 0 || cron_must_stop(p->cron)) {
+		log_warn("prune: the bucket has more versions of deleted objects; the next run goes on");
+		p->code = DDB_EXIT_INCOMPLETE;
+		return false;
+	}
+	r = repo_purge(p->a->repo, name);
+	if (r != REPO_OK)
+		p->code = archive_failed(p->a, name, r);
+	--*p->left;
+	return r == REPO_OK && repo_kept(p->a->repo, NULL) == kept;
+}
+
+static int purge(struct purge *p, const char *prefix)
+{
+	enum repo_result r;
+
+	p->skip = strlen(prefix);
+	r = repo_list_deleted(p->a->repo, prefix, take_deleted, p);
+	return r == REPO_OK ? p->code : archive_failed(p->a, prefix, r);
+}
+
+int purge_table(struct archive *a, struct cron *cron, const struct inventory *i, uint64_t *left)
+{
+	char *dir = archive_table(a, i->table), *prefix = mem_fmt("%s/", dir);
+	struct purge p = { .a = a, .cron = cron, .left = left, .i = i };
+	int code = a->archives_all && i->pruned > 0 ? retention_load(a, i->table, i->pruned, &p.keep) : 0;
+
+	/* without its note nothing is known to be pruned, and prune may write a new one */
+	if (code == 0 || code == DDB_EXIT_NEGATIVE)
+		code = purge(&p, prefix);
+	retention_fini(&p.keep);
+	free(prefix);
+	free(dir);
+	return code;
+}
+
+static bool take_newest(void *arg, const char *name, uint64_t bytes)
+{
+	(void)bytes;
+	archive_number(name, arg);
+	return true;
+}
+
+int purge_watermarks(struct archive *a, struct cron *cron, uint64_t *left)
+{
+	char *prefix = mem_fmt("%s/reach/", a->id);
+	struct purge p = { .a = a, .cron = cron, .left = left };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, take_newest, &p.newest);
+	int code = r == REPO_OK ? purge(&p, prefix) : archive_failed(a, prefix, r);
+
+	free(prefix);
+	return code;
+}

@@ -1,0 +1,357 @@
+#include "push/repair.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/backup.h"
+#include "format/inventory.h"
+#include "format/lost_range.h"
+#include "pitr/pitr.h"
+
+#define SETTLE_US 5000000u /* for so long after a snapshot, a restore prefers the one before (past.c) */
+#define DAMAGE_READS 2     /* an object that prune has just deleted is not needed the next time */
+
+/* --- reading as a restore does ------------------------------------------------------------------------------------ */
+
+static int pass_over(void *arg, struct bytes item)
+{
+	uint64_t until_ms = *(uint64_t *)arg;
+
+	(void)item;
+	return until_ms > 0 && clock_ms() > until_ms ? DDB_EXIT_INCOMPLETE : 0;
+}
+
+/* A repository that fails, does not answer, or refuses, may have everything. */
+static bool is_damage(int code)
+{
+	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
+}
+
+/*
+ * One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0
+ * is never.
+ */
+static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint64_t time, uint64_t until_ms)
+{
+	for (unsigned damaged = 0, failed = 0;;) {
+		int code = pitr_items(a, pitr, i, time, pass_over, &until_ms);
+
+		if (code == DDB_EXIT_INCOMPLETE && damaged + failed > 0)
+			return DDB_EXIT_IO;
+		if (is_damage(code) ? ++damaged == DAMAGE_READS : code != DDB_EXIT_IO || ++failed == REPAIR_TRIES)
+			return code;
+		rpc_rest(a->link, failed * REPAIR_RETRY_MS);
+	}
+}
+
+static int read_table(struct archive *a, uint64_t table, uint64_t time)
+{
+	struct pitr pitr;
+	int code = pitr_table(a, table, &pitr);
+
+	for (unsigned i = 1; i < REPAIR_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
+		pitr_fini(&pitr);
+		rpc_rest(a->link, i * REPAIR_RETRY_MS);
+		code = pitr_table(a, table, &pitr);
+	}
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("table %" PRIu64 ": its definition in the archive is damaged or missing", table);
+	for (size_t i = 0; i < pitr.groups && code == 0; i++)
+		code = read_part(a, &pitr, i, time, 0);
+	pitr_fini(&pitr);
+	return code;
+}
+
+/* --- where the damage begins -------------------------------------------------------------------------------------- */
+
+struct damage {
+	uint64_t group;
+	char *why;     /* owned */
+	uint64_t from; /* the partition cannot be restored to later times; 0: unknown */
+	bool lost;     /* an object is damaged or missing; else it only cannot be read at present */
+	bool renewed;  /* it gets a new snapshot without being asked */
+};
+
+struct mend {
+	struct archive *a;
+	struct push *p;
+	uint64_t time; /* as of which the table is to be restored */
+	struct damage *damage;
+	size_t damages;
+};
+
+/* Takes ownership of name.  *head lies in raw, and is empty if the object is damaged or missing. */
+static int read_head(struct archive *a, char *name, struct buf *raw, struct bytes *head)
+{
+	enum repo_result r;
+	int code;
+
+	buf_clear(raw);
+	r = repo_get(a->repo, name, raw);
+	code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
+	if (r != REPO_OK || !object_open(buf_view(raw), head, NULL))
+		*head = BYTES_NONE;
+	free(name);
+	return code;
+}
+
+static char *part_name(const struct archive *a, const struct chain *c, uint64_t number)
+{
+	char last[20];
+
+	snprintf(last, sizeof last, "%08" PRIx64, number);
+	return inventory_snapshot_name(a, c->table, c->group, c->snapshot, last);
+}
+
+/* Are the newest snapshot's end and all its parts sound? */
+static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
+{
+	struct buf raw = { 0 };
+	struct bytes head;
+	int code = read_head(a, inventory_snapshot_name(a, c->table, c->group, c->snapshot, "end"), &raw, &head);
+	uint64_t parts = head.n > 0 ? object_u64(head, "Parts") : 0;
+
+	for (uint64_t k = 0; k < parts && head.n > 0; k++)
+		code = read_head(a, part_name(a, c, k), &raw, &head);
+	*sound = head.n > 0;
+	buf_fini(&raw);
+	return code;
+}
+
+/*
+ * The last time that the newest snapshot and the segments behind it give without a break.  *time stays if there is no
+ * break.
+ */
+static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
+{
+	uint64_t next = c->snapshot, sound = c->snapshot_time;
+	struct buf raw = { 0 };
+	struct inventory i;
+	int code = inventory_read(a, c->table, &i);
+	const struct inventory_group *g = inventory_group(&i, c->group);
+
+	for (size_t s = 0; g != NULL && s < g->segments && g->segment[s].first <= next && code == 0; s++) {
+		struct bytes head;
+
+		if (g->segment[s].first < c->snapshot)
+			continue;
+		code = read_head(a, inventory_segment_name(a, c->table, c->group, g->segment[s].first), &raw, &head);
+		if (head.n == 0 || chain_is_gap(head))
+			break;
+		if (object_u64(head, "Last") >= next)
+			next = object_u64(head, "Last") + 1;
+		if (object_u64(head, "LastTime") > sound)
+			sound = object_u64(head, "LastTime");
+	}
+	if (next < c->next)
+		*time = sound;
+	inventory_fini(&i);
+	buf_fini(&raw);
+	return code;
+}
+
+/* Leaves the chain so that the next push takes a snapshot. */
+static int mend_part(struct mend *m, struct damage *d)
+{
+	struct chain *c = m->p->chain;
+	bool sound;
+	int code;
+
+	while (c->group != d->group)
+		if (++c == m->p->chain + m->p->location.parts)
+			return 0;
+	c->due = true;
+	c->broken = d->lost;
+	if (!d->lost) {
+		log_warn("partition %" PRIu64
+		         ": its archive cannot be read; a new snapshot follows, and the earlier times are kept",
+		         d->group);
+		return 0;
+	}
+	code = read_snapshot(m->a, c, &sound);
+	if (code == 0 && sound)
+		code = find_break(m->a, c, &d->from);
+	else if (code == 0)
+		d->from = c->snapshot_time;
+	return code == DDB_EXIT_IO ? 0 : code; /* the snapshot is needed, wherever the damage begins */
+}
+
+/* --- a table ------------------------------------------------------------------------------------------------------ */
+
+static void add_damage(struct mend *m, struct damage d)
+{
+	MEM_PUSH(m->damage, m->damages, d);
+}
+
+static int find_damage(struct mend *m, uint64_t read_ms)
+{
+	uint64_t until_ms = read_ms > 0 ? clock_ms() + read_ms : 0;
+	struct pitr pitr;
+	int code = pitr_table(m->a, m->p->location.table.id, &pitr);
+
+	for (size_t i = 0; i < pitr.groups && code == 0; i++) {
+		code = read_part(m->a, &pitr, i, m->time, until_ms);
+		if (!is_damage(code) && code != DDB_EXIT_IO)
+			continue;
+		add_damage(m, (struct damage){ .group = pitr.group[i],
+		                               .why = mem_str(log_last_error()),
+		                               .lost = is_damage(code) });
+		code = 0;
+	}
+	pitr_fini(&pitr);
+	return code == DDB_EXIT_INCOMPLETE ? 0 : code;
+}
+
+/*
+ * Take the snapshots, and choose a time for which a restore begins with them.  Waiting for it keeps the logs' time from
+ * running ahead.
+ */
+static int settle(struct mend *m)
+{
+	uint64_t least;
+	int code;
+
+	fault_hit("mend.snapshot");
+	m->p->wanted = push_newest(m->p) + 1; /* one more entry, so that no new snapshot has the name of an old one */
+	m->p->final = true;
+	code = push_run(m->a, m->p);
+	if (code != 0)
+		return code;
+	least = push_newest(m->p) + SETTLE_US + 1;
+	rpc_rest(m->a->link, SETTLE_US / 1000);
+	m->time = 0;
+	code = push_finalize(m->a, m->p, &m->time);
+	if (code != 0 || m->time >= least)
+		return code;
+	m->time = least;
+	return push_finalize(m->a, m->p, &m->time);
+}
+
+/* floor: the table's, before it was mended. */
+static int write_off(struct mend *m, uint64_t floor)
+{
+	const struct table *t = &m->p->location.table;
+	int code = 0;
+
+	for (const struct damage *d = m->damage; d < m->damage + m->damages && code == 0; d++)
+		if (d->lost)
+			code = lost_range_record(m->a, t->name,
+			                         &(struct lost_range){ t->id, d->group, d->from > 0 ? d->from : floor,
+			                                               m->time, bytes_str(d->why) });
+	return code == 0 ? push_publish_floor(m->a, m->p, m->time) : code;
+}
+
+int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_ms)
+{
+	struct mend m = { .a = a, .p = p };
+	uint64_t floor = p->floor;
+	size_t backups_lost;
+	bool lost = false;
+	int code;
+
+	/* The push takes these snapshots by itself. */
+	for (size_t i = 0; i < p->location.parts && floor > 0; i++)
+		if (p->chain[i].next == 0)
+			add_damage(&m, (struct damage){ .group = p->chain[i].group,
+			                                .why = mem_str("the end of its snapshot is damaged or missing"),
+			                                .lost = true,
+			                                .renewed = true });
+	code = push_finalize(a, p, &m.time);
+	if (code == 0)
+		code = find_damage(&m, read_ms);
+	for (size_t k = 0; k < m.damages && code == 0; k++) {
+		if (!m.damage[k].renewed)
+			code = mend_part(&m, &m.damage[k]);
+		lost |= m.damage[k].lost;
+	}
+	if (code == 0 && m.damages > 0)
+		code = settle(&m);
+	if (code == 0 && m.damages > 0)
+		code = read_table(a, p->location.table.id, m.time);
+	if (code == 0 && lost)
+		code = write_off(&m, floor);
+	if (code == 0 && lost)
+		/* the table can be restored, whatever becomes of this */
+		repair_backups(a, p->location.table.id, false, &backups_lost);
+	for (size_t k = 0; k < m.damages; k++)
+		free(m.damage[k].why);
+	free(m.damage);
+	*time = m.time;
+	return code;
+}
+
+int repair_by_name(struct archive *a, const char *name)
+{
+	struct push p = { .watermark = 0 };
+	int lock = push_lock(a, name), code = push_begin(a, name, &p);
+	uint64_t time;
+
+	if (code == 0)
+		code = repair_table(a, &p, &time, 0);
+	push_end(&p);
+	push_unlock(lock);
+	return code;
+}
+
+/* --- its backups -------------------------------------------------------------------------------------------------- */
+
+struct backups {
+	struct archive *a;
+	uint64_t table;
+	bool unreadable;
+	struct item_build one;
+	size_t lost;
+	int code;
+};
+
+static bool try_backup(void *arg, const char *id)
+{
+	struct backups *b = arg;
+	struct bytes is;
+	int code = backup_get(b->a, id, false, &b->one);
+
+	if (code != 0) {
+		b->code = code == DDB_EXIT_NEGATIVE ? b->code : code;
+		return true;
+	}
+	is = item_build_view(&b->one);
+	if (object_u64(is, "Table") != b->table || object_u64(is, "Time") == 0)
+		return true;
+	code = read_table(b->a, b->table, object_u64(is, "Time"));
+	if (is_damage(code) || (code == DDB_EXIT_IO && b->unreadable)) {
+		b->lost++;
+		code = backup_mark_lost(b->a, id, log_last_error());
+	} else if (code == 0 && backup_why_lost(is).n > 0) {
+		code = backup_unmark_lost(b->a, id);
+	}
+	b->code = code != 0 ? code : b->code;
+	return code == 0 || code == DDB_EXIT_IO;
+}
+
+int repair_backups(struct archive *a, uint64_t table, bool unreadable, size_t *lost)
+{
+	struct backups b = { .a = a, .table = table, .unreadable = unreadable };
+	int code;
+
+	item_build_init(&b.one);
+	code = job_state_list(a, BACKUP_KIND, try_backup, &b);
+	item_build_fini(&b.one);
+	*lost = b.lost;
+	return code != 0 ? code : b.code;
+}
+
+int repair_backup(struct archive *a, uint64_t table, const char *id)
+{
+	struct backups b = { .a = a, .table = table };
+
+	item_build_init(&b.one);
+	try_backup(&b, id);
+	item_build_fini(&b.one);
+	return b.code;
+}

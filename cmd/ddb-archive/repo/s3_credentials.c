@@ -1,0 +1,152 @@
+#include "repo/s3_credentials.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "aws/profile.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "repo/s3_process.h"
+#include "repo/s3_role.h"
+
+#define EARLY_MS 600000
+#define FILES_MS 60000
+#define AGAIN_MS 10000 /* after a search that brought no key, or one that seems to have expired */
+#define PROCESS_MS_MAX 30000
+
+struct s3_credentials {
+	char *profile, *role, *region, *cacert, *router; /* as in repo_options */
+	struct cred *cred;                               /* NULL: none was found so far */
+	uint64_t due_ms; /* when to search again; not by the wall clock, which may step */
+	enum repo_result trouble;
+	char why[CRED_ERROR_MAX];
+};
+
+static char *copy(const char *s)
+{
+	return s != NULL ? mem_str(s) : NULL;
+}
+
+struct s3_credentials *s3_credentials_new(const struct repo_options *o)
+{
+	struct s3_credentials *k = mem_new(sizeof *k);
+
+	*k = (struct s3_credentials){ .profile = copy(o->profile),
+		                      .role = copy(o->role),
+		                      .region = copy(o->region),
+		                      .cacert = copy(o->cacert),
+		                      .router = copy(o->router) };
+	return k;
+}
+
+void s3_credentials_free(struct s3_credentials *k)
+{
+	if (k == NULL)
+		return;
+	cred_free(k->cred);
+	free(k->profile);
+	free(k->role);
+	free(k->region);
+	free(k->cacert);
+	free(k->router);
+	free(k);
+}
+
+static bool has(const struct s3_credentials *k, const char *setting)
+{
+	char *value = profile_get(k->profile, setting);
+	bool there = value != NULL;
+
+	free(value);
+	return there;
+}
+
+/* The profile has no key.  It may have one of a kind that is not fetched unasked, or not at all. */
+static void advise(struct s3_credentials *k)
+{
+	const char *name = profile_name(k->profile);
+
+	if (has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
+		snprintf(k->why, sizeof k->why,
+		         "the profile %.100s has no key; a web identity is used only if the archive line of the "
+		         "cluster file "
+		         "says: role web-identity",
+		         name);
+	else if (has(k, "role_arn") || has(k, "sso_session") || has(k, "sso_start_url"))
+		snprintf(k->why, sizeof k->why,
+		         "the profile %.100s needs AssumeRole or single sign-on; name another profile that has: "
+		         "credential_process = aws configure export-credentials --profile %.100s",
+		         name, name);
+}
+
+/* *lasts_ms: for how long a key that does not expire is to be used. */
+static enum repo_result search(struct s3_credentials *k, struct s3_grant *g, uint64_t *lasts_ms)
+{
+	char *command, unused[CRED_ERROR_MAX];
+	enum repo_result result;
+
+	if (k->role != NULL)
+		return s3_role_fetch(&(struct repo_options){ .profile = k->profile,
+		                                             .role = k->role,
+		                                             .region = k->region,
+		                                             .cacert = k->cacert,
+		                                             .router = k->router },
+		                     g, k->why);
+	g->cred = cred_client(k->profile, k->why);
+	if (g->cred != NULL || cred_is_in_env(k->profile))
+		return g->cred != NULL ? REPO_OK : REPO_REFUSED;
+	command = profile_get(k->profile, "credential_process");
+	if (command != NULL) {
+		*lasts_ms = UINT64_MAX / 2;
+		result = s3_process_run(profile_name(k->profile), command, PROCESS_MS_MAX, g, k->why);
+		free(command);
+		return result;
+	}
+	g->cred = cred_from(PROFILE_CONFIG, k->profile, unused);
+	if (g->cred == NULL)
+		advise(k);
+	return g->cred != NULL ? REPO_OK : REPO_REFUSED;
+}
+
+static bool is_same(const struct cred_key *a, const struct cred_key *b)
+{
+	return bytes_eq(a->id, b->id) && bytes_eq(a->secret, b->secret) && bytes_eq(a->token, b->token);
+}
+
+bool s3_credentials_renew(struct s3_credentials *k, uint64_t wall_us)
+{
+	struct s3_grant g = { .cred = NULL };
+	uint64_t lasts_ms = FILES_MS, began_ms = clock_ms();
+	bool other;
+
+	k->trouble = search(k, &g, &lasts_ms);
+	if (k->trouble != REPO_OK) {
+		k->due_ms = clock_ms() + AGAIN_MS;
+		return false;
+	}
+	if (g.expires_us > wall_us) {
+		uint64_t life_ms = (g.expires_us - wall_us) / 1000;
+
+		lasts_ms = life_ms - (life_ms / 2 < EARLY_MS ? life_ms / 2 : EARLY_MS);
+	} else if (g.expires_us > 0) {
+		lasts_ms = AGAIN_MS;
+	}
+	k->due_ms = began_ms + lasts_ms;
+	other = k->cred == NULL || !is_same(cred_first(k->cred), cred_first(g.cred));
+	cred_free(k->cred);
+	k->cred = g.cred;
+	return other;
+}
+
+const struct cred_key *s3_credentials_get(struct s3_credentials *k, uint64_t wall_us)
+{
+	if (k->cred == NULL || clock_ms() >= k->due_ms)
+		s3_credentials_renew(k, wall_us);
+	return k->cred != NULL ? cred_first(k->cred) : NULL;
+}
+
+enum repo_result s3_credentials_error(const struct s3_credentials *k, const char **why)
+{
+	*why = k->why;
+	return k->trouble;
+}

@@ -1,0 +1,92 @@
+#include "restore/recover_plan.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "data/table.h"
+
+#define SUFFIX_MAX 21 /* a hyphen and an id */
+
+uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n)
+{
+	uint64_t time = UINT64_MAX;
+
+	for (size_t i = 0; i < n; i++)
+		if (v[i].followed && v[i].watermark > 0 && v[i].watermark < time)
+			time = v[i].watermark;
+	return time;
+}
+
+/* The newest backup as of that time or earlier; 0: there is none. */
+static uint64_t backup_at(const struct recover_plan *s, uint64_t time)
+{
+	for (size_t k = s->backups; k > 0; k--)
+		if (s->backup[k - 1] <= time)
+			return s->backup[k - 1];
+	return 0;
+}
+
+/* most: the latest time that may be chosen.  common: 0 if there is none. */
+static void choose_time(struct recover_plan *s, uint64_t most, uint64_t common)
+{
+	uint64_t latest = s->watermark < most ? s->watermark : most, backup = backup_at(s, most);
+
+	s->time = 0;
+	if (s->name == NULL) {
+		s->how = RECOVER_PLAN_NONE;
+	} else if (common > 0 && s->floor <= common && common <= s->watermark) {
+		s->how = RECOVER_PLAN_COMMON_TIME;
+		s->time = common;
+	} else if (latest > 0 && latest >= s->floor && latest > backup) {
+		s->how = RECOVER_PLAN_OWN_TIME;
+		s->time = latest;
+	} else if (backup > 0) {
+		s->how = RECOVER_PLAN_BACKUP;
+		s->time = backup;
+	} else {
+		s->how = s->begins > most ? RECOVER_PLAN_CREATED_LATER : RECOVER_PLAN_NONE;
+	}
+}
+
+static bool has_successor(const struct recover_plan *s, const struct recover_plan *end)
+{
+	for (const struct recover_plan *o = s + 1; o < end; o++)
+		if (o->name != NULL && o->how != RECOVER_PLAN_CREATED_LATER && strcmp(o->name, s->name) == 0)
+			return true;
+	return false;
+}
+
+void recover_plan_make(struct recover_plan *v, size_t n, const struct recover_plan_options *wish)
+{
+	uint64_t most = wish->time > 0 ? wish->time : UINT64_MAX,
+		 common = wish->time > 0 ? wish->time : recover_plan_common_time(v, n);
+
+	for (size_t i = 0; i < n; i++)
+		choose_time(&v[i], most, !wish->apart && (v[i].followed || wish->time > 0) ? common : 0);
+	for (struct recover_plan *s = v; s < v + n; s++) {
+		if (s->time == 0)
+			continue;
+		s->earlier = has_successor(s, v + n);
+		s->as = s->earlier ? mem_fmt("%.*s-%" PRIu64, TABLE_NAME_MAX - SUFFIX_MAX, s->name, s->id)
+		                   : mem_str(s->name);
+	}
+}
+
+bool recover_plan_fall_back(struct recover_plan *s)
+{
+	s->time = backup_at(s, s->time - 1);
+	s->how = s->time > 0 ? RECOVER_PLAN_BACKUP : RECOVER_PLAN_NONE;
+	return s->time > 0;
+}
+
+void recover_plan_free(struct recover_plan *v, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		free(v[i].name);
+		free(v[i].backup);
+		free(v[i].as);
+	}
+	free(v);
+}

@@ -1,0 +1,114 @@
+#include "restore/restore_schema.h"
+
+#include "format/object.h"
+
+static bool is_one_of(struct bytes name, const char *const *names)
+{
+	while (*names != NULL && !bytes_is(name, *names))
+		names++;
+	return *names != NULL;
+}
+
+static bool is_gone(struct bytes index)
+{
+	struct value status;
+
+	return item_get(index, BYTES_LIT("IndexStatus"), &status) && bytes_is(status.body, "DELETING");
+}
+
+/* What the new table's catalogue row gives an index anew is left out. */
+static void put_indexes(struct item_build *b, struct bytes list, bool global)
+{
+	static const char *const kept[] = {
+		"IndexName",          "KeySchema",      "Projection", "ProvisionedThroughput",
+		"OnDemandThroughput", "WarmThroughput", NULL,
+	};
+	struct item_iter it = item_iter(list);
+	struct value index;
+
+	item_build_open(b, ITEM_L);
+	while (item_next_value(&it, &index)) {
+		struct item_iter pairs = item_iter(index.body);
+		struct bytes name;
+		struct value v;
+
+		if (is_gone(index.body))
+			continue;
+		item_build_open(b, ITEM_M);
+		while (item_next_pair(&pairs, &name, &v))
+			if (is_one_of(name, kept))
+				item_build_name(b, name), item_build_raw(b, v.raw);
+		if (global)
+			item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
+		item_build_close(b);
+	}
+	item_build_close(b);
+}
+
+void restore_schema_copy(struct item_build *b, struct bytes definition, struct bytes name, bool whole)
+{
+	static const char *const never[] = { "TableName", "NextIndex", "IndexVersion", "ItemCount", "TableSizeBytes",
+		                             "Restore",   NULL };
+	static const char *const settings[] = { "Tags",
+		                                "TimeToLive",
+		                                "StreamSpecification",
+		                                "LatestStreamLabel",
+		                                "Recovery",
+		                                "DeletionProtectionEnabled",
+		                                NULL };
+	struct item_iter it = item_iter(definition);
+	struct bytes attribute;
+	struct value v;
+
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, name);
+	while (item_next_pair(&it, &attribute, &v)) {
+		bool global = bytes_is(attribute, "GlobalSecondaryIndexes");
+
+		if (is_one_of(attribute, never) || (!whole && is_one_of(attribute, settings)))
+			continue;
+		item_build_name(b, attribute);
+		if (global || bytes_is(attribute, "LocalSecondaryIndexes"))
+			put_indexes(b, v.body, global);
+		else
+			item_build_raw(b, v.raw);
+	}
+	item_build_close(b);
+}
+
+/* Leaves the item and its attribute Restore open. */
+static void begin_closed(struct item_build *b, struct bytes definition)
+{
+	struct item_iter it = item_iter(definition);
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(b);
+	item_build_item(b);
+	while (item_next_pair(&it, &name, &v))
+		item_build_name(b, name), item_build_raw(b, v.raw);
+	item_build_name(b, BYTES_LIT("Restore")), item_build_open(b, ITEM_M);
+}
+
+void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id)
+{
+	begin_closed(b, definition);
+	item_build_name(b, BYTES_LIT("Import")), item_build_s(b, bytes_str(id));
+	item_build_close(b);
+	item_build_close(b);
+}
+
+void restore_schema_for_restore(struct item_build *b, struct bytes definition, const struct restore_schema_source *from)
+{
+	begin_closed(b, definition);
+	item_build_name(b, BYTES_LIT("Backup")), item_build_s(b, from->backup);
+	item_build_name(b, BYTES_LIT("Source")), item_build_s(b, from->table->name);
+	item_build_name(b, BYTES_LIT("SourceArn")), item_build_s(b, from->table->arn);
+	if (from->cluster != NULL)
+		item_build_name(b, BYTES_LIT("Cluster")), item_build_s(b, bytes_str(from->cluster));
+	object_put_u64(b, "Table", from->table->id);
+	object_put_u64(b, "Time", from->time);
+	item_build_close(b);
+	item_build_close(b);
+}

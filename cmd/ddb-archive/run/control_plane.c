@@ -1,0 +1,67 @@
+#include "run/control_plane.h"
+
+#include <stdlib.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/locate.h"
+
+bool control_plane_is_up(struct archive *a)
+{
+	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
+	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
+	                                                  : LOG_LEVEL_ERR;
+	bool up;
+
+	log_limit(LOG_LEVEL_ERR); /* that it is down is no mistake */
+	up = locate_admin_is_reached(a->link, &a->cluster);
+	log_limit(most);
+	return up;
+}
+
+int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m = { 0 };
+	enum result r = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
+	int code = 0;
+
+	if (r != RESULT_OK) {
+		log_err("the cluster does not say which tables have point-in-time recovery: %s", result_info(r)->name);
+		code = DDB_EXIT_UNAVAILABLE;
+	}
+	for (struct cur c = cur_of(m.body); code == 0 && !c.bad && !cur_done(&c);) {
+		bool restoring = cur_u8(&c) != 0;
+		uint64_t id = cur_u64(&c);
+		struct bytes is = cur_lenbytes(&c);
+		char *name = mem_copy(is.p, is.n);
+
+		if (!restoring && is.n > 0)
+			code = each(arg, name, id);
+		free(name);
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
+{
+	enum control_plane_presence there = CONTROL_PLANE_UNKNOWN;
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct table t;
+	enum result r;
+
+	if (!control_plane_is_up(a))
+		return CONTROL_PLANE_UNKNOWN;
+	r = locate_admin(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
+	if (r == RESULT_NO_TABLE) {
+		there = CONTROL_PLANE_GONE;
+	} else if (r == RESULT_OK && table_init(&t, m.body)) {
+		there = t.id == id || id == 0 ? CONTROL_PLANE_PRESENT : CONTROL_PLANE_GONE;
+		table_fini(&t);
+	}
+	buf_fini(&answer);
+	return there;
+}

@@ -1,0 +1,269 @@
+/* push, snapshot: which time the archive calls complete, over fake leaders whose clocks differ and whose items are locked. */
+#include "t/unit/ddb-archive/archive_bench.h"
+#include "cmd/ddb-archive/push/push.h"
+
+#define NOW 1800000000000000u
+#define HOUR 3600000000u
+#define ENTRIES_MAX 64
+
+struct leader_fake {
+	uint64_t time[ENTRIES_MAX + 1], chosen;  /* of the entry in each slot */
+	bool noop[ENTRIES_MAX + 1];
+	uint64_t wall, promised;
+	uint64_t locked;                         /* since then; 0: nothing is */
+	unsigned reads;                          /* the lock ends after so many more reads of the log */
+	uint64_t finished;                       /* the slot of the entry that ended it */
+};
+
+static struct leader_fake fake[2];               /* partitions 7 and 8 */
+static bool earlier_version;
+static unsigned splits;                          /* so many scans meet a split */
+
+static uint64_t max_of(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static uint64_t append(struct leader_fake *l, uint64_t least)
+{
+	assert(l->chosen < ENTRIES_MAX);
+	l->time[l->chosen + 1] = max_of(max_of(l->wall, least), max_of(l->time[l->chosen], l->promised) + 1);
+	return l->time[++l->chosen];
+}
+
+static void read_log(struct leader_fake *l, struct bytes body, struct buf *answer)
+{
+	struct buf entries = { 0 }, e = { 0 };
+	struct msg_log_read m;
+
+	CHECK(msg_get_log_read(body, &m, MSG_VERSION));
+	if (l->locked > 0 && l->reads-- == 0) {
+		append(l, 0);
+		l->finished = l->chosen;
+		l->locked = 0;
+	}
+	for (uint64_t slot = m.from; m.bytes_max > 0 && slot <= l->chosen; slot++) {
+		buf_clear(&e);
+		if (l->noop[slot]) {
+			entry_put_noop(&e, l->time[slot]);
+		} else {
+			entry_put_write(&e, l->time[slot], 1);
+			entry_put_row(&e, &(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = BYTES_LIT("key") });
+		}
+		buf_lenbytes(&entries, buf_view(&e));
+	}
+	l->promised = max_of(l->wall, l->time[l->chosen]);
+	msg_put_log_part(answer, &(struct msg_log_part){ .result = RESULT_OK, .first = m.from, .chosen = l->chosen,
+		.time = l->locked > 0 ? l->locked - 1 : l->promised, .entries = buf_view(&entries) }, MSG_VERSION);
+	buf_fini(&entries);
+	buf_fini(&e);
+}
+
+enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
+{
+	struct leader_fake *l = &fake[p->group - 7];
+	struct msg_log_advance m;
+
+	(void)link;
+	buf_clear(answer);
+	if (type == MSG_log_read) {
+		read_log(l, body, answer);
+	} else if (type == MSG_scan && splits > 0) {
+		splits--;
+		return RESULT_NO_GROUP;
+	} else if (type == MSG_scan) {
+		msg_put_page(answer, &(struct msg_page){ .result = RESULT_OK }, MSG_VERSION);
+	} else if (earlier_version) {
+		return RESULT_NOT_SUPPORTED;
+	} else {
+		CHECK(type == MSG_log_advance && msg_get_log_advance(body, &m, MSG_VERSION));
+		if (m.time > 0) {
+			append(l, m.time);
+			l->noop[l->chosen] = true;
+		}
+		msg_put_barrier_done(answer, &(struct msg_barrier_done){ .result = RESULT_OK, .time = l->time[l->chosen] }, MSG_VERSION);
+	}
+	return RESULT_OK;
+}
+
+enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
+{
+	static struct location_part parts[] = { { .group = 7, .replicas = 1 }, { .group = 8, .replicas = 1 } };
+
+	(void)l, (void)c, (void)name;
+	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = ITEM_EMPTY }, .part = parts, .parts = 2 };
+	return RESULT_OK;
+}
+
+void locate_fini(struct location *p)
+{
+	p->parts = 0;
+}
+
+bool locate_is_reached(struct rpc *l, const struct cluster *c)
+{
+	(void)l, (void)c;
+	return true;
+}
+
+/* Both partitions have one entry, and are archived. */
+static void start(struct push *p)
+{
+	bench_open();
+	bench.link = rpc_open(bench_dir, &bench.cluster);
+	earlier_version = false;
+	for (size_t i = 0; i < 2; i++) {
+		fake[i] = (struct leader_fake){ .wall = NOW };
+		append(&fake[i], 0);
+	}
+	*p = (struct push){ .watermark = 0 };
+	CHECK_INT(push_begin(&bench, "t", p), 0);
+	CHECK_INT(push_run(&bench, p), 0);
+	fake[0].wall = fake[1].wall = NOW + 1000;
+}
+
+static void stop(struct push *p)
+{
+	push_end(p);
+	rpc_close(bench.link);
+	bench_close();
+}
+
+TEST(an_idle_table_is_complete_until_now_without_an_entry)
+{
+	struct push p;
+
+	start(&p);
+	for (int i = 0; i < 3; i++) {
+		fake[0].wall = (fake[1].wall += 10000000) + 2000000;
+		CHECK_INT(push_run(&bench, &p), 0);
+		CHECK_INT(p.watermark, fake[1].wall);
+	}
+	CHECK_INT(fake[0].chosen + fake[1].chosen, 2);
+	stop(&p);
+}
+
+TEST(a_backup_is_as_late_as_the_latest_write_of_any_partition)
+{
+	uint64_t time = 0, written;
+	struct push p;
+
+	start(&p);
+	written = append(&fake[1], NOW + 50000);
+	CHECK_INT(push_finalize(&bench, &p, &time), 0);
+	CHECK(time >= written);
+	CHECK(p.watermark >= time);
+	stop(&p);
+}
+
+TEST(no_later_leader_can_write_before_a_final_time)
+{
+	uint64_t time = 0;
+	struct push p;
+
+	start(&p);
+	CHECK_INT(push_finalize(&bench, &p, &time), 0);
+	for (size_t i = 0; i < 2; i++) {
+		fake[i].wall = NOW - HOUR;
+		fake[i].promised = 0;
+		CHECK(append(&fake[i], 0) > time);
+	}
+	stop(&p);
+}
+
+TEST(the_no_op_of_a_backup_causes_no_snapshot)
+{
+	uint64_t time = 0;
+	struct push p;
+
+	start(&p);
+	CHECK_INT(push_finalize(&bench, &p, &time), 0);
+	push_end(&p);
+	p = (struct push){ .snapshot = true };
+	CHECK_INT(push_begin(&bench, "t", &p), 0);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(p.chain[0].next, 3);
+	CHECK_INT(p.chain[0].snapshot, 2);
+	stop(&p);
+}
+
+TEST(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
+{
+	uint64_t written;
+	struct push p;
+
+	start(&p);
+	written = append(&fake[0], NOW + HOUR);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK(p.watermark >= written);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(fake[0].chosen + fake[1].chosen, 4);           /* one no-op in all */
+	stop(&p);
+}
+
+TEST(no_time_behind_a_lock_is_complete)
+{
+	uint64_t time = 0;
+	struct push p;
+
+	start(&p);
+	fake[0].locked = append(&fake[0], 0);
+	fake[0].reads = 8;
+	fake[0].wall = fake[1].wall = NOW + 2000;
+	append(&fake[0], 0);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(p.watermark, fake[0].locked - 1);
+	CHECK_INT(push_finalize(&bench, &p, &time), 0);
+	CHECK(time >= NOW + 2000);
+	CHECK(fake[0].finished > 0 && p.chain[0].next > fake[0].finished);
+	CHECK(push_newest(&p) >= fake[0].time[fake[0].finished]);
+	stop(&p);
+}
+
+TEST(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
+{
+	struct push p;
+
+	start(&p);
+	fake[0].locked = append(&fake[0], 0);
+	fake[0].reads = 8;
+	fake[1].wall = NOW + 2000;
+	p.snapshot = true;
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(p.chain[0].snapshot, 3);
+	CHECK(fake[0].finished > 0 && p.chain[0].snapshot_time >= fake[0].time[fake[0].finished]);
+	stop(&p);
+}
+
+TEST(a_snapshot_that_meets_a_split_is_taken_again)
+{
+	struct push p;
+
+	start(&p);
+	append(&fake[0], 0);
+	splits = 1;
+	p.snapshot = true;
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(splits, 0);
+	CHECK_INT(p.chain[0].snapshot, 3);
+	stop(&p);
+}
+
+TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
+{
+	uint64_t time = 0;
+	struct push p;
+
+	start(&p);
+	earlier_version = p.snapshot = true;
+	append(&fake[0], 0);
+	CHECK_INT(push_finalize(&bench, &p, &time), 0);
+	CHECK_INT(time, NOW + 1000);
+	stop(&p);
+}
+
+CHECK_MAIN(X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
+	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
+	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
+	   X(the_no_op_of_a_backup_causes_no_snapshot) X(a_snapshot_that_meets_a_split_is_taken_again)
+	   X(nodes_of_an_earlier_version_are_taken_at_their_word))

@@ -1,0 +1,73 @@
+/* recover_plan: which tables of a lost cluster come back, and as of when.  Covers cmd/ddb-archive/restore/salvage.c. */
+#include "cmd/ddb-archive/restore/recover_plan.h"
+#include "check.h"
+#include "base/mem.h"
+
+enum { AHEAD, BEHIND, OLD, KEPT, NEW, NAMELESS, TABLES };
+
+/* Two followed tables; one with two backups, and an earlier one of its name; one that is followed only since 95; one without a definition. */
+static struct recover_plan *planned(uint64_t time, bool apart)
+{
+	struct recover_plan *v = mem_new(TABLES * sizeof *v);
+
+	v[AHEAD] = (struct recover_plan){ 1, mem_str("ahead"), 5, 10, 100, .followed = true };
+	v[BEHIND] = (struct recover_plan){ 2, mem_str("behind"), 5, 10, 90, .followed = true };
+	v[OLD] = (struct recover_plan){ 3, mem_str("kept"), 5, 10, 30, .followed = false };
+	v[KEPT] = (struct recover_plan){ 4, mem_str("kept"), 40, 70, 99, mem_copy((uint64_t[]){ 50, 99 }, 2 * sizeof(uint64_t)), 2, .followed = false };
+	v[NEW] = (struct recover_plan){ 5, mem_str("new"), 94, 95, 100, .followed = true };
+	v[NAMELESS] = (struct recover_plan){ 6, NULL, UINT64_MAX, 10, 20, .followed = false };
+	recover_plan_make(v, TABLES, &(struct recover_plan_options){ time, apart });
+	return v;
+}
+
+#define IS(s, its_how, its_time) CHECK((s).how == (its_how) && (s).time == (its_time))
+
+TEST(followed_tables_share_a_time_and_the_others_have_their_latest)
+{
+	struct recover_plan *v = planned(0, false);
+
+	IS(v[AHEAD], RECOVER_PLAN_COMMON_TIME, 90);
+	IS(v[BEHIND], RECOVER_PLAN_COMMON_TIME, 90);
+	IS(v[OLD], RECOVER_PLAN_OWN_TIME, 30);
+	IS(v[KEPT], RECOVER_PLAN_BACKUP, 99);
+	IS(v[NEW], RECOVER_PLAN_OWN_TIME, 100);
+	IS(v[NAMELESS], RECOVER_PLAN_NONE, 0);
+	CHECK_STR(v[OLD].as, "kept-3");
+	CHECK_STR(v[KEPT].as, "kept");
+	recover_plan_free(v, TABLES);
+	v = planned(0, true);
+	IS(v[AHEAD], RECOVER_PLAN_OWN_TIME, 100);
+	IS(v[BEHIND], RECOVER_PLAN_OWN_TIME, 90);
+	recover_plan_free(v, TABLES);
+}
+
+TEST(no_table_is_later_than_the_time_that_is_asked_for)
+{
+	struct recover_plan *v = planned(60, false);
+
+	IS(v[AHEAD], RECOVER_PLAN_COMMON_TIME, 60);
+	IS(v[KEPT], RECOVER_PLAN_BACKUP, 50);
+	IS(v[NEW], RECOVER_PLAN_CREATED_LATER, 0);
+	recover_plan_free(v, TABLES);
+	v = planned(45, false);
+	IS(v[KEPT], RECOVER_PLAN_NONE, 0);
+	recover_plan_free(v, TABLES);
+	v = planned(20, false);
+	IS(v[OLD], RECOVER_PLAN_COMMON_TIME, 20);
+	IS(v[KEPT], RECOVER_PLAN_CREATED_LATER, 0);
+	CHECK_STR(v[OLD].as, "kept");
+	recover_plan_free(v, TABLES);
+}
+
+TEST(earlier_backups_are_tried_in_turn)
+{
+	struct recover_plan *v = planned(0, false);
+
+	CHECK(recover_plan_fall_back(&v[KEPT]));
+	IS(v[KEPT], RECOVER_PLAN_BACKUP, 50);
+	CHECK(!recover_plan_fall_back(&v[KEPT]));
+	recover_plan_free(v, TABLES);
+}
+
+CHECK_MAIN(X(followed_tables_share_a_time_and_the_others_have_their_latest) X(no_table_is_later_than_the_time_that_is_asked_for)
+           X(earlier_backups_are_tried_in_turn))
