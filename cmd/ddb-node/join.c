@@ -16,7 +16,7 @@ struct joining {
 	const struct cluster_node *self;
 	struct identity *id;
 	struct net_peer *peer[CLUSTER_ADDRS_MAX];
-	size_t npeers, turn;
+	size_t npeers, next_peer;
 	uint64_t attempt;
 	uv_timer_t again;
 	bool asked, done, closed;
@@ -57,7 +57,7 @@ static void on_again(uv_timer_t *t)
 
 	if (j->asked || j->done || j->npeers == 0)
 		return;
-	p = j->peer[j->turn++ % j->npeers];
+	p = j->peer[j->next_peer++ % j->npeers];
 	b = net_request(p, MSG_join, clock_ms() + ASK_MS, on_answer, j);
 	if (b == NULL)
 		return;

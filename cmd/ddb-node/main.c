@@ -11,7 +11,7 @@ static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check;
 static bool first_life;
 static struct node_options node;
-static uint64_t lease_ms, heartbeat_ms, election_ms, sweep_ms, lock_ms; /* the same as in node, in milliseconds */
+static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms; /* the same as in node, in milliseconds */
 static uint64_t segment_bytes = 16u << 20, check_rate;
 
 static const struct opt opts[] = {
@@ -32,7 +32,7 @@ static const struct opt opts[] = {
 	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
 	OPT_MS(0, "lock", "TIME", "what a transaction holds for longer is asked about", &lock_ms, 10, 600000),
 	OPT_SIZE(0, "segment", "BYTES", "size of a log segment", &segment_bytes, 8u << 20, 1u << 30),
-	OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often", &sweep_ms, 10,
+	OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often", &ttl_pass_ms, 10,
 	       86400000),
 	OPT_SIZE(0, "collection-size", "BYTES",
 	         "most that the items of one partition key may have, if the table has local indexes",
@@ -55,7 +55,7 @@ static void set_defaults(void)
 	lease_ms = node.replica.lease_us / 1000;
 	heartbeat_ms = node.replica.heartbeat_us / 1000;
 	election_ms = node.replica.election_us / 1000;
-	sweep_ms = node.service.ttl_pass_us / 1000;
+	ttl_pass_ms = node.service.ttl_pass_us / 1000;
 	lock_ms = node.service.lock_us / 1000;
 }
 
@@ -68,7 +68,7 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	o.node.replica.lease_us = lease_ms * 1000;
 	o.node.replica.heartbeat_us = heartbeat_ms * 1000;
 	o.node.replica.election_us = election_ms * 1000;
-	o.node.service.ttl_pass_us = sweep_ms * 1000;
+	o.node.service.ttl_pass_us = ttl_pass_ms * 1000;
 	o.node.service.lock_us = lock_ms * 1000;
 	h = host_new(&d, self, id, &o, &code);
 	if (h == NULL)

@@ -34,9 +34,9 @@ static int64_t unapplied(void *arg)
 	return (int64_t)replica_unapplied(((struct node_metrics *)arg)->node);
 }
 
-static int64_t history_bytes(void *arg)
+static int64_t change_log_bytes(void *arg)
 {
-	return (int64_t)replica_history_bytes(((struct node_metrics *)arg)->node);
+	return (int64_t)replica_change_log_bytes(((struct node_metrics *)arg)->node);
 }
 
 static int64_t clock_ahead(void *arg)
@@ -95,11 +95,11 @@ void node_metrics_print(void *arg, struct buf *out)
 		             &s->index_lag_us, METRICS_US),
 		METRICS_HIST("ddb_node_split_pause_seconds", NULL, "for which a split kept requests",
 		             &s->split_pause_us, METRICS_US),
-		METRICS_CALL("ddb_node_stream_bytes", NULL, "changes kept for readers of streams", history_bytes, m),
+		METRICS_CALL("ddb_node_stream_bytes", NULL, "changes kept for readers of streams", change_log_bytes, m),
 		METRICS_COUNT("ddb_node_stream_cut_bytes_total", NULL,
-		              "changes that --stream-bytes has cost before their time", &r->history_cut),
+		              "changes that --stream-bytes has cost before their time", &r->change_log_cut),
 		METRICS_COUNT("ddb_node_bad_messages_total", NULL, "messages that could not be read", &r->bad_messages),
-		METRICS_COUNT("ddb_node_log_collected_bytes_total", NULL, "log given back", &r->collected_bytes),
+		METRICS_COUNT("ddb_node_log_collected_bytes_total", NULL, "log given back", &r->trimmed_bytes),
 		METRICS_HIST("ddb_node_apply_lag_seconds", NULL, "from chosen to readable in the store",
 		             &r->apply_lag_us, METRICS_US),
 		METRICS_CALL("ddb_node_unapplied_entries", NULL, "chosen, and not yet in the stores", unapplied, m),

@@ -60,7 +60,7 @@ void chaos_roll(struct sim *s)
 	o->replica.watermark_bytes = o->replica.collect_bytes + (world_below(s, 300) << 10);
 	o->replica.snapshot_bytes = 200 + up_to(s, world_chance(s, 500) ? 1500 : 100000);
 	o->replica.waiter_us = 500 * MS + world_below(s, 3 * SEC);
-	o->replica.hold_us = 20 * MS + world_lot(s, 7) % (400 * MS);
+	o->replica.barrier_us = 20 * MS + world_lot(s, 7) % (400 * MS);
 	o->service.ttl_pass_us = 20 * MS + world_lot(s, 1) % (500 * MS);
 	o->service.index_batch_us = 1 * MS + world_lot(s, 3) % (20 * MS);
 	o->service.index_batch_rows = (uint32_t)(1 + world_lot(s, 6) % 20);

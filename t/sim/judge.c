@@ -286,7 +286,7 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 /* Replicas that keep their rows since the same barrier have the same rows. */
 static void check_held(struct machine *m, struct group *g, unsigned i)
 {
-	struct model_slot *at = &m->s->group[i].slot[g->hold.meta.applied];
+	struct model_slot *at = &m->s->group[i].slot[g->barrier.meta.applied];
 	struct digest_hasher *h = digest_hasher_new();
 	struct store_cursor *c = barrier_look(m->node, g, BYTES_NONE);
 	struct digest_bucket sum = { 0 };
@@ -300,9 +300,9 @@ static void check_held(struct machine *m, struct group *g, unsigned i)
 	hash = world_hash(1, &sum, sizeof sum) | 1;
 	m->s->count.held += at->held != 0;
 	if (at->held != 0 && at->held != hash)
-		WRONG(m, g, "keeps other rows since the barrier at slot %llu than another replica", U(g->hold.meta.applied));
+		WRONG(m, g, "keeps other rows since the barrier at slot %llu than another replica", U(g->barrier.meta.applied));
 	at->held = hash;
-	m->seen_held[i] = g->hold.meta.applied;
+	m->seen_held[i] = g->barrier.meta.applied;
 }
 
 void judge_step(struct machine *m)
@@ -318,7 +318,7 @@ void judge_step(struct machine *m)
 
 		if (g != NULL && g->ready) {
 			check_group(m, g, i);
-			if (g->hold.rows != NULL && m->seen_held[i] != g->hold.meta.applied)
+			if (g->barrier.rows != NULL && m->seen_held[i] != g->barrier.meta.applied)
 				check_held(m, g, i);
 		} else if (g == NULL) {
 			/* It has left the group.  If it comes back, its promises count. */

@@ -167,7 +167,7 @@ bool past_settled(struct sim *s, const char **why)
 				if (g == NULL || !g->ready || g->rowless || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
 					continue;
 				*why = "a replica has not copied its history yet";
-				if (g->history.n > 0 && g->history.v[0].is_short && !check)
+				if (g->change_log.n > 0 && g->change_log.v[0].is_short && !check)
 					return false;
 				if (check)
 					compare(s, m, g);

@@ -4,45 +4,45 @@
 
 void barrier_take(struct node *n, struct group *g, uint64_t slot)
 {
-	struct barrier *h = &g->hold;
+	struct barrier *h = &g->barrier;
 
 	barrier_release(n, g);
 	h->rows = n->store.ops->snapshot(n->store.ctx, g->id, &h->meta);
 	if (h->rows == NULL)
 		return;
-	TAILQ_INSERT_TAIL(&n->held, g, held_next);
-	n->nheld++;
-	h->until = n->now + n->opt.hold_us;
+	TAILQ_INSERT_TAIL(&n->barriers, g, barrier_link);
+	n->nbarriers++;
+	h->until = n->now + n->opt.barrier_us;
 	if (h->meta.applied != slot)
 		barrier_release(n, g);
-	else if (n->nheld > BARRIER_MAX)
-		barrier_release(n, TAILQ_FIRST(&n->held));
+	else if (n->nbarriers > BARRIER_MAX)
+		barrier_release(n, TAILQ_FIRST(&n->barriers));
 }
 
 void barrier_release(struct node *n, struct group *g)
 {
-	if (g->hold.rows == NULL)
+	if (g->barrier.rows == NULL)
 		return;
-	n->store.ops->close(g->hold.rows);
-	g->hold.rows = NULL;
-	TAILQ_REMOVE(&n->held, g, held_next);
-	n->nheld--;
+	n->store.ops->close(g->barrier.rows);
+	g->barrier.rows = NULL;
+	TAILQ_REMOVE(&n->barriers, g, barrier_link);
+	n->nbarriers--;
 }
 
 const struct store_meta *barrier_find(struct node *n, struct group *g, uint64_t slot, bool *applied)
 {
-	struct barrier *h = &g->hold;
+	struct barrier *h = &g->barrier;
 
 	*applied = g->meta.applied >= slot;
 	if (h->rows == NULL || h->meta.applied != slot)
 		return NULL;
-	h->until = n->now + n->opt.hold_us;
+	h->until = n->now + n->opt.barrier_us;
 	return &h->meta;
 }
 
 struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes from)
 {
-	return n->store.ops->look(g->hold.rows, from);
+	return n->store.ops->look(g->barrier.rows, from);
 }
 
 bool barrier_next(struct node *n, struct store_cursor *c, struct bytes *key, struct bytes *row)
@@ -62,9 +62,9 @@ void barrier_tick(struct node *n)
 {
 	struct group *g, *next;
 
-	for (g = TAILQ_FIRST(&n->held); g != NULL; g = next) {
-		next = TAILQ_NEXT(g, held_next);
-		if (n->now >= g->hold.until)
+	for (g = TAILQ_FIRST(&n->barriers); g != NULL; g = next) {
+		next = TAILQ_NEXT(g, barrier_link);
+		if (n->now >= g->barrier.until)
 			barrier_release(n, g);
 	}
 }

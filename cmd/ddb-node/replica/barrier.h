@@ -4,7 +4,7 @@
  *
  * A barrier is an entry that changes nothing.  The store gets a batch that ends with it, so what is then applied is the
  * state at that slot.  A replica that has got past a barrier in another way, by a snapshot for instance, keeps nothing.
- * Bounds: one barrier a group, the newest; BARRIER_MAX groups; replica_options.hold_us after it was last used.
+ * Bounds: one barrier a group, the newest; BARRIER_MAX groups; replica_options.barrier_us after it was last used.
  */
 #ifndef NODE_REPLICA_BARRIER_H
 #define NODE_REPLICA_BARRIER_H

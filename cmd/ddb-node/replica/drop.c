@@ -37,7 +37,7 @@ static bool is_deleted(struct node *n, struct group *g)
 	struct system_key key = system_row_indexes();
 	struct image im = { 0 };
 	struct value v;
-	bool is = image_look(n, g, system_row_view(&key), g->meta.applied, &im) && im.found &&
+	bool is = image_get(n, g, system_row_view(&key), g->meta.applied, &im) && im.found &&
 	          item_get(im.item, BYTES_LIT("Deleted"), &v);
 
 	buf_fini(&im.row);
@@ -50,12 +50,12 @@ static bool is_deleted(struct node *n, struct group *g)
  */
 void drop_items(struct node *n, struct group *g)
 {
-	if (!apply_rests(g) || !is_deleted(n, g) || split_keeps(n, g))
+	if (!apply_rests(g) || !is_deleted(n, g) || split_needs_checkpoint(n, g))
 		return;
 	g->archive_until = 0;
-	if (g->history.emptied && g->meta.rows == 0)
+	if (g->change_log.emptied && g->meta.rows == 0)
 		return;
-	g->history.emptied = true;
+	g->change_log.emptied = true;
 	log_trim_dropped(n, g);
 	n->store.ops->empty(n->store.ctx, g->id);
 	group_recount(n, g);

@@ -60,7 +60,7 @@ void fresh_renew(struct node *n, struct group *g)
 }
 
 /* A leader without its lease may have been replaced, and says nothing. */
-void fresh_asked(struct node *n, struct bytes body)
+void fresh_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_chosen_ask m;
 	struct buf b = { 0 };
@@ -80,7 +80,7 @@ void fresh_asked(struct node *n, struct bytes body)
 	buf_fini(&b);
 }
 
-void fresh_told(struct node *n, struct bytes body)
+void fresh_on_answer(struct node *n, struct bytes body)
 {
 	struct msg_chosen_told m;
 	struct group *g;
@@ -117,7 +117,7 @@ void fresh_forget(struct group *g)
 	g->fresh.unnoted = false;
 }
 
-void fresh_note(struct node *n)
+void fresh_log_chosen(struct node *n)
 {
 	struct group *g;
 
@@ -139,5 +139,5 @@ void fresh_flush(struct node *n)
 	if (n->now < n->unnoted_since + NOTE_SOON_US || replica_is_over(n))
 		return;
 	if (n->now >= fresh_due(n) || !wal_idle(n->wal))
-		fresh_note(n);
+		fresh_log_chosen(n);
 }

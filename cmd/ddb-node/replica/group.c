@@ -37,7 +37,7 @@ static void drop_staged(struct group *g)
 
 void group_free(struct node *n, struct group *g)
 {
-	wait_fail(n, g);
+	reply_fail_all(n, g);
 	snap_fini(n, g);
 	repair_free(g);
 	barrier_release(n, g);
@@ -245,7 +245,7 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
 		else
 			persist_own(n, g, slot, a->ballot);
 	}
-	slow_proposed(n, g, a->last);
+	slow_disk_proposed(n, g, a->last);
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
@@ -266,14 +266,14 @@ static void chosen(struct node *n, struct group *g, uint64_t last)
 	}
 	g->chosen = last;
 	fresh_chosen(n, g);
-	slow_chosen(n, g);
+	slow_disk_chosen(n, g);
 	lock_table_chosen(&g->locks, last);
 	split_chosen(n, g);
 	if (g->apply_since == 0)
 		g->apply_since = n->now;
 	metrics_add(&n->metrics.chosen, 1);
 	turn_changed(n, g);
-	wait_run(n, g);
+	reply_release(n, g);
 }
 
 static void follow(struct node *n, struct group *g, const struct px_action *a)
@@ -281,7 +281,7 @@ static void follow(struct node *n, struct group *g, const struct px_action *a)
 	log_debug("group %llu: follows %u in ballot %llx", (unsigned long long)g->id, a->replica,
 	          (unsigned long long)a->ballot);
 	rows_retract(n, g);
-	wait_fail(n, g);
+	reply_fail_all(n, g);
 	drop_staged(g);
 	g->split.ours = 0;
 	n->env.changed(n->env.ctx, g->id);

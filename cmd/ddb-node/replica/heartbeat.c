@@ -169,7 +169,7 @@ void heartbeat_tick(struct node *n)
 }
 
 /* Many changes are told in few heartbeats: the next waits for the answer to the last, or until it is due. */
-void heartbeat_turn(struct node *n)
+void heartbeat_flush(struct node *n)
 {
 	for (uint32_t i = 0; i < n->leases.n; i++) {
 		struct heartbeat_peer *p = &n->peer[i];
@@ -211,7 +211,7 @@ static bool take_answer(struct node *n, struct heartbeat_peer *p, uint64_t upto,
 	return ok;
 }
 
-void heartbeat_answered(struct node *n, struct bytes body)
+void heartbeat_on_ack(struct node *n, struct bytes body)
 {
 	struct msg_heartbeat_ack m;
 	struct heartbeat_peer *p;
@@ -239,7 +239,7 @@ void heartbeat_answered(struct node *n, struct bytes body)
 	if (held > lease_of(n, p)->held_until)
 		lease_of(n, p)->held_until = held;
 	for (struct group *g = n->nwaiters > 0 ? awake_next(n, NULL) : NULL; g != NULL; g = awake_next(n, g))
-		wait_run(n, g);
+		reply_release(n, g);
 }
 
 /* --- a peer's list ------------------------------------------------------------------------------------------------ */
@@ -339,7 +339,7 @@ static void put_uncovered(struct node *n, struct heartbeat_peer *p, struct buf *
 	}
 }
 
-void heartbeat_take(struct node *n, struct bytes body)
+void heartbeat_on_beat(struct node *n, struct bytes body)
 {
 	struct buf b = { 0 }, uncovered = { 0 };
 	struct msg_heartbeat m;

@@ -143,7 +143,7 @@ void log_replica_begin(struct node *n, struct group *g, uint32_t replica)
 		tell(n, g, replica, true);
 }
 
-void log_replica_want(struct node *n, struct bytes body)
+void log_replica_on_want(struct node *n, struct bytes body)
 {
 	struct msg_log_want m;
 	struct group *g;
@@ -251,7 +251,7 @@ static void begin(struct node *n, struct group *g, uint64_t slot, const struct p
 	n->beginning++;
 }
 
-void log_replica_told(struct node *n, struct bytes body)
+void log_replica_on_told(struct node *n, struct bytes body)
 {
 	struct msg_log_told m;
 	struct px_config c;

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
-#define COLLECT_EVERY_US 500000u
+#define TRIM_EVERY_US 500000u
 #define START_US 600000000u       /* in which an archive says what it has yet to read */
 #define START_SHRINK_US 30000000u /* the same after a drop from a full disk: three turns of an archive that runs */
 #define SHRINK_US 120000000u      /* for so long the log tries to shrink; what others need for longer goes later */
@@ -136,9 +136,9 @@ void log_trim_tick(struct node *n)
 	struct buf b = { 0 };
 	uint64_t keep;
 
-	if (n->now < n->collect_at || n->collect_keep > 0)
+	if (n->now < n->trim_at || n->trim_keep > 0)
 		return;
-	n->collect_at = n->now + COLLECT_EVERY_US;
+	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
 	if (is_short(n) && !is_shrinking(n))
 		return;
@@ -153,8 +153,8 @@ void log_trim_tick(struct node *n)
 	}
 	replica_record(n, false);
 	buf_fini(&b);
-	n->collect_keep = keep;
-	n->collect_after = wal_end(n->wal);
+	n->trim_keep = keep;
+	n->trim_after = wal_end(n->wal);
 }
 
 void log_trim_durable(struct node *n)
@@ -162,13 +162,13 @@ void log_trim_durable(struct node *n)
 	uint64_t kept, before = wal_bytes(n->wal);
 	bool shrinking;
 
-	if (n->collect_keep == 0 || wal_durable(n->wal) < n->collect_after)
+	if (n->trim_keep == 0 || wal_durable(n->wal) < n->trim_after)
 		return;
 	shrinking = is_shrinking(n);
-	kept = wal_collect(n->wal, n->collect_keep);
+	kept = wal_collect(n->wal, n->trim_keep);
 	n->shrinks += shrinking && wal_bytes(n->wal) < before;
-	n->collect_keep = 0;
-	metrics_add(&n->metrics.collected_bytes, before - wal_bytes(n->wal));
+	n->trim_keep = 0;
+	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		uint64_t base = g->log.base, upto = g->log_only != NULL ? dispensable(n, g) : g->meta.applied;
 

@@ -506,7 +506,7 @@ static void start_group(struct recovery *r, struct found *f)
 	}
 	if (f->installed)
 		split_installed(n, g);
-	split_look(n, g, g->submitted.slot + 1);
+	split_find_next(n, g, g->submitted.slot + 1);
 	if (birth != NULL) {
 		g->start = mem_copy(&start, sizeof start);
 		g->px.promised = start.promised;

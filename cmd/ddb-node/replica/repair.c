@@ -75,11 +75,11 @@ static bool read_left(struct node *n, const struct group *g, uint64_t slot, stru
 
 void repair_free(struct group *g)
 {
-	if (g->gather == NULL)
+	if (g->repair == NULL)
 		return;
-	buf_fini(&g->gather->at);
-	free(g->gather);
-	g->gather = NULL;
+	buf_fini(&g->repair->at);
+	free(g->repair);
+	g->repair = NULL;
 }
 
 /* A leader that has a lease from us has all rows, and sends them. */
@@ -94,7 +94,7 @@ static bool is_led(const struct node *n, const struct group *g)
 /* Our own rows are the beginning, if the log goes on behind them. */
 static bool begin(struct node *n, struct group *g)
 {
-	struct repair *a = g->gather;
+	struct repair *a = g->repair;
 	struct store_left left = { .rows = NULL };
 
 	n->store.ops->left(n->store.ctx, g->id, BYTES_NONE, &left);
@@ -111,7 +111,7 @@ static bool begin(struct node *n, struct group *g)
 /* To ourselves, as if another replica had sent it. */
 static void take(struct node *n, struct group *g, const struct part *p)
 {
-	struct repair *a = g->gather;
+	struct repair *a = g->repair;
 	const struct store_meta *meta = &a->meta;
 	struct msg_snap_rows m = { .group = g->id,
 		                   .from = n->self,
@@ -135,7 +135,7 @@ static void take(struct node *n, struct group *g, const struct part *p)
 	a->lost = 0;
 	a->asked = 0;
 	msg_put_snap_rows(&b, &m, MSG_VERSION);
-	snap_rows(n, buf_view(&b));
+	snap_on_rows(n, buf_view(&b));
 	buf_fini(&b);
 }
 
@@ -147,7 +147,7 @@ static bool may_have_rows(const struct node *n, const struct px_member *m)
 static void ask(struct node *n, struct group *g)
 {
 	const struct px_config *c = &g->px.config[0];
-	struct repair *a = g->gather;
+	struct repair *a = g->repair;
 	struct buf b = { 0 };
 
 	if (a->asked > 0 && n->now < a->asked + (a->told ? LOST_US : n->opt.retry_us))
@@ -168,7 +168,7 @@ static void ask(struct node *n, struct group *g)
 
 bool repair_tick(struct node *n, struct group *g)
 {
-	struct repair *a = g->gather;
+	struct repair *a = g->repair;
 	struct part own = { .lost = false };
 	bool taken;
 
@@ -177,7 +177,7 @@ bool repair_tick(struct node *n, struct group *g)
 		return false;
 	}
 	if (a == NULL) {
-		a = g->gather = mem_new(sizeof *a);
+		a = g->repair = mem_new(sizeof *a);
 		a->since = n->now;
 	}
 	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin(n, g)))
@@ -198,7 +198,7 @@ bool repair_tick(struct node *n, struct group *g)
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-void repair_want(struct node *n, struct bytes body)
+void repair_on_want(struct node *n, struct bytes body)
 {
 	struct part p = { .lost = false };
 	struct msg_rows_want m;
@@ -222,7 +222,7 @@ void repair_want(struct node *n, struct bytes body)
 static void note_lost(const struct node *n, struct group *g, uint32_t from)
 {
 	const struct px_config *c = &g->px.config[0];
-	struct repair *a = g->gather;
+	struct repair *a = g->repair;
 	struct buf key = { 0 };
 	bool others = false;
 
@@ -245,7 +245,7 @@ static void note_lost(const struct node *n, struct group *g, uint32_t from)
 	buf_fini(&key);
 }
 
-void repair_left(struct node *n, struct bytes body)
+void repair_on_left(struct node *n, struct bytes body)
 {
 	struct msg_rows_left m;
 	struct repair *a;
@@ -254,7 +254,7 @@ void repair_left(struct node *n, struct bytes body)
 	if (!msg_get_rows_left(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = turn_find(n, m.group);
-	a = g != NULL ? g->gather : NULL;
+	a = g != NULL ? g->repair : NULL;
 	/* Nothing else may have come in between: the answer is for the rows that are still wanted. */
 	if (a == NULL || a->transfer == 0 || g->install.complete || !bytes_eq(m.key, buf_view(&a->at)) ||
 	    (a->seq > 0 && g->install.transfer != a->transfer))

@@ -30,7 +30,7 @@ void replica_options_default(struct replica_options *o)
 		.archive_us = 3600000000,
 		.snapshot_bytes = 256u << 10,
 		.waiter_us = 10000000,
-		.hold_us = 30000000,
+		.barrier_us = 30000000,
 		.stream_us = 86400000000,
 		.stream_bytes = (uint64_t)8 << 30,
 		.boot_id = "",
@@ -60,7 +60,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	LIST_INIT(&n->unnoted);
 	TAILQ_INIT(&n->listed);
 	TAILQ_INIT(&n->awake);
-	TAILQ_INIT(&n->held);
+	TAILQ_INIT(&n->barriers);
 	n->list_life = env->random(env->ctx) | 1;
 	*lost = false;
 	if (!recover_run(n, io, wal, lost)) {
@@ -108,7 +108,7 @@ static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 	struct group *g = turn_find(n, of > 0 ? of : group);
 
 	if (g != NULL && of > 0)
-		change_log_copied(g, change_log_id_segment(group));
+		change_log_copy_applied(g, change_log_id_segment(group));
 	else if (g != NULL)
 		apply_done(n, g, meta);
 }
@@ -136,7 +136,10 @@ static void on_installed(void *arg, uint64_t group, const struct store_meta *met
 struct store_events replica_store_events(struct node *n)
 {
 	return (struct store_events){
-		.arg = n, .applied = on_applied, .checkpointed = on_checkpointed, .installed = on_installed
+		.arg = n,
+		.applied = on_applied,
+		.checkpointed = on_checkpointed,
+		.installed = on_installed,
 	};
 }
 
@@ -188,49 +191,49 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		on_px(n, body);
 		return true;
 	case MSG_heartbeat:
-		heartbeat_take(n, body);
+		heartbeat_on_beat(n, body);
 		return true;
 	case MSG_heartbeat_ack:
-		heartbeat_answered(n, body);
+		heartbeat_on_ack(n, body);
 		return true;
 	case MSG_clock_ask:
-		compare_asked(n, body);
+		skew_on_ask(n, body);
 		return true;
 	case MSG_clock_told:
-		compare_told(n, body);
+		skew_on_answer(n, body);
 		return true;
 	case MSG_chosen_ask:
-		fresh_asked(n, body);
+		fresh_on_ask(n, body);
 		return true;
 	case MSG_chosen_told:
-		fresh_told(n, body);
+		fresh_on_answer(n, body);
 		return true;
 	case MSG_log_want:
-		log_replica_want(n, body);
+		log_replica_on_want(n, body);
 		return true;
 	case MSG_log_told:
-		log_replica_told(n, body);
+		log_replica_on_told(n, body);
 		return true;
 	case MSG_snap_want:
-		snap_want(n, body);
+		snap_on_want(n, body);
 		return true;
 	case MSG_snap_rows:
-		snap_rows(n, body);
+		snap_on_rows(n, body);
 		return true;
 	case MSG_snap_got:
-		snap_got(n, body);
+		snap_on_got(n, body);
 		return true;
 	case MSG_rows_want:
-		repair_want(n, body);
+		repair_on_want(n, body);
 		return true;
 	case MSG_rows_left:
-		repair_left(n, body);
+		repair_on_left(n, body);
 		return true;
 	case MSG_history_want:
-		change_log_want(n, body);
+		change_log_copy_on_want(n, body);
 		return true;
 	case MSG_history_part:
-		change_log_part(n, body);
+		change_log_copy_on_part(n, body);
 		return true;
 	}
 	return false;
@@ -245,7 +248,7 @@ void replica_bad_message(struct node *n)
 
 void replica_written(struct node *n)
 {
-	slow_written(n);
+	slow_disk_written(n);
 	turn_durable(n);
 	drop_durable(n);
 	create_durable(n);
@@ -300,8 +303,8 @@ void replica_tick_group(struct node *n, struct group *g)
 		group_act(n, g, NULL);
 		n->campaigns += !before && is_campaigning(n, g);
 	}
-	n->counted += is_campaigning(n, g);
-	wait_expire(n, g);
+	n->campaigns_seen += is_campaigning(n, g);
+	reply_expire(n, g);
 	if ((g->chosen > g->submitted.slot && (!g->rowless || g->log_only != NULL)) || g->batch != NULL ||
 	    px_wants_flush(&g->px))
 		turn_changed(n, g);
@@ -319,7 +322,7 @@ uint64_t replica_tick_at(const struct node *n, bool waits)
 {
 	uint64_t at = n->tick_at + n->opt.heartbeat_us - TICK_US, due = heartbeat_due(n);
 
-	if (waits || n->awake_n > 0 || n->stopping > 0 || n->history_short || !LIST_EMPTY(&n->snaps))
+	if (waits || n->awake_n > 0 || n->stopping > 0 || n->change_log_short || !LIST_EMPTY(&n->snaps))
 		return n->tick_at;
 	if (due < at)
 		at = due;
@@ -342,10 +345,10 @@ void replica_tick(struct node *n, bool round)
 	if (heartbeat_lapsed(n))
 		awake_add_all(n);
 	heartbeat_tick(n);
-	compare_tick(n);
+	skew_tick(n);
 	if (round) {
-		n->campaigns = n->counted;
-		n->counted = 0;
+		n->campaigns = n->campaigns_seen;
+		n->campaigns_seen = 0;
 		survey(n);
 		snap_tick(n);
 		log_replica_tick(n);
@@ -371,7 +374,7 @@ void replica_flush_group(struct node *n, struct group *g)
 
 void replica_flush(struct node *n)
 {
-	heartbeat_turn(n);
+	heartbeat_flush(n);
 	fresh_flush(n);
 	wal_flush(n->wal);
 }
@@ -411,7 +414,7 @@ static void stop_tick(struct node *n)
 		return;
 	if (heartbeat_granted_until(n) > n->now && n->now < n->stopping + STOP_GRACE_US)
 		return;
-	fresh_note(n);
+	fresh_log_chosen(n);
 	replica_record(n, true);
 	n->clean_end = wal_end(n->wal);
 	wal_flush(n->wal);
@@ -480,7 +483,7 @@ bool replica_disk_healthy(const struct node *n)
 
 bool replica_disk_slow(const struct node *n)
 {
-	return n->now < n->slow.until;
+	return n->now < n->slow_disk.until;
 }
 
 bool replica_disk_full(const struct node *n)
@@ -511,9 +514,9 @@ uint64_t replica_log_bytes(const struct node *n)
 	return wal_bytes(n->wal);
 }
 
-uint64_t replica_history_bytes(const struct node *n)
+uint64_t replica_change_log_bytes(const struct node *n)
 {
-	return n->history_bytes;
+	return n->change_log_bytes;
 }
 
 uint64_t replica_behind(const struct node *n)

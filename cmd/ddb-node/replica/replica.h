@@ -19,12 +19,12 @@
 #include "replica/change_log/change_log.h"
 #include "replica/clocks.h"
 #include "replica/fresh.h"
+#include "replica/reply.h"
 #include "replica/rows/image.h"
 #include "replica/rows/lock_table.h"
-#include "replica/rows/merge.h"
+#include "replica/rows/row_iter.h"
 #include "replica/split.h"
 #include "replica/turn.h"
-#include "replica/wait.h"
 #include "store/store.h"
 
 struct node;
@@ -62,7 +62,7 @@ struct replica_options {
 	uint64_t archive_us;     /* and for so long after it was last read; 1 h */
 	uint32_t snapshot_bytes; /* rows in one message of a snapshot; 256 KB */
 	uint64_t waiter_us;      /* a request that waits longer is answered UNKNOWN or NOT_READY; 10 s */
-	uint64_t hold_us;        /* the rows as of a barrier are kept for so long after they were last read; 30 s */
+	uint64_t barrier_us;     /* the rows as of a barrier are kept for so long after they were last read; 30 s */
 	uint64_t stream_us;      /* the history of a table with a stream is kept for so long; 24 h */
 	uint64_t stream_bytes;   /* of all groups: the oldest goes when there is more */
 	const char *boot_id;
@@ -70,8 +70,8 @@ struct replica_options {
 void replica_options_default(struct replica_options *o);
 
 struct replica_metrics {
-	struct metrics_count refused, chosen, elections, stepdowns, snapshots_sent, snapshots_got, collected_bytes,
-		bad_messages, history_cut;
+	struct metrics_count refused, chosen, elections, stepdowns, snapshots_sent, snapshots_got, trimmed_bytes,
+		bad_messages, change_log_cut;
 	struct metrics_count passed_on, last_resorts;
 	struct metrics_hist apply_lag_us;
 };
@@ -141,9 +141,9 @@ bool replica_log_full(const struct node *n); /* nothing may be appended for now 
 /* all groups in turn: g = NULL for the first */
 struct group *replica_next(const struct node *n, const struct group *g);
 size_t replica_count(const struct node *n);
-uint64_t replica_history_bytes(const struct node *n); /* of the histories of all groups */
-uint64_t replica_behind(const struct node *n);        /* bytes that the stores have yet to take */
-uint64_t replica_unapplied(const struct node *n);     /* entries that are chosen and not yet in the stores */
+uint64_t replica_change_log_bytes(const struct node *n); /* of the histories of all groups */
+uint64_t replica_behind(const struct node *n);           /* bytes that the stores have yet to take */
+uint64_t replica_unapplied(const struct node *n);        /* entries that are chosen and not yet in the stores */
 
 /* --- create.c and drop.c ------------------------------------------------------------------------------------------ */
 

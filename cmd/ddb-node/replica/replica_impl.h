@@ -58,7 +58,7 @@ struct barrier {
 };
 
 /* A group that has got a part of another one's keys. */
-struct heir {
+struct split_child {
 	uint64_t slot, time; /* of the split */
 	uint64_t group;
 	struct bytes low, high; /* owned, as is */
@@ -66,7 +66,7 @@ struct heir {
 };
 
 struct split {
-	struct heir *heir; /* by slot */
+	struct split_child *children; /* by slot */
 	size_t n;
 	bool known;        /* the store was asked for them */
 	uint64_t *parents; /* groups that had some of its keys once, and this one; if parents_known */
@@ -97,7 +97,7 @@ struct log_only {
 };
 
 /* Our own disk, compared with those of others (slow.c). */
-struct slow {
+struct slow_disk {
 	uint64_t group, slot;   /* an entry that we have proposed */
 	uint64_t end;           /* of its record; 0: none is watched */
 	uint64_t at, chosen_at; /* when it was proposed, and chosen; 0: not yet */
@@ -164,21 +164,21 @@ struct group {
 	struct batch *batch;    /* what the store gets next (apply.c); NULL: nothing */
 	size_t batch_bytes;     /* of the last one: the next may have as much */
 	struct submitted submitted;
-	bool applying;       /* a batch is in flight, */
-	uint64_t barrier;    /* which ends with a barrier at this slot; 0: it does not */
-	bool parting;        /* or with a split, */
-	uint64_t parting_to; /* which gives rows to this group; 0: to none here */
-	struct barrier hold;
-	TAILQ_ENTRY(group) held_next; /* if it keeps one */
-	uint64_t apply_since;         /* when the oldest entry behind `submitted` was chosen; 0 = none */
-	uint64_t hurried;             /* a reader waits for the store to have this slot */
-	uint64_t applying_since;      /* the same, of the batch in flight */
-	uint64_t checkpointed;        /* survives a power cut up to here */
+	bool applying;             /* a batch is in flight, */
+	uint64_t applying_barrier; /* which ends with a barrier at this slot; 0: it does not */
+	bool applying_split;       /* or with a split, */
+	uint64_t applying_child;   /* which gives rows to this group; 0: to none here */
+	struct barrier barrier;
+	TAILQ_ENTRY(group) barrier_link; /* if it keeps one */
+	uint64_t apply_since;            /* when the oldest entry behind `submitted` was chosen; 0 = none */
+	uint64_t hurried;                /* a reader waits for the store to have this slot */
+	uint64_t applying_since;         /* the same, of the batch in flight */
+	uint64_t checkpointed;           /* survives a power cut up to here */
 	bool checkpointing;
-	struct change_log history;
+	struct change_log change_log;
 	uint64_t archive_from, archive_until; /* an archive needs the log from that slot on; until then it is kept */
 	struct install install;
-	struct repair *gather; /* owned; NULL: no rows are being put together (gather.c) */
+	struct repair *repair; /* owned; NULL: no rows are being put together (gather.c) */
 	struct split split;
 
 	struct waiters writes, checks; /* requests: for their slot to be chosen; for a slot and then the lease */
@@ -194,7 +194,7 @@ struct pending;
 STAILQ_HEAD(pendings, pending);
 
 /* A group wants to hear of `token` once the log is durable up to `end`. */
-struct promise {
+struct sync_wait {
 	uint64_t end, group, token;
 };
 
@@ -252,8 +252,8 @@ struct node {
 	struct group *groups; /* uthash by id */
 	TAILQ_HEAD(, group) awake;
 	size_t awake_n, awake_left, awake_taken; /* of them; without a turn in this round; with one in this tick */
-	unsigned campaigns; /* groups that are looking for a leader through this node, as of the last round */
-	unsigned counted;   /* and as far as this round has counted them */
+	unsigned campaigns;      /* groups that are looking for a leader through this node, as of the last round */
+	unsigned campaigns_seen; /* and as far as this round has counted them */
 	STAILQ_HEAD(, group) changed;
 	const struct group *flushing; /* not to be put there */
 	uint64_t nwaiters;
@@ -261,9 +261,9 @@ struct node {
 	uint64_t unnoted_since; /* when the first of them came */
 
 	struct pendings pending;
-	struct pendings loopback; /* messages to ourselves, until the turn ends */
-	struct promise *promises; /* circular */
-	size_t promises_n, promises_head, promises_cap;
+	struct pendings loopback;     /* messages to ourselves, until the turn ends */
+	struct sync_wait *sync_waits; /* circular */
+	size_t sync_waits_n, sync_waits_head, sync_waits_cap;
 
 	struct px_leases leases;
 	struct px_lease lease[REPLICA_PEERS_MAX];
@@ -283,24 +283,24 @@ struct node {
 	struct droppeds dropped;  /* groups whose stores are still there */
 	struct msg_cover *left;   /* groups that live on without us, and what we had promised there; the oldest first */
 	size_t nleft;
-	uint64_t tick_at, collect_at;         /* tick_at: no tick before */
-	uint64_t started, started_bytes;      /* when the log had been read, and how long it was */
-	uint64_t collect_keep, collect_after; /* collection waits for state records; 0 = none */
-	uint64_t dropped_bytes;               /* of groups, since the log was last made to shrink */
-	uint64_t shrink_at;                   /* when that was */
-	uint64_t shrink_upto, shrinks; /* the log before this position goes, however short it is; log_trim_shrinks */
+	uint64_t tick_at, trim_at;       /* tick_at: no tick before */
+	uint64_t started, started_bytes; /* when the log had been read, and how long it was */
+	uint64_t trim_keep, trim_after;  /* collection waits for state records; 0 = none */
+	uint64_t dropped_bytes;          /* of groups, since the log was last made to shrink */
+	uint64_t shrink_at;              /* when that was */
+	uint64_t shrink_upto, shrinks;   /* the log before this position goes, however short it is; log_trim_shrinks */
 	struct snap_outs snaps;
-	TAILQ_HEAD(, group) held; /* groups that keep the state at a barrier, the newest last */
-	size_t nheld;
-	uint64_t history_bytes, history_at; /* of all groups; when old chapters were looked for */
-	bool history_short;                 /* some may have to be copied */
+	TAILQ_HEAD(, group) barriers; /* groups that keep the state at a barrier, the newest last */
+	size_t nbarriers;
+	uint64_t change_log_bytes, change_log_trim_at; /* of all groups; when old chapters were looked for */
+	bool change_log_short;                         /* some may have to be copied */
 
-	struct slow slow;
+	struct slow_disk slow_disk;
 	struct clocks clocks;
 	struct {
 		enum msg_clock_verdict logged;
 		uint64_t hand_over_at; /* not before */
-	} compare;
+	} skew;
 	uint64_t stopping;  /* since; 0 = no */
 	uint64_t clean_end; /* end of the clean mark; 0 = not written */
 	uint64_t alive_end; /* end of the record that voids the last clean mark; no grant leaves before it is durable */
@@ -370,9 +370,9 @@ void drop_found(struct node *n, struct bytes list);       /* of a node_desc */
 void drop_fini(struct node *n);
 
 /* --- split.c */
-void split_logged(struct group *g, uint64_t slot);               /* there is a split */
-void split_look(struct node *n, struct group *g, uint64_t from); /* is there one from that slot on? */
-void split_chosen(struct node *n, struct group *g);              /* carry out those that are chosen */
+void split_logged(struct group *g, uint64_t slot);                    /* there is a split */
+void split_find_next(struct node *n, struct group *g, uint64_t from); /* is there one from that slot on? */
+void split_chosen(struct node *n, struct group *g);                   /* carry out those that are chosen */
 bool split_may_apply(const struct node *n, const struct group *g, uint64_t slot);
 bool split_is_near(const struct group *g); /* others wait until the store has what comes before it */
 /* The store is about to get the entry.  Returns what the system row of the split has to say. */
@@ -384,9 +384,9 @@ void split_heard(struct node *n, struct group *g, uint32_t from); /* a member ha
 void split_fini(struct group *g);
 
 /* --- wait.c */
-void wait_run(struct node *n, struct group *g);  /* answer what can be answered */
-void wait_fail(struct node *n, struct group *g); /* leadership is gone */
-void wait_expire(struct node *n, struct group *g);
+void reply_release(struct node *n, struct group *g);  /* answer what can be answered */
+void reply_fail_all(struct node *n, struct group *g); /* leadership is gone */
+void reply_expire(struct node *n, struct group *g);
 
 /* --- apply.c */
 void apply_run(struct node *n, struct group *g);
@@ -404,31 +404,31 @@ bool log_replica_named(const struct group *g, uint32_t replica);   /* is that on
 uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica);
 /* the leader tells that one where its log is to begin */
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
-void log_replica_want(struct node *n, struct bytes body);
-void log_replica_told(struct node *n, struct bytes body);
+void log_replica_on_want(struct node *n, struct bytes body);
+void log_replica_on_told(struct node *n, struct bytes body);
 void log_replica_durable(struct node *n); /* the log moved */
 void log_replica_tick(struct node *n);
 void log_replica_ask(struct node *n, struct group *g); /* what may be deleted? */
 void log_replica_run(struct node *n, struct group *g); /* it needs no chosen entries in memory */
 
 /* --- slow.c */
-void slow_proposed(struct node *n, const struct group *g, uint64_t slot);
-void slow_chosen(struct node *n, const struct group *g);
-void slow_written(struct node *n);
+void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot);
+void slow_disk_chosen(struct node *n, const struct group *g);
+void slow_disk_written(struct node *n);
 
 /* --- compare.c */
-void compare_tick(struct node *n);
+void skew_tick(struct node *n);
 /* Ask for its clock, if that is not known.  The answer comes before that to what is sent next with the same `end`. */
-void compare_before(struct node *n, uint32_t replica, uint64_t end);
-void compare_asked(struct node *n, struct bytes body);
-void compare_told(struct node *n, struct bytes body);
+void skew_ask_first(struct node *n, uint32_t replica, uint64_t end);
+void skew_on_ask(struct node *n, struct bytes body);
+void skew_on_answer(struct node *n, struct bytes body);
 
 /* --- fresh.c */
 void fresh_heard(struct node *n, struct group *g, uint64_t chosen); /* a leader says that this slot is chosen */
-void fresh_asked(struct node *n, struct bytes body);
-void fresh_told(struct node *n, struct bytes body);
+void fresh_on_ask(struct node *n, struct bytes body);
+void fresh_on_answer(struct node *n, struct bytes body);
 void fresh_chosen(struct node *n, struct group *g); /* more is chosen: the log must say so within FRESH_US */
-void fresh_note(struct node *n);                    /* append that now, for all groups */
+void fresh_log_chosen(struct node *n);              /* append that now, for all groups */
 void fresh_flush(struct node *n);                   /* the same if it is due, at the end of a turn */
 uint64_t fresh_due(const struct node *n);           /* when a turn has to end for that */
 void fresh_forget(struct group *g);                 /* it goes */
@@ -448,9 +448,9 @@ void log_trim_durable(struct node *n);
 bool heartbeat_lapsed(struct node *n);        /* a lease has run out since the last tick */
 uint64_t heartbeat_due(const struct node *n); /* when a heartbeat has to leave, or a lease runs out */
 void heartbeat_tick(struct node *n);
-void heartbeat_turn(struct node *n);                    /* tell news to whoever has answered the last */
-void heartbeat_take(struct node *n, struct bytes body); /* a heartbeat */
-void heartbeat_answered(struct node *n, struct bytes body);
+void heartbeat_flush(struct node *n);                      /* tell news to whoever has answered the last */
+void heartbeat_on_beat(struct node *n, struct bytes body); /* a heartbeat */
+void heartbeat_on_ack(struct node *n, struct bytes body);
 void heartbeat_moved(struct node *n, struct group *g);      /* leadership or promise may have changed */
 void heartbeat_list_again(struct node *n, struct group *g); /* tell at once that we lead it, once more */
 void heartbeat_forget(struct node *n, struct group *g);     /* it goes */
@@ -460,17 +460,17 @@ uint64_t heartbeat_granted_until(const struct node *n);
 
 /* --- gather.c */
 bool repair_tick(struct node *n, struct group *g); /* true: it has read rows */
-void repair_want(struct node *n, struct bytes body);
-void repair_left(struct node *n, struct bytes body);
+void repair_on_want(struct node *n, struct bytes body);
+void repair_on_left(struct node *n, struct bytes body);
 void repair_free(struct group *g);
 
 /* --- snap.c */
 void snap_start(struct node *n, struct group *g, uint32_t replica);
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */
-void snap_want(struct node *n, struct bytes body);
-void snap_rows(struct node *n, struct bytes body);
-void snap_got(struct node *n, struct bytes body);
+void snap_on_want(struct node *n, struct bytes body);
+void snap_on_rows(struct node *n, struct bytes body);
+void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
 void snap_durable(struct node *n); /* the log moved */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);

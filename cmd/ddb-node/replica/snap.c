@@ -10,7 +10,7 @@
 #define SNAP_OUT_MAX 4u /* transfers at once */
 #define GENTLE 4u       /* a chunk for which nobody waits is that many times smaller */
 #define SNAP_PATIENCE_US 3000000u
-#define GATHER_PARTS 4u /* in a tick */
+#define REPAIR_PARTS 4u /* in a tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -36,7 +36,11 @@ static void send_chunk(struct node *n, struct snap_out *s)
 	struct buf rows = { 0 }, b = { 0 };
 	struct bytes key, value;
 	struct msg_snap_rows m = {
-		.group = s->group, .from = n->self, .to = s->replica, .transfer = s->transfer, .seq = s->sent++
+		.group = s->group,
+		.from = n->self,
+		.to = s->replica,
+		.transfer = s->transfer,
+		.seq = s->sent++,
 	};
 
 	while (rows.n < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
@@ -112,7 +116,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	pump(n, s);
 }
 
-void snap_got(struct node *n, struct bytes body)
+void snap_on_got(struct node *n, struct bytes body)
 {
 	struct msg_snap_got m;
 	struct snap_out *s;
@@ -142,7 +146,7 @@ void snap_ask(struct node *n, struct group *g, uint32_t replica)
 	buf_fini(&b);
 }
 
-void snap_want(struct node *n, struct bytes body)
+void snap_on_want(struct node *n, struct bytes body)
 {
 	struct msg_snap_want m;
 	struct group *g;
@@ -298,7 +302,7 @@ static bool finish(struct node *n, struct group *g, const struct msg_snap_rows *
 	return true;
 }
 
-void snap_rows(struct node *n, struct bytes body)
+void snap_on_rows(struct node *n, struct bytes body)
 {
 	struct msg_snap_rows m;
 	struct group *g;
@@ -377,7 +381,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
-	change_log_is_settled(n, g); /* copying begins now, also if no item is ever written again */
+	change_log_is_ready(n, g); /* copying begins now, also if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);
 	g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
@@ -425,7 +429,7 @@ void snap_tick(struct node *n)
 			stop_install(n, g);
 		if (g->ready && snap_is_due(n, g))
 			ask_for_rows(n, g);
-		if (g->ready && parts < GATHER_PARTS)
+		if (g->ready && parts < REPAIR_PARTS)
 			parts += repair_tick(n, g);
 	}
 }

@@ -22,7 +22,7 @@
 
 /* --- who has the keys now ----------------------------------------------------------------------------------------- */
 
-static void heir_fini(struct heir *h)
+static void heir_fini(struct split_child *h)
 {
 	free((void *)h->low.p);
 	free((void *)h->high.p);
@@ -32,9 +32,9 @@ static void heir_fini(struct heir *h)
 static void forget_heirs(struct group *g)
 {
 	for (size_t i = 0; i < g->split.n; i++)
-		heir_fini(&g->split.heir[i]);
-	free(g->split.heir);
-	g->split.heir = NULL;
+		heir_fini(&g->split.children[i]);
+	free(g->split.children);
+	g->split.children = NULL;
 	g->split.n = 0;
 	g->split.known = false;
 	free(g->split.parents);
@@ -49,8 +49,9 @@ static void add_heir(struct group *g, uint64_t slot, uint64_t time, struct bytes
 
 	if (!msg_get_partition(partition, &m, MSG_VERSION))
 		return;
-	MEM_PUSH(g->split.heir, g->split.n,
-	         (struct heir){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high), bytes_copy(partition) });
+	MEM_PUSH(g->split.children, g->split.n,
+	         (struct split_child){ slot, time, m.group, bytes_copy(m.low), bytes_copy(m.high),
+	                               bytes_copy(partition) });
 }
 
 /* Those of the store; what is chosen and not applied is added when it is chosen (part). */
@@ -75,13 +76,13 @@ static void know_heirs(struct node *n, struct group *g)
 }
 
 /* key.n = 0: the end of all keys. */
-static const struct heir *heir_of(struct node *n, struct group *g, struct bytes key)
+static const struct split_child *heir_of(struct node *n, struct group *g, struct bytes key)
 {
 	if (g->high.n == 0 || (key.n > 0 && bytes_cmp(key, g->high) < 0))
 		return NULL;
 	know_heirs(n, g);
 	for (size_t i = 0; i < g->split.n; i++) {
-		const struct heir *h = &g->split.heir[i];
+		const struct split_child *h = &g->split.children[i];
 
 		if (key.n == 0 ? h->high.n == 0
 		               : bytes_cmp(key, h->low) >= 0 && (h->high.n == 0 || bytes_cmp(key, h->high) < 0))
@@ -97,7 +98,7 @@ bool split_has_left(struct node *n, struct group *g, struct bytes key)
 
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out)
 {
-	const struct heir *h = heir_of(n, g, key);
+	const struct split_child *h = heir_of(n, g, key);
 	struct group *child = h != NULL ? turn_find(n, h->group) : NULL;
 
 	if (h == NULL)
@@ -112,10 +113,10 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 {
 	know_heirs(n, g);
 	for (size_t i = 0; i < g->split.n; i++)
-		if (g->split.heir[i].group == child) {
-			*time = g->split.heir[i].time;
-			*slot = g->split.heir[i].slot;
-			split_partition(n, g, g->split.heir[i].low, partition);
+		if (g->split.children[i].group == child) {
+			*time = g->split.children[i].time;
+			*slot = g->split.children[i].slot;
+			split_partition(n, g, g->split.children[i].low, partition);
 			return true;
 		}
 	return false;
@@ -172,7 +173,7 @@ static uint32_t members_of(const struct px_config *c, struct entry_member *m)
 	return c->n;
 }
 
-void split_hurry(struct node *n)
+void split_mark_recent(struct node *n)
 {
 	n->splitting_until = n->now + YOUNG_US;
 }
@@ -189,14 +190,14 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	 * One after the other: the store has the last one, and a checkpoint of it.  The new group begins with the rows
 	 * of the old one, so all members must be storage replicas.
 	 */
-	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 || split_keeps(n, g) ||
-	    turn_find(n, child) != NULL || group_has_log_replica(g))
+	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 ||
+	    split_needs_checkpoint(n, g) || turn_find(n, child) != NULL || group_has_log_replica(g))
 		return RESULT_NOT_READY;
 	entry_put_split(&entry, group_timestamp(n, g), child, key, g->high, m, members_of(&g->px.config[0], m));
 	r = group_propose(n, g, buf_view(&entry), slot);
 	if (r == RESULT_OK) {
 		g->split.ours = *slot;
-		split_hurry(n);
+		split_mark_recent(n);
 	}
 	buf_fini(&entry);
 	return r;
@@ -215,7 +216,7 @@ void split_logged(struct group *g, uint64_t slot)
 		g->split.next = slot;
 }
 
-void split_look(struct node *n, struct group *g, uint64_t from)
+void split_find_next(struct node *n, struct group *g, uint64_t from)
 {
 	struct buf scratch = { 0 };
 	struct bytes raw;
@@ -301,7 +302,7 @@ static void note_heir(struct node *n, struct group *g, uint64_t slot, const stru
 
 	know_heirs(n, g);
 	for (size_t i = 0; i < g->split.n; i++)
-		if (g->split.heir[i].slot == slot)
+		if (g->split.children[i].slot == slot)
 			return;
 	for (uint32_t i = 0; i < e->nmembers; i++)
 		MSG_LIST_PUT(&members, member, (&(struct msg_member){ e->member[i].replica, e->member[i].role }),
@@ -339,7 +340,7 @@ static void part(struct node *n, struct group *g, uint64_t slot, const struct en
 		buf_fini(&b);
 	}
 	g->split.end = wal_end(n->wal);
-	split_hurry(n);
+	split_mark_recent(n);
 	n->env.changed(n->env.ctx, g->id);
 }
 
@@ -354,7 +355,7 @@ void split_chosen(struct node *n, struct group *g)
 		if (wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e) && e.type == ENTRY_SPLIT)
 			part(n, g, slot, &e);
 		buf_fini(&scratch);
-		split_look(n, g, slot + 1);
+		split_find_next(n, g, slot + 1);
 	}
 }
 
@@ -390,8 +391,8 @@ struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const s
 	b->child_meta.config_bytes = (uint32_t)config.n;
 	buf_fini(&config);
 	for (size_t i = 0; i < g->split.n; i++)
-		if (g->split.heir[i].slot == slot)
-			return g->split.heir[i].partition;
+		if (g->split.children[i].slot == slot)
+			return g->split.children[i].partition;
 	assert(!"a split that was not seen to be chosen");
 	return BYTES_NONE;
 }
@@ -435,7 +436,7 @@ static void bear(struct node *n, struct group *g, struct group *c)
 	take_locks(n, c, &g->locks.released);
 	c->split.unborn = false;
 	c->split.born = n->now;
-	split_hurry(n);
+	split_mark_recent(n);
 	change_log_begin(n, c);
 	n->events.store_changed(n, c);
 	create_durable(n);
@@ -473,10 +474,10 @@ void split_installed(struct node *n, struct group *g)
 	forget_heirs(g);
 	know_heirs(n, g);
 	for (size_t i = 0; i < g->split.n; i++) {
-		struct group *c = unborn(n, g, g->split.heir[i].group);
+		struct group *c = unborn(n, g, g->split.children[i].group);
 
-		if (!is_narrow(g, g->split.heir[i].low))
-			narrow(g, g->split.heir[i].low);
+		if (!is_narrow(g, g->split.children[i].low))
+			narrow(g, g->split.children[i].low);
 		if (c != NULL)
 			orphan(c);
 	}
@@ -485,10 +486,10 @@ void split_installed(struct node *n, struct group *g)
 	 * after a start.
 	 */
 	if ((g->split.next != 0 && g->split.next <= g->meta.applied) || g->split.last > g->meta.applied)
-		split_look(n, g, g->meta.applied + 1);
+		split_find_next(n, g, g->meta.applied + 1);
 }
 
-bool split_keeps(struct node *n, struct group *g)
+bool split_needs_checkpoint(struct node *n, struct group *g)
 {
 	if (g->split.last <= g->checkpointed || log_replica_is(n, g))
 		return false;
@@ -511,7 +512,7 @@ uint64_t split_parent(const struct group *g)
 	return g->split.parent;
 }
 
-bool split_is_calm(const struct group *g)
+bool split_store_is_idle(const struct group *g)
 {
 	return !g->applying;
 }

@@ -40,7 +40,7 @@ struct group *split_successor(struct node *n, uint64_t id, struct bytes key);
  * Only the log of g can make the rows of a new group again: g must stay until the store has a checkpoint, which comes
  * soon.
  */
-bool split_keeps(struct node *n, struct group *g);
+bool split_needs_checkpoint(struct node *n, struct group *g);
 
 /*
  * Will the group take a request in a moment, because a split is under way?  First ask whether there was one at all
@@ -48,8 +48,8 @@ bool split_keeps(struct node *n, struct group *g);
  */
 bool split_is_waited_for(const struct node *n, const struct group *g, bool write);
 /* nothing is on its way to the store: the new group would have to wait for it */
-bool split_is_calm(const struct group *g);
+bool split_store_is_idle(const struct group *g);
 bool split_is_recent(const struct node *n);
-void split_hurry(struct node *n); /* there will be one in a moment */
+void split_mark_recent(struct node *n); /* there will be one in a moment */
 
 #endif

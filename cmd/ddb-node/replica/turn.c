@@ -39,7 +39,7 @@ void turn_fini(struct node *n)
 {
 	drop_all(&n->pending);
 	drop_all(&n->loopback);
-	free(n->promises);
+	free(n->sync_waits);
 }
 
 void turn_begin(struct node *n, uint64_t now)
@@ -178,10 +178,10 @@ void turn_deliver(struct node *n, void (*take)(struct node *n, unsigned type, st
 
 void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 {
-	struct promise *last;
+	struct sync_wait *last;
 
-	if (n->promises_n > 0) {
-		last = &n->promises[(n->promises_head + n->promises_n - 1) & (n->promises_cap - 1)];
+	if (n->sync_waits_n > 0) {
+		last = &n->sync_waits[(n->sync_waits_head + n->sync_waits_n - 1) & (n->sync_waits_cap - 1)];
 		/*
 		 * Within one batch of the log the later token stands for both.  Across batches a busy group would never
 		 * hear of a sync.
@@ -192,31 +192,31 @@ void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 			return;
 		}
 	}
-	if (n->promises_n == n->promises_cap) {
-		size_t cap = n->promises_cap > 0 ? 2 * n->promises_cap : 64;
-		struct promise *v = mem_new(cap * sizeof *v);
+	if (n->sync_waits_n == n->sync_waits_cap) {
+		size_t cap = n->sync_waits_cap > 0 ? 2 * n->sync_waits_cap : 64;
+		struct sync_wait *v = mem_new(cap * sizeof *v);
 
-		for (size_t i = 0; i < n->promises_n; i++)
-			v[i] = n->promises[(n->promises_head + i) & (n->promises_cap - 1)];
-		free(n->promises);
-		n->promises = v;
-		n->promises_cap = cap;
-		n->promises_head = 0;
+		for (size_t i = 0; i < n->sync_waits_n; i++)
+			v[i] = n->sync_waits[(n->sync_waits_head + i) & (n->sync_waits_cap - 1)];
+		free(n->sync_waits);
+		n->sync_waits = v;
+		n->sync_waits_cap = cap;
+		n->sync_waits_head = 0;
 	}
-	n->promises[(n->promises_head + n->promises_n++) & (n->promises_cap - 1)] = (struct promise){ end, group,
-		                                                                                      token };
+	n->sync_waits[(n->sync_waits_head + n->sync_waits_n++) & (n->sync_waits_cap - 1)] =
+		(struct sync_wait){ end, group, token };
 }
 
 void turn_durable(struct node *n)
 {
 	uint64_t durable = wal_durable(n->wal);
 
-	while (n->promises_n > 0 && n->promises[n->promises_head].end <= durable) {
-		struct promise p = n->promises[n->promises_head];
+	while (n->sync_waits_n > 0 && n->sync_waits[n->sync_waits_head].end <= durable) {
+		struct sync_wait p = n->sync_waits[n->sync_waits_head];
 		struct group *g = turn_find(n, p.group);
 
-		n->promises_head = (n->promises_head + 1) & (n->promises_cap - 1);
-		n->promises_n--;
+		n->sync_waits_head = (n->sync_waits_head + 1) & (n->sync_waits_cap - 1);
+		n->sync_waits_n--;
 		if (g == NULL)
 			continue;
 		px_persisted(&g->px, p.token, n->now, &n->actions);

@@ -216,7 +216,7 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 
 	/* So a new leader knows the clocks of its quorum before it gives an entry a time. */
 	if (!g->px.ready && (m->type == PX_PREPARE || m->type == PX_ACCEPT))
-		compare_before(n, m->to, end);
+		skew_ask_first(n, m->to, end);
 	if ((m->type != PX_ACCEPT && m->type != PX_PROMISE) || m->last < m->first ||
 	    (m->type == PX_PROMISE && !m->ok)) {
 		send_one(n, g, m, BYTES_NONE, end);

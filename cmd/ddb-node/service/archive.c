@@ -34,17 +34,17 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	struct group *g;
 
 	if (!msg_get_log_read(body, &m, MSG_VERSION)) {
-		wait_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
-		wait_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_NO_GROUP, NULL);
 		return;
 	}
 	group_keep_log(n, g, m.from);
 	if (m.consistent && !group_leads(g)) {
-		wait_refuse(n, g, conn, rid, MSG_log_part, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, MSG_log_part, RESULT_NOT_LEADER, NULL);
 		return;
 	}
 	part.first = m.from > group_log_begins(g) ? m.from : group_log_begins(g);
@@ -55,7 +55,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	part.partition = buf_view(&partition);
 	msg_put_log_part(&out, &part, MSG_VERSION);
 	if (m.consistent)
-		wait_read(n, g, 0, conn, rid, MSG_log_part, buf_view(&out));
+		reply_when_leased(n, g, 0, conn, rid, MSG_log_part, buf_view(&out));
 	else
 		turn_answer(n, conn, rid, MSG_log_part, buf_view(&out), 0);
 	buf_fini(&out);
@@ -72,26 +72,26 @@ void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes b
 	enum result r;
 
 	if (!msg_get_log_advance(body, &m, MSG_VERSION) || m.time > SERVICE_TIME_US_MAX) {
-		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
-		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
 		return;
 	}
 	r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;
 	if (r == RESULT_OK && m.time > 0)
 		r = group_advance(n, g, m.time, &done.slot);
 	if (r != RESULT_OK) {
-		wait_refuse(n, g, conn, rid, MSG_barrier_done, r, NULL);
+		reply_refuse(n, g, conn, rid, MSG_barrier_done, r, NULL);
 		return;
 	}
 	group_partition(g, &partition);
 	done.partition = buf_view(&partition);
 	done.time = group_clock(g);
 	msg_put_barrier_done(&out, &done, MSG_VERSION);
-	wait_read(n, g, done.slot, conn, rid, MSG_barrier_done, buf_view(&out));
+	reply_when_leased(n, g, done.slot, conn, rid, MSG_barrier_done, buf_view(&out));
 	buf_fini(&out);
 	buf_fini(&partition);
 }

@@ -151,14 +151,14 @@ uint64_t caps_local_halves(const struct index_set *set, struct bytes list)
 
 /* --- which partitions are hot ------------------------------------------------------------------------------------- */
 
-static void put_hot(const struct group *g, const struct load_told *told, struct buf *list)
+static void put_hot(const struct group *g, const struct load_summary *summary, struct buf *list)
 {
 	struct msg_hot_group m = { .group = group_id(g),
 		                   .table = group_table(g),
-		                   .percent = told->percent,
-		                   .advice = (uint8_t)told->advice,
-		                   .share = (uint8_t)told->share,
-		                   .key = { told->key, sizeof told->key } };
+		                   .percent = summary->percent,
+		                   .advice = (uint8_t)summary->advice,
+		                   .share = (uint8_t)summary->share,
+		                   .key = { summary->key, sizeof summary->key } };
 
 	/* A replica that does not lead learns late of a split, and may know keys that have left. */
 	if (m.advice == MSG_HOT_SPLIT && (!group_in_range(g, m.key) || bytes_cmp(m.key, group_low(g)) <= 0))
@@ -168,16 +168,16 @@ static void put_hot(const struct group *g, const struct load_told *told, struct 
 	MSG_LIST_PUT(list, hot_group, &m, MSG_VERSION);
 }
 
-void caps_tell(struct node *n, uint64_t conn, uint64_t rid)
+void caps_list_hot(struct node *n, uint64_t conn, uint64_t rid)
 {
 	struct buf list = { 0 }, b = { 0 };
-	struct load_told told;
+	struct load_summary summary;
 
 	for (struct caps *c = LIST_FIRST(&service_of(n)->loaded), *next; c != NULL; c = next) {
 		next = LIST_NEXT(c, loaded);
-		if (load_look(c->load, turn_now(n) / 1000, &told))
-			put_hot(c->group, &told, &list);
-		else if (load_is_over(c->load))
+		if (load_summarize(c->load, turn_now(n) / 1000, &summary))
+			put_hot(c->group, &summary, &list);
+		else if (load_is_idle(c->load))
 			forget_load(c);
 	}
 	msg_put_hot_told(&b, &(struct msg_hot_told){ buf_view(&list) }, MSG_VERSION);

@@ -49,6 +49,6 @@ void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t 
 uint64_t caps_wait_ms(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap);
 /* What a write has cost in local indexes, which share the partition; list is of index_units. */
 uint64_t caps_local_halves(const struct index_set *set, struct bytes list);
-void caps_tell(struct node *n, uint64_t conn, uint64_t rid); /* MSG_hot_ask */
+void caps_list_hot(struct node *n, uint64_t conn, uint64_t rid); /* MSG_hot_ask */
 
 #endif

@@ -14,17 +14,17 @@
 /* The first or the last item of the group has the same partition key as `key`. */
 static bool ends_with(struct node *n, struct group *g, struct bytes key, bool last)
 {
-	struct merge m;
+	struct row_iter m;
 	bool same = false;
 
-	merge_open(&m, n, g, last ? group_high(g) : group_low(g), BYTES_NONE, last, group_chosen(g));
-	while (merge_next(&m)) {
+	row_iter_open(&m, n, g, last ? group_high(g) : group_low(g), BYTES_NONE, last, group_chosen(g));
+	while (row_iter_next(&m)) {
 		if (system_row_is(m.key) || !group_in_range(g, m.key))
 			continue;
 		same = m.key.n > KEY_HASH_N && memcmp(m.key.p, key.p, KEY_HASH_N) == 0;
 		break;
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 	return same;
 }
 

@@ -63,7 +63,7 @@ static void created(struct node *n, uint64_t conn, uint64_t rid, struct group *g
 		return;
 	}
 	put_done(g, RESULT_OK, NULL, &b);
-	wait_read(n, g, 0, conn, rid, MSG_done, buf_view(&b));
+	reply_when_leased(n, g, 0, conn, rid, MSG_done, buf_view(&b));
 	buf_fini(&b);
 }
 
@@ -96,7 +96,7 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 		return;
 	}
 	g = turn_find(n, m.group);
-	if (g != NULL && split_keeps(n, g)) {
+	if (g != NULL && split_needs_checkpoint(n, g)) {
 		done(n, conn, rid, g, RESULT_NOT_READY, "it was split a moment ago", 0);
 		return;
 	}
@@ -189,7 +189,7 @@ static void indexes(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 		r = indexes_set(n, g, m.definition);
 	if (r == RESULT_OK && indexes_slot(n, g) > group_chosen(g)) {
 		put_done(g, r, NULL, &b);
-		wait_written(n, g, indexes_slot(n, g), conn, rid, MSG_done, buf_view(&b));
+		reply_when_chosen(n, g, indexes_slot(n, g), conn, rid, MSG_done, buf_view(&b));
 		buf_fini(&b);
 	} else {
 		done(n, conn, rid, g, r, NULL, 0);
@@ -307,7 +307,7 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		hand_over(n, conn, rid, body);
 		break;
 	case MSG_group_split:
-		split_request_request(n, conn, rid, body);
+		split_request_run(n, conn, rid, body);
 		break;
 	case MSG_group_ttl:
 		expire(n, conn, rid, body);

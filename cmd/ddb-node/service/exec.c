@@ -5,8 +5,8 @@
 #include "data/capacity.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
-#include "service/change.h"
 #include "service/index/index_stream.h"
+#include "service/mutation.h"
 
 static const char malformed[] = "malformed request";
 
@@ -37,31 +37,31 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct group *g;
 
 	if (!SERVICE_GET(get, body, &m) || (m.projection.n > 0 && !expr_check(m.projection, EXPR_KIND_PROJECTION))) {
-		wait_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, malformed);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_got, m.group, m.table, m.schema);
 	if (g == NULL)
 		return;
 	if (!group_in_range(g, m.key)) {
-		wait_refuse_key(n, g, m.key, conn, rid, MSG_got);
+		reply_refuse_key(n, g, m.key, conn, rid, MSG_got);
 		return;
 	}
 	if (!service_may_read(n, g, conn, rid, MSG_got, &m.consistent))
 		return;
 	if (!caps_allow(n, g, CAPS_READ, m.cap)) {
-		wait_refuse(n, g, conn, rid, MSG_got, RESULT_THROTTLED, NULL);
+		reply_refuse(n, g, conn, rid, MSG_got, RESULT_THROTTLED, NULL);
 		return;
 	}
 	metrics_add(&service_of(n)->metrics.gets, 1);
-	if (!image_look(n, g, m.key, group_chosen(g), &im)) {
-		wait_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
+	if (!image_get(n, g, m.key, group_chosen(g), &im)) {
+		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
 	} else {
 		caps_charge(n, g, CAPS_READ, m.cap,
 		            capacity_read_halves(im.found ? item_size(im.item) : 0, m.consistent), m.key);
 		got(&m, &im, &out);
 		if (m.consistent)
-			wait_read(n, g, 0, conn, rid, MSG_got, buf_view(&out));
+			reply_when_leased(n, g, 0, conn, rid, MSG_got, buf_view(&out));
 		else
 			turn_answer(n, conn, rid, MSG_got, buf_view(&out), 0);
 	}
@@ -74,7 +74,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 struct writing {
 	struct node *n;
 	struct group *g;
-	struct change change;
+	struct mutation mutation;
 	struct bytes *key;      /* the key of each op */
 	struct bytes elsewhere; /* the key that is not here, if one is not */
 	uint32_t nops, nops_max, cap;
@@ -204,7 +204,7 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 static bool blind(const struct writing *w, const struct msg_op *op)
 {
 	return op->kind == MSG_OP_PUT && op->condition.n == 0 && op->returns == MSG_RETURN_NONE && !op->measure &&
-	       w->change.set->n == 0 && !lock_table_has(group_locks(w->g), op->key);
+	       w->mutation.set->n == 0 && !lock_table_has(group_locks(w->g), op->key);
 }
 
 /* Sizes and index units, which the answer tells of the first op. */
@@ -216,7 +216,7 @@ static void measure(struct writing *w, const struct msg_op *op, const struct ima
 	if (ok && e->image.n > 0)
 		w->answer.new_bytes = (uint32_t)item_size(e->image);
 	if (ok && e->changes && op->measure)
-		change_units(w->change.set, old->found ? old->item : BYTES_NONE, e->image, &w->units);
+		mutation_units(w->mutation.set, old->found ? old->item : BYTES_NONE, e->image, &w->units);
 }
 
 /* Copies text, which may lie in memory that is freed with the op. */
@@ -234,7 +234,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 	enum result r = RESULT_CONFLICT;
 	bool ok;
 
-	if (!blind(w, op) && !image_look(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
+	if (!blind(w, op) && !image_get(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
 		buf_fini(&old.row);
 		return refuse(w, i, RESULT_INTERNAL, bytes_str("a stored row is malformed"));
 	}
@@ -242,8 +242,8 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 		w->depends = old.slot;
 	metrics_add(&service_of(w->n)->metrics.tx_conflicts, old.locked);
 	if (!old.locked)
-		r = exec_effect(op, &old, w->change.set, &e, &text);
-	if (r == RESULT_OK && exec_grows(&e, &old) && collection_is_full(w->n, w->g, w->change.set, op->key))
+		r = exec_effect(op, &old, w->mutation.set, &e, &text);
+	if (r == RESULT_OK && exec_grows(&e, &old) && collection_is_full(w->n, w->g, w->mutation.set, op->key))
 		r = RESULT_COLLECTION_FULL;
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
 	if (r == RESULT_CONDITION_FAILED && op->return_on_fail && old.found)
@@ -253,9 +253,9 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 	if (ok)
 		returns(w, op, &old, e.image);
 	if (ok && e.changes)
-		change_item(&w->change, &(struct change_item){ .key = op->key,
-		                                               .old = old.found ? old.item : BYTES_NONE,
-		                                               .new = e.image });
+		mutation_item(&w->mutation, &(struct mutation_item){ .key = op->key,
+		                                                     .old = old.found ? old.item : BYTES_NONE,
+		                                                     .new = e.image });
 	exec_effect_fini(&e);
 	buf_fini(&old.row);
 	return ok;
@@ -270,7 +270,7 @@ static bool decide(struct writing *w, struct bytes ops)
 		struct msg_op op;
 		uint32_t i = w->nops;
 
-		if (i == w->nops_max || !msg_get_op(part, &op, MSG_VERSION) || !exec_check_op(&op, w->change.set))
+		if (i == w->nops_max || !msg_get_op(part, &op, MSG_VERSION) || !exec_check_op(&op, w->mutation.set))
 			return refuse(w, i, RESULT_INTERNAL, bytes_str(malformed));
 		w->elsewhere = op.key;
 		if (!group_in_range(w->g, op.key))
@@ -310,22 +310,22 @@ static void answer_write(struct writing *w, uint64_t conn, uint64_t rid, bool wr
 	struct buf out = { 0 };
 
 	if (w->result == RESULT_NO_GROUP) {
-		wait_refuse_key(w->n, w->g, w->elsewhere, conn, rid, MSG_written);
+		reply_refuse_key(w->n, w->g, w->elsewhere, conn, rid, MSG_written);
 		return;
 	}
 	w->answer.result = (uint16_t)w->result;
 	w->answer.attributes = buf_view(&w->attributes);
 	w->answer.indexes = buf_view(&w->units);
-	w->answer.group_bytes = exec_group_bytes(w->g, w->change.set);
+	w->answer.group_bytes = exec_group_bytes(w->g, w->mutation.set);
 	msg_put_written(&out, &w->answer, MSG_VERSION);
-	(written ? wait_written : wait_read)(w->n, w->g, slot, conn, rid, MSG_written, buf_view(&out));
+	(written ? reply_when_chosen : reply_when_leased)(w->n, w->g, slot, conn, rid, MSG_written, buf_view(&out));
 	buf_fini(&out);
 }
 
 /* Have the partitions of global indexes anything left for this write?  If not, the answer names the index. */
 static bool indexes_allow(struct writing *w)
 {
-	uint32_t index = w->cap > 0 ? index_stream_short(w->n, w->g, buf_view(&w->change.part.moves)) : 0;
+	uint32_t index = w->cap > 0 ? index_stream_throttled(w->n, w->g, buf_view(&w->mutation.part.moves)) : 0;
 
 	if (index == 0)
 		return true;
@@ -343,23 +343,23 @@ static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct byt
 	 * A refusal, or a write without effect, may rest on an entry that is not chosen yet.  The answer waits until it
 	 * is.
 	 */
-	if (!decide(w, ops) || !change_any(&w->change) || !indexes_allow(w)) {
+	if (!decide(w, ops) || !mutation_any(&w->mutation) || !indexes_allow(w)) {
 		answer_write(w, conn, rid, false, w->depends);
 		return;
 	}
-	if (change_over(&w->change)) {
+	if (mutation_too_large(&w->mutation)) {
 		refuse(w, 0, RESULT_INVALID, bytes_str(ITEM_TOO_LARGE));
 		answer_write(w, conn, rid, false, w->depends);
 		return;
 	}
-	r = change_propose(&w->change, 0, &w->answer.slot);
-	w->answer.timestamp = w->change.timestamp;
+	r = mutation_propose(&w->mutation, 0, &w->answer.slot);
+	w->answer.timestamp = w->mutation.timestamp;
 	if (r == RESULT_OK && w->cap > 0)
-		index_stream_pay(w->n, w->g, w->cap, buf_view(&w->change.part.moves), buf_view(&w->units));
+		index_stream_pay(w->n, w->g, w->cap, buf_view(&w->mutation.part.moves), buf_view(&w->units));
 	if (r == RESULT_OK)
 		answer_write(w, conn, rid, true, w->answer.slot);
 	else
-		wait_refuse(w->n, w->g, conn, rid, MSG_written, r, NULL);
+		reply_refuse(w->n, w->g, conn, rid, MSG_written, r, NULL);
 }
 
 /* Clients' writes have one op each, but for those of transactions. */
@@ -368,7 +368,7 @@ static uint64_t cost_of(const struct writing *w)
 	const struct msg_written *a = &w->answer;
 
 	return capacity_write_halves(a->old_bytes > a->new_bytes ? a->old_bytes : a->new_bytes) +
-	       caps_local_halves(w->change.set, buf_view(&w->units));
+	       caps_local_halves(w->mutation.set, buf_view(&w->units));
 }
 
 void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
@@ -378,7 +378,7 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct writing w = { .n = n, .result = RESULT_OK };
 
 	if (!SERVICE_GET(write, body, &m)) {
-		wait_refuse(n, NULL, conn, rid, MSG_written, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_written, RESULT_INTERNAL, malformed);
 		return;
 	}
 	w.g = service_route(n, conn, rid, MSG_written, m.group, m.table, m.schema);
@@ -390,12 +390,12 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	for (rest = m.ops; w.nops_max < ENTRY_OPS_MAX && msg_list_next(&rest, &part);)
 		w.nops_max++;
 	w.key = mem_new(w.nops_max * sizeof *w.key);
-	change_begin(&w.change, n, w.g);
+	mutation_begin(&w.mutation, n, w.g);
 	w.cap = m.cap;
 	run_write(&w, conn, rid, m.ops);
 	if (w.nops > 0 && w.result != RESULT_THROTTLED)
 		caps_charge(n, w.g, CAPS_WRITE, m.cap, cost_of(&w), w.key[0]);
-	change_fini(&w.change);
+	mutation_fini(&w.mutation);
 	free(w.key);
 	buf_fini(&w.attributes);
 	buf_fini(&w.units);

@@ -23,7 +23,7 @@ struct windows { /* the present one, and the one before; in us of the cap */
 };
 
 struct load {
-	uint64_t dice;
+	uint64_t prng;
 	uint64_t from_ms;       /* the present window */
 	struct windows used[2]; /* by load_kind */
 	struct sample *key;     /* a ring of LOAD_KEYS, owned; NULL: the partition is cool */
@@ -35,7 +35,7 @@ struct load *load_new(uint64_t seed)
 {
 	struct load *l = mem_new(sizeof *l);
 
-	l->dice = prng_seed(seed);
+	l->prng = prng_seed(seed);
 	return l;
 }
 
@@ -116,7 +116,7 @@ void load_add(struct load *l, enum load_kind kind, struct bytes key, uint64_t ha
 	l->used[kind].now += us;
 	if (key.n < KEY_HASH_N || (l->key == NULL && percent(l, now_ms) < WARM))
 		return;
-	samples = us / LOAD_STEP_US + (prng_below(&l->dice, LOAD_STEP_US) < us % LOAD_STEP_US);
+	samples = us / LOAD_STEP_US + (prng_below(&l->prng, LOAD_STEP_US) < us % LOAD_STEP_US);
 	if (samples > 0)
 		keep(l, key, samples < SAMPLES_MAX ? samples : SAMPLES_MAX);
 }
@@ -151,7 +151,7 @@ static size_t middle(const struct sample *s, size_t n)
 }
 
 /* Why the partition key in the middle cannot be parted from itself. */
-static void blame(const struct sample *s, size_t n, struct load_told *out)
+static void blame(const struct sample *s, size_t n, struct load_summary *out)
 {
 	size_t from = n / 2, to = from + 1, most = 0, run = 0, rising = 0;
 
@@ -171,13 +171,13 @@ static void blame(const struct sample *s, size_t n, struct load_told *out)
 	out->share = (unsigned)((out->advice == MSG_HOT_ONE_ITEM ? most : to - from) * 100 / n);
 }
 
-bool load_look(struct load *l, uint64_t now_ms, struct load_told *out)
+bool load_summarize(struct load *l, uint64_t now_ms, struct load_summary *out)
 {
 	struct sample sorted[LOAD_KEYS];
 	size_t at;
 
 	pass(l, now_ms);
-	*out = (struct load_told){ .percent = percent(l, now_ms) };
+	*out = (struct load_summary){ .percent = percent(l, now_ms) };
 	if (out->percent < LOAD_HOT)
 		return false;
 	if (l->n < LOAD_KEYS_MIN)
@@ -195,7 +195,7 @@ bool load_look(struct load *l, uint64_t now_ms, struct load_told *out)
 	return true;
 }
 
-bool load_is_over(const struct load *l)
+bool load_is_idle(const struct load *l)
 {
 	const struct windows *r = &l->used[LOAD_READ], *w = &l->used[LOAD_WRITE];
 

@@ -23,7 +23,7 @@
 
 enum load_kind { LOAD_READ, LOAD_WRITE };
 
-struct load_told {
+struct load_summary {
 	unsigned percent; /* of the cap, of late; of reads or of writes, whichever is more */
 	enum msg_hot_advice advice;
 	unsigned share; /* per cent of the load: behind the split, or of the one item or partition key */
@@ -40,8 +40,8 @@ void load_free(struct load *l); /* NULL is harmless */
  */
 void load_add(struct load *l, enum load_kind kind, struct bytes key, uint64_t halves, uint64_t rate, uint64_t now_ms);
 /* False: the partition is not hot, and only percent is set. */
-bool load_look(struct load *l, uint64_t now_ms, struct load_told *out);
+bool load_summarize(struct load *l, uint64_t now_ms, struct load_summary *out);
 /* when it was looked at last, nothing had been used for LOAD_WINDOW_MS or longer */
-bool load_is_over(const struct load *l);
+bool load_is_idle(const struct load *l);
 
 #endif

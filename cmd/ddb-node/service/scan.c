@@ -19,7 +19,7 @@ struct scanning {
 	struct msg_scan m;
 	const struct index_set *set;
 	const struct index *index; /* NULL: the scan is of items */
-	struct merge merge;
+	struct row_iter iter;
 	struct msg_page page;
 	struct buf last, items, projected, target, scratch, paused;
 	struct image base; /* the item of an index row */
@@ -74,8 +74,8 @@ static bool pass(struct scanning *s, struct bytes key)
 	s->passed = 0;
 	if (!find_next(s, key, &s->target))
 		return false;
-	merge_close(&s->merge);
-	merge_open(&s->merge, s->n, s->g, buf_view(&s->target), s->m.to, s->m.reverse, group_chosen(s->g));
+	row_iter_close(&s->iter);
+	row_iter_open(&s->iter, s->n, s->g, buf_view(&s->target), s->m.to, s->m.reverse, group_chosen(s->g));
 	return true;
 }
 
@@ -96,7 +96,7 @@ static bool fetch(struct scanning *s, struct bytes key, struct bytes *item)
 
 	buf_clear(&s->scratch);
 	if (!index_base_key(s->index, key, &s->scratch) ||
-	    !image_look(s->n, s->g, buf_view(&s->scratch), group_chosen(s->g), &s->base) || !s->base.found)
+	    !image_get(s->n, s->g, buf_view(&s->scratch), group_chosen(s->g), &s->base) || !s->base.found)
 		return false;
 	*item = s->base.item;
 	bytes = item_size(*item);
@@ -138,8 +138,8 @@ static bool is_full(const struct scanning *s)
 
 static void walk(struct scanning *s)
 {
-	while (merge_next(&s->merge)) {
-		struct bytes k = s->merge.key;
+	while (row_iter_next(&s->iter)) {
+		struct bytes k = s->iter.key;
 
 		if (past_end(&s->m, s->g, k))
 			break;
@@ -155,13 +155,13 @@ static void walk(struct scanning *s)
 			s->page.more = 1;
 			break;
 		}
-		s->bad = !take(s, k, s->merge.item);
+		s->bad = !take(s, k, s->iter.item);
 		if (s->bad)
 			break;
 		buf_clear(&s->last);
 		buf_bytes(&s->last, k);
 	}
-	s->bad |= s->merge.bad;
+	s->bad |= s->iter.bad;
 }
 
 static void scan_rows(struct scanning *s)
@@ -172,9 +172,9 @@ static void scan_rows(struct scanning *s)
 		from = group_low(s->g);
 	if (s->m.reverse && from.n == 0)
 		from = group_high(s->g); /* no key here equals high, so the scan begins below it */
-	merge_open(&s->merge, s->n, s->g, from, s->m.to, s->m.reverse, group_chosen(s->g));
+	row_iter_open(&s->iter, s->n, s->g, from, s->m.to, s->m.reverse, group_chosen(s->g));
 	walk(s);
-	merge_close(&s->merge);
+	row_iter_close(&s->iter);
 	s->page.last_key = buf_view(&s->last);
 	s->page.items = buf_view(&s->items);
 }
@@ -185,7 +185,7 @@ static void answer(struct scanning *s, uint64_t conn, uint64_t rid)
 
 	msg_put_page(&out, &s->page, MSG_VERSION);
 	if (s->m.consistent)
-		wait_read(s->n, s->g, 0, conn, rid, MSG_page, buf_view(&out));
+		reply_when_leased(s->n, s->g, 0, conn, rid, MSG_page, buf_view(&out));
 	else
 		turn_answer(s->n, conn, rid, MSG_page, buf_view(&out), 0);
 	buf_fini(&out);
@@ -228,20 +228,20 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 
 	if (!SERVICE_GET(scan, body, m) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
-		wait_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	s.g = service_route(n, conn, rid, MSG_page, m->group, m->table, m->schema);
 	if (s.g == NULL)
 		return;
 	if (is_outdated(&s, &left)) {
-		wait_refuse_key(n, s.g, left, conn, rid, MSG_page);
+		reply_refuse_key(n, s.g, left, conn, rid, MSG_page);
 		return;
 	}
 	if (!service_may_read(n, s.g, conn, rid, MSG_page, &m->consistent))
 		return;
 	if (!caps_allow(n, s.g, CAPS_READ, m->cap)) {
-		wait_refuse(n, s.g, conn, rid, MSG_page, RESULT_THROTTLED, NULL);
+		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_THROTTLED, NULL);
 		return;
 	}
 	metrics_add(&service_of(n)->metrics.scans, 1);
@@ -254,7 +254,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	                    s.page.fetched_units * (m->consistent ? 2 : 1),
 	            s.last.n > 0 ? buf_view(&s.last) : m->from);
 	if (s.bad)
-		wait_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
+		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
 	else
 		answer(&s, conn, rid);
 	fini(&s);

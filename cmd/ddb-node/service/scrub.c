@@ -18,12 +18,12 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 	enum result r;
 
 	if (!msg_get_barrier(body, &m, MSG_VERSION)) {
-		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table || (group_leads(g) && indexes_deleted(n, g))) {
-		wait_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
 		return;
 	}
 	r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;
@@ -36,9 +36,9 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 		group_partition(g, &partition);
 		done.partition = buf_view(&partition);
 		msg_put_barrier_done(&out, &done, MSG_VERSION);
-		wait_written(n, g, done.slot, conn, rid, MSG_barrier_done, buf_view(&out));
+		reply_when_chosen(n, g, done.slot, conn, rid, MSG_barrier_done, buf_view(&out));
 	} else {
-		wait_refuse(n, g, conn, rid, MSG_barrier_done, r, NULL);
+		reply_refuse(n, g, conn, rid, MSG_barrier_done, r, NULL);
 	}
 	buf_fini(&entry);
 	buf_fini(&out);
@@ -124,7 +124,7 @@ static void answer(struct node *n, struct group *g, uint64_t conn, uint64_t rid,
 		msg_put_sums_part(&out, &part, MSG_VERSION);
 		turn_answer(n, conn, rid, MSG_sums_part, buf_view(&out), 0);
 	} else {
-		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INTERNAL, "damaged");
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INTERNAL, "damaged");
 	}
 	buf_fini(&out);
 	buf_fini(&s.buckets);
@@ -140,21 +140,21 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	bool applied;
 
 	if (!msg_get_sums_read(body, &m, MSG_VERSION) || m.rows > DIGEST_WHOLE_ROWS) {
-		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
-		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_NO_GROUP, NULL);
 		return;
 	}
 	meta = barrier_find(n, g, m.slot, &applied);
 	if (meta == NULL)
-		wait_refuse(n, NULL, conn, rid, MSG_sums_part, applied ? RESULT_CONFLICT : RESULT_NOT_READY, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, applied ? RESULT_CONFLICT : RESULT_NOT_READY, NULL);
 	else if (!m.release)
 		answer(n, g, conn, rid, &m, meta);
 	if (meta != NULL && m.release) {
 		barrier_release(n, g);
-		wait_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_OK, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_OK, NULL);
 	}
 }

@@ -123,19 +123,19 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 	struct group *g = turn_find(n, id);
 
 	if (g == NULL || !group_is_ready(g) || group_table(g) != table) {
-		wait_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
 		return NULL;
 	}
 	if (!group_has_rows(g)) {
-		wait_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
 		return NULL;
 	}
 	if (indexes_deleted(n, g)) { /* the router's cache is outdated; the name may be another table's by now */
-		wait_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);
 		return NULL;
 	}
 	if (group_schema(g) != schema) {
-		wait_refuse(n, g, conn, rid, type, RESULT_STALE_SCHEMA, NULL);
+		reply_refuse(n, g, conn, rid, type, RESULT_STALE_SCHEMA, NULL);
 		return NULL;
 	}
 	return g;
@@ -151,7 +151,7 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 	if (r == RESULT_OK && type != MSG_tx_finished && index_stream_behind(n, g))
 		r = RESULT_OVERLOADED;
 	if (r != RESULT_OK)
-		wait_refuse(n, g, conn, rid, type, r, NULL);
+		reply_refuse(n, g, conn, rid, type, r, NULL);
 	return r == RESULT_OK;
 }
 
@@ -162,7 +162,7 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 	*consistent = *consistent != MSG_READ_EVENTUAL && !last_resort;
 	if (*consistent) {
 		if (!group_leads(g))
-			wait_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
+			reply_refuse(n, g, conn, rid, type, RESULT_NOT_LEADER, NULL);
 		return group_leads(g);
 	}
 	fresh_renew(n, g);
@@ -172,11 +172,11 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 		metrics_add(&replica_metrics(n)->last_resorts, 1);
 		return true;
 	}
-	wait_pass_on(n, g, conn, rid, type);
+	reply_pass_on(n, g, conn, rid, type);
 	return false;
 }
 
-void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	switch (type) {
 	case MSG_get:
@@ -195,7 +195,7 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 		archive_advance(n, conn, rid, body);
 		break;
 	case MSG_changes:
-		changes_read(n, conn, rid, body);
+		stream_read(n, conn, rid, body);
 		break;
 	case MSG_barrier:
 		scrub_barrier(n, conn, rid, body);
@@ -207,7 +207,7 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 		index_stream_wait(n, conn, rid, body);
 		break;
 	case MSG_hot_ask:
-		caps_tell(n, conn, rid);
+		caps_list_hot(n, conn, rid);
 		break;
 	case MSG_tx_prepare:
 		tx_prepare(n, conn, rid, body);
@@ -226,7 +226,7 @@ void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned typ
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	if (!split_is_recent(n) || !split_request_parks(n, conn, rid, type, body))
-		service_carry_out(n, conn, rid, type, body);
+		service_dispatch(n, conn, rid, type, body);
 }
 
 bool service_message(struct node *n, unsigned type, struct bytes body)
@@ -239,25 +239,25 @@ bool service_message(struct node *n, unsigned type, struct bytes body)
 		tx_told(n, body);
 		return true;
 	case MSG_index_batch:
-		index_stream_take(n, body);
+		index_stream_on_batch(n, body);
 		return true;
 	case MSG_index_cost:
-		index_stream_cost(n, body);
+		index_stream_on_cost(n, body);
 		return true;
 	case MSG_index_spent:
-		index_stream_spent(n, body);
+		index_stream_on_spent(n, body);
 		return true;
 	case MSG_index_moved:
-		index_stream_moved(n, body);
+		index_stream_on_moved(n, body);
 		return true;
 	case MSG_index_sent:
-		index_stream_asked(n, body);
+		index_stream_on_sent(n, body);
 		return true;
 	case MSG_index_sent_ack:
-		index_stream_told(n, body);
+		index_stream_on_sent_ack(n, body);
 		return true;
 	case MSG_index_batch_ack:
-		index_stream_taken(n, body);
+		index_stream_on_batch_ack(n, body);
 		return true;
 	}
 	return false;

@@ -36,7 +36,7 @@ struct service_group {            /* what the service keeps of a group */
 	struct backfill backfill;
 	struct ttl ttl;
 	struct caps caps;
-	uint64_t calm_until; /* a split waits for the store until then; 0: none does */
+	uint64_t store_wait_until; /* a split waits for the store until then; 0: none does */
 };
 
 static inline struct service *service_of(const struct node *n)
@@ -57,7 +57,7 @@ static inline struct service_group *service_group(const struct group *g)
 
 /* --- service.c */
 /* without waiting for a split */
-void service_carry_out(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 /* The group, if a request for it belongs here; else it is refused and NULL returned. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);
@@ -111,7 +111,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- changes.c */
-void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
+void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- scrub.c */
 void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
@@ -127,7 +127,7 @@ void tx_told(struct node *n, struct bytes body);
 void tx_tick(struct node *n, struct group *g); /* ask about what has been held for too long */
 
 /* --- parting.c */
-void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_group_split */
+void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_group_split */
 /* Does the request wait until the split is over?  Then it is carried out by split_request_flush. */
 bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void split_request_flush(struct node *n);

@@ -29,7 +29,7 @@ struct parked {
 /* The split waits, and nobody else. */
 static bool is_calming(struct node *n, struct group *g)
 {
-	return turn_now(n) < service_group(g)->calm_until && !split_is_calm(g);
+	return turn_now(n) < service_group(g)->store_wait_until && !split_store_is_idle(g);
 }
 
 static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
@@ -93,7 +93,7 @@ void split_request_flush(struct node *n)
 		}
 		if (p->splits)
 			metrics_observe(&s->metrics.split_pause_us, turn_now(n) - p->since);
-		service_carry_out(n, p->conn, p->rid, p->type, body);
+		service_dispatch(n, p->conn, p->rid, p->type, body);
 		free(p);
 	}
 }
@@ -114,63 +114,64 @@ void split_request_fini(struct service *s)
  * A new group begins with a hash, so that all items with the same partition key stay together.  System rows lie before
  * a hash that begins with 1.
  */
-struct place {
+struct split_point {
 	uint8_t hash[KEY_HASH_N];
 	size_t n; /* autoadmin may ask for a shorter one */
 };
 
-static struct bytes view(const struct place *p)
+static struct bytes view(const struct split_point *p)
 {
 	return (struct bytes){ p->hash, p->n };
 }
 
-static struct place place_of(struct bytes key)
+static struct split_point place_of(struct bytes key)
 {
-	struct place p = { .n = key.n < KEY_HASH_N ? key.n : KEY_HASH_N };
+	struct split_point p = { .n = key.n < KEY_HASH_N ? key.n : KEY_HASH_N };
 
 	memcpy(p.hash, key.p, p.n);
 	return p;
 }
 
 /* The first hash of an item from `from` on; reverse: the last one.  False: there is none. */
-static bool find(struct node *n, struct group *g, struct bytes from, bool reverse, struct place *out)
+static bool find(struct node *n, struct group *g, struct bytes from, bool reverse, struct split_point *out)
 {
-	struct merge m;
+	struct row_iter m;
 	bool found = false;
 
-	merge_open(&m, n, g, from, BYTES_NONE, reverse, group_chosen(g));
-	while (!found && merge_next(&m) && (reverse || group_high(g).n == 0 || bytes_cmp(m.key, group_high(g)) < 0)) {
+	row_iter_open(&m, n, g, from, BYTES_NONE, reverse, group_chosen(g));
+	while (!found && row_iter_next(&m) &&
+	       (reverse || group_high(g).n == 0 || bytes_cmp(m.key, group_high(g)) < 0)) {
 		found = !key_is_system(m.key) && group_in_range(g, m.key);
 		if (found)
 			*out = place_of(m.key);
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 	return found;
 }
 
 /* The next hash there can be; there is one. */
-static void next(struct place *p)
+static void next(struct split_point *p)
 {
 	for (size_t i = sizeof p->hash; i-- > 0 && ++p->hash[i] == 0;)
 		continue;
 }
 
 /* The hash of the row in the middle. */
-static void count(struct node *n, struct group *g, uint64_t rows, struct place *out)
+static void count(struct node *n, struct group *g, uint64_t rows, struct split_point *out)
 {
-	struct merge m;
+	struct row_iter m;
 
-	merge_open(&m, n, g, group_low(g), BYTES_NONE, false, group_chosen(g));
-	for (uint64_t i = 0; i <= rows / 2 && merge_next(&m);)
+	row_iter_open(&m, n, g, group_low(g), BYTES_NONE, false, group_chosen(g));
+	for (uint64_t i = 0; i <= rows / 2 && row_iter_next(&m);)
 		if (!key_is_system(m.key) && group_in_range(g, m.key)) {
 			*out = place_of(m.key);
 			i++;
 		}
-	merge_close(&m);
+	row_iter_close(&m);
 }
 
 /* Hashes are spread evenly, so the middle between two of them has half of the items before it. */
-static void halve(const struct place *a, const struct place *b, struct place *out)
+static void halve(const struct split_point *a, const struct split_point *b, struct split_point *out)
 {
 	unsigned carry = 0, rest = 0;
 
@@ -191,9 +192,9 @@ static void halve(const struct place *a, const struct place *b, struct place *ou
 }
 
 /* NULL: *out is where to split.  Else why it cannot be. */
-static const char *choose(struct node *n, struct group *g, struct bytes wanted, struct place *out)
+static const char *choose(struct node *n, struct group *g, struct bytes wanted, struct split_point *out)
 {
-	struct place first, last, behind;
+	struct split_point first, last, behind;
 	uint64_t rows = group_stored(g)->rows;
 
 	if (wanted.n > 0) { /* there need not be any items */
@@ -208,7 +209,7 @@ static const char *choose(struct node *n, struct group *g, struct bytes wanted, 
 	behind = first;
 	next(&behind); /* last is behind first, so there is one */
 	if (behind.hash[0] == 0)
-		behind = (struct place){ { 1 }, KEY_HASH_N };
+		behind = (struct split_point){ { 1 }, KEY_HASH_N };
 	if (rows <= COUNTED_MAX)
 		count(n, g, rows, out);
 	else
@@ -259,20 +260,20 @@ static bool wait_for_calm(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 
-	if (s->calm_until == 0 && !split_is_calm(g)) {
-		s->calm_until = turn_now(n) + CALM_US;
-		split_hurry(n);
+	if (s->store_wait_until == 0 && !split_store_is_idle(g)) {
+		s->store_wait_until = turn_now(n) + CALM_US;
+		split_mark_recent(n);
 		return true;
 	}
-	s->calm_until = 0;
+	s->store_wait_until = 0;
 	return false;
 }
 
 static void part(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid,
                  struct bytes body)
 {
-	struct place place;
-	const char *why = choose(n, g, m->key, &place);
+	struct split_point point;
+	const char *why = choose(n, g, m->key, &point);
 	uint64_t slot;
 
 	if (why != NULL)
@@ -283,14 +284,14 @@ static void part(struct node *n, struct group *g, const struct msg_group_split *
 		answer(n, conn, rid, RESULT_NOT_READY, "an index is being filled");
 	else if (wait_for_calm(n, g))
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body);
-	else if (split_propose(n, g, m->child, view(&place), &slot) != RESULT_OK)
+	else if (split_propose(n, g, m->child, view(&point), &slot) != RESULT_OK)
 		answer(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
 	else
 		/* until both groups take requests */
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;
 }
 
-void split_request_request(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_group_split m;
 	struct buf none = { 0 };

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "item/item.h"
-#include "service/change.h"
 #include "service/index/index_stream.h"
+#include "service/mutation.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
@@ -68,11 +68,11 @@ static void look(struct node *n, struct group *g, struct slice *s)
 	uint64_t now_s = turn_wall_us(n) / 1000000, upto = OVERLAY_NEWEST;
 	struct bytes high = group_high(g);
 	size_t bytes = 0;
-	struct merge m;
+	struct row_iter m;
 
-	merge_open(&m, n, g, t->from.n > 0 ? buf_view(&t->from) : group_low(g), BYTES_NONE, false, upto);
+	row_iter_open(&m, n, g, t->from.n > 0 ? buf_view(&t->from) : group_low(g), BYTES_NONE, false, upto);
 	while (s->n < ENTRY_KEYS_MAX && s->rows < o->ttl_rows && bytes < o->ttl_bytes) {
-		s->end = !merge_next(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
+		s->end = !row_iter_next(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
 		if (s->end)
 			break;
 		s->rows++;
@@ -84,20 +84,20 @@ static void look(struct node *n, struct group *g, struct slice *s)
 			s->n++;
 		}
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 }
 
 /* The old image is needed only if there are indexes that must lose their rows. */
-static bool add(struct change *c, struct bytes key)
+static bool add(struct mutation *c, struct bytes key)
 {
-	struct change_item item = { .key = key, .expired = true };
+	struct mutation_item item = { .key = key, .expired = true };
 	struct image im = { 0 };
-	bool ok = c->set->n == 0 || image_look(c->n, c->g, key, OVERLAY_NEWEST, &im);
+	bool ok = c->set->n == 0 || image_get(c->n, c->g, key, OVERLAY_NEWEST, &im);
 
 	if (ok && im.found)
 		item.old = im.item;
 	if (ok)
-		change_item(c, &item);
+		mutation_item(c, &item);
 	buf_fini(&im.row);
 	return ok;
 }
@@ -105,16 +105,16 @@ static bool add(struct change *c, struct bytes key)
 static bool expire(struct node *n, struct group *g, const struct slice *s)
 {
 	struct cur keys = cur_of(buf_view(&s->keys));
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 	bool ok = true;
 
-	change_begin(&c, n, g);
+	mutation_begin(&c, n, g);
 	c.apart = true;
 	for (uint32_t i = 0; i < s->n && ok; i++)
 		ok = add(&c, cur_lenbytes(&keys));
-	ok = ok && !change_over(&c) && change_propose(&c, 0, &slot) == RESULT_OK;
-	change_fini(&c);
+	ok = ok && !mutation_too_large(&c) && mutation_propose(&c, 0, &slot) == RESULT_OK;
+	mutation_fini(&c);
 	if (ok)
 		metrics_add(&service_of(n)->metrics.expired, s->n);
 	return ok;

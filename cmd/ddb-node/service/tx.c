@@ -19,7 +19,7 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 {
 	struct image im = { 0 };
 	struct bytes old, image;
-	bool good = image_look(f->n, f->g, key, OVERLAY_NEWEST, &im), own;
+	bool good = image_get(f->n, f->g, key, OVERLAY_NEWEST, &im), own;
 
 	f->keys++;
 	if (good && im.slot > f->depends)
@@ -29,7 +29,7 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 		image = old = im.found ? im.item : BYTES_NONE;
 		if (f->commit && im.lock.kind != TX_LOCK_CHECK)
 			image = im.lock.image;
-		change_item(&f->change, &(struct change_item){ .key = key, .old = old, .new = image });
+		mutation_item(&f->mutation, &(struct mutation_item){ .key = key, .old = old, .new = image });
 	}
 	buf_fini(&im.row);
 	return good;
@@ -40,7 +40,7 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
  */
 enum result tx_finish_propose(struct tx_finishing *f)
 {
-	enum result v = change_propose(&f->change, f->time, &f->depends);
+	enum result v = mutation_propose(&f->mutation, f->time, &f->depends);
 
 	if (v == RESULT_OK)
 		metrics_add(f->commit ? &service_of(f->n)->metrics.tx_committed
@@ -54,14 +54,14 @@ void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, 
                        uint64_t time)
 {
 	*f = (struct tx_finishing){ .n = n, .g = g, .txid = txid, .commit = commit, .time = commit ? time : 0 };
-	change_begin(&f->change, n, g);
-	f->change.apart = true;
-	f->change.commit = service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? f->time : 0;
+	mutation_begin(&f->mutation, n, g);
+	f->mutation.apart = true;
+	f->mutation.commit = service_of(n)->opt.level >= FORMAT_LEVEL_COMMIT_TIMES ? f->time : 0;
 }
 
 void tx_finishing_fini(struct tx_finishing *f)
 {
-	change_fini(&f->change);
+	mutation_fini(&f->mutation);
 }
 
 /* RESULT_OK: all keys are added to the change.  NO_GROUP: this one is not here. */
@@ -93,7 +93,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	bool any;
 
 	if (!SERVICE_GET(tx_finish, body, &m) || m.txid.n != TX_LOCK_TXID_N || m.time > SERVICE_TIME_US_MAX) {
-		wait_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
 		return;
 	}
 	g = turn_find(n, m.group);
@@ -102,17 +102,18 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	tx_finishing_init(&f, n, g, m.txid, m.commit != 0, m.time);
 	r = finish_keys(&f, m.keys, &elsewhere);
-	any = r == RESULT_OK && change_any(&f.change);
+	any = r == RESULT_OK && mutation_any(&f.mutation);
 	v = any ? tx_finish_propose(&f) : RESULT_OK;
 	if (r == RESULT_NO_GROUP) {
-		wait_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_finished);
+		reply_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_finished);
 	} else if (r != RESULT_OK) {
-		wait_refuse(n, g, conn, rid, MSG_tx_finished, r, r == RESULT_INTERNAL ? malformed : NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_finished, r, r == RESULT_INTERNAL ? malformed : NULL);
 	} else if (v != RESULT_OK) {
-		wait_refuse(n, g, conn, rid, MSG_tx_finished, v, NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_finished, v, NULL);
 	} else {
 		msg_put_tx_finished(&out, &(struct msg_tx_finished){ .result = RESULT_OK }, MSG_VERSION);
-		(any ? wait_written : wait_read)(n, g, f.depends, conn, rid, MSG_tx_finished, buf_view(&out));
+		(any ? reply_when_chosen : reply_when_leased)(n, g, f.depends, conn, rid, MSG_tx_finished,
+		                                              buf_view(&out));
 	}
 	buf_fini(&out);
 	tx_finishing_fini(&f);
@@ -124,7 +125,7 @@ uint64_t tx_oldest_lock(struct node *n, struct group *g)
 	uint64_t oldest = UINT64_MAX;
 
 	for (const struct lock_table_key *k = group_locks(g)->keys; k != NULL; k = k->hh.next)
-		if (image_look(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked &&
+		if (image_get(n, g, (struct bytes){ k->key, k->n }, group_chosen(g), &im) && im.locked &&
 		    im.time < oldest)
 			oldest = im.time;
 	buf_fini(&im.row);
@@ -143,7 +144,7 @@ static enum result get_one(struct node *n, struct group *g, const struct msg_tx_
 
 	if (!group_in_range(g, k->key)) {
 		r = RESULT_NO_GROUP;
-	} else if (!image_look(n, g, k->key, group_chosen(g), &im)) {
+	} else if (!image_get(n, g, k->key, group_chosen(g), &im)) {
 		r = RESULT_INTERNAL;
 	} else {
 		a.found = im.found;
@@ -211,14 +212,14 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	enum result r;
 
 	if (!SERVICE_GET(tx_get, body, &m)) {
-		wait_refuse(n, NULL, conn, rid, MSG_tx_got, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_got, RESULT_INTERNAL, malformed);
 		return;
 	}
 	g = service_route(n, conn, rid, MSG_tx_got, m.group, m.table, m.schema);
 	if (g == NULL)
 		return;
 	if (!group_leads(g)) {
-		wait_refuse(n, g, conn, rid, MSG_tx_got, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_got, RESULT_NOT_LEADER, NULL);
 		return;
 	}
 	metrics_add(&service_of(n)->metrics.gets, 1);
@@ -228,16 +229,16 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	else if (m.cap > 0)
 		charge(n, g, &m, buf_view(&results));
 	if (r == RESULT_NO_GROUP) {
-		wait_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_got);
+		reply_refuse_key(n, g, elsewhere, conn, rid, MSG_tx_got);
 	} else if (r != RESULT_OK) {
-		wait_refuse(n, g, conn, rid, MSG_tx_got, r,
-		            r == RESULT_INVALID    ? "Aggregated size of the items exceeds the maximum of 4 MB"
-		            : r == RESULT_INTERNAL ? malformed
-		                                   : NULL);
+		reply_refuse(n, g, conn, rid, MSG_tx_got, r,
+		             r == RESULT_INVALID    ? "Aggregated size of the items exceeds the maximum of 4 MB"
+		             : r == RESULT_INTERNAL ? malformed
+		                                    : NULL);
 	} else {
 		msg_put_tx_got(&out, &(struct msg_tx_got){ .result = RESULT_OK, .results = buf_view(&results) },
 		               MSG_VERSION);
-		wait_read(n, g, 0, conn, rid, MSG_tx_got, buf_view(&out));
+		reply_when_leased(n, g, 0, conn, rid, MSG_tx_got, buf_view(&out));
 	}
 	buf_fini(&results);
 	buf_fini(&out);

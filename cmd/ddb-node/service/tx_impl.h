@@ -2,7 +2,7 @@
 #ifndef NODE_SERVICE_TX_IMPL_H
 #define NODE_SERVICE_TX_IMPL_H
 
-#include "service/change.h"
+#include "service/mutation.h"
 
 struct tx_finishing { /* the commit or cancellation of a transaction in one group */
 	struct node *n;
@@ -11,7 +11,7 @@ struct tx_finishing { /* the commit or cancellation of a transaction in one grou
 	bool commit;
 	uint64_t time; /* the commit timestamp; 0: there is none */
 	uint32_t keys; /* number of keys so far */
-	struct change change;
+	struct mutation mutation;
 	uint64_t depends; /* the newest slot that the answer rests on */
 };
 

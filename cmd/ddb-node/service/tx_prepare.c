@@ -31,7 +31,7 @@ struct preparing {
 	struct msg_tx_prepare m;
 	struct part *part;
 	uint32_t nparts;
-	struct change change;
+	struct mutation mutation;
 	uint64_t depends;         /* the newest slot that a decision rests on */
 	size_t bytes, attributes; /* of all items, each old or new, whichever is larger; of the items in the answer */
 	enum result result;
@@ -77,7 +77,7 @@ static enum result evaluate(struct preparing *p, struct part *t)
 	enum result r;
 	bool own;
 
-	if (!image_look(p->n, p->g, t->op.key, OVERLAY_NEWEST, &t->old)) {
+	if (!image_get(p->n, p->g, t->op.key, OVERLAY_NEWEST, &t->old)) {
 		t->result.text = bytes_str("a stored row is malformed");
 		return RESULT_INTERNAL;
 	}
@@ -96,9 +96,9 @@ static enum result evaluate(struct preparing *p, struct part *t)
 		t->result.time = t->old.time;
 		return RESULT_CONFLICT;
 	}
-	r = exec_effect(&t->op, &t->old, p->change.set, &t->effect, &t->result.text);
+	r = exec_effect(&t->op, &t->old, p->mutation.set, &t->effect, &t->result.text);
 	if (r == RESULT_OK && exec_grows(&t->effect, &t->old) &&
-	    collection_is_full(p->n, p->g, p->change.set, t->op.key))
+	    collection_is_full(p->n, p->g, p->mutation.set, t->op.key))
 		return RESULT_COLLECTION_FULL;
 	return r;
 }
@@ -107,34 +107,34 @@ static enum result evaluate(struct preparing *p, struct part *t)
 static bool is_too_large(const struct preparing *p, const struct part *t)
 {
 	return t->op.key.n + t->old.item.n + t->lock.n + 256 > ENTRY_BYTES_MAX ||
-	       change_worst(p->change.set, t->effect.image.n) > ENTRY_BYTES_MAX;
+	       mutation_bytes_max(p->mutation.set, t->effect.image.n) > ENTRY_BYTES_MAX;
 }
 
 /* A condition check consumes no capacity in indexes. */
 static void count_units(struct preparing *p, struct part *t)
 {
-	if (p->change.set->n == 0 || t->op.kind == MSG_OP_CHECK)
+	if (p->mutation.set->n == 0 || t->op.kind == MSG_OP_CHECK)
 		return;
-	change_units(p->change.set, t->old.found ? t->old.item : BYTES_NONE, t->effect.image, &t->units);
+	mutation_units(p->mutation.set, t->old.found ? t->old.item : BYTES_NONE, t->effect.image, &t->units);
 	t->result.indexes = buf_view(&t->units);
 }
 
 /* Have the partitions of global indexes anything left for it? */
 static enum result look_at_indexes(struct preparing *p, struct part *t)
 {
-	struct change c;
+	struct mutation c;
 	uint32_t index;
 
-	if (p->m.cap == 0 || p->change.set->n == p->change.set->locals || t->op.kind == MSG_OP_CHECK)
+	if (p->m.cap == 0 || p->mutation.set->n == p->mutation.set->locals || t->op.kind == MSG_OP_CHECK)
 		return RESULT_OK;
-	change_begin(&c, p->n, p->g);
-	change_item(&c, &(struct change_item){ .key = t->op.key,
-	                                       .old = t->old.found ? t->old.item : BYTES_NONE,
-	                                       .new = t->effect.image });
+	mutation_begin(&c, p->n, p->g);
+	mutation_item(&c, &(struct mutation_item){ .key = t->op.key,
+	                                           .old = t->old.found ? t->old.item : BYTES_NONE,
+	                                           .new = t->effect.image });
 	t->moves = c.part.moves;
 	c.part.moves = (struct buf){ 0 };
-	change_fini(&c);
-	index = index_stream_short(p->n, p->g, buf_view(&t->moves));
+	mutation_fini(&c);
+	index = index_stream_throttled(p->n, p->g, buf_view(&t->moves));
 	if (index == 0)
 		return RESULT_OK;
 	MSG_LIST_PUT(&t->units, index_units, (&(struct msg_index_units){ .index = index }), MSG_VERSION);
@@ -192,7 +192,7 @@ static bool read_parts(struct preparing *p)
 		struct part *t = &p->part[p->nparts];
 
 		if (p->nparts == ENTRY_OPS_MAX || !msg_get_op(raw, &t->op, MSG_VERSION) ||
-		    !exec_check_op(&t->op, p->change.set))
+		    !exec_check_op(&t->op, p->mutation.set))
 			return refuse(p, RESULT_INTERNAL, bytes_str(malformed));
 		p->elsewhere = t->op.key;
 		if (!group_in_range(p->g, t->op.key))
@@ -220,7 +220,7 @@ static void put_prepared(struct preparing *p, bool evaluated, struct buf *out)
 	                    &(struct msg_tx_prepared){ .result = (uint16_t)p->result,
 	                                               .text = p->text,
 	                                               .results = buf_view(&results),
-	                                               .group_bytes = exec_group_bytes(p->g, p->change.set) },
+	                                               .group_bytes = exec_group_bytes(p->g, p->mutation.set) },
 	                    MSG_VERSION);
 	buf_fini(&results);
 }
@@ -235,7 +235,7 @@ static void charge(const struct preparing *p)
 			caps_charge(p->n, p->g, CAPS_WRITE, p->m.cap,
 			            2 * capacity_write_halves(a->old_bytes > a->new_bytes ? a->old_bytes
 			                                                                  : a->new_bytes) +
-			                    caps_local_halves(p->change.set, a->indexes),
+			                    caps_local_halves(p->mutation.set, a->indexes),
 			            p->part[i].op.key);
 		if (p->result == RESULT_OK)
 			index_stream_pay(p->n, p->g, p->m.cap, buf_view(&p->part[i].moves), a->indexes);
@@ -245,10 +245,10 @@ static void charge(const struct preparing *p)
 /* Proposing may free the old images.  No result points into them, because no op was refused. */
 static enum result propose_locks(struct preparing *p)
 {
-	enum result v = change_propose(&p->change, p->m.timestamp, &p->depends);
+	enum result v = mutation_propose(&p->mutation, p->m.timestamp, &p->depends);
 
 	for (uint32_t i = 0; i < p->nparts; i++)
-		p->part[i].result.time = p->change.timestamp;
+		p->part[i].result.time = p->mutation.timestamp;
 	return v;
 }
 
@@ -259,11 +259,11 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 	bool good = read_parts(p), any;
 
 	if (p->result == RESULT_NO_GROUP) {
-		wait_refuse_key(p->n, p->g, p->elsewhere, conn, rid, MSG_tx_prepared);
+		reply_refuse_key(p->n, p->g, p->elsewhere, conn, rid, MSG_tx_prepared);
 		return;
 	}
 	if (good && !caps_allow(p->n, p->g, CAPS_WRITE, p->m.cap)) {
-		wait_refuse(p->n, p->g, conn, rid, MSG_tx_prepared, RESULT_THROTTLED, NULL);
+		reply_refuse(p->n, p->g, conn, rid, MSG_tx_prepared, RESULT_THROTTLED, NULL);
 		return;
 	}
 	/* Each op gets a result, up to the one with which the items are too large together. */
@@ -273,21 +273,23 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 		const struct part *t = &p->part[i];
 
 		if (t->lock.n > 0)
-			change_item(&p->change, &(struct change_item){ .key = t->op.key,
-			                                               .new = t->old.found ? t->old.item : ITEM_EMPTY,
-			                                               .lock = buf_view(&t->lock) });
+			mutation_item(&p->mutation,
+			              &(struct mutation_item){ .key = t->op.key,
+			                                       .new = t->old.found ? t->old.item : ITEM_EMPTY,
+			                                       .lock = buf_view(&t->lock) });
 	}
 	if (good && p->m.cap > 0)
 		charge(p);
-	any = change_any(&p->change);
+	any = mutation_any(&p->mutation);
 	if (any)
 		v = propose_locks(p);
 	put_prepared(p, good, &out);
 	metrics_add(&service_of(p->n)->metrics.tx_prepared, any && v == RESULT_OK);
 	if (v == RESULT_OK)
-		(any ? wait_written : wait_read)(p->n, p->g, p->depends, conn, rid, MSG_tx_prepared, buf_view(&out));
+		(any ? reply_when_chosen : reply_when_leased)(p->n, p->g, p->depends, conn, rid, MSG_tx_prepared,
+		                                              buf_view(&out));
 	else
-		wait_refuse(p->n, p->g, conn, rid, MSG_tx_prepared, v, NULL);
+		reply_refuse(p->n, p->g, conn, rid, MSG_tx_prepared, v, NULL);
 	buf_fini(&out);
 }
 
@@ -297,21 +299,21 @@ void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 
 	if (!SERVICE_GET(tx_prepare, body, &p.m) || p.m.txid.n != TX_LOCK_TXID_N || p.m.ledger_key.n == 0 ||
 	    p.m.ledger_key.n > TX_LOCK_LEDGER_KEY_MAX || p.m.timestamp > SERVICE_TIME_US_MAX) {
-		wait_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
+		reply_refuse(n, NULL, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, malformed);
 		return;
 	}
 	p.g = service_route(n, conn, rid, MSG_tx_prepared, p.m.group, p.m.table, p.m.schema);
 	if (p.g == NULL || !service_may_write(n, p.g, conn, rid, MSG_tx_prepared))
 		return;
 	if (lock_table_count(group_locks(p.g)) > LOCKS_MAX) {
-		wait_refuse(n, p.g, conn, rid, MSG_tx_prepared, RESULT_OVERLOADED, NULL);
+		reply_refuse(n, p.g, conn, rid, MSG_tx_prepared, RESULT_OVERLOADED, NULL);
 		return;
 	}
 	p.part = mem_new((ENTRY_OPS_MAX + 1) * sizeof *p.part);
-	change_begin(&p.change, n, p.g);
-	p.change.apart = true;
+	mutation_begin(&p.mutation, n, p.g);
+	p.mutation.apart = true;
 	run_prepare(&p, conn, rid);
-	change_fini(&p.change);
+	mutation_fini(&p.mutation);
 	for (uint32_t i = 0; i < p.nparts; i++) {
 		buf_fini(&p.part[i].old.row);
 		exec_effect_fini(&p.part[i].effect);

@@ -44,13 +44,13 @@ void tx_tick(struct node *n, struct group *g)
 			continue;
 		}
 		looked++;
-		ok = image_look(n, g, key, OVERLAY_NEWEST, &im);
+		ok = image_get(n, g, key, OVERLAY_NEWEST, &im);
 		if (ok && im.locked) {
 			lock_table_ask(group_locks(g), k, im.lock.txid, turn_now(n));
 			ask(n, &im.lock);
 			memcpy(last, im.lock.txid.p, sizeof last);
 		} else {
-			ok = ok && image_look(n, g, key, group_chosen(g), &im) && !im.locked;
+			ok = ok && image_get(n, g, key, group_chosen(g), &im) && !im.locked;
 			if (ok)
 				lock_table_free(group_locks(g), k);
 			else
@@ -78,16 +78,16 @@ static void give_up(struct node *n, struct group *g, struct bytes key, struct by
 {
 	struct item_step step = { .name = BYTES_LIT(LEDGER_STATE) };
 	struct buf state = { 0 }, row = { 0 };
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	buf_u8(&state, ITEM_S);
 	buf_lenbytes(&state, BYTES_LIT(LEDGER_CANCELLED));
 	if (item_edit(&row, item, &(struct item_edit){ &step, 1, buf_view(&state) }, 1) == ITEM_EDIT_OK) {
-		change_begin(&c, n, g);
-		change_item(&c, &(struct change_item){ .key = key, .old = item, .new = buf_view(&row) });
-		change_propose(&c, 0, &slot);
-		change_fini(&c);
+		mutation_begin(&c, n, g);
+		mutation_item(&c, &(struct mutation_item){ .key = key, .old = item, .new = buf_view(&row) });
+		mutation_propose(&c, 0, &slot);
+		mutation_fini(&c);
 	}
 	buf_fini(&state);
 	buf_fini(&row);
@@ -136,7 +136,7 @@ void tx_ask(struct node *n, struct bytes body)
 	g = split_successor(n, m.group, m.ledger_key);
 	if (g == NULL)
 		return;
-	if (image_look(n, g, m.ledger_key, OVERLAY_NEWEST, &im)) {
+	if (image_get(n, g, m.ledger_key, OVERLAY_NEWEST, &im)) {
 		state = fate(&im, m.txid);
 		pending = state == 0 && attribute_is(im.item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_PENDING));
 		if (pending && !im.locked && replica_room(n) == RESULT_OK)
@@ -159,7 +159,7 @@ static void told_group(struct node *n, struct group *g, const struct msg_tx_told
 	TAILQ_FOREACH(k, &group_locks(g)->asked, next)
 		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, m->txid.p, TX_LOCK_TXID_N) == 0)
 			ok = tx_finish_one(&f, (struct bytes){ k->key, k->n });
-	if (change_any(&f.change) && tx_finish_propose(&f) == RESULT_OK)
+	if (mutation_any(&f.mutation) && tx_finish_propose(&f) == RESULT_OK)
 		metrics_add(&service_of(n)->metrics.tx_recovered, 1);
 	tx_finishing_fini(&f);
 }

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-node/replica/rows/merge.h"
-#include "cmd/ddb-node/service/change.h"
+#include "cmd/ddb-node/replica/rows/row_iter.h"
+#include "cmd/ddb-node/service/mutation.h"
 #include "cmd/ddb-node/service/index/index_stream.h"
 #include "cmd/ddb-node/service/index/backfill.h"
 #include "cmd/ddb-node/store/system_row.h"

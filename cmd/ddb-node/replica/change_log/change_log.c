@@ -18,26 +18,26 @@
 
 #define TRIM_US 10000000u  /* how often old chapters are looked for */
 #define ENDED_US 1000000u  /* and so soon after a stream has ended: its table may be deleted */
-#define CHAPTERS 12        /* into which the time that is kept is divided, */
-#define CHAPTERS_OF_ALL 16 /* and the space that all histories may take */
+#define SEGMENTS 12        /* into which the time that is kept is divided, */
+#define SEGMENTS_OF_ALL 16 /* and the space that all histories may take */
 #define FIRST 4096         /* number of a group's first chapter; those that are copied come before it */
 #define FORMAT 1
 enum { SHORT = 1, COMING = 2 }; /* flags in the store */
 
-static struct chapter *last(const struct change_log *h)
+static struct change_log_segment *last(const struct change_log *h)
 {
 	return h->n > 0 ? &h->v[h->n - 1] : NULL;
 }
 
 /* Everything that has changed up to then is in the chapters. */
-static uint64_t reaches(const struct chapter *c)
+static uint64_t reaches(const struct change_log_segment *c)
 {
 	return c->ended > c->newest ? c->ended : c->newest;
 }
 
 /* --- in the store ------------------------------------------------------------------------------------------------- */
 
-static void put_chapter(const struct chapter *c, struct store_meta *m)
+static void put_segment(const struct change_log_segment *c, struct store_meta *m)
 {
 	struct buf b = { 0 };
 
@@ -53,7 +53,7 @@ static void put_chapter(const struct chapter *c, struct store_meta *m)
 	buf_fini(&b);
 }
 
-static bool get_chapter(const struct store_meta *m, struct chapter *c)
+static bool get_segment(const struct store_meta *m, struct change_log_segment *c)
 {
 	struct cur in = cur_of((struct bytes){ m->config, m->config_bytes });
 	uint8_t flags;
@@ -72,21 +72,21 @@ static bool get_chapter(const struct store_meta *m, struct chapter *c)
 }
 
 /* Give the store what it shall know of the chapter, and rows, which may be none. */
-static void write(struct node *n, const struct group *g, const struct chapter *c, struct store_batch *b)
+static void write(struct node *n, const struct group *g, const struct change_log_segment *c, struct store_batch *b)
 {
 	b->group = change_log_id(g->id, c->number);
 	b->meta.applied = g->submitted.slot > 0 ? g->submitted.slot : 1;
 	b->meta.clock = reaches(c);
-	put_chapter(c, &b->meta);
+	put_segment(c, &b->meta);
 	n->store.ops->apply(n->store.ctx, b);
 }
 
-void change_log_note(struct node *n, const struct group *g, const struct chapter *c)
+void change_log_save(struct node *n, const struct group *g, const struct change_log_segment *c)
 {
 	write(n, g, c, mem_new(sizeof(struct store_batch)));
 }
 
-void change_log_write(struct node *n, const struct group *g, struct chapter *c, struct change_log_rows *rows)
+void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c, struct change_log_rows *rows)
 {
 	struct store_batch *b = mem_new(sizeof *b);
 
@@ -104,27 +104,27 @@ void change_log_write(struct node *n, const struct group *g, struct chapter *c, 
 	}
 	c->newest = rows->newest;
 	c->bytes += b->memory.n;
-	n->history_bytes += b->memory.n;
+	n->change_log_bytes += b->memory.n;
 	write(n, g, c, b);
 	rows->memory = (struct buf){ 0 };
 	rows->n = 0;
 }
 
-bool change_log_is_full(const struct node *n, const struct chapter *c, uint64_t time)
+bool change_log_is_full(const struct node *n, const struct change_log_segment *c, uint64_t time)
 {
 	return c->bytes > 0 &&
-	       (time > c->begin + n->opt.stream_us / CHAPTERS || c->bytes >= n->opt.stream_bytes / CHAPTERS_OF_ALL);
+	       (time > c->begin + n->opt.stream_us / SEGMENTS || c->bytes >= n->opt.stream_bytes / SEGMENTS_OF_ALL);
 }
 
 /* --- chapters ----------------------------------------------------------------------------------------------------- */
 
 static void drop_first(struct node *n, struct group *g, size_t count)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	change_log_copy_stop(n, g); /* it would have to fit to what goes */
 	for (size_t i = 0; i < count; i++) {
-		n->history_bytes -= h->v[i].bytes;
+		n->change_log_bytes -= h->v[i].bytes;
 		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
 	}
 	h->n -= count;
@@ -133,41 +133,41 @@ static void drop_first(struct node *n, struct group *g, size_t count)
 }
 
 /* All changes behind `begin` will be in the new chapter, or in later ones. */
-static struct chapter *open_chapter(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
+static struct change_log_segment *open_segment(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	if (h->next < FIRST)
 		h->next = FIRST;
 	assert(h->next <= CHANGE_LOG_CHAPTER_MAX);
 	MEM_PUSH(h->v, h->n,
-	         (struct chapter){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
-	change_log_note(n, g, last(h));
+	         (struct change_log_segment){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
+	change_log_save(n, g, last(h));
 	return last(h);
 }
 
 static void end_stream(struct node *n, struct group *g, uint64_t time)
 {
-	struct chapter *c = last(&g->history);
+	struct change_log_segment *c = last(&g->change_log);
 
 	if (c == NULL || c->ended != 0)
 		return;
 	c->ended = time;
-	change_log_note(n, g, c);
+	change_log_save(n, g, c);
 }
 
 void change_log_found(struct node *n, struct group *g, uint64_t id, const struct store_meta *m)
 {
-	struct change_log *h = &g->history;
-	struct chapter c = { .number = change_log_id_segment(id) };
+	struct change_log *h = &g->change_log;
+	struct change_log_segment c = { .number = change_log_id_segment(id) };
 	size_t at = h->n;
 
 	if (!m->damaged && m->applied == 0) { /* a power cut has left only its name */
 		n->store.ops->drop(n->store.ctx, id);
 		return;
 	}
-	if (m->damaged || !get_chapter(m, &c))
-		c = (struct chapter){ .number = c.number, .damaged = true };
+	if (m->damaged || !get_segment(m, &c))
+		c = (struct change_log_segment){ .number = c.number, .damaged = true };
 	while (at > 0 && h->v[at - 1].number > c.number)
 		at--;
 	h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
@@ -176,7 +176,7 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 	h->n++;
 	if (c.number >= h->next)
 		h->next = c.number + 1;
-	n->history_bytes += c.bytes;
+	n->change_log_bytes += c.bytes;
 }
 
 /*
@@ -185,7 +185,7 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
  */
 static void drop_broken(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	for (size_t i = h->n; i > 0; i--)
 		if (h->v[i - 1].damaged || h->v[i - 1].coming) {
@@ -221,18 +221,18 @@ static void know(struct change_log *h, const struct heard *heard)
 	h->latest = heard->stream;
 }
 
-bool change_log_is_settled(struct node *n, struct group *g)
+bool change_log_is_ready(struct node *n, struct group *g)
 {
 	if (!g->ready || g->rowless || g->install.complete)
 		return false;
-	change_log_settle(n, g);
+	change_log_load(n, g);
 	return true;
 }
 
-void change_log_settle(struct node *n, struct group *g)
+void change_log_load(struct node *n, struct group *g)
 {
 	struct system_key key = system_row_indexes();
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 	struct heard heard = { 0 };
 	struct image im = { 0 };
 
@@ -240,7 +240,7 @@ void change_log_settle(struct node *n, struct group *g)
 		return;
 	h->known = true;
 	drop_broken(n, g);
-	if (image_look(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
+	if (image_get(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
 		heard = hear(im.item);
 	buf_fini(&im.row);
 	if (h->n > 0 && reaches(last(h)) > g->submitted.clock) {
@@ -248,7 +248,7 @@ void change_log_settle(struct node *n, struct group *g)
 		heard.on = last(h)->ended == 0;
 		heard.stream = last(h)->stream;
 	}
-	n->history_short = true; /* perhaps */
+	n->change_log_short = true; /* perhaps */
 	know(h, &heard);
 	h->reached = h->n > 0 ? reaches(last(h)) : 0;
 	if (h->n > 0 && h->on != last(h)->stream)
@@ -261,85 +261,85 @@ void change_log_settle(struct node *n, struct group *g)
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
 		if (g->deleted_clock > h->reached)
 			h->reached = g->deleted_clock;
-		open_chapter(n, g, h->latest, h->reached)->is_short = true;
+		open_segment(n, g, h->latest, h->reached)->is_short = true;
 		last(h)->ended = h->on == 0 ? h->reached : 0;
-		change_log_note(n, g, last(h));
+		change_log_save(n, g, last(h));
 	} else if (h->on != 0 && last(h)->ended != 0) {
-		open_chapter(n, g, h->on, g->submitted.clock);
+		open_segment(n, g, h->on, g->submitted.clock);
 	}
 }
 
 void change_log_begin(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 	bool none = h->n == 0;
 
 	h->known = false;
-	change_log_settle(n, g);
+	change_log_load(n, g);
 	if (!none || h->n == 0)
 		return;
 	last(h)->is_short = false;
-	change_log_note(n, g, last(h));
+	change_log_save(n, g, last(h));
 }
 
-bool change_log_hear(struct group *g, struct bytes definition, uint64_t time)
+bool change_log_define(struct group *g, struct bytes definition, uint64_t time)
 {
 	struct heard heard = hear(definition);
-	struct change_log *h = &g->history;
-	bool turns = (heard.on ? heard.stream : 0) != h->on;
+	struct change_log *h = &g->change_log;
+	bool switches = (heard.on ? heard.stream : 0) != h->on;
 
 	know(h, &heard); /* a stream may have ended before the group heard of its beginning */
-	if (turns)
-		h->turned = time;
-	return turns;
+	if (switches)
+		h->switched = time;
+	return switches;
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
 void change_log_submit(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
-	struct chapter *c = last(h);
+	struct change_log *h = &g->change_log;
+	struct change_log_segment *c = last(h);
 
 	if (h->rows.n > 0) {
 		assert(c != NULL && c->ended == 0);
 		if (change_log_is_full(n, c, h->rows.newest))
-			c = open_chapter(n, g, c->stream, c->newest);
+			c = open_segment(n, g, c->stream, c->newest);
 		change_log_write(n, g, c, &h->rows);
 	}
-	if (h->turned == 0)
+	if (h->switched == 0)
 		return;
-	end_stream(n, g, h->turned);
+	end_stream(n, g, h->switched);
 	if (h->on != 0)
-		open_chapter(n, g, h->on, h->turned);
-	else if (n->history_at > n->now + ENDED_US)
-		n->history_at = n->now + ENDED_US;
-	h->turned = 0;
+		open_segment(n, g, h->on, h->switched);
+	else if (n->change_log_trim_at > n->now + ENDED_US)
+		n->change_log_trim_at = n->now + ENDED_US;
+	h->switched = 0;
 }
 
 /* --- forgetting --------------------------------------------------------------------------------------------------- */
 
 void change_log_forget(struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	change_log_rows_clear(&h->rows);
-	h->turned = 0;
+	h->switched = 0;
 	h->known = false;
 }
 
 void change_log_drop(struct node *n, struct group *g)
 {
-	drop_first(n, g, g->history.n);
+	drop_first(n, g, g->change_log.n);
 	change_log_forget(g);
 }
 
 void change_log_fini(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	for (size_t i = 0; i < h->n; i++)
-		n->history_bytes -= h->v[i].bytes;
+		n->change_log_bytes -= h->v[i].bytes;
 	change_log_copy_fini(n, g);
 	buf_fini(&h->rows.memory);
 	buf_fini(&h->row);
@@ -350,16 +350,16 @@ void change_log_fini(struct node *n, struct group *g)
 /* The first chapter goes.  If it is the one that is being written, another one takes its place. */
 static void trim(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	if (h->n == 1 && h->v[0].ended == 0)
-		open_chapter(n, g, h->v[0].stream, h->v[0].newest);
+		open_segment(n, g, h->v[0].stream, h->v[0].newest);
 	drop_first(n, g, 1);
 }
 
 static void trim_old(struct node *n, struct group *g, uint64_t time)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	while (h->n > 0 && reaches(&h->v[0]) < time && (h->n > 1 || h->v[0].ended != 0 || h->v[0].bytes > 0))
 		trim(n, g);
@@ -371,9 +371,9 @@ static struct group *oldest(struct node *n)
 	struct group *old = NULL;
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->history.n > 0 && change_log_is_settled(n, g) &&
-		    (g->history.n > 1 || g->history.v[0].bytes > 0) &&
-		    (old == NULL || g->history.v[0].begin < old->history.v[0].begin))
+		if (g->change_log.n > 0 && change_log_is_ready(n, g) &&
+		    (g->change_log.n > 1 || g->change_log.v[0].bytes > 0) &&
+		    (old == NULL || g->change_log.v[0].begin < old->change_log.v[0].begin))
 			old = g;
 	return old;
 }
@@ -383,24 +383,25 @@ void change_log_tick(struct node *n)
 	uint64_t wall = turn_wall_us(n), time = wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
 	struct group *g;
 
-	if (n->now < n->history_at)
+	if (n->now < n->change_log_trim_at)
 		return;
-	n->history_at = n->now + (n->opt.stream_us / CHAPTERS < TRIM_US ? n->opt.stream_us / CHAPTERS : TRIM_US);
+	n->change_log_trim_at = n->now +
+	                        (n->opt.stream_us / SEGMENTS < TRIM_US ? n->opt.stream_us / SEGMENTS : TRIM_US);
 	for (g = n->groups; g != NULL; g = g->hh.next)
-		if ((g->history.n > 0 || g->meta.applied > 0) && change_log_is_settled(n, g)) {
+		if ((g->change_log.n > 0 || g->meta.applied > 0) && change_log_is_ready(n, g)) {
 			trim_old(n, g, time);
-			if (g->history.latest != 0 && g->history.on == 0)
+			if (g->change_log.latest != 0 && g->change_log.on == 0)
 				drop_items(n, g);
 		}
-	while (n->history_bytes > n->opt.stream_bytes && (g = oldest(n)) != NULL) {
-		metrics_add(&n->metrics.history_cut, g->history.v[0].bytes);
+	while (n->change_log_bytes > n->opt.stream_bytes && (g = oldest(n)) != NULL) {
+		metrics_add(&n->metrics.change_log_cut, g->change_log.v[0].bytes);
 		trim(n, g);
 	}
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-bool change_log_read_segment(struct node *n, const struct group *g, const struct chapter *c,
+bool change_log_read_segment(struct node *n, const struct group *g, const struct change_log_segment *c,
                              const struct change_log_query *q, uint32_t *count, struct change_log_page *out)
 {
 	struct system_key from = change_log_key(out->next_time, out->next_n);
@@ -430,11 +431,11 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out)
 {
-	struct change_log *h = &g->history;
-	const struct chapter *c = NULL;
+	struct change_log *h = &g->change_log;
+	const struct change_log_segment *c = NULL;
 	uint32_t count = 0;
 
-	if (!change_log_is_settled(n, g) || q->stream > h->latest)
+	if (!change_log_is_ready(n, g) || q->stream > h->latest)
 		return false;
 	*out = (struct change_log_page){ .next_time = q->after_time, .next_n = q->after_n, .oldest = g->meta.clock };
 	for (size_t i = 0; i < h->n && !out->more; i++) {

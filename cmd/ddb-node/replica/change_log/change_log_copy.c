@@ -10,18 +10,18 @@
 #include "replica/replica_impl.h"
 #include "store/change_log_id.h"
 
-#define CHAPTERS_MAX 256u    /* of one copy; others have some 30 */
+#define SEGMENTS_MAX 256u    /* of one copy; others have some 30 */
 #define PATIENCE_US 3000000u /* then another member is asked */
 
 struct change_log_copy {
-	struct chapter *v; /* what has come, the oldest first */
+	struct change_log_segment *v; /* what has come, the oldest first */
 	size_t n;
-	uint32_t fruitless;  /* members that had nothing, one after the other */
-	uint32_t turn, from; /* which member is asked */
-	uint64_t before;     /* where our own history begins */
-	uint64_t chapter;    /* the next change is in one that begins then or later, */
-	uint64_t time;       /* and behind that position */
-	uint16_t place;
+	uint32_t fruitless;    /* members that had nothing, one after the other */
+	uint32_t member, from; /* which member is asked */
+	uint64_t before;       /* where our own history begins */
+	uint64_t segment;      /* the next change is in one that begins then or later, */
+	uint64_t time;         /* and behind that position */
+	uint16_t ordinal;
 	bool whole;       /* the last chapter is */
 	bool ended;       /* that was the last one */
 	unsigned writing; /* batches that the store has not applied yet */
@@ -31,7 +31,7 @@ struct change_log_copy {
 static void drop(struct node *n, const struct group *g, struct change_log_copy *c)
 {
 	for (size_t i = 0; i < c->n; i++) {
-		n->history_bytes -= c->v[i].bytes;
+		n->change_log_bytes -= c->v[i].bytes;
 		n->store.ops->drop(n->store.ctx, change_log_id(g->id, c->v[i].number));
 	}
 	c->n = 0;
@@ -40,37 +40,37 @@ static void drop(struct node *n, const struct group *g, struct change_log_copy *
 
 static void begin(const struct group *g, struct change_log_copy *c)
 {
-	c->before = g->history.v[0].begin;
-	c->chapter = c->time = c->asked = 0;
-	c->place = 0;
+	c->before = g->change_log.v[0].begin;
+	c->segment = c->time = c->asked = 0;
+	c->ordinal = 0;
 	c->whole = c->ended = false;
 }
 
 void change_log_copy_stop(struct node *n, struct group *g)
 {
-	if (g->history.copy != NULL)
-		drop(n, g, g->history.copy);
+	if (g->change_log.copy != NULL)
+		drop(n, g, g->change_log.copy);
 	change_log_copy_fini(n, g);
 }
 
 void change_log_copy_fini(struct node *n, struct group *g)
 {
-	struct change_log_copy *c = g->history.copy;
+	struct change_log_copy *c = g->change_log.copy;
 
 	for (size_t i = 0; c != NULL && i < c->n; i++)
-		n->history_bytes -= c->v[i].bytes;
+		n->change_log_bytes -= c->v[i].bytes;
 	if (c != NULL)
 		free(c->v);
 	free(c);
-	g->history.copy = NULL;
+	g->change_log.copy = NULL;
 }
 
-void change_log_copied(struct group *g, uint32_t chapter)
+void change_log_copy_applied(struct group *g, uint32_t segment)
 {
-	struct change_log_copy *c = g->history.copy;
+	struct change_log_copy *c = g->change_log.copy;
 
 	for (size_t i = 0; c != NULL && i < c->n; i++)
-		c->writing -= c->v[i].number == chapter;
+		c->writing -= c->v[i].number == segment;
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
@@ -85,17 +85,17 @@ static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 	if (c->asked > 0 || (c->n > 0 && !px_is_member(members, c->from))) {
 		drop(n, g, c);
 		begin(g, c);
-		c->turn++;
+		c->member++;
 	}
-	if (members->n > 0 && members->m[c->turn % members->n].replica == n->self)
-		c->turn++;
+	if (members->n > 0 && members->m[c->member % members->n].replica == n->self)
+		c->member++;
 	c->asked = n->now;
 	if (members->n == 0)
 		return;
 	if (c->n == 0) /* others divide their history otherwise */
-		c->from = members->m[c->turn % members->n].replica;
+		c->from = members->m[c->member % members->n].replica;
 	msg_put_history_want(
-		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->chapter, c->time, c->place },
+		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->segment, c->time, c->ordinal },
 		MSG_VERSION);
 	turn_send(n, c->from, MSG_history_want, buf_view(&b), 0);
 	buf_fini(&b);
@@ -103,8 +103,8 @@ static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 
 static void have_all(struct node *n, struct group *g)
 {
-	g->history.v[0].is_short = false;
-	change_log_note(n, g, &g->history.v[0]);
+	g->change_log.v[0].is_short = false;
+	change_log_save(n, g, &g->change_log.v[0]);
 	change_log_copy_stop(n, g);
 }
 
@@ -114,9 +114,9 @@ static void have_all(struct node *n, struct group *g)
  */
 static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
-	c->turn++;
+	c->member++;
 	if (c->n == 0) {
 		c->fruitless++;
 		begin(g, c);
@@ -125,7 +125,7 @@ static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 	c->v[0].is_short = true; /* a third member may have even more */
 	for (size_t i = c->n; i > 0; i--) {
 		c->v[i - 1].coming = false;
-		change_log_note(n, g, &c->v[i - 1]);
+		change_log_save(n, g, &c->v[i - 1]);
 	}
 	h->v = mem_resize(h->v, (h->n + c->n) * sizeof *h->v);
 	memmove(h->v + c->n, h->v, h->n * sizeof *h->v);
@@ -139,7 +139,7 @@ static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 
 static void go_on(struct node *n, struct group *g)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 
 	if (h->copy == NULL) {
 		h->copy = mem_new(sizeof *h->copy);
@@ -149,7 +149,7 @@ static void go_on(struct node *n, struct group *g)
 		return;
 	if (h->copy->ended)
 		finish(n, g, h->copy);
-	if (h->copy->fruitless + 1 >= g->config.n || h->v[0].number <= CHAPTERS_MAX)
+	if (h->copy->fruitless + 1 >= g->config.n || h->v[0].number <= SEGMENTS_MAX)
 		have_all(n, g);
 	else
 		ask(n, g, h->copy);
@@ -157,12 +157,12 @@ static void go_on(struct node *n, struct group *g)
 
 void change_log_copy_tick(struct node *n)
 {
-	if (!n->history_short)
+	if (!n->change_log_short)
 		return;
-	n->history_short = false;
+	n->change_log_short = false;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->history.n > 0 && g->history.v[0].is_short && change_log_is_settled(n, g)) {
-			n->history_short = true;
+		if (g->change_log.n > 0 && g->change_log.v[0].is_short && change_log_is_ready(n, g)) {
+			n->change_log_short = true;
 			go_on(n, g);
 		}
 }
@@ -185,22 +185,22 @@ static void answer(struct node *n, const struct msg_history_want *m, struct msg_
 	buf_fini(&b);
 }
 
-void change_log_want(struct node *n, struct bytes body)
+void change_log_copy_on_want(struct node *n, struct bytes body)
 {
 	struct change_log_page page = { 0 };
 	struct msg_history_want m;
-	const struct chapter *c;
+	const struct change_log_segment *c;
 	struct group *g;
 	uint32_t count = 0;
 
 	if (!msg_get_history_want(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = turn_find(n, m.group);
-	if (g == NULL || !change_log_is_settled(n, g) || g->meta.clock < m.before)
+	if (g == NULL || !change_log_is_ready(n, g) || g->meta.clock < m.before)
 		return; /* it asks again */
-	for (c = g->history.v; c < g->history.v + g->history.n && c->begin < m.chapter;)
+	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
 		c++;
-	if (c == g->history.v + g->history.n || c->begin >= m.before) {
+	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
 		answer(n, &m, &(struct msg_history_part){ .nothing = 1 });
 		return;
 	}
@@ -223,26 +223,26 @@ void change_log_want(struct node *n, struct bytes body)
  * The member reads the next of its chapters.  If it has dropped the one before meanwhile, what we have of that is of no
  * use.
  */
-static void next_chapter(struct node *n, const struct group *g, struct change_log_copy *c,
+static void next_segment(struct node *n, const struct group *g, struct change_log_copy *c,
                          const struct msg_history_part *m)
 {
 	if (c->n > 0 && !c->whole)
 		drop(n, g, c);
 	c->v = mem_resize(c->v, (c->n + 1) * sizeof *c->v);
-	c->v[c->n] = (struct chapter){ .number = g->history.v[0].number - CHAPTERS_MAX + (uint32_t)c->n,
-		                       .stream = m->stream,
-		                       .begin = m->begin,
-		                       .newest = m->begin,
-		                       .coming = true };
+	c->v[c->n] = (struct change_log_segment){ .number = g->change_log.v[0].number - SEGMENTS_MAX + (uint32_t)c->n,
+		                                  .stream = m->stream,
+		                                  .begin = m->begin,
+		                                  .newest = m->begin,
+		                                  .coming = true };
 	c->n++;
-	c->chapter = m->begin;
+	c->segment = m->begin;
 	c->whole = false;
 }
 
 /* False: what follows is our own history. */
 static bool take(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
 {
-	struct chapter *to = &c->v[c->n - 1];
+	struct change_log_segment *to = &c->v[c->n - 1];
 	struct change_log_rows rows = { 0 };
 	struct bytes rest = m->changes, part;
 	struct msg_change change;
@@ -254,20 +254,20 @@ static bool take(struct node *n, struct group *g, struct change_log_copy *c, con
 			break;
 		change_log_rows_add(&rows, &change);
 		c->time = change.time;
-		c->place = change.n;
+		c->ordinal = change.n;
 	}
 	if (m->ended > 0 && m->ended <= c->before)
 		to->ended = m->ended;
 	if (rows.n > 0)
 		change_log_write(n, g, to, &rows);
 	else
-		change_log_note(n, g, to);
+		change_log_save(n, g, to);
 	c->writing++;
 	free(rows.v);
 	return older;
 }
 
-void change_log_part(struct node *n, struct bytes body)
+void change_log_copy_on_part(struct node *n, struct bytes body)
 {
 	struct msg_history_part m;
 	struct change_log_copy *c;
@@ -276,21 +276,21 @@ void change_log_part(struct node *n, struct bytes body)
 	if (!msg_get_history_part(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = turn_find(n, m.group);
-	c = g != NULL ? g->history.copy : NULL;
-	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->chapter != m.chapter ||
-	    c->time != m.after_time || c->place != m.after_n || !change_log_is_settled(n, g))
+	c = g != NULL ? g->change_log.copy : NULL;
+	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->segment != m.chapter ||
+	    c->time != m.after_time || c->ordinal != m.after_n || !change_log_is_ready(n, g))
 		return; /* it has come before, or too late */
 	c->asked = 0;
 	if (m.nothing && !c->whole)
 		drop(n, g, c); /* the member has lost the chapter that we have a part of */
-	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->chapter))
-		next_chapter(n, g, c, &m);
-	if (m.nothing || c->n == CHAPTERS_MAX || !take(n, g, c, &m)) {
+	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->segment))
+		next_segment(n, g, c, &m);
+	if (m.nothing || c->n == SEGMENTS_MAX || !take(n, g, c, &m)) {
 		c->ended = true;
 	} else if (m.whole) {
 		c->whole = true;
-		c->chapter++;
+		c->segment++;
 		c->time = 0;
-		c->place = 0;
+		c->ordinal = 0;
 	}
 }

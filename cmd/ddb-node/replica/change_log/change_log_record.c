@@ -6,20 +6,20 @@
 
 #define KEY_KIND 'h'
 
-struct system_key change_log_key(uint64_t time, uint16_t place)
+struct system_key change_log_key(uint64_t time, uint16_t ordinal)
 {
 	struct system_key k = { { 0, KEY_KIND }, 12 };
 
 	store_be64(k.p + 2, time);
-	k.p[10] = (uint8_t)(place >> 8);
-	k.p[11] = (uint8_t)place;
+	k.p[10] = (uint8_t)(ordinal >> 8);
+	k.p[11] = (uint8_t)ordinal;
 	return k;
 }
 
-void change_log_position(struct bytes key, uint64_t *time, uint16_t *place)
+void change_log_position(struct bytes key, uint64_t *time, uint16_t *ordinal)
 {
 	*time = load_be64(key.p + 2);
-	*place = (uint16_t)(key.p[10] << 8 | key.p[11]);
+	*ordinal = (uint16_t)(key.p[10] << 8 | key.p[11]);
 }
 
 void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m)
@@ -56,10 +56,10 @@ void change_log_rows_clear(struct change_log_rows *r)
 static struct store_was record(struct node *n, struct group *g, const struct change_log_entry *at,
                                const struct entry_row *row)
 {
-	struct change_log *h = &g->history;
+	struct change_log *h = &g->change_log;
 	struct image im = { .row = h->row };
 	struct msg_change m = { .time = at->e->timestamp,
-		                .n = at->place,
+		                .n = at->ordinal,
 		                .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0 };
 	struct store_was was = { .known = image_before(n, g, row->key, at->slot, &im) };
 
@@ -77,22 +77,22 @@ static struct store_was record(struct node *n, struct group *g, const struct cha
 	return was;
 }
 
-struct change_log_entry change_log_take(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+struct change_log_entry change_log_record_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
-	change_log_settle(n, g);
-	return (struct change_log_entry){ .slot = slot, .e = e, .had = e->timestamp <= g->history.reached };
+	change_log_load(n, g);
+	return (struct change_log_entry){ .slot = slot, .e = e, .had = e->timestamp <= g->change_log.reached };
 }
 
-struct store_was change_log_take_row(struct node *n, struct group *g, struct change_log_entry *h,
-                                     const struct entry_row *row)
+struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,
+                                       const struct entry_row *row)
 {
 	uint64_t of;
 
 	if (h->had)
 		return (struct store_was){ 0 };
 	if (system_row_kind(row->key, &of) == SYSTEM_ROW_INDEXES)
-		h->turns |= change_log_hear(g, row->image, h->e->timestamp);
-	else if (g->history.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->place > 0 &&
+		h->switches |= change_log_define(g, row->image, h->e->timestamp);
+	else if (g->change_log.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->ordinal > 0 &&
 	         row->lock.n == 0)
 		return record(n, g, h, row);
 	return (struct store_was){ 0 };

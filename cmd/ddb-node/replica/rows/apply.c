@@ -15,7 +15,7 @@
 #define CACHE_BYTES_MAX (16u << 20)     /* of entries that a group keeps in memory for replicas that lag */
 #define CACHE_ALL_BYTES_MAX (64u << 20) /* of all groups: when a node is down, most groups have a replica that lags */
 
-struct place { /* offsets of a row in the batch's memory, which moves while it grows */
+struct row_ref { /* offsets of a row in the batch's memory, which moves while it grows */
 	size_t key, key_n, row, row_n;
 	uint64_t slot;
 	struct store_was was;
@@ -27,7 +27,7 @@ struct place { /* offsets of a row in the batch's memory, which moves while it g
  */
 struct batch {
 	struct store_batch *b;
-	struct place *place;
+	struct row_ref *refs;
 	size_t n, cap;
 	uint64_t before;  /* the slot before its first one */
 	uint64_t since;   /* when its first slot was chosen */
@@ -40,14 +40,14 @@ struct batch {
 static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const struct entry_row *row,
                     struct store_was was)
 {
-	struct place *p;
+	struct row_ref *p;
 
 	if (t->n == t->cap) {
 		t->cap = t->cap > 0 ? 2 * t->cap : 64;
-		t->place = mem_resize(t->place, t->cap * sizeof *t->place);
+		t->refs = mem_resize(t->refs, t->cap * sizeof *t->refs);
 	}
-	p = &t->place[t->n++];
-	*p = (struct place){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
+	p = &t->refs[t->n++];
+	*p = (struct row_ref){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
 	buf_bytes(&t->b->memory, row->key);
 	p->row = t->b->memory.n;
 	if (!(row->flags & ENTRY_ROW_DELETE)) {
@@ -64,7 +64,7 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 /* By key, the newest slot first. */
 static int order(const void *pa, const void *pb, void *arg)
 {
-	const struct place *a = pa, *b = pb;
+	const struct row_ref *a = pa, *b = pb;
 	const uint8_t *memory = arg;
 	int c = bytes_cmp((struct bytes){ memory + a->key, a->key_n }, (struct bytes){ memory + b->key, b->key_n });
 
@@ -78,9 +78,9 @@ static void finish_rows(struct batch *t)
 	size_t n = 0;
 
 	if (t->n > 0)
-		qsort_r(t->place, t->n, sizeof *t->place, order, (void *)m);
+		qsort_r(t->refs, t->n, sizeof *t->refs, order, (void *)m);
 	for (size_t i = 0; i < t->n; i++) {
-		const struct place *p = &t->place[i];
+		const struct row_ref *p = &t->refs[i];
 		struct bytes key = { m + p->key, p->key_n };
 
 		if (n > 0 && bytes_eq(rows[n - 1].key, key))
@@ -96,7 +96,7 @@ static void finish_rows(struct batch *t)
 /* Histories have old images, too, which may be much larger than what replaces them. */
 static size_t bytes_of(const struct group *g, const struct batch *t)
 {
-	return t->b->memory.n + g->history.rows.memory.n;
+	return t->b->memory.n + g->change_log.rows.memory.n;
 }
 
 /* The rows that say where the keys are now, and, in both groups, where they were. */
@@ -122,16 +122,16 @@ static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t
 
 static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
-	struct change_log_entry h = change_log_take(n, g, slot, e);
+	struct change_log_entry h = change_log_record_entry(n, g, slot, e);
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
 	while (entry_row_next(&rest, &row)) {
-		struct store_was was = change_log_take_row(n, g, &h, &row);
+		struct store_was was = change_log_record_row(n, g, &h, &row);
 
 		add_row(t, slot, e, &row, was);
 	}
-	t->ends = h.turns;
+	t->ends = h.switches;
 }
 
 static void fill(struct node *n, struct group *g, struct batch *t, uint64_t last)
@@ -285,14 +285,14 @@ void apply_run(struct node *n, struct group *g)
 	finish_meta(g, &t->b->meta);
 	finish_split(t);
 	t->b->urgent = split_is_near(g);
-	g->parting = t->low_n > 0;
-	g->parting_to = t->b->child;
+	g->applying_split = t->low_n > 0;
+	g->applying_child = t->b->child;
 	g->applying = true;
-	g->barrier = t->barrier;
+	g->applying_barrier = t->barrier;
 	g->applying_since = t->since;
 	change_log_submit(n, g); /* first: the store must have it before the entries */
 	n->store.ops->apply(n->store.ctx, t->b);
-	free(t->place);
+	free(t->refs);
 	free(t);
 }
 
@@ -302,7 +302,7 @@ void apply_forget(struct group *g)
 		return;
 	buf_fini(&g->batch->b->memory);
 	free(g->batch->b);
-	free(g->batch->place);
+	free(g->batch->refs);
 	free(g->batch);
 	g->batch = NULL;
 	change_log_forget(g);
@@ -320,10 +320,10 @@ void apply_done(struct node *n, struct group *g, const struct store_meta *meta)
 	if (lagging <= forget && g->log.cached < CACHE_BYTES_MAX && n->cached < CACHE_ALL_BYTES_MAX)
 		forget = lagging - 1;
 	glog_forget(&g->log, forget);
-	if (g->parting)
-		split_applied(n, g, g->parting_to);
-	g->parting = false;
-	if (g->barrier != 0 && g->barrier == meta->applied)
-		barrier_take(n, g, g->barrier);
+	if (g->applying_split)
+		split_applied(n, g, g->applying_child);
+	g->applying_split = false;
+	if (g->applying_barrier != 0 && g->applying_barrier == meta->applied)
+		barrier_take(n, g, g->applying_barrier);
 	turn_changed(n, g);
 }

@@ -53,7 +53,7 @@ static bool look(struct node *n, struct group *g, struct bytes key, uint64_t upt
 }
 
 /* The overlay and the store may still have keys that the group has lost by a split. */
-bool image_look(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
+bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
 {
 	if (system_row_is(key) || group_in_range(g, key))
 		return look(n, g, key, upto, im);

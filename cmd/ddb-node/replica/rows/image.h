@@ -19,7 +19,7 @@ struct image {
 };
 
 /* The image of key as of slot `upto`.  False if the store holds something it should not. */
-bool image_look(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im);
+bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im);
 /*
  * The same as it was before the entry at `slot`, which is not applied yet.  A split behind it may have given the key to
  * another group.

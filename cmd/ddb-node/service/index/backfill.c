@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "service/change.h"
 #include "service/index/index_stream.h"
+#include "service/mutation.h"
 #include "service/tx_impl.h"
 #include "store/system_row.h"
 
@@ -22,7 +22,7 @@ static bool look(struct node *n, struct group *g, uint32_t index, uint64_t upto,
 	struct cur c;
 
 	*p = (struct progress){ .begun = false };
-	if (!image_look(n, g, system_row_view(&key), upto, &p->im))
+	if (!image_get(n, g, system_row_view(&key), upto, &p->im))
 		return false;
 	if (!p->im.found)
 		return true;
@@ -34,14 +34,14 @@ static bool look(struct node *n, struct group *g, uint32_t index, uint64_t upto,
 	return cur_done(&c);
 }
 
-static void note(struct change *c, uint32_t index, struct bytes last, bool done)
+static void note(struct mutation *c, uint32_t index, struct bytes last, bool done)
 {
 	struct system_key key = system_row_backfill(index);
 	struct buf row = { 0 };
 
 	buf_lenbytes(&row, last);
 	buf_u8(&row, done);
-	change_row(c, system_row_view(&key), buf_view(&row));
+	mutation_row(c, system_row_view(&key), buf_view(&row));
 	buf_fini(&row);
 }
 
@@ -53,38 +53,38 @@ static bool is_wanted(const struct index_set *set, uint64_t id)
 }
 
 /* Delete the progress rows of indexes that are not being backfilled. */
-static void clean(struct node *n, struct group *g, struct change *c)
+static void clean(struct node *n, struct group *g, struct mutation *c)
 {
 	struct system_key from = system_row_backfill(0), to = system_row_backfill(BACKFILL_IDS_MAX);
-	struct merge m;
+	struct row_iter m;
 	uint64_t id;
 
-	merge_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
-	while (merge_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
+	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
+	while (row_iter_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
 		if (system_row_kind(m.key, &id) == SYSTEM_ROW_BACKFILL && !is_wanted(c->set, id))
-			change_row(c, m.key, BYTES_NONE);
-	merge_close(&m);
+			mutation_row(c, m.key, BYTES_NONE);
+	row_iter_close(&m);
 }
 
 /*
  * Read a slice of the newest proposed images.  A later write then replaces an image that the index has, or gets before
  * it.
  */
-static void slice(struct node *n, struct group *g, struct change *c, const struct index *x, const struct progress *p)
+static void slice(struct node *n, struct group *g, struct mutation *c, const struct index *x, const struct progress *p)
 {
 	struct buf from = { 0 }, last = { 0 }, row = { 0 };
 	uint64_t upto = OVERLAY_NEWEST;
 	size_t rows = 0, bytes = 0;
 	bool done = false;
-	struct merge m;
+	struct row_iter m;
 
 	buf_bytes(&from, p->begun ? p->last : group_low(g));
 	if (p->begun)
 		buf_u8(&from, 0); /* the next key there can be */
 	buf_bytes(&last, p->last);
-	merge_open(&m, n, g, buf_view(&from), BYTES_NONE, false, upto);
+	row_iter_open(&m, n, g, buf_view(&from), BYTES_NONE, false, upto);
 	while (!done && rows < service_of(n)->opt.backfill_rows && bytes < service_of(n)->opt.backfill_bytes) {
-		done = !merge_next(&m) || (group_high(g).n > 0 && bytes_cmp(m.key, group_high(g)) >= 0);
+		done = !row_iter_next(&m) || (group_high(g).n > 0 && bytes_cmp(m.key, group_high(g)) >= 0);
 		if (done)
 			break;
 		rows++;
@@ -95,9 +95,9 @@ static void slice(struct node *n, struct group *g, struct change *c, const struc
 		bytes += m.item.n;
 		buf_clear(&row);
 		index_project(x, m.item, &row);
-		change_move(c, x, m.key, buf_view(&row));
+		mutation_move(c, x, m.key, buf_view(&row));
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 	if (m.bad) {
 		log_err("group %llu: a stored row is malformed; index %u is not filled",
 		        (unsigned long long)group_id(g), x->id);
@@ -135,25 +135,25 @@ static void fill(struct node *n, struct group *g)
 {
 	struct progress p = { .begun = false };
 	const struct index *x;
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	service_group(g)->backfill.at = turn_now(n);
-	change_begin(&c, n, g);
+	mutation_begin(&c, n, g);
 	clean(n, g, &c);
 	x = next(n, g, c.set, &p);
 	if (p.begun && !index_stream_knows(n, g, p.time))
 		service_group(g)->backfill.time = p.time; /* a former leader proposed that slice */
 	else if (x != NULL)
 		slice(n, g, &c, x, &p);
-	if (!service_group(g)->backfill.over && change_any(&c)) {
-		assert(!change_over(&c));
-		if (change_propose(&c, 0, &slot) == RESULT_OK && x != NULL)
+	if (!service_group(g)->backfill.over && mutation_any(&c)) {
+		assert(!mutation_too_large(&c));
+		if (mutation_propose(&c, 0, &slot) == RESULT_OK && x != NULL)
 			service_group(g)->backfill.time = c.timestamp;
 	} else if (x == NULL) {
 		service_group(g)->backfill.over = true;
 	}
-	change_fini(&c);
+	mutation_fini(&c);
 	buf_fini(&p.im.row);
 }
 

@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "service/change.h"
 #include "service/index/index_stream_impl.h"
+#include "service/mutation.h"
 #include "service/tx_impl.h"
 #include "store/system_row.h"
 
@@ -55,7 +55,7 @@ static void forget(struct index_stream *f)
 	f->nmarks = 0;
 	drop_batch(f);
 	drop_targets(f);
-	index_stream_take_forget(f);
+	index_stream_apply_forget(f);
 	index_stream_wait_forget(f);
 	index_stream_parent_forget(f);
 }
@@ -160,7 +160,7 @@ static int by_key(const void *a, const void *b)
 }
 
 /* When the indexes change, the batch is made again.  Groups that have it already acknowledge it at once. */
-void index_stream_aim(struct index_stream *f, const struct index_set *set)
+void index_stream_set_targets(struct index_stream *f, const struct index_set *set)
 {
 	if (f->version == set->version)
 		return;
@@ -258,10 +258,10 @@ static void collect(struct node *n, struct group *g, struct index_stream *f, con
 	struct system_key from = system_row_outbox(f->done + 1), to = system_row_outbox(group_clock(g));
 	uint64_t upto = group_chosen(g), time;
 	struct batch *b = f->batch;
-	struct merge m;
+	struct row_iter m;
 
-	merge_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, upto);
-	while (merge_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
+	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, upto);
+	while (row_iter_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
 		if (system_row_kind(m.key, &time) != SYSTEM_ROW_OUTBOX)
 			continue; /* not an outbox row */
 		b->full = !has_room(b, m.item.n);
@@ -272,7 +272,7 @@ static void collect(struct node *n, struct group *g, struct index_stream *f, con
 			log_err("group %llu: what indexes should know of time %llu is malformed",
 			        (unsigned long long)group_id(g), (unsigned long long)time);
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 }
 
 /* Send to the replica that acknowledged last.  If it is silent, the leader may have changed, so send to all nodes. */
@@ -295,7 +295,7 @@ static void tell(struct node *n, const struct group *g, const struct batch *b, s
 	else
 		turn_send_all(n, MSG_index_batch, buf_view(&out));
 	buf_fini(&out);
-	index_stream_tell_cost(n, g, t);
+	index_stream_send_cost(n, g, t);
 }
 
 /* Bytes that were sent recently and are not acknowledged.  Older ones have arrived, or are lost. */
@@ -381,20 +381,20 @@ static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 static bool end_batch(struct node *n, struct group *g, struct index_stream *f)
 {
 	struct batch *b = f->batch;
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 	enum result v;
 
 	if (turn_now(n) < f->end_due || replica_log_full(n))
 		return false;
-	change_begin(&c, n, g);
+	mutation_begin(&c, n, g);
 	for (size_t i = 0; i < b->n; i++) {
 		struct system_key key = system_row_outbox(b->time[i]);
 
-		change_row(&c, system_row_view(&key), BYTES_NONE);
+		mutation_row(&c, system_row_view(&key), BYTES_NONE);
 	}
-	v = change_propose(&c, 0, &slot);
-	change_fini(&c);
+	v = mutation_propose(&c, 0, &slot);
+	mutation_fini(&c);
 	if (v != RESULT_OK) { /* wait a little: proposing marks the group as changed, so this turn would never end */
 		f->end_due = turn_now(n) + service_of(n)->opt.index_batch_us;
 		return false;
@@ -413,20 +413,20 @@ static bool is_known(const struct index_stream *f)
 
 static void give(struct node *n, struct group *g, struct index_stream *f)
 {
-	index_stream_aim(f, indexes_of(n, g));
+	index_stream_set_targets(f, indexes_of(n, g));
 	if (f->batch != NULL)
 		tell_all(n, g, f);
 	if (f->batch != NULL && is_known(f))
 		end_batch(n, g, f);
 	while (f->batch == NULL && f->some && turn_now(n) >= f->due && group_chosen(g) > f->looked &&
-	       index_stream_is_next(n, g, f)) {
+	       index_stream_parents_done(n, g, f)) {
 		start_batch(n, g, f);
 		if (f->batch == NULL || !is_known(f) || !end_batch(n, g, f))
 			break; /* the batch is not finished yet */
 	}
 }
 
-void index_stream_taken(struct node *n, struct bytes body)
+void index_stream_on_batch_ack(struct node *n, struct bytes body)
 {
 	struct msg_index_batch_ack m;
 	struct index_stream *f;
@@ -457,7 +457,7 @@ void index_stream_taken(struct node *n, struct bytes body)
 /*
  * The group of an index has been split.  The batch is made again; whoever has its part already acknowledges it at once.
  */
-void index_stream_moved(struct node *n, struct bytes body)
+void index_stream_on_moved(struct node *n, struct bytes body)
 {
 	struct msg_index_moved m;
 	struct msg_partition p;
@@ -487,7 +487,7 @@ void index_stream_run(struct node *n, struct group *g)
 
 	if (f == NULL)
 		return;
-	index_stream_take_answer(n, g, f);
+	index_stream_apply_ack(n, g, f);
 	if (f->some)
 		give(n, g, f);
 	index_stream_wait_answer(n, g, f);

@@ -4,11 +4,12 @@
  *
  * index_stream.c, in a group of the table (the source): the leader takes the oldest chosen outbox rows as a batch.  It
  * sends each index group its part of the batch, and repeats that until the index group acknowledges.  When all have, it
- * deletes the rows. index_stream_take.c, in an index group: the leader writes the rows that it does not have yet.  The
- * same entry notes up to what time the group has all changes of that source.  The leader acknowledges when the entry is
- * chosen. index_stream_wait.c, in a group of the table: answers those who want to know when the indexes have a write.
- * index_stream_elder.c, in a group that came of a split: waits until the indexes have what the old group has written.
- * index_stream_caps.c, in both: clients' writes take no more from a partition of an index than its cap (caps.h).
+ * deletes the rows. index_stream_on_batch.c, in an index group: the leader writes the rows that it does not have yet.
+ * The same entry notes up to what time the group has all changes of that source.  The leader acknowledges when the
+ * entry is chosen. index_stream_wait.c, in a group of the table: answers those who want to know when the indexes have a
+ * write. index_stream_elder.c, in a group that came of a split: waits until the indexes have what the old group has
+ * written. index_stream_caps.c, in both: clients' writes take no more from a partition of an index than its cap
+ * (caps.h).
  *
  * Invariant: every change that an index lacks is in the outbox.  The batches that a source sends to an index group may
  * overlap but never leave a gap.  So late and repeated batches are harmless, and a new leader needs no saved state.
@@ -30,10 +31,10 @@ void index_stream_free(struct index_stream *f);
 
 /* an entry at slot writes the outbox row of time */
 void index_stream_row(struct node *n, struct group *g, uint64_t slot, uint64_t time);
-void index_stream_run(struct node *n, struct group *g);     /* in every tick, and at the end of a turn that changed g */
-void index_stream_take(struct node *n, struct bytes body);  /* MSG_index_batch */
-void index_stream_taken(struct node *n, struct bytes body); /* MSG_index_batch_ack */
-void index_stream_moved(struct node *n, struct bytes body); /* MSG_index_moved */
+void index_stream_run(struct node *n, struct group *g); /* in every tick, and at the end of a turn that changed g */
+void index_stream_on_batch(struct node *n, struct bytes body);     /* MSG_index_batch */
+void index_stream_on_batch_ack(struct node *n, struct bytes body); /* MSG_index_batch_ack */
+void index_stream_on_moved(struct node *n, struct bytes body);     /* MSG_index_moved */
 
 /*
  * Clients' writes pay for their rows in indexes when they are proposed.  The index's group hears of the cost with the
@@ -44,13 +45,13 @@ void index_stream_moved(struct node *n, struct bytes body); /* MSG_index_moved *
  *   units    list of index_units
  */
 /* the index that has nothing left; 0: none */
-uint32_t index_stream_short(struct node *n, struct group *g, struct bytes changes);
+uint32_t index_stream_throttled(struct node *n, struct group *g, struct bytes changes);
 void index_stream_pay(struct node *n, struct group *g, uint32_t cap, struct bytes changes, struct bytes units);
-void index_stream_cost(struct node *n, struct bytes body);  /* MSG_index_cost */
-void index_stream_spent(struct node *n, struct bytes body); /* MSG_index_spent */
+void index_stream_on_cost(struct node *n, struct bytes body);  /* MSG_index_cost */
+void index_stream_on_spent(struct node *n, struct bytes body); /* MSG_index_spent */
 
-void index_stream_asked(struct node *n, struct bytes body); /* MSG_index_sent */
-void index_stream_told(struct node *n, struct bytes body);  /* MSG_index_sent_ack */
+void index_stream_on_sent(struct node *n, struct bytes body);     /* MSG_index_sent */
+void index_stream_on_sent_ack(struct node *n, struct bytes body); /* MSG_index_sent_ack */
 
 /*
  * MSG_index_wait: answers when all global indexes have what the group has written so far.  After a change of leader

@@ -27,7 +27,7 @@ static bool is_spent(struct node *n, struct index_stream *f, uint32_t index, str
 	return t != NULL && t->spent_until > turn_now(n);
 }
 
-uint32_t index_stream_short(struct node *n, struct group *g, struct bytes changes)
+uint32_t index_stream_throttled(struct node *n, struct group *g, struct bytes changes)
 {
 	struct index_stream *f = index_stream_leading(n, g);
 	struct moves it = { .changes = changes };
@@ -75,7 +75,7 @@ void index_stream_pay(struct node *n, struct group *g, uint32_t cap, struct byte
 
 	if (f == NULL)
 		return;
-	index_stream_aim(f, indexes_of(n, g));
+	index_stream_set_targets(f, indexes_of(n, g));
 	while (next_move(&it, &m)) {
 		uint32_t halves = halves_in(units, m.index) / (m.old_key.n > 0 && m.new_key.n > 0 ? 2 : 1);
 
@@ -85,7 +85,7 @@ void index_stream_pay(struct node *n, struct group *g, uint32_t cap, struct byte
 }
 
 /* Once: if the message is lost, the index's group has let in a little more. */
-void index_stream_tell_cost(struct node *n, const struct group *g, struct target *t)
+void index_stream_send_cost(struct node *n, const struct group *g, struct target *t)
 {
 	struct buf out = { 0 };
 
@@ -107,7 +107,7 @@ void index_stream_tell_cost(struct node *n, const struct group *g, struct target
 	buf_fini(&out);
 }
 
-void index_stream_spent(struct node *n, struct bytes body)
+void index_stream_on_spent(struct node *n, struct bytes body)
 {
 	struct msg_index_spent m;
 	struct index_stream *f;
@@ -130,7 +130,7 @@ void index_stream_spent(struct node *n, struct bytes body)
 
 /* --- the index group ---------------------------------------------------------------------------------------------- */
 
-void index_stream_cost(struct node *n, struct bytes body)
+void index_stream_on_cost(struct node *n, struct bytes body)
 {
 	struct msg_index_cost m;
 	struct buf out = { 0 };

@@ -36,11 +36,11 @@ struct asking { /* somebody who waits until all global indexes have the changes 
 	STAILQ_ENTRY(asking) next;
 	uint64_t time;
 	uint64_t conn, rid; /* a router, */
-	uint64_t heir;      /* or, if not 0, a group that came of a split, */
+	uint64_t child;     /* or, if not 0, a group that came of a split, */
 	uint32_t replica;   /* led by this one */
 };
 
-struct elder {                /* a group that had some of our keys before a split */
+struct parent {               /* a group that had some of our keys before a split */
 	uint64_t group, time; /* of its last change of them */
 	bool done;            /* all global indexes have that */
 };
@@ -71,27 +71,28 @@ struct index_stream {
 	size_t nowed;
 	STAILQ_HEAD(, asking) asking; /* by time */
 	size_t nasking;
-	struct elder *elder; /* those that may not be done */
-	size_t nelders, done_elders;
-	bool elders_known;
-	uint64_t elders_asked; /* when; 0: not yet */
+	struct parent *parents; /* those that may not be done */
+	size_t nparents, done_parents;
+	bool parents_known;
+	uint64_t parents_asked; /* when; 0: not yet */
 };
 
 /* --- index_stream.c */
 /* NULL: this replica does not lead the group */
 struct index_stream *index_stream_leading(struct node *n, struct group *g);
 
-void index_stream_aim(struct index_stream *f, const struct index_set *set); /* have the targets be those of set */
+/* have the targets be those of set */
+void index_stream_set_targets(struct index_stream *f, const struct index_set *set);
 /* The group of this index that has key in its range; NULL: the index was deleted. */
 struct target *index_stream_target(struct index_stream *f, uint32_t index, struct bytes key);
 
 /* --- index_stream_caps.c */
-void index_stream_tell_cost(struct node *n, const struct group *g, struct target *t);
+void index_stream_send_cost(struct node *n, const struct group *g, struct target *t);
 
-/* --- index_stream_take.c */
+/* --- index_stream_on_batch.c */
 /* send the acknowledgements whose slot is chosen */
-void index_stream_take_answer(struct node *n, struct group *g, struct index_stream *f);
-void index_stream_take_forget(struct index_stream *f); /* drop the others */
+void index_stream_apply_ack(struct node *n, struct group *g, struct index_stream *f);
+void index_stream_apply_forget(struct index_stream *f); /* drop the others */
 
 /* --- index_stream_wait.c */
 /* whoever waits for nothing more */
@@ -102,7 +103,7 @@ void index_stream_wait_forget(struct index_stream *f); /* the others hear nothin
 
 /* --- index_stream_elder.c */
 /* may it send?  If not, it asks those who are to be first */
-bool index_stream_is_next(struct node *n, struct group *g, struct index_stream *f);
+bool index_stream_parents_done(struct node *n, struct group *g, struct index_stream *f);
 void index_stream_parent_forget(struct index_stream *f);
 
 #endif

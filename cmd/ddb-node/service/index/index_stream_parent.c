@@ -5,55 +5,55 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "service/change.h"
 #include "service/index/index_stream_impl.h"
+#include "service/mutation.h"
 #include "store/system_row.h"
 
 void index_stream_parent_forget(struct index_stream *f)
 {
-	free(f->elder);
-	f->elder = NULL;
-	f->nelders = f->done_elders = 0;
-	f->elders_known = false;
-	f->elders_asked = 0;
+	free(f->parents);
+	f->parents = NULL;
+	f->nparents = f->done_parents = 0;
+	f->parents_known = false;
+	f->parents_asked = 0;
 }
 
 static void know(struct node *n, struct group *g, struct index_stream *f)
 {
 	struct system_key from = system_row_parent(0);
-	struct merge m;
+	struct row_iter m;
 	uint64_t id;
 
-	f->elders_known = true;
-	merge_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, group_chosen(g));
-	while (merge_next(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
+	f->parents_known = true;
+	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, group_chosen(g));
+	while (row_iter_next(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
 		uint64_t time = system_row_parent_time(m.item);
 
 		if (id == group_id(g) || time == 0)
 			continue;
-		MEM_PUSH(f->elder, f->nelders, (struct elder){ id, time, false });
+		MEM_PUSH(f->parents, f->nparents, (struct parent){ id, time, false });
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 }
 
 /* The next leader need not ask again.  If the entry is lost, it does. */
 static void note(struct node *n, struct group *g, const struct index_stream *f)
 {
-	struct change c;
+	struct mutation c;
 	uint8_t none[8] = { 0 };
 	uint64_t slot;
 
-	change_begin(&c, n, g);
-	for (size_t i = 0; i < f->nelders; i++) {
-		struct system_key key = system_row_parent(f->elder[i].group);
+	mutation_begin(&c, n, g);
+	for (size_t i = 0; i < f->nparents; i++) {
+		struct system_key key = system_row_parent(f->parents[i].group);
 
-		change_row(&c, system_row_view(&key), (struct bytes){ none, sizeof none });
+		mutation_row(&c, system_row_view(&key), (struct bytes){ none, sizeof none });
 	}
-	change_propose(&c, 0, &slot);
-	change_fini(&c);
+	mutation_propose(&c, 0, &slot);
+	mutation_fini(&c);
 }
 
-static void ask(struct node *n, struct group *g, const struct elder *e)
+static void ask(struct node *n, struct group *g, const struct parent *e)
 {
 	struct buf out = { 0 };
 
@@ -62,27 +62,27 @@ static void ask(struct node *n, struct group *g, const struct elder *e)
 	buf_fini(&out);
 }
 
-bool index_stream_is_next(struct node *n, struct group *g, struct index_stream *f)
+bool index_stream_parents_done(struct node *n, struct group *g, struct index_stream *f)
 {
-	if (!f->elders_known)
+	if (!f->parents_known)
 		know(n, g, f);
-	if (f->nelders == 0)
+	if (f->nparents == 0)
 		return true;
-	if (f->done_elders == f->nelders) {
+	if (f->done_parents == f->nparents) {
 		note(n, g, f);
-		f->nelders = 0;
+		f->nparents = 0;
 		return true;
 	}
-	if (f->elders_asked > 0 && turn_now(n) < f->elders_asked + replica_retry_us(n))
+	if (f->parents_asked > 0 && turn_now(n) < f->parents_asked + replica_retry_us(n))
 		return false;
-	f->elders_asked = turn_now(n);
-	for (size_t i = 0; i < f->nelders; i++)
-		if (!f->elder[i].done)
-			ask(n, g, &f->elder[i]);
+	f->parents_asked = turn_now(n);
+	for (size_t i = 0; i < f->nparents; i++)
+		if (!f->parents[i].done)
+			ask(n, g, &f->parents[i]);
 	return false;
 }
 
-void index_stream_told(struct node *n, struct bytes body)
+void index_stream_on_sent_ack(struct node *n, struct bytes body)
 {
 	struct msg_index_sent_ack m;
 	struct index_stream *f;
@@ -94,13 +94,13 @@ void index_stream_told(struct node *n, struct bytes body)
 	}
 	g = turn_find(n, m.heir);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
-	for (size_t i = 0; f != NULL && i < f->nelders; i++) {
-		struct elder *e = &f->elder[i];
+	for (size_t i = 0; f != NULL && i < f->nparents; i++) {
+		struct parent *e = &f->parents[i];
 
 		if (e->group != m.group || e->time != m.time || e->done)
 			continue;
 		e->done = true;
-		f->done_elders++;
+		f->done_parents++;
 		turn_changed(n, g);
 	}
 }

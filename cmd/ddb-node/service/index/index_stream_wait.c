@@ -22,16 +22,16 @@ void index_stream_wait_forget(struct index_stream *f)
 void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f)
 {
 	for (const struct asking *a; (a = STAILQ_FIRST(&f->asking)) != NULL; drop_first(f))
-		if (a->heir == 0)
-			wait_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
+		if (a->child == 0)
+			reply_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
 }
 
 static void tell(struct node *n, struct group *g, const struct asking *a)
 {
 	struct buf out = { 0 };
 
-	if (a->heir != 0) {
-		msg_put_index_sent_ack(&out, &(struct msg_index_sent_ack){ a->heir, group_id(g), a->time },
+	if (a->child != 0) {
+		msg_put_index_sent_ack(&out, &(struct msg_index_sent_ack){ a->child, group_id(g), a->time },
 		                       MSG_VERSION);
 		turn_send(n, a->replica, MSG_index_sent_ack, buf_view(&out), 0);
 	} else {
@@ -66,31 +66,31 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	struct group *g;
 
 	if (!msg_get_index_wait(body, &m, MSG_VERSION)) {
-		wait_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
 	if (f == NULL || f->nasking == INDEX_STREAM_ASKING_MAX) {
-		wait_refuse(n, g, conn, rid, MSG_done, f == NULL ? RESULT_NOT_LEADER : RESULT_OVERLOADED, NULL);
+		reply_refuse(n, g, conn, rid, MSG_done, f == NULL ? RESULT_NOT_LEADER : RESULT_OVERLOADED, NULL);
 		return;
 	}
 	add(f, &(struct asking){ .conn = conn, .rid = rid, .time = f->newest });
 	index_stream_wait_answer(n, g, f);
 }
 
-static struct asking *find(struct index_stream *f, uint64_t heir)
+static struct asking *find(struct index_stream *f, uint64_t child)
 {
 	struct asking *a;
 
 	STAILQ_FOREACH(a, &f->asking, next)
-		if (a->heir == heir)
+		if (a->child == child)
 			return a;
 	return NULL;
 }
 
 /* Who gets no answer asks again, and another replica may lead the new group then. */
-void index_stream_asked(struct node *n, struct bytes body)
+void index_stream_on_sent(struct node *n, struct bytes body)
 {
 	struct msg_index_sent m;
 	struct index_stream *f;
@@ -108,6 +108,6 @@ void index_stream_asked(struct node *n, struct bytes body)
 		a->replica = m.from;
 	if (f == NULL || a != NULL || f->nasking == INDEX_STREAM_ASKING_MAX)
 		return;
-	add(f, &(struct asking){ .heir = m.heir, .replica = m.from, .time = m.time });
+	add(f, &(struct asking){ .child = m.heir, .replica = m.from, .time = m.time });
 	turn_changed(n, g);
 }

@@ -4,7 +4,7 @@
  */
 #include "base/log.h"
 #include "item/item.h"
-#include "service/change.h"
+#include "service/mutation.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
@@ -12,7 +12,7 @@ static bool look(struct node *n, struct group *g, uint64_t upto, struct image *i
 {
 	struct system_key key = system_row_indexes();
 
-	return image_look(n, g, system_row_view(&key), upto, im) && im->found;
+	return image_get(n, g, system_row_view(&key), upto, im) && im->found;
 }
 
 static struct service_group *known(struct node *n, struct group *g)
@@ -70,14 +70,14 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 {
 	struct system_key key = system_row_indexes();
 	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_READY;
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	if (r != RESULT_OK)
 		return r;
-	change_begin(&c, n, g);
-	change_row(&c, system_row_view(&key), definition);
-	r = change_propose(&c, 0, &slot);
-	change_fini(&c);
+	mutation_begin(&c, n, g);
+	mutation_row(&c, system_row_view(&key), definition);
+	r = mutation_propose(&c, 0, &slot);
+	mutation_fini(&c);
 	return r;
 }

@@ -67,16 +67,16 @@ static struct load *begin(void)
 TEST(only_a_partition_that_uses_its_cap_is_hot)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	requests(l, CAP / 2, 60, spread);
-	CHECK(!load_look(l, now_ms, &told));
+	CHECK(!load_summarize(l, now_ms, &told));
 	CHECK(told.percent >= 49 && told.percent <= 51);
 	requests(l, CAP, 60, spread);
-	CHECK(load_look(l, now_ms, &told));
+	CHECK(load_summarize(l, now_ms, &told));
 	CHECK(told.percent >= 99 && told.percent <= 101);
 	now_ms += 2 * LOAD_WINDOW_MS;
-	CHECK(!load_look(l, now_ms, &told));
+	CHECK(!load_summarize(l, now_ms, &told));
 	CHECK_INT(told.percent, 0);
 	load_free(l);
 }
@@ -84,13 +84,13 @@ TEST(only_a_partition_that_uses_its_cap_is_hot)
 TEST(reads_and_writes_have_a_cap_each)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	for (unsigned i = 0; i < 10000; i++) {
 		load_add(l, LOAD_READ, spread(i), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms + i);
 		load_add(l, LOAD_WRITE, spread(i), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms + i);
 	}
-	CHECK(!load_look(l, now_ms + 10000, &told));     /* half of each */
+	CHECK(!load_summarize(l, now_ms + 10000, &told));     /* half of each */
 	CHECK(told.percent >= 49 && told.percent <= 51);
 	load_free(l);
 }
@@ -98,10 +98,10 @@ TEST(reads_and_writes_have_a_cap_each)
 TEST(a_split_halves_the_load_not_the_keys)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	requests(l, CAP, 60, skewed);
-	CHECK(load_look(l, now_ms, &told));
+	CHECK(load_summarize(l, now_ms, &told));
 	CHECK_INT(told.advice, MSG_HOT_SPLIT);
 	CHECK(told.share >= 45 && told.share <= 55);
 	CHECK(told.key[0] >= 12 && told.key[0] <= 24);   /* of 1..200 */
@@ -118,10 +118,10 @@ TEST(one_item_one_key_and_keys_that_grow_cannot_be_split)
 
 	for (size_t i = 0; i < sizeof c / sizeof *c; i++) {
 		struct load *l = begin();
-		struct load_told told;
+		struct load_summary told;
 
 		requests(l, CAP, 60, c[i].next);
-		CHECK(load_look(l, now_ms, &told));
+		CHECK(load_summarize(l, now_ms, &told));
 		CHECK_INT(told.advice, c[i].advice);
 		CHECK(told.share >= c[i].from && told.share <= c[i].to);
 		CHECK_INT(told.key[0], 78);
@@ -132,27 +132,27 @@ TEST(one_item_one_key_and_keys_that_grow_cannot_be_split)
 TEST(nothing_is_said_of_keys_before_there_are_enough)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	requests(l, 5 * CAP, 1, growing);                /* a second is enough, if it is a hot one */
-	CHECK(load_look(l, now_ms, &told) && told.advice == MSG_HOT_GROWING);
+	CHECK(load_summarize(l, now_ms, &told) && told.advice == MSG_HOT_GROWING);
 	load_free(l);
 	l = begin();
 	for (unsigned i = 0; i < 10; i++)                /* scans of which no key is known */
 		load_add(l, LOAD_READ, BYTES_NONE, (uint64_t)2 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
-	CHECK(load_look(l, now_ms, &told) && told.advice == MSG_HOT_UNKNOWN);
+	CHECK(load_summarize(l, now_ms, &told) && told.advice == MSG_HOT_UNKNOWN);
 	load_free(l);
 }
 
 TEST(a_few_large_requests_do_not_hide_the_others)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	requests(l, CAP, 60, spread);
 	for (unsigned i = 0; i < 3; i++)
 		load_add(l, LOAD_WRITE, key_of(77, 0), 2000 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
-	CHECK(load_look(l, now_ms, &told));
+	CHECK(load_summarize(l, now_ms, &told));
 	CHECK_INT(told.advice, MSG_HOT_SPLIT);
 	load_free(l);
 }
@@ -160,11 +160,11 @@ TEST(a_few_large_requests_do_not_hide_the_others)
 TEST(a_load_is_over_when_nothing_was_used_for_two_windows)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	load_add(l, LOAD_READ, key_of(1, 0), 1, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
-	CHECK(!load_look(l, now_ms + LOAD_WINDOW_MS, &told) && !load_is_over(l));
-	CHECK(!load_look(l, now_ms + 2 * LOAD_WINDOW_MS, &told) && load_is_over(l));
+	CHECK(!load_summarize(l, now_ms + LOAD_WINDOW_MS, &told) && !load_is_idle(l));
+	CHECK(!load_summarize(l, now_ms + 2 * LOAD_WINDOW_MS, &told) && load_is_idle(l));
 	load_free(l);
 }
 
@@ -177,10 +177,10 @@ static struct bytes in_turns(unsigned i)
 TEST(requests_that_take_turns_are_all_seen)
 {
 	struct load *l = begin();
-	struct load_told told;
+	struct load_summary told;
 
 	requests(l, CAP, 60, in_turns);
-	CHECK(load_look(l, now_ms, &told));
+	CHECK(load_summarize(l, now_ms, &told));
 	CHECK_INT(told.advice, MSG_HOT_SPLIT);
 	CHECK_INT(told.key[0], 191);
 	load_free(l);

@@ -346,17 +346,17 @@ TEST(a_groups_own_rows_are_never_shown)
 {
 	struct system_key own[] = { system_row_indexes(), system_row_outbox(1), system_row_backfill(1), system_row_source(1) };
 	struct peer *p;
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	start(1);
 	put("{'pk':'p','sk':'a'}");
 	p = leader();
-	change_begin(&c, p->n, turn_find(p->n, G));
+	mutation_begin(&c, p->n, turn_find(p->n, G));
 	for (size_t i = 1; i < sizeof own / sizeof *own; i++)
-		change_row(&c, system_row_view(&own[i]), BYTES_LIT("x"));
-	CHECK_INT(change_propose(&c, 0, &slot), PX_OK);
-	change_fini(&c);
+		mutation_row(&c, system_row_view(&own[i]), BYTES_LIT("x"));
+	CHECK_INT(mutation_propose(&c, 0, &slot), PX_OK);
+	mutation_fini(&c);
 	turn(p);
 	CHECK_INT(set_indexes(1, 1, LOCALS), RESULT_OK);
 	CHECK_INT(page(OF(0)).scanned, 1);

@@ -101,7 +101,7 @@ TEST(rows_are_kept_until_they_are_released_or_forgotten)
 	uint64_t one, two;
 
 	start(3);
-	w.peer[0].n->opt.hold_us = w.peer[1].n->opt.hold_us = w.peer[2].n->opt.hold_us = 10000000;
+	w.peer[0].n->opt.barrier_us = w.peer[1].n->opt.barrier_us = w.peer[2].n->opt.barrier_us = 10000000;
 	put("{'pk':'p','sk':'a'}");
 	one = barrier();
 	run(500000);

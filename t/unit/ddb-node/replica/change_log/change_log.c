@@ -39,7 +39,7 @@ static void set_stream(uint64_t version, uint64_t label, bool ended)
 	struct system_key key = system_row_indexes();
 	struct item_build *b = &w.build;
 	struct peer *p = leader(BASE);
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	item_build_reset(b);
@@ -53,10 +53,10 @@ static void set_stream(uint64_t version, uint64_t label, bool ended)
 		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
 	item_build_close(b);
 	assert(item_build_ok(b));
-	change_begin(&c, p->n, turn_find(p->n, BASE));
-	change_row(&c, system_row_view(&key), item_build_view(b));
-	assert(change_propose(&c, 0, &slot) == RESULT_OK);
-	change_fini(&c);
+	mutation_begin(&c, p->n, turn_find(p->n, BASE));
+	mutation_row(&c, system_row_view(&key), item_build_view(b));
+	assert(mutation_propose(&c, 0, &slot) == RESULT_OK);
+	mutation_fini(&c);
 	turn(p);
 	run(10 * STEP_US);
 }
@@ -320,7 +320,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	buf_u64(&one, all(1, LABEL)->page.oldest_time);
 	CHECK_INT(load_u64(one.p), all(3, LABEL + 5)->page.oldest_time);
 	CHECK_INT(load_u64(one.p + 8), all(3, LABEL)->page.oldest_time);
-	CHECK(all(3, LABEL)->page.ended && !turn_find(up(3)->n, BASE)->history.v[0].is_short);
+	CHECK(all(3, LABEL)->page.ended && !turn_find(up(3)->n, BASE)->change_log.v[0].is_short);
 	buf_fini(&one);
 	stop();
 }
@@ -373,7 +373,7 @@ TEST(changes_go_after_a_day)
 	w.wall_off += DAY_US;
 	run(11000000);
 	CHECK_INT(all(1, LABEL)->n, 0);
-	CHECK_INT(replica_history_bytes(up(1)->n), 0);
+	CHECK_INT(replica_change_log_bytes(up(1)->n), 0);
 	put_numbers(20, 21);
 	run(20 * STEP_US);
 	check_numbers(all(1, LABEL), 20, 21);
@@ -391,11 +391,11 @@ TEST(histories_take_no_more_than_they_may)
 	set_stream(1, LABEL, false);
 	put_numbers(0, 200);
 	run(11000000);
-	CHECK(replica_history_bytes(up(1)->n) <= 2000);
+	CHECK(replica_change_log_bytes(up(1)->n) <= 2000);
 	r = all(1, LABEL);
 	CHECK(r->n > 5 && r->n < 50 && r->page.oldest_time < r->v[0].time);
 	check_numbers(r, 200 - (unsigned)r->n, 200);
-	CHECK(replica_metrics(up(1)->n)->history_cut.v > 0);
+	CHECK(replica_metrics(up(1)->n)->change_log_cut.v > 0);
 	stop();
 }
 

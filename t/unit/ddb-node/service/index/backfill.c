@@ -65,7 +65,7 @@ static struct bytes progress(uint32_t index, struct buf *out)
 	struct cur c;
 
 	buf_clear(out);
-	if (image_look(p->n, turn_find(p->n, BASE), system_row_view(&key), OVERLAY_NEWEST, &im) && im.found) {
+	if (image_get(p->n, turn_find(p->n, BASE), system_row_view(&key), OVERLAY_NEWEST, &im) && im.found) {
 		c = cur_of(im.item);
 		buf_bytes(out, cur_lenbytes(&c));
 		if (cur_u8(&c) != 0)

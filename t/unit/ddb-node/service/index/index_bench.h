@@ -15,8 +15,8 @@
 #include <string.h>
 
 #include "check.h"
-#include "cmd/ddb-node/replica/rows/merge.h"
-#include "cmd/ddb-node/service/change.h"
+#include "cmd/ddb-node/replica/rows/row_iter.h"
+#include "cmd/ddb-node/service/mutation.h"
 #include "cmd/ddb-node/store/system_row.h"
 #include "expr/expr.h"
 #include "json/pjson.h"
@@ -390,14 +390,14 @@ static inline const char *rows_at(struct peer *p, const char *not)
 {
 	static char text[TEXT_MAX];
 	struct group *g = turn_find(p->n, G);
-	struct merge m;
+	struct row_iter m;
 
 	*text = '\0';
-	merge_open(&m, p->n, g, BYTES_NONE, BYTES_NONE, false, g->chosen);
-	while (merge_next(&m))
+	row_iter_open(&m, p->n, g, BYTES_NONE, BYTES_NONE, false, g->chosen);
+	while (row_iter_next(&m))
 		if (!system_row_is(m.key) || strchr(not, m.key.p[1]) == NULL)
 			add_key(text, m.key, 0);
-	merge_close(&m);
+	row_iter_close(&m);
 	CHECK(!m.bad);
 	return text;
 }

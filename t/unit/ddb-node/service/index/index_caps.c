@@ -172,7 +172,7 @@ TEST(transactions_are_refused_too)
 
 TEST(transactions_pay_in_indexes)
 {
-	struct load_told told;
+	struct load_summary told;
 	struct group *g;
 
 	begin();
@@ -183,7 +183,7 @@ TEST(transactions_pay_in_indexes)
 	CHECK_INT(prepare(1, value_in(false, 0)), RESULT_OK);
 	CHECK_INT(write_one(1, "l", value_in(false, 0), 0), RESULT_OK);          /* the cost goes with the next batch */
 	CHECK(service_group(g)->caps.bucket[CAPS_WRITE].level < 299000000);
-	CHECK(!load_look(service_group(g)->caps.load, w.now / 1000, &told));
+	CHECK(!load_summarize(service_group(g)->caps.load, w.now / 1000, &told));
 	stop();
 }
 

@@ -37,7 +37,7 @@ static void set_indexes(uint64_t version, const struct index_def *x, size_t n)
 	struct system_key key = system_row_indexes();
 	struct item_build *b = &w.build;
 	struct peer *p = leader(BASE);
-	struct change c;
+	struct mutation c;
 	uint64_t slot;
 
 	item_build_reset(b);
@@ -51,10 +51,10 @@ static void set_indexes(uint64_t version, const struct index_def *x, size_t n)
 		put_index(b, &x[i]);
 	item_build_close(b), item_build_close(b);
 	assert(item_build_ok(b));
-	change_begin(&c, p->n, turn_find(p->n, BASE));
-	change_row(&c, system_row_view(&key), item_build_view(b));
-	assert(change_propose(&c, 0, &slot) == RESULT_OK);
-	change_fini(&c);
+	mutation_begin(&c, p->n, turn_find(p->n, BASE));
+	mutation_row(&c, system_row_view(&key), item_build_view(b));
+	assert(mutation_propose(&c, 0, &slot) == RESULT_OK);
+	mutation_fini(&c);
 	turn(p);
 	run(2 * STEP_US);
 	assert(indexes_of(p->n, turn_find(p->n, BASE))->n == n);
@@ -87,10 +87,10 @@ static void wanted(const struct index *x, struct pairs *t)
 	struct peer *p = leader(BASE);
 	struct group *g = turn_find(p->n, BASE);
 	struct buf key = { 0 }, row = { 0 };
-	struct merge m;
+	struct row_iter m;
 
-	merge_open(&m, p->n, g, g->low, BYTES_NONE, false, g->chosen);
-	while (merge_next(&m)) {
+	row_iter_open(&m, p->n, g, g->low, BYTES_NONE, false, g->chosen);
+	while (row_iter_next(&m)) {
 		buf_clear(&key);
 		buf_clear(&row);
 		if (key_is_system(m.key) || key_local(m.key) > 0 || !index_key(x, w.hasher, m.key, m.item, &key))
@@ -98,7 +98,7 @@ static void wanted(const struct index *x, struct pairs *t)
 		index_project(x, m.item, &row);
 		add_pair(t, buf_view(&key), buf_view(&row));
 	}
-	merge_close(&m);
+	row_iter_close(&m);
 	buf_fini(&key);
 	buf_fini(&row);
 	if (t->n > 0)
@@ -109,13 +109,13 @@ static void held(uint64_t group, struct pairs *t)
 {
 	struct peer *p = leader(group);
 	struct group *g = turn_find(p->n, group);
-	struct merge m;
+	struct row_iter m;
 
-	merge_open(&m, p->n, g, g->low, BYTES_NONE, false, g->chosen);
-	while (merge_next(&m))
+	row_iter_open(&m, p->n, g, g->low, BYTES_NONE, false, g->chosen);
+	while (row_iter_next(&m))
 		if (!key_is_system(m.key))
 			add_pair(t, m.key, m.item);
-	merge_close(&m);
+	row_iter_close(&m);
 }
 
 static void drop_pairs(struct pairs *t)
@@ -154,14 +154,14 @@ static size_t own_rows(uint64_t group, enum system_row_kind kind, bool proposed)
 {
 	struct peer *p = leader(group);
 	struct group *g = turn_find(p->n, group);
-	struct merge m;
+	struct row_iter m;
 	uint64_t of;
 	size_t n = 0;
 
-	merge_open(&m, p->n, g, BYTES_LIT("\0\0"), BYTES_NONE, false, proposed ? OVERLAY_NEWEST : g->chosen);
-	while (merge_next(&m))
+	row_iter_open(&m, p->n, g, BYTES_LIT("\0\0"), BYTES_NONE, false, proposed ? OVERLAY_NEWEST : g->chosen);
+	while (row_iter_next(&m))
 		n += system_row_kind(m.key, &of) == kind;
-	merge_close(&m);
+	row_iter_close(&m);
 	return n;
 }
 

@@ -15,16 +15,18 @@
 #define REST_US 30000000u /* afterwards nobody should have the node lead again for so long */
 
 /* One entry after the other is watched. */
-void slow_proposed(struct node *n, const struct group *g, uint64_t slot)
+void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot)
 {
-	if (n->slow.end == 0 && g->px.state == PX_LEADER && g->px.ready)
-		n->slow = (struct slow){ g->id, slot, g->last_end, n->now, 0, n->slow.times, n->slow.until };
+	if (n->slow_disk.end == 0 && g->px.state == PX_LEADER && g->px.ready)
+		n->slow_disk = (struct slow_disk){
+			g->id, slot, g->last_end, n->now, 0, n->slow_disk.times, n->slow_disk.until
+		};
 }
 
-void slow_chosen(struct node *n, const struct group *g)
+void slow_disk_chosen(struct node *n, const struct group *g)
 {
-	if (n->slow.group == g->id && n->slow.chosen_at == 0 && g->chosen >= n->slow.slot)
-		n->slow.chosen_at = n->now;
+	if (n->slow_disk.group == g->id && n->slow_disk.chosen_at == 0 && g->chosen >= n->slow_disk.slot)
+		n->slow_disk.chosen_at = n->now;
 }
 
 static bool has_heir(const struct node *n, const struct group *g)
@@ -38,16 +40,16 @@ static bool has_heir(const struct node *n, const struct group *g)
 static void hand_over(struct node *n)
 {
 	log_warn("the disk is slow: the other nodes had the last entries long before; they are to lead");
-	n->slow.until = n->now + REST_US;
+	n->slow_disk.until = n->now + REST_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (px_may_serve(&g->px, n->now) && !g->px.draining && has_heir(n, g))
 			group_hand_over(n, g, 0);
 }
 
 /* The log moved.  Call it before px hears of that: it must have had the entry chosen without us. */
-void slow_written(struct node *n)
+void slow_disk_written(struct node *n)
 {
-	struct slow *s = &n->slow;
+	struct slow_disk *s = &n->slow_disk;
 	uint64_t took = n->now - s->at;
 
 	if (s->end == 0 || s->end > wal_durable(n->wal))

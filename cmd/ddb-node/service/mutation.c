@@ -1,4 +1,4 @@
-#include "service/change.h"
+#include "service/mutation.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -14,18 +14,18 @@
 
 enum { OLD, NEW };
 
-void change_begin(struct change *c, struct node *n, struct group *g)
+void mutation_begin(struct mutation *c, struct node *n, struct group *g)
 {
-	*c = (struct change){ .n = n, .g = g, .set = indexes_of(n, g) };
+	*c = (struct mutation){ .n = n, .g = g, .set = indexes_of(n, g) };
 }
 
-static void part_fini(struct change_part *p)
+static void part_fini(struct mutation_entry *p)
 {
 	buf_fini(&p->rows);
 	buf_fini(&p->moves);
 }
 
-void change_fini(struct change *c)
+void mutation_fini(struct mutation *c)
 {
 	part_fini(&c->part);
 	for (size_t i = 0; i < c->nfull; i++)
@@ -37,22 +37,22 @@ void change_fini(struct change *c)
 	}
 }
 
-bool change_any(const struct change *c)
+bool mutation_any(const struct mutation *c)
 {
 	return c->part.nrows > 0 || c->part.moves.n > 0;
 }
 
-size_t change_bytes(const struct change *c)
+size_t mutation_bytes(const struct mutation *c)
 {
 	return c->part.rows.n + c->part.moves.n + OUTBOX_BYTES;
 }
 
-bool change_over(const struct change *c)
+bool mutation_too_large(const struct mutation *c)
 {
-	return c->over || c->part.rows.over || c->part.moves.over || change_bytes(c) > ENTRY_BYTES_MAX;
+	return c->over || c->part.rows.over || c->part.moves.over || mutation_bytes(c) > ENTRY_BYTES_MAX;
 }
 
-static void put_row(struct change_part *p, const struct entry_row *row)
+static void put_row(struct mutation_entry *p, const struct entry_row *row)
 {
 	if (p->rows.n == 0) {
 		p->rows.max = PART_BYTES_MAX;
@@ -64,7 +64,7 @@ static void put_row(struct change_part *p, const struct entry_row *row)
 	p->nrows++;
 }
 
-void change_row(struct change *c, struct bytes key, struct bytes image)
+void mutation_row(struct mutation *c, struct bytes key, struct bytes image)
 {
 	put_row(&c->part, &(struct entry_row){ .flags = image.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE,
 	                                       .key = key,
@@ -77,7 +77,7 @@ void change_row(struct change *c, struct bytes key, struct bytes image)
  * The row of image in index x: its key goes into c->key[which], *row points to the row.  False: the item has no row in
  * x.
  */
-static bool row_of(struct change *c, const struct index *x, struct bytes key, struct bytes image, int which,
+static bool row_of(struct mutation *c, const struct index *x, struct bytes key, struct bytes image, int which,
                    struct bytes *row)
 {
 	buf_clear(&c->key[which]);
@@ -92,7 +92,7 @@ static bool row_of(struct change *c, const struct index *x, struct bytes key, st
 	return true;
 }
 
-static void move_one(struct change *c, const struct index *x, const struct change_item *i, struct buf *moves,
+static void move_one(struct mutation *c, const struct index *x, const struct mutation_item *i, struct buf *moves,
                      bool *comes)
 {
 	struct bytes was = BYTES_NONE, is = BYTES_NONE, before, after;
@@ -113,18 +113,18 @@ static void move_one(struct change *c, const struct index *x, const struct chang
 		return;
 	}
 	if (had && !stays)
-		change_row(c, before, BYTES_NONE);
+		mutation_row(c, before, BYTES_NONE);
 	if (has)
-		change_row(c, after, is);
+		mutation_row(c, after, is);
 }
 
-static void add_moves(struct change_part *p, struct bytes item, const struct buf *moves)
+static void add_moves(struct mutation_entry *p, struct bytes item, const struct buf *moves)
 {
 	p->moves.max = PART_BYTES_MAX;
 	MSG_LIST_PUT(&p->moves, index_change, (&(struct msg_index_change){ item, buf_view(moves) }), MSG_VERSION);
 }
 
-static void move_all(struct change *c, const struct change_item *i)
+static void move_all(struct mutation *c, const struct mutation_item *i)
 {
 	struct buf moves = { 0 };
 	bool comes = false;
@@ -137,10 +137,10 @@ static void move_all(struct change *c, const struct change_item *i)
 }
 
 /* Move the rows that were added last, from these offsets on, into a new entry. */
-static void part_ways(struct change *c, size_t rows_n, size_t moves_n, uint32_t nrows)
+static void part_ways(struct mutation *c, size_t rows_n, size_t moves_n, uint32_t nrows)
 {
-	struct change_part *p;
-	struct change_part next = { .nrows = c->part.nrows - nrows };
+	struct mutation_entry *p;
+	struct mutation_entry next = { .nrows = c->part.nrows - nrows };
 
 	c->full = mem_resize(c->full, (c->nfull + 1) * sizeof *c->full);
 	p = &c->full[c->nfull++];
@@ -157,7 +157,7 @@ static void part_ways(struct change *c, size_t rows_n, size_t moves_n, uint32_t 
 	c->part = next;
 }
 
-void change_item(struct change *c, const struct change_item *i)
+void mutation_item(struct mutation *c, const struct mutation_item *i)
 {
 	size_t rows_n = c->part.rows.n, moves_n = c->part.moves.n;
 	uint32_t nrows = c->part.nrows;
@@ -168,12 +168,12 @@ void change_item(struct change *c, const struct change_item *i)
 	        &(struct entry_row){ .flags = (uint8_t)flags, .key = i->key, .image = i->new, .lock = i->lock });
 	if (c->set->n > 0 && i->lock.n == 0)
 		move_all(c, i);
-	if (c->apart && nrows > 0 && change_over(c))
+	if (c->apart && nrows > 0 && mutation_too_large(c))
 		part_ways(c, rows_n, moves_n, nrows);
-	c->over = change_over(c);
+	c->over = mutation_too_large(c);
 }
 
-bool change_move(struct change *c, const struct index *x, struct bytes key, struct bytes item)
+bool mutation_move(struct mutation *c, const struct index *x, struct bytes key, struct bytes item)
 {
 	struct buf moves = { 0 };
 
@@ -187,7 +187,7 @@ bool change_move(struct change *c, const struct index *x, struct bytes key, stru
 	return true;
 }
 
-void change_units(const struct index_set *set, struct bytes old, struct bytes new, struct buf *list)
+void mutation_units(const struct index_set *set, struct bytes old, struct bytes new, struct buf *list)
 {
 	for (size_t i = 0; i < set->n; i++) {
 		uint64_t units = index_write_units(&set->v[i], old, new);
@@ -198,7 +198,7 @@ void change_units(const struct index_set *set, struct bytes old, struct bytes ne
 	}
 }
 
-size_t change_worst(const struct index_set *set, size_t image_bytes)
+size_t mutation_bytes_max(const struct index_set *set, size_t image_bytes)
 {
 	size_t images = 1 + set->locals + (set->n > set->locals);
 
@@ -207,7 +207,7 @@ size_t change_worst(const struct index_set *set, size_t image_bytes)
 
 /* --- proposing ---------------------------------------------------------------------------------------------------- */
 
-static struct bytes entry_of(struct change_part *p, uint64_t timestamp, uint64_t commit)
+static struct bytes entry_of(struct mutation_entry *p, uint64_t timestamp, uint64_t commit)
 {
 	struct system_key key = system_row_outbox(timestamp);
 
@@ -221,12 +221,12 @@ static struct bytes entry_of(struct change_part *p, uint64_t timestamp, uint64_t
 /*
  * All rows are copied before the first entry is proposed, because proposing may free the memory that they came from.
  */
-enum result change_propose(struct change *c, uint64_t after, uint64_t *slot)
+enum result mutation_propose(struct mutation *c, uint64_t after, uint64_t *slot)
 {
 	uint64_t timestamp = group_timestamp(c->n, c->g);
 	enum result v = RESULT_OK;
 
-	assert(change_any(c) && !change_over(c));
+	assert(mutation_any(c) && !mutation_too_large(c));
 	if (timestamp <= after)
 		timestamp = after + 1;
 	for (size_t i = 0; i <= c->nfull && v == RESULT_OK; i++) {

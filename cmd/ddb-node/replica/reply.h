@@ -3,8 +3,8 @@
  * Source: DESIGN, D4 and D5.  A request that waits for too long, or whose leader steps down, is answered with what is
  * then known.
  */
-#ifndef NODE_REPLICA_WAIT_H
-#define NODE_REPLICA_WAIT_H
+#ifndef NODE_REPLICA_REPLY_H
+#define NODE_REPLICA_REPLY_H
 
 #include "base/bytes.h"
 #include "proto/result.h"
@@ -15,23 +15,23 @@ struct node;
 struct group;
 
 /* Answer with body once slot, which this leader has proposed, is chosen. */
-void wait_written(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
-                  struct bytes body);
+void reply_when_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes body);
 /*
  * Answer with body, which was made from the state up to slot (0: from what was chosen), once slot is chosen and the
  * lease holds: first read, then check the lease, then answer.  At once, if that is so now.
  */
-void wait_read(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
-               struct bytes body);
+void reply_when_leased(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes body);
 /* Refuse a request for a key that g does not have, and tell the asker who has it. */
-void wait_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t conn, uint64_t rid, unsigned type);
+void reply_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t conn, uint64_t rid, unsigned type);
 /* Refuse a request with an answer of this type.  g, if not NULL, tells the asker where the partition is. */
-void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,
-                 const char *text);
+void reply_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,
+                  const char *text);
 /*
  * Refuse an eventually consistent read because g is not fresh.  The asker is told who leads, and how much this replica
  * has.
  */
-void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type);
+void reply_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type);
 
 #endif

@@ -38,7 +38,7 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 	struct entry e;
 
 	if (!group_leads(g)) {
-		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 		return;
 	}
 	group_hurry(n, g);
@@ -49,7 +49,7 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 	group_partition(g, &partition);
 	page.partition = buf_view(&partition);
 	msg_put_changes_page(&out, &page, MSG_VERSION);
-	wait_read(n, g, 0, conn, rid, MSG_changes_page, buf_view(&out));
+	reply_when_leased(n, g, 0, conn, rid, MSG_changes_page, buf_view(&out));
 	buf_fini(&partition);
 	buf_fini(&scratch);
 	buf_fini(&out);
@@ -74,21 +74,21 @@ static uint32_t at_most(uint32_t wanted, uint32_t max)
 	return wanted > 0 && wanted < max ? wanted : max;
 }
 
-void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct change_log_page page = { 0 };
 	struct msg_changes m;
 	struct group *g;
 
 	if (!msg_get_changes(body, &m, MSG_VERSION)) {
-		wait_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_INTERNAL, "malformed request");
+		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_INTERNAL, "malformed request");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table)
-		wait_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_NO_GROUP, NULL);
+		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_NO_GROUP, NULL);
 	else if (!group_has_rows(g))
-		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 	else if (m.after_time == UINT64_MAX)
 		send_newest(n, g, conn, rid);
 	else if (!change_log_read(n, g,
@@ -96,10 +96,10 @@ void changes_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	                                                      at_most(m.limit, CHANGES_MAX),
 	                                                      at_most(m.bytes_max, BYTES_MAX) },
 	                          &page))
-		wait_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
+		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
 	else if (is_news(&m, &page) || is_fresh(n, g))
 		send_page(n, g, conn, rid, &page);
 	else
-		wait_pass_on(n, g, conn, rid, MSG_changes_page);
+		reply_pass_on(n, g, conn, rid, MSG_changes_page);
 	buf_fini(&page.changes);
 }

@@ -25,13 +25,13 @@ static void ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
 	buf_fini(&b);
 }
 
-void compare_before(struct node *n, uint32_t replica, uint64_t end)
+void skew_ask_first(struct node *n, uint32_t replica, uint64_t end)
 {
 	if (replica != n->self && clocks_wants(&n->clocks, replica))
 		ask(n, replica, false, end);
 }
 
-void compare_asked(struct node *n, struct bytes body)
+void skew_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_clock_ask m;
 	struct buf b = { 0 };
@@ -50,7 +50,7 @@ void compare_asked(struct node *n, struct bytes body)
 		ask(n, m.from, true, 0);
 }
 
-void compare_told(struct node *n, struct bytes body)
+void skew_on_answer(struct node *n, struct bytes body)
 {
 	struct msg_clock_told m;
 
@@ -75,7 +75,7 @@ static uint32_t heir(const struct node *n, const struct group *g)
 /* A group without an heir keeps its leader, which goes by the majority's time. */
 static void hand_over(struct node *n)
 {
-	n->compare.hand_over_at = n->now + HAND_OVER_EVERY_US;
+	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (px_may_serve(&g->px, n->now) && !g->px.draining && heir(n, g) != 0)
 			group_hand_over(n, g, heir(n, g));
@@ -97,7 +97,7 @@ static void log_state(const struct clocks *c)
 		log_info("the clock agrees with the majority's again");
 }
 
-void compare_tick(struct node *n)
+void skew_tick(struct node *n)
 {
 	struct clocks *c = &n->clocks;
 
@@ -108,9 +108,9 @@ void compare_tick(struct node *n)
 			for (unsigned i = 0; i < c->n; i++)
 				ask(n, c->peer[i].replica, false, 0);
 	}
-	if (c->state != n->compare.logged)
+	if (c->state != n->skew.logged)
 		log_state(c);
-	n->compare.logged = c->state;
-	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->compare.hand_over_at)
+	n->skew.logged = c->state;
+	if (c->state == MSG_CLOCK_FAR && c->latest == MSG_CLOCK_FAR && n->now >= n->skew.hand_over_at)
 		hand_over(n);
 }

@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "service/change.h"
 #include "service/index/index_stream_impl.h"
+#include "service/mutation.h"
 #include "store/system_row.h"
 
 struct taken {
@@ -22,7 +22,7 @@ static void drop_first(struct index_stream *f)
 }
 
 /* After a change of the leader their slots may hold other entries. */
-void index_stream_take_forget(struct index_stream *f)
+void index_stream_apply_forget(struct index_stream *f)
 {
 	while (!STAILQ_EMPTY(&f->owed))
 		drop_first(f);
@@ -55,7 +55,7 @@ static void say_at(struct node *n, struct group *g, struct index_stream *f, uint
 	}
 }
 
-void index_stream_take_answer(struct node *n, struct group *g, struct index_stream *f)
+void index_stream_apply_ack(struct node *n, struct group *g, struct index_stream *f)
 {
 	struct owed *o;
 
@@ -72,7 +72,7 @@ static void look_source(struct node *n, struct group *g, uint64_t source, uint64
 	struct image im = { 0 };
 	struct cur c = { 0 };
 
-	if (image_look(n, g, system_row_view(&key), OVERLAY_NEWEST, &im) && im.found)
+	if (image_get(n, g, system_row_view(&key), OVERLAY_NEWEST, &im) && im.found)
 		c = cur_of(im.item);
 	*upto = cur_u64(&c);
 	*slot = im.slot;
@@ -112,22 +112,22 @@ static enum result take_rows(struct node *n, struct group *g, const struct msg_i
 {
 	struct system_key key = system_row_source(m->source);
 	enum result verdict = RESULT_OVERLOADED;
-	struct change c;
+	struct mutation c;
 	uint8_t le[8];
 
 	if (nrows > 0)
 		qsort(v, nrows, sizeof *v, order);
-	change_begin(&c, n, g);
+	mutation_begin(&c, n, g);
 	for (size_t i = 0; i < nrows; i++)
 		if (v[i].row.time > upto && (i == 0 || !bytes_eq(v[i - 1].row.key, v[i].row.key)))
-			change_row(&c, v[i].row.key, v[i].row.item);
+			mutation_row(&c, v[i].row.key, v[i].row.item);
 	store_u64(le, m->upto);
-	change_row(&c, system_row_view(&key), (struct bytes){ le, sizeof le });
-	if (!change_over(&c))
-		verdict = change_propose(&c, 0, slot);
+	mutation_row(&c, system_row_view(&key), (struct bytes){ le, sizeof le });
+	if (!mutation_too_large(&c))
+		verdict = mutation_propose(&c, 0, slot);
 	else
 		replica_bad_message(n);
-	change_fini(&c);
+	mutation_fini(&c);
 	return verdict;
 }
 
@@ -175,7 +175,7 @@ static void take(struct node *n, struct group *g, struct index_stream *f, const 
 }
 
 /* Without an acknowledgement the source sends the batch again, to all nodes. */
-void index_stream_take(struct node *n, struct bytes body)
+void index_stream_on_batch(struct node *n, struct bytes body)
 {
 	struct msg_index_batch m;
 	struct group *g;

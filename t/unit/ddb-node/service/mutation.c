@@ -192,12 +192,12 @@ static const char *moves(void)
 	struct bytes list = BYTES_NONE, raw;
 	struct msg_index_change c;
 	struct msg_index_move m;
-	struct merge merge;
+	struct row_iter merge;
 	uint64_t of;
 
 	*text = '\0';
-	merge_open(&merge, p->n, turn_find(p->n, G), BYTES_LIT("\0"), BYTES_NONE, false, OVERLAY_NEWEST);
-	while (merge_next(&merge))
+	row_iter_open(&merge, p->n, turn_find(p->n, G), BYTES_LIT("\0"), BYTES_NONE, false, OVERLAY_NEWEST);
+	while (row_iter_next(&merge))
 		if (system_row_kind(merge.key, &of) == SYSTEM_ROW_OUTBOX)
 			list = merge.item;
 	while (msg_list_next(&list, &raw) && msg_get_index_change(raw, &c, MSG_VERSION)) {
@@ -210,7 +210,7 @@ static const char *moves(void)
 				add_key(text, m.new_key, m.index);
 		}
 	}
-	merge_close(&merge);
+	row_iter_close(&merge);
 	return text;
 }
 

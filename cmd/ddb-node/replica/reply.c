@@ -1,4 +1,4 @@
-#include "replica/wait.h"
+#include "replica/reply.h"
 
 #include <stdlib.h>
 
@@ -86,7 +86,7 @@ static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t r
  * Routers of version 2 try another replica after both results.  If none answers, they give a stream's reader an empty
  * page after NOT_READY.
  */
-void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
+void reply_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
 	struct buf partition = { 0 }, why = { 0 };
 
@@ -99,8 +99,8 @@ void wait_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t
 	buf_fini(&why);
 }
 
-void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,
-                 const char *text)
+void reply_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type, enum result r,
+                  const char *text)
 {
 	struct buf partition = { 0 };
 
@@ -110,7 +110,7 @@ void wait_refuse(struct node *n, const struct group *g, uint64_t conn, uint64_t 
 	buf_fini(&partition);
 }
 
-void wait_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t conn, uint64_t rid, unsigned type)
+void reply_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_t conn, uint64_t rid, unsigned type)
 {
 	struct buf partition = { 0 };
 
@@ -126,7 +126,7 @@ static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t
 	struct waiter *w;
 
 	if (n->nwaiters >= NODE_WAITERS_MAX) {
-		wait_refuse(n, g, conn, rid, type, kind == WAIT_WRITE ? RESULT_UNKNOWN : RESULT_OVERLOADED, NULL);
+		reply_refuse(n, g, conn, rid, type, kind == WAIT_WRITE ? RESULT_UNKNOWN : RESULT_OVERLOADED, NULL);
 		return;
 	}
 	w = mem_new(sizeof *w);
@@ -146,14 +146,14 @@ static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t
 		STAILQ_INSERT_TAIL(&g->checks, w, next);
 }
 
-void wait_written(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
-                  struct bytes body)
+void reply_when_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes body)
 {
 	add(n, g, WAIT_WRITE, slot, conn, rid, type, body);
 }
 
-void wait_read(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
-               struct bytes body)
+void reply_when_leased(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
+                       struct bytes body)
 {
 	if (slot <= g->chosen && px_may_serve(&g->px, n->now))
 		n->env.answer(n->env.ctx, conn, rid, type, body);
@@ -169,7 +169,7 @@ static void take(struct node *n, struct waiters *q, struct waiter *w)
 	free(w);
 }
 
-void wait_run(struct node *n, struct group *g)
+void reply_release(struct node *n, struct group *g)
 {
 	struct waiter *w;
 
@@ -188,31 +188,31 @@ void wait_run(struct node *n, struct group *g)
 	}
 }
 
-void wait_fail(struct node *n, struct group *g)
+void reply_fail_all(struct node *n, struct group *g)
 {
 	struct waiter *w;
 
-	wait_run(n, g);
+	reply_release(n, g);
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL) {
-		wait_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
+		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
 		take(n, &g->writes, w);
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL) {
-		wait_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_LEADER, NULL);
+		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_LEADER, NULL);
 		take(n, &g->checks, w);
 	}
 }
 
-void wait_expire(struct node *n, struct group *g)
+void reply_expire(struct node *n, struct group *g)
 {
 	struct waiter *w;
 
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && n->now - w->since > n->opt.waiter_us) {
-		wait_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
+		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
 		take(n, &g->writes, w);
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && n->now - w->since > n->opt.waiter_us) {
-		wait_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_READY, NULL);
+		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_READY, NULL);
 		take(n, &g->checks, w);
 	}
 }

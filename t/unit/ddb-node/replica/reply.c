@@ -81,8 +81,8 @@ static void chosen_behind(struct group *g, size_t bytes)
 	for (size_t n = 0; n < bytes; n += sizeof body)
 		wal_append(w.n->wal, WAL_SEGMENT_NODE, 0, 0, 0, (struct bytes){ body, sizeof body });
 	g->last_end = wal_end(w.n->wal);
-	wait_written(w.n, g, g->chosen, 1, 1, MSG_written, BYTES_NONE);
-	wait_run(w.n, g);
+	reply_when_chosen(w.n, g, g->chosen, 1, 1, MSG_written, BYTES_NONE);
+	reply_release(w.n, g);
 }
 
 TEST(a_quorum_is_enough)
@@ -153,7 +153,7 @@ TEST(who_leads_says_so_once_the_group_takes_requests)
 	px_member_covers(&g->px, 2, true);
 	for (uint32_t i = 0; i < w.n->leases.n; i++)
 		w.n->lease[i].held_until = 2 * SECOND;
-	wait_run(w.n, g);
+	reply_release(w.n, g);
 	CHECK_INT(w.answers, 2);
 	ask(1);
 	CHECK_INT(w.answers, 3);

@@ -1,25 +1,25 @@
-#include "replica/rows/merge.h"
+#include "replica/rows/row_iter.h"
 
 #include "replica/replica_impl.h"
 
-void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse,
-                uint64_t upto)
+void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
+                   bool reverse, uint64_t upto)
 {
-	*m = (struct merge){ .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true };
+	*m = (struct row_iter){ .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true };
 	overlay_seek(g->overlay, from, reverse, upto, &m->recent);
 	m->stored = m->ops->seek(n->store.ctx, g->id, from, until, reverse);
 	m->have_stored = m->stored != NULL;
 	m->have_recent = true;
 }
 
-void merge_close(struct merge *m)
+void row_iter_close(struct row_iter *m)
 {
 	if (m->stored != NULL)
 		m->ops->close(m->stored);
 }
 
 /* Move on only now: the result of the last call pointed to these rows. */
-static void step(struct merge *m)
+static void step(struct row_iter *m)
 {
 	int c;
 
@@ -37,7 +37,7 @@ static void step(struct merge *m)
 	}
 }
 
-bool merge_next(struct merge *m)
+bool row_iter_next(struct row_iter *m)
 {
 	for (step(m); m->use_recent || m->use_stored; step(m)) {
 		struct image im = { 0 };

@@ -2,16 +2,16 @@
  * merge: the rows of a group in key order as of one slot: those of its store, and over them what its overlay has.
  * Source: DESIGN, D5.
  *
- *   merge_open(&m, n, g, from, until, false, g->chosen);
- *   while (merge_next(&m))
+ *   row_iter_open(&m, n, g, from, until, false, g->chosen);
+ *   while (row_iter_next(&m))
  *           use(m.key, m.item);
- *   merge_close(&m);
+ *   row_iter_close(&m);
  *
  * Rows without an item are skipped.  Neither overlay nor store may change while it is open.
  * Does not: know where the group's range ends, tell items from other rows.
  */
-#ifndef NODE_REPLICA_ROWS_MERGE_H
-#define NODE_REPLICA_ROWS_MERGE_H
+#ifndef NODE_REPLICA_ROWS_ROW_ITER_H
+#define NODE_REPLICA_ROWS_ROW_ITER_H
 
 #include "replica/rows/overlay.h"
 #include "store/store.h"
@@ -19,7 +19,7 @@
 struct node;
 struct group;
 
-struct merge {
+struct row_iter {
 	const struct store_ops *ops;
 	struct store_cursor *stored; /* NULL: no store */
 	struct overlay_cursor recent;
@@ -32,11 +32,11 @@ struct merge {
 
 /*
  * From the first key >= from; reverse: from the last <= from (from.n = 0: from the very end).  Rows beyond `until` may
- * be missing, as those of store_ops.seek.  upto: as image_look's.
+ * be missing, as those of store_ops.seek.  upto: as image_get's.
  */
-void merge_open(struct merge *m, struct node *n, struct group *g, struct bytes from, struct bytes until, bool reverse,
-                uint64_t upto);
-bool merge_next(struct merge *m);
-void merge_close(struct merge *m);
+void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
+                   bool reverse, uint64_t upto);
+bool row_iter_next(struct row_iter *m);
+void row_iter_close(struct row_iter *m);
 
 #endif
