@@ -15,7 +15,7 @@ static uint64_t size(const struct reserve *r)
 	return r->room.floor / 4;
 }
 
-static void take(struct reserve *r)
+static void allocate(struct reserve *r)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	bool there = fd >= 0 && fallocate(fd, 0, 0, (off_t)size(r)) == 0;
@@ -41,7 +41,7 @@ bool reserve_check(struct reserve *r, uint64_t owed)
 	if (!diskfree_of(r->dir, &r->room))
 		return false; /* whoever writes will say why */
 	if (!r->never && r->room.free >= r->room.floor + 2 * size(r) && access(path, F_OK) != 0)
-		take(r);
+		allocate(r);
 	r->full = r->room.free < r->room.floor + owed + (r->full ? size(r) : 0);
 	return r->full;
 }

@@ -19,10 +19,10 @@
 
 #define COMPACTION_PLAN_L0_MAX 20         /* more are merged */
 #define COMPACTION_PLAN_MAJOR_UNITS_MIN 6 /* of young runs */
-/* bytes that are merged for each byte of new rows, at the pace COMPACTION_PLAN_FIRST */
-#define COMPACTION_PLAN_FIRST_SHARE 12
+/* bytes that are merged for each byte of new rows, at the pace COMPACTION_PLAN_STALL */
+#define COMPACTION_PLAN_STALL_RATIO 12
 
-enum compaction_plan_kind { COMPACTION_PLAN_REST, COMPACTION_PLAN_MAJOR, COMPACTION_PLAN_COMPACT };
+enum compaction_plan_kind { COMPACTION_PLAN_NONE, COMPACTION_PLAN_MAJOR, COMPACTION_PLAN_MINOR };
 
 struct compaction_plan {
 	enum compaction_plan_kind kind;
@@ -30,23 +30,23 @@ struct compaction_plan {
 };
 
 enum compaction_plan_pace {
-	COMPACTION_PLAN_GENTLY,   /* a tenth of the time */
-	COMPACTION_PLAN_STEADILY, /* whenever nothing else is to be done */
-	COMPACTION_PLAN_FIRST,    /* new rows wait until COMPACTION_PLAN_FIRST_SHARE times as much is merged */
+	COMPACTION_PLAN_THROTTLED,  /* a tenth of the time */
+	COMPACTION_PLAN_FULL_SPEED, /* whenever nothing else is to be done */
+	COMPACTION_PLAN_STALL,      /* new rows wait until COMPACTION_PLAN_STALL_RATIO times as much is merged */
 };
 
 /* What young runs may have together: those of a sweep, and those that come before the sweep ends. */
-uint64_t compaction_plan_l0_bytes_max(uint64_t old_bytes, uint64_t unit);
+uint64_t compaction_plan_l0_bytes_max(uint64_t l1_bytes, uint64_t unit);
 
 /* young: sizes, the newest first; a sweep that has begun merges the last `swept` of them. */
-struct compaction_plan compaction_plan_next(const uint64_t *young, size_t n, size_t swept, uint64_t old_bytes,
+struct compaction_plan compaction_plan_next(const uint64_t *l0, size_t n, size_t in_major, uint64_t l1_bytes,
                                             uint64_t unit);
 
 /* For the merge that is under way.  Of the old runs, done bytes lie behind the sweep. */
-enum compaction_plan_pace compaction_plan_pace(const uint64_t *young, size_t n, size_t swept, uint64_t done,
-                                               uint64_t old_bytes, uint64_t unit);
+enum compaction_plan_pace compaction_plan_pace(const uint64_t *l0, size_t n, size_t in_major, uint64_t done,
+                                               uint64_t l1_bytes, uint64_t unit);
 
 /* How many of these old runs, which are neighbours, the next step of a sweep takes: one or more if there are any. */
-size_t compaction_plan_parts(const uint64_t *old, size_t n, uint64_t unit);
+size_t compaction_plan_step_runs(const uint64_t *l1, size_t n, uint64_t unit);
 
 #endif

@@ -6,7 +6,7 @@
 #include <uthash.h>
 
 #include "base/mem.h"
-#include "store/hashed.h"
+#include "store/linear_hash.h"
 
 /*
  * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the
@@ -42,8 +42,8 @@ struct link {
 };
 
 struct node {
-	struct hashed_entry hashed; /* first: hashed_first gives a pointer to it */
-	uint32_t space;             /* 0: it is gone */
+	struct linear_hash_entry hashed; /* first: linear_hash_first gives a pointer to it */
+	uint32_t space;                  /* 0: it is gone */
 	struct bytes key, row;
 	struct chunk *chunk;
 	struct node *before;
@@ -59,11 +59,11 @@ struct space {
 
 struct memtable {
 	struct space *spaces;
-	struct hashed nodes; /* of all spaces */
-	uint64_t secret;     /* of the hashes */
+	struct linear_hash nodes; /* of all spaces */
+	uint64_t secret;          /* of the hashes */
 	LIST_HEAD(, chunk) chunks;
 	struct slab *slabs;
-	uint64_t dice;
+	uint64_t height_counter;
 	size_t bytes, count;
 	uint64_t replaced;
 };
@@ -76,7 +76,7 @@ struct memtable *memtable_new(uint64_t secret)
 	return r;
 }
 
-static struct space *find(const struct memtable *r, uint32_t number)
+static struct space *find_space(const struct memtable *r, uint32_t number)
 {
 	struct space *s;
 
@@ -84,7 +84,7 @@ static struct space *find(const struct memtable *r, uint32_t number)
 	return s;
 }
 
-static void let_go(struct chunk *c)
+static void release_chunk(struct chunk *c)
 {
 	if (--c->rows > 0)
 		return;
@@ -110,13 +110,13 @@ static struct node *node_new(struct memtable *r, unsigned height)
 
 void memtable_drop(struct memtable *r, uint32_t space)
 {
-	struct space *s = find(r, space);
+	struct space *s = find_space(r, space);
 
 	if (s == NULL)
 		return;
 	for (struct node *n = s->first[0].to; n != NULL; n = n->next[0].to) {
 		n->space = 0;
-		let_go(n->chunk);
+		release_chunk(n->chunk);
 		r->count--;
 	}
 	HASH_DEL(r->spaces, s);
@@ -133,9 +133,9 @@ void memtable_free(struct memtable *r)
 		struct chunk *c = LIST_FIRST(&r->chunks);
 
 		c->rows = 1;
-		let_go(c);
+		release_chunk(c);
 	}
-	hashed_fini(&r->nodes);
+	linear_hash_fini(&r->nodes);
 	while (r->slabs != NULL) {
 		struct slab *slab = r->slabs;
 
@@ -152,7 +152,7 @@ void memtable_free(struct memtable *r)
 /* One in four reaches the next height. */
 static unsigned height(struct memtable *r)
 {
-	uint64_t x = ++r->dice * 0x9e3779b97f4a7c15u;
+	uint64_t x = ++r->height_counter * 0x9e3779b97f4a7c15u;
 	unsigned h = 1;
 
 	for (x ^= x >> 32; (x & 3) == 0 && h < HEIGHT_MAX; x >>= 2)
@@ -167,7 +167,8 @@ static bool is_below(const struct link *l, struct bytes key, uint64_t begin)
 
 static struct node *find_node(const struct memtable *r, uint32_t space, struct bytes key, uint64_t hash)
 {
-	for (const struct hashed_entry *e = hashed_first(&r->nodes, hash); e != NULL; e = hashed_next(e)) {
+	for (const struct linear_hash_entry *e = linear_hash_first(&r->nodes, hash); e != NULL;
+	     e = linear_hash_next(e)) {
 		struct node *n = (struct node *)e;
 
 		if (n->space == space && bytes_eq(n->key, key))
@@ -193,14 +194,14 @@ static struct node *search(struct space *s, struct bytes key, struct link **befo
 
 static void put(struct memtable *r, struct space *s, struct chunk *c, const struct store_row *row)
 {
-	uint64_t begin = bytes_head(row->key), hash = hashed_of(r->secret, s->number, row->key);
+	uint64_t begin = bytes_head(row->key), hash = linear_hash_of(r->secret, s->number, row->key);
 	struct node *n = find_node(r, s->number, row->key, hash), *left;
 	struct link *before[HEIGHT_MAX];
 	unsigned h;
 
 	c->rows++;
 	if (n != NULL) {
-		let_go(n->chunk);
+		release_chunk(n->chunk);
 		n->key = row->key;
 		n->row = row->row;
 		n->chunk = c;
@@ -213,9 +214,14 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 	left = n != NULL ? n->before : s->last;
 	n = node_new(r, h);
 	*n = (struct node){
-		.hashed.hash = hash, .space = s->number, .key = row->key, .row = row->row, .chunk = c, .before = left
+		.hashed.hash = hash,
+		.space = s->number,
+		.key = row->key,
+		.row = row->row,
+		.chunk = c,
+		.before = left,
 	};
-	hashed_add(&r->nodes, &n->hashed);
+	linear_hash_add(&r->nodes, &n->hashed);
 	for (unsigned i = 0; i < h; i++) {
 		n->next[i] = *before[i];
 		*before[i] = (struct link){ n, begin };
@@ -229,7 +235,7 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
 {
 	struct chunk *c = mem_new(sizeof *c);
-	struct space *s = find(r, space);
+	struct space *s = find_space(r, space);
 
 	if (s == NULL) {
 		s = mem_new(sizeof *s);
@@ -242,7 +248,7 @@ void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
 	r->bytes += b->memory.n;
 	for (size_t i = 0; i < b->n; i++)
 		put(r, s, c, &b->rows[i]);
-	let_go(c);
+	release_chunk(c);
 	free(b->rows);
 	b->rows = NULL;
 	b->n = 0;
@@ -266,7 +272,7 @@ uint64_t memtable_replaced(const struct memtable *r)
 
 bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, struct bytes *row)
 {
-	const struct node *n = r->count > 0 ? find_node(r, space, key, hashed_of(r->secret, space, key)) : NULL;
+	const struct node *n = r->count > 0 ? find_node(r, space, key, linear_hash_of(r->secret, space, key)) : NULL;
 
 	if (n == NULL)
 		return false;
@@ -276,7 +282,7 @@ bool memtable_get(const struct memtable *r, uint32_t space, struct bytes key, st
 
 struct memtable_walk memtable_seek(const struct memtable *r, uint32_t space, struct bytes from, bool reverse)
 {
-	struct space *s = find(r, space);
+	struct space *s = find_space(r, space);
 	struct node *n;
 
 	if (s == NULL)

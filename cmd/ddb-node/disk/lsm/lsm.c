@@ -7,14 +7,14 @@
 
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
-#include "disk/run/store_mapped.h"
-#include "disk/run/store_vfs.h"
+#include "disk/run/sql_sigbus.h"
+#include "disk/run/sql_vfs.h"
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define PAST_PART 2     /* histories become a run earlier: nobody looks up their rows */
-#define LOOKING_MAX 16  /* runs open for store_ops.look */
-#define URGENT_MAX 1000 /* rows that the loop looks up itself; that takes some milliseconds at most */
+#define CHANGE_LOG_FLUSH_DIVISOR 2 /* histories become a run earlier: nobody looks up their rows */
+#define SCRUB_RUNS_MAX 16          /* runs open for store_ops.look */
+#define URGENT_ROWS_MAX 1000       /* rows that the loop looks up itself; that takes some milliseconds at most */
 
 _Noreturn void lsm_failed(struct lsm *s)
 {
@@ -22,17 +22,17 @@ _Noreturn void lsm_failed(struct lsm *s)
 	abort();
 }
 
-struct known *lsm_known(const struct lsm *s, uint64_t group)
+struct lsm_group *lsm_group_find(const struct lsm *s, uint64_t group)
 {
-	struct known *k;
+	struct lsm_group *k;
 
 	HASH_FIND(hh, s->groups, &group, sizeof group, k);
 	return k;
 }
 
-struct known *lsm_know(struct lsm *s, uint64_t group)
+struct lsm_group *lsm_group_get(struct lsm *s, uint64_t group)
 {
-	struct known *k = lsm_known(s, group);
+	struct lsm_group *k = lsm_group_find(s, group);
 
 	if (k == NULL) {
 		k = mem_new(sizeof *k);
@@ -42,13 +42,13 @@ struct known *lsm_know(struct lsm *s, uint64_t group)
 	return k;
 }
 
-void lsm_changed(struct lsm *s, struct known *k, bool changed)
+void lsm_set_dirty(struct lsm *s, struct lsm_group *k, bool dirty)
 {
-	if (changed && !k->changed)
-		TAILQ_INSERT_TAIL(&s->changed, k, next);
-	else if (!changed && k->changed)
-		TAILQ_REMOVE(&s->changed, k, next);
-	k->changed = changed;
+	if (dirty && !k->dirty)
+		TAILQ_INSERT_TAIL(&s->dirty, k, next);
+	else if (!dirty && k->dirty)
+		TAILQ_REMOVE(&s->dirty, k, next);
+	k->dirty = dirty;
 }
 
 /* --- views -------------------------------------------------------------------------------------------------------- */
@@ -56,35 +56,35 @@ void lsm_changed(struct lsm *s, struct known *k, bool changed)
 static void remove_file(void *arg, const struct manifest_run *run)
 {
 	struct lsm *s = arg;
-	struct runs_job *job = lsm_job(RUNS_REMOVE);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_REMOVE);
 
 	run_pool_close(s->pool, run->number);
-	run_pool_close(s->looking, run->number);
+	run_pool_close(s->scrub_pool, run->number);
 	job->run = (struct manifest_run){ .number = run->number, .file = mem_str(run->file) };
-	runs_thread_submit(s->thread, job);
+	worker_thread_submit(s->thread, job);
 }
 
-void lsm_let_go(struct lsm *s, struct runs_view *v)
+void lsm_release_view(struct lsm *s, struct lsm_view *v)
 {
-	runs_view_drop(v, remove_file, s);
+	lsm_view_drop(v, remove_file, s);
 }
 
-void lsm_show(struct lsm *s, const struct runs_view *v)
+void lsm_set_view(struct lsm *s, const struct lsm_view *v)
 {
-	struct runs_view *before = s->view;
+	struct lsm_view *before = s->view;
 
-	s->view = runs_view_new(v);
-	lsm_let_go(s, before);
+	s->view = lsm_view_new(v);
+	lsm_release_view(s, before);
 }
 
 /* Rows at rest, or young runs, that are newer than all others. */
-static void show_young(struct lsm *s, struct runs_frozen *frozen, struct runs_file *run)
+static void add_newest(struct lsm *s, struct lsm_memtable *frozen, struct lsm_run *run)
 {
-	struct runs_view v = *s->view;
-	struct runs_frozen **rows = mem_new((v.nfrozen + 1) * sizeof *rows);
-	struct runs_file **young = mem_new((v.nyoung + 1) * sizeof *young);
-	bool past = run != NULL && run->past;
-	size_t i = past ? v.nyoung - v.npast : 0, end = past ? v.nyoung : v.nyoung - v.npast;
+	struct lsm_view v = *s->view;
+	struct lsm_memtable **rows = mem_new((v.nfrozen + 1) * sizeof *rows);
+	struct lsm_run **l0 = mem_new((v.l0_n + 1) * sizeof *l0);
+	bool change_log = run != NULL && run->change_log;
+	size_t i = change_log ? v.l0_n - v.change_log_n : 0, end = change_log ? v.l0_n : v.l0_n - v.change_log_n;
 
 	memcpy(rows + (frozen != NULL), v.frozen, v.nfrozen * sizeof *rows);
 	v.frozen = rows;
@@ -92,44 +92,36 @@ static void show_young(struct lsm *s, struct runs_frozen *frozen, struct runs_fi
 		rows[0] = frozen;
 		v.nfrozen++;
 	}
-	while (run != NULL && i < end && v.young[i]->is.age > run->is.age)
+	while (run != NULL && i < end && v.l0[i]->info.age > run->info.age)
 		i++;
-	memcpy(young, v.young, i * sizeof *young);
-	young[i] = run;
-	memcpy(young + i + (run != NULL), v.young + i, (v.nyoung - i) * sizeof *young);
-	v.young = young;
-	v.nyoung += run != NULL;
-	v.npast += past;
-	lsm_show(s, &v);
+	memcpy(l0, v.l0, i * sizeof *l0);
+	l0[i] = run;
+	memcpy(l0 + i + (run != NULL), v.l0 + i, (v.l0_n - i) * sizeof *l0);
+	v.l0 = l0;
+	v.l0_n += run != NULL;
+	v.change_log_n += change_log;
+	lsm_set_view(s, &v);
 	free(rows);
-	free(young);
+	free(l0);
 }
 
 /* --- submitting --------------------------------------------------------------------------------------------------- */
 
-struct runs_job *lsm_job(enum runs_kind kind)
+void lsm_submit(struct lsm *s, struct lsm_job *job)
 {
-	struct runs_job *job = mem_new(sizeof *job);
-
-	job->kind = kind;
-	return job;
+	worker_thread_submit(s->thread, job);
 }
 
-void lsm_submit(struct lsm *s, struct runs_job *job)
-{
-	runs_thread_submit(s->thread, job);
-}
-
-static void address(struct known *k, struct runs_job *job)
+static void assign_group(struct lsm_group *k, struct lsm_job *job)
 {
 	k->jobs++;
 	job->group = k->group;
-	job->life = k->life;
+	job->generation = k->generation;
 }
 
-static void submit_for(struct lsm *s, struct known *k, struct runs_job *job)
+static void submit_for(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	address(k, job);
+	assign_group(k, job);
 	lsm_submit(s, job);
 }
 
@@ -138,23 +130,23 @@ static void submit_for(struct lsm *s, struct known *k, struct runs_job *job)
  * order given, whatever the groups: so a history, of which nothing must be looked up, has a change before its group has
  * the entry.
  */
-static void keep(struct lsm *s, struct known *k, struct runs_job *job)
+static void queue_on_loop(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	bool first = s->own == NULL;
+	bool first = s->loop_jobs == NULL;
 
-	address(k, job);
-	job->kept = true;
+	assign_group(k, job);
+	job->on_loop = true;
 	job->next = NULL; /* it may come from the list that is being reported */
-	k->kept++;
-	*s->own_end = job;
-	s->own_end = &job->next;
+	k->on_loop++;
+	*s->loop_jobs_end = job;
+	s->loop_jobs_end = &job->next;
 	if (first)
 		s->o.notify(s->o.arg);
 }
 
-struct runs_frozen **lsm_active(struct lsm *s, uint64_t group)
+struct lsm_memtable **lsm_active(struct lsm *s, uint64_t group)
 {
-	return change_log_id_group(group) > 0 ? &s->past : &s->active;
+	return change_log_id_group(group) > 0 ? &s->change_log : &s->active;
 }
 
 /*
@@ -162,60 +154,60 @@ struct runs_frozen **lsm_active(struct lsm *s, uint64_t group)
  * histories, for the others may have rows in active.  A group that gets a snapshot has its rows in another space soon;
  * its meta waits for that.
  */
-static void freeze(struct lsm *s, struct runs_frozen **active)
+static void freeze(struct lsm *s, struct lsm_memtable **active)
 {
-	struct runs_frozen *f;
-	struct runs_job *job;
-	struct known *k, *next;
+	struct lsm_memtable *f;
+	struct lsm_job *job;
+	struct lsm_group *k, *next;
 	size_t n = 0;
 
 	f = *active;
-	f->past = active == &s->past;
-	*active = runs_frozen_new();
-	TAILQ_FOREACH(k, &s->changed, next)
+	f->change_log = active == &s->change_log;
+	*active = lsm_memtable_new();
+	TAILQ_FOREACH(k, &s->dirty, next)
 		n++;
 	f->groups = mem_new(n * sizeof *f->groups);
-	for (k = TAILQ_FIRST(&s->changed); k != NULL; k = next) {
+	for (k = TAILQ_FIRST(&s->dirty); k != NULL; k = next) {
 		next = TAILQ_NEXT(k, next);
-		if (k->installing || (f->past && change_log_id_group(k->group) == 0))
+		if (k->installing || (f->change_log && change_log_id_group(k->group) == 0))
 			continue;
 		f->groups[f->ngroups++] = (struct manifest_group){ k->group, k->space, share_hold(k->share), k->meta };
-		lsm_changed(s, k, false);
+		lsm_set_dirty(s, k, false);
 	}
 	f->next_space = s->next_space;
-	show_young(s, f, NULL);
-	runs_frozen_drop(f); /* the view has it */
-	job = lsm_job(RUNS_FLUSH);
+	add_newest(s, f, NULL);
+	lsm_memtable_drop(f); /* the view has it */
+	job = lsm_job_new(LSM_JOB_FLUSH);
 	job->frozen = f;
 	lsm_submit(s, job);
 }
 
-static void freeze_past(struct lsm *s)
+static void freeze_change_log(struct lsm *s)
 {
-	if (memtable_count(s->past->rows) > 0)
-		freeze(s, &s->past);
+	if (memtable_count(s->change_log->rows) > 0)
+		freeze(s, &s->change_log);
 }
 
 /* Histories go first: a group that has an entry must have what the entry has changed. */
 void lsm_freeze(struct lsm *s)
 {
-	s->wanted = false;
-	freeze_past(s);
-	if (memtable_count(s->active->rows) == 0 && TAILQ_EMPTY(&s->changed))
+	s->checkpoint_wanted = false;
+	freeze_change_log(s);
+	if (memtable_count(s->active->rows) == 0 && TAILQ_EMPTY(&s->dirty))
 		return;
 	if (s->uncounted > 0)
-		lsm_settle(s);
+		lsm_count_baseline(s);
 	freeze(s, &s->active);
 }
 
 /* --- applying ----------------------------------------------------------------------------------------------------- */
 
 /* What rows of a batch replace is often in memory.  False: for some the thread must look into runs. */
-static bool look_here(struct lsm *s, const struct known *k, struct runs_job *job)
+static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
 {
 	const struct memtable *rows = (*lsm_active(s, k->group))->rows;
-	bool nothing = k->space == 0 || s->view->nfrozen + s->view->nyoung + s->view->nold == 0, all = true;
-	bool urgent = job->batch->urgent && job->batch->n <= URGENT_MAX && k->jobs == 0;
+	bool nothing = k->space == 0 || s->view->nfrozen + s->view->l0_n + s->view->l1_n == 0, all = true;
+	bool urgent = job->batch->urgent && job->batch->n <= URGENT_ROWS_MAX && k->jobs == 0;
 
 	for (size_t i = 0; i < job->batch->n; i++) {
 		struct store_row *r = &job->batch->rows[i];
@@ -230,21 +222,21 @@ static bool look_here(struct lsm *s, const struct known *k, struct runs_job *job
 		else
 			r->was.known = nothing;
 		/* The thread may have other things to do. */
-		if (urgent && runs_view_was(s->view, s->pool, k->space, r, &s->key) != 0)
+		if (urgent && lsm_view_replaced(s->view, s->pool, k->space, r, &s->key) != 0)
 			lsm_failed(s);
 		all &= r->was.known;
 	}
 	return all;
 }
 
-static void look(struct lsm *s, struct known *k, struct runs_job *job)
+static void start_lookup(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	bool here = k->jobs == k->kept; /* else it would overtake what the thread has */
+	bool here = k->jobs == k->on_loop; /* else it would overtake what the thread has */
 
 	job->space = k->space;
 	job->late = k->jobs > 0;
-	if (look_here(s, k, job) && here) {
-		keep(s, k, job);
+	if (lookup_on_loop(s, k, job) && here) {
+		queue_on_loop(s, k, job);
 		return;
 	}
 	job->view = s->view;
@@ -254,14 +246,14 @@ static void look(struct lsm *s, struct known *k, struct runs_job *job)
 
 static void apply(void *ctx, struct store_batch *b)
 {
-	struct runs_job *job = lsm_job(RUNS_LOOK);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_LOOKUP);
 
 	job->batch = b;
-	look(ctx, lsm_know(ctx, b->group), job);
+	start_lookup(ctx, lsm_group_get(ctx, b->group), job);
 }
 
 /* Of batches that were submitted together a later one has not seen the rows of the earlier. */
-static void look_again(struct lsm *s, const struct known *k, struct runs_job *job)
+static void lookup_again(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
 {
 	for (size_t i = 0; i < job->batch->n; i++) {
 		struct store_row *r = &job->batch->rows[i];
@@ -272,49 +264,49 @@ static void look_again(struct lsm *s, const struct known *k, struct runs_job *jo
 	}
 }
 
-void lsm_leave_active(struct lsm *s, uint64_t group)
+void lsm_unshare_memtable(struct lsm *s, uint64_t group)
 {
-	struct runs_frozen **active = lsm_active(s, group), *f;
+	struct lsm_memtable **active = lsm_active(s, group), *f;
 
-	if ((*active)->refs > 1 && active == &s->past)
-		freeze_past(s);
+	if ((*active)->refs > 1 && active == &s->change_log)
+		freeze_change_log(s);
 	else if ((*active)->refs > 1)
 		lsm_freeze(s);
 	if ((*active)->refs == 1)
 		return;
 	f = *active; /* it has no rows, and who reads it must go on to see none */
-	*active = runs_frozen_new();
-	runs_frozen_drop(f);
+	*active = lsm_memtable_new();
+	lsm_memtable_drop(f);
 }
 
-static void applied(struct lsm *s, struct known *k, struct runs_job *job)
+static void add_batch(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
 	struct store_meta m = job->batch->meta;
 	struct bytes at = bytes_copy(job->batch->split); /* what it points to goes with the rows */
-	bool parted = at.n > 0;
+	bool is_split = at.n > 0;
 
 	if (k->space == 0)
 		k->space = s->next_space++;
 	else if (job->late)
-		look_again(s, k, job);
+		lookup_again(s, k, job);
 	store_counted(&m, &k->meta);
 	for (size_t i = 0; i < job->batch->n; i++)
 		store_count_row(&m, &job->batch->rows[i]);
 	if (job->batch->n > 0) {
-		lsm_leave_active(s, k->group);
+		lsm_unshare_memtable(s, k->group);
 		lsm_add(s, k, job->batch);
 	}
 	k->meta = m;
-	lsm_changed(s, k, true);
-	if (parted)
+	lsm_set_dirty(s, k, true);
+	if (is_split)
 		lsm_split(s, k, job->batch, at);
 	free((void *)at.p);
 	m = k->meta;
 	/* Both groups wait for a checkpoint of their split: neither can be split again before, nor leave the node. */
-	if (parted || memtable_bytes(s->active->rows) >= s->o.flush_bytes)
+	if (is_split || memtable_bytes(s->active->rows) >= s->o.flush_bytes)
 		lsm_freeze(s);
-	else if (memtable_bytes(s->past->rows) >= s->o.flush_bytes / PAST_PART)
-		freeze_past(s);
+	else if (memtable_bytes(s->change_log->rows) >= s->o.flush_bytes / CHANGE_LOG_FLUSH_DIVISOR)
+		freeze_change_log(s);
 	s->events.applied(s->events.arg, job->group, &m);
 }
 
@@ -323,90 +315,90 @@ static void applied(struct lsm *s, struct known *k, struct runs_job *job)
 static void checkpoint(void *ctx, uint64_t group)
 {
 	struct lsm *s = ctx;
-	struct known *k = lsm_know(s, group);
+	struct lsm_group *k = lsm_group_get(s, group);
 
 	if (k->meta.applied == k->durable) {
-		keep(s, k, lsm_job(RUNS_ECHO));
-	} else if (k->changed && !s->wanted) { /* else a flush that is under way reports it */
-		lsm_submit(s, lsm_job(RUNS_WAKE));
-		s->wanted = true;
+		queue_on_loop(s, k, lsm_job_new(LSM_JOB_ECHO));
+	} else if (k->dirty && !s->checkpoint_wanted) { /* else a flush that is under way reports it */
+		lsm_submit(s, lsm_job_new(LSM_JOB_WAKE));
+		s->checkpoint_wanted = true;
 	}
 }
 
 static void install_begin(void *ctx, uint64_t group)
 {
 	struct lsm *s = ctx;
-	struct known *k = lsm_know(s, group);
-	struct runs_job *job = lsm_job(RUNS_INSTALL_BEGIN);
+	struct lsm_group *k = lsm_group_get(s, group);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_BEGIN);
 
-	job->space = k->coming = s->next_space++;
+	job->space = k->install_space = s->next_space++;
 	submit_for(s, k, job);
 }
 
 static void install_rows(void *ctx, struct store_batch *b)
 {
-	struct runs_job *job = lsm_job(RUNS_INSTALL_ROWS);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_ROWS);
 
 	job->batch = b;
-	submit_for(ctx, lsm_know(ctx, b->group), job);
+	submit_for(ctx, lsm_group_get(ctx, b->group), job);
 }
 
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 {
-	struct known *k = lsm_know(ctx, group);
-	struct runs_job *job = lsm_job(RUNS_INSTALL_END);
+	struct lsm_group *k = lsm_group_get(ctx, group);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_END);
 
 	if (k->share != NULL)
 		lsm_freeze(ctx); /* who shares the space must not need the log of this group any more */
 	job->meta = *to;
-	job->space = k->coming;
+	job->space = k->install_space;
 	k->installing = true;
 	submit_for(ctx, k, job);
 }
 
 static void install_abort(void *ctx, uint64_t group)
 {
-	struct known *k = lsm_know(ctx, group);
+	struct lsm_group *k = lsm_group_get(ctx, group);
 
-	k->coming = 0;
-	submit_for(ctx, k, lsm_job(RUNS_INSTALL_ABORT));
+	k->install_space = 0;
+	submit_for(ctx, k, lsm_job_new(LSM_JOB_INSTALL_ABORT));
 }
 
-void lsm_leave_space(struct lsm *s, struct known *k)
+void lsm_abandon_space(struct lsm *s, struct lsm_group *k)
 {
-	struct runs_frozen *active = *lsm_active(s, k->group);
+	struct lsm_memtable *active = *lsm_active(s, k->group);
 
 	if (active->refs == 1 && k->share == NULL)
 		memtable_drop(active->rows, k->space);
 	share_drop(k->share); /* merges leave out what nobody has any more */
 	k->share = NULL;
-	free(k->then);
-	k->then = NULL;
+	free(k->baseline);
+	k->baseline = NULL;
 	s->dropped = true;
 	/* old chapters go all the time, and soon all others of their runs */
 	s->drops += change_log_id_group(k->group) == 0;
-	lsm_changed(s, k, false);
+	lsm_set_dirty(s, k, false);
 }
 
 static void drop(void *ctx, uint64_t group)
 {
 	struct lsm *s = ctx;
-	struct known *k = lsm_know(s, group);
+	struct lsm_group *k = lsm_group_get(s, group);
 
-	lsm_leave_space(s, k);
-	k->space = k->coming = 0;
+	lsm_abandon_space(s, k);
+	k->space = k->install_space = 0;
 	k->installing = false;
 	k->meta = (struct store_meta){ 0 };
 	k->durable = 0;
-	k->life++;
-	submit_for(s, k, lsm_job(RUNS_DROP));
+	k->generation++;
+	submit_for(s, k, lsm_job_new(LSM_JOB_DROP));
 }
 
-static void installed(struct lsm *s, struct known *k, struct runs_job *job)
+static void finish_install(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	lsm_leave_space(s, k);
+	lsm_abandon_space(s, k);
 	k->space = job->space;
-	k->coming = 0;
+	k->install_space = 0;
 	k->installing = false;
 	k->meta = job->meta;
 	k->durable = job->meta.applied;
@@ -417,7 +409,7 @@ static void installed(struct lsm *s, struct known *k, struct runs_job *job)
 
 static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const struct store_meta *meta), void *arg)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	HASH_ITER(hh, ((struct lsm *)ctx)->groups, k, next)
 		if (k->space != 0 || k->meta.damaged)
@@ -427,7 +419,7 @@ static int scan_all(void *ctx, void (*each)(void *arg, uint64_t group, const str
 
 static int meta(void *ctx, uint64_t group, struct store_meta *out)
 {
-	struct known *k = lsm_known(ctx, group);
+	struct lsm_group *k = lsm_group_find(ctx, group);
 
 	if (k == NULL || k->space == 0) {
 		*out = (struct store_meta){ 0 };
@@ -440,133 +432,133 @@ static int meta(void *ctx, uint64_t group, struct store_meta *out)
 /* --- reports ------------------------------------------------------------------------------------------------------ */
 
 /* Its run takes the place of the rows in memory; they are the oldest that are frozen. */
-static void flushed(struct lsm *s, struct runs_job *job)
+static void finish_flush(struct lsm *s, struct lsm_job *job)
 {
-	struct runs_frozen *f = job->frozen;
-	struct runs_view v = *s->view, *held = s->view;
+	struct lsm_memtable *f = job->frozen;
+	struct lsm_view v = *s->view, *held = s->view;
 
 	held->refs++; /* what is reported must stay */
 	assert(v.frozen[v.nfrozen - 1] == f);
 	v.nfrozen--;
-	lsm_show(s, &v);
+	lsm_set_view(s, &v);
 	if (job->nmade > 0) {
-		struct runs_file *run = runs_file_new(&job->made[0]);
+		struct lsm_run *run = lsm_run_new(&job->made[0]);
 
-		run->past = f->past;
-		show_young(s, NULL, run);
+		run->change_log = f->change_log;
+		add_newest(s, NULL, run);
 	}
 	for (size_t i = 0; i < f->ngroups; i++) {
 		const struct manifest_group *g = &f->groups[i];
-		struct known *k = lsm_known(s, g->group);
+		struct lsm_group *k = lsm_group_find(s, g->group);
 
 		if (k == NULL || k->space != g->space)
 			continue;
 		k->durable = g->meta.applied;
 		s->events.checkpointed(s->events.arg, g->group, g->meta.applied);
 	}
-	lsm_let_go(s, held);
+	lsm_release_view(s, held);
 }
 
-static void end_job(struct lsm *s, struct runs_job *job)
+static void release_job(struct lsm *s, struct lsm_job *job)
 {
-	lsm_let_go(s, job->view); /* runs may be of no use any more */
+	lsm_release_view(s, job->view); /* runs may be of no use any more */
 	job->view = NULL;
-	runs_job_free(job);
+	lsm_job_free(job);
 }
 
-static void report_of_group(struct lsm *s, struct runs_job *job)
+static void finish_group_job(struct lsm *s, struct lsm_job *job)
 {
-	struct known *k = lsm_known(s, job->group);
-	bool current = job->life == k->life;
+	struct lsm_group *k = lsm_group_find(s, job->group);
+	bool current = job->generation == k->generation;
 
 	k->jobs--;
-	k->kept -= job->kept;
-	job->kept = false;
-	if (job->kind == RUNS_INSTALL_END && job->nmade > 0)
-		show_young(s, NULL, runs_file_new(&job->made[0]));
-	if (current && job->kind == RUNS_LOOK && job->space != k->space && job->view != NULL) {
-		lsm_let_go(s, job->view); /* the rows came into another space meanwhile */
+	k->on_loop -= job->on_loop;
+	job->on_loop = false;
+	if (job->kind == LSM_JOB_INSTALL_END && job->nmade > 0)
+		add_newest(s, NULL, lsm_run_new(&job->made[0]));
+	if (current && job->kind == LSM_JOB_LOOKUP && job->space != k->space && job->view != NULL) {
+		lsm_release_view(s, job->view); /* the rows came into another space meanwhile */
 		job->view = NULL;
 		for (size_t i = 0; i < job->batch->n; i++)
 			job->batch->rows[i].was.known = false;
-		look(s, k, job);
+		start_lookup(s, k, job);
 		return;
 	}
-	if (current && job->kind == RUNS_LOOK)
-		applied(s, k, job);
-	else if (current && job->kind == RUNS_INSTALL_END)
-		installed(s, k, job);
-	else if (job->kind == RUNS_INSTALL_END)
+	if (current && job->kind == LSM_JOB_LOOKUP)
+		add_batch(s, k, job);
+	else if (current && job->kind == LSM_JOB_INSTALL_END)
+		finish_install(s, k, job);
+	else if (job->kind == LSM_JOB_INSTALL_END)
 		s->dropped = true; /* the run that was made is of no use */
-	else if (current && job->kind == RUNS_ECHO)
+	else if (current && job->kind == LSM_JOB_ECHO)
 		s->events.checkpointed(s->events.arg, k->group, k->durable);
-	end_job(s, job);
+	release_job(s, job);
 }
 
 /* Forget a group that has neither a store nor a job in flight. */
-static void forget(struct lsm *s, uint64_t group)
+static void forget_if_unused(struct lsm *s, uint64_t group)
 {
-	struct known *k = lsm_known(s, group);
+	struct lsm_group *k = lsm_group_find(s, group);
 
-	if (k == NULL || k->jobs > 0 || k->space != 0 || k->coming != 0 || k->meta.damaged)
+	if (k == NULL || k->jobs > 0 || k->space != 0 || k->install_space != 0 || k->meta.damaged)
 		return;
-	lsm_changed(s, k, false);
+	lsm_set_dirty(s, k, false);
 	HASH_DEL(s->groups, k);
 	free(k);
 }
 
-static void report(struct lsm *s, struct runs_job *job)
+static void finish_job(struct lsm *s, struct lsm_job *job)
 {
 	uint64_t group = job->group;
 
 	switch (job->kind) {
-	case RUNS_LOOK:
-	case RUNS_INSTALL_BEGIN:
-	case RUNS_INSTALL_ROWS:
-	case RUNS_INSTALL_END:
-	case RUNS_INSTALL_ABORT:
-	case RUNS_DROP:
-	case RUNS_ECHO:
-		report_of_group(s, job);
-		forget(s, group);
+	case LSM_JOB_LOOKUP:
+	case LSM_JOB_INSTALL_BEGIN:
+	case LSM_JOB_INSTALL_ROWS:
+	case LSM_JOB_INSTALL_END:
+	case LSM_JOB_INSTALL_ABORT:
+	case LSM_JOB_DROP:
+	case LSM_JOB_ECHO:
+		finish_group_job(s, job);
+		forget_if_unused(s, group);
 		return;
-	case RUNS_FLUSH:
-		flushed(s, job);
+	case LSM_JOB_FLUSH:
+		finish_flush(s, job);
 		break;
-	case RUNS_MERGE:
+	case LSM_JOB_COMPACT:
 		if (job->no_room)
-			s->merging = s->tidying = false;
+			s->compacting = s->reclaiming = false;
 		else
-			lsm_merged(s, job);
+			lsm_compacted(s, job);
 		break;
-	case RUNS_MEASURE:
-		runs_job_file(job)->dead = job->dead;
-		s->merging = false;
+	case LSM_JOB_MEASURE:
+		lsm_job_run(job)->dead = job->dead;
+		s->compacting = false;
 		break;
-	case RUNS_COUNT:
+	case LSM_JOB_COUNT:
 		lsm_counted(s, job);
 		break;
-	case RUNS_FORGET:
+	case LSM_JOB_FORGET:
 		lsm_forgotten(s, job);
 		break;
-	case RUNS_WAKE:
-		if (s->wanted)
+	case LSM_JOB_WAKE:
+		if (s->checkpoint_wanted)
 			lsm_freeze(s);
 		break;
-	case RUNS_REMOVE:
+	case LSM_JOB_REMOVE:
 		break;
-	case RUNS_FAILED:
+	case LSM_JOB_FAILED:
 		lsm_failed(s);
 	}
-	end_job(s, job);
+	release_job(s, job);
 }
 
-static void report_all(struct lsm *s, struct runs_job *job)
+static void finish_jobs(struct lsm *s, struct lsm_job *job)
 {
 	while (job != NULL) {
-		struct runs_job *next = job->next;
+		struct lsm_job *next = job->next;
 
-		report(s, job);
+		finish_job(s, job);
 		job = next;
 	}
 }
@@ -574,22 +566,22 @@ static void report_all(struct lsm *s, struct runs_job *job)
 void lsm_poll(struct lsm *s)
 {
 	uint64_t queued;
-	struct runs_job *done = runs_thread_done(s->thread, &queued), *own = s->own;
+	struct lsm_job *done = worker_thread_done(s->thread, &queued), *loop_jobs = s->loop_jobs;
 
-	if (done == NULL && own == NULL)
+	if (done == NULL && loop_jobs == NULL)
 		return;
-	s->own = NULL;
-	s->own_end = &s->own;
-	report_all(s, own); /* first: of a group it was submitted before all that the thread has */
-	report_all(s, done);
+	s->loop_jobs = NULL;
+	s->loop_jobs_end = &s->loop_jobs;
+	finish_jobs(s, loop_jobs); /* first: of a group it was submitted before all that the thread has */
+	finish_jobs(s, done);
 	lsm_plan(s);
-	lsm_left_settle(s);
+	lsm_salvage_tick(s);
 	s->events.progress(s->events.arg, queued);
 }
 
 /* --- opening ------------------------------------------------------------------------------------------------------ */
 
-static void fill_in(struct lsm_options *o)
+static void set_defaults(struct lsm_options *o)
 {
 	if (o->flush_bytes == 0)
 		o->flush_bytes = 32u << 20;
@@ -615,25 +607,25 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	/* Else every connection takes 20 pages at once, and most stay idle. */
 	sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
-	store_mapped_watch();
-	store_vfs_register();
+	sql_sigbus_watch();
+	sql_vfs_register();
 	s->o = *o;
-	fill_in(&s->o);
+	set_defaults(&s->o);
 	s->dir = mem_str(o->dir);
 	s->o.dir = s->dir;
 	s->drops = 1;
-	TAILQ_INIT(&s->changed);
-	s->own_end = &s->own;
-	s->active = runs_frozen_new();
-	s->past = runs_frozen_new();
+	TAILQ_INIT(&s->dirty);
+	s->loop_jobs_end = &s->loop_jobs;
+	s->active = lsm_memtable_new();
+	s->change_log = lsm_memtable_new();
 	s->pool = run_pool_new(s->dir, s->o.open_max, s->o.look);
-	s->looking = run_pool_new(s->dir, LOOKING_MAX, true);
-	s->view = runs_view_new(&(struct runs_view){ 0 });
+	s->scrub_pool = run_pool_new(s->dir, SCRUB_RUNS_MAX, true);
+	s->view = lsm_view_new(&(struct lsm_view){ 0 });
 	if (lsm_load(s, &m, &next) == 0) {
-		lsm_left_open(s);
+		lsm_salvage_open(s);
 		s->next_space = next.space;
-		s->thread = runs_thread_new(s->dir, m, next, s->o.open_max, s->o.wake_us, o->notify, o->arg);
-		if (runs_thread_start(s->thread) == 0)
+		s->thread = worker_thread_new(s->dir, m, next, s->o.open_max, s->o.wake_us, o->notify, o->arg);
+		if (worker_thread_start(s->thread) == 0)
 			return s;
 	}
 	lsm_close(s);
@@ -642,32 +634,32 @@ struct lsm *lsm_open(const struct lsm_options *o)
 
 void lsm_close(struct lsm *s)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	if (s == NULL)
 		return;
 	if (s->thread != NULL)
 		lsm_freeze(s);
-	runs_thread_free(s->thread);
-	while (s->own != NULL) {
-		struct runs_job *job = s->own;
+	worker_thread_free(s->thread);
+	while (s->loop_jobs != NULL) {
+		struct lsm_job *job = s->loop_jobs;
 
-		s->own = job->next;
-		runs_job_free(job);
+		s->loop_jobs = job->next;
+		lsm_job_free(job);
 	}
-	lsm_left_close(s);
+	lsm_salvage_close(s);
 	run_pool_free(s->pool);
-	run_pool_free(s->looking);
-	runs_view_drop(s->view, NULL, NULL);
-	runs_frozen_drop(s->active);
-	runs_frozen_drop(s->past);
+	run_pool_free(s->scrub_pool);
+	lsm_view_drop(s->view, NULL, NULL);
+	lsm_memtable_drop(s->active);
+	lsm_memtable_drop(s->change_log);
 	HASH_ITER(hh, s->groups, k, next) {
 		HASH_DEL(s->groups, k);
 		share_drop(k->share);
-		free(k->then);
+		free(k->baseline);
 		free(k);
 	}
-	buf_fini(&s->sweep_from);
+	buf_fini(&s->major_from);
 	buf_fini(&s->key);
 	free(s->dir);
 	free(s);
@@ -675,7 +667,7 @@ void lsm_close(struct lsm *s)
 
 uint64_t lsm_owed(const struct lsm *s)
 {
-	uint64_t n = memtable_bytes(s->active->rows) + memtable_bytes(s->past->rows);
+	uint64_t n = memtable_bytes(s->active->rows) + memtable_bytes(s->change_log->rows);
 
 	for (size_t i = 0; i < s->view->nfrozen; i++)
 		n += memtable_bytes(s->view->frozen[i]->rows);
@@ -684,7 +676,7 @@ uint64_t lsm_owed(const struct lsm *s)
 
 void lsm_flush(struct lsm *s)
 {
-	if (memtable_count(s->active->rows) + memtable_count(s->past->rows) > 0)
+	if (memtable_count(s->active->rows) + memtable_count(s->change_log->rows) > 0)
 		lsm_freeze(s);
 }
 
@@ -701,14 +693,14 @@ struct store lsm_store(struct lsm *s)
 		.get = lsm_get,
 		.seek = lsm_seek,
 		.next = lsm_next,
-		.close = lsm_end,
+		.close = lsm_cursor_close,
 		.locks = lsm_locks,
 		.apply = apply,
 		.checkpoint = checkpoint,
 		.snapshot = lsm_snapshot,
 		.look = lsm_look,
 		.damaged = lsm_damaged,
-		.left = lsm_left,
+		.left = lsm_salvage_read,
 		.install_begin = install_begin,
 		.install_rows = install_rows,
 		.install_end = install_end,

@@ -7,8 +7,8 @@
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
 
-#define PAST_UNITS_MAX 4   /* larger runs of histories stay as they are until all in them is old */
-#define PAST_UNITS_ROOM 16 /* what is old among the rest may take so much, and a quarter of past_bytes */
+#define CHANGE_LOG_RUN_UNITS_MAX 4 /* larger runs of histories stay as they are until all in them is old */
+#define CHANGE_LOG_SLACK_UNITS 16  /* what is old among the rest may take so much, and a quarter of past_bytes */
 
 static int by_number(const void *a, const void *b)
 {
@@ -17,7 +17,7 @@ static int by_number(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-static int by_place(const void *a, const void *b)
+static int by_space_and_key(const void *a, const void *b)
 {
 	const struct share *x = *(struct share *const *)a, *y = *(struct share *const *)b;
 
@@ -25,31 +25,31 @@ static int by_place(const void *a, const void *b)
 }
 
 /* Rows that no group has any more are left out of what is merged. */
-void lsm_note_live(const struct lsm *s, struct runs_job *job)
+void lsm_list_live(const struct lsm *s, struct lsm_job *job)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	job->live = mem_new(3 * HASH_COUNT(s->groups) * sizeof *job->live);
 	HASH_ITER(hh, s->groups, k, next) {
 		if (k->share != NULL) {
 			MEM_PUSH(job->share, job->nshares, share_hold(k->share));
-			job->live[job->nlive++] = k->share->own;
+			job->live[job->nlive++] = k->share->system_space;
 		}
 		if (k->space != 0)
 			job->live[job->nlive++] = k->space;
-		if (k->coming != 0)
-			job->live[job->nlive++] = k->coming;
+		if (k->install_space != 0)
+			job->live[job->nlive++] = k->install_space;
 	}
 	if (job->nlive > 0)
 		qsort(job->live, job->nlive, sizeof *job->live, by_number);
 	if (job->nshares > 0)
-		qsort(job->share, job->nshares, sizeof *job->share, by_place);
+		qsort(job->share, job->nshares, sizeof *job->share, by_space_and_key);
 	job->next_space = s->next_space;
 }
 
-static void submit(struct lsm *s, struct runs_job *job)
+static void submit(struct lsm *s, struct lsm_job *job)
 {
-	s->merging = true;
+	s->compacting = true;
 	job->view = s->view;
 	job->view->refs++;
 	lsm_submit(s, job);
@@ -57,23 +57,23 @@ static void submit(struct lsm *s, struct runs_job *job)
 
 /* --- runs without a live row: they can go as they are ------------------------------------------------------------- */
 
-static void add_dead(struct runs_job *job, struct runs_file *const *run, size_t n)
+static void add_dead(struct lsm_job *job, struct lsm_run *const *run, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (!runs_is_needed(job, &run[i]->is))
-			job->made[job->nmade++] = (struct manifest_run){ .number = run[i]->is.number };
+		if (!lsm_job_needs_run(job, &run[i]->info))
+			job->made[job->nmade++] = (struct manifest_run){ .number = run[i]->info.number };
 }
 
 static bool forget_dead(struct lsm *s)
 {
-	struct runs_job *job = lsm_job(RUNS_FORGET);
+	struct lsm_job *job = lsm_job_new(LSM_JOB_FORGET);
 
-	lsm_note_live(s, job);
-	job->made = mem_new((s->view->nyoung + s->view->nold) * sizeof *job->made);
-	add_dead(job, s->view->young, s->view->nyoung);
-	add_dead(job, s->view->old, s->view->nold);
+	lsm_list_live(s, job);
+	job->made = mem_new((s->view->l0_n + s->view->l1_n) * sizeof *job->made);
+	add_dead(job, s->view->l0, s->view->l0_n);
+	add_dead(job, s->view->l1, s->view->l1_n);
 	if (job->nmade == 0) {
-		runs_job_free(job);
+		lsm_job_free(job);
 		return false;
 	}
 	submit(s, job);
@@ -81,14 +81,14 @@ static bool forget_dead(struct lsm *s)
 }
 
 /* Copies those that are not among the forgotten. */
-static size_t without(const struct runs_job *job, struct runs_file *const *run, size_t n, struct runs_file **out)
+static size_t copy_remaining(const struct lsm_job *job, struct lsm_run *const *run, size_t n, struct lsm_run **out)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		size_t k = 0;
 
-		while (k < job->nmade && job->made[k].number != run[i]->is.number)
+		while (k < job->nmade && job->made[k].number != run[i]->info.number)
 			k++;
 		if (k == job->nmade)
 			out[kept++] = run[i];
@@ -96,135 +96,136 @@ static size_t without(const struct runs_job *job, struct runs_file *const *run, 
 	return kept;
 }
 
-void lsm_forgotten(struct lsm *s, struct runs_job *job)
+void lsm_forgotten(struct lsm *s, struct lsm_job *job)
 {
-	struct runs_view v = *s->view;
-	struct runs_file **young = mem_new(v.nyoung * sizeof *young), **old = mem_new(v.nold * sizeof *old);
+	struct lsm_view v = *s->view;
+	struct lsm_run **l0 = mem_new(v.l0_n * sizeof *l0), **l1 = mem_new(v.l1_n * sizeof *l1);
 
-	v.nyoung = without(job, v.young, v.nyoung, young);
-	v.nold = without(job, v.old, v.nold, old);
-	for (v.npast = 0; v.npast < v.nyoung && young[v.nyoung - v.npast - 1]->past;)
-		v.npast++;
-	v.young = young;
-	v.old = old;
-	lsm_show(s, &v);
-	free(young);
-	free(old);
-	s->merging = false;
+	v.l0_n = copy_remaining(job, v.l0, v.l0_n, l0);
+	v.l1_n = copy_remaining(job, v.l1, v.l1_n, l1);
+	for (v.change_log_n = 0; v.change_log_n < v.l0_n && l0[v.l0_n - v.change_log_n - 1]->change_log;)
+		v.change_log_n++;
+	v.l0 = l0;
+	v.l1 = l1;
+	lsm_set_view(s, &v);
+	free(l0);
+	free(l1);
+	s->compacting = false;
 }
 
 /* --- merging ------------------------------------------------------------------------------------------------------ */
 
 /* Changes of histories come in order, stay as they are, and go all at once.  So sweeps leave them alone. */
-static size_t sweepable(const struct runs_view *v)
+static size_t item_runs(const struct lsm_view *v)
 {
-	return v->nyoung - v->npast;
+	return v->l0_n - v->change_log_n;
 }
 
 /* How many young runs are not in the sweep that is under way: they came later. */
-static size_t fresh(const struct lsm *s)
+static size_t newer_than_major(const struct lsm *s)
 {
 	size_t i = 0;
 
-	while (i < sweepable(s->view) && s->view->young[i]->is.age > s->sweep_age)
+	while (i < item_runs(s->view) && s->view->l0[i]->info.age > s->major_age)
 		i++;
 	return i;
 }
 
 static int by_age(const void *a, const void *b)
 {
-	const struct runs_file *x = *(struct runs_file *const *)a, *y = *(struct runs_file *const *)b;
+	const struct lsm_run *x = *(struct lsm_run *const *)a, *y = *(struct lsm_run *const *)b;
 
-	return x->is.age > y->is.age ? -1 : x->is.age < y->is.age;
+	return x->info.age > y->info.age ? -1 : x->info.age < y->info.age;
 }
 
 /*
  * Changes of a table that was dropped may be among those of others, and take space until these go.  If that is much,
  * what is there is merged like items.  A sweep that is under way has passed some of the keys, so it must end before.
  */
-static void limit_past(struct lsm *s)
+static void limit_change_log_runs(struct lsm *s)
 {
-	struct runs_view v = *s->view;
+	struct lsm_view v = *s->view;
 	uint64_t bytes = 0;
 
-	for (size_t i = sweepable(&v); i < v.nyoung; i++)
-		bytes += v.young[i]->is.bytes;
-	if (s->merging || s->sweep_age != 0 ||
-	    bytes <= s->o.past_bytes + s->o.past_bytes / 4 + PAST_UNITS_ROOM * s->o.flush_bytes)
+	for (size_t i = item_runs(&v); i < v.l0_n; i++)
+		bytes += v.l0[i]->info.bytes;
+	if (s->compacting || s->major_age != 0 ||
+	    bytes <= s->o.past_bytes + s->o.past_bytes / 4 + CHANGE_LOG_SLACK_UNITS * s->o.flush_bytes)
 		return;
-	v.young = mem_copy(v.young, v.nyoung * sizeof *v.young);
-	for (size_t i = 0; i < v.nyoung; i++)
-		v.young[i]->past = false;
-	qsort(v.young, v.nyoung, sizeof *v.young, by_age);
-	v.npast = 0;
-	lsm_show(s, &v);
-	free(v.young);
+	v.l0 = mem_copy(v.l0, v.l0_n * sizeof *v.l0);
+	for (size_t i = 0; i < v.l0_n; i++)
+		v.l0[i]->change_log = false;
+	qsort(v.l0, v.l0_n, sizeof *v.l0, by_age);
+	v.change_log_n = 0;
+	lsm_set_view(s, &v);
+	free(v.l0);
 }
 
 /* What is to be merged next; while a merge is under way, only how fast that one must go.  *past: it is of histories. */
-static struct compaction_plan plan(const struct lsm *s, bool *past, bool *urgent)
+static struct compaction_plan next_plan(const struct lsm *s, bool *change_log, bool *urgent)
 {
-	const struct runs_view *v = s->view;
-	uint64_t *young = mem_new(v->nyoung * sizeof *young), old = 0, done = 0;
-	size_t n = sweepable(v), swept = n - fresh(s), npast = 0;
-	enum compaction_plan_pace pace, pace_past;
-	struct compaction_plan p = { .kind = COMPACTION_PLAN_REST };
+	const struct lsm_view *v = s->view;
+	uint64_t *l0 = mem_new(v->l0_n * sizeof *l0), l1 = 0, done = 0;
+	size_t n = item_runs(v), in_major = n - newer_than_major(s), change_log_n = 0;
+	enum compaction_plan_pace pace, change_log_pace;
+	struct compaction_plan p = { .kind = COMPACTION_PLAN_NONE };
 
-	for (size_t i = 0; i < v->nyoung; i++)
-		young[i] = v->young[i]->is.bytes;
-	for (size_t i = 0; i < v->nold; i++) {
-		old += v->old[i]->is.bytes;
-		if (bytes_cmp(v->old[i]->is.low, buf_view(&s->sweep_from)) < 0)
-			done += v->old[i]->is.bytes;
+	for (size_t i = 0; i < v->l0_n; i++)
+		l0[i] = v->l0[i]->info.bytes;
+	for (size_t i = 0; i < v->l1_n; i++) {
+		l1 += v->l1[i]->info.bytes;
+		if (bytes_cmp(v->l1[i]->info.low, buf_view(&s->major_from)) < 0)
+			done += v->l1[i]->info.bytes;
 	}
-	while (npast < v->npast && young[n + npast] < PAST_UNITS_MAX * s->o.flush_bytes)
-		npast++;
-	pace = compaction_plan_pace(young, n, swept, done, old, s->o.flush_bytes);
-	pace_past = compaction_plan_pace(young + n, npast, 0, 0, UINT64_MAX, s->o.flush_bytes);
-	runs_thread_pace(s->thread, pace > pace_past ? pace : pace_past);
-	*urgent = pace != COMPACTION_PLAN_GENTLY || pace_past != COMPACTION_PLAN_GENTLY;
-	if (!s->merging)
-		p = compaction_plan_next(young, n, swept, old, s->o.flush_bytes);
-	*past = p.kind == COMPACTION_PLAN_REST || npast > 2 * COMPACTION_PLAN_L0_MAX;
-	if (!s->merging && *past)
-		p = compaction_plan_next(young + n, npast, 0, UINT64_MAX, s->o.flush_bytes);
-	free(young);
+	while (change_log_n < v->change_log_n && l0[n + change_log_n] < CHANGE_LOG_RUN_UNITS_MAX * s->o.flush_bytes)
+		change_log_n++;
+	pace = compaction_plan_pace(l0, n, in_major, done, l1, s->o.flush_bytes);
+	change_log_pace = compaction_plan_pace(l0 + n, change_log_n, 0, 0, UINT64_MAX, s->o.flush_bytes);
+	worker_thread_pace(s->thread, pace > change_log_pace ? pace : change_log_pace);
+	*urgent = pace != COMPACTION_PLAN_THROTTLED || change_log_pace != COMPACTION_PLAN_THROTTLED;
+	if (!s->compacting)
+		p = compaction_plan_next(l0, n, in_major, l1, s->o.flush_bytes);
+	*change_log = p.kind == COMPACTION_PLAN_NONE || change_log_n > 2 * COMPACTION_PLAN_L0_MAX;
+	if (!s->compacting && *change_log)
+		p = compaction_plan_next(l0 + n, change_log_n, 0, UINT64_MAX, s->o.flush_bytes);
+	free(l0);
 	return p;
 }
 
-static void compact(const struct runs_view *v, const struct compaction_plan *p, bool past, struct runs_job *job)
+static void prepare_minor(const struct lsm_view *v, const struct compaction_plan *p, bool change_log,
+                          struct lsm_job *job)
 {
-	job->level = MANIFEST_YOUNG;
-	job->young = past ? sweepable(v) : 0;
-	job->nyoung = p->n;
+	job->level = MANIFEST_L0;
+	job->l0 = change_log ? item_runs(v) : 0;
+	job->l0_n = p->n;
 	job->last = true;
 }
 
 /* The next part of the old runs, with everything young that belongs there. */
-static void sweep(struct lsm *s, struct runs_job *job)
+static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 {
-	const struct runs_view *v = s->view;
-	uint64_t *sizes = mem_new(v->nold * sizeof *sizes);
+	const struct lsm_view *v = s->view;
+	uint64_t *sizes = mem_new(v->l1_n * sizeof *sizes);
 	size_t next;
 
-	if (s->sweep_age == 0) {
-		s->sweep_age = v->young[0]->is.age;
-		buf_clear(&s->sweep_from);
+	if (s->major_age == 0) {
+		s->major_age = v->l0[0]->info.age;
+		buf_clear(&s->major_from);
 	}
-	job->level = MANIFEST_OLD;
+	job->level = MANIFEST_L1;
 	job->part_bytes = s->o.flush_bytes;
-	job->young = fresh(s);
-	job->nyoung = sweepable(v) - job->young;
-	job->from = bytes_copy(buf_view(&s->sweep_from));
-	while (job->old < v->nold && bytes_cmp(v->old[job->old]->is.low, job->from) < 0)
-		job->old++;
-	for (size_t i = job->old; i < v->nold; i++)
-		sizes[i - job->old] = v->old[i]->is.bytes;
-	job->nold = compaction_plan_parts(sizes, v->nold - job->old, s->o.flush_bytes);
-	next = job->old + job->nold;
-	job->last = next == v->nold;
+	job->l0 = newer_than_major(s);
+	job->l0_n = item_runs(v) - job->l0;
+	job->from = bytes_copy(buf_view(&s->major_from));
+	while (job->l1 < v->l1_n && bytes_cmp(v->l1[job->l1]->info.low, job->from) < 0)
+		job->l1++;
+	for (size_t i = job->l1; i < v->l1_n; i++)
+		sizes[i - job->l1] = v->l1[i]->info.bytes;
+	job->l1_n = compaction_plan_step_runs(sizes, v->l1_n - job->l1, s->o.flush_bytes);
+	next = job->l1 + job->l1_n;
+	job->last = next == v->l1_n;
 	if (!job->last)
-		job->until = bytes_copy(v->old[next]->is.low);
+		job->until = bytes_copy(v->l1[next]->info.low);
 	free(sizes);
 }
 
@@ -232,45 +233,45 @@ static void sweep(struct lsm *s, struct runs_job *job)
  * What a merge writes needs room until what it replaces can go.  A step of a sweep takes only its share of the young
  * runs.  It may use some of the space that is kept on a full disk, for in the end it frees more.
  */
-static bool has_room(const struct lsm *s, const struct runs_job *job)
+static bool has_room(const struct lsm *s, const struct lsm_job *job)
 {
-	uint64_t old = 0, young = 0;
+	uint64_t l1 = 0, l0 = 0;
 	struct diskfree room;
 
-	for (size_t i = job->old; i < job->old + job->nold; i++)
-		old += s->view->old[i]->is.bytes;
-	for (size_t i = job->young; i < job->young + job->nyoung; i++)
-		young += s->view->young[i]->is.bytes;
-	if (job->nold > 0)
-		young = young * job->nold / s->view->nold;
-	return !diskfree_of(s->dir, &room) || room.free > room.floor / 2 + old + young;
+	for (size_t i = job->l1; i < job->l1 + job->l1_n; i++)
+		l1 += s->view->l1[i]->info.bytes;
+	for (size_t i = job->l0; i < job->l0 + job->l0_n; i++)
+		l0 += s->view->l0[i]->info.bytes;
+	if (job->l1_n > 0)
+		l0 = l0 * job->l1_n / s->view->l1_n;
+	return !diskfree_of(s->dir, &room) || room.free > room.floor / 2 + l1 + l0;
 }
 
-static bool begin_merge(struct lsm *s, const struct compaction_plan *p, bool past)
+static bool begin_compaction(struct lsm *s, const struct compaction_plan *p, bool change_log)
 {
-	struct runs_job *job;
+	struct lsm_job *job;
 
-	if (p->kind == COMPACTION_PLAN_REST)
+	if (p->kind == COMPACTION_PLAN_NONE)
 		return false;
-	job = lsm_job(RUNS_MERGE);
-	if (p->kind == COMPACTION_PLAN_COMPACT)
-		compact(s->view, p, past, job);
+	job = lsm_job_new(LSM_JOB_COMPACT);
+	if (p->kind == COMPACTION_PLAN_MINOR)
+		prepare_minor(s->view, p, change_log, job);
 	else
-		sweep(s, job);
+		prepare_major_step(s, job);
 	if (!has_room(s, job)) {
-		runs_job_free(job);
+		lsm_job_free(job);
 		return false;
 	}
-	lsm_note_live(s, job);
+	lsm_list_live(s, job);
 	submit(s, job);
 	return true;
 }
 
 static bool begin_purge(struct lsm *s)
 {
-	struct runs_job *job = s->tidying ? lsm_purge(s) : NULL;
+	struct lsm_job *job = s->reclaiming ? lsm_purge(s) : NULL;
 
-	s->tidying = job != NULL;
+	s->reclaiming = job != NULL;
 	if (job != NULL)
 		submit(s, job);
 	return job != NULL;
@@ -278,31 +279,31 @@ static bool begin_purge(struct lsm *s)
 
 void lsm_plan(struct lsm *s)
 {
-	bool past, urgent;
+	bool change_log, urgent;
 	struct compaction_plan p;
 
 	/* The manifest must have the new space of an emptied group before it loses rows of the old one. */
 	if (s->emptied)
 		lsm_freeze(s);
 	s->emptied = false;
-	if (!s->merging && s->dropped) {
+	if (!s->compacting && s->dropped) {
 		s->dropped = false;
 		if (forget_dead(s))
 			return;
 	}
-	if (!s->merging && s->uncounted > 0 && lsm_count(s))
+	if (!s->compacting && s->uncounted > 0 && lsm_count(s))
 		return;
-	limit_past(s);
-	p = plan(s, &past, &urgent);
-	if (s->merging || (urgent && begin_merge(s, &p, past)) || begin_purge(s))
+	limit_change_log_runs(s);
+	p = next_plan(s, &change_log, &urgent);
+	if (s->compacting || (urgent && begin_compaction(s, &p, change_log)) || begin_purge(s))
 		return;
 	if (!urgent)
-		begin_merge(s, &p, past);
+		begin_compaction(s, &p, change_log);
 }
 
 void lsm_tidy(struct lsm *s, bool disk_full)
 {
-	s->tidying = true;
+	s->reclaiming = true;
 	s->disk_full = disk_full;
 	lsm_plan(s);
 }
@@ -310,10 +311,10 @@ void lsm_tidy(struct lsm *s, bool disk_full)
 /* --- the result --------------------------------------------------------------------------------------------------- */
 
 /* `made` takes the place of n elements of run from `at` on. */
-static struct runs_file **replace(struct runs_file *const *run, size_t *count, size_t at, size_t n,
-                                  struct runs_file *const *made, size_t nmade)
+static struct lsm_run **replace(struct lsm_run *const *run, size_t *count, size_t at, size_t n,
+                                struct lsm_run *const *made, size_t nmade)
 {
-	struct runs_file **out = mem_new((*count + nmade) * sizeof *out);
+	struct lsm_run **out = mem_new((*count + nmade) * sizeof *out);
 	size_t to = 0;
 
 	for (size_t i = 0; i < at; i++)
@@ -326,41 +327,41 @@ static struct runs_file **replace(struct runs_file *const *run, size_t *count, s
 	return out;
 }
 
-void lsm_merged(struct lsm *s, struct runs_job *job)
+void lsm_compacted(struct lsm *s, struct lsm_job *job)
 {
-	struct runs_view v = *s->view;
-	struct runs_file **made = mem_new(job->nmade * sizeof *made), **young = NULL, **old = NULL;
+	struct lsm_view v = *s->view;
+	struct lsm_run **made = mem_new(job->nmade * sizeof *made), **l0 = NULL, **l1 = NULL;
 	size_t at = 0, n = job->nmade;
-	bool sweeping = job->level == MANIFEST_OLD, past = job->nyoung > 0 && job->view->young[job->young]->past;
+	bool into_l1 = job->level == MANIFEST_L1, change_log = job->l0_n > 0 && job->view->l0[job->l0]->change_log;
 
-	while (job->nyoung > 0 && v.young[at] != job->view->young[job->young]) { /* others came meanwhile */
+	while (job->l0_n > 0 && v.l0[at] != job->view->l0[job->l0]) { /* others came meanwhile */
 		at++;
-		assert(at < v.nyoung);
+		assert(at < v.l0_n);
 	}
 	for (size_t i = 0; i < n; i++) {
-		made[i] = runs_file_new(&job->made[i]);
-		made[i]->past = past;
+		made[i] = lsm_run_new(&job->made[i]);
+		made[i]->change_log = change_log;
 	}
-	if (past)
-		v.npast += n - job->nyoung;
+	if (change_log)
+		v.change_log_n += n - job->l0_n;
 	if (job->last)
-		v.young = young = replace(v.young, &v.nyoung, at, job->nyoung, made, sweeping ? 0 : n);
-	if (sweeping)
-		v.old = old = replace(v.old, &v.nold, job->old, job->nold, made, n);
-	lsm_show(s, &v);
-	if (sweeping && !job->purge) {
-		buf_clear(&s->sweep_from);
-		buf_bytes(&s->sweep_from, job->until);
+		v.l0 = l0 = replace(v.l0, &v.l0_n, at, job->l0_n, made, into_l1 ? 0 : n);
+	if (into_l1)
+		v.l1 = l1 = replace(v.l1, &v.l1_n, job->l1, job->l1_n, made, n);
+	lsm_set_view(s, &v);
+	if (into_l1 && !job->purge) {
+		buf_clear(&s->major_from);
+		buf_bytes(&s->major_from, job->until);
 		if (job->last)
-			s->sweep_age = 0;
+			s->major_age = 0;
 	}
 	free(made);
-	free(young);
-	free(old);
-	s->merging = false;
+	free(l0);
+	free(l1);
+	s->compacting = false;
 }
 
 bool lsm_is_merging(const struct lsm *s)
 {
-	return s->merging;
+	return s->compacting;
 }

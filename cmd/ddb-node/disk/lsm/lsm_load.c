@@ -15,13 +15,13 @@
 struct load {
 	struct lsm *s;
 	struct manifest *m;
-	struct runs_file **run; /* as the manifest has them */
+	struct lsm_run **run; /* as the manifest has them */
 	size_t n, cap;
 };
 
 static void add_group(struct lsm *s, const struct manifest_group *g)
 {
-	struct known *k = mem_new(sizeof *k);
+	struct lsm_group *k = mem_new(sizeof *k);
 
 	k->group = g->group;
 	k->space = g->space;
@@ -31,7 +31,7 @@ static void add_group(struct lsm *s, const struct manifest_group *g)
 	k->durable = g->meta.applied;
 	if (k->share != NULL && !k->share->counted) {
 		k->meta.estimated = true;
-		k->then = mem_copy(&k->meta, sizeof k->meta);
+		k->baseline = mem_copy(&k->meta, sizeof k->meta);
 		s->uncounted++;
 	}
 	HASH_ADD(hh, s->groups, group, sizeof k->group, k);
@@ -50,7 +50,7 @@ static void found_run(void *arg, struct manifest_run *run)
 		l->cap = l->cap > 0 ? 2 * l->cap : 64;
 		l->run = mem_resize(l->run, l->cap * sizeof *l->run);
 	}
-	l->run[l->n++] = runs_file_new(run);
+	l->run[l->n++] = lsm_run_new(run);
 }
 
 /* --- names -------------------------------------------------------------------------------------------------------- */
@@ -95,7 +95,7 @@ struct old_files {
 	size_t n, cap;
 };
 
-static void note_old(struct old_files *all, const char *name)
+static void add_old_file(struct old_files *all, const char *name)
 {
 	struct old_file f = { .group = strtoull(name, NULL, 16) };
 	char *end;
@@ -135,7 +135,7 @@ static int list_old(const char *dir, struct old_files *all)
 		return -1;
 	}
 	while ((e = readdir(d)) != NULL)
-		note_old(all, e->d_name);
+		add_old_file(all, e->d_name);
 	closedir(d);
 	if (all->n > 0)
 		qsort(all->file, all->n, sizeof *all->file, by_age);
@@ -146,16 +146,16 @@ static int list_old(const char *dir, struct old_files *all)
 	return 0;
 }
 
-static void count(void *arg, struct bytes key)
+static void count_key(void *arg, struct bytes key)
 {
 	(void)key;
 	++*(uint64_t *)arg;
 }
 
-static int look_at_old(const char *path, struct store_meta *meta, struct manifest_run *run)
+static int inspect_old(const char *path, struct store_meta *meta, struct manifest_run *run)
 {
 	struct old_store *old = old_store_settle(path) == 0 ? old_store_open(path, false) : NULL;
-	int r = old != NULL && old_store_meta(old, meta) == 0 ? old_store_locked(old, count, &run->locked) : -1;
+	int r = old != NULL && old_store_meta(old, meta) == 0 ? old_store_locked(old, count_key, &run->locked) : -1;
 	struct stat st;
 
 	old_store_close(old);
@@ -167,12 +167,12 @@ static int look_at_old(const char *path, struct store_meta *meta, struct manifes
 static int adopt(struct load *l, const struct old_file *f, struct manifest_next *next)
 {
 	struct manifest_group g = { .group = f->group };
-	struct manifest_run run = { .level = MANIFEST_OLD, .old_format = true };
+	struct manifest_run run = { .level = MANIFEST_L1, .old_format = true };
 	char *path = mem_fmt("%s/%s", l->s->dir, f->name);
 	struct buf low = { 0 };
 	int r = 0;
 
-	if (!f->damaged && look_at_old(path, &g.meta, &run) == 0) {
+	if (!f->damaged && inspect_old(path, &g.meta, &run) == 0) {
 		g.space = next->space++;
 		run_key(&low, g.space, BYTES_NONE);
 		run.number = next->run++;
@@ -209,7 +209,7 @@ static int adopt_all(struct load *l, struct manifest_next *next)
 
 /* --- damage ------------------------------------------------------------------------------------------------------- */
 
-static bool is_in(const struct manifest_run *run, uint32_t space)
+static bool may_have_space(const struct manifest_run *run, uint32_t space)
 {
 	return space >= run_space(run->low) && space <= run_space(run->high);
 }
@@ -220,17 +220,18 @@ static bool is_in(const struct manifest_run *run, uint32_t space)
  */
 static int give_up_run(struct load *l, const struct manifest_run *run)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	log_warn("%s/%s is damaged or missing: its rows come from other replicas", l->s->dir, run->file);
 	HASH_ITER(hh, l->s->groups, k, next) {
-		if (k->space == 0 || (!is_in(run, k->space) && (k->share == NULL || !is_in(run, k->share->own))))
+		if (k->space == 0 || (!may_have_space(run, k->space) &&
+		                      (k->share == NULL || !may_have_space(run, k->share->system_space))))
 			continue;
 		k->space = 0;
 		share_drop(k->share);
 		k->share = NULL;
-		free(k->then);
-		k->then = NULL;
+		free(k->baseline);
+		k->baseline = NULL;
 		k->durable = 0;
 		k->meta = (struct store_meta){ .damaged = true };
 		if (manifest_put_group(l->m, &(struct manifest_group){ .group = k->group }) != 0)
@@ -246,24 +247,24 @@ static int find_lost(struct load *l)
 	int r = 0;
 
 	for (size_t i = 0; i < l->n && none && !l->s->o.look; i++) {
-		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->is.file);
+		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->info.file);
 
 		none = access(path, F_OK) == 0;
 		free(path);
 	}
 	if (!none)
-		lsm_left_keep(l->s, l->m, l->run, l->n);
+		lsm_salvage_keep(l->s, l->m, l->run, l->n);
 	for (size_t i = 0; i < l->n; i++) {
-		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->is.file);
+		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->info.file);
 
 		if (access(path, F_OK) != 0) {
 			if (l->s->o.look)
 				log_warn("%s is missing, and with it some rows", path);
 			else if (r == 0)
-				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->is) == 0
+				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->info) == 0
 				            ? manifest_commit(l->m)
 				            : -1;
-			manifest_run_fini(&l->run[i]->is);
+			manifest_run_fini(&l->run[i]->info);
 			free(l->run[i]);
 		} else {
 			l->run[kept++] = l->run[i];
@@ -278,21 +279,21 @@ static int find_lost(struct load *l)
 
 static int by_file(const void *a, const void *b)
 {
-	return strcmp((*(struct runs_file *const *)a)->is.file, (*(struct runs_file *const *)b)->is.file);
+	return strcmp((*(struct lsm_run *const *)a)->info.file, (*(struct lsm_run *const *)b)->info.file);
 }
 
-static bool is_named(const struct load *l, struct runs_file *const *sorted, const char *name)
+static bool is_named(const struct load *l, struct lsm_run *const *sorted, const char *name)
 {
-	struct runs_file wanted = { .is.file = (char *)name }, *w = &wanted;
+	struct lsm_run wanted = { .info.file = (char *)name }, *w = &wanted;
 
 	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
 /* What a crash has left: runs without a place in the manifest, half-written ones, and those that were damaged. */
-static int clean(const struct load *l)
+static int remove_orphans(const struct load *l)
 {
-	struct runs_file **sorted = mem_copy(l->run, l->n * sizeof *sorted);
+	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
 	DIR *d = opendir(l->s->dir);
 	struct dirent *e;
 	int r = d != NULL ? 0 : -1;
@@ -317,40 +318,41 @@ static int clean(const struct load *l)
  * The manifest does not say whether a run has only rows of histories.  It has if no other group is in reach of its
  * keys.
  */
-static bool is_past(const struct lsm *s, const struct manifest_run *run)
+static bool has_only_change_logs(const struct lsm *s, const struct manifest_run *run)
 {
-	bool past = false;
+	bool change_log = false;
 
-	for (const struct known *k = s->groups; k != NULL; k = k->hh.next) {
-		if (!is_in(run, k->space) && (k->share == NULL || !is_in(run, k->share->own)))
+	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
+		if (!may_have_space(run, k->space) &&
+		    (k->share == NULL || !may_have_space(run, k->share->system_space)))
 			continue;
 		if (change_log_id_group(k->group) == 0)
 			return false;
-		past = true;
+		change_log = true;
 	}
-	return past;
+	return change_log;
 }
 
-static void show(const struct load *l)
+static void build_view(const struct load *l)
 {
-	struct runs_file **run = mem_new(l->n * sizeof *run);
-	struct runs_view v = { .young = run };
+	struct lsm_run **run = mem_new(l->n * sizeof *run);
+	struct lsm_view v = { .l0 = run };
 	size_t n = 0;
 
-	for (; v.nyoung < l->n && l->run[v.nyoung]->is.level == MANIFEST_YOUNG; v.nyoung++) {
-		struct runs_file *f = l->run[v.nyoung];
+	for (; v.l0_n < l->n && l->run[v.l0_n]->info.level == MANIFEST_L0; v.l0_n++) {
+		struct lsm_run *f = l->run[v.l0_n];
 
-		f->past = is_past(l->s, &f->is);
-		v.npast += f->past;
-		if (!f->past)
+		f->change_log = has_only_change_logs(l->s, &f->info);
+		v.change_log_n += f->change_log;
+		if (!f->change_log)
 			run[n++] = f;
 	}
-	for (size_t i = 0; i < v.nyoung; i++)
-		if (l->run[i]->past)
+	for (size_t i = 0; i < v.l0_n; i++)
+		if (l->run[i]->change_log)
 			run[n++] = l->run[i];
-	v.old = l->run + v.nyoung;
-	v.nold = l->n - v.nyoung;
-	lsm_show(l->s, &v);
+	v.l1 = l->run + v.l0_n;
+	v.l1_n = l->n - v.l0_n;
+	lsm_set_view(l->s, &v);
 	free(run);
 }
 
@@ -375,17 +377,17 @@ static int load(struct load *l, const char *path, struct manifest_next *next)
 
 static void unload(struct load *l)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	for (size_t i = 0; i < l->n; i++) {
-		manifest_run_fini(&l->run[i]->is);
+		manifest_run_fini(&l->run[i]->info);
 		free(l->run[i]);
 	}
 	l->n = 0;
 	HASH_ITER(hh, l->s->groups, k, next) {
 		HASH_DEL(l->s->groups, k);
 		share_drop(k->share);
-		free(k->then);
+		free(k->baseline);
 		free(k);
 	}
 	manifest_close(l->m);
@@ -407,9 +409,9 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 		r = access(path, F_OK) != 0 ? load(&l, path, next) : -1;
 	}
 	if (r == 0 && !s->o.look)
-		r = clean(&l);
+		r = remove_orphans(&l);
 	if (r == 0) {
-		show(&l);
+		build_view(&l);
 		*m = l.m;
 	} else {
 		unload(&l);

@@ -7,36 +7,36 @@
 #include "base/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 
-#define WORTH_PART 16       /* of a file must be dead, or as much as a run from memory has */
-#define WORTH_PART_FULL 256 /* on a full disk */
+#define DEAD_DIVISOR 16       /* of a file must be dead, or as much as a run from memory has */
+#define DEAD_DIVISOR_FULL 256 /* on a full disk */
 
 /* The young runs, then the old ones. */
-static struct runs_file *file_at(const struct runs_view *v, size_t i)
+static struct lsm_run *run_at(const struct lsm_view *v, size_t i)
 {
-	return i < v->nyoung ? v->young[i] : v->old[i - v->nyoung];
+	return i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n];
 }
 
-static void choose(const struct runs_view *v, size_t i, struct runs_job *job)
+static void select_run(const struct lsm_view *v, size_t i, struct lsm_job *job)
 {
-	if (i < v->nyoung) {
-		job->level = MANIFEST_YOUNG;
-		job->young = i;
-		job->nyoung = 1;
+	if (i < v->l0_n) {
+		job->level = MANIFEST_L0;
+		job->l0 = i;
+		job->l0_n = 1;
 		job->last = true;
 	} else {
-		job->level = MANIFEST_OLD;
-		job->old = i - v->nyoung;
-		job->nold = 1;
-		job->from = bytes_copy(file_at(v, i)->is.low);
+		job->level = MANIFEST_L1;
+		job->l1 = i - v->l0_n;
+		job->l1_n = 1;
+		job->from = bytes_copy(run_at(v, i)->info.low);
 		job->part_bytes = UINT64_MAX; /* one run becomes one, so a purge that gives up has published none */
 	}
 }
 
-static struct runs_job *job_new(const struct lsm *s, enum runs_kind kind)
+static struct lsm_job *job_new(const struct lsm *s, enum lsm_job_kind kind)
 {
-	struct runs_job *job = lsm_job(kind);
+	struct lsm_job *job = lsm_job_new(kind);
 
-	lsm_note_live(s, job);
+	lsm_list_live(s, job);
 	return job;
 }
 
@@ -44,56 +44,56 @@ static struct runs_job *job_new(const struct lsm *s, enum runs_kind kind)
  * Of most runs the lowest and the highest key tell that nothing in them is dead.  Stores of earlier versions have one
  * group each.
  */
-static struct runs_job *measure(struct lsm *s)
+static struct lsm_job *next_measure(struct lsm *s)
 {
-	const struct runs_view *v = s->view;
-	struct runs_job *job = NULL;
+	const struct lsm_view *v = s->view;
+	struct lsm_job *job = NULL;
 	struct buf key = { 0 };
 	bool found = false;
 
-	for (size_t i = 0; i < v->nyoung + v->nold && !found; i++) {
-		struct runs_file *f = file_at(v, i);
+	for (size_t i = 0; i < v->l0_n + v->l1_n && !found; i++) {
+		struct lsm_run *f = run_at(v, i);
 
-		if (f->dead.drops == s->drops || f->is.old_format)
+		if (f->dead.drops == s->drops || f->info.old_format)
 			continue;
 		if (job == NULL)
-			job = job_new(s, RUNS_MEASURE);
+			job = job_new(s, LSM_JOB_MEASURE);
 		job->dead.drops = s->drops;
-		found = runs_next_dead(job, f->is.low, f->is.high, &key);
+		found = lsm_job_next_dead(job, f->info.low, f->info.high, &key);
 		if (found)
-			choose(v, i, job);
+			select_run(v, i, job);
 		else
 			f->dead = job->dead;
 	}
 	buf_fini(&key);
 	if (!found)
-		runs_job_free(job);
+		lsm_job_free(job);
 	return found ? job : NULL;
 }
 
-static bool is_worth_it(const struct lsm *s, const struct runs_dead *d)
+static bool is_worth_it(const struct lsm *s, const struct lsm_dead *d)
 {
 	return d->bytes > 0 && (d->bytes >= s->o.flush_bytes ||
-	                        d->bytes >= d->file_bytes / (s->disk_full ? WORTH_PART_FULL : WORTH_PART));
+	                        d->bytes >= d->file_bytes / (s->disk_full ? DEAD_DIVISOR_FULL : DEAD_DIVISOR));
 }
 
-static bool has_room(const struct lsm *s, const struct runs_dead *d)
+static bool has_room(const struct lsm *s, const struct lsm_dead *d)
 {
 	struct diskfree room;
 
-	return !diskfree_of(s->dir, &room) || room.free + d->bytes > RUNS_PURGE_SPARES + d->file_bytes;
+	return !diskfree_of(s->dir, &room) || room.free + d->bytes > LSM_PURGE_HEADROOM_BYTES + d->file_bytes;
 }
 
 /* The run that gives back most goes first: it may make room for the others. */
-static struct runs_job *purge(struct lsm *s)
+static struct lsm_job *next_purge(struct lsm *s)
 {
-	const struct runs_view *v = s->view;
-	struct runs_dead most = { 0 };
-	struct runs_job *job;
+	const struct lsm_view *v = s->view;
+	struct lsm_dead most = { 0 };
+	struct lsm_job *job;
 	size_t best = 0;
 
-	for (size_t i = 0; i < v->nyoung + v->nold; i++) {
-		const struct runs_dead *d = &file_at(v, i)->dead;
+	for (size_t i = 0; i < v->l0_n + v->l1_n; i++) {
+		const struct lsm_dead *d = &run_at(v, i)->dead;
 
 		if (d->bytes > most.bytes && is_worth_it(s, d) && has_room(s, d)) {
 			most = *d;
@@ -102,16 +102,16 @@ static struct runs_job *purge(struct lsm *s)
 	}
 	if (most.bytes == 0)
 		return NULL;
-	job = job_new(s, RUNS_MERGE);
+	job = job_new(s, LSM_JOB_COMPACT);
 	job->purge = true;
 	job->dead = most;
-	choose(v, best, job);
+	select_run(v, best, job);
 	return job;
 }
 
-struct runs_job *lsm_purge(struct lsm *s)
+struct lsm_job *lsm_purge(struct lsm *s)
 {
-	struct runs_job *job = purge(s);
+	struct lsm_job *job = next_purge(s);
 
-	return job != NULL ? job : measure(s);
+	return job != NULL ? job : next_measure(s);
 }

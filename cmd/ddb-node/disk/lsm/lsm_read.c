@@ -6,40 +6,40 @@
 
 struct store_cursor {
 	struct lsm *store;
-	struct runs_view *view; /* NULL: there is no store */
-	struct runs_frozen *active;
+	struct lsm_view *view; /* NULL: there is no store */
+	struct lsm_memtable *active;
 	struct merge_iter rows;
 	struct buf from, until;
 	uint32_t space;
 	struct share *share;
 	bool reverse;
-	unsigned left;       /* parts that follow the present one: system rows may be in another space */
-	bool begun;          /* rows is there */
-	bool looks, damaged; /* store_ops.look */
+	unsigned parts_left;    /* parts that follow the present one: system rows may be in another space */
+	bool begun;             /* rows is there */
+	bool tolerant, damaged; /* store_ops.look */
 };
 
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row)
 {
 	return memtable_get((*lsm_active(s, group))->rows, space, key, row) ||
-	       runs_view_get_resting(s->view, space, key, row);
+	       lsm_view_get_frozen(s->view, space, key, row);
 }
 
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 {
 	struct lsm *s = ctx;
-	const struct known *k = lsm_known(s, group);
+	const struct lsm_group *k = lsm_group_find(s, group);
 	uint32_t space = k != NULL && k->space != 0 ? share_space_of(k->share, k->space, key) : 0;
 	size_t before = row->n;
-	struct bytes at_rest;
+	struct bytes in_memory;
 
 	if (space == 0)
 		return 0;
-	if (lsm_get_memtable(s, group, space, key, &at_rest)) {
-		buf_bytes(row, at_rest);
-		return at_rest.n > 0;
+	if (lsm_get_memtable(s, group, space, key, &in_memory)) {
+		buf_bytes(row, in_memory);
+		return in_memory.n > 0;
 	}
 	run_key(&s->key, space, key);
-	if (runs_view_get(s->view, s->pool, buf_view(&s->key), row) < 0)
+	if (lsm_view_get(s->view, s->pool, buf_view(&s->key), row) < 0)
 		lsm_failed(s);
 	return row->n > before;
 }
@@ -47,46 +47,51 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 /* --- cursors ------------------------------------------------------------------------------------------------------ */
 
 /* The old runs in which a space has rows, or might have. */
-static struct runs_file *const *old_of(const struct runs_view *v, uint32_t space, size_t *n)
+static struct lsm_run *const *l1_runs_of(const struct lsm_view *v, uint32_t space, size_t *n)
 {
 	struct buf key = { 0 };
 	size_t first, last;
 
 	run_key(&key, space, BYTES_NONE);
-	first = runs_view_old_of(v, buf_view(&key));
-	if (first == v->nold)
+	first = lsm_view_l1_of(v, buf_view(&key));
+	if (first == v->l1_n)
 		first = 0;
 	run_key(&key, space + 1, BYTES_NONE);
-	last = runs_view_old_of(v, buf_view(&key));
+	last = lsm_view_l1_of(v, buf_view(&key));
 	buf_fini(&key);
-	*n = last < v->nold ? last + 1 - first : 0;
-	return v->old + first;
+	*n = last < v->l1_n ? last + 1 - first : 0;
+	return v->l1 + first;
 }
 
 static int add_sources(struct store_cursor *c, uint32_t space)
 {
-	const struct runs_view *v = c->view;
-	struct runs_file *const *old;
+	const struct lsm_view *v = c->view;
+	struct lsm_run *const *l1;
 	size_t n;
 
 	merge_iter_add_memtable(&c->rows, c->active->rows, space);
 	for (size_t i = 0; i < v->nfrozen; i++)
 		merge_iter_add_memtable(&c->rows, v->frozen[i]->rows, space);
-	for (size_t i = 0; i < v->nyoung; i++)
-		if (merge_iter_add_run(&c->rows, &v->young[i]) != 0)
+	for (size_t i = 0; i < v->l0_n; i++)
+		if (merge_iter_add_run(&c->rows, &v->l0[i]) != 0)
 			return -1;
-	old = old_of(v, space, &n);
-	return merge_iter_add_old(&c->rows, old, n);
+	l1 = l1_runs_of(v, space, &n);
+	return merge_iter_add_l1(&c->rows, l1, n);
 }
 
 /* What is read does not change any more, so that can begin at any time (begin). */
-static struct store_cursor *hold(struct lsm *s, struct runs_view *view, struct runs_frozen *active, uint32_t space,
-                                 struct share *share, bool looks)
+static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, struct lsm_memtable *active,
+                                       uint32_t space, struct share *share, bool tolerant)
 {
 	struct store_cursor *c = mem_new(sizeof *c);
 
 	*c = (struct store_cursor){
-		.store = s, .view = view, .active = active, .space = space, .share = share_hold(share), .looks = looks
+		.store = s,
+		.view = view,
+		.active = active,
+		.space = space,
+		.share = share_hold(share),
+		.tolerant = tolerant,
 	};
 	view->refs++;
 	active->refs++;
@@ -108,11 +113,11 @@ static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low,
 	/* Forward, a space ends where the next one begins; backward it is the other way round. */
 	run_key(&c->from, space + (reverse && from.n == 0), from);
 	run_key(&c->until, space + (!reverse && high.n == 0), reverse ? low : high);
-	merge_iter_init(&c->rows, c->looks ? c->store->looking : c->store->pool, buf_view(&c->from),
+	merge_iter_init(&c->rows, c->tolerant ? c->store->scrub_pool : c->store->pool, buf_view(&c->from),
 	                buf_view(&c->until), reverse);
 	c->damaged = add_sources(c, space) != 0;
 	c->begun = true;
-	if (c->damaged && !c->looks)
+	if (c->damaged && !c->tolerant)
 		lsm_failed(c->store);
 }
 
@@ -121,13 +126,14 @@ static void begin(struct store_cursor *c, struct bytes from, struct bytes until,
 {
 	const struct share *s = c->share;
 	struct bytes low = s != NULL ? s->low : BYTES_NONE;
-	bool apart = s != NULL && s->own != s->space, system = from.n > 0 ? bytes_cmp(from, low) < 0 : !reverse;
+	bool apart = s != NULL && s->system_space != s->space,
+	     system = from.n > 0 ? bytes_cmp(from, low) < 0 : !reverse;
 	bool both = until.n == 0 || (bytes_cmp(until, low) < 0) == reverse;
 
 	c->reverse = reverse;
-	c->left = apart && system == !reverse && both;
+	c->parts_left = apart && system == !reverse && both;
 	if (apart && system)
-		begin_part(c, s->own, BYTES_NONE, BYTES_NONE, from, BYTES_NONE);
+		begin_part(c, s->system_space, BYTES_NONE, BYTES_NONE, from, BYTES_NONE);
 	else
 		begin_part(c, c->space, low, s != NULL ? s->high : BYTES_NONE, from, until);
 }
@@ -137,9 +143,9 @@ static void begin_next(struct store_cursor *c)
 	const struct share *s = c->share;
 
 	merge_iter_fini(&c->rows);
-	c->left--;
+	c->parts_left--;
 	if (c->reverse)
-		begin_part(c, s->own, BYTES_NONE, BYTES_NONE, BYTES_NONE, BYTES_NONE);
+		begin_part(c, s->system_space, BYTES_NONE, BYTES_NONE, BYTES_NONE, BYTES_NONE);
 	else
 		begin_part(c, c->space, s->low, s->high, BYTES_NONE, BYTES_NONE);
 }
@@ -147,7 +153,7 @@ static void begin_next(struct store_cursor *c)
 struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse)
 {
 	struct lsm *s = ctx;
-	const struct known *k = lsm_known(s, group);
+	const struct lsm_group *k = lsm_group_find(s, group);
 	struct store_cursor *c;
 
 	if (k == NULL || k->space == 0) {
@@ -155,7 +161,7 @@ struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, stru
 		c->store = s;
 		return c;
 	}
-	c = hold(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+	c = cursor_new(s, s->view, *lsm_active(s, group), k->space, k->share, false);
 	begin(c, from, until, reverse);
 	return c;
 }
@@ -170,12 +176,12 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 		begin(c, BYTES_NONE, BYTES_NONE, false);
 	while (!c->damaged) {
 		r = merge_iter_next(&c->rows, key, row);
-		if (r == 0 && c->left > 0)
+		if (r == 0 && c->parts_left > 0)
 			begin_next(c);
 		else if (r <= 0 || row->n > 0)
 			break;
 	}
-	if (r < 0 && !c->looks)
+	if (r < 0 && !c->tolerant)
 		lsm_failed(c->store);
 	c->damaged |= r < 0;
 	if (r > 0)
@@ -183,14 +189,14 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	return r > 0;
 }
 
-void lsm_end(struct store_cursor *c)
+void lsm_cursor_close(struct store_cursor *c)
 {
 	if (c == NULL)
 		return;
 	merge_iter_fini(&c->rows);
 	if (c->view != NULL)
-		lsm_let_go(c->store, c->view);
-	runs_frozen_drop(c->active);
+		lsm_release_view(c->store, c->view);
+	lsm_memtable_drop(c->active);
 	share_drop(c->share);
 	buf_fini(&c->from);
 	buf_fini(&c->until);
@@ -204,18 +210,18 @@ void lsm_end(struct store_cursor *c)
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta)
 {
 	struct lsm *s = ctx;
-	const struct known *k = lsm_known(s, group);
+	const struct lsm_group *k = lsm_group_find(s, group);
 
 	if (k == NULL || k->space == 0)
 		return NULL;
 	*meta = k->meta;
-	return hold(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+	return cursor_new(s, s->view, *lsm_active(s, group), k->space, k->share, false);
 }
 
 struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
 {
-	struct store_cursor *c = hold(snapshot->store, snapshot->view, snapshot->active, snapshot->space,
-	                              snapshot->share, true);
+	struct store_cursor *c = cursor_new(snapshot->store, snapshot->view, snapshot->active, snapshot->space,
+	                                    snapshot->share, true);
 
 	begin(c, from, BYTES_NONE, false);
 	return c;
@@ -247,18 +253,18 @@ static void add_candidate(void *arg, struct bytes key)
 	c->key[c->n++] = bytes_copy((struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
 }
 
-static void add_of_run(struct lsm *s, const struct runs_file *f, struct candidates *c)
+static void add_of_run(struct lsm *s, const struct lsm_run *f, struct candidates *c)
 {
 	struct run *r;
 
-	if (f->is.locked == 0 || run_space(f->is.low) > c->space || run_space(f->is.high) < c->space)
+	if (f->info.locked == 0 || run_space(f->info.low) > c->space || run_space(f->info.high) < c->space)
 		return;
-	r = run_pool_open(s->pool, &f->is);
+	r = run_pool_open(s->pool, &f->info);
 	if (r == NULL || run_locked(r, add_candidate, c) != 0)
 		lsm_failed(s);
 }
 
-static void add_resting(const struct memtable *rows, struct candidates *c)
+static void add_of_memtable(const struct memtable *rows, struct candidates *c)
 {
 	struct memtable_walk w = memtable_seek(rows, c->space, BYTES_NONE, false);
 	struct buf with_space = { 0 };
@@ -280,20 +286,20 @@ static int by_key(const void *a, const void *b)
 void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg)
 {
 	struct lsm *s = ctx;
-	const struct known *k = lsm_known(s, group);
+	const struct lsm_group *k = lsm_group_find(s, group);
 	struct candidates c = { 0 };
 	struct buf row = { 0 };
 
 	if (k == NULL || k->space == 0)
 		return;
 	c.space = k->space;
-	add_resting((*lsm_active(s, group))->rows, &c);
+	add_of_memtable((*lsm_active(s, group))->rows, &c);
 	for (size_t i = 0; i < s->view->nfrozen; i++)
-		add_resting(s->view->frozen[i]->rows, &c);
-	for (size_t i = 0; i < s->view->nyoung; i++)
-		add_of_run(s, s->view->young[i], &c);
-	for (size_t i = 0; i < s->view->nold; i++)
-		add_of_run(s, s->view->old[i], &c);
+		add_of_memtable(s->view->frozen[i]->rows, &c);
+	for (size_t i = 0; i < s->view->l0_n; i++)
+		add_of_run(s, s->view->l0[i], &c);
+	for (size_t i = 0; i < s->view->l1_n; i++)
+		add_of_run(s, s->view->l1[i], &c);
 	if (c.n > 0)
 		qsort(c.key, c.n, sizeof *c.key, by_key);
 	for (size_t i = 0; i < c.n; i++) {

@@ -8,13 +8,13 @@
 #include "disk/lsm/lsm_impl.h"
 #include "store/system_row.h"
 
-static void add(struct store_batch *b, struct bytes key, struct bytes row)
+static void push_row(struct store_batch *b, struct bytes key, struct bytes row)
 {
 	MEM_PUSH(b->rows, b->n, (struct store_row){ .key = key, .row = row });
 }
 
 /* The rows point into the memory, which must not move any more. */
-static void rest(struct lsm *s, uint32_t space, struct store_batch *b)
+static void add_to_memtable(struct lsm *s, uint32_t space, struct store_batch *b)
 {
 	uint8_t *p = b->memory.p;
 
@@ -31,12 +31,12 @@ static void rest(struct lsm *s, uint32_t space, struct store_batch *b)
 	buf_fini(&b->memory);
 }
 
-void lsm_add(struct lsm *s, const struct known *k, struct store_batch *b)
+void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b)
 {
 	struct store_batch system = { .group = b->group };
 	size_t n = 0, kept = 0;
 
-	if (k->share == NULL || k->share->own == k->space) {
+	if (k->share == NULL || k->share->system_space == k->space) {
 		memtable_add((*lsm_active(s, k->group))->rows, k->space, b);
 		return;
 	}
@@ -46,13 +46,13 @@ void lsm_add(struct lsm *s, const struct known *k, struct store_batch *b)
 		if (system_row_is(r.key)) {
 			buf_bytes(&system.memory, r.key);
 			buf_bytes(&system.memory, r.row);
-			add(&system, r.key, r.row);
+			push_row(&system, r.key, r.row);
 		} else {
 			b->rows[kept++] = r;
 		}
 	}
 	b->n = kept;
-	rest(s, k->share->own, &system);
+	add_to_memtable(s, k->share->system_space, &system);
 	memtable_add(s->active->rows, k->space, b);
 }
 
@@ -60,7 +60,7 @@ void lsm_add(struct lsm *s, const struct known *k, struct store_batch *b)
  * Numbers in the keys of system rows are small.  So the rows of a kind follow one another, and no item comes between
  * them.
  */
-static void copy_kind(struct lsm *s, const struct known *k, struct system_key first, struct store_batch *to)
+static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_key first, struct store_batch *to)
 {
 	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), BYTES_NONE, false);
 	struct bytes key, row;
@@ -69,24 +69,24 @@ static void copy_kind(struct lsm *s, const struct known *k, struct system_key fi
 	while (lsm_next(c, &key, &row) && system_row_kind(key, &of) == (enum system_row_kind)first.p[1]) {
 		buf_bytes(&to->memory, key);
 		buf_bytes(&to->memory, row);
-		add(to, key, row);
+		push_row(to, key, row);
 	}
-	lsm_end(c);
+	lsm_cursor_close(c);
 }
 
 /*
  * What the new group must know from the beginning: its indexes; of an index, how much it has of each group of the
  * table; whose keys it has.
  */
-static void inherit(struct lsm *s, const struct known *k, uint32_t own)
+static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_space)
 {
 	struct store_batch b = { .group = k->group };
 
 	copy_kind(s, k, system_row_source(0), &b);
 	copy_kind(s, k, system_row_indexes(), &b);
 	copy_kind(s, k, system_row_parent(0), &b);
-	lsm_leave_active(s, k->group);
-	rest(s, own, &b);
+	lsm_unshare_memtable(s, k->group);
+	add_to_memtable(s, system_space, &b);
 }
 
 /* Until the rows are counted the halves are taken for equal. */
@@ -106,32 +106,32 @@ static void halve(struct store_meta *a, struct store_meta *b)
 	}
 }
 
-void lsm_split(struct lsm *s, struct known *k, const struct store_batch *b, struct bytes at)
+void lsm_split(struct lsm *s, struct lsm_group *k, const struct store_batch *b, struct bytes at)
 {
-	struct share *old = k->share, left = { .space = k->space, .own = k->space }, right;
-	struct known *child;
+	struct share *old = k->share, left = { .space = k->space, .system_space = k->space }, right;
+	struct lsm_group *child;
 
 	if (old != NULL)
 		left = *old;
 	left.counted = false;
 	right = left;
-	right.own = s->next_space;
+	right.system_space = s->next_space;
 	right.low = left.high = at;
 	if (b->child != 0) {
 		s->next_space++;
-		inherit(s, k, right.own);
-		child = lsm_know(s, b->child);
+		inherit(s, k, right.system_space);
+		child = lsm_group_get(s, b->child);
 		child->space = k->space;
 		child->share = share_new(&right);
 		child->meta = b->child_meta;
 		halve(&k->meta, &child->meta);
-		lsm_changed(s, child, true);
+		lsm_set_dirty(s, child, true);
 		s->uncounted++;
 	}
 	k->share = share_new(&left);
 	share_drop(old);
-	free(k->then);
-	k->then = NULL;
+	free(k->baseline);
+	k->baseline = NULL;
 	s->uncounted++;
 }
 
@@ -142,19 +142,19 @@ void lsm_empty(void *ctx, uint64_t group)
 		system_row_outbox(0), system_row_parent(0),   system_row_split(0),
 	};
 	struct lsm *s = ctx;
-	struct known *k = lsm_known(s, group);
+	struct lsm_group *k = lsm_group_find(s, group);
 	struct store_batch b = { .group = group };
 
 	if (k == NULL || k->space == 0)
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		copy_kind(s, k, kinds[i], &b);
-	lsm_leave_active(s, group);
-	lsm_leave_space(s, k);
+	lsm_unshare_memtable(s, group);
+	lsm_abandon_space(s, k);
 	k->space = s->next_space++;
-	rest(s, k->space, &b);
+	add_to_memtable(s, k->space, &b);
 	store_counted(&k->meta, &(struct store_meta){ 0 });
-	lsm_changed(s, k, true);
+	lsm_set_dirty(s, k, true);
 	s->emptied = true;
 }
 
@@ -165,55 +165,55 @@ void lsm_empty(void *ctx, uint64_t group)
  * said when the last of them was frozen, but for the mistake that is looked for.  Later changes are counted as always,
  * so the mistake stays the same.
  */
-static bool is_uncounted(const struct known *k)
+static bool is_uncounted(const struct lsm_group *k)
 {
 	return k->share != NULL && !k->share->counted;
 }
 
-void lsm_settle(struct lsm *s)
+void lsm_count_baseline(struct lsm *s)
 {
 	s->uncounted = 0;
-	for (struct known *k = s->groups; k != NULL; k = k->hh.next) {
+	for (struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
 		if (!is_uncounted(k))
 			continue;
-		free(k->then);
-		k->then = mem_copy(&k->meta, sizeof k->meta);
+		free(k->baseline);
+		k->baseline = mem_copy(&k->meta, sizeof k->meta);
 		s->uncounted++;
 	}
 }
 
 bool lsm_count(struct lsm *s)
 {
-	const struct runs_view *v = s->view;
-	struct known *k = s->groups;
+	const struct lsm_view *v = s->view;
+	struct lsm_group *k = s->groups;
 	struct buf from = { 0 }, until = { 0 };
-	struct runs_job *job;
+	struct lsm_job *job;
 	size_t last;
 
-	while (k != NULL && (!is_uncounted(k) || k->then == NULL))
+	while (k != NULL && (!is_uncounted(k) || k->baseline == NULL))
 		k = k->hh.next;
 	if (k == NULL || v->nfrozen > 0)
 		return false;
-	job = lsm_job(RUNS_COUNT);
+	job = lsm_job_new(LSM_JOB_COUNT);
 	job->group = k->group;
 	job->share = mem_new(sizeof *job->share);
 	job->share[0] = share_hold(k->share);
 	job->nshares = 1;
-	job->then = *k->then;
+	job->baseline = *k->baseline;
 	run_key(&from, k->space, k->share->low);
 	run_key(&until, k->space + (k->share->high.n == 0), k->share->high);
 	job->from = bytes_copy(buf_view(&from));
 	job->until = bytes_copy(buf_view(&until));
 	buf_fini(&from);
 	buf_fini(&until);
-	job->nyoung = v->nyoung;
-	job->old = runs_view_old_of(v, job->from);
-	job->old = job->old < v->nold ? job->old : 0;
-	last = runs_view_old_of(v, job->until);
-	job->nold = last < v->nold ? last + 1 - job->old : 0;
+	job->l0_n = v->l0_n;
+	job->l1 = lsm_view_l1_of(v, job->from);
+	job->l1 = job->l1 < v->l1_n ? job->l1 : 0;
+	last = lsm_view_l1_of(v, job->until);
+	job->l1_n = last < v->l1_n ? last + 1 - job->l1 : 0;
 	job->view = s->view;
 	job->view->refs++;
-	s->merging = true;
+	s->compacting = true;
 	lsm_submit(s, job);
 	return true;
 }
@@ -234,21 +234,21 @@ static void add_counts(struct store_meta *m, const struct store_meta *come, cons
 	}
 }
 
-void lsm_counted(struct lsm *s, struct runs_job *job)
+void lsm_counted(struct lsm *s, struct lsm_job *job)
 {
-	struct known *k = lsm_known(s, job->group);
+	struct lsm_group *k = lsm_group_find(s, job->group);
 	struct share share;
 
-	s->merging = false;
-	if (k == NULL || k->share != job->share[0] || k->then == NULL)
+	s->compacting = false;
+	if (k == NULL || k->share != job->share[0] || k->baseline == NULL)
 		return; /* it has other rows by now */
-	add_counts(&k->meta, &job->meta, &job->then);
+	add_counts(&k->meta, &job->meta, &job->baseline);
 	k->meta.estimated = false;
 	share = *k->share;
 	share.counted = true;
 	k->share = share_new(&share);
 	share_drop(job->share[0]); /* that of k */
-	free(k->then);
-	k->then = NULL;
-	lsm_changed(s, k, true);
+	free(k->baseline);
+	k->baseline = NULL;
+	lsm_set_dirty(s, k, true);
 }

@@ -7,13 +7,13 @@
 struct merge_iter_source {
 	struct bytes key, row;
 	uint64_t head; /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
-	bool there;
+	bool valid;
 	/* Rows at rest, */
-	struct memtable_walk resting;
+	struct memtable_walk memtable;
 	uint32_t space;
 	struct buf with_space;
 	/* or runs, one after the other. */
-	struct runs_file *const *run;
+	struct lsm_run *const *run;
 	size_t nruns, at;
 	struct run_walk *walk;
 };
@@ -34,7 +34,7 @@ void merge_iter_fini(struct merge_iter *m)
 	*m = (struct merge_iter){ 0 };
 }
 
-static struct merge_iter_source *add(struct merge_iter *m)
+static struct merge_iter_source *add_source(struct merge_iter *m)
 {
 	if (m->n == m->cap) {
 		m->cap = m->cap > 0 ? 2 * m->cap : 8;
@@ -55,7 +55,7 @@ static bool is_in_range(const struct merge_iter *m, struct bytes key)
 /* The next run of a source, if the range reaches it. */
 static int next_run(struct merge_iter *m, struct merge_iter_source *s)
 {
-	const struct runs_file *f;
+	const struct lsm_run *f;
 	struct run *r;
 
 	run_end(s->walk);
@@ -64,13 +64,13 @@ static int next_run(struct merge_iter *m, struct merge_iter_source *s)
 		if (s->nruns == 0)
 			return 0;
 		f = s->run[s->at];
-		if (!m->reverse && !is_in_range(m, f->is.low)) {
+		if (!m->reverse && !is_in_range(m, f->info.low)) {
 			s->nruns = 0;
 			return 0;
 		}
 		s->nruns--;
 		s->at += m->reverse ? (size_t)-1 : 1;
-		r = run_pool_open(m->pool, &f->is);
+		r = run_pool_open(m->pool, &f->info);
 		if (r == NULL)
 			return -1;
 	} while (m->single && !run_may_have(r, &m->collection));
@@ -82,55 +82,55 @@ static int advance(struct merge_iter *m, struct merge_iter_source *s)
 {
 	int r = 0;
 
-	s->there = false;
+	s->valid = false;
 	if (s->space != 0) {
 		struct bytes key;
 
-		if (!memtable_next(&s->resting, &key, &s->row))
+		if (!memtable_next(&s->memtable, &key, &s->row))
 			return 0;
 		run_key(&s->with_space, s->space, key);
 		s->key = buf_view(&s->with_space);
 		s->head = bytes_head(s->key);
-		s->there = is_in_range(m, s->key);
+		s->valid = is_in_range(m, s->key);
 		return 0;
 	}
 	while (s->walk != NULL && (r = run_next(s->walk, &s->key, &s->row)) == 0)
 		if (next_run(m, s) < 0)
 			return -1;
-	s->there = r > 0 && is_in_range(m, s->key);
-	s->head = s->there ? bytes_head(s->key) : 0;
+	s->valid = r > 0 && is_in_range(m, s->key);
+	s->head = s->valid ? bytes_head(s->key) : 0;
 	return r < 0 ? -1 : 0;
 }
 
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space)
 {
-	struct merge_iter_source *s = add(m);
+	struct merge_iter_source *s = add_source(m);
 	struct bytes from = m->from;
 
 	/* `from` may be the bare space, which is before all its keys. */
 	if (from.n > 0)
 		from = (struct bytes){ from.p + RUN_SPACE_BYTES, from.n - RUN_SPACE_BYTES };
 	s->space = space;
-	s->resting = memtable_seek(rows, space, from, m->reverse);
+	s->memtable = memtable_seek(rows, space, from, m->reverse);
 	advance(m, s);
 }
 
-static int add_runs(struct merge_iter *m, struct runs_file *const *run, size_t at, size_t n)
+static int add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t at, size_t n)
 {
 	struct merge_iter_source *s;
 
 	if (n == 0)
 		return 0;
-	s = add(m);
+	s = add_source(m);
 	s->run = run;
 	s->at = at;
 	s->nruns = n;
 	return next_run(m, s) < 0 ? -1 : advance(m, s);
 }
 
-int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run)
+int merge_iter_add_run(struct merge_iter *m, struct lsm_run *const *run)
 {
-	const struct manifest_run *r = &(*run)->is;
+	const struct manifest_run *r = &(*run)->info;
 	bool apart = m->reverse
 	                     ? (m->from.n > 0 && bytes_cmp(r->low, m->from) > 0) ||
 	                               (m->until.n > 0 && bytes_cmp(r->high, m->until) < 0)
@@ -139,9 +139,9 @@ int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run)
 	return apart ? 0 : add_runs(m, run, 0, 1);
 }
 
-int merge_iter_add_old(struct merge_iter *m, struct runs_file *const *old, size_t n)
+int merge_iter_add_l1(struct merge_iter *m, struct lsm_run *const *l1, size_t n)
 {
-	return add_runs(m, old, m->reverse && n > 0 ? n - 1 : 0, n);
+	return add_runs(m, l1, m->reverse && n > 0 ? n - 1 : 0, n);
 }
 
 static int compare(const struct merge_iter_source *a, const struct merge_iter_source *b)
@@ -152,14 +152,14 @@ static int compare(const struct merge_iter_source *a, const struct merge_iter_so
 }
 
 /* The source with the next key; of several the newest; n: none is left. */
-static size_t best(const struct merge_iter *m)
+static size_t next_source(const struct merge_iter *m)
 {
 	size_t at = m->n;
 
 	for (size_t i = 0; i < m->n; i++) {
 		int c;
 
-		if (!m->source[i].there)
+		if (!m->source[i].valid)
 			continue;
 		c = at < m->n ? compare(&m->source[i], &m->source[at]) : 0;
 		if (at == m->n || (m->reverse ? c > 0 : c < 0))
@@ -176,13 +176,13 @@ int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row)
 		struct merge_iter_source *last = &m->source[m->last];
 
 		for (size_t i = 0; i < m->n; i++)
-			if (i != m->last && m->source[i].there && compare(&m->source[i], last) == 0 &&
+			if (i != m->last && m->source[i].valid && compare(&m->source[i], last) == 0 &&
 			    advance(m, &m->source[i]) != 0)
 				return -1;
 		if (advance(m, last) != 0)
 			return -1;
 	}
-	m->last = at = best(m);
+	m->last = at = next_source(m);
 	if (at == m->n)
 		return 0;
 	*key = m->source[at].key;

@@ -11,7 +11,7 @@
 #ifndef NODE_DISK_LSM_MERGE_ITER_H
 #define NODE_DISK_LSM_MERGE_ITER_H
 
-#include "disk/lsm/runs_view.h"
+#include "disk/lsm/lsm_view.h"
 
 struct merge_iter_source;
 
@@ -35,9 +35,9 @@ void merge_iter_fini(struct merge_iter *m);
 
 /* Rows at rest of one space, in which from and until lie. */
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space);
-int merge_iter_add_run(struct merge_iter *m, struct runs_file *const *run); /* in the array of a view */
+int merge_iter_add_run(struct merge_iter *m, struct lsm_run *const *run); /* in the array of a view */
 /* Old runs, which have different keys, in order. */
-int merge_iter_add_old(struct merge_iter *m, struct runs_file *const *old, size_t n);
+int merge_iter_add_l1(struct merge_iter *m, struct lsm_run *const *l1, size_t n);
 
 /* 1, valid until the next call; 0 at the end */
 int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);

@@ -8,10 +8,10 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/crc.h"
 #include "disk/run/run.h"
 #include "disk/run/sql.h"
-#include "disk/run/store_meta.h"
-#include "disk/run/sum.h"
+#include "disk/run/sql_meta.h"
 
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define FORMAT 5
@@ -30,7 +30,7 @@ enum statement {
 	SHARE_REMOVE,
 	BEGIN,
 	COMMIT,
-	STATEMENTS
+	STATEMENTS,
 };
 
 static const char *const sql[STATEMENTS] = {
@@ -53,7 +53,7 @@ static const char *const sql[STATEMENTS] = {
 struct manifest {
 	sqlite3 *db;
 	char *path;
-	bool look;
+	bool read_only;
 	bool shares; /* the format is FORMAT_SHARED */
 	sqlite3_stmt *statement[STATEMENTS];
 };
@@ -63,10 +63,10 @@ static int damaged(struct manifest *m)
 {
 	char *wal = mem_fmt("%s-wal", m->path);
 
-	if (!m->look)
+	if (!m->read_only)
 		unlink(wal);
 	free(wal);
-	return run_damaged(m->path, "the manifest", m->look);
+	return run_damaged(m->path, "the manifest", m->read_only);
 }
 
 static int fail(struct manifest *m, const char *what)
@@ -86,7 +86,7 @@ static int exec(struct manifest *m, const char *text)
 	return sqlite3_exec(m->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : fail(m, "open");
 }
 
-static int number(struct manifest *m, const char *query, int64_t *out)
+static int query_number(struct manifest *m, const char *query, int64_t *out)
 {
 	sqlite3_stmt *s = NULL;
 	int r = -1;
@@ -129,7 +129,7 @@ static int set_up(struct manifest *m, bool *fresh)
 	int64_t id, version;
 
 	if (exec(m, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA locking_mode=EXCLUSIVE") != 0 ||
-	    number(m, "PRAGMA application_id", &id) != 0 || number(m, "PRAGMA user_version", &version) != 0)
+	    query_number(m, "PRAGMA application_id", &id) != 0 || query_number(m, "PRAGMA user_version", &version) != 0)
 		return -1;
 	*fresh = id == 0 && version == 0;
 	if (*fresh)
@@ -145,12 +145,12 @@ static int set_up(struct manifest *m, bool *fresh)
 	return -1;
 }
 
-struct manifest *manifest_open(const char *path, bool look, bool *fresh)
+struct manifest *manifest_open(const char *path, bool read_only, bool *fresh)
 {
 	struct manifest *m = mem_new(sizeof *m);
 
 	m->path = mem_str(path);
-	m->look = look;
+	m->read_only = read_only;
 	if (sql_open(path, SQL_CREATE, &m->db) != SQLITE_OK)
 		fail(m, "open");
 	else if (set_up(m, fresh) == 0)
@@ -195,7 +195,8 @@ int manifest_next(struct manifest *m, struct manifest_next *out)
 {
 	int64_t run, space;
 
-	if (number(m, "SELECT run FROM next", &run) != 0 || number(m, "SELECT space FROM next", &space) != 0)
+	if (query_number(m, "SELECT run FROM next", &run) != 0 ||
+	    query_number(m, "SELECT space FROM next", &space) != 0)
 		return -1;
 	*out = (struct manifest_next){ (uint64_t)run, (uint32_t)space };
 	return 0;
@@ -211,9 +212,9 @@ static uint32_t run_sum(const struct manifest_run *run)
 	store_u64(fixed + 24, run->locked);
 	store_u64(fixed + 32, (uint64_t)run->level << 1 | run->old_format);
 	store_u64(fixed + 40, run->low.n);
-	return sum_more(sum_more(sum_more(sum_more(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file)),
-	                         run->low),
-	                run->high);
+	return crc_add(crc_add(crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file)),
+	                       run->low),
+	               run->high);
 }
 
 static uint32_t group_sum(const struct manifest_group *g)
@@ -222,7 +223,7 @@ static uint32_t group_sum(const struct manifest_group *g)
 
 	store_u64(fixed, g->group);
 	store_u64(fixed + 8, g->space);
-	return store_meta_sum(sum_more(0, (struct bytes){ fixed, sizeof fixed }), &g->meta);
+	return sql_meta_crc(crc_add(0, (struct bytes){ fixed, sizeof fixed }), &g->meta);
 }
 
 static uint32_t share_sum(uint64_t group, const struct share *s)
@@ -230,9 +231,9 @@ static uint32_t share_sum(uint64_t group, const struct share *s)
 	uint8_t fixed[24];
 
 	store_u64(fixed, group);
-	store_u64(fixed + 8, (uint64_t)s->own << 1 | s->counted);
+	store_u64(fixed + 8, (uint64_t)s->system_space << 1 | s->counted);
 	store_u64(fixed + 16, s->low.n);
-	return sum_more(sum_more(sum_more(0, (struct bytes){ fixed, sizeof fixed }), s->low), s->high);
+	return crc_add(crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), s->low), s->high);
 }
 
 /* 0 also if the group has none. */
@@ -247,7 +248,7 @@ static int read_share(struct manifest *m, struct manifest_group *g)
 	rc = sqlite3_step(s);
 	if (rc == SQLITE_ROW) {
 		struct share share = { .space = g->space,
-			               .own = (uint32_t)sqlite3_column_int64(s, 0),
+			               .system_space = (uint32_t)sqlite3_column_int64(s, 0),
 			               .counted = sqlite3_column_int(s, 1) != 0,
 			               .low = sql_column(s, 2),
 			               .high = sql_column(s, 3) };
@@ -273,7 +274,7 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 			                    .age = (uint64_t)sqlite3_column_int64(s, 1),
 			                    .bytes = (uint64_t)sqlite3_column_int64(s, 2),
 			                    .locked = (uint64_t)sqlite3_column_int64(s, 3),
-			                    .level = sqlite3_column_int(s, 4) != 0 ? MANIFEST_OLD : MANIFEST_YOUNG,
+			                    .level = sqlite3_column_int(s, 4) != 0 ? MANIFEST_L1 : MANIFEST_L0,
 			                    .old_format = sqlite3_column_int(s, 5) != 0,
 			                    .file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)),
 			                    .low = bytes_copy(sql_column(s, 7)),
@@ -301,7 +302,7 @@ int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct man
 		struct manifest_group g = { .group = (uint64_t)sqlite3_column_int64(s, 0),
 			                    .space = (uint32_t)sqlite3_column_int64(s, 1) };
 
-		if (!store_meta_column(s, 3, &g.meta) || group_sum(&g) != (uint32_t)sqlite3_column_int64(s, 2))
+		if (!sql_meta_column(s, 3, &g.meta) || group_sum(&g) != (uint32_t)sqlite3_column_int64(s, 2))
 			r = damaged(m);
 		else
 			r = read_share(m, &g);
@@ -406,7 +407,7 @@ static int put_share(struct manifest *m, const struct manifest_group *g)
 	if (s == NULL)
 		return -1;
 	sqlite3_bind_int64(s, 1, (int64_t)g->group);
-	sqlite3_bind_int64(s, 2, (int64_t)g->share->own);
+	sqlite3_bind_int64(s, 2, (int64_t)g->share->system_space);
 	sqlite3_bind_int(s, 3, g->share->counted);
 	sql_bind(s, 4, g->share->low);
 	sql_bind(s, 5, g->share->high);
@@ -416,7 +417,7 @@ static int put_share(struct manifest *m, const struct manifest_group *g)
 
 int manifest_put_group(struct manifest *m, const struct manifest_group *group)
 {
-	uint8_t scratch[STORE_META_LOCALS_BYTES];
+	uint8_t scratch[SQL_META_LOCALS_BYTES];
 	sqlite3_stmt *s = put_share(m, group) == 0 ? prepared(m, GROUP_PUT) : NULL;
 
 	if (s == NULL)
@@ -424,7 +425,7 @@ int manifest_put_group(struct manifest *m, const struct manifest_group *group)
 	sqlite3_bind_int64(s, 1, (int64_t)group->group);
 	sqlite3_bind_int64(s, 2, (int64_t)group->space);
 	sqlite3_bind_int64(s, 3, group_sum(group));
-	store_meta_bind(s, 4, &group->meta, scratch);
+	sql_meta_bind(s, 4, &group->meta, scratch);
 	return run_once(m, s);
 }
 

@@ -20,8 +20,8 @@
 struct manifest;
 
 enum manifest_level {
-	MANIFEST_YOUNG = 0, /* newer than all runs with a lower age */
-	MANIFEST_OLD = 1,   /* older than all young runs; the old ones divide the keys among them */
+	MANIFEST_L0 = 0, /* newer than all runs with a lower age */
+	MANIFEST_L1 = 1, /* older than all young runs; the old ones divide the keys among them */
 };
 
 struct manifest_run {
@@ -49,7 +49,7 @@ struct manifest_next { /* numbers that were never used */
  * Made if it is missing.  *fresh: it has just been made, by a transaction that the caller must commit.  look: as in
  * run.h.
  */
-struct manifest *manifest_open(const char *path, bool look, bool *fresh);
+struct manifest *manifest_open(const char *path, bool read_only, bool *fresh);
 void manifest_close(struct manifest *m);
 int manifest_next(struct manifest *m, struct manifest_next *out);
 /* Newest first, then the old ones by low; each may keep what run points to. */

@@ -10,10 +10,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/crc.h"
 #include "disk/run/run.h"
 #include "disk/run/sql.h"
-#include "disk/run/store_meta.h"
-#include "disk/run/sum.h"
+#include "disk/run/sql_meta.h"
 
 #define APPLICATION_ID 0x64646273 /* "ddbs" */
 #define MMAP_BYTES (1ull << 30)
@@ -26,7 +26,7 @@
 struct old_store {
 	sqlite3 *db;
 	char *path;
-	bool look;
+	bool read_only;
 	sqlite3_stmt *get;
 	int64_t version;
 	unsigned walks;
@@ -41,7 +41,7 @@ struct old_store_walk {
 
 static int damaged(const struct old_store *s, const char *what)
 {
-	return run_damaged(s->path, what, s->look);
+	return run_damaged(s->path, what, s->read_only);
 }
 
 static int fail(const struct old_store *s, const char *what)
@@ -64,7 +64,7 @@ static sqlite3_stmt *prepare(struct old_store *s, const char *text)
 	return st;
 }
 
-static int number(struct old_store *s, const char *query, int64_t *out)
+static int query_number(struct old_store *s, const char *query, int64_t *out)
 {
 	sqlite3_stmt *st = prepare(s, query);
 	int rc = st != NULL ? sqlite3_step(st) : SQLITE_ERROR, r = rc == SQLITE_ROW ? 0 : -1;
@@ -87,7 +87,8 @@ static int open_db(struct old_store *s, enum sql_use use)
 		return fail(s, "the header");
 	if (sqlite3_exec(s->db, "PRAGMA locking_mode=EXCLUSIVE", NULL, NULL, NULL) != SQLITE_OK)
 		return fail(s, "the header");
-	if (number(s, "PRAGMA application_id", &id) != 0 || number(s, "PRAGMA user_version", &s->version) != 0)
+	if (query_number(s, "PRAGMA application_id", &id) != 0 ||
+	    query_number(s, "PRAGMA user_version", &s->version) != 0)
 		return -1;
 	if (id == APPLICATION_ID && s->version >= 1 && s->version <= OLD_STORE_VERSION)
 		return 0;
@@ -118,7 +119,7 @@ int old_store_settle(const char *path)
 	if (access(wal, F_OK) == 0) {
 		r = open_db(s, SQL_WRITE);
 		if (r == 0)
-			r = number(s, "PRAGMA wal_checkpoint(TRUNCATE)", &busy);
+			r = query_number(s, "PRAGMA wal_checkpoint(TRUNCATE)", &busy);
 		if (r == 0 && busy != 0) {
 			log_err("%s: another program has it open", path);
 			r = -1;
@@ -129,14 +130,14 @@ int old_store_settle(const char *path)
 	return r == 0 ? sync_file(path) : -1;
 }
 
-struct old_store *old_store_open(const char *path, bool look)
+struct old_store *old_store_open(const char *path, bool read_only)
 {
 	struct old_store *s = mem_new(sizeof *s);
 	char text[128];
 	int r;
 
 	s->path = mem_str(path);
-	s->look = look;
+	s->read_only = read_only;
 	r = open_db(s, SQL_IMMUTABLE);
 	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", MMAP_BYTES, CACHE_KB);
 	if (r == 0 && sqlite3_exec(s->db, text, NULL, NULL, NULL) == SQLITE_OK) {
@@ -175,7 +176,7 @@ int old_store_meta(struct old_store *s, struct store_meta *out)
 		return -1;
 	if (rc != SQLITE_ROW)
 		r = rc == SQLITE_DONE ? damaged(s, "meta") : fail(s, "meta");
-	else if (!store_meta_column(st, 0, out))
+	else if (!sql_meta_column(st, 0, out))
 		r = damaged(s, "meta");
 	sqlite3_finalize(st);
 	return r;
@@ -195,7 +196,7 @@ static bool open_row(struct bytes key, struct bytes stored, struct buf *out)
 	if (stored.n <= FLAGS_AT + CRC_BYTES)
 		return false;
 	row.n -= CRC_BYTES;
-	if (load_u32(row.p + row.n) != sum_more(sum_more(0, key), row))
+	if (load_u32(row.p + row.n) != crc_add(crc_add(0, key), row))
 		return false;
 	buf_bytes(out, row);
 	out->p[out->n - row.n + FLAGS_AT] &= (uint8_t)~CHECKED;

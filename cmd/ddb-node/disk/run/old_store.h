@@ -16,7 +16,7 @@ struct old_store;
 /* Move what the write-ahead log has into the database, and sync it: then the file is all there is. */
 int old_store_settle(const char *path);
 
-struct old_store *old_store_open(const char *path, bool look); /* a settled one; look: as in run.h */
+struct old_store *old_store_open(const char *path, bool read_only); /* a settled one; look: as in run.h */
 void old_store_close(struct old_store *s);
 int old_store_meta(struct old_store *s, struct store_meta *out);
 int old_store_get(struct old_store *s, struct bytes key, struct buf *row); /* 1 appended to row, 0 absent */

@@ -25,7 +25,7 @@
 
 struct run {
 	char *path;
-	bool look;
+	bool read_only;
 	uint64_t number;
 	unsigned walks;
 	struct old_store *old; /* NULL: a run */
@@ -82,11 +82,11 @@ static struct bytes without_space(struct bytes key)
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
 
-int run_damaged(const char *path, const char *what, bool look)
+int run_damaged(const char *path, const char *what, bool read_only)
 {
 	char *aside;
 
-	if (look) {
+	if (read_only) {
 		log_err("%s: %s is damaged, or this is no file of a store", path, what);
 		return -1;
 	}
@@ -100,7 +100,7 @@ int run_damaged(const char *path, const char *what, bool look)
 
 static int damaged(const struct run *r, const char *what)
 {
-	return run_damaged(r->path, what, r->look);
+	return run_damaged(r->path, what, r->read_only);
 }
 
 static int fail(const struct run *r, const char *what)
@@ -184,8 +184,8 @@ static int set_up(struct run *r)
 	char text[128];
 
 	/* Without a mapping, an error of the disk is an error of a read, and no signal. */
-	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d", r->look ? 0 : MMAP_BYTES,
-	                 CACHE_KB);
+	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d",
+	                 r->read_only ? 0 : MMAP_BYTES, CACHE_KB);
 	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK ||
 	    sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)
 		return fail(r, "the header");
@@ -194,13 +194,13 @@ static int set_up(struct run *r)
 	return r->find != NULL && load_summary(r) == 0 ? load_collections(r) : -1;
 }
 
-struct run *run_open(const char *path, uint64_t number, bool look)
+struct run *run_open(const char *path, uint64_t number, bool read_only)
 {
 	struct run *r = mem_new(sizeof *r);
 	int err = fault_hit("store.open");
 
 	r->path = mem_str(path);
-	r->look = look;
+	r->read_only = read_only;
 	r->number = number;
 	if ((err != 0 ? fail_fault(r, "open", err) : set_up(r)) == 0)
 		return r;
@@ -208,13 +208,13 @@ struct run *run_open(const char *path, uint64_t number, bool look)
 	return NULL;
 }
 
-struct run *run_open_old(const char *path, uint32_t space, bool look)
+struct run *run_open_old(const char *path, uint32_t space, bool read_only)
 {
 	struct run *r = mem_new(sizeof *r);
 
 	r->path = mem_str(path);
 	r->space = space;
-	r->old = old_store_open(path, look);
+	r->old = old_store_open(path, read_only);
 	if (r->old != NULL)
 		return r;
 	run_close(r);
@@ -425,7 +425,7 @@ struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
 }
 
 /* The rows of a block that a reverse walk may give out, in order. */
-static void turn_round(struct run_walk *w)
+static void reverse_block(struct run_walk *w)
 {
 	struct bytes key, row;
 
@@ -472,7 +472,7 @@ static int next_block(struct run_walk *w)
 		return damaged(r, "a block");
 	w->rows = b.rows;
 	if (w->reverse)
-		turn_round(w);
+		reverse_block(w);
 	if (w->reverse)
 		w->next--;
 	else

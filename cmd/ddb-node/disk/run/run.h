@@ -15,7 +15,7 @@
 
 #define RUN_SPACE_BYTES 4
 
-int run_damaged(const char *path, const char *what, bool look); /* says so, and returns -1 */
+int run_damaged(const char *path, const char *what, bool read_only); /* says so, and returns -1 */
 
 void run_key(struct buf *out, uint32_t space, struct bytes key); /* clears out */
 uint32_t run_space(struct bytes key);
@@ -31,15 +31,15 @@ uint64_t run_written(const struct run_writer *w);                      /* bytes 
 uint64_t run_written_locked(const struct run_writer *w);               /* rows that a transaction has locked */
 /* Complete the file and close it, but do not sync it.  In any case w is gone. */
 int run_finish(struct run_writer *w);
-void run_give_up(struct run_writer *w); /* the file stays, unusable */
+void run_abort(struct run_writer *w); /* the file stays, unusable */
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
 struct run;
 
-struct run *run_open(const char *path, uint64_t number, bool look);
+struct run *run_open(const char *path, uint64_t number, bool read_only);
 /* a store of an earlier version: all its keys are of one space */
-struct run *run_open_old(const char *path, uint32_t space, bool look);
+struct run *run_open_old(const char *path, uint32_t space, bool read_only);
 void run_close(struct run *r);         /* no walk may be open */
 bool run_is_busy(const struct run *r); /* a walk is open */
 

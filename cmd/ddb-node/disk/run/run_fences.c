@@ -42,7 +42,7 @@ void run_fences_close(struct run_fences *f)
  * The last block whose fence is not above key.  0: there is none, or several blocks begin like key, as those of a large
  * item collection do.
  */
-static uint64_t find(const struct run_fences *f, struct bytes key)
+static uint64_t find_block(const struct run_fences *f, struct bytes key)
 {
 	uint64_t head = bytes_head(key);
 	size_t low = 0, high = f->n;
@@ -70,7 +70,7 @@ struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t roo
 {
 	int n;
 
-	*number = find(f, key);
+	*number = find_block(f, key);
 	if (*number == 0 || !move_to(f, *number))
 		return BYTES_NONE;
 	n = sqlite3_blob_bytes(f->block);

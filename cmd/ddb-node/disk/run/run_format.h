@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "data/key.h"
+#include "disk/run/crc.h"
 #include "disk/run/run.h"
-#include "disk/run/sum.h"
 
 #define RUN_APPLICATION_ID 0x64646272 /* "ddbr" */
 #define RUN_VERSION 1
@@ -87,7 +87,7 @@ static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
 
 	store_u64(head, run);
 	store_u64(head + 8, filter.n);
-	return sum_more(sum_more(0, (struct bytes){ head, sizeof head }), filter);
+	return crc_add(crc_add(0, (struct bytes){ head, sizeof head }), filter);
 }
 
 /*
@@ -106,7 +106,7 @@ static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct byt
 	store_u64(head, run);
 	store_u64(head + 8, blocks);
 	store_u64(head + 16, filter.n);
-	return sum_more(sum_more(sum_more(0, (struct bytes){ head, sizeof head }), filter), locked);
+	return crc_add(crc_add(crc_add(0, (struct bytes){ head, sizeof head }), filter), locked);
 }
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 
-#define NEAR 128 /* a power of two */
+#define CACHE_SLOTS 128 /* a power of two */
 
 struct pooled {
 	UT_hash_handle hh;
@@ -16,35 +16,35 @@ struct pooled {
 struct run_pool {
 	const char *dir;
 	unsigned max;
-	bool look;
+	bool read_only;
 	uint64_t time;
 	struct pooled *all;
 	/*
 	 * By number, without a search: a read asks a dozen runs, one after the other.  NULL, or another run with the
 	 * same place: see all.
 	 */
-	struct pooled *near[NEAR];
+	struct pooled *cache[CACHE_SLOTS];
 };
 
-struct run_pool *run_pool_new(const char *dir, unsigned max, bool look)
+struct run_pool *run_pool_new(const char *dir, unsigned max, bool read_only)
 {
 	struct run_pool *p = mem_new(sizeof *p);
 
 	p->dir = dir;
 	p->max = max;
-	p->look = look;
+	p->read_only = read_only;
 	return p;
 }
 
-static struct pooled **near(struct run_pool *p, uint64_t number)
+static struct pooled **cache_slot(struct run_pool *p, uint64_t number)
 {
-	return &p->near[number % NEAR];
+	return &p->cache[number % CACHE_SLOTS];
 }
 
 static void close_entry(struct run_pool *p, struct pooled *e)
 {
-	if (*near(p, e->number) == e)
-		*near(p, e->number) = NULL;
+	if (*cache_slot(p, e->number) == e)
+		*cache_slot(p, e->number) = NULL;
 	HASH_DEL(p->all, e);
 	run_close(e->run);
 	free(e);
@@ -85,7 +85,8 @@ static struct pooled *open_entry(struct run_pool *p, const struct manifest_run *
 
 	make_room(p);
 	path = mem_fmt("%s/%s", p->dir, of->file);
-	r = of->old_format ? run_open_old(path, run_space(of->low), p->look) : run_open(path, of->number, p->look);
+	r = of->old_format ? run_open_old(path, run_space(of->low), p->read_only)
+	                   : run_open(path, of->number, p->read_only);
 	free(path);
 	if (r == NULL)
 		return NULL;
@@ -98,7 +99,7 @@ static struct pooled *open_entry(struct run_pool *p, const struct manifest_run *
 
 struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of)
 {
-	struct pooled *e = *near(p, of->number);
+	struct pooled *e = *cache_slot(p, of->number);
 
 	if (e == NULL || e->number != of->number) {
 		HASH_FIND(hh, p->all, &of->number, sizeof of->number, e);
@@ -106,7 +107,7 @@ struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of)
 			e = open_entry(p, of);
 		if (e == NULL)
 			return NULL;
-		*near(p, of->number) = e;
+		*cache_slot(p, of->number) = e;
 	}
 	e->used = ++p->time;
 	return e->run;

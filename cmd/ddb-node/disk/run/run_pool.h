@@ -7,8 +7,8 @@
 
 struct run_pool;
 
-struct run_pool *run_pool_new(const char *dir, unsigned max, bool look); /* look: as in run.h */
-void run_pool_free(struct run_pool *p);                                  /* no walk may be open */
+struct run_pool *run_pool_new(const char *dir, unsigned max, bool read_only); /* look: as in run.h */
+void run_pool_free(struct run_pool *p);                                       /* no walk may be open */
 
 /* NULL after logging why; the process must then end */
 struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of);

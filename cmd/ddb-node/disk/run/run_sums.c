@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "disk/run/sum.h"
+#include "disk/run/crc.h"
 
 /*
  * Behind the database: a CRC-32 of each part, 4 bytes, then the END: the length of the database, 8 bytes, a CRC-32 of
@@ -27,8 +27,8 @@ static uint32_t sum_of_end(uint64_t run, struct bytes sums, uint64_t length)
 
 	store_u64(head, run);
 	store_u64(tail, length);
-	return sum_more(sum_more(sum_more(0, (struct bytes){ head, sizeof head }), sums),
-	                (struct bytes){ tail, sizeof tail });
+	return crc_add(crc_add(crc_add(0, (struct bytes){ head, sizeof head }), sums),
+	               (struct bytes){ tail, sizeof tail });
 }
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
@@ -47,7 +47,7 @@ int run_sums_put(sqlite3 *db, uint64_t run)
 		size_t n = length - at < RUN_SUMS_PART_BYTES ? (size_t)(length - at) : RUN_SUMS_PART_BYTES;
 
 		rc = f->pMethods->xRead(f, part, (int)n, at);
-		buf_u32(&out, sum_more(0, (struct bytes){ part, n }));
+		buf_u32(&out, crc_add(0, (struct bytes){ part, n }));
 	}
 	if (rc == SQLITE_OK) {
 		uint32_t sum = sum_of_end(run, buf_view(&out), (uint64_t)length);
@@ -173,7 +173,7 @@ static enum run_sums check(struct reader *r, const struct buf *sums, uint64_t le
 
 			if (b.n - i < n)
 				return RUN_SUMS_ERROR; /* the file has become shorter */
-			if (sum_more(0, (struct bytes){ b.p + i, (size_t)n }) !=
+			if (crc_add(0, (struct bytes){ b.p + i, (size_t)n }) !=
 			    load_u32(sums->p + at / RUN_SUMS_PART_BYTES * 4)) {
 				each(arg, at, at + n);
 				result = RUN_SUMS_DAMAGED;

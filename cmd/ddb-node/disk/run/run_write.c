@@ -109,11 +109,11 @@ struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes,
 		if (w->put_block != NULL && w->put_place != NULL)
 			return w;
 	}
-	run_give_up(w);
+	run_abort(w);
 	return NULL;
 }
 
-void run_give_up(struct run_writer *w)
+void run_abort(struct run_writer *w)
 {
 	if (w == NULL)
 		return;
@@ -156,7 +156,7 @@ static void begin_block(struct run_writer *w, struct bytes key)
 }
 
 /* Keys come in order, so those of one partition key come together. */
-static void note_collection(struct run_writer *w, struct bytes key)
+static void add_collection(struct run_writer *w, struct bytes key)
 {
 	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
 
@@ -202,7 +202,7 @@ int run_add(struct run_writer *w, struct bytes key, struct bytes row)
 	w->worths[w->rows] = worth.rows > 0 ? (uint32_t)worth.bytes + 1 : 0;
 	w->hashes[w->rows++] = run_filter_hash(key);
 	w->bytes += key.n + row.n;
-	note_collection(w, key);
+	add_collection(w, key);
 	if (worth.locked) {
 		buf_lenbytes(&w->locked, key);
 		w->nlocked++;
@@ -324,6 +324,6 @@ int run_finish(struct run_writer *w)
 	            : -1;
 	if (r == 0 && run_sums_put(w->db, w->number) != SQLITE_OK)
 		r = fail(w, "checksums");
-	run_give_up(w);
+	run_abort(w);
 	return r;
 }

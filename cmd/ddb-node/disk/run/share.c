@@ -37,6 +37,6 @@ uint32_t share_space_of(const struct share *s, uint32_t space, struct bytes key)
 	if (s == NULL)
 		return space;
 	if (system_row_is(key))
-		return s->own;
+		return s->system_space;
 	return bytes_cmp(key, s->low) >= 0 && (s->high.n == 0 || bytes_cmp(key, s->high) < 0) ? space : 0;
 }

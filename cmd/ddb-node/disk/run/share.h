@@ -10,7 +10,7 @@
 struct share {
 	unsigned refs;
 	uint32_t space;
-	uint32_t own;           /* where its system rows are: `space` for the group that was there first */
+	uint32_t system_space;  /* where its system rows are: `space` for the group that was there first */
 	bool counted;           /* what the group's meta says of its rows is exact */
 	struct bytes low, high; /* of its other rows; high.n = 0: to the end */
 };

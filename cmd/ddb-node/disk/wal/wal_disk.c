@@ -29,39 +29,39 @@ void wal_disk_spare_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq)
 	snprintf(out, WAL_DISK_NAME_BYTES, "%012" PRIu64 ".spare", seq);
 }
 
-int wal_disk_complain(struct wal_disk *d, const char *name, const char *what)
+int wal_disk_fail(struct wal_disk *d, const char *name, const char *what)
 {
 	log_err("%s/%s: %s: %m", d->dir, name, what);
 	return -1;
 }
 
-int wal_disk_struck(struct wal_disk *d, const char *fault, const char *name, const char *what)
+int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, const char *what)
 {
 	int e = fault_hit(fault);
 
 	if (e == 0)
 		return 0;
 	errno = e;
-	return wal_disk_complain(d, name, what);
+	return wal_disk_fail(d, name, what);
 }
 
 int wal_disk_sync_dir(struct wal_disk *d)
 {
-	if (wal_disk_struck(d, "wal.dirsync", "", "fsync") != 0)
+	if (wal_disk_fault(d, "wal.dirsync", "", "fsync") != 0)
 		return -1;
-	return fsync(d->dirfd) == 0 ? 0 : wal_disk_complain(d, "", "fsync");
+	return fsync(d->dirfd) == 0 ? 0 : wal_disk_fail(d, "", "fsync");
 }
 
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 {
-	if (wal_disk_struck(d, "wal.sync", name, "fdatasync") != 0)
+	if (wal_disk_fault(d, "wal.sync", name, "fdatasync") != 0)
 		return -1;
-	return fdatasync(fd) == 0 ? 0 : wal_disk_complain(d, name, "fdatasync");
+	return fdatasync(fd) == 0 ? 0 : wal_disk_fail(d, name, "fdatasync");
 }
 
 /* --- the loop's side ---------------------------------------------------------------------------------------------- */
 
-static bool number(const char *name, const char *suffix, uint64_t *out)
+static bool parse_name(const char *name, const char *suffix, uint64_t *out)
 {
 	uint64_t v = 0;
 	size_t i;
@@ -91,13 +91,13 @@ static int list_files(struct wal_disk *d, const char *suffix, uint64_t *out, int
 	if (dir == NULL) {
 		if (fd >= 0)
 			close(fd);
-		return wal_disk_complain(d, "", "open");
+		return wal_disk_fail(d, "", "open");
 	}
 	errno = 0;
 	while ((e = readdir(dir)) != NULL) {
 		uint64_t seq;
 
-		if (!number(e->d_name, suffix, &seq))
+		if (!parse_name(e->d_name, suffix, &seq))
 			continue;
 		if (n == max) {
 			log_err("%s: more than %d segments", d->dir, max);
@@ -107,7 +107,7 @@ static int list_files(struct wal_disk *d, const char *suffix, uint64_t *out, int
 		out[n++] = seq;
 	}
 	if (e == NULL && errno != 0)
-		n = wal_disk_complain(d, "", "readdir");
+		n = wal_disk_fail(d, "", "readdir");
 	closedir(dir);
 	if (n > 0)
 		qsort(out, (size_t)n, sizeof *out, by_number);
@@ -130,7 +130,7 @@ static int reader(struct wal_disk *d, uint64_t seq)
 	wal_disk_segment_name(name, seq);
 	d->read_seq = seq;
 	d->read_fd = openat(d->dirfd, name, O_RDONLY | O_CLOEXEC);
-	return d->read_fd >= 0 ? d->read_fd : wal_disk_complain(d, name, "open");
+	return d->read_fd >= 0 ? d->read_fd : wal_disk_fail(d, name, "open");
 }
 
 static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
@@ -143,7 +143,7 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	if (fd < 0)
 		return -1;
 	wal_disk_segment_name(name, seq);
-	if (wal_disk_struck(d, "wal.read", name, "read") != 0)
+	if (wal_disk_fault(d, "wal.read", name, "read") != 0)
 		return -1;
 	while (got < n) {
 		ssize_t r = pread(fd, (uint8_t *)p + got, n - got, (off_t)(off + got));
@@ -151,7 +151,7 @@ static long disk_read(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 		if (r < 0 && errno == EINTR)
 			continue;
 		if (r < 0)
-			return wal_disk_complain(d, name, "read");
+			return wal_disk_fail(d, name, "read");
 		if (r == 0)
 			break;
 		got += (size_t)r;
@@ -175,7 +175,7 @@ static int disk_sync(void *ctx, uint64_t seq)
 	 * these pages.
 	 */
 	errno = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	return errno == 0 ? 0 : wal_disk_complain(d, name, "fadvise");
+	return errno == 0 ? 0 : wal_disk_fail(d, name, "fadvise");
 }
 
 static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes)
@@ -275,10 +275,10 @@ static int sync_parent(struct wal_disk *d)
 	int fd = openat(d->dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC), r;
 
 	if (fd < 0)
-		return wal_disk_complain(d, "..", "open");
+		return wal_disk_fail(d, "..", "open");
 	r = fsync(fd);
 	if (r != 0)
-		wal_disk_complain(d, "..", "fsync");
+		wal_disk_fail(d, "..", "fsync");
 	close(fd);
 	return r;
 }
@@ -289,14 +289,14 @@ static int open_dir(struct wal_disk *d)
 	int n;
 
 	if (mkdir(d->dir, 0700) != 0 && errno != EEXIST)
-		return wal_disk_complain(d, "", "mkdir");
+		return wal_disk_fail(d, "", "mkdir");
 	d->dirfd = open(d->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (d->dirfd < 0)
-		return wal_disk_complain(d, "", "open");
+		return wal_disk_fail(d, "", "open");
 	if (sync_parent(d) != 0)
 		return -1;
 	if (unlinkat(d->dirfd, WAL_DISK_TEMPORARY, 0) != 0 && errno != ENOENT)
-		return wal_disk_complain(d, WAL_DISK_TEMPORARY, "unlink");
+		return wal_disk_fail(d, WAL_DISK_TEMPORARY, "unlink");
 	n = list_files(d, ".spare", found, 64);
 	for (int i = 0; i < n; i++) {
 		char name[WAL_DISK_NAME_BYTES];
@@ -305,7 +305,7 @@ static int open_dir(struct wal_disk *d)
 		if (d->nspares < WAL_DISK_SPARES_MAX)
 			d->spares[d->nspares++] = found[i];
 		else if (unlinkat(d->dirfd, name, 0) != 0)
-			return wal_disk_complain(d, name, "unlink");
+			return wal_disk_fail(d, name, "unlink");
 	}
 	/* Names that a process before this one changed last may not be on the disk yet. */
 	return n < 0 ? -1 : wal_disk_sync_dir(d);
@@ -332,7 +332,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (errno == 0)
 		return d;
-	wal_disk_complain(d, "", "thread");
+	wal_disk_fail(d, "", "thread");
 bad:
 	if (d->dirfd >= 0)
 		close(d->dirfd);

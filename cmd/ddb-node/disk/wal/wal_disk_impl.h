@@ -64,9 +64,9 @@ struct wal_disk {
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);
 void wal_disk_spare_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);
 /* Says what failed, with errno; returns -1. */
-int wal_disk_complain(struct wal_disk *d, const char *name, const char *what);
+int wal_disk_fail(struct wal_disk *d, const char *name, const char *what);
 /* 0, or -1 after a planned fault. */
-int wal_disk_struck(struct wal_disk *d, const char *fault, const char *name, const char *what);
+int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, const char *what);
 int wal_disk_sync_dir(struct wal_disk *d);
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name);
 

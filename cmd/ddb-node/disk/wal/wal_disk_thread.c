@@ -18,7 +18,7 @@
 
 static int write_all(struct wal_disk *d, int fd, const char *name, const void *p, size_t n, uint64_t off)
 {
-	if (wal_disk_struck(d, "wal.write", name, "write") != 0)
+	if (wal_disk_fault(d, "wal.write", name, "write") != 0)
 		return -1;
 	while (n > 0) {
 		ssize_t wrote = pwrite(fd, p, n, (off_t)off);
@@ -26,7 +26,7 @@ static int write_all(struct wal_disk *d, int fd, const char *name, const void *p
 		if (wrote < 0 && errno == EINTR)
 			continue;
 		if (wrote <= 0)
-			return wal_disk_complain(d, name, "write");
+			return wal_disk_fail(d, name, "write");
 		p = (const uint8_t *)p + wrote;
 		off += (uint64_t)wrote;
 		n -= (size_t)wrote;
@@ -34,17 +34,17 @@ static int write_all(struct wal_disk *d, int fd, const char *name, const void *p
 	return 0;
 }
 
-static int move(struct wal_disk *d, const char *from, const char *to)
+static int rename_synced(struct wal_disk *d, const char *from, const char *to)
 {
-	if (wal_disk_struck(d, "wal.rename", from, "rename") != 0)
+	if (wal_disk_fault(d, "wal.rename", from, "rename") != 0)
 		return -1;
 	if (renameat(d->dirfd, from, d->dirfd, to) != 0)
-		return wal_disk_complain(d, from, "rename");
+		return wal_disk_fail(d, from, "rename");
 	return wal_disk_sync_dir(d);
 }
 
 /* The disk is full, but nothing was written to the next segment yet, so it can be begun again. */
-static int next_later(struct wal_disk *d, const char *name)
+static int postpone_next(struct wal_disk *d, const char *name)
 {
 	if (d->room_again == 0)
 		log_warn("%s: no room for the next segment; the log waits for it when this one is full", d->dir);
@@ -52,7 +52,7 @@ static int next_later(struct wal_disk *d, const char *name)
 	close(d->next.fd);
 	d->next.fd = -1;
 	if (strcmp(name, WAL_DISK_TEMPORARY) == 0 && unlinkat(d->dirfd, name, 0) != 0)
-		return wal_disk_complain(d, name, "unlink");
+		return wal_disk_fail(d, name, "unlink");
 	pthread_mutex_lock(&d->lock);
 	d->prepare_seq = d->next.seq;
 	pthread_mutex_unlock(&d->lock);
@@ -81,26 +81,26 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 	assert(d->next.seq == 0);
 	if (fstatat(d->dirfd, name, &st, 0) != 0) {
 		if (errno != ENOENT)
-			return wal_disk_complain(d, name, "stat");
+			return wal_disk_fail(d, name, "stat");
 		while (d->nspares > 0) {
 			wal_disk_spare_name(spare, d->spares[--d->nspares]);
 			if (fstatat(d->dirfd, spare, &st, 0) != 0)
-				return wal_disk_complain(d, spare, "stat");
+				return wal_disk_fail(d, spare, "stat");
 			if ((uint64_t)st.st_size >= bytes)
-				return move(d, spare, name);
+				return rename_synced(d, spare, name);
 			if (unlinkat(d->dirfd, spare, 0) != 0)
-				return wal_disk_complain(d, spare, "unlink");
+				return wal_disk_fail(d, spare, "unlink");
 		}
 		snprintf(name, sizeof name, "%s", WAL_DISK_TEMPORARY);
 		st.st_size = 0;
 	}
 	if ((uint64_t)st.st_size >= bytes)
 		return 0;
-	if (wal_disk_struck(d, "wal.create", name, "open") != 0)
+	if (wal_disk_fault(d, "wal.create", name, "open") != 0)
 		return -1;
 	d->next.fd = openat(d->dirfd, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (d->next.fd < 0)
-		return wal_disk_complain(d, name, "open");
+		return wal_disk_fail(d, name, "open");
 	d->next.seq = seq;
 	d->next.bytes = bytes;
 	d->next.filled = (uint64_t)st.st_size;
@@ -110,9 +110,9 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 			errno = posix_fallocate(d->next.fd, (off_t)st.st_size, (off_t)(bytes - (uint64_t)st.st_size));
 	} while (errno == ENOSPC && is_needed(d, seq) && reserve_spend());
 	if (errno == ENOSPC && d->fd_seq != 0) /* else there is no segment to go on with */
-		return next_later(d, name);
+		return postpone_next(d, name);
 	d->room_again = 0;
-	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_complain(d, name, "allocate");
+	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_fail(d, name, "allocate");
 }
 
 /* Fill a slice of the next segment, or all that is left of it; when it is full it gets its name. */
@@ -141,7 +141,7 @@ static int next_fill(struct wal_disk *d, bool all)
 	/* An unused segment that was too small grew in place. */
 	if (faccessat(d->dirfd, WAL_DISK_TEMPORARY, F_OK, 0) != 0)
 		return 0;
-	return move(d, WAL_DISK_TEMPORARY, name);
+	return rename_synced(d, WAL_DISK_TEMPORARY, name);
 }
 
 static int do_job(struct wal_disk *d, const struct wal_disk_job *j)
@@ -158,7 +158,7 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j)
 		d->fd_seq = j->seq;
 		d->fd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC);
 		if (d->fd < 0)
-			return wal_disk_complain(d, name, "open");
+			return wal_disk_fail(d, name, "open");
 		metrics_add(&d->metrics.segments, 1);
 		d->owed = 0;
 	}
@@ -179,12 +179,12 @@ static int do_recycle(struct wal_disk *d, uint64_t seq)
 	wal_disk_segment_name(name, seq);
 	if (d->nspares == WAL_DISK_SPARES_MAX) {
 		if (unlinkat(d->dirfd, name, 0) != 0)
-			return wal_disk_complain(d, name, "unlink");
+			return wal_disk_fail(d, name, "unlink");
 		return wal_disk_sync_dir(d);
 	}
 	wal_disk_spare_name(spare, seq);
 	d->spares[d->nspares++] = seq;
-	return move(d, name, spare);
+	return rename_synced(d, name, spare);
 }
 
 static int do_shed(struct wal_disk *d)
@@ -194,7 +194,7 @@ static int do_shed(struct wal_disk *d)
 	while (d->nspares > 0) {
 		wal_disk_spare_name(spare, d->spares[--d->nspares]);
 		if (unlinkat(d->dirfd, spare, 0) != 0)
-			return wal_disk_complain(d, spare, "unlink");
+			return wal_disk_fail(d, spare, "unlink");
 	}
 	return 0;
 }
@@ -272,7 +272,7 @@ static void wait_for_order(struct wal_disk *d)
 }
 
 /* The same; the rest is over, so the next batch may come. */
-static void say_ready(struct wal_disk *d)
+static void signal_ready(struct wal_disk *d)
 {
 	d->rest_until = 0;
 	d->ready = true;
@@ -292,7 +292,7 @@ void *wal_disk_run(void *arg)
 		bool orders;
 
 		if (d->rest_until > 0 && clock_us() >= d->rest_until)
-			say_ready(d);
+			signal_ready(d);
 		orders = d->recycles > 0 || d->shed || may_prepare(d) || may_write(d);
 		if (!orders && d->stop)
 			break;

@@ -89,7 +89,7 @@ static void measure(struct store *s, uint64_t made)
 	s->young_most = s->nyoung > s->young_most ? s->nyoung : s->young_most;
 }
 
-/* --- merging, as store_runs_merge.c and runs_merge.c do it -------------------------------------------------------- */
+/* --- merging, as store_runs_merge.c and worker_compact.c do it -------------------------------------------------------- */
 
 /* Keys in from <= key < until of n young runs, and of the old ones if they are given. */
 static struct run *merge(struct run *const *young, size_t n, const uint64_t *old, unsigned from, unsigned until)
@@ -122,7 +122,7 @@ static void begin_step(struct store *s)
 	}
 	for (size_t i = s->part; i < s->nold; i++)
 		sizes[i - s->part] = count(s->old, s->low[i], s->low[i + 1]);
-	s->nparts = compaction_plan_parts(sizes, s->nold - s->part, UNIT);
+	s->nparts = compaction_plan_step_runs(sizes, s->nold - s->part, UNIT);
 	s->made = merge(s->young + s->nyoung - s->swept, s->swept, s->old, s->low[s->part], s->low[s->part + s->nparts]);
 }
 
@@ -133,7 +133,7 @@ static void begin_merge(struct store *s)
 	for (size_t i = 0; i < s->nyoung; i++)
 		young[i] = s->young[i]->bytes;
 	s->plan = compaction_plan_next(young, s->nyoung, s->swept, count(s->old, 0, KEYS), UNIT);
-	if (s->plan.kind == COMPACTION_PLAN_REST)
+	if (s->plan.kind == COMPACTION_PLAN_NONE)
 		return;
 	if (s->plan.kind == COMPACTION_PLAN_MAJOR)
 		begin_step(s);
@@ -230,7 +230,7 @@ static unsigned flush(struct store *s, const struct load *l)
 	return n;
 }
 
-/* What merges can write while so many rows are put: a tenth if they are to be gentle, and at least COMPACTION_PLAN_FIRST_SHARE if puts wait. */
+/* What merges can write while so many rows are put: a tenth if they are to be gentle, and at least COMPACTION_PLAN_STALL_RATIO if puts wait. */
 static uint64_t work(const struct store *s, const struct load *l, unsigned rows)
 {
 	uint64_t young[RUNS_MAX], done = s->swept > 0 ? count(s->old, 0, s->low[s->part]) : 0;
@@ -239,9 +239,9 @@ static uint64_t work(const struct store *s, const struct load *l, unsigned rows)
 	for (size_t i = 0; i < s->nyoung; i++)
 		young[i] = s->young[i]->bytes;
 	pace = compaction_plan_pace(young, s->nyoung, s->swept, done, count(s->old, 0, KEYS), UNIT);
-	if (pace == COMPACTION_PLAN_FIRST && l->speed < COMPACTION_PLAN_FIRST_SHARE)
-		return (uint64_t)COMPACTION_PLAN_FIRST_SHARE * rows;
-	return (uint64_t)l->speed * rows / (pace == COMPACTION_PLAN_GENTLY ? 10 : 1);
+	if (pace == COMPACTION_PLAN_STALL && l->speed < COMPACTION_PLAN_STALL_RATIO)
+		return (uint64_t)COMPACTION_PLAN_STALL_RATIO * rows;
+	return (uint64_t)l->speed * rows / (pace == COMPACTION_PLAN_THROTTLED ? 10 : 1);
 }
 
 static void play(struct store *s, const struct load *l, unsigned flushes)

@@ -14,12 +14,12 @@
 #define BATCH_ROWS 4u
 #define UNDER_WAY 4u                             /* batches: the store's thread always has one to look at */
 
-static uint64_t bytes_of(struct runs_file *const *run, size_t n)
+static uint64_t bytes_of(struct lsm_run *const *run, size_t n)
 {
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < n; i++)
-		sum += run[i]->is.bytes;
+		sum += run[i]->info.bytes;
 	return sum;
 }
 
@@ -64,8 +64,8 @@ TEST(young_runs_stay_within_their_space)
 		uint64_t young, old;
 
 		write_rows(&b, ++slot, (unsigned)(prng_roll(&dice) % (KEYS - BATCH_ROWS)));
-		young = bytes_of(b.s->view->young, b.s->view->nyoung);
-		old = bytes_of(b.s->view->old, b.s->view->nold);
+		young = bytes_of(b.s->view->l0, b.s->view->l0_n);
+		old = bytes_of(b.s->view->l1, b.s->view->l1_n);
 		young_most = young > young_most ? young : young_most;
 		old_most = old > old_most ? old : old_most;
 	}
@@ -84,11 +84,11 @@ TEST(young_runs_stay_within_their_space)
 /* Of the runs that count; files that are about to be removed do not. */
 static uint64_t file_bytes(struct bench *b)
 {
-	const struct runs_view *v = b->s->view;
+	const struct lsm_view *v = b->s->view;
 	uint64_t sum = 0;
 
-	for (size_t i = 0; i < v->nyoung + v->nold; i++) {
-		char *path = mem_fmt("%s/%s", b->dir, (i < v->nyoung ? v->young[i] : v->old[i - v->nyoung])->is.file);
+	for (size_t i = 0; i < v->l0_n + v->l1_n; i++) {
+		char *path = mem_fmt("%s/%s", b->dir, (i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n])->info.file);
 		struct stat st;
 
 		CHECK_INT(stat(path, &st), 0);
@@ -166,7 +166,7 @@ TEST(an_idle_store_gives_back_the_space_of_a_dropped_group)
 		struct bench b;
 		uint64_t before = fill(&b, unit);
 
-		CHECK_INT(b.s->view->nold > 0, i % 2);
+		CHECK_INT(b.s->view->l1_n > 0, i % 2);
 		b.store.ops->drop(b.store.ctx, change_log_id(G, 1));
 		b.store.ops->drop(b.store.ctx, G);
 		if (i >= 2)

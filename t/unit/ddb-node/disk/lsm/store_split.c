@@ -200,10 +200,10 @@ TEST(rows_that_nobody_has_go)
 
 static uint64_t run_bytes(struct bench *b)
 {
-	const struct runs_view *v = b->s->view;
+	const struct lsm_view *v = b->s->view;
 
-	CHECK(v->nyoung == 1 && v->nold == 0);
-	return v->young[0]->is.bytes;
+	CHECK(v->l0_n == 1 && v->l1_n == 0);
+	return v->l0[0]->info.bytes;
 }
 
 static void tidy(struct bench *b)
@@ -229,7 +229,7 @@ TEST(a_dropped_part_is_purged_from_the_run_that_all_share)
 	split_at(&b, H, 4, BYTES_LIT("m"), H + 1);
 	b.store.ops->drop(b.store.ctx, H);
 	tidy(&b);
-	CHECK(b.s->view->young[b.s->view->nyoung - 1]->is.bytes + sizeof large < before);
+	CHECK(b.s->view->l0[b.s->view->l0_n - 1]->info.bytes + sizeof large < before);
 	CHECK(reopen(&b));
 	CHECK_STR(walk_of(&b, G, "a", false), "a=1 b=2");
 	CHECK_STR(walk_of(&b, H + 1, "a", false), "p=4 q=5");

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "cmd/ddb-node/disk/run/run.h"
 #include "cmd/ddb-node/disk/run/run_sums.h"
-#include "cmd/ddb-node/disk/run/store_vfs.h"
+#include "cmd/ddb-node/disk/run/sql_vfs.h"
 #include "cmd/ddb-node/store/block.h"
 #include "cmd/ddb-node/store/memtable.h"
 #include "base/prng.h"
@@ -294,7 +294,7 @@ int main(int argc, char **argv)
 	uint64_t seed = seed_get();
 
 	random_state = seed;
-	store_vfs_register();
+	sql_vfs_register();
 	X(a_run_has_what_was_written) X(changes_fill_their_pages) X(a_changed_bit_is_found) X(resting_rows_are_the_newest_in_order)
 	if (check_failures > 0)
 		printf("# SEED=%llu\n", (unsigned long long)seed);

@@ -1,13 +1,13 @@
 /* sum: a CRC-32 over several things, one after the other. */
-#ifndef NODE_DISK_RUN_SUM_H
-#define NODE_DISK_RUN_SUM_H
+#ifndef NODE_DISK_RUN_CRC_H
+#define NODE_DISK_RUN_CRC_H
 
 #include <libdeflate.h>
 
 #include "base/bytes.h"
 
 /* libdeflate takes NULL for a wish to begin anew. */
-static inline uint32_t sum_more(uint32_t sum, struct bytes v)
+static inline uint32_t crc_add(uint32_t sum, struct bytes v)
 {
 	return v.n > 0 ? libdeflate_crc32(sum, v.p, v.n) : sum;
 }

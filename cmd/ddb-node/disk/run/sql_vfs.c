@@ -1,4 +1,4 @@
-#include "disk/run/store_vfs.h"
+#include "disk/run/sql_vfs.h"
 
 #include <assert.h>
 #include <sqlite3.h>
@@ -13,16 +13,16 @@
 
 /* Stored behind the VFS's own file, whose table of methods is replaced by `ours`. */
 struct tail {
-	const sqlite3_io_methods *its;
+	const sqlite3_io_methods *base;
 	sqlite3_io_methods ours; /* the same, but for two of them */
-	size_t owed;             /* bytes written since the last sync */
+	size_t unsynced;         /* bytes written since the last sync */
 };
 
-static _Thread_local size_t part_bytes = STORE_VFS_PART_BYTES;
+static _Thread_local size_t part_bytes = SQL_VFS_PART_BYTES;
 
-void store_vfs_hurry(bool yes)
+void sql_vfs_hurry(bool yes)
 {
-	part_bytes = yes ? STORE_VFS_PART_BYTES_LARGE : STORE_VFS_PART_BYTES;
+	part_bytes = yes ? SQL_VFS_PART_BYTES_LARGE : SQL_VFS_PART_BYTES;
 }
 
 static struct tail *tail_of(sqlite3_file *f)
@@ -37,19 +37,20 @@ static size_t tail_at(const sqlite3_vfs *below)
 
 static int sync_file(sqlite3_file *f, int flags)
 {
-	tail_of(f)->owed = 0;
-	return tail_of(f)->its->xSync(f, flags);
+	tail_of(f)->unsynced = 0;
+	return tail_of(f)->base->xSync(f, flags);
 }
 
 static int write_file(sqlite3_file *f, const void *p, int n, sqlite3_int64 off)
 {
 	struct tail *t = tail_of(f);
-	int rc = t->its->xWrite(f, p, n, off);
+	int rc = t->base->xWrite(f, p, n, off);
 
 	while (rc == SQLITE_FULL && reserve_spend())
-		rc = t->its->xWrite(f, p, n, off);
-	t->owed += (size_t)n;
-	return rc == SQLITE_OK && t->owed >= part_bytes ? sync_file(f, SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY) : rc;
+		rc = t->base->xWrite(f, p, n, off);
+	t->unsynced += (size_t)n;
+	return rc == SQLITE_OK && t->unsynced >= part_bytes ? sync_file(f, SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY)
+	                                                    : rc;
 }
 
 static int open_file(sqlite3_vfs *v, sqlite3_filename path, sqlite3_file *f, int flags, int *out_flags)
@@ -60,7 +61,7 @@ static int open_file(sqlite3_vfs *v, sqlite3_filename path, sqlite3_file *f, int
 
 	if (f->pMethods == NULL)
 		return rc;
-	*t = (struct tail){ .its = f->pMethods, .ours = *f->pMethods };
+	*t = (struct tail){ .base = f->pMethods, .ours = *f->pMethods };
 	if (t->ours.iVersion > METHODS_VERSION)
 		t->ours.iVersion = METHODS_VERSION;
 	t->ours.xWrite = write_file;
@@ -69,7 +70,7 @@ static int open_file(sqlite3_vfs *v, sqlite3_filename path, sqlite3_file *f, int
 	return rc;
 }
 
-void store_vfs_register(void)
+void sql_vfs_register(void)
 {
 	sqlite3_vfs *below = sqlite3_vfs_find(NULL), *ours;
 	int rc;

@@ -1,3 +1,5 @@
+#include "disk/lsm/worker_thread.h"
+
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
@@ -10,27 +12,28 @@
 #include "base/condvar.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "disk/lsm/runs_work.h"
-#include "disk/run/store_vfs.h"
+#include "disk/lsm/worker.h"
+#include "disk/run/sql_vfs.h"
 
-#define NICE 10       /* of the thread: clients wait for the loop, and for the log */
-#define GENTLE_REST 9 /* times as long as a piece of a merge took */
-#define RHYTHM 3 /* flushes that tell how often one comes: histories have some of their own, between those of items */
-#define KEEP_MEMORY_US 5000000u     /* after a flush, at least */
-#define RUNS_APART_US_MAX 15000000u /* gentle merges keep up with runs that come more seldom */
+#define NICE 10                 /* of the thread: clients wait for the loop, and for the log */
+#define THROTTLE_PAUSE_FACTOR 9 /* times as long as a piece of a merge took */
+/* flushes that tell how often one comes: histories have some of their own, between those of items */
+#define FLUSH_INTERVALS 3
+#define KEEP_MEMORY_US 5000000u         /* after a flush, at least */
+#define FLUSH_INTERVAL_US_MAX 15000000u /* gentle merges keep up with runs that come more seldom */
 
 struct list {
-	struct runs_job *first, **end;
+	struct lsm_job *first, **end;
 };
 
-struct runs_thread {
-	struct runs_work work; /* the thread's own */
+struct worker_thread {
+	struct worker work; /* the thread's own */
 	pthread_t thread;
 	bool started;
-	uint64_t flush_at, merge_at; /* the next piece comes then: the thread's own */
-	uint64_t flushed;            /* when the last flush began */
-	uint64_t apart[RHYTHM];      /* times between the last flushes, the newest first */
-	bool grown;                  /* memory, since it was given back */
+	uint64_t flush_at, compact_at;      /* the next piece comes then: the thread's own */
+	uint64_t flushed;                   /* when the last flush began */
+	uint64_t interval[FLUSH_INTERVALS]; /* times between the last flushes, the newest first */
+	bool grown;                         /* memory, since it was given back */
 	uint64_t wake_us;
 	void (*notify)(void *arg);
 	void *arg;
@@ -39,23 +42,23 @@ struct runs_thread {
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	struct list queue, done;
-	struct runs_job *wake; /* comes back at wake_at */
+	struct lsm_job *wake; /* comes back at wake_at */
 	uint64_t wake_at;
 	uint64_t queued;
 	enum compaction_plan_pace pace;
 	bool stop, failed;
 };
 
-static void push(struct list *l, struct runs_job *job)
+static void push(struct list *l, struct lsm_job *job)
 {
 	job->next = NULL;
 	*l->end = job;
 	l->end = &job->next;
 }
 
-static struct runs_job *pop(struct list *l)
+static struct lsm_job *pop(struct list *l)
 {
-	struct runs_job *job = l->first;
+	struct lsm_job *job = l->first;
 
 	if (job == NULL)
 		return NULL;
@@ -65,38 +68,15 @@ static struct runs_job *pop(struct list *l)
 	return job;
 }
 
-void runs_job_free(struct runs_job *job)
-{
-	if (job == NULL)
-		return;
-	if (job->batch != NULL) {
-		free(job->batch->rows);
-		buf_fini(&job->batch->memory);
-		free(job->batch);
-	}
-	for (size_t i = 0; i < job->nmade; i++)
-		manifest_run_fini(&job->made[i]);
-	free(job->made);
-	manifest_run_fini(&job->run);
-	runs_view_drop(job->view, NULL, NULL);
-	free(job->live);
-	for (size_t i = 0; i < job->nshares; i++)
-		share_drop(job->share[i]);
-	free(job->share);
-	free((void *)job->from.p);
-	free((void *)job->until.p);
-	free(job);
-}
-
 static void free_jobs(struct list *l)
 {
-	for (struct runs_job *job; (job = pop(l)) != NULL;)
-		runs_job_free(job);
+	for (struct lsm_job *job; (job = pop(l)) != NULL;)
+		lsm_job_free(job);
 }
 
-static void deliver(void *arg, struct runs_job *job)
+static void deliver(void *arg, struct lsm_job *job)
 {
-	struct runs_thread *t = arg;
+	struct worker_thread *t = arg;
 	bool first;
 
 	pthread_mutex_lock(&t->lock);
@@ -108,13 +88,18 @@ static void deliver(void *arg, struct runs_job *job)
 		t->notify(t->arg);
 }
 
-struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
-                                    unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg)
+struct worker_thread *worker_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
+                                        unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg)
 {
-	struct runs_thread *t = mem_new(sizeof *t);
+	struct worker_thread *t = mem_new(sizeof *t);
 
-	t->work = (struct runs_work){
-		.dir = mem_str(dir), .fd = -1, .manifest = manifest, .next = next, .deliver = deliver, .arg = t
+	t->work = (struct worker){
+		.dir = mem_str(dir),
+		.fd = -1,
+		.manifest = manifest,
+		.next = next,
+		.deliver = deliver,
+		.arg = t,
 	};
 	t->work.pool = run_pool_new(t->work.dir, open_max, false);
 	t->wake_us = wake_us;
@@ -128,17 +113,17 @@ struct runs_thread *runs_thread_new(const char *dir, struct manifest *manifest, 
 }
 
 /* Until then another run may come, if writing goes on as before. */
-static uint64_t next_flush(const struct runs_thread *t)
+static uint64_t next_flush(const struct worker_thread *t)
 {
 	uint64_t most = 0;
 
-	for (size_t i = 0; i < RHYTHM; i++)
-		most = t->apart[i] > most ? t->apart[i] : most;
+	for (size_t i = 0; i < FLUSH_INTERVALS; i++)
+		most = t->interval[i] > most ? t->interval[i] : most;
 	return t->flushed + most + most / 4;
 }
 
 /* To touch memory that was given back costs more than to keep it for a moment. */
-static uint64_t memory_is_due(const struct runs_thread *t)
+static uint64_t memory_is_due(const struct worker_thread *t)
 {
 	uint64_t soon = t->flushed + KEEP_MEMORY_US, at = next_flush(t);
 
@@ -146,27 +131,28 @@ static uint64_t memory_is_due(const struct runs_thread *t)
 }
 
 /* When the next piece of a flush or a merge is due.  Flushes go before merges: memory waits for them. */
-static uint64_t next_piece(const struct runs_thread *t)
+static uint64_t next_piece(const struct worker_thread *t)
 {
 	if (t->work.flush != NULL)
 		return t->flush_at;
-	if (t->work.merge == NULL)
+	if (t->work.compaction == NULL)
 		return UINT64_MAX;
 	/*
 	 * What has to keep up with new runs need not hurry when the next one is overdue: writing has stopped, and
 	 * readers want the cores.
 	 */
-	if (t->pace == COMPACTION_PLAN_GENTLY || (t->pace == COMPACTION_PLAN_STEADILY && clock_us() > next_flush(t)))
-		return t->merge_at;
+	if (t->pace == COMPACTION_PLAN_THROTTLED ||
+	    (t->pace == COMPACTION_PLAN_FULL_SPEED && clock_us() > next_flush(t)))
+		return t->compact_at;
 	return 0;
 }
 
-static void note_flush(struct runs_thread *t)
+static void record_flush(struct worker_thread *t)
 {
 	uint64_t now = clock_us();
 
-	memmove(t->apart + 1, t->apart, (RHYTHM - 1) * sizeof *t->apart);
-	t->apart[0] = now - t->flushed < RUNS_APART_US_MAX ? now - t->flushed : RUNS_APART_US_MAX;
+	memmove(t->interval + 1, t->interval, (FLUSH_INTERVALS - 1) * sizeof *t->interval);
+	t->interval[0] = now - t->flushed < FLUSH_INTERVAL_US_MAX ? now - t->flushed : FLUSH_INTERVAL_US_MAX;
 	t->flushed = now;
 	t->grown = true;
 }
@@ -175,7 +161,7 @@ static void note_flush(struct runs_thread *t)
  * main keeps what was freed for the next rows.  When none come, the system can use it.  Called and returns with the
  * lock held.
  */
-static void give_memory_back(struct runs_thread *t)
+static void give_memory_back(struct worker_thread *t)
 {
 	t->grown = false;
 	pthread_mutex_unlock(&t->lock);
@@ -186,7 +172,7 @@ static void give_memory_back(struct runs_thread *t)
 /*
  * Waits, with the lock held, until there is something to do.  NULL: a piece of a flush or a merge, or nothing any more.
  */
-static struct runs_job *take(struct runs_thread *t)
+static struct lsm_job *wait_for_work(struct worker_thread *t)
 {
 	while (!t->stop) {
 		uint64_t now = clock_us(), until;
@@ -219,69 +205,69 @@ static struct runs_job *take(struct runs_thread *t)
  * clients wait.  Merges rest for longer, but only while they keep up with writing, and not if they give back the space
  * of dropped groups.
  */
-static int do_piece(struct runs_thread *t)
+static int do_piece(struct worker_thread *t)
 {
 	uint64_t began = clock_us(), now;
-	bool flush = t->work.flush != NULL, frees = !flush && runs_merge_frees(&t->work);
-	int r = flush ? runs_flush_piece(&t->work) : runs_merge_piece(&t->work);
+	bool flush = t->work.flush != NULL, reclaiming = !flush && worker_compact_is_reclaiming(&t->work);
+	int r = flush ? worker_flush_piece(&t->work) : worker_compact_piece(&t->work);
 
 	now = clock_us();
 	if (flush)
 		t->flush_at = now + (now - began);
 	else
-		t->merge_at = now + (frees ? 1 : GENTLE_REST) * (now - began);
+		t->compact_at = now + (reclaiming ? 1 : THROTTLE_PAUSE_FACTOR) * (now - began);
 	return r;
 }
 
 /*
  * Merge so many bytes before the next job.  New rows wait meanwhile, and the node then slows down its log (DESIGN, D6).
  */
-static int catch_up(struct runs_thread *t, uint64_t bytes)
+static int catch_up(struct worker_thread *t, uint64_t bytes)
 {
 	int r = 0;
 
-	store_vfs_hurry(true);
-	for (uint64_t done = 0; r == 0 && done < bytes && t->work.merge != NULL; done += RUNS_PIECE_BYTES)
-		r = runs_merge_piece(&t->work);
-	store_vfs_hurry(false);
+	sql_vfs_hurry(true);
+	for (uint64_t done = 0; r == 0 && done < bytes && t->work.compaction != NULL; done += WORKER_PIECE_BYTES)
+		r = worker_compact_piece(&t->work);
+	sql_vfs_hurry(false);
 	return r;
 }
 
-static void fail(struct runs_thread *t)
+static void fail(struct worker_thread *t)
 {
-	struct runs_job *job = mem_new(sizeof *job);
+	struct lsm_job *job = mem_new(sizeof *job);
 
 	pthread_mutex_lock(&t->lock);
 	t->failed = true;
 	pthread_mutex_unlock(&t->lock);
-	job->kind = RUNS_FAILED;
+	job->kind = LSM_JOB_FAILED;
 	deliver(t, job);
 }
 
-static void *run(void *arg)
+static void *thread_main(void *arg)
 {
-	struct runs_thread *t = arg;
+	struct worker_thread *t = arg;
 	int r = 0;
 
 	pthread_setname_np(pthread_self(), "ddb-node store");
 	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE); /* if it fails, nothing breaks */
 	while (r == 0) {
-		struct runs_job *job;
+		struct lsm_job *job;
 		uint64_t owed;
 		bool over, first;
 
 		pthread_mutex_lock(&t->lock);
-		job = take(t);
-		first = t->pace == COMPACTION_PLAN_FIRST;
+		job = wait_for_work(t);
+		first = t->pace == COMPACTION_PLAN_STALL;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
-		if (over && runs_flush_finish(&t->work) == 0)
+		if (over && worker_flush_finish(&t->work) == 0)
 			return NULL;
-		if (job != NULL && job->kind == RUNS_FLUSH)
-			note_flush(t);
-		owed = job != NULL && first ? job->bytes * COMPACTION_PLAN_FIRST_SHARE : 0;
+		if (job != NULL && job->kind == LSM_JOB_FLUSH)
+			record_flush(t);
+		owed = job != NULL && first ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
 		if (job != NULL)
-			r = runs_work_run(&t->work, job);
+			r = worker_run_job(&t->work, job);
 		else
 			r = over ? -1 : do_piece(t);
 		if (r == 0)
@@ -291,18 +277,18 @@ static void *run(void *arg)
 	return NULL;
 }
 
-int runs_thread_start(struct runs_thread *t)
+int worker_thread_start(struct worker_thread *t)
 {
 	sigset_t all, before;
 	int err;
 
-	if (runs_work_open(&t->work) != 0)
+	if (worker_open(&t->work) != 0)
 		return -1;
-	/* Signals are the loop's, but for that of store_mapped. */
+	/* Signals are the loop's, but for that of sql_sigbus. */
 	sigfillset(&all);
 	sigdelset(&all, SIGBUS);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	err = pthread_create(&t->thread, NULL, run, t);
+	err = pthread_create(&t->thread, NULL, thread_main, t);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (err != 0)
 		log_err("store thread: %s", strerror(err));
@@ -310,18 +296,18 @@ int runs_thread_start(struct runs_thread *t)
 	return err == 0 ? 0 : -1;
 }
 
-void runs_thread_submit(struct runs_thread *t, struct runs_job *job)
+void worker_thread_submit(struct worker_thread *t, struct lsm_job *job)
 {
 	/* What waits for its time is no work that is left. */
-	job->bytes = job->kind == RUNS_WAKE ? 0 : sizeof *job + (job->batch != NULL ? job->batch->memory.n : 0);
+	job->bytes = job->kind == LSM_JOB_WAKE ? 0 : sizeof *job + (job->batch != NULL ? job->batch->memory.n : 0);
 	pthread_mutex_lock(&t->lock);
-	if (t->failed || (job->kind == RUNS_WAKE && t->wake != NULL)) {
+	if (t->failed || (job->kind == LSM_JOB_WAKE && t->wake != NULL)) {
 		pthread_mutex_unlock(&t->lock);
-		runs_job_free(job);
+		lsm_job_free(job);
 		return;
 	}
 	t->queued += job->bytes;
-	if (job->kind == RUNS_WAKE) {
+	if (job->kind == LSM_JOB_WAKE) {
 		t->wake = job;
 		t->wake_at = clock_us() + t->wake_us;
 	} else {
@@ -331,7 +317,7 @@ void runs_thread_submit(struct runs_thread *t, struct runs_job *job)
 	pthread_mutex_unlock(&t->lock);
 }
 
-void runs_thread_pace(struct runs_thread *t, enum compaction_plan_pace pace)
+void worker_thread_pace(struct worker_thread *t, enum compaction_plan_pace pace)
 {
 	pthread_mutex_lock(&t->lock);
 	if (pace > t->pace)
@@ -340,9 +326,9 @@ void runs_thread_pace(struct runs_thread *t, enum compaction_plan_pace pace)
 	pthread_mutex_unlock(&t->lock);
 }
 
-struct runs_job *runs_thread_done(struct runs_thread *t, uint64_t *queued)
+struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued)
 {
-	struct runs_job *job;
+	struct lsm_job *job;
 
 	pthread_mutex_lock(&t->lock);
 	job = t->done.first;
@@ -352,7 +338,7 @@ struct runs_job *runs_thread_done(struct runs_thread *t, uint64_t *queued)
 	return job;
 }
 
-void runs_thread_free(struct runs_thread *t)
+void worker_thread_free(struct worker_thread *t)
 {
 	if (t == NULL)
 		return;
@@ -362,10 +348,10 @@ void runs_thread_free(struct runs_thread *t)
 	pthread_mutex_unlock(&t->lock);
 	if (t->started)
 		pthread_join(t->thread, NULL);
-	runs_work_close(&t->work);
+	worker_close(&t->work);
 	free_jobs(&t->queue);
 	free_jobs(&t->done);
-	runs_job_free(t->wake);
+	lsm_job_free(t->wake);
 	pthread_cond_destroy(&t->changed);
 	pthread_mutex_destroy(&t->lock);
 	free(t);

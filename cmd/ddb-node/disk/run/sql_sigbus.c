@@ -1,4 +1,4 @@
-#include "disk/run/store_mapped.h"
+#include "disk/run/sql_sigbus.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -13,7 +13,7 @@
 #include "disk/reserve.h"
 
 /* The file that is mapped at an address; see proc(5). */
-static bool find(uintptr_t at, char path[PATH_MAX], bool *writable)
+static bool find_mapping(uintptr_t at, char path[PATH_MAX], bool *writable)
 {
 	FILE *maps = fopen("/proc/self/maps", "re");
 	char line[PATH_MAX + 100], mode[5];
@@ -42,7 +42,7 @@ static void on_bus(int number, siginfo_t *info, void *context)
 	bool writable;
 
 	(void)context;
-	if (info->si_code <= 0 || !find((uintptr_t)info->si_addr, path, &writable)) {
+	if (info->si_code <= 0 || !find_mapping((uintptr_t)info->si_addr, path, &writable)) {
 		signal(number, SIG_DFL); /* another cause: the process dies of the signal */
 		raise(number);
 		return;
@@ -58,7 +58,7 @@ static void on_bus(int number, siginfo_t *info, void *context)
 	_exit(DDB_EXIT_IO);
 }
 
-void store_mapped_watch(void)
+void sql_sigbus_watch(void)
 {
 	struct sigaction a = { .sa_sigaction = on_bus, .sa_flags = SA_SIGINFO };
 

@@ -1,4 +1,4 @@
-#include "disk/run/salvage.h"
+#include "disk/run/run_salvage.h"
 
 #include <sqlite3.h>
 #include <sys/stat.h>
@@ -17,7 +17,7 @@ struct salvage {
 	uint64_t run, blocks; /* blocks: at least as many as there are */
 };
 
-static uint64_t count(sqlite3 *db, uint64_t most)
+static uint64_t count_blocks(sqlite3 *db, uint64_t most)
 {
 	static const char *const text[] = { "SELECT blocks FROM summary", "SELECT max(number) FROM block" };
 	uint64_t n = 0;
@@ -40,7 +40,7 @@ static void open_run(struct salvage *s, const char *path)
 	stat(path, &st);
 	if (sql_open(path, SQL_IMMUTABLE, &s->db) == SQLITE_OK &&
 	    sqlite3_prepare_v2(s->db, "SELECT data FROM block WHERE number = ?1", -1, &s->read, NULL) == SQLITE_OK)
-		s->blocks = count(s->db, (uint64_t)st.st_size / BLOCK_BYTES_MIN);
+		s->blocks = count_blocks(s->db, (uint64_t)st.st_size / BLOCK_BYTES_MIN);
 }
 
 static bool read_block(struct salvage *s, uint64_t number, struct block *out)
@@ -50,7 +50,7 @@ static bool read_block(struct salvage *s, uint64_t number, struct block *out)
 	return sqlite3_step(s->read) == SQLITE_ROW && block_open(sql_column(s->read, 0), s->run, number, out);
 }
 
-int salvage_run(const char *from, const char *to, const struct manifest_run *run,
+int run_salvage(const char *from, const char *to, const struct manifest_run *run,
                 void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
 {
 	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
@@ -84,7 +84,7 @@ int salvage_run(const char *from, const char *to, const struct manifest_run *run
 	if (r == 0)
 		r = run_finish(w);
 	else
-		run_give_up(w);
+		run_abort(w);
 	sqlite3_finalize(s.read);
 	sqlite3_close(s.db);
 	buf_fini(&until);

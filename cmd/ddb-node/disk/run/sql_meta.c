@@ -1,11 +1,11 @@
-#include "disk/run/store_meta.h"
+#include "disk/run/sql_meta.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "disk/run/crc.h"
 #include "disk/run/sql.h"
-#include "disk/run/sum.h"
 
 #define LOCAL_BYTES 20 /* of a local index: u32 id, u64 rows, u64 bytes */
 
@@ -24,7 +24,7 @@ static struct bytes put_locals(const struct store_meta *m, uint8_t *out)
 {
 	size_t n = 0;
 
-	_Static_assert(STORE_LOCALS_MAX * LOCAL_BYTES <= STORE_META_LOCALS_BYTES, "room for all of them");
+	_Static_assert(STORE_LOCALS_MAX * LOCAL_BYTES <= SQL_META_LOCALS_BYTES, "room for all of them");
 	for (size_t i = 0; i < STORE_LOCALS_MAX && m->local[i].index != 0; i++, n += LOCAL_BYTES) {
 		store_u32(out + n, m->local[i].index);
 		store_u64(out + n + 4, m->local[i].rows);
@@ -33,7 +33,7 @@ static struct bytes put_locals(const struct store_meta *m, uint8_t *out)
 	return (struct bytes){ out, n };
 }
 
-void store_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[STORE_META_LOCALS_BYTES])
+void sql_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[SQL_META_LOCALS_BYTES])
 {
 	assert(m->config_bytes <= sizeof m->config);
 	sqlite3_bind_int64(s, first, (int64_t)m->applied);
@@ -47,7 +47,7 @@ void store_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uin
 	sql_bind(s, first + 8, put_locals(m, scratch));
 }
 
-bool store_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
+bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
 {
 	struct bytes hash = sql_column(s, first + 3), config = sql_column(s, first + 7);
 
@@ -69,16 +69,16 @@ bool store_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
 	return true;
 }
 
-uint32_t store_meta_sum(uint32_t sum, const struct store_meta *m)
+uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m)
 {
 	const uint64_t number[] = { m->applied, m->clock,       m->deleted_clock, m->rows,
 		                    m->bytes,   m->config_slot, m->config_bytes };
-	uint8_t fixed[sizeof number + sizeof m->hash.b], scratch[STORE_META_LOCALS_BYTES];
+	uint8_t fixed[sizeof number + sizeof m->hash.b], scratch[SQL_META_LOCALS_BYTES];
 	struct bytes locals = put_locals(m, scratch);
 
 	for (size_t i = 0; i < ARRAY_LEN(number); i++)
 		store_u64(fixed + 8 * i, number[i]);
 	memcpy(fixed + sizeof number, m->hash.b, sizeof m->hash.b);
-	sum = sum_more(sum, (struct bytes){ fixed, sizeof fixed });
-	return sum_more(sum_more(sum, (struct bytes){ m->config, m->config_bytes }), locals);
+	sum = crc_add(sum, (struct bytes){ fixed, sizeof fixed });
+	return crc_add(crc_add(sum, (struct bytes){ m->config, m->config_bytes }), locals);
 }

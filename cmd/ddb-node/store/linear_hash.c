@@ -1,34 +1,34 @@
-#include "store/hashed.h"
+#include "store/linear_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 
-#define PART 1024u /* buckets that are allocated at once */
+#define PART_BUCKETS 1024u /* buckets that are allocated at once */
 
-static struct hashed_entry **bucket(const struct hashed *h, size_t i)
+static struct linear_hash_entry **bucket(const struct linear_hash *h, size_t i)
 {
-	return &h->part[i / PART][i % PART];
+	return &h->part[i / PART_BUCKETS][i % PART_BUCKETS];
 }
 
 /* A hash whose bucket is not there yet is in the one that will be divided for that. */
-static size_t place(const struct hashed *h, uint64_t hash)
+static size_t bucket_index(const struct linear_hash *h, uint64_t hash)
 {
 	size_t i = hash & h->mask;
 
 	return i < h->buckets ? i : i & h->mask >> 1;
 }
 
-static void grow(struct hashed *h)
+static void grow(struct linear_hash *h)
 {
 	size_t i = h->buckets;
-	struct hashed_entry **from, **to;
+	struct linear_hash_entry **from, **to;
 
-	if (i % PART == 0) {
+	if (i % PART_BUCKETS == 0) {
 		if ((h->parts & (h->parts - 1)) == 0) /* room for twice as many */
 			h->part = mem_resize(h->part, (h->parts > 0 ? 2 * h->parts : 1) * sizeof *h->part);
-		h->part[h->parts++] = mem_new(PART * sizeof **h->part);
+		h->part[h->parts++] = mem_new(PART_BUCKETS * sizeof **h->part);
 	}
 	if (i > h->mask)
 		h->mask = 2 * h->mask + 1;
@@ -38,7 +38,7 @@ static void grow(struct hashed *h)
 	from = bucket(h, i & h->mask >> 1);
 	to = bucket(h, i);
 	while (*from != NULL) {
-		struct hashed_entry *e = *from;
+		struct linear_hash_entry *e = *from;
 
 		if ((e->hash & h->mask) != i) {
 			from = &e->next;
@@ -51,39 +51,39 @@ static void grow(struct hashed *h)
 	}
 }
 
-void hashed_add(struct hashed *h, struct hashed_entry *e)
+void linear_hash_add(struct linear_hash *h, struct linear_hash_entry *e)
 {
-	struct hashed_entry **b;
+	struct linear_hash_entry **b;
 
 	grow(h);
-	b = bucket(h, place(h, e->hash));
+	b = bucket(h, bucket_index(h, e->hash));
 	e->next = *b;
 	*b = e;
 }
 
-void hashed_fini(struct hashed *h)
+void linear_hash_fini(struct linear_hash *h)
 {
 	for (size_t i = 0; i < h->parts; i++)
 		free(h->part[i]);
 	free(h->part);
-	*h = (struct hashed){ .buckets = 0 };
+	*h = (struct linear_hash){ .buckets = 0 };
 }
 
-static const struct hashed_entry *with(const struct hashed_entry *e, uint64_t hash)
+static const struct linear_hash_entry *skip_to_hash(const struct linear_hash_entry *e, uint64_t hash)
 {
 	while (e != NULL && e->hash != hash)
 		e = e->next;
 	return e;
 }
 
-const struct hashed_entry *hashed_first(const struct hashed *h, uint64_t hash)
+const struct linear_hash_entry *linear_hash_first(const struct linear_hash *h, uint64_t hash)
 {
-	return h->buckets > 0 ? with(*bucket(h, place(h, hash)), hash) : NULL;
+	return h->buckets > 0 ? skip_to_hash(*bucket(h, bucket_index(h, hash)), hash) : NULL;
 }
 
-const struct hashed_entry *hashed_next(const struct hashed_entry *e)
+const struct linear_hash_entry *linear_hash_next(const struct linear_hash_entry *e)
 {
-	return with(e->next, e->hash);
+	return skip_to_hash(e->next, e->hash);
 }
 
 /* The upper half of a product depends on all bits of both factors, one of which is secret (as in wyhash). */
@@ -94,7 +94,7 @@ static uint64_t mix(uint64_t a, uint64_t b)
 	return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-uint64_t hashed_of(uint64_t secret, uint32_t space, struct bytes key)
+uint64_t linear_hash_of(uint64_t secret, uint32_t space, struct bytes key)
 {
 	uint64_t h = mix(secret ^ space, secret | 1) ^ key.n;
 	size_t at = 0;

@@ -1,4 +1,4 @@
-#include "disk/lsm/runs_work.h"
+#include "disk/lsm/worker.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,21 +15,21 @@
 
 #define SUFFIX_NEW "-new"
 
-struct runs_install { /* a snapshot of a group that is being received */
+struct worker_install { /* a snapshot of a group that is being received */
 	UT_hash_handle hh;
 	uint64_t group;
 	uint32_t space;
-	struct runs_new run;
+	struct worker_output run;
 	struct store_meta meta; /* counts */
 };
 
-static int fail(const struct runs_work *w, const char *name, const char *what)
+static int fail(const struct worker *w, const char *name, const char *what)
 {
 	log_err("%s/%s: %s: %m", w->dir, name, what);
 	return -1;
 }
 
-int runs_work_open(struct runs_work *w)
+int worker_open(struct worker *w)
 {
 	w->fd = open(w->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return w->fd >= 0 ? 0 : fail(w, "", "open");
@@ -37,28 +37,28 @@ int runs_work_open(struct runs_work *w)
 
 /* --- a new run ---------------------------------------------------------------------------------------------------- */
 
-int runs_new_begin(struct runs_work *w, struct runs_new *r, uint64_t bytes, size_t row_bytes)
+int worker_output_begin(struct worker *w, struct worker_output *r, uint64_t bytes, size_t row_bytes)
 {
 	char *path;
 
-	r->is = (struct manifest_run){ .number = w->next.run++ };
-	r->is.file = mem_fmt("%016" PRIx64 ".run", r->is.number);
-	path = mem_fmt("%s/%s" SUFFIX_NEW, w->dir, r->is.file);
-	r->writer = run_create(path, r->is.number, bytes, row_bytes);
+	r->info = (struct manifest_run){ .number = w->next.run++ };
+	r->info.file = mem_fmt("%016" PRIx64 ".run", r->info.number);
+	path = mem_fmt("%s/%s" SUFFIX_NEW, w->dir, r->info.file);
+	r->writer = run_create(path, r->info.number, bytes, row_bytes);
 	free(path);
 	return r->writer != NULL ? 0 : -1;
 }
 
-int runs_new_add(struct runs_new *r, struct bytes key, struct bytes row)
+int worker_output_add(struct worker_output *r, struct bytes key, struct bytes row)
 {
-	if (r->is.low.n == 0)
-		r->is.low = bytes_copy(key);
+	if (r->info.low.n == 0)
+		r->info.low = bytes_copy(key);
 	buf_clear(&r->last);
 	buf_bytes(&r->last, key);
 	return run_add(r->writer, key, row);
 }
 
-static int publish(struct runs_work *w, const char *name)
+static int publish(struct worker *w, const char *name)
 {
 	char *from = mem_fmt("%s" SUFFIX_NEW, name);
 	int fd = openat(w->fd, from, O_RDONLY | O_CLOEXEC), r = -1;
@@ -76,77 +76,77 @@ static int publish(struct runs_work *w, const char *name)
 	return r;
 }
 
-int runs_new_end(struct runs_work *w, struct runs_new *r, struct manifest_run *out)
+int worker_output_end(struct worker *w, struct worker_output *r, struct manifest_run *out)
 {
 	struct run_writer *writer = r->writer;
 	int rc;
 
 	r->writer = NULL;
-	r->is.bytes = run_written(writer);
-	r->is.locked = run_written_locked(writer);
-	r->is.high = bytes_copy(buf_view(&r->last));
-	rc = run_finish(writer) == 0 ? publish(w, r->is.file) : -1;
-	*out = r->is;
+	r->info.bytes = run_written(writer);
+	r->info.locked = run_written_locked(writer);
+	r->info.high = bytes_copy(buf_view(&r->last));
+	rc = run_finish(writer) == 0 ? publish(w, r->info.file) : -1;
+	*out = r->info;
 	buf_fini(&r->last);
-	*r = (struct runs_new){ 0 };
+	*r = (struct worker_output){ 0 };
 	return rc;
 }
 
-static int unlink_one(const struct runs_work *w, const char *name)
+static int unlink_one(const struct worker *w, const char *name)
 {
 	return unlinkat(w->fd, name, 0) == 0 || errno == ENOENT ? 0 : fail(w, name, "unlink");
 }
 
-void runs_new_give_up(struct runs_work *w, struct runs_new *r)
+void worker_output_abort(struct worker *w, struct worker_output *r)
 {
 	char *name;
 
-	if (r->is.file == NULL)
+	if (r->info.file == NULL)
 		return;
-	name = mem_fmt("%s" SUFFIX_NEW, r->is.file);
-	run_give_up(r->writer);
+	name = mem_fmt("%s" SUFFIX_NEW, r->info.file);
+	run_abort(r->writer);
 	unlink_one(w, name);
 	free(name);
-	manifest_run_fini(&r->is);
+	manifest_run_fini(&r->info);
 	buf_fini(&r->last);
-	*r = (struct runs_new){ 0 };
+	*r = (struct worker_output){ 0 };
 }
 
 /* --- looking ------------------------------------------------------------------------------------------------------ */
 
-static int look(struct runs_work *w, struct runs_job *job)
+static int look_up_batch(struct worker *w, struct lsm_job *job)
 {
 	struct buf key = { 0 };
 	int r = 0;
 
 	for (size_t i = 0; i < job->batch->n && r == 0; i++)
-		r = runs_view_was(job->view, w->pool, job->space, &job->batch->rows[i], &key);
+		r = lsm_view_replaced(job->view, w->pool, job->space, &job->batch->rows[i], &key);
 	buf_fini(&key);
 	return r;
 }
 
 /* --- installing --------------------------------------------------------------------------------------------------- */
 
-static struct runs_install *install_of(struct runs_work *w, uint64_t group)
+static struct worker_install *install_of(struct worker *w, uint64_t group)
 {
-	struct runs_install *i;
+	struct worker_install *i;
 
 	HASH_FIND(hh, w->installs, &group, sizeof group, i);
 	return i;
 }
 
-static void end_install(struct runs_work *w, struct runs_install *i)
+static void end_install(struct worker *w, struct worker_install *i)
 {
 	if (i == NULL)
 		return;
-	runs_new_give_up(w, &i->run);
+	worker_output_abort(w, &i->run);
 	HASH_DEL(w->installs, i);
 	free(i);
 }
 
-static int install_begin(struct runs_work *w, struct runs_job *job)
+static int install_begin(struct worker *w, struct lsm_job *job)
 {
-	struct runs_install *i;
+	struct worker_install *i;
 
 	end_install(w, install_of(w, job->group));
 	i = mem_new(sizeof *i);
@@ -157,9 +157,9 @@ static int install_begin(struct runs_work *w, struct runs_job *job)
 }
 
 /* The first rows tell whether the run will be small: those of a large one come in large parts. */
-static int install_rows(struct runs_work *w, struct runs_job *job)
+static int install_rows(struct worker *w, struct lsm_job *job)
 {
-	struct runs_install *i = install_of(w, job->group);
+	struct worker_install *i = install_of(w, job->group);
 	const struct store_batch *b = job->batch;
 	struct buf key = { 0 };
 	int r = 0;
@@ -167,22 +167,22 @@ static int install_rows(struct runs_work *w, struct runs_job *job)
 	if (i == NULL || b->n == 0)
 		return 0;
 	if (i->run.writer == NULL)
-		r = runs_new_begin(w, &i->run, 16 * b->memory.n, b->memory.n / b->n);
+		r = worker_output_begin(w, &i->run, 16 * b->memory.n, b->memory.n / b->n);
 	for (size_t k = 0; k < b->n && r == 0; k++) {
 		struct store_worth worth = store_row_worth(b->rows[k].key, b->rows[k].row),
 				   none = { .local = worth.local };
 
 		run_key(&key, i->space, b->rows[k].key);
-		r = runs_new_add(&i->run, buf_view(&key), b->rows[k].row);
+		r = worker_output_add(&i->run, buf_view(&key), b->rows[k].row);
 		store_count(&i->meta, &worth, &none);
 	}
 	buf_fini(&key);
 	return r;
 }
 
-static int install_end(struct runs_work *w, struct runs_job *job)
+static int install_end(struct worker *w, struct lsm_job *job)
 {
-	struct runs_install *i = install_of(w, job->group);
+	struct worker_install *i = install_of(w, job->group);
 	struct manifest_group g = { .group = job->group, .space = job->space };
 	int r = 0;
 
@@ -193,7 +193,7 @@ static int install_end(struct runs_work *w, struct runs_job *job)
 	if (i->run.writer != NULL) {
 		job->made = mem_new(sizeof *job->made);
 		job->nmade = 1;
-		r = runs_new_end(w, &i->run, job->made);
+		r = worker_output_end(w, &i->run, job->made);
 		job->made->age = w->next.run++; /* others were made since it was begun */
 	}
 	end_install(w, i);
@@ -208,7 +208,7 @@ static int install_end(struct runs_work *w, struct runs_job *job)
 
 /* --- the rest ----------------------------------------------------------------------------------------------------- */
 
-static int drop_group(struct runs_work *w, struct runs_job *job)
+static int drop_group(struct worker *w, struct lsm_job *job)
 {
 	end_install(w, install_of(w, job->group));
 	return manifest_begin(w->manifest) == 0 && manifest_remove_group(w->manifest, job->group) == 0
@@ -216,7 +216,7 @@ static int drop_group(struct runs_work *w, struct runs_job *job)
 	               : -1;
 }
 
-static int forget_runs(struct runs_work *w, const struct runs_job *job)
+static int forget_runs(struct worker *w, const struct lsm_job *job)
 {
 	int r = manifest_begin(w->manifest);
 
@@ -225,63 +225,63 @@ static int forget_runs(struct runs_work *w, const struct runs_job *job)
 	return r == 0 ? manifest_commit(w->manifest) : -1;
 }
 
-static int remove_run(struct runs_work *w, const struct runs_job *job)
+static int remove_run(struct worker *w, const struct lsm_job *job)
 {
 	run_pool_close(w->pool, job->run.number);
 	return unlink_one(w, job->run.file);
 }
 
-static int carry_out(struct runs_work *w, struct runs_job *job)
+static int run_short_job(struct worker *w, struct lsm_job *job)
 {
 	switch (job->kind) {
-	case RUNS_LOOK:
-		return look(w, job);
-	case RUNS_FORGET:
+	case LSM_JOB_LOOKUP:
+		return look_up_batch(w, job);
+	case LSM_JOB_FORGET:
 		return forget_runs(w, job);
-	case RUNS_INSTALL_BEGIN:
+	case LSM_JOB_INSTALL_BEGIN:
 		return install_begin(w, job);
-	case RUNS_INSTALL_ROWS:
+	case LSM_JOB_INSTALL_ROWS:
 		return install_rows(w, job);
-	case RUNS_INSTALL_END:
+	case LSM_JOB_INSTALL_END:
 		return install_end(w, job);
-	case RUNS_INSTALL_ABORT:
+	case LSM_JOB_INSTALL_ABORT:
 		end_install(w, install_of(w, job->group));
 		return 0;
-	case RUNS_DROP:
+	case LSM_JOB_DROP:
 		return drop_group(w, job);
-	case RUNS_REMOVE:
+	case LSM_JOB_REMOVE:
 		return remove_run(w, job);
-	case RUNS_FLUSH:
-	case RUNS_MERGE:
-	case RUNS_COUNT:
-	case RUNS_MEASURE:
-	case RUNS_WAKE:
-	case RUNS_ECHO:
-	case RUNS_FAILED:
+	case LSM_JOB_FLUSH:
+	case LSM_JOB_COMPACT:
+	case LSM_JOB_COUNT:
+	case LSM_JOB_MEASURE:
+	case LSM_JOB_WAKE:
+	case LSM_JOB_ECHO:
+	case LSM_JOB_FAILED:
 		break;
 	}
 	return 0;
 }
 
-int runs_work_run(struct runs_work *w, struct runs_job *job)
+int worker_run_job(struct worker *w, struct lsm_job *job)
 {
 	/* What is looked at is the same before a flush and after it.  All else comes in the order given. */
-	if (job->kind != RUNS_LOOK && runs_flush_finish(w) != 0)
+	if (job->kind != LSM_JOB_LOOKUP && worker_flush_finish(w) != 0)
 		return -1;
-	if (job->kind == RUNS_FLUSH)
-		return runs_flush_begin(w, job);
-	if (job->kind == RUNS_MERGE || job->kind == RUNS_COUNT || job->kind == RUNS_MEASURE)
-		return runs_merge_begin(w, job);
-	if (carry_out(w, job) != 0)
+	if (job->kind == LSM_JOB_FLUSH)
+		return worker_flush_begin(w, job);
+	if (job->kind == LSM_JOB_COMPACT || job->kind == LSM_JOB_COUNT || job->kind == LSM_JOB_MEASURE)
+		return worker_compact_begin(w, job);
+	if (run_short_job(w, job) != 0)
 		return -1; /* the job stays: its view is the loop's */
 	w->deliver(w->arg, job);
 	return 0;
 }
 
-void runs_work_close(struct runs_work *w)
+void worker_close(struct worker *w)
 {
-	runs_flush_free(w);
-	runs_merge_free(w);
+	worker_flush_free(w);
+	worker_compact_free(w);
 	while (w->installs != NULL)
 		end_install(w, w->installs);
 	run_pool_free(w->pool);

@@ -3,33 +3,33 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "disk/lsm/runs_work.h"
-#include "disk/run/store_vfs.h"
+#include "disk/lsm/worker.h"
+#include "disk/run/sql_vfs.h"
 
-struct runs_flush {
-	struct runs_job *job;
-	struct runs_new to;
+struct worker_flush {
+	struct lsm_job *job;
+	struct worker_output to;
 	uint32_t *spaces; /* of which there are rows */
 	size_t n, at;
 	struct memtable_walk walk; /* over spaces[at] */
 	struct buf key;
 };
 
-static const struct memtable *rows_of(const struct runs_flush *f)
+static const struct memtable *rows_of(const struct worker_flush *f)
 {
 	return f->job->frozen->rows;
 }
 
-static void begin_space(struct runs_flush *f)
+static void begin_space(struct worker_flush *f)
 {
 	if (f->at < f->n)
 		f->walk = memtable_seek(rows_of(f), f->spaces[f->at], BYTES_NONE, false);
 }
 
 /* The rows are durable when the manifest names their run, and with them the slots of all groups up to which they go. */
-static int commit(struct runs_work *w, const struct runs_job *job)
+static int commit(struct worker *w, const struct lsm_job *job)
 {
-	const struct runs_frozen *f = job->frozen;
+	const struct lsm_memtable *f = job->frozen;
 
 	if (manifest_begin(w->manifest) != 0 || (job->nmade > 0 && manifest_put_run(w->manifest, job->made) != 0))
 		return -1;
@@ -41,10 +41,10 @@ static int commit(struct runs_work *w, const struct runs_job *job)
 	return manifest_put_next(w->manifest, &w->next) == 0 ? manifest_commit(w->manifest) : -1;
 }
 
-int runs_flush_begin(struct runs_work *w, struct runs_job *job)
+int worker_flush_begin(struct worker *w, struct lsm_job *job)
 {
 	const struct memtable *rows = job->frozen->rows;
-	struct runs_flush *f;
+	struct worker_flush *f;
 
 	assert(w->flush == NULL);
 	if (memtable_count(rows) == 0) {
@@ -57,15 +57,15 @@ int runs_flush_begin(struct runs_work *w, struct runs_job *job)
 	f->job = job;
 	f->n = memtable_spaces(rows, &f->spaces);
 	begin_space(f);
-	return runs_new_begin(w, &f->to, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
+	return worker_output_begin(w, &f->to, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
 }
 
-static struct runs_job *end_flush(struct runs_work *w)
+static struct lsm_job *end_flush(struct worker *w)
 {
-	struct runs_flush *f = w->flush;
-	struct runs_job *job = f->job;
+	struct worker_flush *f = w->flush;
+	struct lsm_job *job = f->job;
 
-	runs_new_give_up(w, &f->to);
+	worker_output_abort(w, &f->to);
 	free(f->spaces);
 	buf_fini(&f->key);
 	free(f);
@@ -73,19 +73,19 @@ static struct runs_job *end_flush(struct runs_work *w)
 	return job;
 }
 
-void runs_flush_free(struct runs_work *w)
+void worker_flush_free(struct worker *w)
 {
 	if (w->flush != NULL)
-		runs_job_free(end_flush(w));
+		lsm_job_free(end_flush(w));
 }
 
-static int publish(struct runs_work *w)
+static int publish(struct worker *w)
 {
-	struct runs_job *job = w->flush->job;
+	struct lsm_job *job = w->flush->job;
 	struct manifest_run *made = job->made = mem_new(sizeof *made);
 
 	job->nmade = 1;
-	if (runs_new_end(w, &w->flush->to, made) != 0)
+	if (worker_output_end(w, &w->flush->to, made) != 0)
 		return -1;
 	made->age = w->next.run++;
 	if (made->bytes < memtable_replaced(job->frozen->rows))
@@ -96,13 +96,13 @@ static int publish(struct runs_work *w)
 	return 0;
 }
 
-int runs_flush_piece(struct runs_work *w)
+int worker_flush_piece(struct worker *w)
 {
-	struct runs_flush *f = w->flush;
+	struct worker_flush *f = w->flush;
 	struct bytes key, row;
 	size_t bytes = 0;
 
-	while (bytes < RUNS_PIECE_BYTES && f->at < f->n) {
+	while (bytes < WORKER_PIECE_BYTES && f->at < f->n) {
 		if (!memtable_next(&f->walk, &key, &row)) {
 			f->at++;
 			begin_space(f);
@@ -110,20 +110,20 @@ int runs_flush_piece(struct runs_work *w)
 		}
 		bytes += key.n + row.n;
 		run_key(&f->key, f->spaces[f->at], key);
-		if (runs_new_add(&f->to, buf_view(&f->key), row) != 0)
+		if (worker_output_add(&f->to, buf_view(&f->key), row) != 0)
 			return -1;
 	}
 	return f->at < f->n ? 0 : publish(w);
 }
 
 /* Something waits for all of it.  With large items that is the next flush. */
-int runs_flush_finish(struct runs_work *w)
+int worker_flush_finish(struct worker *w)
 {
 	int r = 0;
 
-	store_vfs_hurry(true);
+	sql_vfs_hurry(true);
 	while (r == 0 && w->flush != NULL)
-		r = runs_flush_piece(w);
-	store_vfs_hurry(false);
+		r = worker_flush_piece(w);
+	sql_vfs_hurry(false);
 	return r;
 }

@@ -24,26 +24,26 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/run/run_salvage.h"
 #include "disk/run/run_sums.h"
-#include "disk/run/salvage.h"
 
 #define PREFIX "left-"
 #define GAPS "gaps"
 
-struct kept { /* one such directory */
+struct saved_store { /* one such directory */
 	unsigned number;
 	char *dir;
 	struct buf gaps;  /* keys with their space, each with its length in front: from, until, from, until, ... */
 	struct lsm *runs; /* NULL: not open yet */
 };
 
-struct left {
-	struct kept *kept; /* the newest first */
+struct lsm_salvage {
+	struct saved_store *saved; /* the newest first */
 	size_t n;
 	struct buf until;
 	pthread_t thread; /* looks for damage */
 	bool started;
-	atomic_bool stop, over;
+	atomic_bool stop, done;
 };
 
 /* --- directories -------------------------------------------------------------------------------------------------- */
@@ -102,7 +102,7 @@ static int link_run(const char *from, const char *to, const char *file)
 	return r;
 }
 
-void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *const *run, size_t n)
+void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *const *run, size_t n)
 {
 	struct dirent **all = NULL;
 	int found = scandir(s->dir, &all, is_ours, NULL), r;
@@ -122,7 +122,7 @@ void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *co
 	remove_dir(new);
 	r = mkdir(new, 0700);
 	for (size_t i = 0; i < n && r == 0; i++)
-		r = link_run(s->dir, new, run[i]->is.file);
+		r = link_run(s->dir, new, run[i]->info.file);
 	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 ||
 	               rename(new, dir) != 0 || sync_path(s->dir, O_DIRECTORY) != 0))
 		r = -1;
@@ -138,9 +138,9 @@ void lsm_left_keep(const struct lsm *s, struct manifest *m, struct runs_file *co
 
 /* --- looking for damage ------------------------------------------------------------------------------------------- */
 
-struct mending {
-	struct left *left;
-	struct kept *kept;
+struct rewrite {
+	struct lsm_salvage *salvage;
+	struct saved_store *saved;
 	const struct manifest_run *run; /* in hand */
 	int r;
 };
@@ -148,13 +148,13 @@ struct mending {
 /* from <= key < until; n = 0: as far as the run goes. */
 static void add_gap(void *arg, struct bytes from, struct bytes until)
 {
-	struct mending *m = arg;
+	struct rewrite *m = arg;
 	struct buf end = { 0 };
 
 	buf_bytes(&end, m->run->high);
 	buf_u8(&end, 0);
-	buf_lenbytes(&m->kept->gaps, from.n > 0 ? from : m->run->low);
-	buf_lenbytes(&m->kept->gaps, until.n > 0 ? until : buf_view(&end));
+	buf_lenbytes(&m->saved->gaps, from.n > 0 ? from : m->run->low);
+	buf_lenbytes(&m->saved->gaps, until.n > 0 ? until : buf_view(&end));
 	buf_fini(&end);
 }
 
@@ -178,19 +178,19 @@ static bool is_sound(const char *path, const struct manifest_run *run)
 	return sound;
 }
 
-static int write_anew(struct mending *m, const char *path)
+static int rewrite_run(struct rewrite *m, const char *path)
 {
-	char *new = mem_fmt("%s-new", path), *gaps = mem_fmt("%s/" GAPS, m->kept->dir);
+	char *new = mem_fmt("%s-new", path), *gaps = mem_fmt("%s/" GAPS, m->saved->dir);
 	int r;
 
 	log_warn("%s is damaged; keeping what is whole of it", path);
 	unlink(new);
-	r = salvage_run(path, new, m->run, add_gap, m);
+	r = run_salvage(path, new, m->run, add_gap, m);
 	if (r == 0)
 		r = sync_path(new, 0);
 	/* The gaps first: the new run does not show them. */
 	if (r == 0)
-		r = file_replace(gaps, buf_view(&m->kept->gaps), true);
+		r = file_replace(gaps, buf_view(&m->saved->gaps), true);
 	if (r == 0)
 		r = rename(new, path);
 	if (r != 0)
@@ -200,58 +200,58 @@ static int write_anew(struct mending *m, const char *path)
 	return r;
 }
 
-static void mend(void *arg, struct manifest_run *run)
+static void check_run(void *arg, struct manifest_run *run)
 {
-	struct mending *m = arg;
-	char *path = mem_fmt("%s/%s", m->kept->dir, run->file);
+	struct rewrite *m = arg;
+	char *path = mem_fmt("%s/%s", m->saved->dir, run->file);
 	uint64_t size;
 
 	m->run = run;
-	if (m->r != 0 || atomic_load(&m->left->stop))
+	if (m->r != 0 || atomic_load(&m->salvage->stop))
 		m->r = -1;
 	else if (access(path, F_OK) != 0 || (run->old_format && !is_sound(path, run)))
 		add_gap(m, BYTES_NONE, BYTES_NONE);
 	else if (!run->old_format && run_sums_check(path, run->number, 0, ignore, NULL, &size) != RUN_SUMS_OK)
-		m->r = write_anew(m, path);
+		m->r = rewrite_run(m, path);
 	free(path);
 	manifest_run_fini(run);
 }
 
-static void *look_for_damage(void *arg)
+static void *check_stores(void *arg)
 {
-	struct left *l = arg;
+	struct lsm_salvage *l = arg;
 
 	pthread_setname_np(pthread_self(), "ddb-node left");
 	for (size_t i = 0; i < l->n; i++) {
-		struct mending m = { .left = l, .kept = &l->kept[i] };
-		char *gaps = mem_fmt("%s/" GAPS, m.kept->dir), *path = mem_fmt("%s/" MANIFEST_FILE, m.kept->dir);
+		struct rewrite m = { .salvage = l, .saved = &l->saved[i] };
+		char *gaps = mem_fmt("%s/" GAPS, m.saved->dir), *path = mem_fmt("%s/" MANIFEST_FILE, m.saved->dir);
 		struct manifest *manifest;
 		bool fresh = false;
 
-		if (file_read(gaps, &m.kept->gaps) != 0 && errno != ENOENT) {
+		if (file_read(gaps, &m.saved->gaps) != 0 && errno != ENOENT) {
 			log_err("%s: %m", gaps);
 			m.r = -1;
 		}
 		manifest = m.r == 0 ? manifest_open(path, true, &fresh) : NULL;
-		if (manifest == NULL || fresh || manifest_runs(manifest, mend, &m) != 0 || m.r != 0)
+		if (manifest == NULL || fresh || manifest_runs(manifest, check_run, &m) != 0 || m.r != 0)
 			atomic_store(&l->stop, true); /* nothing that is here can be used */
 		manifest_close(manifest);
 		free(gaps);
 		free(path);
 	}
-	atomic_store(&l->over, true);
+	atomic_store(&l->done, true);
 	return NULL;
 }
 
-static void start(struct left *l)
+static void start_checking(struct lsm_salvage *l)
 {
 	sigset_t all, before;
 
-	/* Signals are the loop's, but for that of store_mapped. */
+	/* Signals are the loop's, but for that of sql_sigbus. */
 	sigfillset(&all);
 	sigdelset(&all, SIGBUS);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	l->started = pthread_create(&l->thread, NULL, look_for_damage, l) == 0;
+	l->started = pthread_create(&l->thread, NULL, check_stores, l) == 0;
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
@@ -262,7 +262,7 @@ static void notify(void *arg)
 	(void)arg;
 }
 
-static bool open_kept(struct lsm *s, struct kept *k)
+static bool open_saved(struct lsm *s, struct saved_store *k)
 {
 	if (k->runs == NULL)
 		k->runs = lsm_open(&(struct lsm_options){ .dir = k->dir,
@@ -275,7 +275,7 @@ static bool open_kept(struct lsm *s, struct kept *k)
 }
 
 /* Is the key in a gap?  *until: up to where that is so. */
-static bool is_lost(const struct kept *k, struct bytes key, struct buf *until)
+static bool is_lost(const struct saved_store *k, struct bytes key, struct buf *until)
 {
 	struct cur c = cur_of(buf_view(&k->gaps));
 
@@ -293,14 +293,15 @@ static bool is_lost(const struct kept *k, struct bytes key, struct buf *until)
 	return false;
 }
 
-static void find(struct left *l, struct kept *k, uint64_t group, struct bytes from, struct store_left *out)
+static void seek_saved(struct lsm_salvage *l, struct saved_store *k, uint64_t group, struct bytes from,
+                       struct store_left *out)
 {
 	struct store store = lsm_store(k->runs);
-	const struct known *of = lsm_known(k->runs, group);
+	const struct lsm_group *of = lsm_group_find(k->runs, group);
 	const struct share *share = of->share;
 	/* these have a space of their own */
-	bool system = share != NULL && share->own != share->space && bytes_cmp(from, share->low) < 0;
-	uint32_t space = system ? share->own : of->space;
+	bool system = share != NULL && share->system_space != share->space && bytes_cmp(from, share->low) < 0;
+	uint32_t space = system ? share->system_space : of->space;
 	struct buf key = { 0 };
 	bool lost;
 
@@ -316,24 +317,24 @@ static void find(struct left *l, struct kept *k, uint64_t group, struct bytes fr
 }
 
 /* Of several directories the newest one in which the group has rows has them as they were last. */
-void lsm_left(void *ctx, uint64_t group, struct bytes from, struct store_left *out)
+void lsm_salvage_read(void *ctx, uint64_t group, struct bytes from, struct store_left *out)
 {
 	struct lsm *s = ctx;
-	struct left *l = s->left;
+	struct lsm_salvage *l = s->salvage;
 
 	*out = (struct store_left){ .rows = NULL };
 	if (l != NULL && !l->started)
-		start(l);
-	if (l == NULL || !atomic_load(&l->over) || atomic_load(&l->stop))
+		start_checking(l);
+	if (l == NULL || !atomic_load(&l->done) || atomic_load(&l->stop))
 		return;
 	for (size_t i = 0; i < l->n; i++) {
 		struct store store;
 
-		if (!open_kept(s, &l->kept[i]))
+		if (!open_saved(s, &l->saved[i]))
 			return;
-		store = lsm_store(l->kept[i].runs);
+		store = lsm_store(l->saved[i].runs);
 		if (store.ops->meta(store.ctx, group, &out->meta) == 1) {
-			find(l, &l->kept[i], group, from, out);
+			seek_saved(l, &l->saved[i], group, from, out);
 			return;
 		}
 	}
@@ -343,14 +344,14 @@ void lsm_left(void *ctx, uint64_t group, struct bytes from, struct store_left *o
 
 static int newest_first(const void *a, const void *b)
 {
-	const struct kept *x = a, *y = b;
+	const struct saved_store *x = a, *y = b;
 
 	return x->number > y->number ? -1 : x->number < y->number;
 }
 
 static bool is_needed(const struct lsm *s)
 {
-	struct known *k, *next;
+	struct lsm_group *k, *next;
 
 	HASH_ITER(hh, s->groups, k, next)
 		if (k->meta.damaged)
@@ -358,21 +359,21 @@ static bool is_needed(const struct lsm *s)
 	return false;
 }
 
-void lsm_left_open(struct lsm *s)
+void lsm_salvage_open(struct lsm *s)
 {
 	struct dirent **all = NULL;
 	int n = s->o.look ? 0 : scandir(s->dir, &all, is_ours, NULL);
 	bool needed = n > 0 && is_needed(s);
-	struct left *l = needed ? mem_new(sizeof *l) : NULL;
+	struct lsm_salvage *l = needed ? mem_new(sizeof *l) : NULL;
 
 	if (needed)
-		l->kept = mem_new((size_t)n * sizeof *l->kept);
+		l->saved = mem_new((size_t)n * sizeof *l->saved);
 	for (int i = 0; i < n; i++) {
 		char *dir = mem_fmt("%s/%s", s->dir, all[i]->d_name);
 		unsigned number = number_of(all[i]->d_name);
 
 		if (needed && number > 0) {
-			l->kept[l->n++] = (struct kept){ .number = number, .dir = dir };
+			l->saved[l->n++] = (struct saved_store){ .number = number, .dir = dir };
 		} else {
 			remove_dir(dir);
 			free(dir);
@@ -381,13 +382,13 @@ void lsm_left_open(struct lsm *s)
 	}
 	free(all);
 	if (needed && l->n > 0)
-		qsort(l->kept, l->n, sizeof *l->kept, newest_first);
-	s->left = l;
+		qsort(l->saved, l->n, sizeof *l->saved, newest_first);
+	s->salvage = l;
 }
 
-void lsm_left_close(struct lsm *s)
+void lsm_salvage_close(struct lsm *s)
 {
-	struct left *l = s->left;
+	struct lsm_salvage *l = s->salvage;
 
 	if (l == NULL)
 		return;
@@ -395,27 +396,27 @@ void lsm_left_close(struct lsm *s)
 	if (l->started)
 		pthread_join(l->thread, NULL);
 	for (size_t i = 0; i < l->n; i++) {
-		lsm_close(l->kept[i].runs);
-		buf_fini(&l->kept[i].gaps);
-		free(l->kept[i].dir);
+		lsm_close(l->saved[i].runs);
+		buf_fini(&l->saved[i].gaps);
+		free(l->saved[i].dir);
 	}
 	buf_fini(&l->until);
-	free(l->kept);
+	free(l->saved);
 	free(l);
-	s->left = NULL;
+	s->salvage = NULL;
 }
 
 /* Nobody waits for the thread on the loop. */
-void lsm_left_settle(struct lsm *s)
+void lsm_salvage_tick(struct lsm *s)
 {
-	struct left *l = s->left;
+	struct lsm_salvage *l = s->salvage;
 
 	if (l == NULL || is_needed(s))
 		return;
-	if (l->started && !atomic_load(&l->over)) {
+	if (l->started && !atomic_load(&l->done)) {
 		atomic_store(&l->stop, true);
 		return;
 	}
-	lsm_left_close(s);
-	lsm_left_open(s); /* which removes it */
+	lsm_salvage_close(s);
+	lsm_salvage_open(s); /* which removes it */
 }

@@ -1,5 +1,5 @@
-/* store_vfs over files that only count. */
-#include "cmd/ddb-node/disk/run/store_vfs.h"
+/* sql_vfs over files that only count. */
+#include "cmd/ddb-node/disk/run/sql_vfs.h"
 
 #include <errno.h>
 #include <sqlite3.h>
@@ -12,7 +12,7 @@
 #include "base/mem.h"
 
 #define PAGE 8192
-#define PART_PAGES (STORE_VFS_PART_BYTES / PAGE)
+#define PART_PAGES (SQL_VFS_PART_BYTES / PAGE)
 
 static struct {
 	int writes, syncs, flags, closes;
@@ -65,7 +65,7 @@ static sqlite3_file *open_one(void)
 		counting.xOpen = counted_open;
 		sqlite3_vfs_register(&counting, 1);
 	}
-	store_vfs_register();
+	sql_vfs_register();
 	v = sqlite3_vfs_find(NULL);
 	f = mem_new((size_t)v->szOsFile);
 	CHECK_INT(v->xOpen(v, "a-wal", f, SQLITE_OPEN_WAL, NULL), SQLITE_OK);

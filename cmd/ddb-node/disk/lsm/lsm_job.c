@@ -1,0 +1,119 @@
+/* Which rows some group still has.  Merges leave out the others. */
+#include "disk/lsm/lsm_job.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+struct lsm_job *lsm_job_new(enum lsm_job_kind kind)
+{
+	struct lsm_job *job = mem_new(sizeof *job);
+
+	job->kind = kind;
+	return job;
+}
+
+void lsm_job_free(struct lsm_job *job)
+{
+	if (job == NULL)
+		return;
+	if (job->batch != NULL) {
+		free(job->batch->rows);
+		buf_fini(&job->batch->memory);
+		free(job->batch);
+	}
+	for (size_t i = 0; i < job->nmade; i++)
+		manifest_run_fini(&job->made[i]);
+	free(job->made);
+	manifest_run_fini(&job->run);
+	lsm_view_drop(job->view, NULL, NULL);
+	free(job->live);
+	for (size_t i = 0; i < job->nshares; i++)
+		share_drop(job->share[i]);
+	free(job->share);
+	free((void *)job->from.p);
+	free((void *)job->until.p);
+	free(job);
+}
+
+static struct bytes without_space(struct bytes key)
+{
+	return (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
+}
+
+/* The first share that is behind key. */
+static size_t share_after(const struct lsm_job *job, uint32_t space, struct bytes key)
+{
+	size_t low = 0, high = job->nshares;
+
+	while (low < high) {
+		size_t mid = low + (high - low) / 2;
+		const struct share *s = job->share[mid];
+
+		if (s->space < space || (s->space == space && bytes_cmp(s->low, key) <= 0))
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+static bool is_share_of(const struct lsm_job *job, size_t i, uint32_t space)
+{
+	return i < job->nshares && job->share[i]->space == space;
+}
+
+bool lsm_job_is_live(const struct lsm_job *job, struct bytes key)
+{
+	uint32_t space = run_space(key);
+	struct bytes rest = without_space(key);
+	size_t at;
+
+	if (lsm_job_live_from(job, space) != space)
+		return false;
+	at = share_after(job, space, rest);
+	if (at > 0 && is_share_of(job, at - 1, space))
+		return job->share[at - 1]->high.n == 0 || bytes_cmp(rest, job->share[at - 1]->high) < 0;
+	return !is_share_of(job, at, space);
+}
+
+bool lsm_job_next_dead(const struct lsm_job *job, struct bytes from, struct bytes last, struct buf *out)
+{
+	run_key(out, run_space(from), from.n > RUN_SPACE_BYTES ? without_space(from) : BYTES_NONE);
+	while (bytes_cmp(buf_view(out), last) <= 0) {
+		uint32_t space = run_space(buf_view(out));
+		size_t at = share_after(job, space, without_space(buf_view(out)));
+		struct bytes high = at > 0 && is_share_of(job, at - 1, space) ? job->share[at - 1]->high : BYTES_NONE;
+
+		if (!lsm_job_is_live(job, buf_view(out)))
+			return true;
+		run_key(out, space + (high.n == 0), high);
+	}
+	return false;
+}
+
+/* Somebody has all of the space, or a part that begins before the run's last key and ends behind its first. */
+static bool has_live_keys(const struct lsm_job *job, uint32_t space, const struct manifest_run *run)
+{
+	size_t at = share_after(job, space, BYTES_NONE);
+	bool shared = (at > 0 && is_share_of(job, at - 1, space)) || is_share_of(job, at, space);
+
+	for (at -= at > 0 && is_share_of(job, at - 1, space); is_share_of(job, at, space); at++) {
+		const struct share *s = job->share[at];
+
+		if ((run_space(run->high) > space || bytes_cmp(without_space(run->high), s->low) >= 0) &&
+		    (run_space(run->low) < space || s->high.n == 0 || bytes_cmp(without_space(run->low), s->high) < 0))
+			return true;
+	}
+	return !shared;
+}
+
+bool lsm_job_needs_run(const struct lsm_job *job, const struct manifest_run *run)
+{
+	uint32_t last = run_space(run->high), space = lsm_job_live_from(job, run_space(run->low));
+
+	for (; space <= last; space = lsm_job_live_from(job, space + 1))
+		if (run->old_format || has_live_keys(job, space, run))
+			return true;
+	return false;
+}

@@ -1,0 +1,59 @@
+/*
+ * worker: what the thread of store_runs does to runs and manifest.  For one thread.
+ * Every -1 has been logged; the process must then end.
+ * Fault points: store.publish, store.dirsync.
+ */
+#ifndef NODE_DISK_LSM_WORKER_H
+#define NODE_DISK_LSM_WORKER_H
+
+#include "disk/lsm/lsm_job.h"
+
+struct worker_install;
+struct worker_flush;
+struct worker_compaction;
+
+struct worker {
+	char *dir;
+	int fd; /* of dir */
+	struct manifest *manifest;
+	struct manifest_next next;
+	struct run_pool *pool;
+	struct worker_install *installs;      /* uthash by group */
+	struct worker_flush *flush;           /* under way; NULL: none */
+	struct worker_compaction *compaction; /* the same */
+	void (*deliver)(void *arg, struct lsm_job *job);
+	void *arg;
+};
+
+int worker_open(struct worker *w);
+void worker_close(struct worker *w);
+int worker_run_job(struct worker *w, struct lsm_job *job); /* takes ownership.  FLUSH and MERGE only begin */
+
+#define WORKER_PIECE_BYTES (1u << 20) /* of rows: other jobs never wait longer */
+
+/* --- a flush (worker_flush.c) */
+int worker_flush_begin(struct worker *w, struct lsm_job *job);
+int worker_flush_piece(struct worker *w);
+int worker_flush_finish(struct worker *w); /* all that is left */
+void worker_flush_free(struct worker *w);
+
+/* --- a merge (worker_compact.c) */
+int worker_compact_begin(struct worker *w, struct lsm_job *job);
+int worker_compact_piece(struct worker *w); /* of the merge that is under way */
+/* it is there to give back space, so somebody waits for it */
+bool worker_compact_is_reclaiming(const struct worker *w);
+void worker_compact_free(struct worker *w);
+
+/* --- a run that is being written: it gets its name when it is whole and synced */
+struct worker_output {
+	struct run_writer *writer;
+	struct manifest_run info;
+	struct buf last; /* its last key */
+};
+
+int worker_output_begin(struct worker *w, struct worker_output *r, uint64_t bytes, size_t row_bytes);
+int worker_output_add(struct worker_output *r, struct bytes key, struct bytes row);
+int worker_output_end(struct worker *w, struct worker_output *r, struct manifest_run *out);
+void worker_output_abort(struct worker *w, struct worker_output *r);
+
+#endif

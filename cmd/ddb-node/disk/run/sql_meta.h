@@ -1,0 +1,20 @@
+/*
+ * store_meta: struct store_meta as nine columns of a table: applied, clock, deleted_clock, hash, rows, bytes,
+ * config_slot, config, locals.
+ */
+#ifndef NODE_DISK_RUN_SQL_META_H
+#define NODE_DISK_RUN_SQL_META_H
+
+#include <sqlite3.h>
+
+#include "store/store.h"
+
+#define SQL_META_COLUMNS 9
+#define SQL_META_LOCALS_BYTES 100
+
+/* Binds parameters first .. first + 8; scratch must live until the statement has run. */
+void sql_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[SQL_META_LOCALS_BYTES]);
+bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out); /* false: damaged */
+uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m);          /* a CRC-32 that goes on over all of m */
+
+#endif
