@@ -27,7 +27,7 @@ static void pad(struct buf *out, const char *text, size_t n)
 	buf_fmt(out, "%-*s\n", (int)n - 1, text);
 }
 
-static bool make(const char *path, const char *table, const char *zone)
+static bool create_file(const char *path, const char *table, const char *zone)
 {
 	char *head = mem_fmt(HEAD, table, zone);
 	struct buf text = { 0 };
@@ -80,7 +80,7 @@ int acked_read(const char *path, struct acked *out)
 }
 
 /* Is there a file of this table?  Its numbers still count: nobody has written smaller ones since. */
-static bool goes_on(const char *path, const char *table)
+static bool is_of_table(const char *path, const char *table)
 {
 	struct acked old;
 
@@ -94,7 +94,7 @@ int acked_open(const char *home, const char *table, const char *zone)
 
 	if (mkdir(dir, 0700) != 0 && errno != EEXIST)
 		log_err("%s: %m", dir);
-	else if (goes_on(path, table) || make(path, table, zone)) {
+	else if (is_of_table(path, table) || create_file(path, table, zone)) {
 		fd = open(path, O_WRONLY | O_CLOEXEC);
 		if (fd < 0)
 			log_err("%s: %m", path);
@@ -104,7 +104,7 @@ int acked_open(const char *home, const char *table, const char *zone)
 	return fd;
 }
 
-bool acked_note(int fd, unsigned key, uint64_t number)
+bool acked_write(int fd, unsigned key, uint64_t number)
 {
 	char line[ACKED_LINE + 1];
 

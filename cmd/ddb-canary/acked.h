@@ -26,11 +26,11 @@ struct acked { /* of a zone */
 
 /*
  * Open the file of a zone for writing, and make it if it is not there, or of another table.  Returns a descriptor, or
- * -1 after saying why. acked_note returns when the number is on the disk; false after saying why, if the disk does not
+ * -1 after saying why. acked_write returns when the number is on the disk; false after saying why, if the disk does not
  * take it.
  */
 int acked_open(const char *home, const char *table, const char *zone);
-bool acked_note(int fd, unsigned key, uint64_t number);
+bool acked_write(int fd, unsigned key, uint64_t number);
 
 /* Read a file.  0, or -1 after saying why. */
 int acked_read(const char *path, struct acked *out);

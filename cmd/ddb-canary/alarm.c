@@ -11,14 +11,14 @@
 
 const char *const alarm_states[] = { "ok", "unavailable", "wrong" };
 
-struct telling {
+struct notification {
 	char *command;
 	struct buf text;
 };
 
-static void *run(void *arg)
+static void *run_command(void *arg)
 {
-	struct telling *t = arg;
+	struct notification *t = arg;
 	FILE *f = popen(t->command, "we");
 	int status = -1;
 
@@ -61,14 +61,14 @@ static void put_details(struct buf *out, const char *zone, enum tally_state stat
 	buf_str(out, "\n");
 }
 
-void alarm_tell(struct alarm *a, enum tally_state state, struct tally_sum minutes, struct bytes why)
+void alarm_update(struct alarm *a, enum tally_state state, struct tally_sum minutes, struct bytes why)
 {
-	struct telling *t;
+	struct notification *t;
 	pthread_t id;
 
-	if (state == a->told)
+	if (state == a->reported)
 		return;
-	a->told = state;
+	a->reported = state;
 	t = mem_new(sizeof *t);
 	put_subject(&t->text, a->zone, state, minutes);
 	if (state == TALLY_FINE)
@@ -77,7 +77,7 @@ void alarm_tell(struct alarm *a, enum tally_state state, struct tally_sum minute
 		log_err("%.*s: %.*s", (int)t->text.n - 1, (const char *)t->text.p, BYTES_ARG(why));
 	put_details(&t->text, a->zone, state, minutes, why);
 	t->command = a->command != NULL ? mem_str(a->command) : NULL;
-	if (t->command != NULL && pthread_create(&id, NULL, run, t) == 0) {
+	if (t->command != NULL && pthread_create(&id, NULL, run_command, t) == 0) {
 		pthread_detach(id);
 		return;
 	}

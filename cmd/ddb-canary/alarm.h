@@ -9,11 +9,11 @@
 
 struct alarm {
 	const char *command, *zone; /* command: NULL if there is none */
-	enum tally_state told;
+	enum tally_state reported;
 };
 
 extern const char *const alarm_states[]; /* by enum tally_state: "ok", "unavailable", "wrong" */
 
-void alarm_tell(struct alarm *a, enum tally_state state, struct tally_sum minutes, struct bytes why);
+void alarm_update(struct alarm *a, enum tally_state state, struct tally_sum minutes, struct bytes why);
 
 #endif

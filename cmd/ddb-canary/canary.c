@@ -42,11 +42,14 @@ static bool loopback_works(void)
 
 /* --- a thread ----------------------------------------------------------------------------------------------------- */
 
-static int dial(struct canary_thread *t, uint64_t turn, struct client **out)
+static int open_client(struct canary_thread *t, uint64_t sequence, struct client **out)
 {
 	const struct canary_options *c = &t->canary->o;
 	struct client_opts o = {
-		.home = c->home, .region = c->region, .profile = c->profile, .timeout_ms = DEADLINE_MS
+		.home = c->home,
+		.region = c->region,
+		.profile = c->profile,
+		.timeout_ms = DEADLINE_MS,
 	};
 	char *found = c->nendpoints > 0 ? NULL : home_endpoint(c->home);
 	int code;
@@ -55,7 +58,7 @@ static int dial(struct canary_thread *t, uint64_t turn, struct client **out)
 		free(t->found);
 		t->found = found;
 	}
-	o.endpoint = c->nendpoints > 0 ? c->endpoint[turn % c->nendpoints] : t->found;
+	o.endpoint = c->nendpoints > 0 ? c->endpoint[sequence % c->nendpoints] : t->found;
 	if (o.endpoint == NULL)
 		return home_say_away(c->home);
 	code = client_open(&o, out);
@@ -77,7 +80,7 @@ bool canary_wait(struct canary *c, uint64_t due)
 	return !stop;
 }
 
-static void note(struct canary *c, enum tally_op op, enum tally_verdict v, uint64_t us, struct bytes why)
+static void record_result(struct canary *c, enum tally_op op, enum tally_verdict v, uint64_t us, struct bytes why)
 {
 	pthread_mutex_lock(&c->lock);
 	tally_add(&c->tally, clock_wall_us() / 1000000, op, v, us);
@@ -90,46 +93,46 @@ static void note(struct canary *c, enum tally_op op, enum tally_verdict v, uint6
 		log_debug("%s: %.*s", tally_names[op], BYTES_ARG(why));
 }
 
-static void beat(struct canary *c, enum tally_op op, struct client *client, uint64_t turn)
+static void probe_once(struct canary *c, enum tally_op op, struct client *client, uint64_t sequence)
 {
 	uint64_t begun = clock_us(), took;
 	struct buf why = { 0 };
-	enum tally_verdict v = probe_ask(&c->probe, client, op, turn, &why);
+	enum tally_verdict v = probe_send(&c->probe, client, op, sequence, &why);
 
 	took = clock_us() - begun;
 	if (v == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
 		log_debug("%s: not counted: this machine stood still, or its network does not work", tally_names[op]);
 	else
-		note(c, op, v, took, buf_view(&why));
+		record_result(c, op, v, took, buf_view(&why));
 	buf_fini(&why);
 	/* Behind the note, for the disk's time is none of the cluster's. */
 	if (v == TALLY_OK && c->acked >= 0 && (op == TALLY_PUT || op == TALLY_TRANSACT)) {
-		unsigned key = op == TALLY_PUT ? (unsigned)(turn % PROBE_KEYS) : ACKED_PAIR;
+		unsigned key = op == TALLY_PUT ? (unsigned)(sequence % PROBE_KEYS) : ACKED_PAIR;
 		uint64_t n = probe_acked(&c->probe, key);
 
 		if (n > 0)
-			acked_note(c->acked, key, n);
+			acked_write(c->acked, key, n);
 	}
 }
 
-static void *run(void *arg)
+static void *probe_loop(void *arg)
 {
 	struct canary_thread *t = arg;
 	struct canary *c = t->canary;
 	struct client *client = NULL;
 	uint64_t due = c->begun + t->op * (uint64_t)BEAT_US / TALLY_OPS;
 
-	for (uint64_t turn = 0; canary_wait(c, due); turn++) {
+	for (uint64_t sequence = 0; canary_wait(c, due); sequence++) {
 		uint64_t now = clock_us();
 
-		if (client == NULL || c->o.nendpoints > 1 || turn % CLIENT_USES == 0) {
+		if (client == NULL || c->o.nendpoints > 1 || sequence % CLIENT_USES == 0) {
 			client_close(client);
 			client = NULL;
-			if (dial(t, turn, &client) != 0)
+			if (open_client(t, sequence, &client) != 0)
 				client = NULL;
 		}
 		if (client != NULL && now < due + LATE_US)
-			beat(c, t->op, client, turn);
+			probe_once(c, t->op, client, sequence);
 		for (now = clock_us(); due <= now;)
 			due += BEAT_US;
 	}
@@ -145,7 +148,7 @@ static int make_table(struct canary *c)
 {
 	struct canary_thread t = { .canary = c };
 	struct client *client = NULL;
-	int code = dial(&t, 0, &client);
+	int code = open_client(&t, 0, &client);
 
 	if (code == 0 && probe_table(&c->probe, client) != 0)
 		log_warn("goes on without the table %s, and makes it when it can", c->o.table);
@@ -176,7 +179,7 @@ int canary_start(struct canary *c, const struct canary_options *o)
 		struct canary_thread *t = &c->thread[op];
 
 		*t = (struct canary_thread){ .canary = c, .op = op };
-		t->started = pthread_create(&t->id, NULL, run, t) == 0;
+		t->started = pthread_create(&t->id, NULL, probe_loop, t) == 0;
 		if (!t->started) {
 			log_err("cannot start a thread: %m");
 			code = DDB_EXIT_IO;
@@ -185,26 +188,26 @@ int canary_start(struct canary *c, const struct canary_options *o)
 	return code;
 }
 
-static bool turn_page(struct canary *c, uint64_t now)
+static bool roll_tally(struct canary *c, uint64_t now)
 {
 	struct buf lines = { 0 };
 	uint64_t begin;
-	bool turned;
+	bool rolled;
 
 	pthread_mutex_lock(&c->lock);
 	begin = c->tally.begin;
-	turned = tally_turn(&c->tally, now, &lines);
+	rolled = tally_roll(&c->tally, now, &lines);
 	pthread_mutex_unlock(&c->lock);
 	if (lines.n > 0)
 		availability_note(c->o.home, begin, buf_view(&lines));
-	if (turned && now != UINT64_MAX)
+	if (rolled && now != UINT64_MAX)
 		availability_forget(c->o.home, now, KEPT_DAYS);
 	buf_fini(&lines);
-	return turned;
+	return rolled;
 }
 
 /* For `ddb deploy`, which asks whether a new program makes trouble. */
-static void share(const struct canary *c, uint64_t now, const uint64_t n[TALLY_VERDICTS], struct bytes why)
+static void publish_totals(const struct canary *c, uint64_t now, const uint64_t n[TALLY_VERDICTS], struct bytes why)
 {
 	struct canaries_one one = { .at = now, .failed = n[TALLY_FAILED], .wrong = n[TALLY_WRONG] };
 
@@ -219,7 +222,7 @@ static void share(const struct canary *c, uint64_t now, const uint64_t n[TALLY_V
 bool canary_tick(struct canary *c)
 {
 	uint64_t now = clock_wall_us() / 1000000;
-	bool turned = turn_page(c, now);
+	bool rolled = roll_tally(c, now);
 	struct buf why = { 0 };
 	uint64_t total[TALLY_VERDICTS] = { 0 };
 	struct tally_sum minutes;
@@ -233,10 +236,10 @@ bool canary_tick(struct canary *c)
 	minutes = tally_last(&c->tally, now, AVAILABILITY_SECONDS);
 	buf_bytes(&why, buf_view(&c->why));
 	pthread_mutex_unlock(&c->lock);
-	alarm_tell(&c->alarm, state, minutes, buf_view(&why));
-	share(c, now, total, buf_view(&why));
+	alarm_update(&c->alarm, state, minutes, buf_view(&why));
+	publish_totals(c, now, total, buf_view(&why));
 	buf_fini(&why);
-	return turned;
+	return rolled;
 }
 
 void canary_stop(struct canary *c)
@@ -248,7 +251,7 @@ void canary_stop(struct canary *c)
 	for (enum tally_op op = 0; op < TALLY_OPS; op++)
 		if (c->thread[op].started)
 			pthread_join(c->thread[op].id, NULL);
-	turn_page(c, UINT64_MAX);
+	roll_tally(c, UINT64_MAX);
 	if (c->o.home != NULL) /* it was started */
 		canaries_leave(c->o.home, c->o.zone);
 }

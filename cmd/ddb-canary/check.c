@@ -32,7 +32,7 @@ static void put_id(struct buf *out, const struct check *c, unsigned key, char ha
 		buf_fmt(out, "%s/%u", c->acked.zone, key);
 }
 
-static void report(struct check *c, unsigned key, char half, uint64_t found)
+static void add_lost(struct check *c, unsigned key, char half, uint64_t found)
 {
 	unsigned long long acked = c->acked.number[key];
 	struct buf id = { 0 };
@@ -77,7 +77,7 @@ static int check_item(struct check *c, unsigned key, char half)
 	c->items++;
 	if (found < c->acked.number[key]) {
 		c->lost++;
-		report(c, key, half, found);
+		add_lost(c, key, half, found);
 	}
 	return 0;
 }
@@ -135,7 +135,7 @@ static int check_zones(struct check *c, const char *home, const char *zone)
 	return code;
 }
 
-static int tell(struct check *c, int code)
+static int print_result(struct check *c, int code)
 {
 	int written = out_write(buf_view(&c->out));
 
@@ -175,7 +175,7 @@ int check_run(int argc, char **argv)
 		return DDB_EXIT_USAGE;
 	code = client_open(&o, &c.client);
 	if (code == 0)
-		code = tell(&c, check_zones(&c, home, zone));
+		code = print_result(&c, check_zones(&c, home, zone));
 	client_close(c.client);
 	client_answer_fini(&c.answer);
 	buf_fini(&c.out);

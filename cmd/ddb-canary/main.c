@@ -13,8 +13,8 @@
 
 static struct daemon d = DAEMON_INIT;
 static struct canary canary = { .acked = -1 };
-static struct scrape gather;
-static struct page page = { .canary = &canary, .gather = &gather, .cluster = &d.cluster };
+static struct scrape scrape;
+static struct page page = { .canary = &canary, .scrape = &scrape, .cluster = &d.cluster };
 static struct http_server *server;
 static uv_timer_t timer;
 
@@ -116,7 +116,7 @@ static int serve(void)
 		code = canary_start(&canary, &o);
 	if (code != 0)
 		return code;
-	scrape_start(&gather, &canary, &d.cluster);
+	scrape_start(&scrape, &canary, &d.cluster);
 	page_refresh(&page, clock_wall_us() / 1000000, true);
 	uv_timer_init(&d.loop, &timer);
 	uv_timer_start(&timer, on_tick, 1000, 1000);
@@ -138,7 +138,7 @@ int main(int argc, char **argv)
 	if (code == 0) {
 		code = serve();
 		canary_stop(&canary);
-		scrape_stop(&gather);
+		scrape_stop(&scrape);
 		canary_fini(&canary);
 		http_free(server);
 	}

@@ -14,7 +14,7 @@ void page_refresh(struct page *p, uint64_t now, bool written)
 	if (!written && now - p->read_at < READ_SECONDS)
 		return;
 	p->read_at = now;
-	past_read(&p->past, p->canary->o.home, now);
+	summary_read(&p->summary, p->canary->o.home, now);
 }
 
 static struct page_view *view_new(const struct page *p)
@@ -28,7 +28,7 @@ static struct page_view *view_new(const struct page *p)
 	v->zone = c->o.zone;
 	v->objective = c->o.objective;
 	v->now = clock_wall_us() / 1000000;
-	v->past = p->past;
+	v->summary = p->summary;
 	pthread_mutex_lock(&c->lock);
 	v->succeeded_at = c->tally.succeeded_at;
 	v->state = tally_state(&c->tally, v->now);
@@ -36,7 +36,7 @@ static struct page_view *view_new(const struct page *p)
 	v->minutes = tally_last(&c->tally, v->now, AVAILABILITY_SECONDS);
 	v->hour = tally_last(&c->tally, v->now, TALLY_HOUR_SECONDS);
 	buf_bytes(&v->why, buf_view(&c->why));
-	tally_each(&c->tally, past_add, &v->past);
+	tally_each(&c->tally, summary_add, &v->summary);
 	pthread_mutex_unlock(&c->lock);
 	return v;
 }
@@ -61,19 +61,19 @@ static void put_sum(struct json_write *w, const char *name, struct tally_sum s)
 	json_write_object_end(w);
 }
 
-static void put_days(struct json_write *w, const struct past *p)
+static void put_days(struct json_write *w, const struct summary *p)
 {
 	char date[AVAILABILITY_DATE_BYTES];
 
 	json_write_name(w, "days");
 	json_write_array(w);
-	for (size_t i = 0; i < PAST_DAYS; i++) {
+	for (size_t i = 0; i < SUMMARY_DAYS; i++) {
 		if (p->day[i].sent == 0)
 			continue;
-		availability_date(past_day_begin(p, i), date);
+		availability_date(summary_day_begin(p, i), date);
 		json_write_object(w);
 		json_write_name(w, "day"), json_write_str(w, date);
-		json_write_name(w, "percent"), json_write_double(w, past_percent(&p->day[i]), 4);
+		json_write_name(w, "percent"), json_write_double(w, summary_percent(&p->day[i]), 4);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -90,7 +90,7 @@ static void put_json(const struct page_view *v, struct buf *out)
 	json_write_name(&w, "time"), json_write_u64(&w, v->now);
 	put_sum(&w, "five_minutes", v->minutes);
 	put_sum(&w, "hour", v->hour);
-	put_days(&w, &v->past);
+	put_days(&w, &v->summary);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }
@@ -117,7 +117,7 @@ void page_answer(struct http_req *req, void *arg)
 		put_json(v, &out);
 	} else if (bytes_eq(m->path, BYTES_LIT("/metrics"))) {
 		type = "text/plain; version=0.0.4";
-		scrape_read(p->gather, &out);
+		scrape_read(p->scrape, &out);
 	} else {
 		status = 404;
 	}

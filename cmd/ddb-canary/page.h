@@ -8,17 +8,17 @@
 
 #include "canary.h"
 #include "http/http.h"
-#include "past.h"
 #include "scrape.h"
+#include "summary.h"
 
 #define PAGE_NOW_SECONDS 10
 
 struct page {
 	struct canary *canary;
-	struct scrape *gather;
+	struct scrape *scrape;
 	const struct cluster *cluster;
-	struct past past; /* as in the files */
-	uint64_t read_at; /* seconds since 1970 */
+	struct summary summary; /* as in the files */
+	uint64_t read_at;       /* seconds since 1970 */
 };
 
 /* Once a second.  Reads the files if this canary has written to them, and now and then for what others have. */
@@ -34,7 +34,7 @@ struct page_view {
 	enum tally_state state;
 	struct tally_sum seconds, minutes, hour; /* the last PAGE_NOW_SECONDS, five minutes, and hour */
 	struct buf why;                          /* what was wrong last */
-	struct past past;
+	struct summary summary;
 };
 
 void page_html(const struct page_view *v, struct buf *out); /* page_html.c */

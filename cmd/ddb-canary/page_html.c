@@ -58,23 +58,23 @@ static void put_time(struct buf *out, uint64_t seconds, bool whole)
 	buf_str(out, text);
 }
 
-static const char *class_of(const struct page_view *v, const struct past_sum *s)
+static const char *class_of(const struct page_view *v, const struct summary_sum *s)
 {
 	if (s->sent == 0)
 		return "none";
-	if (s->wrong == 0 && past_percent(s) >= v->objective)
+	if (s->wrong == 0 && summary_percent(s) >= v->objective)
 		return "good";
-	return s->wrong == 0 && past_percent(s) >= FAIR_PERCENT ? "fair" : "bad";
+	return s->wrong == 0 && summary_percent(s) >= FAIR_PERCENT ? "fair" : "bad";
 }
 
 /* A failure is never rounded away. */
-static void put_share(struct buf *out, const struct past_sum *s)
+static void put_share(struct buf *out, const struct summary_sum *s)
 {
 	if (s->sent == 0)
 		buf_str(out, "nothing is known");
 	else
 		buf_fmt(out, "%.3f %% of %" PRIu64 " requests",
-		        s->failed + s->wrong > 0 ? fmin(past_percent(s), 99.999) : 100, s->sent);
+		        s->failed + s->wrong > 0 ? fmin(summary_percent(s), 99.999) : 100, s->sent);
 }
 
 /* --- now ---------------------------------------------------------------------------------------------------------- */
@@ -117,7 +117,7 @@ static void put_now(const struct page_view *v, struct headline h, struct buf *ou
 /* --- the last day ------------------------------------------------------------------------------------------------- */
 
 /* labels: of the y axis, evenly spread from the bottom to the top */
-static void begin_chart(const struct past *p, const char *what, const char *const *labels, int n, struct buf *out)
+static void begin_chart(const struct summary *p, const char *what, const char *const *labels, int n, struct buf *out)
 {
 	buf_fmt(out, "<svg class=\"chart\" role=\"img\" aria-label=\"%s of the last 24 hours\">", what);
 	for (int i = 0; i < n; i++) {
@@ -128,58 +128,59 @@ static void begin_chart(const struct past *p, const char *what, const char *cons
 		        "text-anchor=\"end\">%s</text>",
 		        y, y, y, labels[i]);
 	}
-	for (size_t i = 0; i < PAST_SLOTS; i++) {
-		double x = 100.0 * (double)i / PAST_SLOTS;
+	for (size_t i = 0; i < SUMMARY_SLOTS; i++) {
+		double x = 100.0 * (double)i / SUMMARY_SLOTS;
 
-		if (past_slot_begin(p, i) % TICK_SECONDS != 0)
+		if (summary_slot_begin(p, i) % TICK_SECONDS != 0)
 			continue;
 		buf_fmt(out,
 		        "<line x1=\"%.2f%%\" x2=\"%.2f%%\" y2=\"104%%\"/><text x=\"%.2f%%\" y=\"100%%\" dy=\"20\" "
 		        "text-anchor=\"middle\">",
 		        x, x, x);
-		put_time(out, past_slot_begin(p, i), false);
+		put_time(out, summary_slot_begin(p, i), false);
 		buf_str(out, "</text>");
 	}
 	buf_fmt(out, "<svg viewBox=\"0 0 %d 100\" preserveAspectRatio=\"none\" shape-rendering=\"crispEdges\">",
-	        PAST_SLOTS);
+	        SUMMARY_SLOTS);
 }
 
 static void put_availability(const struct page_view *v, struct buf *out)
 {
 	static const char *const labels[] = { "0 %", "50 %", "100 %" };
-	struct past_sum all = { 0 };
+	struct summary_sum all = { 0 };
 
-	for (const struct past_slot *s = v->past.slot; s < v->past.slot + PAST_SLOTS; s++)
-		all = (struct past_sum){ all.sent + s->sum.sent, all.failed + s->sum.failed, all.wrong + s->sum.wrong };
+	for (const struct summary_slot *s = v->summary.slot; s < v->summary.slot + SUMMARY_SLOTS; s++)
+		all = (struct summary_sum){ all.sent + s->sum.sent, all.failed + s->sum.failed,
+			                    all.wrong + s->sum.wrong };
 	buf_str(out, "<h2>Availability in the last 24 hours: ");
 	put_share(out, &all);
 	buf_str(out, " <small class=\"good\">answered</small> <small class=\"bad\">failed or wrong</small> <small "
 	             "class=\"none\">not measured</small></h2>");
-	begin_chart(&v->past, "availability", labels, 3, out);
-	for (size_t i = 0; i < PAST_SLOTS; i++) {
-		const struct past_sum *s = &v->past.slot[i].sum;
+	begin_chart(&v->summary, "availability", labels, 3, out);
+	for (size_t i = 0; i < SUMMARY_SLOTS; i++) {
+		const struct summary_sum *s = &v->summary.slot[i].sum;
 
 		buf_str(out, "<g><title>");
-		put_time(out, past_slot_begin(&v->past, i), false);
+		put_time(out, summary_slot_begin(&v->summary, i), false);
 		buf_str(out, ": ");
 		put_share(out, s);
 		buf_fmt(out, "</title><rect class=\"%s\" x=\"%zu\" width=\"1\" height=\"100\"/>",
 		        s->sent > 0 ? "good" : "none", i);
 		if (s->failed + s->wrong > 0)
 			buf_fmt(out, "<rect class=\"bad\" x=\"%zu\" width=\"1\" height=\"%.1f\"/>", i,
-			        fmax(100 - past_percent(s), FAILED_HEIGHT_MIN));
+			        fmax(100 - summary_percent(s), FAILED_HEIGHT_MIN));
 		buf_str(out, "</g>");
 	}
 	buf_str(out, "</svg></svg>");
 }
 
 /* The line has a gap where there was no answer. */
-static void put_line(const struct past *p, enum past_op op, bool p99, struct buf *out)
+static void put_line(const struct summary *p, enum summary_op op, bool p99, struct buf *out)
 {
 	bool drawing = false;
 
 	buf_fmt(out, "<path class=\"%s\" shape-rendering=\"auto\" d=\"", p99 ? "p99" : "p50");
-	for (size_t i = 0; i < PAST_SLOTS; i++) {
+	for (size_t i = 0; i < SUMMARY_SLOTS; i++) {
 		uint64_t us = p99 ? p->slot[i].p99_us[op] : p->slot[i].p50_us[op];
 		double up = fmin(log10(fmax((double)us / LATENCY_US_MIN, 1)) / LATENCY_DECADES, 1);
 
@@ -190,7 +191,7 @@ static void put_line(const struct past *p, enum past_op op, bool p99, struct buf
 	buf_str(out, "\"/>");
 }
 
-static void put_latency(const struct past *p, enum past_op op, const char *what, struct buf *out)
+static void put_latency(const struct summary *p, enum summary_op op, const char *what, struct buf *out)
 {
 	static const char *const labels[LATENCY_DECADES + 1] = { "0.1 ms", "1 ms", "10 ms", "100 ms", "1 s" };
 
@@ -212,22 +213,22 @@ static void put_days(const struct page_view *v, struct headline h, struct buf *o
 	buf_fmt(out,
 	        "<h2>The last %d days <small class=\"good\">%g %% or more</small> <small class=\"fair\">less</small> "
 	        "<small class=\"bad\">below %d %%, or wrong answers</small></h2>",
-	        PAST_DAYS, v->objective, FAIR_PERCENT);
-	buf_fmt(out, "<svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"the last %d days\">", PAST_DAYS * BAR_STEP,
-	        BAR_HEIGHT, PAST_DAYS);
-	for (size_t i = 0; i < PAST_DAYS; i++) {
-		const struct past_sum *d = &v->past.day[i];
+	        SUMMARY_DAYS, v->objective, FAIR_PERCENT);
+	buf_fmt(out, "<svg viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"the last %d days\">",
+	        SUMMARY_DAYS * BAR_STEP, BAR_HEIGHT, SUMMARY_DAYS);
+	for (size_t i = 0; i < SUMMARY_DAYS; i++) {
+		const struct summary_sum *d = &v->summary.day[i];
 		const char *class = class_of(v, d);
 
-		if (i == PAST_DAYS - 1 && h.alarming && strcmp(class, "bad") != 0)
+		if (i == SUMMARY_DAYS - 1 && h.alarming && strcmp(class, "bad") != 0)
 			class = h.class;
-		availability_date(past_day_begin(&v->past, i), date);
+		availability_date(summary_day_begin(&v->summary, i), date);
 		buf_fmt(out, "<rect class=\"%s\" x=\"%zu\" width=\"%d\" height=\"%d\" rx=\"2\"><title>%s: ", class,
 		        i * BAR_STEP, BAR_WIDTH, BAR_HEIGHT, date);
 		put_share(out, d);
 		buf_str(out, "</title></rect>");
 	}
-	buf_fmt(out, "</svg><p class=\"days\"><span>%d days ago</span><span>today</span></p>", PAST_DAYS - 1);
+	buf_fmt(out, "</svg><p class=\"days\"><span>%d days ago</span><span>today</span></p>", SUMMARY_DAYS - 1);
 }
 
 static void put_row(struct buf *out, const char *name, struct tally_sum s)
@@ -248,8 +249,8 @@ void page_html(const struct page_view *v, struct buf *out)
 	        h.text, v->cluster, style);
 	put_now(v, h, out);
 	put_availability(v, out);
-	put_latency(&v->past, PAST_PUT, "Latency of writes", out);
-	put_latency(&v->past, PAST_GET, "Latency of consistent reads", out);
+	put_latency(&v->summary, SUMMARY_PUT, "Latency of writes", out);
+	put_latency(&v->summary, SUMMARY_GET, "Latency of consistent reads", out);
 	put_days(v, h, out);
 	buf_fmt(out, "<table><tr><th>seen from %s</th><th>requests</th><th>failed</th><th>wrong</th></tr>", v->zone);
 	put_row(out, "5 minutes", v->minutes);

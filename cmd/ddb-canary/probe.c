@@ -10,7 +10,7 @@
 #define EVENTUAL_US 1000000u /* an eventual read shows a write by then */
 
 /* A request under way. */
-struct asking {
+struct request {
 	struct probe *p;
 	struct client *c;
 	struct buf body;
@@ -29,14 +29,14 @@ void probe_fini(struct probe *p)
 	pthread_mutex_destroy(&p->lock);
 }
 
-static int call(struct asking *a, const char *op)
+static int call(struct request *a, const char *op)
 {
 	return client_call(a->c, op, buf_view(&a->body), &a->answer);
 }
 
 int probe_table(struct probe *p, struct client *c)
 {
-	struct asking a = { .p = p, .c = c };
+	struct request a = { .p = p, .c = c };
 	int code = 0, status;
 
 	buf_fmt(&a.body,
@@ -54,7 +54,7 @@ int probe_table(struct probe *p, struct client *c)
 
 /* --- numbers ------------------------------------------------------------------------------------------------------ */
 
-static uint64_t give_out(struct probe *p, struct probe_key *k)
+static uint64_t next_number(struct probe *p, struct probe_key *k)
 {
 	uint64_t n;
 
@@ -76,7 +76,7 @@ static void acknowledge(struct probe *p, struct probe_key *k, uint64_t n)
 	pthread_mutex_unlock(&p->lock);
 }
 
-static struct probe_key look(struct probe *p, const struct probe_key *k)
+static struct probe_key read_key(struct probe *p, const struct probe_key *k)
 {
 	struct probe_key now;
 
@@ -86,7 +86,7 @@ static struct probe_key look(struct probe *p, const struct probe_key *k)
 	return now;
 }
 
-static unsigned which(struct probe *p, const unsigned *of)
+static unsigned read_index(struct probe *p, const unsigned *of)
 {
 	unsigned i;
 
@@ -98,7 +98,7 @@ static unsigned which(struct probe *p, const unsigned *of)
 
 uint64_t probe_acked(struct probe *p, unsigned i)
 {
-	return look(p, i < PROBE_KEYS ? &p->key[i] : &p->pair).acked;
+	return read_key(p, i < PROBE_KEYS ? &p->key[i] : &p->pair).acked;
 }
 
 uint64_t probe_number(struct bytes json, size_t *at)
@@ -117,16 +117,17 @@ uint64_t probe_number(struct bytes json, size_t *at)
 
 /* --- verdicts ----------------------------------------------------------------------------------------------------- */
 
-static enum tally_verdict failure(const struct asking *a)
+static enum tally_verdict failure(const struct request *a)
 {
 	buf_fmt(a->why, "%s%s%s", a->answer.type, a->answer.type[0] != '\0' ? ": " : "", a->answer.message);
 	return a->answer.status >= 400 && a->answer.status < 500 ? TALLY_REFUSED : TALLY_FAILED;
 }
 
 /* Is n a number that the key may have had since `was`? */
-static enum tally_verdict judge(const struct asking *a, const struct probe_key *k, struct probe_key was, uint64_t n)
+static enum tally_verdict check_number(const struct request *a, const struct probe_key *k, struct probe_key was,
+                                       uint64_t n)
 {
-	struct probe_key now = look(a->p, k);
+	struct probe_key now = read_key(a->p, k);
 
 	if (was.acked == 0 || (n >= was.acked && n <= now.sent))
 		return TALLY_OK;
@@ -137,10 +138,10 @@ static enum tally_verdict judge(const struct asking *a, const struct probe_key *
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-static enum tally_verdict put(struct asking *a, uint64_t turn)
+static enum tally_verdict put(struct request *a, uint64_t sequence)
 {
-	unsigned i = (unsigned)(turn % PROBE_KEYS);
-	uint64_t n = give_out(a->p, &a->p->key[i]);
+	unsigned i = (unsigned)(sequence % PROBE_KEYS);
+	uint64_t n = next_number(a->p, &a->p->key[i]);
 
 	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%u\"},\"n\":{\"N\":\"%llu\"}}}",
 	        a->p->table, a->p->zone, i, (unsigned long long)n);
@@ -150,22 +151,23 @@ static enum tally_verdict put(struct asking *a, uint64_t turn)
 	return TALLY_OK;
 }
 
-static enum tally_verdict get(struct asking *a, unsigned i, bool consistent)
+static enum tally_verdict get(struct request *a, unsigned i, bool consistent)
 {
-	struct probe_key was = look(a->p, &a->p->key[i]);
+	struct probe_key was = read_key(a->p, &a->p->key[i]);
 	size_t at = 0;
 
 	if (!consistent && clock_us() < was.acked_us + EVENTUAL_US)
 		was.acked = 0;
 	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Key\":{\"id\":{\"S\":\"%s/%u\"}},\"ConsistentRead\":%s}",
 	        a->p->table, a->p->zone, i, consistent ? "true" : "false");
-	return call(a, "GetItem") != 200 ? failure(a)
-	                                 : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
+	return call(a, "GetItem") != 200
+	               ? failure(a)
+	               : check_number(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
 
-static enum tally_verdict condition(struct asking *a, unsigned i)
+static enum tally_verdict condition(struct request *a, unsigned i)
 {
-	struct probe_key was = look(a->p, &a->p->key[i]);
+	struct probe_key was = read_key(a->p, &a->p->key[i]);
 
 	buf_fmt(&a->body,
 	        "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/"
@@ -179,9 +181,9 @@ static enum tally_verdict condition(struct asking *a, unsigned i)
 	return TALLY_WRONG;
 }
 
-static enum tally_verdict query(struct asking *a, unsigned i)
+static enum tally_verdict query(struct request *a, unsigned i)
 {
-	struct probe_key was = look(a->p, &a->p->key[i]);
+	struct probe_key was = read_key(a->p, &a->p->key[i]);
 	size_t at = 0;
 
 	buf_fmt(&a->body,
@@ -189,13 +191,14 @@ static enum tally_verdict query(struct asking *a, unsigned i)
 	        ":id\",\"ExpressionAttributeValues\":{\":id\":{\"S\":\"%s/%u\"}},"
 	        "\"ConsistentRead\":true}",
 	        a->p->table, a->p->zone, i);
-	return call(a, "Query") != 200 ? failure(a)
-	                               : judge(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
+	return call(a, "Query") != 200
+	               ? failure(a)
+	               : check_number(a, &a->p->key[i], was, probe_number(buf_view(&a->answer.body), &at));
 }
 
-static enum tally_verdict write_pair(struct asking *a)
+static enum tally_verdict write_pair(struct request *a)
 {
-	uint64_t n = give_out(a->p, &a->p->pair);
+	uint64_t n = next_number(a->p, &a->p->pair);
 
 	buf_str(&a->body, "{\"TransactItems\":[");
 	for (char half = 'a'; half <= 'b'; half++)
@@ -209,9 +212,9 @@ static enum tally_verdict write_pair(struct asking *a)
 	return TALLY_OK;
 }
 
-static enum tally_verdict read_pair(struct asking *a)
+static enum tally_verdict read_pair(struct request *a)
 {
-	struct probe_key was = look(a->p, &a->p->pair);
+	struct probe_key was = read_key(a->p, &a->p->pair);
 	uint64_t first, second;
 	size_t at = 0;
 
@@ -225,34 +228,34 @@ static enum tally_verdict read_pair(struct asking *a)
 	first = probe_number(buf_view(&a->answer.body), &at);
 	second = probe_number(buf_view(&a->answer.body), &at);
 	if (first == second)
-		return judge(a, &a->p->pair, was, first);
+		return check_number(a, &a->p->pair, was, first);
 	buf_fmt(a->why, "two items that one transaction wrote have the numbers %llu and %llu",
 	        (unsigned long long)first, (unsigned long long)second);
 	return TALLY_WRONG;
 }
 
-static enum tally_verdict ask(struct asking *a, enum tally_op op, uint64_t turn)
+static enum tally_verdict send_request(struct request *a, enum tally_op op, uint64_t sequence)
 {
 	switch (op) {
 	case TALLY_PUT:
-		return put(a, turn);
+		return put(a, sequence);
 	case TALLY_GET:
-		return get(a, which(a->p, &a->p->newest), true);
+		return get(a, read_index(a->p, &a->p->newest), true);
 	case TALLY_CONDITION:
-		return condition(a, which(a->p, &a->p->newest));
+		return condition(a, read_index(a->p, &a->p->newest));
 	case TALLY_EVENTUAL:
-		return get(a, which(a->p, &a->p->before), false);
+		return get(a, read_index(a->p, &a->p->before), false);
 	case TALLY_QUERY:
-		return query(a, which(a->p, &a->p->newest));
+		return query(a, read_index(a->p, &a->p->newest));
 	default:
-		return turn % 2 == 0 ? write_pair(a) : read_pair(a);
+		return sequence % 2 == 0 ? write_pair(a) : read_pair(a);
 	}
 }
 
-enum tally_verdict probe_ask(struct probe *p, struct client *c, enum tally_op op, uint64_t turn, struct buf *why)
+enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why)
 {
-	struct asking a = { .p = p, .c = c, .why = why };
-	enum tally_verdict v = ask(&a, op, turn);
+	struct request a = { .p = p, .c = c, .why = why };
+	enum tally_verdict v = send_request(&a, op, sequence);
 
 	if (v == TALLY_REFUSED && strcmp(a.answer.type, "ResourceNotFoundException") == 0)
 		probe_table(p, c);

@@ -41,6 +41,6 @@ uint64_t probe_number(struct bytes json, size_t *at);
 uint64_t probe_acked(struct probe *p, unsigned i);
 
 /* turn: counts the requests of this kind.  why: what was wrong, a line, unless all is right. */
-enum tally_verdict probe_ask(struct probe *p, struct client *c, enum tally_op op, uint64_t turn, struct buf *why);
+enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why);
 
 #endif

@@ -40,7 +40,7 @@ static void put_own(struct canary *c, struct buf *out)
 	metrics_print_process(out);
 }
 
-static void look(struct scrape *g)
+static void scrape_all(struct scrape *g)
 {
 	struct metrics_merge *all = metrics_merge_new();
 	struct buf own = { 0 }, text = { 0 }, old;
@@ -61,12 +61,12 @@ static void look(struct scrape *g)
 	metrics_merge_free(all);
 }
 
-static void *run(void *arg)
+static void *scrape_loop(void *arg)
 {
 	struct scrape *g = arg;
 
 	do {
-		look(g);
+		scrape_all(g);
 	} while (canary_wait(g->canary, clock_us() + EVERY_US));
 	return NULL;
 }
@@ -75,7 +75,7 @@ void scrape_start(struct scrape *g, struct canary *c, const struct cluster *clus
 {
 	*g = (struct scrape){ .canary = c, .cluster = cluster };
 	pthread_mutex_init(&g->lock, NULL);
-	g->started = pthread_create(&g->id, NULL, run, g) == 0;
+	g->started = pthread_create(&g->id, NULL, scrape_loop, g) == 0;
 }
 
 void scrape_stop(struct scrape *g)

@@ -1,39 +1,39 @@
-#include "past.h"
+#include "summary.h"
 
 #include <string.h>
 
 #include "tally.h"
 
-uint64_t past_day_begin(const struct past *p, size_t i)
+uint64_t summary_day_begin(const struct summary *p, size_t i)
 {
-	return p->today - (PAST_DAYS - 1 - i) * AVAILABILITY_DAY_SECONDS;
+	return p->today - (SUMMARY_DAYS - 1 - i) * AVAILABILITY_DAY_SECONDS;
 }
 
-uint64_t past_slot_begin(const struct past *p, size_t i)
+uint64_t summary_slot_begin(const struct summary *p, size_t i)
 {
-	return p->newest - (PAST_SLOTS - 1 - i) * AVAILABILITY_SECONDS;
+	return p->newest - (SUMMARY_SLOTS - 1 - i) * AVAILABILITY_SECONDS;
 }
 
-double past_percent(const struct past_sum *s)
+double summary_percent(const struct summary_sum *s)
 {
 	uint64_t bad = s->failed + s->wrong;
 
 	return s->sent > bad ? 100.0 * (double)(s->sent - bad) / (double)s->sent : 0;
 }
 
-static void add_sum(struct past_sum *s, const struct availability *a)
+static void add_sum(struct summary_sum *s, const struct availability *a)
 {
 	s->sent += a->sent - (a->refused < a->sent ? a->refused : a->sent);
 	s->failed += a->failed;
 	s->wrong += a->wrong;
 }
 
-static void add_slot(struct past_slot *s, const struct availability *a)
+static void add_slot(struct summary_slot *s, const struct availability *a)
 {
-	static const enum tally_op ops[PAST_OPS] = { [PAST_PUT] = TALLY_PUT, [PAST_GET] = TALLY_GET };
+	static const enum tally_op ops[SUMMARY_OPS] = { [SUMMARY_PUT] = TALLY_PUT, [SUMMARY_GET] = TALLY_GET };
 
 	add_sum(&s->sum, a);
-	for (int op = 0; op < PAST_OPS; op++) {
+	for (int op = 0; op < SUMMARY_OPS; op++) {
 		if (strcmp(a->op, tally_names[ops[op]]) != 0)
 			continue;
 		s->p50_us[op] = a->p50_us > s->p50_us[op] ? a->p50_us : s->p50_us[op];
@@ -42,27 +42,27 @@ static void add_slot(struct past_slot *s, const struct availability *a)
 }
 
 /* A time before the first day or slot wraps around, and is left out like one behind the last. */
-void past_add(void *past, const struct availability *a)
+void summary_add(void *summary, const struct availability *a)
 {
-	struct past *p = past;
-	uint64_t day = (a->begin - past_day_begin(p, 0)) / AVAILABILITY_DAY_SECONDS;
-	uint64_t slot = (a->begin - past_slot_begin(p, 0)) / AVAILABILITY_SECONDS;
+	struct summary *p = summary;
+	uint64_t day = (a->begin - summary_day_begin(p, 0)) / AVAILABILITY_DAY_SECONDS;
+	uint64_t slot = (a->begin - summary_slot_begin(p, 0)) / AVAILABILITY_SECONDS;
 
-	if (day < PAST_DAYS)
+	if (day < SUMMARY_DAYS)
 		add_sum(&p->day[day], a);
-	if (slot < PAST_SLOTS)
+	if (slot < SUMMARY_SLOTS)
 		add_slot(&p->slot[slot], a);
 }
 
-void past_read(struct past *p, const char *home, uint64_t now)
+void summary_read(struct summary *p, const char *home, uint64_t now)
 {
 	uint64_t today = now - now % AVAILABILITY_DAY_SECONDS;
-	size_t first = today == p->today ? PAST_DAYS - 2 : 0;
+	size_t first = today == p->today ? SUMMARY_DAYS - 2 : 0;
 
 	p->today = today;
 	p->newest = now - now % AVAILABILITY_SECONDS;
 	memset(p->slot, 0, sizeof p->slot);
-	memset(p->day + first, 0, (PAST_DAYS - first) * sizeof *p->day);
-	for (size_t i = first; i < PAST_DAYS; i++)
-		availability_read(home, past_day_begin(p, i), past_add, p);
+	memset(p->day + first, 0, (SUMMARY_DAYS - first) * sizeof *p->day);
+	for (size_t i = first; i < SUMMARY_DAYS; i++)
+		availability_read(home, summary_day_begin(p, i), summary_add, p);
 }

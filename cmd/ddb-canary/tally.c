@@ -20,7 +20,7 @@ static uint64_t quantile(const struct tally_cell *c, unsigned percent)
 	return c->answers == 0 ? 0 : c->us[(c->answers - 1) * percent / 100];
 }
 
-static void give_line(const struct tally *t, enum tally_op op, struct tally_cell *c,
+static void emit_line(const struct tally *t, enum tally_op op, struct tally_cell *c,
                       void (*each)(void *arg, const struct availability *a), void *arg)
 {
 	struct availability a = { .begin = t->begin,
@@ -43,7 +43,7 @@ static void give_line(const struct tally *t, enum tally_op op, struct tally_cell
 void tally_each(struct tally *t, void (*each)(void *arg, const struct availability *a), void *arg)
 {
 	for (enum tally_op op = 0; op < TALLY_OPS; op++)
-		give_line(t, op, &t->cell[op], each, arg);
+		emit_line(t, op, &t->cell[op], each, arg);
 }
 
 static void put_line(void *out, const struct availability *a)
@@ -51,7 +51,7 @@ static void put_line(void *out, const struct availability *a)
 	availability_put(out, a);
 }
 
-bool tally_turn(struct tally *t, uint64_t now, struct buf *out)
+bool tally_roll(struct tally *t, uint64_t now, struct buf *out)
 {
 	if (now / AVAILABILITY_SECONDS == t->begin / AVAILABILITY_SECONDS)
 		return false;

@@ -47,7 +47,7 @@ extern const char *const tally_names[TALLY_OPS];
  * Five minutes are over: append their lines to out, and begin the next.  Call it before each tally_add, and at the end
  * with UINT64_MAX.
  */
-bool tally_turn(struct tally *t, uint64_t now, struct buf *out);
+bool tally_roll(struct tally *t, uint64_t now, struct buf *out);
 void tally_add(struct tally *t, uint64_t now, enum tally_op op, enum tally_verdict v, uint64_t us);
 /* The lines of the five minutes that are under way, as they are so far. */
 void tally_each(struct tally *t, void (*each)(void *arg, const struct availability *a), void *arg);

@@ -1,4 +1,4 @@
-#include "reference.h"
+#include "archive_copy.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "child.h"
 
 struct reading {
-	struct copies *c;
+	struct replicas *c;
 	struct digest_bucket *out;
 	void (*each)(void *arg, struct bytes key, struct bytes item);
 	void *arg;
@@ -19,7 +19,7 @@ struct reading {
 };
 
 /* BUCKET ITEMS BYTES LOW HIGH */
-static bool take_sum(void *arg, char *line)
+static bool parse_digest_line(void *arg, char *line)
 {
 	struct reading *r = arg;
 	struct digest_bucket b = { 0 };
@@ -43,7 +43,7 @@ static bool get_hex(const char *text, struct buf *out)
 }
 
 /* KEY ITEM, in hexadecimal */
-static bool take_item(void *arg, char *line)
+static bool parse_item_line(void *arg, char *line)
 {
 	struct reading *r = arg;
 	struct buf key = { 0 }, item = { 0 };
@@ -63,7 +63,7 @@ static bool take_item(void *arg, char *line)
 
 static void on_idle(void *arg)
 {
-	copies_keep(((struct reading *)arg)->c);
+	replicas_keep(((struct reading *)arg)->c);
 }
 
 static char *hex_of(struct bytes key)
@@ -78,21 +78,23 @@ static char *hex_of(struct bytes key)
 }
 
 /* bucket < 0: the sums of all. */
-static int run(struct reading *r, int bucket)
+static int run_archive(struct reading *r, int bucket)
 {
-	struct copies *c = r->c;
+	struct replicas *c = r->c;
 	char *value[] = { mem_fmt("%" PRIu64, c->part->group),
 		          hex_of(c->low),
 		          hex_of(c->high),
 		          mem_fmt("%" PRIu64, c->time),
-		          mem_fmt("%.*s", BYTES_ARG(c->place.table.name)),
+		          mem_fmt("%.*s", BYTES_ARG(c->location.table.name)),
 		          mem_fmt("%d", bucket) };
+	/* clang-format off */
 	const char *args[] = {
 		"ddb-archive", "sums",   "--home", c->s->home, "--partition", value[0], "--low",
 		value[1],      "--high", value[2], "--time",   value[3],      value[4], bucket >= 0 ? "--bucket" : NULL,
-		value[5],      NULL
+		value[5],      NULL,
 	};
-	struct child child = { bucket >= 0 ? take_item : take_sum, on_idle, r };
+	/* clang-format on */
+	struct child child = { bucket >= 0 ? parse_item_line : parse_digest_line, on_idle, r };
 	int code = child_run(c->s, args, &child);
 
 	if (r->bad) {
@@ -104,18 +106,18 @@ static int run(struct reading *r, int bucket)
 	return code;
 }
 
-int reference_sum(struct copies *c, struct digest_bucket out[DIGEST_BUCKETS])
+int archive_copy_sum(struct replicas *c, struct digest_bucket out[DIGEST_BUCKETS])
 {
 	struct reading r = { .c = c, .out = out };
 
 	memset(out, 0, DIGEST_BUCKETS * sizeof *out);
-	return run(&r, -1);
+	return run_archive(&r, -1);
 }
 
-int reference_items(struct copies *c, unsigned bucket, void (*each)(void *arg, struct bytes key, struct bytes item),
-                    void *arg)
+int archive_copy_items(struct replicas *c, unsigned bucket,
+                       void (*each)(void *arg, struct bytes key, struct bytes item), void *arg)
 {
 	struct reading r = { .c = c, .each = each, .arg = arg };
 
-	return run(&r, (int)bucket);
+	return run_archive(&r, (int)bucket);
 }

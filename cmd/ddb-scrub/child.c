@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define LOOK_MS 100 /* whether the run is over */
+#define POLL_MS 100 /* whether the run is over */
 #define IDLE_MS 5000
 #define READ_BYTES 65536
 
@@ -50,7 +50,7 @@ static int start(struct scrub *s, const char *const *args, pid_t *pid, int *out)
 }
 
 /* Hand over the whole lines in b.  False: no more is wanted. */
-static bool take_lines(struct buf *b, const struct child *c)
+static bool deliver_lines(struct buf *b, const struct child *c)
 {
 	size_t at = 0;
 	bool more = true;
@@ -72,10 +72,10 @@ static bool read_all(struct scrub *s, int fd, const struct child *c)
 	ssize_t n = 1;
 	bool more = true;
 
-	while (n > 0 && more && !scrub_over(s)) {
+	while (n > 0 && more && !scrub_must_stop(s)) {
 		uint8_t *room;
 
-		if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, LOOK_MS) <= 0) {
+		if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, POLL_MS) <= 0) {
 			if (c->idle != NULL && clock_ms() >= heard + IDLE_MS) {
 				c->idle(c->arg);
 				heard = clock_ms();
@@ -85,7 +85,7 @@ static bool read_all(struct scrub *s, int fd, const struct child *c)
 		room = buf_room(&b, READ_BYTES);
 		n = room != NULL ? read(fd, room, READ_BYTES) : -1;
 		b.n += n > 0 ? (size_t)n : 0;
-		more = n <= 0 || take_lines(&b, c);
+		more = n <= 0 || deliver_lines(&b, c);
 	}
 	buf_fini(&b);
 	return n == 0;

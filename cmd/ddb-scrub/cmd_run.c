@@ -9,10 +9,10 @@
 #include "base/mem.h"
 #include "cli/jitter.h"
 #include "cmd.h"
-#include "disks.h"
 #include "finding.h"
 #include "partition.h"
-#include "report.h"
+#include "progress.h"
+#include "store_check.h"
 #include "units.h"
 
 #define SAVE_MS 1000
@@ -40,8 +40,8 @@ static void begin_pass(struct run *r)
 	for (size_t i = 0; i < r->units.n; i++) {
 		const struct state_part *p = &r->units.v[i].is;
 
-		r->pace.total += report_weight(p->bytes);
-		r->pace.done += p->time >= r->pace.began && p->time > 0 ? report_weight(p->bytes) : 0;
+		r->pace.total += progress_weight(p->bytes);
+		r->pace.done += p->time >= r->pace.began && p->time > 0 ? progress_weight(p->bytes) : 0;
 	}
 	if (pace_begin(&r->pace, now()))
 		log_info("a new pass begins: %zu parts", r->units.n);
@@ -50,12 +50,12 @@ static void begin_pass(struct run *r)
 
 static int check(struct run *r, struct unit *u)
 {
-	uint64_t before = report_weight(u->is.bytes), bytes = 0, began = now();
+	uint64_t before = progress_weight(u->is.bytes), bytes = 0, began = now();
 	size_t found = 0;
 	int code;
 
 	if (u->table == NULL)
-		code = disks_check(&r->s, u->is.node, &found, &bytes);
+		code = store_check(&r->s, u->is.node, &found, &bytes);
 	else
 		code = partition_check(&r->s, u, r->level == SCRUB_REFERENCE, r->level >= SCRUB_DISK, &found, &bytes);
 	r->found += found;
@@ -86,7 +86,7 @@ static int check_all(struct run *r)
 			continue;
 		if (!pace_due(&r->pace, now()))
 			return 0;
-		if (scrub_over(&r->s))
+		if (scrub_must_stop(&r->s))
 			return DDB_EXIT_INCOMPLETE;
 		log_progress("%zu of %zu parts", i, r->units.n);
 		code = check(r, u);
@@ -121,7 +121,7 @@ static bool is_there(void *arg, struct bytes scope)
 static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 {
 	uint64_t until;
-	int code = scrub_take(&r->s), saved;
+	int code = scrub_lock(&r->s), saved;
 
 	if (code != 0)
 		return code;
@@ -180,7 +180,7 @@ int cmd_run(int argc, char **argv)
 	if (code == 0) {
 		code = run(&r, jitter_ms, max_ms);
 		if (code != DDB_EXIT_BUSY)
-			code = report_end(&r.s, r.pace.interval, metrics, code);
+			code = progress_end(&r.s, r.pace.interval, metrics, code);
 	}
 	units_fini(&r.units);
 	scrub_close(&r.s);

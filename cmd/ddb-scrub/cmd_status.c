@@ -13,7 +13,7 @@
 #include "base/timestamp.h"
 #include "cmd.h"
 #include "json/json.h"
-#include "report.h"
+#include "progress.h"
 
 static void put_time(struct buf *out, uint64_t ms)
 {
@@ -23,7 +23,7 @@ static void put_time(struct buf *out, uint64_t ms)
 		buf_str(out, "-");
 }
 
-static void put_json(const struct report *r, const struct scrub *s, uint64_t finish, struct buf *out)
+static void put_json(const struct progress *r, const struct scrub *s, uint64_t finish, struct buf *out)
 {
 	const struct {
 		const char *name;
@@ -49,7 +49,7 @@ static void put_json(const struct report *r, const struct scrub *s, uint64_t fin
 	buf_str(out, "\n");
 }
 
-static void put_text(const struct report *r, const struct scrub *s, uint64_t finish, struct buf *out)
+static void put_text(const struct progress *r, const struct scrub *s, uint64_t finish, struct buf *out)
 {
 	buf_fmt(out, "verified      %zu of %zu parts, %.0f %% of the data\n", r->done, r->parts,
 	        r->pace.total > 0 ? 100.0 * (double)r->pace.done / (double)r->pace.total : 0);
@@ -69,7 +69,7 @@ int cmd_status(int argc, char **argv)
 	uint64_t interval_ms = 0, now = clock_wall_us() / 1000, finish;
 	struct scrub_options o = { .level = SCRUB_DISK };
 	struct buf out = { 0 };
-	struct report r;
+	struct progress r;
 	struct scrub s;
 	bool json = false;
 	const struct opt opts[] = {
@@ -91,7 +91,7 @@ int cmd_status(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	code = scrub_open(&s, &o);
 	if (code == 0) {
-		report_make(&s, interval_ms, now, &r);
+		progress_make(&s, interval_ms, now, &r);
 		finish = pace_finish(&r.pace, now);
 		if (json)
 			put_json(&r, &s, finish, &out);

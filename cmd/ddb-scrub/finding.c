@@ -253,7 +253,7 @@ struct resolving {
 	void *arg;
 };
 
-static bool is_over(const struct resolving *r, struct bytes item)
+static bool is_resolved(const struct resolving *r, struct bytes item)
 {
 	struct bytes scope = finding_text(item, "scope");
 
@@ -267,7 +267,7 @@ static void resolve_one(void *arg, struct bytes item, bool open)
 	struct bytes id = finding_text(item, "id");
 	char name[FINDING_ID_MAX], *from, *to;
 
-	if (!open || id.n >= sizeof name || !is_over(r, item))
+	if (!open || id.n >= sizeof name || !is_resolved(r, item))
 		return;
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(id));
 	from = path_of(r->s, true, name);

@@ -19,24 +19,24 @@ static void add(struct list *l, enum judge_verdict verdict, size_t copy, unsigne
 }
 
 /* How many copies, and the archive, say the same as copy i. */
-static size_t votes(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
-                    unsigned bucket, size_t i)
+static size_t votes(const struct judge_copy *copy, size_t copies, const struct digest_bucket *archived, unsigned bucket,
+                    size_t i)
 {
-	size_t n = reference != NULL && digest_same_items(&copy[i].bucket[bucket], &reference[bucket]);
+	size_t n = archived != NULL && digest_same_items(&copy[i].bucket[bucket], &archived[bucket]);
 
 	for (size_t k = 0; k < copies; k++)
 		n += copy[k].read && digest_same(&copy[k].bucket[bucket], &copy[i].bucket[bucket]);
 	return n;
 }
 
-static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+static void judge_bucket(const struct judge_copy *copy, size_t copies, const struct digest_bucket *archived,
                          unsigned bucket, struct list *l)
 {
 	size_t best = copies, most = 0, read = 0;
 	bool tie = false;
 
 	for (size_t i = 0; i < copies; i++) {
-		size_t n = copy[i].read ? votes(copy, copies, reference, bucket, i) : 0;
+		size_t n = copy[i].read ? votes(copy, copies, archived, bucket, i) : 0;
 
 		read += copy[i].read;
 		if (n > most) {
@@ -56,11 +56,11 @@ static void judge_bucket(const struct judge_copy *copy, size_t copies, const str
 	for (size_t i = 0; i < copies; i++)
 		if (copy[i].read && !digest_same(&copy[i].bucket[bucket], &copy[best].bucket[bucket]))
 			add(l, JUDGE_DIVERGED, i, bucket);
-	if (reference != NULL && !digest_same_items(&reference[bucket], &copy[best].bucket[bucket]))
+	if (archived != NULL && !digest_same_items(&archived[bucket], &copy[best].bucket[bucket]))
 		add(l, JUDGE_ARCHIVE, 0, bucket);
 }
 
-size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *archived,
              struct judge_finding out[JUDGE_FINDINGS_MAX])
 {
 	struct list l = { .v = out };
@@ -75,7 +75,7 @@ size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_b
 			add(&l, JUDGE_COUNT, i, 0);
 	}
 	for (unsigned b = 0; b < DIGEST_BUCKETS; b++)
-		judge_bucket(copy, copies, reference, b, &l);
+		judge_bucket(copy, copies, archived, b, &l);
 	return l.n;
 }
 

@@ -35,7 +35,7 @@ struct judge_finding {
 #define JUDGE_FINDINGS_MAX 64 /* of one partition; more would say nothing new */
 
 /* reference: the items as the archive has them, or NULL.  Returns how many findings there are. */
-size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *reference,
+size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *archived,
              struct judge_finding out[JUDGE_FINDINGS_MAX]);
 
 /* Leave only those that are in both lists; returns how many. */

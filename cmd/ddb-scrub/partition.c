@@ -3,31 +3,31 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "archive_copy.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "copies.h"
-#include "disks.h"
 #include "finding.h"
 #include "judge.h"
-#include "keys.h"
-#include "reference.h"
+#include "replicas.h"
+#include "row_diff.h"
+#include "store_check.h"
 
-#define LOOKS_MAX 4 /* barriers, if replicas cannot be compared because they move or restart */
+#define BARRIERS_MAX 4 /* barriers, if replicas cannot be compared because they move or restart */
 
 struct checking {
 	struct scrub *s;
 	const struct unit *u;
-	struct copies c;
+	struct replicas c;
 	const char *scope;
 	bool archive, files;
 	struct judge_finding finding[JUDGE_FINDINGS_MAX];
 	size_t n, found;
-	struct digest_bucket reference[DIGEST_BUCKETS];
+	struct digest_bucket archived[DIGEST_BUCKETS];
 };
 
-static size_t away(const struct copies *c)
+static size_t count_away(const struct replicas *c)
 {
 	size_t there = 0;
 
@@ -37,40 +37,40 @@ static size_t away(const struct copies *c)
 }
 
 /* All replicas as of one barrier, and what is wrong with them. */
-static int look(struct checking *k)
+static int compare_once(struct checking *k)
 {
-	struct copies *c = &k->c;
-	const struct digest_bucket *reference = NULL;
-	int code = copies_barrier(c);
+	struct replicas *c = &k->c;
+	const struct digest_bucket *archived = NULL;
+	int code = replicas_barrier(c);
 
 	if (code == 0)
-		code = copies_sum(c);
+		code = replicas_sum(c);
 	if (code == 0 && k->archive) {
-		code = reference_sum(c, k->reference);
+		code = archive_copy_sum(c, k->archived);
 		if (code == 0)
-			reference = k->reference;
+			archived = k->archived;
 		else if (code == DDB_EXIT_WINDOW)
 			code = 0; /* the table is not archived */
 	}
-	k->n = code == 0 ? judge(c->sum, c->n, reference, k->finding) : 0;
+	k->n = code == 0 ? judge(c->sum, c->n, archived, k->finding) : 0;
 	return code;
 }
 
 static int open_again(struct checking *k)
 {
-	copies_close(&k->c);
-	return copies_open(&k->c, k->s, k->u->table, k->u->is.low);
+	replicas_close(&k->c);
+	return replicas_open(&k->c, k->s, k->u->table, k->u->is.low);
 }
 
 /* Until all replicas can be compared, or it is clear that one will not come. */
-static int look_at_all(struct checking *k)
+static int compare_all(struct checking *k)
 {
-	int code = look(k);
+	int code = compare_once(k);
 
-	for (int i = 1; i < LOOKS_MAX && code == 0 && away(&k->c) > 0; i++) {
+	for (int i = 1; i < BARRIERS_MAX && code == 0 && count_away(&k->c) > 0; i++) {
 		code = open_again(k);
 		if (code == 0)
-			code = look(k);
+			code = compare_once(k);
 	}
 	return code;
 }
@@ -113,9 +113,9 @@ static int explain(struct checking *k)
 		if (f->verdict == JUDGE_COUNT)
 			code = put_count(k, f->copy);
 		else if (f->verdict == JUDGE_ARCHIVE)
-			code = keys_of_archive(&k->c, k->scope, f, &n);
+			code = row_diff_archive(&k->c, k->scope, f, &n);
 		else
-			code = keys_of_copies(&k->c, k->scope, f, &n);
+			code = row_diff_replicas(&k->c, k->scope, f, &n);
 		k->found += n;
 	}
 	return code;
@@ -139,7 +139,7 @@ static int explain_damage(struct checking *k)
 		if (!k->c.copy[i].damaged)
 			continue;
 		if (!k->files)
-			code = disks_check(k->s, f.node, &n, &bytes);
+			code = store_check(k->s, f.node, &n, &bytes);
 		if (code == 0)
 			code = finding_put(k->s, &f);
 		k->found += n + 1;
@@ -150,14 +150,14 @@ static int explain_damage(struct checking *k)
 static int check(struct checking *k)
 {
 	struct judge_finding before[JUDGE_FINDINGS_MAX];
-	int code = look_at_all(k);
+	int code = compare_all(k);
 	size_t nbefore = k->n;
 
 	if (code == 0 && nbefore > 0) {
 		for (size_t i = 0; i < nbefore; i++)
 			before[i] = k->finding[i];
 		log_info("%s: copies differ; looking again", k->scope);
-		code = look(k);
+		code = compare_once(k);
 		k->n = judge_confirm(k->finding, k->n, before, nbefore);
 		if (code == 0 && k->n == 0)
 			log_warn("%s: copies differed at one barrier, and not at the next", k->scope);
@@ -177,13 +177,14 @@ int partition_check(struct scrub *s, const struct unit *u, bool archive, bool fi
 	int code;
 
 	*k = (struct checking){ .s = s, .u = u, .scope = scope, .archive = archive, .files = files };
-	code = copies_open(&k->c, s, u->table, u->is.low);
+	code = replicas_open(&k->c, s, u->table, u->is.low);
 	if (code == DDB_EXIT_NEGATIVE) {
 		code = 0; /* the table is gone */
 	} else if (code == 0) {
 		code = check(k);
-		if (code == 0 && away(&k->c) > 0) {
-			log_warn("%s: %zu of %zu replicas cannot be compared now", scope, away(&k->c), k->c.members);
+		if (code == 0 && count_away(&k->c) > 0) {
+			log_warn("%s: %zu of %zu replicas cannot be compared now", scope, count_away(&k->c),
+			         k->c.members);
 			code = DDB_EXIT_UNAVAILABLE;
 		}
 		if (code == 0)
@@ -191,7 +192,7 @@ int partition_check(struct scrub *s, const struct unit *u, bool archive, bool fi
 	}
 	*found = k->found;
 	*bytes = k->c.bytes;
-	copies_close(&k->c);
+	replicas_close(&k->c);
 	free(k);
 	free(scope);
 	return code;

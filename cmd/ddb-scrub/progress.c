@@ -1,4 +1,4 @@
-#include "report.h"
+#include "progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 
 #define PART_BYTES (64u << 10)
 
-uint64_t report_weight(uint64_t bytes)
+uint64_t progress_weight(uint64_t bytes)
 {
 	return bytes + PART_BYTES;
 }
@@ -23,17 +23,17 @@ static void count(void *arg, struct bytes item, bool open)
 	*(int *)arg += open;
 }
 
-void report_make(struct scrub *s, uint64_t interval, uint64_t now, struct report *out)
+void progress_make(struct scrub *s, uint64_t interval, uint64_t now, struct progress *out)
 {
-	*out = (struct report){ .pace = { .interval = interval, .began = s->state.began }, .oldest = UINT64_MAX };
+	*out = (struct progress){ .pace = { .interval = interval, .began = s->state.began }, .oldest = UINT64_MAX };
 	for (size_t i = 0; i < s->state.parts; i++) {
 		const struct state_part *p = &s->state.part[i];
 		bool done = p->time >= s->state.began && p->time > 0;
 
 		out->parts++;
 		out->done += done;
-		out->pace.total += report_weight(p->bytes);
-		out->pace.done += done ? report_weight(p->bytes) : 0;
+		out->pace.total += progress_weight(p->bytes);
+		out->pace.done += done ? progress_weight(p->bytes) : 0;
 		out->oldest = p->time < out->oldest ? p->time : out->oldest;
 	}
 	if (out->parts == 0)
@@ -64,12 +64,12 @@ static void read_last(const char *path, uint64_t *success)
 	buf_fini(&text);
 }
 
-int report_end(struct scrub *s, uint64_t interval, const char *metrics, int code)
+int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int code)
 {
 	uint64_t now = clock_wall_us() / 1000, success;
 	char *last = mem_fmt("%s/last", s->dir);
 	struct buf text = { 0 };
-	struct report r;
+	struct progress r;
 	int ok;
 
 	read_last(last, &success);
@@ -78,7 +78,7 @@ int report_end(struct scrub *s, uint64_t interval, const char *metrics, int code
 	ok = file_replace(last, buf_view(&text), false);
 	buf_clear(&text);
 	if (metrics != NULL) {
-		report_make(s, interval, now, &r);
+		progress_make(s, interval, now, &r);
 		gauge(&text, "ddb_scrub_last_success_seconds", "when a run last ended with 0, since 1970",
 		      (double)success / 1000);
 		gauge(&text, "ddb_scrub_last_exit_code", "how the last run ended", code);

@@ -1,11 +1,11 @@
 /* report: how far a pass is, for people, programs and Prometheus. */
-#ifndef SCRUB_REPORT_H
-#define SCRUB_REPORT_H
+#ifndef SCRUB_PROGRESS_H
+#define SCRUB_PROGRESS_H
 
 #include "pace.h"
 #include "scrub.h"
 
-struct report {
+struct progress {
 	struct pace pace;   /* in bytes */
 	size_t parts, done; /* partitions and stores, and those that this pass has verified */
 	uint64_t oldest;    /* when the one was verified that was not for the longest; 0: never */
@@ -15,15 +15,15 @@ struct report {
 };
 
 /* From the state alone: nobody is asked. */
-void report_make(struct scrub *s, uint64_t interval, uint64_t now, struct report *out);
+void progress_make(struct scrub *s, uint64_t interval, uint64_t now, struct progress *out);
 
 /*
  * Keep how a run ended and write the metrics to a file (NULL: none).  Returns code, or DDB_EXIT_IO if it was 0 and that
  * fails.
  */
-int report_end(struct scrub *s, uint64_t interval, const char *metrics, int code);
+int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int code);
 
 /* What a part weighs: its bytes, and something for the trouble. */
-uint64_t report_weight(uint64_t bytes);
+uint64_t progress_weight(uint64_t bytes);
 
 #endif

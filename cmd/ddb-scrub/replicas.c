@@ -1,4 +1,4 @@
-#include "copies.h"
+#include "replicas.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,52 +11,52 @@
 #include "data/catalogue.h"
 #include "proto/msg.h"
 
-#define PATIENCE_MS 20000 /* so long a replica may take to get to the barrier */
+#define BARRIER_WAIT_MS 20000 /* so long a replica may take to get to the barrier */
 #define AGAIN_MS 20
-#define REST_SHARE 9      /* without a limit, nodes rest so many times as long as they have worked, */
-#define REST_US_MAX 20000 /* but no longer than that: what is slow may be slow for other reasons */
+#define PAUSE_FACTOR 9     /* without a limit, nodes rest so many times as long as they have worked, */
+#define PAUSE_US_MAX 20000 /* but no longer than that: what is slow may be slow for other reasons */
 
 /* The catalogue is in no map.  Its replicas are on some nodes of the cluster file. */
-static void place_catalogue(struct copies *c)
+static void locate_catalogue(struct replicas *c)
 {
 	const struct cluster *l = &c->s->cluster;
 	struct location_part *p = mem_new(sizeof *p);
 
-	c->place = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
-		                      .part = p,
-		                      .parts = 1 };
+	c->location = (struct location){ .table = { .id = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA },
+		                         .part = p,
+		                         .parts = 1 };
 	p->group = CATALOGUE_GROUP;
 	for (size_t i = 0; i < l->nodes_n && p->replicas < PX_MEMBERS_MAX; i++)
 		p->replica[p->replicas++] = mem_str(l->nodes[i].addr);
 }
 
-int copies_open(struct copies *c, struct scrub *s, const char *table, struct bytes low)
+int replicas_open(struct replicas *c, struct scrub *s, const char *table, struct bytes low)
 {
 	enum result r = RESULT_OK;
 
-	*c = (struct copies){ .s = s };
-	if (strcmp(table, COPIES_CATALOGUE) == 0)
-		place_catalogue(c);
+	*c = (struct replicas){ .s = s };
+	if (strcmp(table, REPLICAS_CATALOGUE) == 0)
+		locate_catalogue(c);
 	else
-		r = locate_table(s->link, &s->cluster, table, &c->place);
+		r = locate_table(s->link, &s->cluster, table, &c->location);
 	if (r == RESULT_NO_TABLE)
 		return DDB_EXIT_NEGATIVE;
 	if (r != RESULT_OK) {
 		log_err("table %s: the cluster does not answer", table);
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	c->part = locate_key(&c->place, low);
+	c->part = locate_key(&c->location, low);
 	return 0;
 }
 
-void copies_close(struct copies *c)
+void replicas_close(struct replicas *c)
 {
 	struct buf q = { 0 }, answer = { 0 };
 
 	if (c->slot > 0)
 		msg_put_sums_read(&q,
 		                  &(struct msg_sums_read){ .group = c->part->group,
-		                                           .table = c->place.table.id,
+		                                           .table = c->location.table.id,
 		                                           .slot = c->slot,
 		                                           .release = 1 },
 		                  MSG_VERSION);
@@ -70,13 +70,13 @@ void copies_close(struct copies *c)
 	free(c->sum);
 	free((void *)c->low.p);
 	free((void *)c->high.p);
-	locate_fini(&c->place);
-	*c = (struct copies){ .s = NULL };
+	locate_fini(&c->location);
+	*c = (struct replicas){ .s = NULL };
 }
 
 /* --- a barrier ---------------------------------------------------------------------------------------------------- */
 
-static bool take_barrier(struct copies *c, struct bytes answer)
+static bool parse_barrier(struct replicas *c, struct bytes answer)
 {
 	struct msg_barrier_done m;
 	struct msg_partition p;
@@ -98,7 +98,7 @@ static bool take_barrier(struct copies *c, struct bytes answer)
 }
 
 /* In an order that stays the same, whoever leads. */
-static void list_copies(struct copies *c)
+static void list_copies(struct replicas *c)
 {
 	for (size_t i = 0; i < c->n; i++)
 		buf_fini(&c->copy[i].next);
@@ -113,15 +113,15 @@ static void list_copies(struct copies *c)
 	}
 }
 
-int copies_barrier(struct copies *c)
+int replicas_barrier(struct replicas *c)
 {
 	struct buf q = { 0 }, answer = { 0 };
 	enum result r = RESULT_UNKNOWN;
 
-	msg_put_barrier(&q, &(struct msg_barrier){ c->part->group, c->place.table.id }, MSG_VERSION);
+	msg_put_barrier(&q, &(struct msg_barrier){ c->part->group, c->location.table.id }, MSG_VERSION);
 	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++) /* a barrier too many does no harm */
 		r = locate_ask(c->s->link, c->part, MSG_barrier, buf_view(&q), &answer);
-	if (r == RESULT_OK && !take_barrier(c, buf_view(&answer)))
+	if (r == RESULT_OK && !parse_barrier(c, buf_view(&answer)))
 		r = RESULT_INTERNAL;
 	if (r != RESULT_OK)
 		log_err("partition %" PRIu64 ": %s", c->part->group,
@@ -134,8 +134,8 @@ int copies_barrier(struct copies *c)
 
 /* --- sums --------------------------------------------------------------------------------------------------------- */
 
-struct asked {
-	struct copies *c;
+struct read_call {
+	struct replicas *c;
 	size_t i;
 	enum result result;
 	uint64_t bytes; /* of the rows that were read */
@@ -143,7 +143,7 @@ struct asked {
 	void *arg;
 };
 
-static void add_buckets(struct asked *a, struct bytes list)
+static void add_buckets(struct read_call *a, struct bytes list)
 {
 	struct judge_copy *sum = &a->c->sum[a->i];
 	struct msg_bucket b;
@@ -158,7 +158,7 @@ static void add_buckets(struct asked *a, struct bytes list)
 
 static void on_part(void *arg, struct bytes body)
 {
-	struct asked *a = arg;
+	struct read_call *a = arg;
 	struct copy *copy = &a->c->copy[a->i];
 	struct msg_sums_part m;
 	struct msg_row row;
@@ -182,15 +182,15 @@ static void on_part(void *arg, struct bytes body)
 		a->each(a->arg, row.key, row.value);
 }
 
-static void ask(struct asked *a, struct bytes to, enum digest_rows rows)
+static void send_read(struct read_call *a, struct bytes to, enum digest_rows rows)
 {
-	const struct copies *c = a->c;
+	const struct replicas *c = a->c;
 	const struct copy *copy = &c->copy[a->i];
 	struct buf q = { 0 };
 
 	msg_put_sums_read(&q,
 	                  &(struct msg_sums_read){ .group = c->part->group,
-	                                           .table = c->place.table.id,
+	                                           .table = c->location.table.id,
 	                                           .slot = c->slot,
 	                                           .from = buf_view(&copy->next),
 	                                           .to = to,
@@ -201,7 +201,7 @@ static void ask(struct asked *a, struct bytes to, enum digest_rows rows)
 }
 
 /* What an answer means for the copy.  False: it is not to be asked again. */
-static bool judge_answer(struct copies *c, const struct asked *a)
+static bool judge_answer(struct replicas *c, const struct read_call *a)
 {
 	struct copy *copy = &c->copy[a->i];
 
@@ -212,7 +212,7 @@ static bool judge_answer(struct copies *c, const struct asked *a)
 		return !copy->done;
 	case RESULT_NOT_READY:
 		copy->since_ms = copy->since_ms == 0 ? clock_ms() : copy->since_ms;
-		copy->away = clock_ms() > copy->since_ms + PATIENCE_MS;
+		copy->away = clock_ms() > copy->since_ms + BARRIER_WAIT_MS;
 		return !copy->away;
 	case RESULT_INTERNAL:
 		copy->damaged = true;
@@ -224,10 +224,10 @@ static bool judge_answer(struct copies *c, const struct asked *a)
 }
 
 /* Nodes have other things to do, and disks, too. */
-static void rest(struct copies *c, uint64_t began_us, uint64_t bytes)
+static void throttle(struct replicas *c, uint64_t began_us, uint64_t bytes)
 {
 	uint64_t took = clock_us() - began_us,
-		 rest_us = took * REST_SHARE < REST_US_MAX ? took * REST_SHARE : REST_US_MAX;
+		 rest_us = took * PAUSE_FACTOR < PAUSE_US_MAX ? took * PAUSE_FACTOR : PAUSE_US_MAX;
 
 	if (c->s->bytes_per_s > 0) {
 		uint64_t due = bytes * 1000000 / c->s->bytes_per_s;
@@ -238,51 +238,51 @@ static void rest(struct copies *c, uint64_t began_us, uint64_t bytes)
 		rpc_rest(c->s->link, (rest_us + 999) / 1000);
 }
 
-int copies_sum(struct copies *c)
+int replicas_sum(struct replicas *c)
 {
-	struct asked asked[JUDGE_COPIES_MAX];
+	struct read_call read_call[JUDGE_COPIES_MAX];
 	bool more = true;
 
 	free(c->sum);
 	c->sum = mem_new(c->n * sizeof *c->sum);
 	c->bytes = 0;
-	while (more && !scrub_over(c->s)) {
+	while (more && !scrub_must_stop(c->s)) {
 		uint64_t began_us = clock_us(), bytes = 0;
 		bool wait = true;
 
 		more = false;
 		for (size_t i = 0; i < c->n; i++) {
-			asked[i] = (struct asked){ .c = c, .i = i };
+			read_call[i] = (struct read_call){ .c = c, .i = i };
 			if (!c->copy[i].done && !c->copy[i].away && !c->copy[i].damaged)
-				ask(&asked[i], BYTES_NONE, DIGEST_NO_ROWS);
+				send_read(&read_call[i], BYTES_NONE, DIGEST_NO_ROWS);
 		}
 		rpc_wait(c->s->link, 0);
 		for (size_t i = 0; i < c->n; i++) {
 			if (c->copy[i].done || c->copy[i].away || c->copy[i].damaged)
 				continue;
-			more |= judge_answer(c, &asked[i]);
-			wait &= asked[i].result == RESULT_NOT_READY;
-			bytes += asked[i].bytes;
+			more |= judge_answer(c, &read_call[i]);
+			wait &= read_call[i].result == RESULT_NOT_READY;
+			bytes += read_call[i].bytes;
 		}
 		c->bytes += bytes;
 		if (more && wait)
 			rpc_rest(c->s->link, AGAIN_MS);
 		else
-			rest(c, began_us, bytes);
+			throttle(c, began_us, bytes);
 	}
 	for (size_t i = 0; i < c->n; i++)
 		c->sum[i].read = c->copy[i].done;
 	return more ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-void copies_keep(struct copies *c)
+void replicas_keep(struct replicas *c)
 {
 	struct buf q = { 0 }, answer = { 0 };
 
 	/* There is no key before this one. */
 	msg_put_sums_read(&q,
 	                  &(struct msg_sums_read){ .group = c->part->group,
-	                                           .table = c->place.table.id,
+	                                           .table = c->location.table.id,
 	                                           .slot = c->slot,
 	                                           .to = BYTES_LIT("\0") },
 	                  MSG_VERSION);
@@ -293,10 +293,10 @@ void copies_keep(struct copies *c)
 	buf_fini(&answer);
 }
 
-bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to, enum digest_rows rows,
-                 void (*each)(void *arg, struct bytes key, struct bytes value), void *arg)
+bool replicas_rows(struct replicas *c, size_t i, struct bytes from, struct bytes to, enum digest_rows rows,
+                   void (*each)(void *arg, struct bytes key, struct bytes value), void *arg)
 {
-	struct asked a = { .c = c, .i = i, .each = each, .arg = arg };
+	struct read_call a = { .c = c, .i = i, .each = each, .arg = arg };
 	struct copy *copy = &c->copy[i];
 
 	if (copy->away || copy->damaged)
@@ -304,7 +304,7 @@ bool copies_rows(struct copies *c, size_t i, struct bytes from, struct bytes to,
 	buf_clear(&copy->next);
 	buf_bytes(&copy->next, from);
 	do {
-		ask(&a, to, rows);
+		send_read(&a, to, rows);
 		rpc_wait(c->s->link, 0);
 	} while (a.result == RESULT_OK && copy->next.n > 0);
 	return a.result == RESULT_OK;

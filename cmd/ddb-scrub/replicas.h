@@ -1,19 +1,19 @@
 /*
  * copies: the replicas of one partition as of the same slot, while writes go on.
  *
- *	code = copies_open(&c, s, "items", low);
- *	if (code == 0) code = copies_barrier(&c);
- *	if (code == 0) code = copies_sum(&c);    -- c.sum, for judge
- *	copies_close(&c);
+ *	code = replicas_open(&c, s, "items", low);
+ *	if (code == 0) code = replicas_barrier(&c);
+ *	if (code == 0) code = replicas_sum(&c);    -- c.sum, for judge
+ *	replicas_close(&c);
  */
-#ifndef SCRUB_COPIES_H
-#define SCRUB_COPIES_H
+#ifndef SCRUB_REPLICAS_H
+#define SCRUB_REPLICAS_H
 
 #include "cluster/locate.h"
 #include "judge.h"
 #include "scrub.h"
 
-#define COPIES_CATALOGUE "#catalogue" /* the name of the table of all tables here */
+#define REPLICAS_CATALOGUE "#catalogue" /* the name of the table of all tables here */
 
 struct copy {
 	const char *addr, *node;
@@ -24,9 +24,9 @@ struct copy {
 	uint64_t since_ms; /* that it is waited for */
 };
 
-struct copies {
+struct replicas {
 	struct scrub *s;
-	struct location place;
+	struct location location;
 	struct location_part *part; /* in place */
 	struct bytes low, high;     /* as of the barrier; owned */
 	struct digest_range range;
@@ -38,21 +38,21 @@ struct copies {
 };
 
 /*
- * The partition of that table that has the key `low`.  Each 0, or an exit code; copies_close is to be called in either
- * case.
+ * The partition of that table that has the key `low`.  Each 0, or an exit code; replicas_close is to be called in
+ * either case.
  */
-int copies_open(struct copies *c, struct scrub *s, const char *table, struct bytes low);
-void copies_close(struct copies *c);
+int replicas_open(struct replicas *c, struct scrub *s, const char *table, struct bytes low);
+void replicas_close(struct replicas *c);
 
-int copies_barrier(struct copies *c); /* have all replicas keep their rows as of now; says why it fails */
-int copies_sum(struct copies *c);     /* DDB_EXIT_INCOMPLETE: the run is over */
-void copies_keep(struct copies *c);   /* they forget them after 30 s, if nobody asks */
+int replicas_barrier(struct replicas *c); /* have all replicas keep their rows as of now; says why it fails */
+int replicas_sum(struct replicas *c);     /* DDB_EXIT_INCOMPLETE: the run is over */
+void replicas_keep(struct replicas *c);   /* they forget them after 30 s, if nobody asks */
 
 /*
  * Rows of one replica with from <= key < to: each is called with the key and what sums.h says of `rows`.  False: not
  * all could be read.
  */
-bool copies_rows(struct copies *c, size_t copy, struct bytes from, struct bytes to, enum digest_rows rows,
-                 void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);
+bool replicas_rows(struct replicas *c, size_t copy, struct bytes from, struct bytes to, enum digest_rows rows,
+                   void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);
 
 #endif

@@ -1,16 +1,16 @@
-#include "keys.h"
+#include "row_diff.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
 
+#include "archive_copy.h"
 #include "base/exit.h"
 #include "base/mem.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/item_json.h"
 #include "json/pjson.h"
-#include "reference.h"
 
 struct row {
 	UT_hash_handle hh;
@@ -47,44 +47,44 @@ static void rows_fini(struct rows *r)
 	*r = (struct rows){ 0 };
 }
 
-static bool read_bucket(struct copies *c, size_t copy, unsigned bucket, enum digest_rows what, struct rows *out)
+static bool read_bucket(struct replicas *c, size_t copy, unsigned bucket, enum digest_rows what, struct rows *out)
 {
 	uint8_t low[8], high[8];
 	struct bytes from = digest_first_key(c->range, bucket, low);
 	struct bytes to = bucket + 1 < DIGEST_BUCKETS ? digest_first_key(c->range, bucket + 1, high) : BYTES_NONE;
 
-	return copies_rows(c, copy, from, to, what, add_row, out);
+	return replicas_rows(c, copy, from, to, what, add_row, out);
 }
 
 /* --- what is said of a key ---------------------------------------------------------------------------------------- */
 
-struct telling {
+struct details {
 	struct buf shown, values;
 	struct json_write w;
 };
 
-static void show_key(const struct copies *c, struct bytes key, struct buf *out)
+static void show_key(const struct replicas *c, struct bytes key, struct buf *out)
 {
 	struct json_write w = { .b = out };
 	struct item_build b;
 
-	if (key_is_system(key) || key_local(key) > 0 || c->place.table.key.n == 0)
+	if (key_is_system(key) || key_local(key) > 0 || c->location.table.key.n == 0)
 		return;
 	item_build_init(&b);
 	item_build_item(&b);
-	if (key_attributes(&b, &c->place.table.key, key) && item_build_close(&b) && item_build_ok(&b))
+	if (key_attributes(&b, &c->location.table.key, key) && item_build_close(&b) && item_build_ok(&b))
 		pjson_write_item(&w, item_build_view(&b));
 	item_build_fini(&b);
 }
 
-static void begin_value(struct telling *t, const char *name, const char *of)
+static void begin_value(struct details *t, const char *name, const char *of)
 {
 	json_write_object(&t->w);
 	json_write_name(&t->w, name);
 	json_write_str(&t->w, of);
 }
 
-static void put_item(struct telling *t, struct bytes item)
+static void put_item(struct details *t, struct bytes item)
 {
 	json_write_name(&t->w, "item");
 	if (item.n > 0)
@@ -95,7 +95,7 @@ static void put_item(struct telling *t, struct bytes item)
 
 static void put_row(void *arg, struct bytes key, struct bytes row)
 {
-	struct telling *t = arg;
+	struct details *t = arg;
 	struct cur c = cur_of(row);
 	struct item_head head;
 	struct buf hex = { 0 };
@@ -116,7 +116,7 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 }
 
 /* What each replica has under key. */
-static void put_values(struct copies *c, struct bytes key, struct telling *t)
+static void put_values(struct replicas *c, struct bytes key, struct details *t)
 {
 	struct buf behind = { 0 };
 
@@ -126,20 +126,20 @@ static void put_values(struct copies *c, struct bytes key, struct telling *t)
 		if (c->copy[i].away || c->copy[i].damaged)
 			continue;
 		begin_value(t, "node", c->copy[i].node);
-		copies_rows(c, i, key, buf_view(&behind), DIGEST_WHOLE_ROWS, put_row, t);
+		replicas_rows(c, i, key, buf_view(&behind), DIGEST_WHOLE_ROWS, put_row, t);
 		json_write_object_end(&t->w);
 	}
 	buf_fini(&behind);
 }
 
-static int tell(struct copies *c, const char *scope, enum judge_verdict verdict, const char *node, struct bytes key,
-                const struct bytes *archived)
+static int add_finding(struct replicas *c, const char *scope, enum judge_verdict verdict, const char *node,
+                       struct bytes key, const struct bytes *archived)
 {
-	char *table = mem_fmt("%.*s", BYTES_ARG(c->place.table.name));
-	struct telling t = { .w = { .b = NULL } };
+	char *table = mem_fmt("%.*s", BYTES_ARG(c->location.table.name));
+	struct details t = { .w = { .b = NULL } };
 	struct finding f = { .verdict = verdict,
 		             .scope = scope,
-		             .table = table[0] != '\0' ? table : COPIES_CATALOGUE,
+		             .table = table[0] != '\0' ? table : REPLICAS_CATALOGUE,
 		             .partition = c->part->group,
 		             .slot = c->slot,
 		             .node = node,
@@ -179,7 +179,7 @@ static struct bytes lowest(const struct rows *r, const size_t *at, size_t n)
 }
 
 /* Is copy `of` alone with what it has, or, if nobody is to blame, is there a difference at all? */
-static bool differs(const struct copies *c, const struct bytes *value, size_t of, bool any)
+static bool differs(const struct replicas *c, const struct bytes *value, size_t of, bool any)
 {
 	size_t same = 0, others = 0;
 
@@ -192,7 +192,7 @@ static bool differs(const struct copies *c, const struct bytes *value, size_t of
 	return any ? same < others : same < others && 2 * same <= others;
 }
 
-static int compare(struct copies *c, const char *scope, const struct judge_finding *f, struct rows *r, size_t *n)
+static int compare(struct replicas *c, const char *scope, const struct judge_finding *f, struct rows *r, size_t *n)
 {
 	size_t at[JUDGE_COPIES_MAX] = { 0 }, of = f->copy;
 	bool any = f->verdict == JUDGE_UNCLEAR;
@@ -201,7 +201,7 @@ static int compare(struct copies *c, const char *scope, const struct judge_findi
 
 	while (any && of + 1 < c->n && (c->copy[of].away || c->copy[of].damaged))
 		of++;
-	while (code == 0 && *n < KEYS_MAX && (key = lowest(r, at, c->n)).n > 0) {
+	while (code == 0 && *n < ROW_DIFF_MAX && (key = lowest(r, at, c->n)).n > 0) {
 		struct bytes value[JUDGE_COPIES_MAX] = { { NULL, 0 } };
 
 		for (size_t i = 0; i < c->n; i++)
@@ -209,13 +209,13 @@ static int compare(struct copies *c, const char *scope, const struct judge_findi
 				value[i] = r[i].v[at[i]++]->value;
 		if (!differs(c, value, of, any))
 			continue;
-		code = tell(c, scope, f->verdict, any ? NULL : c->copy[of].node, key, NULL);
+		code = add_finding(c, scope, f->verdict, any ? NULL : c->copy[of].node, key, NULL);
 		++*n;
 	}
 	return code;
 }
 
-int keys_of_copies(struct copies *c, const char *scope, const struct judge_finding *f, size_t *n)
+int row_diff_replicas(struct replicas *c, const char *scope, const struct judge_finding *f, size_t *n)
 {
 	struct rows r[JUDGE_COPIES_MAX] = { { NULL, 0, 0 } };
 	int code = 0;
@@ -234,17 +234,17 @@ int keys_of_copies(struct copies *c, const char *scope, const struct judge_findi
 /* --- with the archive --------------------------------------------------------------------------------------------- */
 
 struct checking {
-	struct copies *c;
+	struct replicas *c;
 	const char *scope;
 	struct row *rows; /* uthash by key */
 	size_t *n;
 	int code;
 };
 
-static void differ(struct checking *k, struct bytes key, struct bytes archived)
+static void add_archive_finding(struct checking *k, struct bytes key, struct bytes archived)
 {
-	if (k->code == 0 && *k->n < KEYS_MAX) {
-		k->code = tell(k->c, k->scope, JUDGE_ARCHIVE, NULL, key, &archived);
+	if (k->code == 0 && *k->n < ROW_DIFF_MAX) {
+		k->code = add_finding(k->c, k->scope, JUDGE_ARCHIVE, NULL, key, &archived);
 		++*k->n;
 	}
 }
@@ -259,10 +259,10 @@ static void check_item(void *arg, struct bytes key, struct bytes item)
 	if (r != NULL)
 		r->seen = true;
 	if (r == NULL || !digest_item(key, r->value, &ours) || !bytes_eq(ours, item))
-		differ(k, key, item);
+		add_archive_finding(k, key, item);
 }
 
-int keys_of_archive(struct copies *c, const char *scope, const struct judge_finding *f, size_t *n)
+int row_diff_archive(struct replicas *c, const char *scope, const struct judge_finding *f, size_t *n)
 {
 	struct checking k = { .c = c, .scope = scope, .n = n };
 	struct rows all = { 0 };
@@ -279,10 +279,10 @@ int keys_of_archive(struct copies *c, const char *scope, const struct judge_find
 	}
 	for (size_t at = 0; at < all.n; at++)
 		HASH_ADD_KEYPTR(hh, k.rows, all.v[at]->key.p, all.v[at]->key.n, all.v[at]);
-	code = reference_items(c, f->bucket, check_item, &k);
+	code = archive_copy_items(c, f->bucket, check_item, &k);
 	for (size_t at = 0; at < all.n && code == 0; at++)
 		if (!all.v[at]->seen && digest_item(all.v[at]->key, all.v[at]->value, &item))
-			differ(&k, all.v[at]->key, BYTES_NONE);
+			add_archive_finding(&k, all.v[at]->key, BYTES_NONE);
 	HASH_CLEAR(hh, k.rows);
 	rows_fini(&all);
 	return code != 0 ? code : k.code;

@@ -98,7 +98,7 @@ void scrub_close(struct scrub *s)
 	free(s->bin);
 }
 
-int scrub_take(struct scrub *s)
+int scrub_lock(struct scrub *s)
 {
 	char *path = mem_fmt("%s/lock", s->dir);
 	int code = 0;
@@ -115,7 +115,7 @@ int scrub_take(struct scrub *s)
 	return code == 0 ? signals_open(&s->stop, (const int[]){ SIGTERM, SIGINT, 0 }) : code;
 }
 
-bool scrub_over(struct scrub *s)
+bool scrub_must_stop(struct scrub *s)
 {
 	return signals_asked(&s->stop) || (s->end_ms > 0 && clock_ms() >= s->end_ms);
 }

@@ -40,8 +40,8 @@ int scrub_open(struct scrub *s, const struct scrub_options *o);
 void scrub_close(struct scrub *s);
 
 /* Before anything is verified: nobody else does, and signals are watched.  DDB_EXIT_BUSY: somebody does. */
-int scrub_take(struct scrub *s);
-bool scrub_over(struct scrub *s); /* told to end, or out of time */
+int scrub_lock(struct scrub *s);
+bool scrub_must_stop(struct scrub *s); /* told to end, or out of time */
 
 int scrub_save(const struct scrub *s); /* the state */
 /* milliseconds since 1970; until: 0 = for good */

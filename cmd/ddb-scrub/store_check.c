@@ -1,4 +1,4 @@
-#include "disks.h"
+#include "store_check.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@ struct checking {
 	int code;
 };
 
-static int put(struct checking *c, const char *file, struct bytes place, struct bytes keys)
+static int add_finding(struct checking *c, const char *file, struct bytes range, struct bytes keys)
 {
 	struct finding f = { .verdict = JUDGE_MEDIA, .scope = c->scope, .node = c->node, .file = file };
 	struct buf text = { 0 };
@@ -33,9 +33,9 @@ static int put(struct checking *c, const char *file, struct bytes place, struct 
 	struct num n;
 	int code;
 
-	if (item_list_get(place, 0, &at) && item_value_num(at, &n))
+	if (item_list_get(range, 0, &at) && item_value_num(at, &n))
 		num_to_u64(&n, &f.from);
-	if (item_list_get(place, 1, &at) && item_value_num(at, &n))
+	if (item_list_get(range, 1, &at) && item_value_num(at, &n))
 		num_to_u64(&n, &f.to);
 	list = item_value(keys);
 	if (list.tag == ITEM_L)
@@ -48,10 +48,10 @@ static int put(struct checking *c, const char *file, struct bytes place, struct 
 }
 
 /* A line of ddb-node --check (ddb-node(8)). */
-static bool take_file(void *arg, char *line)
+static bool parse_file_line(void *arg, char *line)
 {
 	char message[PJSON_MESSAGE_MAX], *file;
-	struct value damaged, keys, place;
+	struct value damaged, keys, range;
 	struct checking *c = arg;
 	struct item_build b;
 	struct item_iter it;
@@ -67,8 +67,8 @@ static bool take_file(void *arg, char *line)
 		c->bytes += finding_number(item, "bytes");
 		file = mem_fmt("%.*s", (int)finding_text(item, "file").n, (const char *)finding_text(item, "file").p);
 		item_get(item, BYTES_LIT("keys"), &keys);
-		for (it = item_iter(damaged.body); c->code == 0 && item_next_value(&it, &place);)
-			c->code = put(c, file, place.body, keys.raw);
+		for (it = item_iter(damaged.body); c->code == 0 && item_next_value(&it, &range);)
+			c->code = add_finding(c, file, range.body, keys.raw);
 		free(file);
 	} else {
 		log_err("ddb-node --check: a line that cannot be read");
@@ -79,13 +79,13 @@ static bool take_file(void *arg, char *line)
 	return c->code == 0;
 }
 
-int disks_check(struct scrub *s, const char *node, size_t *found, uint64_t *bytes)
+int store_check(struct scrub *s, const char *node, size_t *found, uint64_t *bytes)
 {
 	char *store = mem_fmt("%s/node-%s/store", s->home, node), *scope = mem_fmt("store/%s", node);
 	char *rate = mem_fmt("%" PRIu64, s->bytes_per_s > 0 ? s->bytes_per_s : BYTES_PER_S);
 	const char *args[] = { "ddb-node", "--check", store, "--check-rate", rate, NULL };
 	struct checking c = { .s = s, .node = node, .scope = scope };
-	struct child child = { take_file, NULL, &c };
+	struct child child = { parse_file_line, NULL, &c };
 	uint64_t since = clock_wall_us();
 	int code = 0;
 

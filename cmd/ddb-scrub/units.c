@@ -7,10 +7,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/locate.h"
-#include "copies.h"
 #include "data/catalogue.h"
 #include "data/index.h"
 #include "data/ledger.h"
+#include "replicas.h"
 
 static struct unit *add(struct units *u, struct state_part is, const char *table, uint64_t group)
 {
@@ -81,7 +81,7 @@ static int add_tables(struct scrub *s, struct units *u)
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct cur c = cur_of(code == 0 ? m.body : BYTES_NONE);
-	     code == 0 && !c.bad && !cur_done(&c) && !scrub_over(s);) {
+	     code == 0 && !c.bad && !cur_done(&c) && !scrub_must_stop(s);) {
 		struct bytes name;
 		char *text;
 
@@ -131,11 +131,11 @@ int units_find(struct scrub *s, bool disks, struct units *out)
 	*out = (struct units){ .n = 0 };
 	for (size_t i = 0; disks && i < s->cluster.nodes_n; i++)
 		add(out, (struct state_part){ .node = mem_str(s->cluster.nodes[i].name) }, NULL, 0);
-	add(out, (struct state_part){ .table = CATALOGUE_TABLE }, COPIES_CATALOGUE, CATALOGUE_GROUP);
+	add(out, (struct state_part){ .table = CATALOGUE_TABLE }, REPLICAS_CATALOGUE, CATALOGUE_GROUP);
 	code = add_table(s, out, LEDGER_TABLE);
 	if (code == 0)
 		code = add_tables(s, out);
-	if (code == 0 && scrub_over(s))
+	if (code == 0 && scrub_must_stop(s))
 		code = DDB_EXIT_INCOMPLETE;
 	if (code == 0)
 		match(s, out);

@@ -32,7 +32,7 @@ struct scanner {
 	uint32_t chain;
 };
 
-static bool complain(const char *path, const char *what)
+static bool fail(const char *path, const char *what)
 {
 	log_err("%s: %s: %m", path, what);
 	return false;
@@ -45,7 +45,7 @@ static bool add(struct scanner *s, const char *path)
 	if (stat(path, &st) != 0) {
 		if (errno == ENOENT && s->n > 0)
 			return true;
-		return complain(path, "stat");
+		return fail(path, "stat");
 	}
 	if (s->n == SCAN_SEGMENTS_MAX) {
 		log_err("%s: more than %d segments", path, SCAN_SEGMENTS_MAX);
@@ -82,7 +82,7 @@ static bool add_dir(struct scanner *s, const char *dir)
 	bool good = n >= 0;
 
 	if (n < 0)
-		complain(dir, "open");
+		fail(dir, "open");
 	if (n == 0) {
 		log_err("%s: no segments in it; a node keeps them in its directory `wal`", dir);
 		good = false;
@@ -106,7 +106,7 @@ static bool add_paths(struct scanner *s, char **paths, int n)
 		bool dir;
 
 		if (stat(paths[i], &st) != 0)
-			return complain(paths[i], "stat");
+			return fail(paths[i], "stat");
 		dir = S_ISDIR(st.st_mode);
 		if (!(dir ? add_dir(s, paths[i]) : add(s, paths[i])))
 			return false;
@@ -114,8 +114,8 @@ static bool add_paths(struct scanner *s, char **paths, int n)
 	return true;
 }
 
-static void tell(struct scanner *s, const struct file *f, uint64_t position, const char *what,
-                 const struct wal_segment_record *r)
+static void add_finding(struct scanner *s, const struct file *f, uint64_t position, const char *what,
+                        const struct wal_segment_record *r)
 {
 	struct scan_finding finding = { f->path, position, what, r };
 
@@ -130,14 +130,14 @@ static int read_file(const struct file *f, uint8_t *p, size_t n, size_t *got)
 
 	*got = 0;
 	if (fd < 0)
-		return errno == ENOENT ? 1 : complain(f->path, "open") - 1;
+		return errno == ENOENT ? 1 : fail(f->path, "open") - 1;
 	while (*got < n) {
 		ssize_t r = pread(fd, p + *got, n - *got, (off_t)*got);
 
 		if (r < 0 && errno == EINTR)
 			continue;
 		if (r < 0) {
-			complain(f->path, "read");
+			fail(f->path, "read");
 			result = -1;
 		}
 		if (r <= 0)
@@ -154,7 +154,7 @@ static int read_file(const struct file *f, uint8_t *p, size_t n, size_t *got)
 	return result;
 }
 
-static uint64_t number(const char *path)
+static uint64_t sequence_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
@@ -182,8 +182,9 @@ static enum scan_verdict read_headers(struct scanner *s)
 			        f->path, f->header.version, f->header.reader_version, WAL_SEGMENT_VERSION);
 			return SCAN_NEWER;
 		}
-		f->good = v == WAL_SEGMENT_OK && (number(f->path) == f->header.sequence || number(f->path) == 0);
-		f->recycled = v == WAL_SEGMENT_OK && !f->good && number(f->path) != 0;
+		f->good = v == WAL_SEGMENT_OK &&
+		          (sequence_of(f->path) == f->header.sequence || sequence_of(f->path) == 0);
+		f->recycled = v == WAL_SEGMENT_OK && !f->good && sequence_of(f->path) != 0;
 	}
 	return SCAN_DONE;
 }
@@ -198,9 +199,9 @@ static void check_joint(struct scanner *s, const struct file *f)
 	if (!s->known)
 		return;
 	if (f->header.sequence != s->sequence + 1)
-		tell(s, f, f->header.first_position, "the segment before is missing", NULL);
+		add_finding(s, f, f->header.first_position, "the segment before is missing", NULL);
 	else if (f->header.first_position != s->end || f->header.chain != s->chain)
-		tell(s, f, f->header.first_position, "does not follow the segment before", NULL);
+		add_finding(s, f, f->header.first_position, "does not follow the segment before", NULL);
 }
 
 /* One record or one finding.  False at the end of the segment, or if the scan is to stop. */
@@ -223,14 +224,14 @@ static bool step(struct scanner *s, const struct file *f, struct wal_segment_wal
 	switch (v) {
 	case WAL_SEGMENT_BAD_HEADER:
 	case WAL_SEGMENT_SHORT:
-		tell(s, f, position, "a record that was synced is gone", NULL);
+		add_finding(s, f, position, "a record that was synced is gone", NULL);
 		s->known = false;
 		return v == WAL_SEGMENT_BAD_HEADER && wal_segment_walk_skip(w);
 	case WAL_SEGMENT_BAD_CHAIN:
-		tell(s, f, position, "the chain is broken: what stood before is gone", &r);
+		add_finding(s, f, position, "the chain is broken: what stood before is gone", &r);
 		break;
 	case WAL_SEGMENT_BAD_BODY:
-		tell(s, f, position, "the body is damaged", &r);
+		add_finding(s, f, position, "the body is damaged", &r);
 		break;
 	default:
 		break;
@@ -258,7 +259,7 @@ static enum scan_verdict scan_file(struct scanner *s, size_t i)
 	if (!f->good) {
 		/* The last one may be prepared and never used: then no record stands in it, or only old ones. */
 		if (!last || (s->known || !f->recycled ? wal_segment_any(image, s->known ? &s->end : NULL) : false))
-			tell(s, f, 0, "the segment's header is bad", NULL);
+			add_finding(s, f, 0, "the segment's header is bad", NULL);
 		s->known = false;
 		return SCAN_DONE;
 	}

@@ -31,7 +31,7 @@ TEST(writes_the_golden_file)
 
 	CHECK(fd >= 0);
 	for (unsigned i = 0; i < ACKED_KEYS; i++)
-		CHECK(i % 3 == 0 || acked_note(fd, i, 1798041600000000u + i));
+		CHECK(i % 3 == 0 || acked_write(fd, i, 1798041600000000u + i));
 	close(fd);
 	CHECK_INT(file_read(path, &text), 0);
 	CHECK(golden_same("t/golden/acked-v1.txt", &text));

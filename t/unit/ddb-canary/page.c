@@ -16,7 +16,7 @@ static void add(struct page_view *v, const char *line)
 	struct availability a;
 
 	CHECK(availability_get(bytes_str(line), &a));
-	past_add(&v->past, &a);
+	summary_add(&v->summary, &a);
 }
 
 /* A day without a failure. */
@@ -26,10 +26,10 @@ static struct page_view *good_day(void)
 
 	*v = (struct page_view){ .cluster = "0123456789abcdef0123456789abcdef", .region = "eu-west-3", .zone = "paris", .objective = 99.99,
 	                         .now = NOW, .succeeded_at = NOW, .seconds = { 60, 0, 0 } };
-	v->past.today = NOW - NOW % AVAILABILITY_DAY_SECONDS;
-	v->past.newest = NEWEST;
-	for (size_t i = 0; i < PAST_SLOTS; i++)
-		past_add(&v->past, &(struct availability){ .begin = past_slot_begin(&v->past, i), .op = "query", .sent = 1800 });
+	v->summary.today = NOW - NOW % AVAILABILITY_DAY_SECONDS;
+	v->summary.newest = NEWEST;
+	for (size_t i = 0; i < SUMMARY_SLOTS; i++)
+		summary_add(&v->summary, &(struct availability){ .begin = summary_slot_begin(&v->summary, i), .op = "query", .sent = 1800 });
 	return v;
 }
 

@@ -31,14 +31,14 @@ TEST(five_minutes_become_a_line_an_operation)
 		tally_add(&t, DAY + i, TALLY_GET, TALLY_OK, 1000 + i);
 	tally_add(&t, DAY + 299, TALLY_GET, TALLY_FAILED, 900000);
 	tally_add(&t, DAY + 299, TALLY_PUT, TALLY_WRONG, 900000);
-	CHECK(!tally_turn(&t, DAY + 299, &out));
+	CHECK(!tally_roll(&t, DAY + 299, &out));
 	CHECK_INT(out.n, 0);
-	CHECK(tally_turn(&t, DAY + 300, &out));
+	CHECK(tally_roll(&t, DAY + 300, &out));
 	buf_u8(&out, 0);
 	CHECK_STR((char *)out.p, "2026-12-24T00:00:00Z paris put 1 0 1 0 0.000 0.000\n"
 	                         "2026-12-24T00:00:00Z paris get 300 1 0 0 1.149 1.295\n");
 	buf_clear(&out);
-	CHECK(tally_turn(&t, UINT64_MAX, &out));
+	CHECK(tally_roll(&t, UINT64_MAX, &out));
 	CHECK_INT(out.n, 0);
 	buf_fini(&out);
 }
