@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
+#include "replica/rows/apply.h"
 
 struct dropped {
 	STAILQ_ENTRY(dropped) next;

@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
+#include "replica/rows/apply.h"
+#include "replica/rows/rows.h"
 
 struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t schema, struct bytes low,
                         struct bytes high)

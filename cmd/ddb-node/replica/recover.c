@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
+#include "replica/rows/rows.h"
 #include "store/change_log_id.h"
 
 struct applied { /* a store found at start */

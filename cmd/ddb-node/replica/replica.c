@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "replica/replica_impl.h"
+#include "replica/rows/apply.h"
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u

@@ -347,14 +347,6 @@ uint64_t group_lagging(const struct group *g);
 /* For a leader: that member is another one, can lead, and misses nothing. */
 bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p);
 
-/* --- rows.c */
-/* the entries of these slots into the overlay */
-void rows_load(struct node *n, struct group *g, uint64_t from, uint64_t to);
-/* e points into raw */
-void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct refbuf *raw);
-void rows_load_locks(struct node *n, struct group *g); /* of what the store has */
-void rows_retract(struct node *n, struct group *g);    /* all that is not chosen */
-
 /* --- recover.c */
 uint8_t recover_role(const struct group *g, uint32_t self); /* of this replica, by the group's configuration */
 bool recover_run(struct node *n, const struct wal_io *io, const struct wal_options *options, bool *lost);
@@ -387,12 +379,6 @@ void split_fini(struct group *g);
 void reply_release(struct node *n, struct group *g);  /* answer what can be answered */
 void reply_fail_all(struct node *n, struct group *g); /* leadership is gone */
 void reply_expire(struct node *n, struct group *g);
-
-/* --- apply.c */
-void apply_run(struct node *n, struct group *g);
-bool apply_rests(const struct group *g); /* nothing will be given to the store soon */
-void apply_done(struct node *n, struct group *g, const struct store_meta *meta);
-void apply_forget(struct group *g); /* what was not given to the store yet */
 
 /* --- log_replica.c */
 void log_replica_new(struct node *n, struct group *g, bool begun); /* g has no rows, and is to have only a log */

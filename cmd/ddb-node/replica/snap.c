@@ -5,6 +5,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "replica/replica_impl.h"
+#include "replica/rows/apply.h"
+#include "replica/rows/rows.h"
 
 #define SNAP_WINDOW 4u  /* chunks sent and not acknowledged */
 #define SNAP_OUT_MAX 4u /* transfers at once */

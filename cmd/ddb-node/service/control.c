@@ -1,6 +1,7 @@
 /* What ddb-autoadmin asks of a node.  Its commands carry a fencing epoch: an older one than ever seen is refused. */
 #include "data/table.h"
 #include "service/index/index_stream.h"
+#include "service/index/indexes.h"
 #include "service/service_impl.h"
 
 static void put_done(const struct group *g, enum result r, const char *text, struct buf *b)

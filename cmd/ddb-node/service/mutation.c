@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "service/index/indexes.h"
 #include "store/system_row.h"
 
 /* the last item may exceed an entry's limit; it is then moved to the next entry */

@@ -2,6 +2,7 @@
 #include "data/capacity.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
+#include "service/index/indexes.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
 

@@ -2,6 +2,7 @@
  * What ddb-scrub(8) asks: a barrier in a group's log, and sums of the rows that each replica keeps since then.  Every
  * answer is about a few rows only, because other requests wait meanwhile.
  */
+#include "service/index/indexes.h"
 #include "service/service_impl.h"
 
 #define ROWS_MAX 250u

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "data/catalogue.h"
 #include "service/index/index_stream.h"
+#include "service/index/indexes.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
 

@@ -69,18 +69,6 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
  */
 bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent);
 
-/* --- indexes.c */
-/*
- * The indexes that the group maintains, as of its newest proposed state, without any n = 0.  Valid until its next
- * entry.
- */
-const struct index_set *indexes_of(struct node *n, struct group *g);
-bool indexes_deleted(struct node *n, struct group *g);     /* the table is; the group stays for its stream alone */
-uint64_t indexes_version(struct node *n, struct group *g); /* of those that are chosen; 0 = none */
-/* Have the group maintain these from the entry on that says so. */
-enum result indexes_set(struct node *n, struct group *g, struct bytes definition);
-uint64_t indexes_slot(struct node *n, struct group *g); /* the entry that says which they are; 0: an old one */
-
 /* --- exec.c */
 struct effect { /* of one op on one image */
 	bool changes;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "service/index/indexes.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
 

@@ -1,7 +1,5 @@
-/*
- * Gives chosen entries to the store, in large batches ordered by key.  The applied slot and the state hash change in
- * the same transaction as the rows.  Source: DESIGN, D6.
- */
+#include "replica/rows/apply.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

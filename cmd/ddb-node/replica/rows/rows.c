@@ -1,7 +1,5 @@
-/*
- * What entries and the store say of a group's rows: newer versions go into the overlay, locked keys into the lock
- * table, and the owner of the replicas hears of each row.
- */
+#include "replica/rows/rows.h"
+
 #include <assert.h>
 
 #include "replica/replica_impl.h"
@@ -24,7 +22,7 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
 		struct overlay_version v = {
-			slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw
+			slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw,
 		};
 		struct tx_lock lock;
 

@@ -4,8 +4,9 @@
 
 #include "base/log.h"
 #include "service/index/index_stream.h"
+#include "service/index/indexes.h"
 #include "service/mutation.h"
-#include "service/tx_impl.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 struct progress {

@@ -5,8 +5,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "service/index/index_stream_impl.h"
+#include "service/index/indexes.h"
 #include "service/mutation.h"
-#include "service/tx_impl.h"
+#include "service/service_impl.h"
 #include "store/system_row.h"
 
 #define TRIES_MAX 3    /* the time between two tries doubles so often */

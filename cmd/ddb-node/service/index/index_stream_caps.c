@@ -1,5 +1,6 @@
 /* What clients may write to the partitions of global indexes. */
 #include "service/index/index_stream_impl.h"
+#include "service/index/indexes.h"
 
 /* --- the source --------------------------------------------------------------------------------------------------- */
 

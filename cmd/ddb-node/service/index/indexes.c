@@ -1,7 +1,5 @@
-/*
- * Which indexes a group maintains: a system row, written like any other, so that each write knows whether it comes
- * before or after.
- */
+#include "service/index/indexes.h"
+
 #include "base/log.h"
 #include "item/item.h"
 #include "service/mutation.h"
