@@ -26,11 +26,11 @@ static void add_first_nodes(struct aa *a)
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		const struct cluster_node *n = &c->nodes[i];
 
-		state_add_node(a, &(struct aa_node){ .number = n->number,
-		                                     .incarnation = n->incarnation,
-		                                     .name = n->name,
-		                                     .zone = n->zone,
-		                                     .addr = n->addr });
+		nodes_add(a, &(struct aa_node){ .number = n->number,
+		                                .incarnation = n->incarnation,
+		                                .name = n->name,
+		                                .zone = n->zone,
+		                                .addr = n->addr });
 		if (i < CATALOGUE_REPLICAS)
 			a->catalogue.member[a->catalogue.nmembers++] = n->incarnation;
 	}
@@ -50,14 +50,14 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 	events_open(a);
 	events_limits_open(a);
 	add_first_nodes(a);
-	push_init(a);
+	push_open(a);
 	return a;
 }
 
 void core_stop(struct aa *a, uint64_t now)
 {
 	a->now = now;
-	state_abandon(a);
+	changes_abandon(a);
 }
 
 void core_free(struct aa *a)
@@ -65,8 +65,8 @@ void core_free(struct aa *a)
 	if (a == NULL)
 		return;
 	a->stopping = true;
-	state_abandon(a);
-	cat_stop(a);
+	changes_abandon(a);
+	catalogue_stop(a);
 	peer_end_calls(a);
 	state_clear(a);
 	troubles_clear(a);
@@ -86,13 +86,13 @@ const char *core_request(struct aa *a, const struct core_client *from, uint64_t 
 {
 	a->now = now;
 	if (type == MSG_admin)
-		tables_admin(a, from->conn, rid, body);
+		admin_dispatch(a, from->conn, rid, body);
 	else if (type != MSG_join)
 		return "not a message for autoadmin";
 	else if (!from->is_node)
 		return "only nodes join";
 	else
-		nodes_join(a, from->conn, from->number, rid, body);
+		node_join_request(a, from->conn, from->number, rid, body);
 	return NULL;
 }
 
@@ -117,25 +117,25 @@ void core_peer_down(struct aa *a, uint32_t peer, uint64_t now)
 void core_tick(struct aa *a, uint64_t now)
 {
 	a->now = now;
-	cat_tick(a);
+	catalogue_tick(a);
 	if (now < a->tick_at)
 		return;
 	a->tick_at = now + CORE_TICK_MS;
 	lease_tick(a);
-	nodes_tick(a);
-	logs_tick(a);
-	moves_tick(a);
+	node_poll_tick(a);
+	log_replicas_tick(a);
+	rebalance_tick(a);
 	splits_tick(a);
-	hot_tick(a);
-	learn_tick(a);
-	state_run(a);
+	hot_splits_tick(a);
+	discovery_tick(a);
+	changes_run(a);
 	troubles_tick(a);
 	events_tick(a);
 }
 
 uint64_t core_tick_at(const struct aa *a)
 {
-	uint64_t retry_at = cat_tick_at(a);
+	uint64_t retry_at = catalogue_tick_at(a);
 
 	return retry_at < a->tick_at ? retry_at : a->tick_at;
 }
@@ -143,7 +143,7 @@ uint64_t core_tick_at(const struct aa *a)
 void core_flush(struct aa *a, uint64_t now)
 {
 	a->now = now;
-	await_run(a);
+	await_flush(a);
 }
 
 uint64_t core_epoch(const struct aa *a, uint64_t now)

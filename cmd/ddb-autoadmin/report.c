@@ -20,22 +20,22 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 {
 	uint64_t leading = 0;
 
-	for (const struct aa_group_state *s = LIST_FIRST(&n->states); s != NULL; s = LIST_NEXT(s, of_node))
-		leading += groups_leader(a, s->group) == n;
+	for (const struct replica_report *s = LIST_FIRST(&n->states); s != NULL; s = LIST_NEXT(s, of_node))
+		leading += replicas_leader(a, s->group) == n;
 	json_write_object(w);
 	put_str(w, "name", n->name);
 	put_str(w, "zone", n->zone);
 	put_u64(w, "incarnation", n->incarnation);
 	json_write_name(w, "up");
-	json_write_bool(w, nodes_up(n));
+	json_write_bool(w, node_is_up(n));
 	put_u64(w, "groups", n->nstates);
 	put_u64(w, "leading", leading);
-	put_str(w, "wanted", wanted_name(n->wanted));
+	put_str(w, "wanted", nodes_wanted_name(n->wanted));
 	/* What has not reported yet is not empty. */
 	put_u64(w, "to_move", n->wanted == NODE_ACTIVE ? n->surplus : n->known ? n->nstates : n->surplus + 1);
 	put_u64(w, "log_bytes", n->log_bytes);
-	put_u64(w, "level", nodes_up(n) ? peer_version(n->peer) : 0);
-	if (nodes_up(n) && n->clock.known) {
+	put_u64(w, "level", node_is_up(n) ? peer_version(n->peer) : 0);
+	if (node_is_up(n) && n->clock.known) {
 		put_str(w, "clock",
 		        n->clock.verdict == MSG_CLOCK_FAR    ? "far"
 		        : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
@@ -47,7 +47,7 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 }
 
 /* Of a replica that does not lead.  A member without rows is no log replica if it is only waiting for them. */
-static const char *role_name(const struct aa_group_state *newest, uint32_t incarnation, const struct aa_group_state *s)
+static const char *role_name(const struct replica_report *newest, uint32_t incarnation, const struct replica_report *s)
 {
 	for (uint32_t i = 0; i < newest->nmembers; i++)
 		if (newest->member[i] == incarnation)
@@ -57,9 +57,9 @@ static const char *role_name(const struct aa_group_state *newest, uint32_t incar
 
 static void put_partition(struct aa *a, struct json_write *w, const struct aa_partition *p)
 {
-	const struct aa_group_state *newest = groups_newest(a, p->group);
-	const struct aa_node *leader = groups_leader(a, p->group);
-	const struct aa_group_state *fresh = groups_freshest(a, p->group);
+	const struct replica_report *newest = replicas_newest(a, p->group);
+	const struct aa_node *leader = replicas_leader(a, p->group);
+	const struct replica_report *fresh = replicas_freshest(a, p->group);
 
 	json_write_object(w);
 	put_u64(w, "group", p->group);
@@ -69,12 +69,12 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 	put_u64(w, "bytes", fresh != NULL ? fresh->bytes : 0);
 	json_write_name(w, "replicas");
 	json_write_array(w);
-	for (const struct aa_group_state *s = replicas_of(a, p->group); s != NULL; s = s->next) {
+	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
 		json_write_object(w);
 		put_str(w, "node", s->node->name);
 		put_u64(w, "incarnation", s->node->incarnation);
 		json_write_name(w, "up");
-		json_write_bool(w, nodes_up(s->node));
+		json_write_bool(w, node_is_up(s->node));
 		put_str(w, "role",
 		        s->node != leader ? role_name(newest, s->node->incarnation, s)
 		        : s->leading == 2 ? "leader"
@@ -113,7 +113,7 @@ static void put_table(struct aa *a, struct json_write *w, const struct aa_table 
 	json_write_name(w, "name");
 	json_write_string(w, t->t.name);
 	put_str(w, "status", table_status_name(tables_status(t)));
-	if (!tables_hidden(t->t.name))
+	if (!state_is_hidden(t->t.name))
 		put_u64(w, "indexes", t->indexes.n);
 	put_partitions(a, w, t);
 	if (t->indexes.n > t->indexes.locals) {
@@ -149,7 +149,7 @@ static void put_splits(const struct aa *a, struct json_write *w)
  */
 static bool is_rows(const struct aa_table *t)
 {
-	return tables_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
+	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
 
 void report_write(struct aa *a, struct buf *out)

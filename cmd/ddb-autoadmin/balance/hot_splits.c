@@ -1,0 +1,126 @@
+/*
+ * Splits partitions that have used nearly all of their cap for a while.  Nodes know which these are, and where a split
+ * halves the load (ddb-node's service/load.h).  If one item or one partition key has most of it, a split is useless,
+ * and the log says so once.
+ * Source: ATC'22 paper, section 4.4.
+ */
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "proto/hot.h"
+
+#define ASK_MS 1000 /* how often nodes are asked */
+#define ANSWER_MS 2000
+#define GAP_MS 10000 /* a partition that was not hot for so long begins anew */
+
+struct aa_hot {
+	UT_hash_handle hh;
+	uint64_t group, since, seen;
+	uint8_t said; /* advice that is in the log already */
+};
+
+void hot_splits_clear(struct aa *a)
+{
+	struct aa_hot *h, *next;
+
+	HASH_ITER(hh, a->hot, h, next) {
+		HASH_DEL(a->hot, h);
+		free(h);
+	}
+}
+
+static struct aa_hot *note_hot(struct aa *a, uint64_t group)
+{
+	struct aa_hot *h;
+
+	HASH_FIND(hh, a->hot, &group, sizeof group, h);
+	if (h == NULL) {
+		h = mem_new(sizeof *h);
+		h->group = group;
+		h->since = a->now;
+		HASH_ADD(hh, a->hot, group, sizeof h->group, h);
+	}
+	h->seen = a->now;
+	return h;
+}
+
+static void forget_cool(struct aa *a)
+{
+	struct aa_hot *h, *next;
+
+	HASH_ITER(hh, a->hot, h, next)
+		if (h->seen + GAP_MS < a->now) {
+			HASH_DEL(a->hot, h);
+			free(h);
+		}
+}
+
+static struct aa_table *table_of_group(struct aa *a, const struct msg_hot_group *m)
+{
+	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+		if (t->t.id == m->table)
+			return t;
+	return NULL;
+}
+
+static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_table *t, const struct msg_hot_group *m)
+{
+	struct buf why = { 0 };
+
+	if (h->said == m->advice)
+		return;
+	h->said = m->advice;
+	hot_why(m, &why);
+	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name),
+	         (unsigned long long)m->group, BYTES_ARG(why));
+	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s",
+	           BYTES_ARG(t->t.name), (unsigned long long)m->group, BYTES_ARG(why));
+	buf_fini(&why);
+}
+
+static void consider_split(struct aa *a, const struct msg_hot_group *m)
+{
+	const struct aa_table *t = table_of_group(a, m);
+	struct aa_hot *h = t != NULL ? note_hot(a, m->group) : NULL;
+
+	if (h == NULL || h->seen < h->since + a->options.split_hot_ms || m->advice == MSG_HOT_UNKNOWN)
+		return;
+	if (m->advice != MSG_HOT_SPLIT) {
+		explain_no_split(a, h, t, m);
+	} else if (splits_may(a, t, m->group)) {
+		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load",
+		         BYTES_ARG(t->t.name), (unsigned long long)m->group, m->share);
+		splits_begin(a, t->t.name, m->group, m->key);
+		HASH_DEL(a->hot, h); /* both parts have to be hot for as long before they are split again */
+		free(h);
+	}
+}
+
+static void on_hot_groups(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa_node *n = arg;
+	struct msg_hot_group m;
+	struct msg_hot_told told;
+	struct bytes part;
+
+	/* Nodes of earlier versions do not know the question. */
+	if (outcome != CORE_ANSWERED || type != MSG_hot_told || !lease_active(n->a) ||
+	    !msg_get_hot_told(body, &told, MSG_VERSION))
+		return;
+	while (msg_list_next(&told.groups, &part))
+		if (msg_get_hot_group(part, &m, MSG_VERSION))
+			consider_split(n->a, &m);
+}
+
+void hot_splits_tick(struct aa *a)
+{
+	if (a->options.split_hot_ms == 0 || !lease_active(a) || a->now < a->hot_at)
+		return;
+	a->hot_at = a->now + ASK_MS;
+	forget_cool(a);
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (node_is_up(a->node[i]))
+			peer_call(a->node[i]->peer, MSG_hot_ask, BYTES_NONE, ANSWER_MS, on_hot_groups, a->node[i]);
+}

@@ -1,0 +1,476 @@
+/*
+ * Moves replicas from node to node: away from nodes that are draining or lost, and to nodes that have fewer than others
+ * of their zone.  A move of a replica from A to B:
+ *  1. B is told to join: it gets a snapshot from a member, slowly, and has no vote.
+ *  2. If A leads, it hands over to another member.
+ *  3. The leader proposes the configuration with B instead of A.
+ *  4. A is told to leave.
+ * There is no list of moves.  At every turn all is decided anew from the catalogue and the nodes' reports, so whoever
+ * becomes the active autoadmin goes on.  A node that has a group and is no member either joins or is to leave: it joins
+ * if a move to it is wanted.
+ */
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "proto/paxos.h"
+
+#define MOVES_MAX 2 /* at the same time: each costs the disks of two nodes */
+#define LEADS_MAX 4 /* leaderships handed over in a turn */
+#define TURN_MS 100
+#define TURN_REST 10 /* with thousands of groups the next turn comes after this many times what the last one took, */
+#define IDLE_MS 1000
+#define IDLE_REST 100 /* or, if there was nothing to do, after this many times */
+#define ASK_MS 300    /* between two requests about one group */
+
+struct group_now {
+	struct aa_partition *p;
+	const struct aa_table *t; /* NULL: the catalogue */
+	const struct replica_report *s;
+	struct aa_node *node[PX_MEMBERS_MAX]; /* NULL: the incarnation is retired */
+	struct aa_node *leader;               /* NULL: none is known */
+	uint32_t n;
+	bool whole; /* every member is present and has rows */
+};
+
+struct turn {
+	size_t moves, leads;
+	const struct aa_node *of; /* rebalance_can_drain: this node's replicas are meant */
+	size_t stuck;             /* and so many of them have no other place */
+};
+
+static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_now *g)
+{
+	*g = (struct group_now){ .p = p, .t = t, .s = replicas_newest(a, p->group) };
+	if (g->s == NULL)
+		return false;
+	g->n = g->s->nmembers;
+	g->whole = replicas_log_member(g->s) == g->n;
+	for (uint32_t i = 0; i < g->n; i++) {
+		g->node[i] = nodes_find(a, g->s->member[i]);
+		g->whole = g->whole && g->node[i] != NULL;
+	}
+	g->leader = replicas_leader(a, p->group);
+	return true;
+}
+
+static void visit_groups(struct aa *a, struct turn *turn,
+                         void (*visit)(struct aa *a, struct turn *turn, struct group_now *g))
+{
+	struct group_now g;
+
+	if (view_group(a, &a->catalogue, NULL, &g))
+		visit(a, turn, &g);
+	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			if (view_group(a, &t->part[i], t, &g))
+				visit(a, turn, &g);
+}
+
+static bool is_member(const struct group_now *g, const struct aa_node *n)
+{
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i] == n)
+			return true;
+	return false;
+}
+
+static bool is_ready(const struct aa_node *n)
+{
+	return node_is_up(n) && n->known && n->wanted == NODE_ACTIVE;
+}
+
+/* The index of a member whose node is to have no replicas; g->n: there is none. */
+static uint32_t leaving_member(const struct group_now *g)
+{
+	uint32_t i = 0;
+
+	while (i < g->n && (g->node[i] == NULL || g->node[i]->wanted == NODE_ACTIVE))
+		i++;
+	return i;
+}
+
+static uint32_t member_in_zone(const struct group_now *g, const char *zone)
+{
+	uint32_t i = 0;
+
+	while (i < g->n && (g->node[i] == NULL || strcmp(g->node[i]->zone, zone) != 0))
+		i++;
+	return i;
+}
+
+/* May n have the replica of the member with index `from`?  Never two of a group in one zone. */
+static bool may_move_to(const struct group_now *g, const struct aa_node *n, uint32_t from)
+{
+	uint32_t same = member_in_zone(g, n->zone);
+
+	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load < NODE_GROUPS_MAX;
+}
+
+/* --- looking ------------------------------------------------------------------------------------------------------ */
+
+static void count_load(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	(void)a;
+	(void)turn;
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i] != NULL)
+			g->node[i]->load++;
+	if (g->leader != NULL)
+		g->leader->leads++;
+}
+
+/* Replicas that a node has more than it should have, and who of its zone has the fewest. */
+static void count_surplus(struct aa *a)
+{
+	for (size_t i = 0; i < a->nnodes; i++) {
+		struct aa_node *n = a->node[i];
+		uint64_t sum = 0, nodes = 0;
+
+		n->emptiest = NULL;
+		for (size_t j = 0; j < a->nnodes; j++)
+			if (strcmp(a->node[j]->zone, n->zone) == 0 && is_ready(a->node[j])) {
+				sum += a->node[j]->load;
+				nodes++;
+				if (n->emptiest == NULL || a->node[j]->load < n->emptiest->load)
+					n->emptiest = a->node[j];
+			}
+		sum = nodes > 0 ? (sum + nodes - 1) / nodes : 0;
+		n->surplus = n->wanted != NODE_ACTIVE ? n->load : is_ready(n) && n->load > sum ? n->load - sum : 0;
+	}
+}
+
+/* --- one group ---------------------------------------------------------------------------------------------------- */
+
+static bool may_ask(const struct aa *a, struct group_now *g)
+{
+	if (a->now < g->p->moved_at + ASK_MS)
+		return false;
+	g->p->moved_at = a->now;
+	return true;
+}
+
+/* It would hand over what it is given. */
+static bool shuns_leading(const struct aa_node *n)
+{
+	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
+}
+
+/* 0: it cannot lead for long; 1: if nobody else can; 2: it can. */
+static int leader_fitness(const struct aa_node *n)
+{
+	return is_ready(n) ? 1 + !shuns_leading(n) : 0;
+}
+
+/*
+ * The member that leads fewest groups, but not the one with index `but`, and has all its rows.
+ *   any  it may be on a node that is draining, too, if there is no other: all members may be
+ */
+static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool any)
+{
+	struct aa_node *best = NULL;
+
+	for (uint32_t i = 0; i < g->n; i++) {
+		struct aa_node *n = g->node[i];
+		const struct replica_report *s = n != NULL && i != but ? replicas_on(n, g->p->group) : NULL;
+
+		if (s != NULL && (is_ready(n) || (any && node_is_up(n))) && s->applied > 0 &&
+		    s->config_slot == g->s->config_slot &&
+		    (best == NULL || leader_fitness(n) > leader_fitness(best) ||
+		     (leader_fitness(n) == leader_fitness(best) && n->leads < best->leads)))
+			best = n;
+	}
+	return best;
+}
+
+static void hand_over(struct aa *a, struct turn *turn, struct group_now *g, struct aa_node *to)
+{
+	if (to == NULL || turn->leads >= LEADS_MAX || !may_ask(a, g))
+		return;
+	turn->leads++;
+	g->leader->leads--;
+	to->leads++;
+	groups_hand_over(a, g->leader, g->p->group, to);
+}
+
+/* Steps 2 and 3.  `to` has the group already. */
+static void advance_move(struct aa *a, struct turn *turn, struct group_now *g, uint32_t from, struct aa_node *to)
+{
+	const struct replica_report *s = replicas_on(to, g->p->group);
+
+	turn->moves++;
+	g->node[from]->load--;
+	to->load++;
+	if (g->leader == g->node[from] && g->n > 1)
+		hand_over(a, turn, g, next_leader(g, from, true));
+	else if (g->leader != NULL && s->applied > 0)
+		groups_replace(a, g->p, g->s, from, to, PX_STORAGE);
+}
+
+static void begin_move(struct aa *a, struct turn *turn, struct group_now *g, uint32_t from, struct aa_node *to)
+{
+	turn->moves++;
+	g->node[from]->load--;
+	to->load++;
+	if (!may_ask(a, g) || !groups_join(a, to, g->p, g->t))
+		return;
+	metrics_add(&a->moved, 1);
+	log_info("group %llu: its replica moves from node %s to %s", (unsigned long long)g->p->group,
+	         g->node[from]->name, to->name);
+}
+
+/* Has every member its rows?  Until then a former member keeps what it has. */
+static bool is_complete(const struct group_now *g)
+{
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
+
+		if (s == NULL || s->applied < g->s->config_slot)
+			return false;
+	}
+	return true;
+}
+
+/* A log replica goes when nobody needs it.  Before it becomes a member, it is needed because one is away. */
+static bool may_leave(const struct group_now *g, const struct replica_report *s)
+{
+	if (g->leader == NULL)
+		return false; /* the election may need this replica's vote (proposed.c) */
+	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
+		if (g->node[i] == NULL || !node_is_up(g->node[i]) || g->node[i]->sick)
+			return false;
+	return (s->applied == 0 && s->role != PX_LOG) || is_complete(g);
+}
+
+/*
+ * An empty replica asks for a snapshot only if its own configuration does not name it, and it asks only the members of
+ * that configuration.  So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its
+ * node joins anew.
+ */
+static bool can_join(const struct group_now *g, const struct replica_report *s)
+{
+	bool knows_a_member = false;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		knows_a_member |= replicas_has_member(s, g->s->member[i]);
+	return s->role != PX_LOG &&
+	       (s->applied > 0 || (knows_a_member && !replicas_has_member(s, s->node->incarnation)));
+}
+
+/* Nodes that have the group and are no members: the first for which there is a reason joins, the others leave. */
+static struct aa_node *choose_joiner(struct aa *a, struct group_now *g, uint32_t *from)
+{
+	struct aa_node *to = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next) {
+		struct aa_node *n = s->node;
+		uint32_t of = *from < g->n ? *from : member_in_zone(g, n->zone);
+
+		if (is_member(g, n))
+			continue;
+		if (to == NULL && can_join(g, s) && of < g->n && may_move_to(g, n, of) &&
+		    (*from < g->n || g->node[of]->load >= n->load + 2)) {
+			to = n;
+			*from = of;
+		} else if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->left_at + ASK_MS) {
+			g->p->left_at = a->now;
+			groups_leave(a, n, g->p->group);
+		}
+	}
+	return to;
+}
+
+/* The node with the fewest replicas, of the same zone if there is one. */
+static struct aa_node *choose_target(struct aa *a, const struct group_now *g, uint32_t from)
+{
+	struct aa_node *best = NULL;
+	bool best_same = false;
+
+	for (size_t i = 0; i < a->nnodes; i++) {
+		struct aa_node *n = a->node[i];
+		bool same = strcmp(n->zone, g->node[from]->zone) == 0;
+
+		if (!may_move_to(g, n, from) || (best != NULL && (best_same && !same)))
+			continue;
+		if (best == NULL || same > best_same || n->load < best->load) {
+			best = n;
+			best_same = same;
+		}
+	}
+	return best;
+}
+
+/* Moves that are under way go on first; so their number is known when others may begin. */
+static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	uint32_t from = leaving_member(g);
+	struct aa_node *to;
+
+	if (g->leader == NULL && a->nnodes > g->n && may_ask(a, g))
+		proposed_ask(a, g->p->group);
+	if (!g->whole)
+		return; /* it is healed first (groups.c, log_replicas.c) */
+	to = choose_joiner(a, g, &from);
+	if (to != NULL)
+		advance_move(a, turn, g, from, to);
+	else if (from < g->n && g->leader == g->node[from])
+		hand_over(a, turn, g, next_leader(g, from, false));
+}
+
+static void drain_group(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	uint32_t from = leaving_member(g);
+	struct aa_node *to;
+
+	if (from == g->n || !g->whole || turn->moves >= MOVES_MAX)
+		return;
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		if (!is_member(g, s->node))
+			return;
+	to = choose_target(a, g, from);
+	if (to != NULL)
+		begin_move(a, turn, g, from, to);
+}
+
+/* --- the same number of replicas for all nodes of a zone, and about as many leaderships for all ------------------- */
+
+static bool is_uneven(const struct group_now *g)
+{
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i]->emptiest != NULL && g->node[i]->load >= g->node[i]->emptiest->load + 2)
+			return true;
+	return false;
+}
+
+static void balance_replicas(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	if (turn->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL ||
+	    (g->t != NULL && !g->t->serving) || leaving_member(g) < g->n)
+		return;
+	for (size_t i = 0; i < a->nnodes; i++) {
+		struct aa_node *n = a->node[i];
+		uint32_t from = member_in_zone(g, n->zone);
+
+		if (from < g->n && may_move_to(g, n, from) && replicas_on(n, g->p->group) == NULL &&
+		    is_ready(g->node[from]) && g->node[from]->load >= n->load + 2) {
+			begin_move(a, turn, g, from, n);
+			return;
+		}
+	}
+}
+
+static void balance_leaders(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	struct aa_node *to = next_leader(g, g->n, false);
+
+	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) &&
+	    g->leader->leads >= to->leads + 2)
+		hand_over(a, turn, g, to);
+}
+
+/* --- nodes that are down for long --------------------------------------------------------------------------------- */
+
+static bool has_company(struct aa *a, const struct aa_node *n)
+{
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (a->node[i] != n && is_ready(a->node[i]) && strcmp(a->node[i]->zone, n->zone) == 0)
+			return true;
+	return false;
+}
+
+static void look_at_nodes(struct aa *a)
+{
+	for (size_t i = 0; i < a->nnodes; i++) {
+		struct aa_node *n = a->node[i];
+
+		if (node_is_up(n))
+			n->up_at = a->now;
+		if (n->wanted == NODE_LOST && node_is_up(n))
+			wanted_set(a, n, NODE_ACTIVE);
+		else if (a->options.replace_ms > 0 && n->wanted == NODE_ACTIVE &&
+		         a->now > n->up_at + a->options.replace_ms && has_company(a, n))
+			wanted_set(a, n, NODE_LOST);
+	}
+}
+
+/* --- turns -------------------------------------------------------------------------------------------------------- */
+
+static bool all_known(struct aa *a)
+{
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (node_is_up(a->node[i]) && !a->node[i]->known)
+			return false;
+	return true;
+}
+
+static void recount_load(struct aa *a)
+{
+	for (size_t i = 0; i < a->nnodes; i++)
+		a->node[i]->load = a->node[i]->leads = 0;
+	visit_groups(a, NULL, count_load);
+}
+
+static size_t count_zones(struct aa *a)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < a->nnodes; i++) {
+		size_t j = 0;
+
+		while (strcmp(a->node[j]->zone, a->node[i]->zone) != 0)
+			j++;
+		n += j == i;
+	}
+	return n;
+}
+
+void rebalance_tick(struct aa *a)
+{
+	struct turn turn = { 0 };
+	uint64_t began = aa_cpu_ms(a), took;
+
+	if (!lease_active(a) || a->now < a->moves_at || !all_known(a))
+		return;
+	look_at_nodes(a);
+	recount_load(a);
+	count_surplus(a);
+	visit_groups(a, &turn, continue_move);
+	visit_groups(a, &turn, drain_group);
+	/* With one node a zone there is nothing to choose for replicas, and leaders stay where they are. */
+	/* who has just come back gets its own replicas first */
+	if (a->nnodes > count_zones(a) && (a->logs == 0 || a->logs_away)) {
+		visit_groups(a, &turn, balance_replicas);
+		if (turn.moves == 0 && turn.leads == 0)
+			visit_groups(a, &turn, balance_leaders);
+	}
+	a->moves = turn.moves + turn.leads;
+	took = aa_cpu_ms(a) - began;
+	a->moves_at = a->now +
+	              (a->moves > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST) : IDLE_MS + aa_rest_ms(took, IDLE_REST));
+}
+
+/* --- questions ---------------------------------------------------------------------------------------------------- */
+
+static void count_stuck(struct aa *a, struct turn *turn, struct group_now *g)
+{
+	uint32_t from = 0;
+
+	while (from < g->n && g->node[from] != turn->of)
+		from++;
+	turn->stuck += from < g->n && choose_target(a, g, from) == NULL;
+}
+
+bool rebalance_can_drain(struct aa *a, const struct aa_node *n)
+{
+	struct turn turn = { .of = n };
+
+	recount_load(a);
+	visit_groups(a, &turn, count_stuck);
+	return turn.stuck == 0;
+}
+
+size_t rebalance_count_replicas(struct aa *a, const struct aa_node *n)
+{
+	recount_load(a);
+	return n->load > n->nstates ? n->load : n->nstates;
+}

@@ -1,0 +1,761 @@
+/*
+ * Splits partitions: those that have become too large, those that are hot (hot_splits.c), and those that `ddb split`
+ * names.
+ *  1. The catalogue notes the split and the id of the new group, the child.
+ *  2. The leader is asked to split, again and again until it has done so, or says that it never will.
+ *  3. One write puts both partitions into the table's row, and deletes the note.  Then memds is told.
+ * Each step follows from the catalogue.  So if this autoadmin dies, another one goes on, and a leader that is asked
+ * twice for the same child splits once.
+ */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/ledger.h"
+#include "data/lineage.h"
+
+#define COMMAND_MS 5000
+#define ASK_MS 50 /* between two requests to a leader */
+#define SIZES_MS 1000
+#define REST_MS 5000u  /* a partition that came from a split is not split by itself before */
+#define HEAL_MS 2000   /* a member that lacks the child has so long to find the split in its log */
+#define REFUSED_MAX 16 /* that are remembered */
+
+static struct aa_split **split_rows_find(struct aa_split **at, uint64_t child)
+{
+	while (*at != NULL && (*at)->child != child)
+		at = &(*at)->next;
+	return at;
+}
+
+static void split_rows_append(struct aa_split **at, struct aa_split *s)
+{
+	while (*at != NULL)
+		at = &(*at)->next;
+	s->next = NULL;
+	*at = s;
+}
+
+static size_t split_rows_count(const struct aa_split *s)
+{
+	size_t n = 0;
+
+	for (; s != NULL; s = s->next)
+		n++;
+	return n;
+}
+
+/* Takes it out of its list. */
+static void split_rows_unlink(struct aa_split **at)
+{
+	struct aa_split *s = *at;
+
+	*at = s->next;
+	free((void *)s->name.p);
+	free((void *)s->key.p);
+	free((void *)s->partition.p);
+	free(s->text);
+	free(s);
+}
+
+void splits_clear(struct aa *a)
+{
+	while (a->splits != NULL)
+		split_rows_unlink(&a->splits);
+	while (a->refused != NULL)
+		split_rows_unlink(&a->refused);
+}
+
+/* The table to which the index with these rows belongs; NULL: they are no index's. */
+static struct aa_table *owner_of(struct aa *a, const struct aa_table *rows)
+{
+	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->tables : NULL; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->indexes.n; i++)
+			if (bytes_eq(t->indexes.v[i].table, rows->t.name))
+				return t;
+	return NULL;
+}
+
+/* Changes of a table and of its indexes' partitions go into different writes. */
+static struct bytes change_subject(struct aa *a, struct bytes name)
+{
+	const struct aa_table *t = state_table(a, name), *owner = t != NULL ? owner_of(a, t) : NULL;
+
+	return bytes_copy(owner != NULL ? owner->t.name : name);
+}
+
+static size_t partition_index(const struct aa_table *t, uint64_t group)
+{
+	size_t i = 0;
+
+	while (i < t->nparts && t->part[i].group != group)
+		i++;
+	return i;
+}
+
+static const struct aa_split *split_of(const struct aa *a, uint64_t group)
+{
+	const struct aa_split *s = a->splits;
+
+	while (s != NULL && s->group != group)
+		s = s->next;
+	return s;
+}
+
+/* --- the note in the catalogue ------------------------------------------------------------------------------------ */
+
+static void sort_key(uint64_t child, char sk[24])
+{
+	snprintf(sk, 24, "%llu", (unsigned long long)child);
+}
+
+static void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_split *s)
+{
+	struct item_build *b;
+	char sk[24];
+
+	sort_key(s->child, sk);
+	b = catalogue_row(a, "split", bytes_str(sk));
+	item_build_name(b, BYTES_LIT("table")), item_build_s(b, s->name);
+	item_build_name(b, BYTES_LIT("id")), item_build_u64(b, s->table);
+	item_build_name(b, BYTES_LIT("group")), item_build_u64(b, s->group);
+	item_build_name(b, BYTES_LIT("token")), item_build_u64(b, s->token);
+	if (s->key.n > 0)
+		item_build_name(b, BYTES_LIT("key")), item_build_b(b, s->key);
+	catalogue_put(a, w, NULL);
+}
+
+static void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child)
+{
+	char sk[24];
+
+	sort_key(child, sk);
+	catalogue_delete(a, w, "split", bytes_str(sk));
+}
+
+bool split_rows_load(struct aa *a, struct bytes row)
+{
+	struct aa_split *s = mem_new(sizeof *s);
+	struct value sk, name, key;
+	bool ok = item_get(row, BYTES_LIT("sk"), &sk) && sk.tag == ITEM_S && item_get(row, BYTES_LIT("table"), &name) &&
+	          name.tag == ITEM_S && catalogue_u64(row, "id", &s->table) && catalogue_u64(row, "group", &s->group) &&
+	          catalogue_u64(row, "token", &s->token);
+
+	if (ok) {
+		char *text = mem_copy(sk.body.p, sk.body.n);
+
+		s->child = strtoull(text, NULL, 10);
+		free(text);
+		s->name = bytes_copy(name.body);
+		if (item_get(row, BYTES_LIT("key"), &key) && key.tag == ITEM_B)
+			s->key = bytes_copy(key.body);
+	}
+	split_rows_append(&a->splits, s);
+	if (!ok)
+		split_rows_unlink(split_rows_find(&a->splits, 0));
+	return ok;
+}
+
+void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t)
+{
+	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
+		if (s->table == t->t.id) {
+			MEM_PUSH(d->group, d->n, s->child);
+			split_rows_delete(a, w, s->child);
+		}
+}
+
+void split_rows_forget(struct aa *a, const struct aa_table *t)
+{
+	for (struct aa_split **at = &a->splits; *at != NULL;)
+		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* else they were renamed, and go on */
+			split_rows_unlink(at);
+		else
+			at = &(*at)->next;
+}
+
+void split_rows_rename(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes name)
+{
+	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
+		if (s->table == t->t.id) {
+			struct aa_split renamed = *s;
+
+			renamed.name = name;
+			split_rows_put(a, w, &renamed);
+		}
+}
+
+void split_rows_renamed(struct aa *a, const struct aa_table *t, struct bytes name)
+{
+	for (struct aa_split *s = a->splits; s != NULL; s = s->next)
+		if (s->table == t->t.id) {
+			free((void *)s->name.p);
+			s->name = bytes_copy(name);
+		}
+}
+
+/* --- 1. a split begins -------------------------------------------------------------------------------------------- */
+
+struct beginning {
+	uint64_t conn, rid; /* 0: the partition has become too large */
+	struct bytes about; /* owned */
+	struct aa_split *s; /* the same, until it is begun; group 0: the one with s->key, or the largest */
+};
+
+static void free_beginning(struct beginning *b)
+{
+	if (b->s != NULL)
+		split_rows_unlink(&b->s);
+	free((void *)b->about.p);
+	free(b);
+}
+
+/* Returns false, for build functions. */
+static bool refuse_split(struct aa *a, struct beginning *b, enum result r, const char *text)
+{
+	if (b->conn != 0)
+		reply_admin(a, b->conn, b->rid, r, text, BYTES_NONE, false);
+	free_beginning(b);
+	return false;
+}
+
+static uint64_t bytes_of(struct aa *a, const struct aa_partition *p)
+{
+	const struct replica_report *s = replicas_freshest(a, p->group);
+
+	return s != NULL ? s->bytes : 0;
+}
+
+/* The largest one that is not being split. */
+static size_t largest_partition(struct aa *a, const struct aa_table *t)
+{
+	size_t best = t->nparts;
+
+	for (size_t i = 0; i < t->nparts; i++)
+		if (split_of(a, t->part[i].group) == NULL &&
+		    (best == t->nparts || bytes_of(a, &t->part[i]) > bytes_of(a, &t->part[best])))
+			best = i;
+	return best;
+}
+
+static size_t partition_with_key(const struct aa_table *t, struct bytes key)
+{
+	size_t i = t->nparts - 1;
+
+	while (i > 0 && bytes_cmp(key, t->part[i].low) < 0)
+		i--;
+	return i;
+}
+
+static bool has_room(struct aa *a, const struct aa_partition *p)
+{
+	const struct replica_report *s = replicas_newest(a, p->group);
+
+	for (uint32_t i = 0; s != NULL && i < s->nmembers; i++) {
+		const struct aa_node *n = nodes_find(a, s->member[i]);
+
+		if (n != NULL && n->nstates + split_rows_count(a->splits) >= NODE_GROUPS_MAX)
+			return false;
+	}
+	return true;
+}
+
+static void answer_child(struct aa *a, uint64_t conn, uint64_t rid, uint64_t child, const char *text, bool more)
+{
+	struct item_build *b = &a->build;
+
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("Group")), item_build_u64(b, child);
+	item_build_close(b);
+	reply_admin(a, conn, rid, RESULT_OK, text, item_build_view(b), more);
+}
+
+/* The new group of an earlier request with this token, whose answer was lost; 0: there was none. */
+static uint64_t child_of_token(const struct aa *a, const struct aa_table *t, uint64_t token)
+{
+	struct item_iter it = lineage_begin(t->t.definition);
+	struct lineage l;
+
+	for (const struct aa_split *s = a->splits; s != NULL && token != 0; s = s->next)
+		if (s->token == token)
+			return s->child;
+	while (token != 0 && lineage_next(&it, &l))
+		if (l.token == token)
+			return l.group;
+	return 0;
+}
+
+static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct beginning *b = arg;
+	struct aa_split *s = b->s;
+	struct aa_table *t = state_table(a, s->name);
+	size_t at;
+
+	if (t == NULL)
+		return refuse_split(a, b, RESULT_NO_TABLE, "there is no such table");
+	if (child_of_token(a, t, s->token) != 0) {
+		answer_child(a, b->conn, b->rid, child_of_token(a, t, s->token), NULL, true);
+		free_beginning(b);
+		return false;
+	}
+	if (!t->serving || t->t.restoring)
+		return refuse_split(a, b, RESULT_IN_USE, "it is being created");
+	if (split_rows_count(a->splits) >= AA_SPLITS_MAX)
+		return refuse_split(a, b, RESULT_NOT_READY, "other partitions are being split");
+	if (t->nparts + split_rows_count(a->splits) >= AA_PARTITIONS_MAX)
+		return refuse_split(a, b, RESULT_LIMIT, "it has as many partitions as a table can have");
+	at = s->group != 0  ? partition_index(t, s->group)
+	     : s->key.n > 0 ? partition_with_key(t, s->key)
+	                    : largest_partition(a, t);
+	if (at == t->nparts || split_of(a, t->part[at].group) != NULL)
+		return refuse_split(a, b, RESULT_NOT_READY, "the partition is being split already");
+	if (s->key.n > 0 && bytes_eq(s->key, t->part[at].low))
+		return refuse_split(a, b, RESULT_IN_USE, "a partition begins at that key already");
+	if (!has_room(a, &t->part[at]))
+		return refuse_split(a, b, RESULT_LIMIT, "a node has no room for more replicas");
+	s->table = t->t.id;
+	s->group = t->part[at].group;
+	s->child = ++a->next.group;
+	split_rows_put(a, w, s);
+	return true;
+}
+
+static void on_begun(struct aa *a, void *arg, enum result r)
+{
+	struct beginning *b = arg;
+	struct aa_split *s = b->s;
+
+	if (r != RESULT_OK) {
+		refuse_split(a, b, r, "the catalogue did not take it");
+		return;
+	}
+	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name),
+	         (unsigned long long)s->group, (unsigned long long)s->child);
+	fault_hit("autoadmin.split.noted");
+	split_rows_append(&a->splits, s);
+	b->s = NULL;
+	if (b->conn != 0)
+		answer_child(a, b->conn, b->rid, s->child, NULL, true);
+	free_beginning(b);
+	splits_tick(a);
+}
+
+/* like: group, key and token of the split. */
+static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, const struct aa_split *like)
+{
+	struct beginning *b = mem_new(sizeof *b);
+
+	*b = (struct beginning){
+		.conn = conn, .rid = rid, .about = change_subject(a, name), .s = mem_new(sizeof *b->s)
+	};
+	*b->s = (struct aa_split){ .name = bytes_copy(name),
+		                   .group = like->group,
+		                   .token = like->token,
+		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
+	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
+		refuse_split(a, b, RESULT_OVERLOADED, "too many changes wait");
+}
+
+/* --- 2. the leader splits ----------------------------------------------------------------------------------------- */
+
+/* The state may be read anew before the answer comes, so the question knows its split by the child. */
+struct asking {
+	struct aa *a;
+	struct aa_node *leader;
+	uint64_t child;
+};
+
+static void set_result(struct aa_split *s, enum result r, struct bytes text)
+{
+	s->result = r;
+	free(s->text);
+	s->text = text.n > 0 ? mem_copy(text.p, text.n) : mem_str(result_info(r)->name);
+}
+
+/* Is it the upper part of the partition?  Then both follow one another. */
+static bool is_upper_part(struct aa *a, const struct aa_split *s, struct bytes partition)
+{
+	const struct aa_table *t = state_table(a, s->name);
+	size_t at = t != NULL ? partition_index(t, s->group) : 0;
+	struct aa_partition child;
+	struct msg_partition m;
+
+	return t != NULL && at < t->nparts && msg_get_partition(partition, &m, MSG_VERSION) &&
+	       partition_from_message(&m, &child) && child.group == s->child &&
+	       bytes_cmp(child.low, t->part[at].low) > 0 && bytes_eq(child.high, t->part[at].high) &&
+	       (child.high.n == 0 || bytes_cmp(child.low, child.high) < 0);
+}
+
+/* A node that does not know the question answers as to other commands. */
+static bool get_answer(unsigned type, struct bytes body, struct msg_group_parted *m)
+{
+	struct msg_done done;
+
+	if (type == MSG_group_parted)
+		return msg_get_group_parted(body, m, MSG_VERSION) && m->result < RESULT_COUNT;
+	if (type != MSG_done || !msg_get_done(body, &done, MSG_VERSION) || done.result == RESULT_OK ||
+	    done.result >= RESULT_COUNT)
+		return false;
+	*m = (struct msg_group_parted){ .result = done.result, .text = done.text };
+	return true;
+}
+
+static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct asking *q = arg;
+	struct aa *a = q->a;
+	struct aa_split *s = *split_rows_find(&a->splits, q->child);
+	struct msg_group_parted m;
+
+	q->leader->commands -= q->leader->commands > 0;
+	free(q);
+	if (s == NULL)
+		return;
+	s->asked = false;
+	s->ask_at = a->now + ASK_MS;
+	if (outcome != CORE_ANSWERED || !get_answer(type, body, &m)) {
+		set_result(s, RESULT_UNAVAILABLE, BYTES_LIT("its leader does not answer"));
+		return;
+	}
+	if (m.result == RESULT_FENCED)
+		lease_doubt(a);
+	set_result(s, m.result, m.text);
+	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
+		log_err("group %llu: it was split, and the new group %llu does not fit", (unsigned long long)s->group,
+		        (unsigned long long)s->child);
+		set_result(s, RESULT_INTERNAL, BYTES_LIT("the leader's answer makes no sense"));
+	} else if (m.result == RESULT_OK && s->partition.n == 0) {
+		fault_hit("autoadmin.split.done");
+		s->partition = bytes_copy(m.partition);
+		s->time = m.time;
+		s->slot = m.slot;
+	}
+	splits_tick(a);
+}
+
+static void ask_leader(struct aa *a, struct aa_split *s)
+{
+	struct aa_node *leader = replicas_leader(a, s->group);
+	const struct msg_group_split m = { a->epoch, s->group, s->child, s->key };
+	struct asking *q;
+
+	s->ask_at = a->now + ASK_MS;
+	if (leader == NULL) {
+		set_result(s, RESULT_NOT_READY, BYTES_LIT("it has no leader"));
+		return;
+	}
+	q = mem_new(sizeof *q);
+	*q = (struct asking){ a, leader, s->child };
+	if (!PEER_CALL(leader->peer, group_split, &m, COMMAND_MS, on_leader_answer, q)) {
+		free(q);
+		return;
+	}
+	leader->commands++;
+	s->asked = true;
+}
+
+/* --- 3. both partitions are in the catalogue ---------------------------------------------------------------------- */
+
+struct saving {
+	uint64_t child;
+	struct bytes about;          /* owned */
+	size_t at;                   /* of the old partition in its table */
+	struct aa_partition *parted; /* state_split_partitions */
+	struct table new, owner;     /* definitions; owner: of the table whose index this is */
+};
+
+static void free_saving(struct saving *v)
+{
+	free(v->parted);
+	table_fini(&v->new);
+	table_fini(&v->owner);
+	free((void *)v->about.p);
+	free(v);
+}
+
+/*
+ * The definition of t with a new version.  l: a split more; NULL: other partitions of an index, which the groups of t
+ * must be told.
+ */
+static void redefine_table(struct aa *a, const struct aa_table *t, const struct lineage *l, struct table *out)
+{
+	struct item_iter it = item_iter(t->t.definition);
+	struct item_build *b = &a->build;
+	struct bytes name;
+	struct value v;
+	bool ok;
+
+	item_build_reset(b);
+	item_build_item(b);
+	while (item_next_pair(&it, &name, &v)) {
+		if (l != NULL && bytes_is(name, "Splits"))
+			continue;
+		item_build_name(b, name);
+		if (bytes_is(name, "Version") || (l == NULL && bytes_is(name, "IndexVersion")))
+			item_build_u64(b, a->next.version);
+		else
+			item_build_raw(b, v.raw);
+	}
+	if (l != NULL)
+		lineage_put(b, t->t.definition, l);
+	ok = item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b));
+	assert(ok);
+}
+
+static void put_table(struct aa *a, struct catalogue_write *w, const struct aa_table *t, const struct table *new)
+{
+	struct buf partitions = { 0 };
+
+	state_partitions(t, &partitions);
+	state_put_table(a, w, t->t.name, new->definition, buf_view(&partitions), "attribute_exists(pk)");
+	buf_fini(&partitions);
+}
+
+static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct saving *v = arg;
+	struct aa_split *s = *split_rows_find(&a->splits, v->child);
+	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
+	struct aa_table after;
+	struct aa_partition child;
+	struct msg_partition m;
+
+	if (t == NULL || t->t.id != s->table || !is_upper_part(a, s, s->partition)) {
+		if (s != NULL)
+			s->saving = false;
+		free_saving(v);
+		return false;
+	}
+	msg_get_partition(s->partition, &m, MSG_VERSION);
+	partition_from_message(&m, &child);
+	child.parent = s->group;
+	child.cut_at = a->now;
+	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
+		child.created_at[i] = a->now + HEAL_MS;
+	v->at = partition_index(t, s->group);
+	v->parted = state_split_partitions(t, v->at, &child);
+	a->next.version++;
+	redefine_table(a, t, &(struct lineage){ s->child, s->group, s->time, s->slot, s->token }, &v->new);
+	after = *t;
+	after.part = v->parted;
+	after.nparts++;
+	put_table(a, w, &after, &v->new);
+	owner = owner_of(a, t);
+	if (owner != NULL) {
+		redefine_table(a, owner, NULL, &v->owner);
+		put_table(a, w, owner, &v->owner);
+	}
+	split_rows_delete(a, w, s->child);
+	return true;
+}
+
+/* Nodes report the new group with their next status. */
+static void poll_nodes_soon(struct aa *a)
+{
+	for (size_t i = 0; i < a->nnodes; i++)
+		a->node[i]->polled_at = 0;
+}
+
+static void on_saved(struct aa *a, void *arg, enum result r)
+{
+	struct saving *v = arg;
+	struct aa_split **at = split_rows_find(&a->splits, v->child), *s = *at;
+	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
+
+	if (s != NULL)
+		s->saving = false;
+	if (r != RESULT_OK || t == NULL) { /* the next turn tries again */
+		free_saving(v);
+		return;
+	}
+	fault_hit("autoadmin.split.saved");
+	owner = owner_of(a, t);
+	state_split_table(t, v->at, v->parted);
+	v->parted = NULL;
+	state_redefine_table(a, t, &v->new);
+	push_table(a, t, false);
+	if (owner != NULL) {
+		state_redefine_table(a, owner, &v->owner);
+		push_table(a, owner, false);
+		reconcile_table(a, owner);
+	}
+	metrics_add(&a->split, 1);
+	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
+	         (unsigned long long)s->group, (unsigned long long)s->child);
+	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", BYTES_ARG(s->name),
+	           (unsigned long long)s->group, (unsigned long long)s->child);
+	split_rows_unlink(at);
+	free_saving(v);
+	poll_nodes_soon(a);
+}
+
+static void queue_step(struct aa *a, struct aa_split *s,
+                       bool (*build)(struct aa *a, void *arg, struct catalogue_write *w),
+                       void (*done)(struct aa *a, void *arg, enum result r))
+{
+	struct saving *v = mem_new(sizeof *v);
+
+	*v = (struct saving){ .child = s->child, .about = change_subject(a, s->name) };
+	s->saving = true;
+	if (changes_queue(a, &(struct change){ .about = v->about, .build = build, .done = done, .arg = v }))
+		return;
+	s->saving = false;
+	free_saving(v);
+}
+
+/* --- or the leader never will ------------------------------------------------------------------------------------- */
+
+static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct saving *v = arg;
+
+	split_rows_delete(a, w, v->child);
+	return true;
+}
+
+static void on_ended(struct aa *a, void *arg, enum result r)
+{
+	struct saving *v = arg;
+	struct aa_split **at = split_rows_find(&a->splits, v->child), *s = *at;
+	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL;
+	size_t i = t != NULL ? partition_index(t, s->group) : 0;
+
+	free_saving(v);
+	if (s == NULL)
+		return;
+	s->saving = false;
+	if (r != RESULT_OK)
+		return;
+	log_info("table %.*s: partition %llu is not split: %s", BYTES_ARG(s->name), (unsigned long long)s->group,
+	         s->text);
+	if (t != NULL && i < t->nparts && s->key.n == 0)
+		t->part[i].stuck_bytes = bytes_of(a, &t->part[i]);
+	*at = s->next;
+	split_rows_append(&a->refused, s);
+	if (split_rows_count(a->refused) > REFUSED_MAX)
+		split_rows_unlink(&a->refused);
+}
+
+/* Certainly not carried out, and never will be. */
+static bool is_refused(const struct aa_split *s)
+{
+	return s->result == RESULT_INVALID || s->result == RESULT_NOT_SUPPORTED || s->result == RESULT_LIMIT;
+}
+
+/* --- partitions that have become too large ------------------------------------------------------------------------ */
+
+static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa_partition *p)
+{
+	uint64_t bytes = bytes_of(a, p), now = a->now;
+
+	for (size_t i = 0; i < t->nparts; i++) /* what both have is known a while after the cut */
+		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
+		    now < t->part[i].cut_at + REST_MS)
+			return false;
+	return bytes > a->options.split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 &&
+	       split_of(a, p->group) == NULL;
+}
+
+/* By itself. */
+static bool may_split_unasked(const struct aa_table *t)
+{
+	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
+	       !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < AA_PARTITIONS_MAX;
+}
+
+bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
+{
+	return may_split_unasked(t) && split_rows_count(a->splits) < AA_SPLITS_MAX && split_of(a, group) == NULL;
+}
+
+void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key)
+{
+	begin_split(a, 0, 0, name, &(struct aa_split){ .group = group, .key = key });
+}
+
+static void split_large_partitions(struct aa *a)
+{
+	size_t begun = split_rows_count(a->splits);
+
+	a->sizes_at = a->now + SIZES_MS;
+	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+		if (!may_split_unasked(t))
+			continue;
+		for (size_t i = 0; i < t->nparts && begun < AA_SPLITS_MAX; i++)
+			if (is_too_large(a, t, &t->part[i])) {
+				begin_split(a, 0, 0, t->t.name, &(struct aa_split){ .group = t->part[i].group });
+				begun++;
+			}
+	}
+}
+
+void splits_tick(struct aa *a)
+{
+	if (!lease_active(a))
+		return;
+	for (struct aa_split *s = a->splits, *next; s != NULL; s = next) {
+		next = s->next;
+		if (s->saving || s->asked)
+			continue;
+		if (s->partition.n > 0)
+			queue_step(a, s, build_save, on_saved);
+		else if (is_refused(s))
+			queue_step(a, s, build_end, on_ended);
+		else if (a->now >= s->ask_at)
+			ask_leader(a, s);
+	}
+	if (a->options.split_bytes > 0 && a->now >= a->sizes_at)
+		split_large_partitions(a);
+}
+
+/* --- `ddb split` -------------------------------------------------------------------------------------------------- */
+
+/* How far is the split that has made this group, or will? */
+static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
+{
+	const struct aa_split *s = *split_rows_find(&a->splits, child);
+	struct aa_split **refused = split_rows_find(&a->refused, child);
+	const struct aa_table *t = state_table(a, name);
+
+	if (s != NULL) {
+		answer_child(a, conn, rid, child, s->result != RESULT_OK ? s->text : NULL, true);
+	} else if (*refused != NULL) {
+		reply_admin(a, conn, rid, (*refused)->result, (*refused)->text, BYTES_NONE, false);
+		split_rows_unlink(refused);
+	} else if (t == NULL) {
+		reply_admin(a, conn, rid, RESULT_NO_TABLE, "it was deleted meanwhile", BYTES_NONE, false);
+	} else if (partition_index(t, child) < t->nparts) {
+		answer_child(a, conn, rid, child, NULL, false);
+	} else {
+		reply_admin(a, conn, rid, RESULT_CONFLICT, "it was not split; another autoadmin knows why", BYTES_NONE,
+		            false);
+	}
+}
+
+/*
+ * The body is an item.  Group N: tell how far that split is; else a new one begins.  Key B: there; without it in the
+ * middle of the largest partition.  Token N: the same when the request is repeated.
+ */
+void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct value key = { .tag = ITEM_NONE };
+	uint64_t child, token = 0;
+
+	if (m->name.n == 0 || !item_check(m->body) ||
+	    (item_get(m->body, BYTES_LIT("Key"), &key) && (key.tag != ITEM_B || key.body.n > KEY_BYTES_MAX)))
+		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+	else if (catalogue_u64(m->body, "Group", &child))
+		answer_progress(a, conn, rid, m->name, child);
+	else if (!catalogue_u64(m->body, "Token", &token) || token == 0)
+		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+	else
+		begin_split(a, conn, rid, m->name,
+		            &(struct aa_split){ .token = token, .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
+}

@@ -1,0 +1,92 @@
+/*
+ * Answers that wait until a table is ready.  Programs use a table as soon as CreateTable has answered, or ask once
+ * whether it is ACTIVE and then sleep for many seconds.  The answer itself is the one that DynamoDB gives: CREATING,
+ * UPDATING, DELETING.
+ */
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+
+struct await {
+	TAILQ_ENTRY(await) all;
+	uint64_t conn, rid, until_ms;
+	struct bytes answer; /* owned, as name is */
+	uint64_t table;      /* id */
+	struct bytes name;   /* n = 0: the table is deleted */
+	bool dropped;        /* its groups are, too */
+	uint64_t pushed;     /* number of the push that told memds of the deletion */
+};
+
+static void add_waiter(struct aa *a, const struct await *like)
+{
+	struct await *w;
+
+	if (like->conn == 0)
+		return; /* autoadmin's own change: there is no client */
+	w = mem_copy(like, sizeof *like);
+	w->answer = bytes_copy(like->answer);
+	w->name = bytes_copy(like->name);
+	w->until_ms = a->now + a->options.await_ms;
+	TAILQ_INSERT_TAIL(&a->awaits, w, all);
+}
+
+void await_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_table *t)
+{
+	add_waiter(a,
+	           &(struct await){ .conn = conn, .rid = rid, .answer = answer, .table = t->t.id, .name = t->t.name });
+}
+
+void await_drop(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_drop *d)
+{
+	add_waiter(a, &(struct await){
+			      .conn = conn, .rid = rid, .answer = answer, .table = d->table, .pushed = a->pushes });
+}
+
+static void answer_waiter(struct aa *a, struct await *w)
+{
+	TAILQ_REMOVE(&a->awaits, w, all);
+	reply_admin(a, w->conn, w->rid, RESULT_OK, NULL, w->answer, false);
+	free((void *)w->answer.p);
+	free((void *)w->name.p);
+	free(w);
+}
+
+static bool may_answer(struct aa *a, const struct await *w)
+{
+	const struct aa_table *t;
+
+	if (w->name.n == 0)
+		return w->dropped && push_heard(a, w->pushed);
+	t = state_table(a, w->name);
+	return t == NULL || t->t.id != w->table ||
+	       (t->serving && !state_indexes_changing(t) && (t->told || t->indexes.version == 0) &&
+	        push_heard(a, t->pushed));
+}
+
+void await_flush(struct aa *a)
+{
+	uint64_t now = a->now;
+	struct await *w, *next;
+
+	for (w = TAILQ_FIRST(&a->awaits); w != NULL; w = next) {
+		next = TAILQ_NEXT(w, all);
+		if (now >= w->until_ms || may_answer(a, w))
+			answer_waiter(a, w);
+	}
+}
+
+void await_dropped(struct aa *a, uint64_t table)
+{
+	struct await *w;
+
+	TAILQ_FOREACH(w, &a->awaits, all)
+		w->dropped |= w->name.n == 0 && w->table == table;
+	await_flush(a);
+}
+
+void await_end(struct aa *a)
+{
+	while (!TAILQ_EMPTY(&a->awaits))
+		answer_waiter(a, TAILQ_FIRST(&a->awaits));
+}

@@ -1,0 +1,82 @@
+/*
+ * Learns from memds which nodes there are on other hosts.  An autoadmin that waits to become the active one needs that:
+ * the catalogue may have moved to nodes that came later than its cluster file, and can be reached only through them.
+ * The file gets these nodes, too, for the next start.
+ */
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+
+#define EVERY_MS 1000
+#define ASK_MS 2000
+
+/* An element of a list of nodes that is on another host, or could be.  False at the end. */
+static bool next_node(struct bytes *rest, struct msg_node *n)
+{
+	struct bytes part;
+
+	while (msg_list_next(rest, &part))
+		if (msg_get_node(part, n, MSG_VERSION) && bytes_starts(n->addr, BYTES_LIT("tls:")))
+			return true;
+	return false;
+}
+
+/* The active autoadmin has its nodes from the catalogue. */
+static void dial_new_nodes(struct aa *a, struct bytes list)
+{
+	struct msg_node m;
+
+	while (!a->active && next_node(&list, &m)) {
+		struct aa_node like = { .number = m.number,
+			                .incarnation = m.incarnation,
+			                .name = mem_copy(m.name.p, m.name.n),
+			                .zone = mem_copy(m.zone.p, m.zone.n),
+			                .addr = mem_copy(m.addr.p, m.addr.n) };
+
+		nodes_add(a, &like);
+		free(like.name);
+		free(like.zone);
+		free(like.addr);
+	}
+}
+
+static void on_route(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa *a = arg;
+	struct buf remote = { 0 };
+	struct msg_route r;
+	struct msg_node m;
+
+	a->learning = false;
+	a->learn_at = a->now + EVERY_MS;
+	if (a->stopping || outcome != CORE_ANSWERED || type != MSG_route || !msg_get_route(body, &r, MSG_VERSION) ||
+	    r.nodes_version <= a->learned)
+		return;
+	while (next_node(&r.nodes, &m))
+		MSG_LIST_PUT(&remote, node, &m, MSG_VERSION);
+	if (remote.n == 0)
+		return;
+	a->learned = r.nodes_version;
+	dial_new_nodes(a, buf_view(&remote));
+	a->env.nodes_discovered(a->env.ctx, buf_view(&remote));
+	buf_fini(&remote);
+}
+
+static bool spans_hosts(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (strncmp(c->nodes[i].addr, "tls:", 4) == 0)
+			return true;
+	return false;
+}
+
+void discovery_tick(struct aa *a)
+{
+	/* The lookup names no table, so the answer has only the nodes. */
+	const struct msg_lookup m = { .nodes_version = a->learned, .limit = 1 };
+	struct peer *memds = push_memds(a);
+
+	if (!a->learning && a->now >= a->learn_at && memds != NULL && spans_hosts(a->options.cluster))
+		a->learning = PEER_CALL(memds, lookup, &m, ASK_MS, on_route, a);
+}

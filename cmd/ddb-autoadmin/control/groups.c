@@ -1,0 +1,495 @@
+/*
+ * Brings the groups on the nodes to what the catalogue says: creates missing groups, replaces replicas of retired
+ * incarnations, drops groups of deleted tables, and tells groups their time-to-live attribute and their indexes.
+ * At every turn all is decided anew from the reports of the nodes, so a restart loses nothing.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "proto/entry.h"
+#include "proto/paxos.h"
+
+#define COMMAND_MS 5000
+#define RECONFIGURE_EVERY_MS 1000
+#define REFUSED_MS 100 /* then a leader that could not change its members yet is asked again */
+#define CREATE_EVERY_MS 200
+
+const struct replica_report *replicas_newest(struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (best == NULL || s->config_slot > best->config_slot)
+			best = s;
+	return best;
+}
+
+const struct replica_report *replicas_freshest(struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (best == NULL || s->applied > best->applied)
+			best = s;
+	return best;
+}
+
+bool replicas_exist(struct aa *a, uint64_t group)
+{
+	return replicas_of(a, group) != NULL;
+}
+
+/* Two nodes may claim to lead: the report of one is from before it lost the group, or it does not know that yet. */
+struct aa_node *replicas_leader(struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (s->leading != 0 && node_is_up(s->node) &&
+		    (best == NULL || s->config_slot > best->config_slot ||
+		     (s->config_slot == best->config_slot && s->ballot > best->ballot)))
+			best = s;
+	return best != NULL ? best->node : NULL;
+}
+
+bool groups_are_up(struct aa *a, const struct aa_partition *p)
+{
+	const struct aa_node *leader = replicas_leader(a, p->group);
+	uint32_t up = 0;
+
+	for (uint32_t i = 0; i < p->nmembers; i++) {
+		struct aa_node *n = nodes_find(a, p->member[i]);
+
+		up += n != NULL && replicas_on(n, p->group) != NULL;
+	}
+	return up > p->nmembers / 2 && leader != NULL && replicas_on(leader, p->group)->leading == 2;
+}
+
+/* role: NULL: all are storage replicas. */
+static void put_config(struct buf *b, const uint32_t *member, const uint8_t *role, uint32_t n)
+{
+	struct entry_member m[PX_MEMBERS_MAX];
+
+	for (uint32_t i = 0; i < n; i++)
+		m[i] = (struct entry_member){ member[i], role != NULL ? role[i] : PX_STORAGE };
+	entry_put_config(b, 0, m, n);
+}
+
+bool replicas_has_member(const struct replica_report *s, uint32_t incarnation)
+{
+	for (uint32_t i = 0; i < s->nmembers; i++)
+		if (s->member[i] == incarnation)
+			return true;
+	return false;
+}
+
+uint32_t replicas_log_member(const struct replica_report *s)
+{
+	uint32_t i = 0;
+
+	while (i < s->nmembers && s->roles[i] != PX_LOG)
+		i++;
+	return i;
+}
+
+/* --- commands ----------------------------------------------------------------------------------------------------- */
+
+/* A command whose answer makes the next step of a table possible. */
+struct command {
+	struct aa_node *n;
+	uint32_t incarnation; /* of n when the command was sent */
+	uint64_t group, table;
+	struct bytes name; /* of the table, owned; n = 0: the table is deleted */
+	uint64_t version;  /* group_indexes: IndexVersion */
+	bool leads;        /* group_create: n is the group's first leader */
+};
+
+static struct command *command_new(struct aa_node *n, uint64_t group, const struct aa_table *t)
+{
+	struct command *c = mem_new(sizeof *c);
+
+	*c = (struct command){ .n = n, .incarnation = n->incarnation, .group = group };
+	if (t != NULL) {
+		c->table = t->t.id;
+		c->name = bytes_copy(t->t.name);
+	}
+	return c;
+}
+
+static void command_free(struct command *c)
+{
+	free((void *)c->name.p);
+	free(c);
+}
+
+/* Sends the command in peer_scratch.  done gets c, or n if c is NULL.  Takes ownership of c. */
+static bool send_command(struct aa_node *n, unsigned type,
+                         void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body),
+                         struct command *c)
+{
+	bool sent = peer_call_scratch(n->peer, type, COMMAND_MS, done, c != NULL ? (void *)c : n);
+
+	n->commands += sent;
+	if (!sent && c != NULL)
+		command_free(c);
+	return sent;
+}
+
+/* Takes note that a command is over.  True if the node has carried it out. */
+static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct msg_done m;
+
+	n->commands -= n->commands > 0;
+	if (outcome != CORE_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
+		return false;
+	if (m.result == RESULT_FENCED)
+		lease_doubt(n->a);
+	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
+		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
+	if (m.result != RESULT_OK)
+		n->polled_at = 0; /* its state is not as expected: ask for it */
+	return m.result == RESULT_OK;
+}
+
+static void on_command_done(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa_node *n = arg;
+
+	if (command_succeeded(n, outcome, type, body))
+		n->polled_at = 0;
+}
+
+/* The command is over: its table, if the node has carried it out and the table still exists. */
+static struct aa_table *table_of_command(const struct command *c, enum core_outcome outcome, unsigned type,
+                                         struct bytes body)
+{
+	struct aa_table *t = NULL;
+
+	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation && c->n->a->loaded)
+		t = state_table(c->n->a, c->name);
+	return t != NULL && t->t.id == c->table ? t : NULL;
+}
+
+static void on_group_created(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct command *c = arg;
+	struct aa_table *t = table_of_command(c, outcome, type, body);
+
+	for (size_t i = 0; t != NULL && i < t->nparts; i++)
+		if (t->part[i].group == c->group)
+			replicas_told_new(c->n, t->t.id, &t->part[i], c->leads);
+	if (t != NULL)
+		reconcile_table(c->n->a, t);
+	command_free(c);
+}
+
+/* A partition that came from a split never begins empty: a member that lacks it gets its rows from another one. */
+static bool is_new(const struct aa_partition *p, const struct replica_report *s)
+{
+	return p->parent == 0 && (s == NULL || s->config_slot == 0);
+}
+
+/*
+ * A new group's replicas report by their answers.  A replica that joins an old group reports how far it is in its
+ * node's status.
+ *   joins  the node is no member yet
+ *   type   of the message: MSG_group_create, or MSG_group_log
+ */
+static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t,
+                        bool joins, unsigned type)
+{
+	const struct replica_report *s = replicas_newest(a, p->group);
+	bool new = !joins &&is_new(p, s);
+	struct command *c = new &&t != NULL ? command_new(n, p->group, t) : NULL;
+	struct buf config = { 0 };
+
+	if (c != NULL)
+		c->leads = PX_BALLOT_REPLICA(p->ballot) == n->incarnation;
+	if (new)
+		put_config(&config, p->member, NULL, p->nmembers);
+	else
+		put_config(&config, s->member, s->roles, s->nmembers);
+	msg_put_group_create(peer_scratch(n->peer),
+	                     &(struct msg_group_create){
+				     .epoch = a->epoch,
+				     .group = p->group,
+				     .table = t != NULL ? t->t.id : CATALOGUE_TABLE,
+				     .schema = t != NULL ? t->t.schema : CATALOGUE_SCHEMA,
+				     .low = p->low,
+				     .high = p->high,
+				     .incarnation = n->incarnation,
+				     .config_slot = new ? 0 : s->config_slot,
+				     .config = buf_view(&config),
+				     .ballot = new ? p->ballot : 0,
+			     },
+	                     MSG_VERSION);
+	buf_fini(&config);
+	return send_command(n, type, c != NULL ? on_group_created : on_command_done, c);
+}
+
+static bool are_dropped(struct aa *a, const struct aa_drop *d)
+{
+	for (size_t i = 0; i < d->n; i++)
+		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next)
+			if (node_is_up(s->node))
+				return false;
+	return true;
+}
+
+static void on_group_dropped(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct command *c = arg;
+	struct aa *a = c->n->a;
+
+	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation) {
+		replicas_told_dropped(c->n, c->group);
+		for (const struct aa_drop *d = a->drops; d != NULL; d = d->next)
+			if (d->table == c->table && are_dropped(a, d))
+				await_dropped(a, d->table);
+	}
+	command_free(c);
+}
+
+static bool send_drop(struct aa *a, struct aa_node *n, const struct aa_drop *d, uint64_t group)
+{
+	struct command *c = command_new(n, group, NULL);
+
+	c->table = d->table;
+	msg_put_group_drop(peer_scratch(n->peer), &(struct msg_group_drop){ a->epoch, group, n->incarnation },
+	                   MSG_VERSION);
+	return send_command(n, MSG_group_drop, on_group_dropped, c);
+}
+
+static bool send_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
+{
+	msg_put_group_ttl(peer_scratch(n->peer), &(struct msg_group_ttl){ a->epoch, group, n->incarnation, ttl },
+	                  MSG_VERSION);
+	if (!send_command(n, MSG_group_ttl, on_command_done, NULL))
+		return false;
+	replicas_told_ttl(n, group, ttl);
+	return true;
+}
+
+static void on_indexes_set(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct command *c = arg;
+	struct aa_table *t = table_of_command(c, outcome, type, body);
+
+	if (t != NULL) {
+		replicas_told_indexes(c->n, c->group, c->version);
+		reconcile_table(c->n->a, t);
+	}
+	command_free(c);
+}
+
+bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t)
+{
+	struct command *c = command_new(leader, p->group, t);
+	struct item_build definition;
+
+	c->version = t->indexes.version;
+	item_build_init(&definition);
+	tables_index_for_groups(a, t, &definition);
+	msg_put_group_indexes(peer_scratch(leader->peer),
+	                      &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version,
+	                                                   item_build_view(&definition) },
+	                      MSG_VERSION);
+	item_build_fini(&definition);
+	return send_command(leader, MSG_group_indexes, on_indexes_set, c);
+}
+
+bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t)
+{
+	return send_create(a, n, p, t, true, MSG_group_create);
+}
+
+bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t)
+{
+	return send_create(a, n, p, t, true, MSG_group_log);
+}
+
+void groups_leave(struct aa *a, struct aa_node *n, uint64_t group)
+{
+	msg_put_group_leave(peer_scratch(n->peer), &(struct msg_group_leave){ a->epoch, group, n->incarnation },
+	                    MSG_VERSION);
+	send_command(n, MSG_group_leave, on_command_done, NULL);
+}
+
+void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to)
+{
+	msg_put_group_lead(peer_scratch(leader->peer), &(struct msg_group_lead){ a->epoch, group, to->incarnation },
+	                   MSG_VERSION);
+	send_command(leader, MSG_group_lead, on_command_done, NULL);
+}
+
+struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of)
+{
+	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			if (t->part[i].group == group) {
+				*of = t;
+				return &t->part[i];
+			}
+	*of = NULL;
+	return a->catalogue.group == group ? &a->catalogue : NULL;
+}
+
+static void on_configured(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct command *c = arg;
+	const struct aa_table *t;
+	struct aa_partition *p = command_succeeded(c->n, outcome, type, body)
+	                                 ? NULL
+	                                 : state_partition_of(c->n->a, c->group, &t);
+
+	if (p != NULL)
+		p->asked_at = c->n->a->now + REFUSED_MS - RECONFIGURE_EVERY_MS;
+	c->n->polled_at = 0;
+	command_free(c);
+}
+
+void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
+                    struct aa_node *new, uint8_t role)
+{
+	struct aa_node *leader = replicas_leader(a, p->group);
+	uint32_t member[PX_MEMBERS_MAX];
+	uint8_t roles[PX_MEMBERS_MAX];
+	struct buf config = { 0 };
+
+	if (leader == NULL || a->now < p->asked_at + RECONFIGURE_EVERY_MS)
+		return;
+	p->asked_at = a->now;
+	memcpy(member, s->member, sizeof member);
+	memcpy(roles, s->roles, sizeof roles);
+	member[at] = new->incarnation;
+	roles[at] = role;
+	put_config(&config, member, roles, s->nmembers);
+	msg_put_group_config(peer_scratch(leader->peer),
+	                     &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) },
+	                     MSG_VERSION);
+	buf_fini(&config);
+	if (!send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL)))
+		return;
+	metrics_add(&a->heals, 1);
+	events_watch_replaced(a, p, s, at, new, role);
+	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group,
+	         role == PX_LOG ? "log" : "storage", new->incarnation, s->member[at]);
+}
+
+/* --- deciding ----------------------------------------------------------------------------------------------------- */
+
+/*
+ * Who takes the place of an incarnation that is gone for good: as a rule the new one of the same node.  Old
+ * incarnations are not kept in memory, but a zone has at most one replica of a group.  So it is a node that is not a
+ * member, in a zone that has no member; of several the one with the fewest groups.
+ */
+static struct aa_node *choose_successor(struct aa *a, const struct replica_report *s)
+{
+	struct aa_node *best = NULL;
+
+	for (size_t i = 0; i < a->nnodes; i++) {
+		struct aa_node *n = a->node[i];
+		bool used = false;
+
+		for (uint32_t j = 0; j < s->nmembers; j++) {
+			struct aa_node *m = nodes_find(a, s->member[j]);
+
+			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
+		}
+		if (!used && node_is_up(n) && n->wanted == NODE_ACTIVE && (best == NULL || n->nstates < best->nstates))
+			best = n;
+	}
+	return best;
+}
+
+/*
+ * May a replica be created as one of a new group?  Not if the group may be elsewhere by now, on nodes that have not
+ * reported yet.  It would be on a quorum of them.
+ */
+static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct aa_table *t)
+{
+	uint32_t silent = 0;
+
+	if (t == NULL || t->made)
+		return t != NULL;
+	for (size_t i = 0; i < a->nnodes; i++)
+		silent += !a->node[i]->known;
+	return silent <= (p->nmembers - 1) / 2;
+}
+
+/* Replicas that do not lead are told, too, because they may become leaders at any moment. */
+static bool reconcile_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
+{
+	const struct replica_report *s = replicas_on(n, group);
+
+	return s != NULL && n->known && node_is_up(n) && !bytes_eq(s->ttl, ttl) && send_ttl(a, n, group, ttl);
+}
+
+/*
+ * In a new group the first leader's replica is created after the others.  So it finds a quorum at once that accepts its
+ * proposal and grants it the lease; else both would be tried again some 200 ms later.
+ */
+static bool may_create(const struct aa_partition *p, const struct aa_node *n)
+{
+	uint32_t up = 0;
+
+	if (PX_BALLOT_REPLICA(p->ballot) != n->incarnation)
+		return true;
+	for (uint32_t i = 0; i < p->nmembers; i++) {
+		const struct aa_node *other = nodes_find(n->a, p->member[i]);
+
+		up += other != NULL && other != n && replicas_on(other, p->group) != NULL;
+	}
+	return up >= p->nmembers / 2;
+}
+
+unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t)
+{
+	const struct replica_report *s = replicas_newest(a, p->group);
+	bool new = is_new(p, s);
+	const uint32_t *member = s != NULL ? s->member : p->member;
+	uint32_t n = s != NULL ? s->nmembers : p->nmembers;
+	unsigned sent = 0;
+
+	for (uint32_t i = 0; i < n; i++) {
+		struct aa_node *node = nodes_find(a, member[i]);
+
+		if (node == NULL) {
+			struct aa_node *next = s != NULL ? choose_successor(a, s) : NULL;
+
+			if (next != NULL)
+				groups_replace(a, p, s, i, next, s->roles[i]);
+		} else if (replicas_on(node, p->group) != NULL) {
+			sent += reconcile_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
+		} else if (a->now >= p->created_at[i] + CREATE_EVERY_MS && node_is_up(node) && node->known &&
+		           (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
+			sent += send_create(a, node, p, t, false, MSG_group_create);
+			p->created_at[i] = a->now;
+		}
+	}
+	return sent;
+}
+
+/* True when every node has reported that it has none of the groups.  A node that is down is asked when it is back. */
+bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent)
+{
+	bool left = false;
+
+	for (size_t i = 0; i < a->nnodes; i++)
+		left |= !a->node[i]->known || a->node[i]->clean_at <= d->since;
+	for (size_t i = 0; i < d->n; i++)
+		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next) {
+			left = true;
+			if (node_is_up(s->node) && *sent < GROUPS_COMMANDS_MAX)
+				*sent += send_drop(a, s->node, d, d->group[i]);
+		}
+	if (are_dropped(a, d))
+		await_dropped(a, d->table);
+	return !left;
+}

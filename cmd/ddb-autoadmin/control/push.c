@@ -1,0 +1,168 @@
+/* Sends the routing map to every memds: the whole map when a memds connects or a new epoch begins, then each change. */
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define PUSH_MS 5000
+
+struct push_link {
+	struct aa *a;
+	struct peer *peer;
+	uint64_t heard;   /* number of the last push of a table that it has answered */
+	unsigned waiting; /* pushes that it has not answered yet; it answers in order */
+};
+
+/* A push of a table to one memds. */
+struct telling {
+	struct push_link *l;
+	uint64_t push; /* number */
+};
+
+static void on_map_ack(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct push_link *l = arg;
+	struct msg_map_ack m;
+
+	if (outcome != CORE_ANSWERED || type != MSG_map_ack || !msg_get_map_ack(body, &m, MSG_VERSION))
+		return;
+	if (m.result == RESULT_FENCED && m.epoch > l->a->epoch)
+		lease_lost(l->a);
+}
+
+/* A memds that went down without an answer gets the whole map when it is back. */
+static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct telling *t = arg;
+	struct push_link *l = t->l;
+
+	l->heard = t->push;
+	l->waiting--;
+	free(t);
+	on_map_ack(l, outcome, type, body);
+}
+
+bool push_heard(const struct aa *a, uint64_t pushed)
+{
+	for (size_t i = 0; i < a->nlinks; i++)
+		if (a->links[i].waiting > 0 && a->links[i].heard < pushed)
+			return false;
+	return true;
+}
+
+static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
+{
+	struct aa *a = l->a;
+	struct msg_map_table m = { .epoch = a->epoch, .version = a->counters.version, .name = t->t.name };
+	struct buf partitions = { 0 };
+	struct telling *telling;
+
+	if (!peer_is_up(l->peer))
+		return;
+	if (!gone) {
+		state_partitions(t, &partitions);
+		m.version = t->t.version;
+		m.definition = t->t.definition;
+		m.partitions = buf_view(&partitions);
+	}
+	telling = mem_new(sizeof *telling);
+	*telling = (struct telling){ l, a->pushes };
+	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, telling))
+		l->waiting++;
+	else
+		free(telling);
+	buf_fini(&partitions);
+}
+
+bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
+                     void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg)
+{
+	struct buf list = { 0 };
+	bool sent;
+
+	for (size_t i = 0; i < a->nnodes; i++) {
+		const struct aa_node *n = a->node[i];
+		char *addr = cluster_addr(a->options.home, n->addr);
+
+		MSG_LIST_PUT(&list, node,
+		             (&(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
+		                                  bytes_str(addr), 0 }),
+		             MSG_VERSION);
+		free(addr);
+	}
+	sent = PEER_CALL(to, map_nodes, (&(struct msg_map_nodes){ a->epoch, a->counters.version, buf_view(&list) }),
+	                 timeout_ms, done, arg);
+	buf_fini(&list);
+	return sent;
+}
+
+static void send_nodes(struct push_link *l)
+{
+	push_send_nodes(l->a, l->peer, PUSH_MS, on_map_ack, l);
+}
+
+static void send_all(struct push_link *l)
+{
+	struct aa *a = l->a;
+	uint32_t n = 0;
+
+	if (!a->loaded || !peer_is_up(l->peer))
+		return;
+	send_nodes(l);
+	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+		if (t->t.status == TABLE_CREATING)
+			continue; /* its groups would take items that its indexes never learn of */
+		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
+		send_table(l, t, false);
+		n++;
+	}
+	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->epoch, n }), PUSH_MS, on_map_ack, l);
+}
+
+static void on_memds_changed(void *arg, bool up)
+{
+	if (up)
+		send_all(arg);
+}
+
+void push_open(struct aa *a)
+{
+	const struct cluster_addrs *m = &a->options.cluster->memds;
+
+	a->links = mem_new((m->n + 1) * sizeof *a->links);
+	for (size_t i = 0; i < m->n; i++) {
+		struct push_link *l = &a->links[a->nlinks];
+
+		l->a = a;
+		l->peer = peer_dial(a, CORE_MEMDS, &m->v[i], 1, on_memds_changed, l);
+		a->nlinks += l->peer != NULL;
+	}
+}
+
+struct peer *push_memds(const struct aa *a)
+{
+	for (size_t i = 0; i < a->nlinks; i++)
+		if (peer_is_up(a->links[i].peer))
+			return a->links[i].peer;
+	return NULL;
+}
+
+void push_table(struct aa *a, struct aa_table *t, bool gone)
+{
+	t->pushed = ++a->pushes;
+	for (size_t i = 0; i < a->nlinks; i++)
+		send_table(&a->links[i], t, gone);
+}
+
+void push_nodes(struct aa *a)
+{
+	for (size_t i = 0; i < a->nlinks; i++)
+		send_nodes(&a->links[i]);
+}
+
+void push_all(struct aa *a)
+{
+	for (size_t i = 0; i < a->nlinks; i++)
+		send_all(&a->links[i]);
+}

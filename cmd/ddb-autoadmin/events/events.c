@@ -1,0 +1,363 @@
+/*
+ * What has happened in the cluster, as rows of the catalogue.  The active autoadmin writes them, at most once every
+ * WRITE_MS.  Event number n has the place n modulo EVENTS_MAX, so the newest ones take the places of the oldest.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "base/version.h"
+#include "json/json.h"
+
+#define WRITE_MS 500
+#define WRITE_EVENTS 50  /* of one write */
+#define WAITING_MAX 1000 /* events; while more wait for the catalogue, others are not noted */
+#define NAMED_MAX 100    /* partitions or tables of one event, in JSON */
+#define SAID_MAX 5       /* and in its text */
+#define TOLD_MAX 4096    /* bytes of a text from somebody else */
+#define ANSWER_BYTES ((size_t)256 << 10)
+
+struct waiting {
+	struct waiting *next;
+	uint64_t us;
+	const char *kind;
+	char *node, *before, *behind; /* node: NULL: of none */
+	enum events_of of;
+	char *named[NAMED_MAX];
+	size_t n; /* partitions or tables, of which NAMED_MAX have names here */
+};
+
+struct events {
+	char *line[EVENTS_MAX]; /* JSON; [number % EVENTS_MAX] */
+	uint64_t last;          /* number */
+	struct waiting *first, **end;
+	size_t waiting;
+	size_t writing; /* how many of the first ones are on their way to the catalogue */
+	uint64_t epoch; /* in which they were noted */
+	uint64_t writing_epoch;
+	uint64_t write_at;
+};
+
+void events_open(struct aa *a)
+{
+	a->events = mem_new(sizeof *a->events);
+	a->events->end = &a->events->first;
+}
+
+static void drop_first(struct events *v)
+{
+	struct waiting *w = v->first;
+
+	v->first = w->next;
+	if (v->first == NULL)
+		v->end = &v->first;
+	v->waiting--;
+	for (size_t i = 0; i < w->n && i < NAMED_MAX; i++)
+		free(w->named[i]);
+	free(w->node);
+	free(w->before);
+	free(w->behind);
+	free(w);
+}
+
+void events_clear(struct aa *a)
+{
+	struct events *v = a->events;
+
+	for (size_t i = 0; v != NULL && i < EVENTS_MAX; i++) {
+		free(v->line[i]);
+		v->line[i] = NULL;
+	}
+	if (v != NULL)
+		v->last = 0;
+}
+
+void events_free(struct aa *a)
+{
+	events_clear(a);
+	while (a->events != NULL && a->events->first != NULL)
+		drop_first(a->events);
+	free(a->events);
+	a->events = NULL;
+}
+
+/* --- noting ------------------------------------------------------------------------------------------------------- */
+
+static bool same_text(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* An event of the same kind that has not been sent yet. */
+static struct waiting *find_mergeable(struct events *v, const struct event *e)
+{
+	size_t i = 0;
+
+	for (struct waiting *w = v->first; w != NULL; w = w->next)
+		if (i++ >= v->writing && w->of == e->of && e->of != EVENTS_OF_NOTHING && same_text(w->kind, e->kind) &&
+		    same_text(w->node, e->node) && same_text(w->before, e->before) && same_text(w->behind, e->behind))
+			return w;
+	return NULL;
+}
+
+static void add_name(struct waiting *w, const struct event *e)
+{
+	if (w->n < NAMED_MAX)
+		w->named[w->n] = e->of == EVENTS_OF_TABLES ? mem_copy(e->table.p, e->table.n)
+		                                           : mem_fmt("%llu", (unsigned long long)e->partition);
+	w->n++;
+}
+
+void events_add(struct aa *a, const struct event *e)
+{
+	struct events *v = a->events;
+	struct waiting *w;
+
+	if (v == NULL || !a->active || !a->loaded || (e->of == EVENTS_OF_TABLES && state_is_hidden(e->table)))
+		return;
+	w = find_mergeable(v, e);
+	if (w == NULL && v->waiting < WAITING_MAX) {
+		w = mem_new(sizeof *w);
+		*w = (struct waiting){ .us = a->env.wall_us(a->env.ctx),
+			               .kind = e->kind,
+			               .node = e->node != NULL ? mem_str(e->node) : NULL,
+			               .of = e->of,
+			               .before = mem_str(e->before),
+			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
+		if (v->first == NULL)
+			v->write_at = a->now + WRITE_MS;
+		*v->end = w;
+		v->end = &w->next;
+		v->waiting++;
+	}
+	if (w != NULL && e->of != EVENTS_OF_NOTHING)
+		add_name(w, e);
+}
+
+void events_say(struct aa *a, const char *kind, const char *node, const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	events_add(a, &(struct event){ .kind = kind, .node = node, .before = text });
+	free(text);
+}
+
+/* --- as JSON ------------------------------------------------------------------------------------------------------ */
+
+/* "partition 5", or "12 partitions (2, 3, 5, 7, 11, ...)" */
+static void put_named(const struct waiting *w, struct buf *text)
+{
+	const char *what = w->of == EVENTS_OF_TABLES ? "table" : "partition";
+
+	if (w->of == EVENTS_OF_NOTHING)
+		return;
+	if (w->n == 1) {
+		buf_fmt(text, "%s %s", what, w->named[0]);
+		return;
+	}
+	buf_fmt(text, "%zu %ss (", w->n, what);
+	for (size_t i = 0; i < w->n && i < SAID_MAX; i++)
+		buf_fmt(text, "%s%s", i > 0 ? ", " : "", w->named[i]);
+	buf_str(text, w->n > SAID_MAX ? ", ...)" : ")");
+}
+
+static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
+{
+	struct json_write j = { .b = line };
+	struct buf text = { 0 }, when = { 0 };
+
+	timestamp_print(&when, w->us);
+	buf_str(&text, w->before);
+	put_named(w, &text);
+	buf_str(&text, w->behind);
+	json_write_object(&j);
+	json_write_name(&j, "time"), json_write_string(&j, buf_view(&when));
+	json_write_name(&j, "number"), json_write_u64(&j, number);
+	json_write_name(&j, "kind"), json_write_str(&j, w->kind);
+	if (w->node != NULL)
+		json_write_name(&j, "node"), json_write_str(&j, w->node);
+	if (w->of != EVENTS_OF_NOTHING) {
+		json_write_name(&j, w->of == EVENTS_OF_TABLES ? "tables" : "partitions");
+		json_write_array(&j);
+		for (size_t i = 0; i < w->n && i < NAMED_MAX; i++)
+			if (w->of == EVENTS_OF_TABLES)
+				json_write_str(&j, w->named[i]);
+			else
+				json_write_number(&j, bytes_str(w->named[i]));
+		json_write_array_end(&j);
+	}
+	json_write_name(&j, "text"), json_write_string(&j, buf_view(&text));
+	json_write_object_end(&j);
+	buf_fini(&text);
+	buf_fini(&when);
+}
+
+bool events_member(const char *line, const char *name, struct buf *out)
+{
+	struct json_read r;
+	bool found = false;
+
+	json_read_init(&r, bytes_str(line), JSON_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_OBJECT)
+		while (!found && json_read_next(&r) == JSON_KEY) {
+			bool wanted = bytes_is(r.str, name);
+
+			json_read_next(&r);
+			if (wanted && r.token == JSON_STRING) {
+				buf_clear(out);
+				buf_bytes(out, r.str);
+				found = true;
+			}
+			json_read_skip(&r);
+		}
+	json_read_fini(&r);
+	return found;
+}
+
+/* --- the catalogue ------------------------------------------------------------------------------------------------ */
+
+static void put_event_row(struct aa *a, struct catalogue_write *w, uint64_t number, struct bytes line)
+{
+	struct item_build *b;
+	char sk[16];
+
+	snprintf(sk, sizeof sk, "%04u", (unsigned)(number % EVENTS_MAX));
+	b = catalogue_row(a, "event", bytes_str(sk));
+	item_build_name(b, BYTES_LIT("number")), item_build_u64(b, number);
+	item_build_name(b, BYTES_LIT("event")), item_build_s(b, line);
+	catalogue_put(a, w, NULL);
+}
+
+static void keep_line(struct events *v, uint64_t number, struct bytes line)
+{
+	char **at = &v->line[number % EVENTS_MAX];
+
+	free(*at);
+	*at = mem_copy(line.p, line.n);
+	if (number > v->last)
+		v->last = number;
+}
+
+bool events_load(struct aa *a, struct bytes row)
+{
+	uint64_t number;
+	struct value v;
+
+	if (!catalogue_u64(row, "number", &number) || !item_get(row, BYTES_LIT("event"), &v) || v.tag != ITEM_S)
+		return false;
+	keep_line(a->events, number, v.body);
+	return true;
+}
+
+void events_loaded(struct aa *a)
+{
+	struct events *v = a->events;
+
+	/* While another autoadmin was active, it has noted the same. */
+	while (v->first != NULL && v->writing == 0 && a->epoch != v->epoch + 1)
+		drop_first(v);
+	v->epoch = a->epoch;
+	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
+		if (v->line[n % EVENTS_MAX] != NULL)
+			events_recall(a, v->line[n % EVENTS_MAX]);
+	events_say(a, "control", NULL, "ddb-autoadmin %s is active, in epoch %llu", version_text,
+	           (unsigned long long)a->epoch);
+}
+
+/* If it is unknown whether they were written, they are written again, to the same places. */
+static void on_events_written(void *arg, enum result r)
+{
+	struct aa *a = arg;
+	struct events *v = a->events;
+	size_t n = v->writing;
+	struct buf line = { 0 };
+
+	v->writing = 0;
+	v->write_at = a->now + WRITE_MS;
+	for (; r == RESULT_OK && n > 0; n--) {
+		/* else they are read with the catalogue */
+		if (a->active && a->loaded && a->epoch == v->writing_epoch) {
+			buf_clear(&line);
+			put_line(v->first, v->last + 1, &line);
+			keep_line(v, v->last + 1, buf_view(&line));
+		}
+		drop_first(v);
+	}
+	buf_fini(&line);
+}
+
+void events_tick(struct aa *a)
+{
+	struct events *v = a->events;
+	struct buf line = { 0 };
+	struct catalogue_write w;
+
+	if (!lease_active(a))
+		return;
+	events_watch_tick(a);
+	if (v->first == NULL || v->writing > 0 || a->now < v->write_at)
+		return;
+	v->writing_epoch = a->epoch;
+	catalogue_begin(a, &w, true);
+	for (struct waiting *e = v->first; e != NULL && v->writing < WRITE_EVENTS; e = e->next) {
+		v->writing++;
+		buf_clear(&line);
+		put_line(e, v->last + v->writing, &line);
+		put_event_row(a, &w, v->last + v->writing, buf_view(&line));
+	}
+	buf_fini(&line);
+	catalogue_commit(a, &w, on_events_written, a);
+}
+
+/* --- telling ------------------------------------------------------------------------------------------------------ */
+
+bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines)
+{
+	const struct events *v = a->events;
+	uint64_t n = after + 1;
+
+	if (most == 0 || most > EVENTS_MAX)
+		most = EVENTS_MAX;
+	if (v->last >= most && n <= v->last - most)
+		n = v->last - most + 1;
+	for (; n <= v->last && lines->n < ANSWER_BYTES; n++)
+		if (v->line[n % EVENTS_MAX] != NULL) {
+			buf_str(lines, v->line[n % EVENTS_MAX]);
+			buf_str(lines, "\n");
+		}
+	return n <= v->last;
+}
+
+void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct cur c = cur_of(m->body);
+	uint64_t after = cur_u64(&c), most = cur_u64(&c);
+	struct buf lines = { 0 };
+	bool more;
+
+	if (c.bad || !cur_done(&c) || after == UINT64_MAX) {
+		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+		return;
+	}
+	more = events_print(a, after, most, &lines);
+	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&lines), more);
+	buf_fini(&lines);
+}
+
+void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	bool good = m->body.n > 0 && m->body.n <= TOLD_MAX && bytes_utf8(m->body);
+
+	if (good)
+		events_say(a, "deploy", NULL, "%.*s", BYTES_ARG(m->body));
+	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
+}

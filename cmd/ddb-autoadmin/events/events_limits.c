@@ -1,0 +1,92 @@
+/* Notes which tables need more than their throughput.  ddb-gac knows that; no request waits for it. */
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+
+#define EVERY_MS 5000
+#define ASK_MS 2000
+#define QUIET_MS 600000u /* an event for a limit that refuses requests all the time: one so often */
+
+struct events_limit { /* one that has refused requests */
+	UT_hash_handle hh;
+	struct {
+		uint64_t table, index, write;
+	} key;
+	uint64_t refused, said_ms;
+	bool there; /* in the last answer */
+};
+
+void events_limits_open(struct aa *a)
+{
+	const struct cluster_addrs *gac = &a->options.cluster->gac;
+
+	if (gac->n > 0)
+		a->gac = peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL);
+}
+
+static void check_limit(struct aa *a, const struct msg_limit *m)
+{
+	struct events_limit *l, like = { .key = { m->table, m->index, m->write } };
+	bool more;
+
+	if (m->refused == 0)
+		return;
+	HASH_FIND(hh, a->limits, &like.key, sizeof like.key, l);
+	if (l == NULL) {
+		l = mem_copy(&like, sizeof like);
+		HASH_ADD(hh, a->limits, key, sizeof l->key, l);
+	}
+	more = m->refused > l->refused;
+	l->refused = m->refused;
+	l->there = true;
+	if (!more || (l->said_ms > 0 && a->now < l->said_ms + QUIET_MS))
+		return;
+	l->said_ms = a->now;
+	if (a->limits_known)
+		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused",
+		           BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
+		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
+}
+
+static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa *a = arg;
+	struct events_limit *l, *next;
+	struct msg_limits all;
+	struct msg_limit m;
+	struct bytes part;
+
+	if (outcome != CORE_ANSWERED || type != MSG_limits || !msg_get_limits(body, &all, MSG_VERSION))
+		return;
+	while (msg_list_next(&all.limits, &part))
+		if (msg_get_limit(part, &m, MSG_VERSION))
+			check_limit(a, &m);
+	a->limits_known = true;
+	HASH_ITER(hh, a->limits, l, next) {
+		if (!l->there) {
+			HASH_DEL(a->limits, l);
+			free(l);
+		} else {
+			l->there = false;
+		}
+	}
+}
+
+void events_limits_tick(struct aa *a)
+{
+	if (a->now < a->limits_at || !peer_is_up(a->gac))
+		return;
+	a->limits_at = a->now + EVERY_MS;
+	peer_call(a->gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
+}
+
+void events_limits_free(struct aa *a)
+{
+	struct events_limit *l, *next;
+
+	HASH_ITER(hh, a->limits, l, next) {
+		HASH_DEL(a->limits, l);
+		free(l);
+	}
+}

@@ -1,0 +1,83 @@
+/* Why restores have failed. */
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+
+#define FAILURES_MAX 256 /* the oldest is forgotten */
+#define TEXT_MAX 2048
+
+struct aa_failure {
+	UT_hash_handle hh;
+	struct bytes table; /* owned, as is */
+	char *text;
+};
+
+static struct aa_failure *find_failure(struct aa *a, struct bytes table)
+{
+	struct aa_failure *f;
+
+	HASH_FIND(hh, a->failures, table.p, table.n, f);
+	return f;
+}
+
+static void forget_failure(struct aa *a, struct aa_failure *f)
+{
+	if (f == NULL)
+		return;
+	HASH_DEL(a->failures, f);
+	free((void *)f->table.p);
+	free(f->text);
+	free(f);
+}
+
+static bool is_text(struct bytes text)
+{
+	return text.n > 0 && text.n <= TEXT_MAX && bytes_utf8(text);
+}
+
+void failures_add(struct aa *a, struct bytes table, struct bytes item)
+{
+	struct aa_failure *f;
+	struct value why;
+
+	if (!item_check(item) || !item_get(item, BYTES_LIT("Failure"), &why) || why.tag != ITEM_B || !is_text(why.body))
+		return;
+	failures_forget(a, table);
+	if (HASH_COUNT(a->failures) == FAILURES_MAX)
+		forget_failure(a, a->failures);
+	f = mem_new(sizeof *f);
+	f->table = bytes_copy(table);
+	f->text = mem_fmt("The restore of table %.*s has failed, and the table was deleted: %.*s", BYTES_ARG(table),
+	                  BYTES_ARG(why.body));
+	HASH_ADD_KEYPTR(hh, a->failures, f->table.p, f->table.n, f);
+	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", BYTES_ARG(table),
+	           BYTES_ARG(why.body));
+}
+
+const char *failures_of(struct aa *a, struct bytes table)
+{
+	const struct aa_failure *f = find_failure(a, table);
+
+	return f != NULL ? f->text : NULL;
+}
+
+void failures_forget(struct aa *a, struct bytes table)
+{
+	forget_failure(a, find_failure(a, table));
+}
+
+void failures_free(struct aa *a)
+{
+	while (a->failures != NULL)
+		forget_failure(a, a->failures);
+}
+
+void failures_request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes text)
+{
+	bool good = is_text(text);
+
+	if (good)
+		events_say(a, "restore", NULL, "%.*s", BYTES_ARG(text));
+	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
+}

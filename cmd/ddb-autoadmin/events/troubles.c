@@ -1,0 +1,192 @@
+/*
+ * What is wrong in the cluster at present.  Other processes tell some of it (trouble.h), and autoadmin sees the rest.
+ * The beginning and the end of a trouble are events.  While it lasts it is in the report, which makes `ddb status`
+ * fail, and in the metrics, for alarms.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+#include "cluster/trouble.h"
+#include "json/json.h"
+
+#define TROUBLES_MAX (2 * AA_NODES_MAX) /* of each kind that is told one for each host */
+#define SILENT "no longer reported: "
+
+struct aa_trouble {
+	struct aa_trouble *next;
+	enum troubles_kind kind;
+	char *source, *text;
+	uint64_t until_ms; /* then it is forgotten, unless it is told again */
+};
+
+static const struct {
+	const char *name, *label;
+	const char *over; /* the event at its end; the source follows */
+} kinds[TROUBLES_KINDS] = {
+	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for " },
+	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in " },
+	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again" },
+};
+
+static void forget_trouble(struct aa_trouble **at)
+{
+	struct aa_trouble *t = *at;
+
+	*at = t->next;
+	free(t->source);
+	free(t->text);
+	free(t);
+}
+
+static void forget_recalled(struct aa *a, enum troubles_kind kind)
+{
+	free(a->recalled[kind]);
+	a->recalled[kind] = NULL;
+}
+
+void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
+{
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
+		if (!bytes_is(kind, kinds[k].name))
+			continue;
+		forget_recalled(a, k);
+		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
+			a->recalled[k] = mem_copy(text.p, text.n);
+		a->recalled_until = a->now + TROUBLE_KEPT_MS;
+	}
+}
+
+void troubles_clear(struct aa *a)
+{
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
+		forget_recalled(a, k);
+	while (a->troubles != NULL)
+		forget_trouble(&a->troubles);
+}
+
+void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text)
+{
+	struct aa_trouble **at = &a->troubles, *t;
+	size_t before = 0;
+
+	for (; *at != NULL && ((*at)->kind != kind || !bytes_is(source, (*at)->source)); at = &(*at)->next)
+		before++;
+	t = *at;
+	if (text.n == 0 && t != NULL) {
+		events_say(a, kinds[kind].name, NULL, "%s%s", kinds[kind].over, t->source);
+		forget_recalled(a, kind);
+		forget_trouble(at);
+	}
+	if (text.n == 0 || before >= TROUBLES_MAX)
+		return;
+	if (t == NULL) {
+		t = *at = mem_new(sizeof *t);
+		t->kind = kind;
+		t->source = mem_copy(source.p, source.n);
+		if (a->recalled[kind] == NULL || !bytes_is(text, a->recalled[kind]))
+			events_say(a, kinds[kind].name, NULL, "%.*s", BYTES_ARG(text));
+	}
+	forget_recalled(a, kind);
+	free(t->text);
+	t->text = mem_copy(text.p, text.n);
+	t->until_ms = a->now + TROUBLE_KEPT_MS;
+}
+
+static bool is_text(struct bytes v)
+{
+	return v.n <= TROUBLE_TEXT_MAX && bytes_utf8(v) && (v.n == 0 || memchr(v.p, '\0', v.n) == NULL);
+}
+
+void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct cur c = cur_of(m->body);
+	struct bytes name = cur_lenbytes(&c), source = cur_lenbytes(&c), text = cur_lenbytes(&c);
+	enum troubles_kind kind = 0;
+	bool good;
+
+	while (kind < TROUBLES_KINDS && !bytes_is(name, kinds[kind].name))
+		kind++;
+	good = !c.bad && cur_done(&c) && kind < TROUBLES_KINDS && is_text(source) && is_text(text);
+	if (good)
+		troubles_set(a, kind, source, text);
+	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed", BYTES_NONE, false);
+}
+
+void troubles_tick(struct aa *a)
+{
+	uint64_t now = a->now;
+
+	if (now < a->troubles_at)
+		return;
+	a->troubles_at = now + TROUBLE_TELL_MS;
+	for (struct aa_trouble **at = &a->troubles; *at != NULL;) {
+		if (now < (*at)->until_ms) {
+			at = &(*at)->next;
+			continue;
+		}
+		events_say(a, kinds[(*at)->kind].name, NULL, SILENT "%s", (*at)->text);
+		forget_trouble(at);
+	}
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS && now >= a->recalled_until; k++) {
+		if (a->recalled[k] != NULL)
+			events_say(a, kinds[k].name, NULL, SILENT "%s", a->recalled[k]);
+		forget_recalled(a, k);
+	}
+}
+
+static bool disk_hangs(const struct aa_node *n)
+{
+	return node_is_up(n) && n->sick;
+}
+
+static void put_trouble(struct json_write *w, size_t *n, const char *kind, const char *source, const char *text)
+{
+	if ((*n)++ == 0) {
+		json_write_name(w, "troubles");
+		json_write_array(w);
+	}
+	json_write_object(w);
+	json_write_name(w, "kind"), json_write_str(w, kind);
+	json_write_name(w, "source"), json_write_str(w, source);
+	json_write_name(w, "text"), json_write_str(w, text);
+	json_write_object_end(w);
+}
+
+void troubles_write(const struct aa *a, struct json_write *w)
+{
+	size_t n = 0;
+
+	for (const struct aa_trouble *t = a->troubles; t != NULL; t = t->next)
+		put_trouble(w, &n, kinds[t->kind].name, t->source, t->text);
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (disk_hangs(a->node[i])) {
+			char *text = mem_fmt("the disk of node %s hangs: its replicas take no writes; see the log of "
+			                     "that host's kernel",
+			                     a->node[i]->name);
+
+			put_trouble(w, &n, "disk", a->node[i]->name, text);
+			free(text);
+		}
+	if (n > 0)
+		json_write_array_end(w);
+}
+
+void troubles_metrics(const struct aa *a, struct buf *out)
+{
+	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, hung = { 0 }, active = { lease_active(a) };
+	struct metrics_row rows[TROUBLES_KINDS + 2] = {
+		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this one has the lease", &active),
+		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"",
+		              "what is wrong at present; `ddb status` says more", &hung),
+	};
+
+	for (const struct aa_trouble *t = a->troubles; t != NULL; t = t->next)
+		metrics_move(&n[t->kind], 1);
+	for (size_t i = 0; i < a->nnodes; i++)
+		metrics_move(&hung, disk_hangs(a->node[i]));
+	for (size_t k = 0; k < TROUBLES_KINDS; k++)
+		rows[2 + k] = (struct metrics_row)METRICS_GAUGE("ddb_autoadmin_troubles", kinds[k].label, NULL, &n[k]);
+	metrics_print(rows, ARRAY_LEN(rows), out);
+}

@@ -1,0 +1,204 @@
+/*
+ * What the nodes have reported of their replicas.  A report is found by its group: one look into a table, then a step
+ * for each node that has the group, however many nodes and groups there are.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+#include "proto/paxos.h"
+
+struct aa_replicas { /* of one group */
+	UT_hash_handle hh;
+	uint64_t group;
+	struct replica_report *first; /* by the numbers of the nodes */
+};
+
+static struct aa_replicas *find_group(const struct aa *a, uint64_t group)
+{
+	struct aa_replicas *r;
+
+	HASH_FIND(hh, a->replicas, &group, sizeof group, r);
+	return r;
+}
+
+const struct replica_report *replicas_of(const struct aa *a, uint64_t group)
+{
+	const struct aa_replicas *r = find_group(a, group);
+
+	return r != NULL ? r->first : NULL;
+}
+
+static struct replica_report *find_report(const struct aa_node *n, uint64_t group)
+{
+	const struct aa_replicas *r = find_group(n->a, group);
+	struct replica_report *s = r != NULL ? r->first : NULL;
+
+	while (s != NULL && s->node != n)
+		s = s->next;
+	return s;
+}
+
+const struct replica_report *replicas_on(const struct aa_node *n, uint64_t group)
+{
+	return find_report(n, group);
+}
+
+static void free_parts(struct replica_report *s)
+{
+	free((void *)s->ttl.p);
+	free((void *)s->filled.p);
+	free((void *)s->locals.p);
+}
+
+static struct replica_report *add_report(struct aa_node *n, uint64_t group)
+{
+	struct aa_replicas *r = find_group(n->a, group);
+	struct replica_report *s = mem_new(sizeof *s), **at;
+
+	if (r == NULL) {
+		r = mem_new(sizeof *r);
+		*r = (struct aa_replicas){ .group = group };
+		HASH_ADD(hh, n->a->replicas, group, sizeof r->group, r);
+	}
+	at = &r->first;
+	while (*at != NULL && (*at)->node->number < n->number)
+		at = &(*at)->next;
+	*s = (struct replica_report){ .node = n, .next = *at };
+	*at = s;
+	LIST_INSERT_HEAD(&n->states, s, of_node);
+	n->nstates++;
+	return s;
+}
+
+/* The node's report about the group, empty. */
+static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
+{
+	struct replica_report *s = find_report(n, group);
+
+	if (s == NULL)
+		s = add_report(n, group);
+	free_parts(s);
+	*s = (struct replica_report){ .node = n, .next = s->next, .of_node = s->of_node, .group = group };
+	return s;
+}
+
+static void forget_report(struct replica_report *s)
+{
+	struct aa *a = s->node->a;
+	struct aa_replicas *r = find_group(a, s->group);
+	struct replica_report **at = &r->first;
+
+	while (*at != s)
+		at = &(*at)->next;
+	*at = s->next;
+	if (r->first == NULL) {
+		HASH_DEL(a->replicas, r);
+		free(r);
+	}
+	LIST_REMOVE(s, of_node);
+	s->node->nstates--;
+	free_parts(s);
+	free(s);
+}
+
+void replicas_forget(struct aa_node *n)
+{
+	while (!LIST_EMPTY(&n->states))
+		forget_report(LIST_FIRST(&n->states));
+}
+
+/* --- what a status says ------------------------------------------------------------------------------------------- */
+
+static void store_report(struct aa_node *n, const struct msg_group_state *m)
+{
+	struct replica_report *s = reset_report(n, m->group);
+	struct bytes rest = m->members, part;
+
+	s->status = n->statuses;
+	s->table = m->table;
+	s->role = m->role;
+	s->ballot = m->ballot;
+	s->committed = m->committed;
+	s->applied = m->applied;
+	s->rows = m->rows;
+	s->bytes = m->bytes;
+	s->config_slot = m->config_slot;
+	s->leader = m->leader;
+	s->leading = m->leading;
+	s->ttl = bytes_copy(m->ttl);
+	s->indexes = m->indexes;
+	s->filled = bytes_copy(m->filled);
+	s->locals = bytes_copy(m->locals);
+	while (s->nmembers < PX_MEMBERS_MAX && msg_list_next(&rest, &part)) {
+		struct msg_member one;
+
+		if (!msg_get_member(part, &one, MSG_VERSION))
+			continue;
+		s->member[s->nmembers] = one.replica;
+		s->roles[s->nmembers++] = one.role;
+	}
+}
+
+void replicas_reported(struct aa_node *n, struct bytes groups)
+{
+	struct replica_report *s, *next;
+	struct bytes part;
+
+	n->statuses++;
+	while (msg_list_next(&groups, &part)) {
+		struct msg_group_state m;
+
+		if (msg_get_group_state(part, &m, MSG_VERSION))
+			store_report(n, &m);
+	}
+	for (s = LIST_FIRST(&n->states); s != NULL; s = next) {
+		next = LIST_NEXT(s, of_node);
+		if (s->status != n->statuses && s->told_at < n->asked_at)
+			forget_report(s);
+	}
+}
+
+/* --- what answers to commands say --------------------------------------------------------------------------------- */
+
+void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl)
+{
+	struct replica_report *s = find_report(n, group);
+
+	if (s == NULL)
+		return;
+	free((void *)s->ttl.p);
+	s->ttl = bytes_copy(ttl);
+}
+
+void replicas_told_indexes(struct aa_node *n, uint64_t group, uint64_t version)
+{
+	struct replica_report *s = find_report(n, group);
+
+	if (s != NULL && s->indexes < version)
+		s->indexes = version;
+}
+
+void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partition *p, bool leads)
+{
+	struct replica_report *s = reset_report(n, p->group);
+
+	s->table = table;
+	s->ballot = p->ballot;
+	s->leader = PX_BALLOT_REPLICA(p->ballot);
+	s->leading = leads ? 2 : 0;
+	s->role = PX_STORAGE;
+	s->nmembers = p->nmembers;
+	s->told_at = n->a->now;
+	memcpy(s->member, p->member, sizeof s->member);
+	memset(s->roles, PX_STORAGE, sizeof s->roles);
+}
+
+void replicas_told_dropped(struct aa_node *n, uint64_t group)
+{
+	struct replica_report *s = find_report(n, group);
+
+	if (s != NULL)
+		forget_report(s);
+}

@@ -1,0 +1,253 @@
+/*
+ * Takes tables from CREATING to ACTIVE, and indexes from CREATING to ACTIVE and from DELETING to deleted.
+ * Each step follows from the catalogue and from the reports of the nodes.  It is taken when a node's answer makes it
+ * possible.  All tables are looked at again at every status of a node, so a restart or a lost answer delays a step and
+ * loses nothing.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define TELL_EVERY_MS 200
+#define MOVE_EVERY_MS 1000
+
+/*
+ * For a table that was read from the catalogue.  If no node has one of its groups, the autoadmin that created the table
+ * died before the table came up.
+ */
+static void check_table(struct aa *a, struct aa_table *t)
+{
+	for (size_t i = 0; i < a->nnodes; i++)
+		if (!a->node[i]->known)
+			return;
+	t->checked = true;
+	for (size_t i = 0; i < t->nparts; i++)
+		if (t->part[i].parent == 0 && !replicas_exist(a, t->part[i].group))
+			state_set_serving(a, t, false);
+}
+
+/* --- indexes ------------------------------------------------------------------------------------------------------ */
+
+/* Are the groups of all indexes up?  Only then may the table's groups maintain the indexes. */
+static bool index_tables_up(struct aa *a, const struct aa_table *t)
+{
+	for (size_t i = 0; i < t->indexes.n; i++) {
+		const struct index *x = &t->indexes.v[i];
+		struct aa_table *rows;
+
+		if (x->local || x->status == INDEX_DELETING)
+			continue;
+		rows = state_table(a, x->table);
+		if (rows == NULL || !rows->serving)
+			return false;
+	}
+	return true;
+}
+
+/* True once every group maintains the indexes of t as they are now. */
+static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
+{
+	bool all = true;
+
+	if (t->told || t->indexes.version == 0)
+		return true;
+	if (!index_tables_up(a, t))
+		return false;
+	for (size_t i = 0; i < t->nparts; i++) {
+		struct aa_partition *p = &t->part[i];
+		struct aa_node *n = replicas_leader(a, p->group);
+		const struct replica_report *s = n != NULL ? replicas_on(n, p->group) : NULL;
+
+		if (s != NULL && s->indexes >= t->indexes.version)
+			continue;
+		all = false;
+		if (s == NULL || (p->told_version == t->indexes.version && a->now < p->told_at + TELL_EVERY_MS) ||
+		    *sent >= GROUPS_COMMANDS_MAX)
+			continue;
+		p->told_version = t->indexes.version;
+		p->told_at = a->now;
+		*sent += groups_send_indexes(a, n, p, t);
+	}
+	t->told = all;
+	return all;
+}
+
+static bool is_backfilled(struct aa *a, const struct aa_table *t, uint32_t id)
+{
+	for (size_t i = 0; i < t->nparts; i++) {
+		struct aa_node *n = replicas_leader(a, t->part[i].group);
+		const struct replica_report *s = n != NULL ? replicas_on(n, t->part[i].group) : NULL;
+		bool found = false;
+
+		for (size_t k = 0; s != NULL && s->indexes >= t->indexes.version && k + 4 <= s->filled.n; k += 4)
+			found |= load_u32(s->filled.p + k) == id;
+		if (!found)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Takes one index a step further: ACTIVE when every group has filled it, deleted when no group maintains it.  If the
+ * step fails, it is tried again at a later turn.
+ */
+static void advance_indexes(struct aa *a, struct aa_table *t)
+{
+	for (size_t i = 0; i < t->indexes.n; i++) {
+		const struct index *x = &t->indexes.v[i];
+		struct item_build change;
+
+		if (x->status != INDEX_DELETING && (x->status != INDEX_CREATING || !is_backfilled(a, t, x->id)))
+			continue;
+		log_info("table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name),
+		         x->status == INDEX_DELETING ? "gone" : "active");
+		events_say(a, "table", NULL, "table %.*s: index %.*s is %s", BYTES_ARG(t->t.name), BYTES_ARG(x->name),
+		           x->status == INDEX_DELETING ? "gone" : "active");
+		item_build_init(&change);
+		tables_index_step(t, x, &change);
+		t->moved_at = a->now;
+		tables_update(a, 0, 0, t->t.name, item_build_view(&change));
+		item_build_fini(&change);
+		return;
+	}
+}
+
+/* A change that changes nothing numbers the definition anew, so that groups are told. */
+static void begin_stream(struct aa *a, struct aa_table *t)
+{
+	struct item_build nothing;
+
+	item_build_init(&nothing);
+	item_build_item(&nothing);
+	item_build_close(&nothing);
+	t->moved_at = a->now;
+	tables_update(a, 0, 0, t->t.name, item_build_view(&nothing));
+	item_build_fini(&nothing);
+}
+
+/* The groups of an index are up.  The next step of the table that the index belongs to may have waited for that. */
+static void wake_owner(struct aa *a, const struct aa_table *rows)
+{
+	for (struct aa_table *t = a->tables, *next; t != NULL; t = next) {
+		next = t->hh.next;
+		for (size_t i = 0; !t->told && i < t->indexes.n; i++)
+			if (bytes_eq(t->indexes.v[i].table, rows->t.name)) {
+				reconcile_table(a, t);
+				return;
+			}
+	}
+}
+
+static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
+{
+	bool up = true;
+
+	if (!t->checked)
+		check_table(a, t);
+	if (a->level < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level)
+		level_may(a, FORMAT_LEVEL_SHARD_MS); /* in a new cluster the level follows its first stream */
+	for (size_t i = 0; i < t->nparts; i++) {
+		if (*sent < GROUPS_COMMANDS_MAX)
+			*sent += groups_reconcile(a, &t->part[i], t);
+		up = up && (t->serving || groups_are_up(a, &t->part[i]));
+	}
+	up = up && reconcile_indexes(a, t, sent);
+	a->moving |= state_indexes_changing(t);
+	if (up && t->serving && a->now >= t->moved_at + MOVE_EVERY_MS) {
+		if (t->told)
+			advance_indexes(a, t);
+		if (tables_stream_is_due(t->t.definition))
+			begin_stream(a, t);
+	}
+	if (up && t->t.status == TABLE_CREATING) {
+		if (a->now >= t->moved_at + MOVE_EVERY_MS) {
+			t->moved_at = a->now;
+			tables_create_activate(a, t);
+		}
+	} else if (up && !t->serving) {
+		state_set_serving(a, t, true);
+		log_info("table %.*s: active", BYTES_ARG(t->t.name));
+		push_table(a, t, false);
+		if (state_is_hidden(t->t.name))
+			wake_owner(a, t);
+	}
+}
+
+void reconcile_table(struct aa *a, struct aa_table *t)
+{
+	unsigned sent = 0;
+
+	if (lease_active(a))
+		advance_table(a, t, &sent);
+}
+
+/* --- deleted tables ----------------------------------------------------------------------------------------------- */
+
+struct dropped {
+	char sk[24]; /* sort key of its row in the catalogue */
+};
+
+static bool build_drop_end(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct dropped *d = arg;
+
+	catalogue_delete(a, w, "drop", bytes_str(d->sk));
+	return true;
+}
+
+static void on_drop_ended(struct aa *a, void *arg, enum result r)
+{
+	(void)a;
+	(void)r;
+	free(arg);
+}
+
+void reconcile_drop(struct aa *a, const struct aa_drop *d)
+{
+	unsigned sent = 0;
+
+	if (lease_active(a))
+		groups_drop(a, d, &sent);
+}
+
+static void reconcile_drops(struct aa *a, unsigned *sent)
+{
+	for (struct aa_drop **at = &a->drops; *at != NULL;) {
+		struct aa_drop *d = *at;
+		struct dropped *arg;
+
+		if (!groups_drop(a, d, sent)) {
+			at = &d->next;
+			continue;
+		}
+		arg = mem_new(sizeof *arg);
+		snprintf(arg->sk, sizeof arg->sk, "%llu", (unsigned long long)d->table);
+		*at = d->next;
+		free(d->group);
+		free(d);
+		if (!changes_queue(a, &(struct change){ .about = bytes_str(arg->sk),
+		                                        .build = build_drop_end,
+		                                        .done = on_drop_ended,
+		                                        .arg = arg }))
+			free(arg);
+	}
+}
+
+void reconcile_all(struct aa *a)
+{
+	unsigned sent = 0;
+
+	if (!lease_active(a))
+		return;
+	groups_reconcile(a, &a->catalogue, NULL);
+	a->moving = false;
+	for (struct aa_table *t = a->tables, *next; t != NULL; t = next) {
+		next = t->hh.next;
+		advance_table(a, t, &sent);
+	}
+	retention_expire(a);
+	reconcile_drops(a, &sent);
+}

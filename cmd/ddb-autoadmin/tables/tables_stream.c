@@ -1,0 +1,272 @@
+/*
+ * Streams in the definitions of tables.  Streams is a list of those that can still be read, the oldest first.  Each is
+ * a map:
+ *   Label  number: when it was enabled, in milliseconds since 1970, as in its ARN
+ *   View   string: its StreamViewType
+ *   Ended  number: when it was disabled, in milliseconds since 1970; missing until then
+ *   FirstSplit  number: the place in the table's list of splits (lineage.h), from 1 on, of the first one that was noted
+ *               after the stream;
+ *          earlier versions leave it out
+ *   IdsInMs  true: the ids of its shards have milliseconds.  Missing in a stream that began below level 4: they have
+ *            microseconds
+ * Groups learn of the newest one with the indexes (tables_index.c).
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "autoadmin.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "data/lineage.h"
+
+struct stream {
+	uint64_t label, ended; /* 0: there is none; it goes on */
+	uint64_t first_split;  /* 0: not known */
+	struct bytes view;
+	bool ids_in_ms;
+};
+
+/* The one that a definition has enabled. */
+static struct stream enabled_stream(struct bytes definition)
+{
+	struct value spec, label, view;
+	struct stream s = { 0 };
+	char text[64];
+	uint64_t us;
+
+	if (!item_get(definition, BYTES_LIT("StreamSpecification"), &spec) || spec.tag != ITEM_M ||
+	    !item_get(definition, BYTES_LIT("LatestStreamLabel"), &label) || label.tag != ITEM_S ||
+	    label.body.n >= sizeof text - 1)
+		return s;
+	snprintf(text, sizeof text, "%.*sZ", BYTES_ARG(label.body));
+	if (!timestamp_parse(text, 0, &us))
+		return s;
+	s.label = us / 1000;
+	if (item_get(spec.body, BYTES_LIT("StreamViewType"), &view) && view.tag == ITEM_S)
+		s.view = view.body;
+	return s;
+}
+
+static struct item_iter iterate_streams(struct bytes definition)
+{
+	struct value v;
+
+	return item_iter(item_get(definition, BYTES_LIT("Streams"), &v) && v.tag == ITEM_L ? v.body : BYTES_NONE);
+}
+
+static bool next_stream(struct item_iter *it, struct stream *s)
+{
+	struct value v, view, flag;
+
+	*s = (struct stream){ 0 };
+	if (!item_next_value(it, &v) || v.tag != ITEM_M || !catalogue_u64(v.body, "Label", &s->label))
+		return false;
+	if (!catalogue_u64(v.body, "Ended", &s->ended))
+		s->ended = 0;
+	if (!catalogue_u64(v.body, "FirstSplit", &s->first_split))
+		s->first_split = 0;
+	if (item_get(v.body, BYTES_LIT("View"), &view) && view.tag == ITEM_S)
+		s->view = view.body;
+	s->ids_in_ms = item_get(v.body, BYTES_LIT("IdsInMs"), &flag);
+	return true;
+}
+
+static struct stream newest_stream(struct bytes definition)
+{
+	struct item_iter it = iterate_streams(definition);
+	struct stream s, last = { 0 };
+
+	while (next_stream(&it, &s))
+		last = s;
+	return last;
+}
+
+static void put_stream(struct item_build *b, const struct stream *s)
+{
+	item_build_open(b, ITEM_M);
+	item_build_name(b, BYTES_LIT("Label")), item_build_u64(b, s->label);
+	item_build_name(b, BYTES_LIT("View")), item_build_s(b, s->view);
+	if (s->ended > 0)
+		item_build_name(b, BYTES_LIT("Ended")), item_build_u64(b, s->ended);
+	if (s->first_split > 0)
+		item_build_name(b, BYTES_LIT("FirstSplit")), item_build_u64(b, s->first_split);
+	if (s->ids_in_ms)
+		item_build_name(b, BYTES_LIT("IdsInMs")), item_build_bool(b, true);
+	item_build_close(b);
+}
+
+bool tables_stream_any(struct bytes definition)
+{
+	return enabled_stream(definition).label > 0 || newest_stream(definition).label > 0;
+}
+
+bool tables_stream_is_due(struct bytes definition)
+{
+	uint64_t label = enabled_stream(definition).label;
+
+	return label > 0 && label != newest_stream(definition).label;
+}
+
+unsigned tables_stream_level(struct bytes definition)
+{
+	return newest_stream(definition).ids_in_ms ? FORMAT_LEVEL_SHARD_MS : FORMAT_LEVEL_FIRST;
+}
+
+/* Labels are by a router's clock, and splits by the groups'.  Whatever ours shows, a stream ends after both. */
+static uint64_t end_ms(const struct stream *s, struct bytes definition, uint64_t now_ms)
+{
+	struct item_iter it = lineage_begin(definition);
+	uint64_t ms = now_ms > s->label ? now_ms : s->label + 1;
+	struct lineage l;
+
+	while (lineage_next(&it, &l))
+		if (l.time / 1000 >= ms)
+			ms = l.time / 1000 + 1;
+	return ms;
+}
+
+static uint64_t count_splits(struct bytes definition)
+{
+	struct item_iter it = lineage_begin(definition);
+	struct lineage l;
+	uint64_t n = 0;
+
+	while (lineage_next(&it, &l))
+		n++;
+	return n;
+}
+
+bool tables_stream_list(struct item_build *b, struct bytes definition, struct bytes old, unsigned level,
+                        uint64_t wall_ms)
+{
+	struct stream now = enabled_stream(definition), s;
+	struct item_iter it = iterate_streams(old);
+	bool changed = false, found = false;
+
+	item_build_name(b, BYTES_LIT("Streams")), item_build_open(b, ITEM_L);
+	while (next_stream(&it, &s)) {
+		found |= s.label == now.label;
+		if (s.ended == 0 && s.label != now.label) {
+			s.ended = end_ms(&s, old, wall_ms);
+			changed = true;
+		}
+		if (s.ended == 0 || s.ended + CORE_STREAM_MS_MAX > wall_ms)
+			put_stream(b, &s);
+	}
+	if (now.label > 0 && !found) {
+		now.first_split = count_splits(old) + 1;
+		now.ids_in_ms = level >= FORMAT_LEVEL_SHARD_MS;
+		put_stream(b, &now);
+		changed = true;
+	}
+	item_build_close(b);
+	return changed;
+}
+
+void tables_stream_for_groups(struct bytes definition, struct item_build *b)
+{
+	struct stream s = newest_stream(definition);
+
+	if (s.label == 0)
+		return;
+	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, s.label);
+	if (s.ended > 0)
+		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
+	if (state_deleted_name(definition).n > 0)
+		item_build_name(b, BYTES_LIT("Deleted")), item_build_bool(b, true);
+}
+
+static uint64_t readable_until(const struct aa *a, const struct aa_table *t, const struct stream *s)
+{
+	return s->ended == 0 ? UINT64_MAX : s->ended + (t->deleted ? a->options.stream_ms : CORE_STREAM_MS_MAX);
+}
+
+uint64_t tables_stream_until(const struct aa *a, const struct aa_table *t)
+{
+	struct stream s = newest_stream(t->t.definition);
+
+	return s.label > 0 ? readable_until(a, t, &s) : 0;
+}
+
+bool tables_stream_has(const struct aa *a, const struct aa_table *t, uint64_t label)
+{
+	struct item_iter it = iterate_streams(t->t.definition);
+	struct stream s;
+
+	while (next_stream(&it, &s))
+		if (s.label == label)
+			return readable_until(a, t, &s) > aa_wall_ms(a);
+	return false;
+}
+
+void tables_stream_describe(const struct aa_table *t, struct item_build *b)
+{
+	struct stream s = newest_stream(t->t.definition);
+
+	if (s.label == 0)
+		return;
+	item_build_name(b, BYTES_LIT("StreamStatus"));
+	item_build_s(b, bytes_str(s.ended == 0 ? t->told ? "ENABLED" : "ENABLING"
+	                          : t->told    ? "DISABLED"
+	                                       : "DISABLING"));
+}
+
+/* --- those of all tables ------------------------------------------------------------------------------------------ */
+
+#define LIST_MAX 100
+
+struct found {
+	uint64_t label;
+	struct bytes table; /* its name */
+};
+
+static int newest_first(const void *a, const void *b)
+{
+	const struct found *x = a, *y = b;
+
+	return x->label != y->label ? (x->label < y->label) - (x->label > y->label) : bytes_cmp(x->table, y->table);
+}
+
+/* Those of one table, or of all if name is empty; owned. */
+static struct found *collect_streams(const struct aa *a, struct bytes name, size_t *n)
+{
+	uint64_t ms = aa_wall_ms(a);
+	struct found *v = NULL;
+	struct stream s;
+
+	*n = 0;
+	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+		struct item_iter it = iterate_streams(t->t.definition);
+		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
+
+		while (!state_is_hidden(its) && (name.n == 0 || bytes_eq(its, name)) && next_stream(&it, &s))
+			if (readable_until(a, t, &s) > ms) {
+				v = mem_resize(v, (*n + 1) * sizeof *v);
+				v[(*n)++] = (struct found){ s.label, its };
+			}
+	}
+	if (*n > 0)
+		qsort(v, *n, sizeof *v, newest_first);
+	return v;
+}
+
+void tables_stream_find(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct cur c = cur_of(m->body);
+	struct found last = { .label = m->body.n > 0 ? cur_u64(&c) : 0, .table = cur_rest(&c) }, *v;
+	uint32_t left = m->limit > 0 && m->limit < LIST_MAX ? m->limit : LIST_MAX;
+	struct buf out = { 0 };
+	size_t n;
+
+	v = collect_streams(a, m->name, &n);
+	for (size_t i = 0; i < n && left > 0; i++) {
+		if (m->body.n > 0 && newest_first(&v[i], &last) <= 0)
+			continue;
+		buf_u64(&out, v[i].label);
+		buf_lenbytes(&out, v[i].table);
+		left--;
+	}
+	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&out), false);
+	buf_fini(&out);
+	free(v);
+}
