@@ -2,9 +2,113 @@
 
 #include <stdlib.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
-#include "data/catalogue.h"
+#include "admin.h"
+#include "balance/hot_splits.h"
+#include "balance/log_replicas.h"
+#include "balance/node_admin.h"
+#include "balance/rebalance.h"
+#include "balance/splits.h"
+#include "base/log.h"
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/loader.h"
+#include "catalog/node_rows.h"
+#include "catalog/split_rows.h"
+#include "catalog/state.h"
+#include "control/await.h"
+#include "control/discovery.h"
+#include "control/groups.h"
+#include "control/level.h"
+#include "control/node_join.h"
+#include "control/node_poll.h"
+#include "control/push.h"
+#include "events/events.h"
+#include "events/events_limits.h"
+#include "events/events_watch.h"
+#include "events/failures.h"
+#include "events/troubles.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
+#include "tables/reconcile.h"
+
+/* One allocation has an autoadmin and the state of its modules. */
+struct core {
+	struct aa a; /* first, so that core_of is a cast */
+	uint64_t tick_at;
+	struct nodes nodes;
+	struct replicas replicas;
+	struct catalogue catalogue;
+	struct lease lease;
+	struct changes changes;
+	struct state state;
+	struct split_rows split_rows;
+	struct events_watch events_watch;
+	struct events_limits events_limits;
+	struct troubles troubles;
+	struct failures failures;
+	struct level level;
+	struct push push;
+	struct awaits awaits;
+	struct groups groups;
+	struct discovery discovery;
+	struct reconcile reconcile;
+	struct log_replicas log_replicas;
+	struct rebalance rebalance;
+	struct splits splits;
+	struct hot_splits hot_splits;
+};
+
+/* clang-format off */
+/* clang-format off */
+/* clang-format off */
+static const struct row_kind row_kinds[] = {
+	/* pk      load              clear               first */
+	{ "drop",  state_load_drop,  state_clear_drops,  NULL },
+	{ "event", events_load,      events_clear,       NULL },
+	{ "level", level_load,       level_clear,        level_first },
+	{ "meta",  changes_load,     changes_clear,      NULL },
+	{ "node",  node_rows_load,   NULL,               node_rows_first },
+	{ "split", split_rows_load,  splits_clear,       NULL },
+	{ "table", state_load_table, state_clear_tables, NULL },
+	{ NULL,    NULL,             NULL,               NULL },
+};
+/* clang-format on */
+/* clang-format on */
+/* clang-format on */
+
+static struct core *core_of(struct aa *a)
+{
+	return (struct core *)a;
+}
+
+/* --- the beginning and the end of an epoch ------------------------------------------------------------------------ */
+
+static void on_catalogue_loaded(struct aa *a)
+{
+	log_info("catalogue read: %u tables, %zu nodes", HASH_COUNT(a->state->tables), a->nodes->n);
+	for (size_t i = 0; i < a->nodes->n; i++)
+		a->nodes->v[i]->up_at = a->now;
+	push_all(a);
+	reconcile_all(a);
+	changes_run(a);
+	events_loaded(a, events_watch_recall);
+}
+
+static void on_lease_acquired(struct aa *a)
+{
+	loader_start(a, row_kinds, on_catalogue_loaded);
+}
+
+static void on_lease_lost(struct aa *a)
+{
+	await_end(a);
+	loader_clear(a, row_kinds);
+	hot_splits_clear(a);
+	changes_abandon(a);
+}
+
+/* --- the life of an instance -------------------------------------------------------------------------------------- */
 
 void core_options_default(struct core_options *o)
 {
@@ -17,36 +121,65 @@ void core_options_default(struct core_options *o)
 	};
 }
 
-/* Until the catalogue is read, the nodes and the members of its group are those of the cluster file. */
+/* Until the catalogue is read, the nodes are those of the cluster file. */
 static void add_first_nodes(struct aa *a)
 {
 	const struct cluster *c = a->options.cluster;
 
-	a->catalogue = (struct aa_partition){ .group = CATALOGUE_GROUP };
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		const struct cluster_node *n = &c->nodes[i];
+		const struct aa_node like = {
+			.number = n->number,
+			.incarnation = n->incarnation,
+			.name = n->name,
+			.zone = n->zone,
+			.addr = n->addr,
+		};
 
-		nodes_add(a, &(struct aa_node){ .number = n->number,
-		                                .incarnation = n->incarnation,
-		                                .name = n->name,
-		                                .zone = n->zone,
-		                                .addr = n->addr });
-		if (i < CATALOGUE_REPLICAS)
-			a->catalogue.member[a->catalogue.nmembers++] = n->incarnation;
+		nodes_add(a, &like);
 	}
 }
 
 struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now)
 {
-	struct aa *a = mem_new(sizeof *a);
+	struct core *c = mem_new(sizeof *c);
+	struct aa *a = &c->a;
 
-	*a = (struct aa){ .env = *env, .options = *options, .now = now, .tick_at = now, .hasher = key_hasher_new() };
-	a->level = a->born = FORMAT_LEVEL_FIRST;
-	LIST_INIT(&a->calls);
-	TAILQ_INIT(&a->awaits);
-	a->jobs_end = &a->jobs;
+	*a = (struct aa){
+		.env = *env,
+		.options = *options,
+		.now = now,
+		.nodes = &c->nodes,
+		.replicas = &c->replicas,
+		.catalogue = &c->catalogue,
+		.lease = &c->lease,
+		.changes = &c->changes,
+		.state = &c->state,
+		.split_rows = &c->split_rows,
+		.events_watch = &c->events_watch,
+		.events_limits = &c->events_limits,
+		.troubles = &c->troubles,
+		.failures = &c->failures,
+		.level = &c->level,
+		.push = &c->push,
+		.awaits = &c->awaits,
+		.groups = &c->groups,
+		.discovery = &c->discovery,
+		.reconcile = &c->reconcile,
+		.log_replicas = &c->log_replicas,
+		.rebalance = &c->rebalance,
+		.splits = &c->splits,
+		.hot_splits = &c->hot_splits,
+	};
+	c->tick_at = now;
+	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };
 	item_build_init(&a->build);
 	peer_open(a);
+	catalogue_init(a);
+	changes_init(a);
+	state_init(a);
+	level_clear(a);
+	await_init(a);
 	events_open(a);
 	events_limits_open(a);
 	add_first_nodes(a);
@@ -65,21 +198,24 @@ void core_free(struct aa *a)
 	if (a == NULL)
 		return;
 	a->stopping = true;
+	/* Whatever waits for an answer frees itself when it is told that none will come. */
 	changes_abandon(a);
 	catalogue_stop(a);
 	peer_end_calls(a);
-	state_clear(a);
+	on_lease_lost(a);
 	troubles_clear(a);
 	events_free(a);
 	failures_free(a);
 	events_limits_free(a);
 	nodes_fini(a);
-	free(a->links);
+	push_close(a);
 	peer_close(a);
-	key_hasher_free(a->hasher);
+	catalogue_fini(a);
 	item_build_fini(&a->build);
-	free(a);
+	free(core_of(a));
 }
+
+/* --- turns -------------------------------------------------------------------------------------------------------- */
 
 const char *core_request(struct aa *a, const struct core_client *from, uint64_t rid, unsigned type, struct bytes body,
                          uint64_t now)
@@ -118,47 +254,52 @@ void core_tick(struct aa *a, uint64_t now)
 {
 	a->now = now;
 	catalogue_tick(a);
-	if (now < a->tick_at)
+	if (now < core_of(a)->tick_at)
 		return;
-	a->tick_at = now + CORE_TICK_MS;
+	core_of(a)->tick_at = now + CORE_TICK_MS;
 	lease_tick(a);
-	node_poll_tick(a);
+	node_poll_tick(a,
+	               a->reconcile->indexes_changing || a->rebalance->under_way > 0 || a->log_replicas->changing > 0);
 	log_replicas_tick(a);
+	node_admin_tick(a);
 	rebalance_tick(a);
 	splits_tick(a);
 	hot_splits_tick(a);
 	discovery_tick(a);
 	changes_run(a);
 	troubles_tick(a);
+	events_watch_tick(a);
+	events_limits_tick(a);
 	events_tick(a);
 }
 
 uint64_t core_tick_at(const struct aa *a)
 {
-	uint64_t retry_at = catalogue_tick_at(a);
+	uint64_t retry_at = catalogue_tick_at(a), tick_at = ((const struct core *)a)->tick_at;
 
-	return retry_at < a->tick_at ? retry_at : a->tick_at;
+	return retry_at < tick_at ? retry_at : tick_at;
 }
 
 void core_flush(struct aa *a, uint64_t now)
 {
 	a->now = now;
+	reconcile_flush(a);
 	await_flush(a);
 }
 
 uint64_t core_epoch(const struct aa *a, uint64_t now)
 {
-	return a->active && a->loaded && now < a->until_ms ? a->epoch : 0;
+	return a->lease->held && a->lease->loaded && now < a->lease->until_ms ? a->lease->epoch : 0;
 }
 
 void core_metrics(struct aa *a, struct buf *out, uint64_t now)
 {
 	const struct metrics_row rows[] = {
-		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->changes),
-		METRICS_COUNT("ddb_autoadmin_heals_total", NULL, "members replaced", &a->heals),
+		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->catalogue->writes),
+		METRICS_COUNT("ddb_autoadmin_heals_total", NULL, "members replaced", &a->groups->replaced),
 		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replicas that other nodes begin to take over",
-		              &a->moved),
-		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partitions that became two", &a->split),
+		              &a->rebalance->begun),
+		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partitions that became two", &a->splits->done),
 	};
 
 	a->now = now;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/trouble.h"
+#include "net/net_core.h"
 #include "node_file.h"
 
 struct host_peer {

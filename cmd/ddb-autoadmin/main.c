@@ -1,6 +1,7 @@
 /* ddb-autoadmin: the control plane.  See ddb-autoadmin(8). */
 #include "base/exit.h"
 #include "base/log.h"
+#include "core.h"
 #include "host.h"
 
 static struct daemon d = DAEMON_INIT;

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/cluster.h"
-#include "proto/msg.h"
 
 static bool next_listed(struct bytes *rest, struct msg_node *n)
 {

@@ -1,8 +1,16 @@
-/* What `ddb status` shows, as one JSON object. */
-#include "autoadmin.h"
-#include "data/catalogue.h"
+#include "report.h"
+
+#include "catalog/lease.h"
+#include "catalog/split_rows.h"
+#include "catalog/state.h"
+#include "control/level.h"
 #include "data/ledger.h"
+#include "env/reply.h"
+#include "events/troubles.h"
 #include "json/json.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
+#include "tables/tables.h"
 
 static void put_u64(struct json_write *w, const char *name, uint64_t v)
 {
@@ -20,7 +28,7 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 {
 	uint64_t leading = 0;
 
-	for (const struct replica_report *s = LIST_FIRST(&n->states); s != NULL; s = LIST_NEXT(s, of_node))
+	for (const struct replica_report *s = LIST_FIRST(&n->reports); s != NULL; s = LIST_NEXT(s, of_node))
 		leading += replicas_leader(a, s->group) == n;
 	json_write_object(w);
 	put_str(w, "name", n->name);
@@ -28,11 +36,14 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	put_u64(w, "incarnation", n->incarnation);
 	json_write_name(w, "up");
 	json_write_bool(w, node_is_up(n));
-	put_u64(w, "groups", n->nstates);
+	put_u64(w, "groups", n->nreports);
 	put_u64(w, "leading", leading);
 	put_str(w, "wanted", nodes_wanted_name(n->wanted));
 	/* What has not reported yet is not empty. */
-	put_u64(w, "to_move", n->wanted == NODE_ACTIVE ? n->surplus : n->known ? n->nstates : n->surplus + 1);
+	put_u64(w, "to_move",
+	        n->wanted == NODE_ACTIVE ? n->load.surplus
+	        : n->known               ? n->nreports
+	                                 : n->load.surplus + 1);
 	put_u64(w, "log_bytes", n->log_bytes);
 	put_u64(w, "level", node_is_up(n) ? peer_version(n->peer) : 0);
 	if (node_is_up(n) && n->clock.known) {
@@ -131,7 +142,7 @@ static void put_splits(const struct aa *a, struct json_write *w)
 {
 	json_write_name(w, "splits");
 	json_write_array(w);
-	for (const struct aa_split *s = a->splits; s != NULL; s = s->next) {
+	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next) {
 		json_write_object(w);
 		json_write_name(w, "table");
 		json_write_string(w, s->name);
@@ -152,7 +163,7 @@ static bool is_rows(const struct aa_table *t)
 	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
 
-void report_write(struct aa *a, struct buf *out)
+static void write_report(struct aa *a, struct buf *out)
 {
 	struct json_write w = { .b = out };
 	struct buf id = { 0 };
@@ -164,24 +175,34 @@ void report_write(struct aa *a, struct buf *out)
 	put_str(&w, "region", a->options.cluster->region);
 	json_write_name(&w, "active");
 	json_write_bool(&w, lease_active(a));
-	put_u64(&w, "epoch", a->epoch);
-	put_u64(&w, "level", a->level);
+	put_u64(&w, "epoch", a->lease->epoch);
+	put_u64(&w, "level", a->level->current);
 	json_write_name(&w, "nodes");
 	json_write_array(&w);
-	for (size_t i = 0; i < a->nnodes; i++)
-		put_node(a, &w, a->node[i]);
+	for (size_t i = 0; i < a->nodes->n; i++)
+		put_node(a, &w, a->nodes->v[i]);
 	json_write_array_end(&w);
 	json_write_name(&w, "catalogue");
-	put_partition(a, &w, &a->catalogue);
+	put_partition(a, &w, &a->state->catalogue);
 	json_write_name(&w, "tables");
 	json_write_array(&w);
-	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (!is_rows(t))
 			put_table(a, &w, t);
 	json_write_array_end(&w);
-	if (a->splits != NULL)
+	if (a->split_rows->pending != NULL)
 		put_splits(a, &w);
 	troubles_write(a, &w);
 	json_write_object_end(&w);
 	buf_fini(&id);
+}
+
+void report_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct buf json = { 0 };
+
+	(void)m;
+	write_report(a, &json);
+	reply_ok(a, conn, rid, buf_view(&json));
+	buf_fini(&json);
 }

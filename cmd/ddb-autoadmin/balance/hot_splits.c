@@ -1,14 +1,14 @@
-/*
- * Splits partitions that have used nearly all of their cap for a while.  Nodes know which these are, and where a split
- * halves the load (ddb-node's service/load.h).  If one item or one partition key has most of it, a split is useless,
- * and the log says so once.
- * Source: ATC'22 paper, section 4.4.
- */
-#include <stdlib.h>
+#include "balance/hot_splits.h"
 
-#include "autoadmin.h"
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "balance/splits.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "events/events.h"
+#include "nodes/nodes.h"
 #include "proto/hot.h"
 
 #define ASK_MS 1000 /* how often nodes are asked */
@@ -25,8 +25,8 @@ void hot_splits_clear(struct aa *a)
 {
 	struct aa_hot *h, *next;
 
-	HASH_ITER(hh, a->hot, h, next) {
-		HASH_DEL(a->hot, h);
+	HASH_ITER(hh, a->hot_splits->by_group, h, next) {
+		HASH_DEL(a->hot_splits->by_group, h);
 		free(h);
 	}
 }
@@ -35,12 +35,12 @@ static struct aa_hot *note_hot(struct aa *a, uint64_t group)
 {
 	struct aa_hot *h;
 
-	HASH_FIND(hh, a->hot, &group, sizeof group, h);
+	HASH_FIND(hh, a->hot_splits->by_group, &group, sizeof group, h);
 	if (h == NULL) {
 		h = mem_new(sizeof *h);
 		h->group = group;
 		h->since = a->now;
-		HASH_ADD(hh, a->hot, group, sizeof h->group, h);
+		HASH_ADD(hh, a->hot_splits->by_group, group, sizeof h->group, h);
 	}
 	h->seen = a->now;
 	return h;
@@ -50,16 +50,16 @@ static void forget_cool(struct aa *a)
 {
 	struct aa_hot *h, *next;
 
-	HASH_ITER(hh, a->hot, h, next)
+	HASH_ITER(hh, a->hot_splits->by_group, h, next)
 		if (h->seen + GAP_MS < a->now) {
-			HASH_DEL(a->hot, h);
+			HASH_DEL(a->hot_splits->by_group, h);
 			free(h);
 		}
 }
 
 static struct aa_table *table_of_group(struct aa *a, const struct msg_hot_group *m)
 {
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (t->t.id == m->table)
 			return t;
 	return NULL;
@@ -93,7 +93,8 @@ static void consider_split(struct aa *a, const struct msg_hot_group *m)
 		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load",
 		         BYTES_ARG(t->t.name), (unsigned long long)m->group, m->share);
 		splits_begin(a, t->t.name, m->group, m->key);
-		HASH_DEL(a->hot, h); /* both parts have to be hot for as long before they are split again */
+		/* both parts have to be hot for as long before they are split again */
+		HASH_DEL(a->hot_splits->by_group, h);
 		free(h);
 	}
 }
@@ -116,11 +117,12 @@ static void on_hot_groups(void *arg, enum core_outcome outcome, unsigned type, s
 
 void hot_splits_tick(struct aa *a)
 {
-	if (a->options.split_hot_ms == 0 || !lease_active(a) || a->now < a->hot_at)
+	if (a->options.split_hot_ms == 0 || !lease_active(a) || a->now < a->hot_splits->ask_at)
 		return;
-	a->hot_at = a->now + ASK_MS;
+	a->hot_splits->ask_at = a->now + ASK_MS;
 	forget_cool(a);
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (node_is_up(a->node[i]))
-			peer_call(a->node[i]->peer, MSG_hot_ask, BYTES_NONE, ANSWER_MS, on_hot_groups, a->node[i]);
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (node_is_up(a->nodes->v[i]))
+			peer_call(a->nodes->v[i]->peer, MSG_hot_ask, BYTES_NONE, ANSWER_MS, on_hot_groups,
+			          a->nodes->v[i]);
 }

@@ -1,19 +1,14 @@
-/*
- * Log replicas (DESIGN, "When a node is away").  When a storage replica's node does not answer, a log replica on
- * another node takes its place within seconds: it gets only the recent log, so three disks have each new write long
- * before anybody has copied the rows.  As with moves, each step follows from the catalogue and the nodes' reports, so
- * whoever becomes the active autoadmin goes on:
- *  1. A member's node is away, and no member is a log replica: another node is told to create a replica for the log.
- *     Then the leader proposes the configuration with this one in the place of the other.
- *  2. A node that is no member has the group with its rows, because it was away or is joining: it takes the log
- *     replica's place.
- *  3. Nobody will come back: the log replica becomes a storage replica.  It gets the rows, and votes meanwhile.
- *  4. A log replica that is no member any more leaves when all members have their rows (rebalance.c).
- */
+#include "balance/log_replicas.h"
+
 #include <string.h>
 
-#include "autoadmin.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/groups.h"
+#include "control/level.h"
 #include "data/catalogue.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
 
 #define AWAY_MS 1000  /* a process that died is up again by then, as a rule */
 #define START_MS 3000 /* more patience with nodes that this process has never seen: all may be starting */
@@ -30,7 +25,7 @@ struct turn {
 
 static bool is_away(const struct aa_node *n)
 {
-	return n->a->now >= n->seen_at + AWAY_MS;
+	return n->a->now >= n->healthy_at + AWAY_MS;
 }
 
 /* True if some node is away. */
@@ -38,13 +33,13 @@ static bool update_presence(struct aa *a)
 {
 	bool away = false;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 
 		if (node_is_up(n) && !n->sick)
-			n->seen_at = a->now;
-		else if (n->seen_at == 0)
-			n->seen_at = a->now + START_MS;
+			n->healthy_at = a->now;
+		else if (n->healthy_at == 0)
+			n->healthy_at = a->now + START_MS;
 		away |= is_away(n);
 	}
 	return away;
@@ -72,15 +67,16 @@ static struct aa_node *choose_log_node(struct aa *a, const struct replica_report
 {
 	struct aa_node *best = NULL;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 		const struct replica_report *has = replicas_on(n, s->group);
 
 		if (!is_ready(n) || !may_replace(a, s, at, n))
 			continue;
 		if (has != NULL && has->role == PX_LOG)
 			return n;
-		if (has == NULL && n->load < NODE_GROUPS_MAX && (best == NULL || n->load < best->load))
+		if (has == NULL && n->load.replicas < NODE_GROUPS_MAX &&
+		    (best == NULL || n->load.replicas < best->load.replicas))
 			best = n;
 	}
 	return best;
@@ -96,7 +92,7 @@ static void add_log_replica(struct aa *a, struct turn *turn, struct aa_partition
 	struct aa_node *n = choose_log_node(a, s, at);
 
 	if (n == NULL || !level_may(a, FORMAT_LEVEL_LOG_REPLICAS)) {
-		turn->changing += n != NULL && a->rising;
+		turn->changing += n != NULL && a->level->rising;
 		return;
 	}
 	turn->changing++;
@@ -104,8 +100,8 @@ static void add_log_replica(struct aa *a, struct turn *turn, struct aa_partition
 		groups_replace(a, p, s, at, n, PX_LOG);
 		return;
 	}
-	n->load++; /* until rebalance.c counts anew: others go elsewhere */
-	if (a->now < p->log_at + ASK_MS || n->noted_level < FORMAT_LEVEL_LOG_REPLICAS)
+	n->load.replicas++; /* until rebalance.c counts anew: others go elsewhere */
+	if (a->now < p->log_at + ASK_MS || n->level.noted < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
 	p->log_at = a->now;
 	groups_join_log(a, n, p, t);
@@ -146,9 +142,9 @@ static struct aa_node *returned_node(struct aa *a, const struct replica_report *
 /* Somebody who is away, and whose replica might be the one that is missing. */
 static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at)
 {
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (a->node[i]->wanted == NODE_ACTIVE && a->node[i]->attempt != AA_ATTEMPT_NONE &&
-		    (!node_is_up(a->node[i]) || !a->node[i]->known) && may_replace(a, s, at, a->node[i]))
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (a->nodes->v[i]->wanted == NODE_ACTIVE && a->nodes->v[i]->attempt != NODE_NEVER_JOINED &&
+		    (!node_is_up(a->nodes->v[i]) || !a->nodes->v[i]->known) && may_replace(a, s, at, a->nodes->v[i]))
 			return true;
 	return false;
 }
@@ -166,7 +162,7 @@ static void reconcile_log_member(struct aa *a, struct turn *turn, struct aa_part
 		add_log_replica(a, turn, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
 		turn->changing++; /* it is being created */
-	} else if (is_ready(log) && !is_awaited(a, s, at) && a->logs_filling + turn->more < FILLING_MAX) {
+	} else if (is_ready(log) && !is_awaited(a, s, at) && a->log_replicas->filling + turn->more < FILLING_MAX) {
 		turn->more++;
 		turn->changing++;
 		groups_replace(a, p, s, at, log, PX_STORAGE);
@@ -201,38 +197,31 @@ static void check_group(struct aa *a, struct turn *turn, struct aa_partition *p,
 		add_log_replica(a, turn, p, t, s, at);
 }
 
-static bool all_known(struct aa *a)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (node_is_up(a->node[i]) && !a->node[i]->known)
-			return false;
-	return true;
-}
-
 /*
  * Nothing to do while all nodes are there and no group has a log replica.  Whoever has just become active does not know
  * that yet.
  */
 void log_replicas_tick(struct aa *a)
 {
-	bool away = update_presence(a), news = away && !a->logs_away;
+	bool away = update_presence(a), news = away && !a->log_replicas->away;
 	uint64_t began = aa_cpu_ms(a), took;
 	struct turn turn = { 0 };
 
-	a->logs_away = away;
-	if (lease_active(a) && a->nnodes > CATALOGUE_REPLICAS)
+	a->log_replicas->away = away;
+	if (lease_active(a) && a->nodes->n > CATALOGUE_REPLICAS)
 		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* asked before a node is away, for then every moment counts */
-	if (!lease_active(a) || !all_known(a) || (!away && a->logs == 0 && a->logs_epoch == a->epoch) ||
-	    (a->now < a->logs_at && !news))
+	if (!lease_active(a) || !nodes_all_known(a) ||
+	    (!away && a->log_replicas->count == 0 && a->log_replicas->epoch == a->lease->epoch) ||
+	    (a->now < a->log_replicas->next_at && !news))
 		return;
-	check_group(a, &turn, &a->catalogue, NULL);
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+	check_group(a, &turn, &a->state->catalogue, NULL);
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			check_group(a, &turn, &t->part[i], t);
-	a->logs = turn.logs;
-	a->logs_changing = turn.changing;
-	a->logs_filling = turn.filling + turn.more;
-	a->logs_epoch = a->epoch;
+	a->log_replicas->count = turn.logs;
+	a->log_replicas->changing = turn.changing;
+	a->log_replicas->filling = turn.filling + turn.more;
+	a->log_replicas->epoch = a->lease->epoch;
 	took = aa_cpu_ms(a) - began;
-	a->logs_at = a->now + (turn.changing > 0 ? TURN_MS : IDLE_MS) + aa_rest_ms(took, TURN_REST);
+	a->log_replicas->next_at = a->now + (turn.changing > 0 ? TURN_MS : IDLE_MS) + aa_rest_ms(took, TURN_REST);
 }

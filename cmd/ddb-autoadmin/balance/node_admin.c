@@ -1,67 +1,47 @@
-/*
- * What is wanted of nodes: `ddb node` adds, drains and removes them.  The catalogue has it in the row of the node's
- * incarnation, and rebalance.c brings the replicas where they should be.
- */
+#include "balance/node_admin.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoadmin.h"
+#include "balance/rebalance.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/node_rows.h"
+#include "control/push.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "nodes/nodes.h"
 
-static const struct {
-	const char *verb;
-	enum verb { ADD, DRAIN, ACTIVATE, REMOVE, REMOVE_LOST, MARK } number;
-} verbs[] = { { "node-add", ADD },
-	      { "node-drain", DRAIN },
-	      { "node-activate", ACTIVATE },
-	      { "node-remove", REMOVE },
-	      { "node-remove-lost", REMOVE_LOST } };
+enum node_verb { ADD, DRAIN, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by autoadmin itself */ };
 
-struct wanting {
+struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
-	enum verb verb;
+	enum node_verb verb;
 	struct aa_node like; /* strings owned; ADD: the new node.  Otherwise number and name say which */
 };
 
-const char *nodes_wanted_name(enum node_wanted wanted)
+static void free_node_change(struct node_change *w)
 {
-	static const char *const names[] = { "active", "draining", "lost" };
-
-	return names[wanted];
-}
-
-static struct aa_node *by_name(struct aa *a, const char *name)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (strcmp(a->node[i]->name, name) == 0)
-			return a->node[i];
-	return NULL;
-}
-
-static void free_node_change(struct wanting *w)
-{
-	free(w->like.name);
-	free(w->like.zone);
-	free(w->like.addr);
+	nodes_free_names(&w->like);
 	free(w);
 }
 
 /* Returns false, for build functions. */
-static bool refuse_node_change(struct aa *a, struct wanting *w, enum result r, const char *text)
+static bool refuse_node_change(struct aa *a, struct node_change *w, enum result r, const char *text)
 {
-	struct aa_node *n = w->verb == MARK ? by_name(a, w->like.name) : NULL;
+	struct aa_node *n = w->verb == MARK ? nodes_by_name(a, bytes_str(w->like.name)) : NULL;
 
 	if (n != NULL)
-		n->changing = false;
-	if (w->conn != 0)
-		reply_admin(a, w->conn, w->rid, r, text, BYTES_NONE, false);
+		n->marking = false;
+	reply_result(a, w->conn, w->rid, r, text);
 	free_node_change(w);
 	return false;
 }
 
 /* The answer to `node-add` is the node as the cluster file is to have it. */
-static void answer_node(struct aa *a, struct wanting *w, const struct aa_node *n)
+static void answer_node(struct aa *a, struct node_change *w, const struct aa_node *n)
 {
 	struct buf b = { 0 };
 
@@ -69,19 +49,18 @@ static void answer_node(struct aa *a, struct wanting *w, const struct aa_node *n
 	             &(struct msg_node){ n->incarnation, n->number, bytes_str(n->name), bytes_str(n->zone),
 	                                 bytes_str(n->addr), 0 },
 	             MSG_VERSION);
-	if (w->conn != 0)
-		reply_admin(a, w->conn, w->rid, RESULT_OK, NULL, buf_view(&b), false);
+	reply_ok(a, w->conn, w->rid, buf_view(&b));
 	buf_fini(&b);
 }
 
 /* --- building the change ------------------------------------------------------------------------------------------ */
 
-static bool build_add(struct aa *a, struct wanting *w, struct catalogue_write *write)
+static bool build_add(struct aa *a, struct node_change *w, struct catalogue_write *write)
 {
-	struct aa_node *old = by_name(a, w->like.name);
+	struct aa_node *old = nodes_by_name(a, bytes_str(w->like.name));
 
 	/* Whoever asked may have died before the node was in the cluster file. */
-	if (old != NULL && old->attempt == AA_ATTEMPT_NONE && strcmp(old->zone, w->like.zone) == 0 &&
+	if (old != NULL && old->attempt == NODE_NEVER_JOINED && strcmp(old->zone, w->like.zone) == 0 &&
 	    strcmp(old->addr, w->like.addr) == 0) {
 		answer_node(a, w, old);
 		free_node_change(w);
@@ -89,15 +68,15 @@ static bool build_add(struct aa *a, struct wanting *w, struct catalogue_write *w
 	}
 	if (old != NULL)
 		return refuse_node_change(a, w, RESULT_IN_USE, "there is a node of this name");
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (strcmp(a->node[i]->addr, w->like.addr) == 0)
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (strcmp(a->nodes->v[i]->addr, w->like.addr) == 0)
 			return refuse_node_change(a, w, RESULT_IN_USE, "another node has this address");
-	if (a->nnodes == AA_NODES_MAX || a->next.incarnation >= AA_INCARNATION_MAX)
+	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
 		return refuse_node_change(a, w, RESULT_LIMIT, "the cluster takes no more nodes");
-	w->like.attempt = AA_ATTEMPT_NONE;
-	w->like.number = a->numbers + 1;
-	w->like.incarnation = (uint32_t)++a->next.incarnation;
-	a->next.version++;
+	w->like.attempt = NODE_NEVER_JOINED;
+	w->like.number = a->nodes->highest_number + 1;
+	w->like.incarnation = (uint32_t)++a->changes->next.incarnation;
+	a->changes->next.version++;
 	node_rows_put(a, write, &w->like, false);
 	return true;
 }
@@ -108,14 +87,14 @@ static bool put_node_row(struct aa *a, struct catalogue_write *write, const stru
 	struct aa_node like = *n;
 
 	like.wanted = wanted;
-	a->next.version++;
+	a->changes->next.version++;
 	node_rows_put(a, write, &like, retired);
 	return true;
 }
 
-static bool build_remove(struct aa *a, struct wanting *w, struct catalogue_write *write, const struct aa_node *n)
+static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_write *write, const struct aa_node *n)
 {
-	bool never = n->attempt == AA_ATTEMPT_NONE;
+	bool never = n->attempt == NODE_NEVER_JOINED;
 	char *text;
 
 	if (w->verb == REMOVE_LOST && node_is_up(n))
@@ -137,10 +116,10 @@ static bool build_remove(struct aa *a, struct wanting *w, struct catalogue_write
  * Its replicas have no place to go.  One that has just been added may have room in a moment, so whoever asks does well
  * to ask again.
  */
-static bool refuse_drain(struct aa *a, struct wanting *w, const struct aa_node *n)
+static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n)
 {
-	for (size_t i = 0; i < a->nnodes; i++) {
-		const struct aa_node *o = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *o = a->nodes->v[i];
 		char *text;
 
 		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) && o->known))
@@ -158,8 +137,8 @@ static bool refuse_drain(struct aa *a, struct wanting *w, const struct aa_node *
 
 static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *write)
 {
-	struct wanting *w = arg;
-	struct aa_node *n = by_name(a, w->like.name);
+	struct node_change *w = arg;
+	struct aa_node *n = nodes_by_name(a, bytes_str(w->like.name));
 
 	if (w->verb == ADD)
 		return build_add(a, w, write);
@@ -186,8 +165,8 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 
 static void on_node_changed(struct aa *a, void *arg, enum result r)
 {
-	struct wanting *w = arg;
-	struct aa_node *n = by_name(a, w->like.name);
+	struct node_change *w = arg;
+	struct aa_node *n = nodes_by_name(a, bytes_str(w->like.name));
 
 	if (r == RESULT_OK && w->verb == ADD)
 		n = nodes_add(a, &w->like);
@@ -195,7 +174,7 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 		refuse_node_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN, "the catalogue did not take it");
 		return;
 	}
-	n->changing = false;
+	n->marking = false;
 	n->wanted = w->like.wanted;
 	if (w->verb == REMOVE || w->verb == REMOVE_LOST)
 		nodes_remove(a, n);
@@ -208,28 +187,28 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 	           : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed"
 	                                                         : nodes_wanted_name(w->like.wanted));
 	push_nodes(a);
-	a->moves_at = 0;
+	a->rebalance->next_at = 0;
 	answer_node(a, w, n);
 	free_node_change(w);
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
-static void queue_node_change(struct aa *a, struct wanting *w)
+static void queue_node_change(struct aa *a, struct node_change *w)
 {
 	if (!changes_queue(a, &(struct change){ .build = build_node_change, .done = on_node_changed, .arg = w }))
 		refuse_node_change(a, w, RESULT_OVERLOADED, "too many changes wait");
 }
 
-void wanted_set(struct aa *a, struct aa_node *n, enum node_wanted wanted)
+static void mark_node(struct aa *a, struct aa_node *n, enum node_wanted wanted)
 {
-	struct wanting *w;
+	struct node_change *w;
 
-	if (n->changing)
+	if (n->marking)
 		return;
-	n->changing = true;
+	n->marking = true;
 	w = mem_new(sizeof *w);
-	*w = (struct wanting){ .verb = MARK, .like = { .name = mem_str(n->name), .wanted = wanted } };
+	*w = (struct node_change){ .verb = MARK, .like = { .name = mem_str(n->name), .wanted = wanted } };
 	queue_node_change(a, w);
 }
 
@@ -243,24 +222,73 @@ static bool get_text(struct bytes item, const char *name, size_t most, char **ou
 	return true;
 }
 
-/* The body of `node-add` is an item: zone S, addr S. */
-void node_admin_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+static void request_change(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m, enum node_verb verb)
 {
-	struct wanting *w = mem_new(sizeof *w);
-	size_t i = 0;
+	struct node_change *w = mem_new(sizeof *w);
 
-	*w = (struct wanting){ .conn = conn, .rid = rid, .like = { .name = mem_copy(m->name.p, m->name.n) } };
-	while (i < ARRAY_LEN(verbs) && !bytes_is(m->verb, verbs[i].verb))
-		i++;
-	if (i == ARRAY_LEN(verbs)) {
-		refuse_node_change(a, w, RESULT_NOT_SUPPORTED, "unknown verb");
-		return;
-	}
-	w->verb = verbs[i].number;
+	*w = (struct node_change){
+		.conn = conn,
+		.rid = rid,
+		.verb = verb,
+		.like = { .name = mem_copy(m->name.p, m->name.n) },
+	};
 	if (m->name.n == 0 || m->name.n > CLUSTER_NAME_MAX ||
 	    (w->verb == ADD && (!item_check(m->body) || !get_text(m->body, "zone", CLUSTER_NAME_MAX, &w->like.zone) ||
 	                        !get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
 		refuse_node_change(a, w, RESULT_INVALID, "malformed");
 	else
 		queue_node_change(a, w);
+}
+
+void node_admin_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, ADD);
+}
+
+void node_admin_drain_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, DRAIN);
+}
+
+void node_admin_activate_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, ACTIVATE);
+}
+
+void node_admin_remove_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, REMOVE);
+}
+
+void node_admin_lost_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, REMOVE_LOST);
+}
+
+/* --- nodes that are down for long --------------------------------------------------------------------------------- */
+
+static bool has_company(struct aa *a, const struct aa_node *n)
+{
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (a->nodes->v[i] != n && node_is_up(a->nodes->v[i]) && a->nodes->v[i]->known &&
+		    a->nodes->v[i]->wanted == NODE_ACTIVE && strcmp(a->nodes->v[i]->zone, n->zone) == 0)
+			return true;
+	return false;
+}
+
+void node_admin_tick(struct aa *a)
+{
+	if (!lease_active(a) || !nodes_all_known(a))
+		return;
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
+
+		if (node_is_up(n))
+			n->up_at = a->now;
+		if (n->wanted == NODE_LOST && node_is_up(n))
+			mark_node(a, n, NODE_ACTIVE);
+		else if (a->options.replace_ms > 0 && n->wanted == NODE_ACTIVE &&
+		         a->now > n->up_at + a->options.replace_ms && has_company(a, n))
+			mark_node(a, n, NODE_LOST);
+	}
 }

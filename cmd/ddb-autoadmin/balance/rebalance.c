@@ -1,19 +1,15 @@
-/*
- * Moves replicas from node to node: away from nodes that are draining or lost, and to nodes that have fewer than others
- * of their zone.  A move of a replica from A to B:
- *  1. B is told to join: it gets a snapshot from a member, slowly, and has no vote.
- *  2. If A leads, it hands over to another member.
- *  3. The leader proposes the configuration with B instead of A.
- *  4. A is told to leave.
- * There is no list of moves.  At every turn all is decided anew from the catalogue and the nodes' reports, so whoever
- * becomes the active autoadmin goes on.  A node that has a group and is no member either joins or is to leave: it joins
- * if a move to it is wanted.
- */
+#include "balance/rebalance.h"
+
 #include <string.h>
 
-#include "autoadmin.h"
+#include "balance/log_replicas.h"
 #include "base/log.h"
-#include "proto/paxos.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/groups.h"
+#include "control/proposed.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
 
 #define MOVES_MAX 2 /* at the same time: each costs the disks of two nodes */
 #define LEADS_MAX 4 /* leaderships handed over in a turn */
@@ -59,9 +55,9 @@ static void visit_groups(struct aa *a, struct turn *turn,
 {
 	struct group_now g;
 
-	if (view_group(a, &a->catalogue, NULL, &g))
+	if (view_group(a, &a->state->catalogue, NULL, &g))
 		visit(a, turn, &g);
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (view_group(a, &t->part[i], t, &g))
 				visit(a, turn, &g);
@@ -104,7 +100,7 @@ static bool may_move_to(const struct group_now *g, const struct aa_node *n, uint
 {
 	uint32_t same = member_in_zone(g, n->zone);
 
-	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load < NODE_GROUPS_MAX;
+	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load.replicas < NODE_GROUPS_MAX;
 }
 
 /* --- looking ------------------------------------------------------------------------------------------------------ */
@@ -115,28 +111,31 @@ static void count_load(struct aa *a, struct turn *turn, struct group_now *g)
 	(void)turn;
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i] != NULL)
-			g->node[i]->load++;
+			g->node[i]->load.replicas++;
 	if (g->leader != NULL)
-		g->leader->leads++;
+		g->leader->load.leads++;
 }
 
 /* Replicas that a node has more than it should have, and who of its zone has the fewest. */
 static void count_surplus(struct aa *a)
 {
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 		uint64_t sum = 0, nodes = 0;
 
-		n->emptiest = NULL;
-		for (size_t j = 0; j < a->nnodes; j++)
-			if (strcmp(a->node[j]->zone, n->zone) == 0 && is_ready(a->node[j])) {
-				sum += a->node[j]->load;
+		n->load.emptiest = NULL;
+		for (size_t j = 0; j < a->nodes->n; j++)
+			if (strcmp(a->nodes->v[j]->zone, n->zone) == 0 && is_ready(a->nodes->v[j])) {
+				sum += a->nodes->v[j]->load.replicas;
 				nodes++;
-				if (n->emptiest == NULL || a->node[j]->load < n->emptiest->load)
-					n->emptiest = a->node[j];
+				if (n->load.emptiest == NULL ||
+				    a->nodes->v[j]->load.replicas < n->load.emptiest->load.replicas)
+					n->load.emptiest = a->nodes->v[j];
 			}
 		sum = nodes > 0 ? (sum + nodes - 1) / nodes : 0;
-		n->surplus = n->wanted != NODE_ACTIVE ? n->load : is_ready(n) && n->load > sum ? n->load - sum : 0;
+		n->load.surplus = n->wanted != NODE_ACTIVE                ? n->load.replicas
+		                  : is_ready(n) && n->load.replicas > sum ? n->load.replicas - sum
+		                                                          : 0;
 	}
 }
 
@@ -144,9 +143,9 @@ static void count_surplus(struct aa *a)
 
 static bool may_ask(const struct aa *a, struct group_now *g)
 {
-	if (a->now < g->p->moved_at + ASK_MS)
+	if (a->now < g->p->move_at + ASK_MS)
 		return false;
-	g->p->moved_at = a->now;
+	g->p->move_at = a->now;
 	return true;
 }
 
@@ -177,7 +176,7 @@ static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool
 		if (s != NULL && (is_ready(n) || (any && node_is_up(n))) && s->applied > 0 &&
 		    s->config_slot == g->s->config_slot &&
 		    (best == NULL || leader_fitness(n) > leader_fitness(best) ||
-		     (leader_fitness(n) == leader_fitness(best) && n->leads < best->leads)))
+		     (leader_fitness(n) == leader_fitness(best) && n->load.leads < best->load.leads)))
 			best = n;
 	}
 	return best;
@@ -188,8 +187,8 @@ static void hand_over(struct aa *a, struct turn *turn, struct group_now *g, stru
 	if (to == NULL || turn->leads >= LEADS_MAX || !may_ask(a, g))
 		return;
 	turn->leads++;
-	g->leader->leads--;
-	to->leads++;
+	g->leader->load.leads--;
+	to->load.leads++;
 	groups_hand_over(a, g->leader, g->p->group, to);
 }
 
@@ -199,8 +198,8 @@ static void advance_move(struct aa *a, struct turn *turn, struct group_now *g, u
 	const struct replica_report *s = replicas_on(to, g->p->group);
 
 	turn->moves++;
-	g->node[from]->load--;
-	to->load++;
+	g->node[from]->load.replicas--;
+	to->load.replicas++;
 	if (g->leader == g->node[from] && g->n > 1)
 		hand_over(a, turn, g, next_leader(g, from, true));
 	else if (g->leader != NULL && s->applied > 0)
@@ -210,11 +209,11 @@ static void advance_move(struct aa *a, struct turn *turn, struct group_now *g, u
 static void begin_move(struct aa *a, struct turn *turn, struct group_now *g, uint32_t from, struct aa_node *to)
 {
 	turn->moves++;
-	g->node[from]->load--;
-	to->load++;
+	g->node[from]->load.replicas--;
+	to->load.replicas++;
 	if (!may_ask(a, g) || !groups_join(a, to, g->p, g->t))
 		return;
-	metrics_add(&a->moved, 1);
+	metrics_add(&a->rebalance->begun, 1);
 	log_info("group %llu: its replica moves from node %s to %s", (unsigned long long)g->p->group,
 	         g->node[from]->name, to->name);
 }
@@ -269,11 +268,11 @@ static struct aa_node *choose_joiner(struct aa *a, struct group_now *g, uint32_t
 		if (is_member(g, n))
 			continue;
 		if (to == NULL && can_join(g, s) && of < g->n && may_move_to(g, n, of) &&
-		    (*from < g->n || g->node[of]->load >= n->load + 2)) {
+		    (*from < g->n || g->node[of]->load.replicas >= n->load.replicas + 2)) {
 			to = n;
 			*from = of;
-		} else if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->left_at + ASK_MS) {
-			g->p->left_at = a->now;
+		} else if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->leave_at + ASK_MS) {
+			g->p->leave_at = a->now;
 			groups_leave(a, n, g->p->group);
 		}
 	}
@@ -286,13 +285,13 @@ static struct aa_node *choose_target(struct aa *a, const struct group_now *g, ui
 	struct aa_node *best = NULL;
 	bool best_same = false;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 		bool same = strcmp(n->zone, g->node[from]->zone) == 0;
 
 		if (!may_move_to(g, n, from) || (best != NULL && (best_same && !same)))
 			continue;
-		if (best == NULL || same > best_same || n->load < best->load) {
+		if (best == NULL || same > best_same || n->load.replicas < best->load.replicas) {
 			best = n;
 			best_same = same;
 		}
@@ -306,7 +305,7 @@ static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
 	uint32_t from = leaving_member(g);
 	struct aa_node *to;
 
-	if (g->leader == NULL && a->nnodes > g->n && may_ask(a, g))
+	if (g->leader == NULL && a->nodes->n > g->n && may_ask(a, g))
 		proposed_ask(a, g->p->group);
 	if (!g->whole)
 		return; /* it is healed first (groups.c, log_replicas.c) */
@@ -337,7 +336,8 @@ static void drain_group(struct aa *a, struct turn *turn, struct group_now *g)
 static bool is_uneven(const struct group_now *g)
 {
 	for (uint32_t i = 0; i < g->n; i++)
-		if (g->node[i]->emptiest != NULL && g->node[i]->load >= g->node[i]->emptiest->load + 2)
+		if (g->node[i]->load.emptiest != NULL &&
+		    g->node[i]->load.replicas >= g->node[i]->load.emptiest->load.replicas + 2)
 			return true;
 	return false;
 }
@@ -347,12 +347,12 @@ static void balance_replicas(struct aa *a, struct turn *turn, struct group_now *
 	if (turn->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL ||
 	    (g->t != NULL && !g->t->serving) || leaving_member(g) < g->n)
 		return;
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 		uint32_t from = member_in_zone(g, n->zone);
 
 		if (from < g->n && may_move_to(g, n, from) && replicas_on(n, g->p->group) == NULL &&
-		    is_ready(g->node[from]) && g->node[from]->load >= n->load + 2) {
+		    is_ready(g->node[from]) && g->node[from]->load.replicas >= n->load.replicas + 2) {
 			begin_move(a, turn, g, from, n);
 			return;
 		}
@@ -364,49 +364,16 @@ static void balance_leaders(struct aa *a, struct turn *turn, struct group_now *g
 	struct aa_node *to = next_leader(g, g->n, false);
 
 	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) &&
-	    g->leader->leads >= to->leads + 2)
+	    g->leader->load.leads >= to->load.leads + 2)
 		hand_over(a, turn, g, to);
-}
-
-/* --- nodes that are down for long --------------------------------------------------------------------------------- */
-
-static bool has_company(struct aa *a, const struct aa_node *n)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (a->node[i] != n && is_ready(a->node[i]) && strcmp(a->node[i]->zone, n->zone) == 0)
-			return true;
-	return false;
-}
-
-static void look_at_nodes(struct aa *a)
-{
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
-
-		if (node_is_up(n))
-			n->up_at = a->now;
-		if (n->wanted == NODE_LOST && node_is_up(n))
-			wanted_set(a, n, NODE_ACTIVE);
-		else if (a->options.replace_ms > 0 && n->wanted == NODE_ACTIVE &&
-		         a->now > n->up_at + a->options.replace_ms && has_company(a, n))
-			wanted_set(a, n, NODE_LOST);
-	}
 }
 
 /* --- turns -------------------------------------------------------------------------------------------------------- */
 
-static bool all_known(struct aa *a)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (node_is_up(a->node[i]) && !a->node[i]->known)
-			return false;
-	return true;
-}
-
 static void recount_load(struct aa *a)
 {
-	for (size_t i = 0; i < a->nnodes; i++)
-		a->node[i]->load = a->node[i]->leads = 0;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		a->nodes->v[i]->load.replicas = a->nodes->v[i]->load.leads = 0;
 	visit_groups(a, NULL, count_load);
 }
 
@@ -414,10 +381,10 @@ static size_t count_zones(struct aa *a)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
+	for (size_t i = 0; i < a->nodes->n; i++) {
 		size_t j = 0;
 
-		while (strcmp(a->node[j]->zone, a->node[i]->zone) != 0)
+		while (strcmp(a->nodes->v[j]->zone, a->nodes->v[i]->zone) != 0)
 			j++;
 		n += j == i;
 	}
@@ -429,24 +396,23 @@ void rebalance_tick(struct aa *a)
 	struct turn turn = { 0 };
 	uint64_t began = aa_cpu_ms(a), took;
 
-	if (!lease_active(a) || a->now < a->moves_at || !all_known(a))
+	if (!lease_active(a) || a->now < a->rebalance->next_at || !nodes_all_known(a))
 		return;
-	look_at_nodes(a);
 	recount_load(a);
 	count_surplus(a);
 	visit_groups(a, &turn, continue_move);
 	visit_groups(a, &turn, drain_group);
 	/* With one node a zone there is nothing to choose for replicas, and leaders stay where they are. */
 	/* who has just come back gets its own replicas first */
-	if (a->nnodes > count_zones(a) && (a->logs == 0 || a->logs_away)) {
+	if (a->nodes->n > count_zones(a) && (a->log_replicas->count == 0 || a->log_replicas->away)) {
 		visit_groups(a, &turn, balance_replicas);
 		if (turn.moves == 0 && turn.leads == 0)
 			visit_groups(a, &turn, balance_leaders);
 	}
-	a->moves = turn.moves + turn.leads;
+	a->rebalance->under_way = turn.moves + turn.leads;
 	took = aa_cpu_ms(a) - began;
-	a->moves_at = a->now +
-	              (a->moves > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST) : IDLE_MS + aa_rest_ms(took, IDLE_REST));
+	a->rebalance->next_at = a->now + (a->rebalance->under_way > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST)
+	                                                              : IDLE_MS + aa_rest_ms(took, IDLE_REST));
 }
 
 /* --- questions ---------------------------------------------------------------------------------------------------- */
@@ -472,5 +438,5 @@ bool rebalance_can_drain(struct aa *a, const struct aa_node *n)
 size_t rebalance_count_replicas(struct aa *a, const struct aa_node *n)
 {
 	recount_load(a);
-	return n->load > n->nstates ? n->load : n->nstates;
+	return n->load.replicas > n->nreports ? n->load.replicas : n->nreports;
 }

@@ -1,23 +1,21 @@
-/*
- * Splits partitions: those that have become too large, those that are hot (hot_splits.c), and those that `ddb split`
- * names.
- *  1. The catalogue notes the split and the id of the new group, the child.
- *  2. The leader is asked to split, again and again until it has done so, or says that it never will.
- *  3. One write puts both partitions into the table's row, and deletes the note.  Then memds is told.
- * Each step follows from the catalogue.  So if this autoadmin dies, another one goes on, and a leader that is asked
- * twice for the same child splits once.
- */
-#include <assert.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include "balance/splits.h"
 
-#include "autoadmin.h"
+#include <assert.h>
+#include <stdlib.h>
+
 #include "base/fault.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "control/node_poll.h"
+#include "control/push.h"
 #include "data/ledger.h"
 #include "data/lineage.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
 
 #define COMMAND_MS 5000
 #define ASK_MS 50 /* between two requests to a leader */
@@ -26,55 +24,18 @@
 #define HEAL_MS 2000   /* a member that lacks the child has so long to find the split in its log */
 #define REFUSED_MAX 16 /* that are remembered */
 
-static struct aa_split **split_rows_find(struct aa_split **at, uint64_t child)
-{
-	while (*at != NULL && (*at)->child != child)
-		at = &(*at)->next;
-	return at;
-}
-
-static void split_rows_append(struct aa_split **at, struct aa_split *s)
-{
-	while (*at != NULL)
-		at = &(*at)->next;
-	s->next = NULL;
-	*at = s;
-}
-
-static size_t split_rows_count(const struct aa_split *s)
-{
-	size_t n = 0;
-
-	for (; s != NULL; s = s->next)
-		n++;
-	return n;
-}
-
-/* Takes it out of its list. */
-static void split_rows_unlink(struct aa_split **at)
-{
-	struct aa_split *s = *at;
-
-	*at = s->next;
-	free((void *)s->name.p);
-	free((void *)s->key.p);
-	free((void *)s->partition.p);
-	free(s->text);
-	free(s);
-}
-
 void splits_clear(struct aa *a)
 {
-	while (a->splits != NULL)
-		split_rows_unlink(&a->splits);
-	while (a->refused != NULL)
-		split_rows_unlink(&a->refused);
+	while (a->split_rows->pending != NULL)
+		split_rows_unlink(&a->split_rows->pending);
+	while (a->splits->refused != NULL)
+		split_rows_unlink(&a->splits->refused);
 }
 
 /* The table to which the index with these rows belongs; NULL: they are no index's. */
 static struct aa_table *owner_of(struct aa *a, const struct aa_table *rows)
 {
-	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->tables : NULL; t != NULL; t = t->hh.next)
+	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->state->tables : NULL; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->indexes.n; i++)
 			if (bytes_eq(t->indexes.v[i].table, rows->t.name))
 				return t;
@@ -100,103 +61,11 @@ static size_t partition_index(const struct aa_table *t, uint64_t group)
 
 static const struct aa_split *split_of(const struct aa *a, uint64_t group)
 {
-	const struct aa_split *s = a->splits;
+	const struct aa_split *s = a->split_rows->pending;
 
 	while (s != NULL && s->group != group)
 		s = s->next;
 	return s;
-}
-
-/* --- the note in the catalogue ------------------------------------------------------------------------------------ */
-
-static void sort_key(uint64_t child, char sk[24])
-{
-	snprintf(sk, 24, "%llu", (unsigned long long)child);
-}
-
-static void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_split *s)
-{
-	struct item_build *b;
-	char sk[24];
-
-	sort_key(s->child, sk);
-	b = catalogue_row(a, "split", bytes_str(sk));
-	item_build_name(b, BYTES_LIT("table")), item_build_s(b, s->name);
-	item_build_name(b, BYTES_LIT("id")), item_build_u64(b, s->table);
-	item_build_name(b, BYTES_LIT("group")), item_build_u64(b, s->group);
-	item_build_name(b, BYTES_LIT("token")), item_build_u64(b, s->token);
-	if (s->key.n > 0)
-		item_build_name(b, BYTES_LIT("key")), item_build_b(b, s->key);
-	catalogue_put(a, w, NULL);
-}
-
-static void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child)
-{
-	char sk[24];
-
-	sort_key(child, sk);
-	catalogue_delete(a, w, "split", bytes_str(sk));
-}
-
-bool split_rows_load(struct aa *a, struct bytes row)
-{
-	struct aa_split *s = mem_new(sizeof *s);
-	struct value sk, name, key;
-	bool ok = item_get(row, BYTES_LIT("sk"), &sk) && sk.tag == ITEM_S && item_get(row, BYTES_LIT("table"), &name) &&
-	          name.tag == ITEM_S && catalogue_u64(row, "id", &s->table) && catalogue_u64(row, "group", &s->group) &&
-	          catalogue_u64(row, "token", &s->token);
-
-	if (ok) {
-		char *text = mem_copy(sk.body.p, sk.body.n);
-
-		s->child = strtoull(text, NULL, 10);
-		free(text);
-		s->name = bytes_copy(name.body);
-		if (item_get(row, BYTES_LIT("key"), &key) && key.tag == ITEM_B)
-			s->key = bytes_copy(key.body);
-	}
-	split_rows_append(&a->splits, s);
-	if (!ok)
-		split_rows_unlink(split_rows_find(&a->splits, 0));
-	return ok;
-}
-
-void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t)
-{
-	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
-		if (s->table == t->t.id) {
-			MEM_PUSH(d->group, d->n, s->child);
-			split_rows_delete(a, w, s->child);
-		}
-}
-
-void split_rows_forget(struct aa *a, const struct aa_table *t)
-{
-	for (struct aa_split **at = &a->splits; *at != NULL;)
-		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* else they were renamed, and go on */
-			split_rows_unlink(at);
-		else
-			at = &(*at)->next;
-}
-
-void split_rows_rename(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes name)
-{
-	for (const struct aa_split *s = a->splits; s != NULL; s = s->next)
-		if (s->table == t->t.id) {
-			struct aa_split renamed = *s;
-
-			renamed.name = name;
-			split_rows_put(a, w, &renamed);
-		}
-}
-
-void split_rows_renamed(struct aa *a, const struct aa_table *t, struct bytes name)
-{
-	for (struct aa_split *s = a->splits; s != NULL; s = s->next)
-		if (s->table == t->t.id) {
-			free((void *)s->name.p);
-			s->name = bytes_copy(name);
-		}
 }
 
 /* --- 1. a split begins -------------------------------------------------------------------------------------------- */
@@ -218,8 +87,7 @@ static void free_beginning(struct beginning *b)
 /* Returns false, for build functions. */
 static bool refuse_split(struct aa *a, struct beginning *b, enum result r, const char *text)
 {
-	if (b->conn != 0)
-		reply_admin(a, b->conn, b->rid, r, text, BYTES_NONE, false);
+	reply_result(a, b->conn, b->rid, r, text);
 	free_beginning(b);
 	return false;
 }
@@ -259,7 +127,7 @@ static bool has_room(struct aa *a, const struct aa_partition *p)
 	for (uint32_t i = 0; s != NULL && i < s->nmembers; i++) {
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 
-		if (n != NULL && n->nstates + split_rows_count(a->splits) >= NODE_GROUPS_MAX)
+		if (n != NULL && n->nreports + split_rows_count(a->split_rows->pending) >= NODE_GROUPS_MAX)
 			return false;
 	}
 	return true;
@@ -282,7 +150,7 @@ static uint64_t child_of_token(const struct aa *a, const struct aa_table *t, uin
 	struct item_iter it = lineage_begin(t->t.definition);
 	struct lineage l;
 
-	for (const struct aa_split *s = a->splits; s != NULL && token != 0; s = s->next)
+	for (const struct aa_split *s = a->split_rows->pending; s != NULL && token != 0; s = s->next)
 		if (s->token == token)
 			return s->child;
 	while (token != 0 && lineage_next(&it, &l))
@@ -307,9 +175,9 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 	}
 	if (!t->serving || t->t.restoring)
 		return refuse_split(a, b, RESULT_IN_USE, "it is being created");
-	if (split_rows_count(a->splits) >= AA_SPLITS_MAX)
+	if (split_rows_count(a->split_rows->pending) >= CHANGES_SPLITS_MAX)
 		return refuse_split(a, b, RESULT_NOT_READY, "other partitions are being split");
-	if (t->nparts + split_rows_count(a->splits) >= AA_PARTITIONS_MAX)
+	if (t->nparts + split_rows_count(a->split_rows->pending) >= PARTITIONS_PER_TABLE_MAX)
 		return refuse_split(a, b, RESULT_LIMIT, "it has as many partitions as a table can have");
 	at = s->group != 0  ? partition_index(t, s->group)
 	     : s->key.n > 0 ? partition_with_key(t, s->key)
@@ -322,7 +190,7 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 		return refuse_split(a, b, RESULT_LIMIT, "a node has no room for more replicas");
 	s->table = t->t.id;
 	s->group = t->part[at].group;
-	s->child = ++a->next.group;
+	s->child = ++a->changes->next.group;
 	split_rows_put(a, w, s);
 	return true;
 }
@@ -339,7 +207,7 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
 	fault_hit("autoadmin.split.noted");
-	split_rows_append(&a->splits, s);
+	split_rows_append(&a->split_rows->pending, s);
 	b->s = NULL;
 	if (b->conn != 0)
 		answer_child(a, b->conn, b->rid, s->child, NULL, true);
@@ -353,7 +221,10 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 	struct beginning *b = mem_new(sizeof *b);
 
 	*b = (struct beginning){
-		.conn = conn, .rid = rid, .about = change_subject(a, name), .s = mem_new(sizeof *b->s)
+		.conn = conn,
+		.rid = rid,
+		.about = change_subject(a, name),
+		.s = mem_new(sizeof *b->s),
 	};
 	*b->s = (struct aa_split){ .name = bytes_copy(name),
 		                   .group = like->group,
@@ -411,7 +282,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 {
 	struct asking *q = arg;
 	struct aa *a = q->a;
-	struct aa_split *s = *split_rows_find(&a->splits, q->child);
+	struct aa_split *s = *split_rows_find(&a->split_rows->pending, q->child);
 	struct msg_group_parted m;
 
 	q->leader->commands -= q->leader->commands > 0;
@@ -443,7 +314,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 static void ask_leader(struct aa *a, struct aa_split *s)
 {
 	struct aa_node *leader = replicas_leader(a, s->group);
-	const struct msg_group_split m = { a->epoch, s->group, s->child, s->key };
+	const struct msg_group_split m = { a->lease->epoch, s->group, s->child, s->key };
 	struct asking *q;
 
 	s->ask_at = a->now + ASK_MS;
@@ -499,7 +370,7 @@ static void redefine_table(struct aa *a, const struct aa_table *t, const struct 
 			continue;
 		item_build_name(b, name);
 		if (bytes_is(name, "Version") || (l == NULL && bytes_is(name, "IndexVersion")))
-			item_build_u64(b, a->next.version);
+			item_build_u64(b, a->changes->next.version);
 		else
 			item_build_raw(b, v.raw);
 	}
@@ -509,19 +380,10 @@ static void redefine_table(struct aa *a, const struct aa_table *t, const struct 
 	assert(ok);
 }
 
-static void put_table(struct aa *a, struct catalogue_write *w, const struct aa_table *t, const struct table *new)
-{
-	struct buf partitions = { 0 };
-
-	state_partitions(t, &partitions);
-	state_put_table(a, w, t->t.name, new->definition, buf_view(&partitions), "attribute_exists(pk)");
-	buf_fini(&partitions);
-}
-
 static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct saving *v = arg;
-	struct aa_split *s = *split_rows_find(&a->splits, v->child);
+	struct aa_split *s = *split_rows_find(&a->split_rows->pending, v->child);
 	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
 	struct aa_table after;
 	struct aa_partition child;
@@ -536,37 +398,30 @@ static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 	msg_get_partition(s->partition, &m, MSG_VERSION);
 	partition_from_message(&m, &child);
 	child.parent = s->group;
-	child.cut_at = a->now;
+	child.split_at = a->now;
 	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
-		child.created_at[i] = a->now + HEAL_MS;
+		child.create_at[i] = a->now + HEAL_MS;
 	v->at = partition_index(t, s->group);
 	v->parted = state_split_partitions(t, v->at, &child);
-	a->next.version++;
+	a->changes->next.version++;
 	redefine_table(a, t, &(struct lineage){ s->child, s->group, s->time, s->slot, s->token }, &v->new);
 	after = *t;
 	after.part = v->parted;
 	after.nparts++;
-	put_table(a, w, &after, &v->new);
+	state_put_definition(a, w, &after, v->new.definition);
 	owner = owner_of(a, t);
 	if (owner != NULL) {
 		redefine_table(a, owner, NULL, &v->owner);
-		put_table(a, w, owner, &v->owner);
+		state_put_definition(a, w, owner, v->owner.definition);
 	}
 	split_rows_delete(a, w, s->child);
 	return true;
 }
 
-/* Nodes report the new group with their next status. */
-static void poll_nodes_soon(struct aa *a)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		a->node[i]->polled_at = 0;
-}
-
 static void on_saved(struct aa *a, void *arg, enum result r)
 {
 	struct saving *v = arg;
-	struct aa_split **at = split_rows_find(&a->splits, v->child), *s = *at;
+	struct aa_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
 	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL, *owner;
 
 	if (s != NULL)
@@ -584,16 +439,16 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 	if (owner != NULL) {
 		state_redefine_table(a, owner, &v->owner);
 		push_table(a, owner, false);
-		reconcile_table(a, owner);
+		state_mark_due(a, owner);
 	}
-	metrics_add(&a->split, 1);
+	metrics_add(&a->splits->done, 1);
 	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
 	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", BYTES_ARG(s->name),
 	           (unsigned long long)s->group, (unsigned long long)s->child);
 	split_rows_unlink(at);
 	free_saving(v);
-	poll_nodes_soon(a);
+	node_poll_soon(a); /* for reports about the new group */
 }
 
 static void queue_step(struct aa *a, struct aa_split *s,
@@ -623,7 +478,7 @@ static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
 static void on_ended(struct aa *a, void *arg, enum result r)
 {
 	struct saving *v = arg;
-	struct aa_split **at = split_rows_find(&a->splits, v->child), *s = *at;
+	struct aa_split **at = split_rows_find(&a->split_rows->pending, v->child), *s = *at;
 	struct aa_table *t = s != NULL ? state_table(a, s->name) : NULL;
 	size_t i = t != NULL ? partition_index(t, s->group) : 0;
 
@@ -638,9 +493,9 @@ static void on_ended(struct aa *a, void *arg, enum result r)
 	if (t != NULL && i < t->nparts && s->key.n == 0)
 		t->part[i].stuck_bytes = bytes_of(a, &t->part[i]);
 	*at = s->next;
-	split_rows_append(&a->refused, s);
-	if (split_rows_count(a->refused) > REFUSED_MAX)
-		split_rows_unlink(&a->refused);
+	split_rows_append(&a->splits->refused, s);
+	if (split_rows_count(a->splits->refused) > REFUSED_MAX)
+		split_rows_unlink(&a->splits->refused);
 }
 
 /* Certainly not carried out, and never will be. */
@@ -657,7 +512,7 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 
 	for (size_t i = 0; i < t->nparts; i++) /* what both have is known a while after the cut */
 		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
-		    now < t->part[i].cut_at + REST_MS)
+		    now < t->part[i].split_at + REST_MS)
 			return false;
 	return bytes > a->options.split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 &&
 	       split_of(a, p->group) == NULL;
@@ -667,12 +522,13 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 static bool may_split_unasked(const struct aa_table *t)
 {
 	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
-	       !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < AA_PARTITIONS_MAX;
+	       !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < PARTITIONS_PER_TABLE_MAX;
 }
 
 bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
 {
-	return may_split_unasked(t) && split_rows_count(a->splits) < AA_SPLITS_MAX && split_of(a, group) == NULL;
+	return may_split_unasked(t) && split_rows_count(a->split_rows->pending) < CHANGES_SPLITS_MAX &&
+	       split_of(a, group) == NULL;
 }
 
 void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key)
@@ -682,13 +538,13 @@ void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes 
 
 static void split_large_partitions(struct aa *a)
 {
-	size_t begun = split_rows_count(a->splits);
+	size_t begun = split_rows_count(a->split_rows->pending);
 
-	a->sizes_at = a->now + SIZES_MS;
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+	a->splits->sizes_at = a->now + SIZES_MS;
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		if (!may_split_unasked(t))
 			continue;
-		for (size_t i = 0; i < t->nparts && begun < AA_SPLITS_MAX; i++)
+		for (size_t i = 0; i < t->nparts && begun < CHANGES_SPLITS_MAX; i++)
 			if (is_too_large(a, t, &t->part[i])) {
 				begin_split(a, 0, 0, t->t.name, &(struct aa_split){ .group = t->part[i].group });
 				begun++;
@@ -700,7 +556,7 @@ void splits_tick(struct aa *a)
 {
 	if (!lease_active(a))
 		return;
-	for (struct aa_split *s = a->splits, *next; s != NULL; s = next) {
+	for (struct aa_split *s = a->split_rows->pending, *next; s != NULL; s = next) {
 		next = s->next;
 		if (s->saving || s->asked)
 			continue;
@@ -711,7 +567,7 @@ void splits_tick(struct aa *a)
 		else if (a->now >= s->ask_at)
 			ask_leader(a, s);
 	}
-	if (a->options.split_bytes > 0 && a->now >= a->sizes_at)
+	if (a->options.split_bytes > 0 && a->now >= a->splits->sizes_at)
 		split_large_partitions(a);
 }
 
@@ -720,17 +576,17 @@ void splits_tick(struct aa *a)
 /* How far is the split that has made this group, or will? */
 static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
 {
-	const struct aa_split *s = *split_rows_find(&a->splits, child);
-	struct aa_split **refused = split_rows_find(&a->refused, child);
+	const struct aa_split *s = *split_rows_find(&a->split_rows->pending, child);
+	struct aa_split **refused = split_rows_find(&a->splits->refused, child);
 	const struct aa_table *t = state_table(a, name);
 
 	if (s != NULL) {
 		answer_child(a, conn, rid, child, s->result != RESULT_OK ? s->text : NULL, true);
 	} else if (*refused != NULL) {
-		reply_admin(a, conn, rid, (*refused)->result, (*refused)->text, BYTES_NONE, false);
+		reply_result(a, conn, rid, (*refused)->result, (*refused)->text);
 		split_rows_unlink(refused);
 	} else if (t == NULL) {
-		reply_admin(a, conn, rid, RESULT_NO_TABLE, "it was deleted meanwhile", BYTES_NONE, false);
+		reply_result(a, conn, rid, RESULT_NO_TABLE, "it was deleted meanwhile");
 	} else if (partition_index(t, child) < t->nparts) {
 		answer_child(a, conn, rid, child, NULL, false);
 	} else {
@@ -750,11 +606,11 @@ void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 
 	if (m->name.n == 0 || !item_check(m->body) ||
 	    (item_get(m->body, BYTES_LIT("Key"), &key) && (key.tag != ITEM_B || key.body.n > KEY_BYTES_MAX)))
-		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else if (catalogue_u64(m->body, "Group", &child))
 		answer_progress(a, conn, rid, m->name, child);
 	else if (!catalogue_u64(m->body, "Token", &token) || token == 0)
-		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else
 		begin_split(a, conn, rid, m->name,
 		            &(struct aa_split){ .token = token, .key = key.tag == ITEM_B ? key.body : BYTES_NONE });

@@ -1,12 +1,12 @@
-/* The catalogue is group 1 of the nodes; its rows are items like any other (DESIGN, D8). */
-#include <stdlib.h>
-#include <string.h>
+#include "catalog/catalogue.h"
 
-#include "autoadmin.h"
+#include <stdlib.h>
+#include <sys/queue.h>
+
 #include "base/log.h"
-#include "base/mem.h"
 #include "data/catalogue.h"
 #include "expr/expr.h"
+#include "nodes/nodes.h"
 
 #define CALL_MS 5000
 #define ATTEMPT_MS 2000
@@ -22,7 +22,6 @@ static const struct key_schema schema = {
 struct catalogue_call {
 	LIST_ENTRY(catalogue_call) all;
 	struct aa *a;
-	uint64_t epoch; /* when it was asked for */
 	unsigned type;
 	struct buf body;
 	bool write;
@@ -57,9 +56,9 @@ static void note_leader_hint(struct aa *a, struct bytes partition)
 {
 	struct msg_partition p;
 
-	a->catalogue_leader = 0;
+	a->catalogue->leader = 0;
 	if (partition.n > 0 && msg_get_partition(partition, &p, MSG_VERSION))
-		a->catalogue_leader = p.leader;
+		a->catalogue->leader = p.leader;
 }
 
 static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
@@ -71,12 +70,12 @@ static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type
 
 	(void)type;
 	if (outcome == CORE_LOST && c->write) {
-		c->a->catalogue_leader = 0;
+		c->a->catalogue->leader = 0;
 		finish_call(c, RESULT_UNKNOWN, BYTES_NONE);
 		return;
 	}
 	if (outcome != CORE_ANSWERED) {
-		c->a->catalogue_leader = 0;
+		c->a->catalogue->leader = 0;
 		retry_later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
@@ -87,13 +86,13 @@ static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type
 		r = RESULT_INTERNAL;
 	if (r != RESULT_OK && result_info(r)->retry == RESULT_ROUTER) {
 		note_leader_hint(c->a, partition);
-		if (c->a->catalogue_leader == c->tried)
-			c->a->catalogue_leader = 0;
+		if (c->a->catalogue->leader == c->tried)
+			c->a->catalogue->leader = 0;
 		retry_later(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
 	if (r == RESULT_OK)
-		c->a->catalogue_leader = c->tried;
+		c->a->catalogue->leader = c->tried;
 	finish_call(c, r, body);
 }
 
@@ -106,11 +105,11 @@ static struct aa_node *choose_node(struct catalogue_call *c)
 	struct aa *a = c->a;
 	struct aa_node *hangs = NULL;
 
-	for (size_t i = 0; a->catalogue_leader != 0 && i < a->nnodes; i++)
-		if (peer_is_up(a->node[i]->peer) && peer_incarnation(a->node[i]->peer) == a->catalogue_leader)
-			return a->node[i];
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[a->catalogue_turn++ % a->nnodes];
+	for (size_t i = 0; a->catalogue->leader != 0 && i < a->nodes->n; i++)
+		if (peer_is_up(a->nodes->v[i]->peer) && peer_incarnation(a->nodes->v[i]->peer) == a->catalogue->leader)
+			return a->nodes->v[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[a->catalogue->turn++ % a->nodes->n];
 
 		if (peer_is_up(n->peer) && !n->silent)
 			return n;
@@ -136,7 +135,7 @@ void catalogue_tick(struct aa *a)
 {
 	struct catalogue_call *c, *next;
 
-	for (c = LIST_FIRST(&a->calls); c != NULL; c = next) {
+	for (c = LIST_FIRST(&a->catalogue->calls); c != NULL; c = next) {
 		next = LIST_NEXT(c, all);
 		if (c->retry_at != 0 && a->now >= c->retry_at)
 			attempt_call(c);
@@ -147,7 +146,7 @@ uint64_t catalogue_tick_at(const struct aa *a)
 {
 	uint64_t at = UINT64_MAX;
 
-	for (const struct catalogue_call *c = LIST_FIRST(&a->calls); c != NULL; c = LIST_NEXT(c, all))
+	for (const struct catalogue_call *c = LIST_FIRST(&a->catalogue->calls); c != NULL; c = LIST_NEXT(c, all))
 		if (c->retry_at != 0 && c->retry_at < at)
 			at = c->retry_at;
 	return at;
@@ -159,19 +158,29 @@ static struct catalogue_call *call_new(struct aa *a, unsigned type,
 	struct catalogue_call *c = mem_new(sizeof *c);
 
 	c->a = a;
-	c->epoch = a->epoch;
-	LIST_INSERT_HEAD(&a->calls, c, all);
+	LIST_INSERT_HEAD(&a->catalogue->calls, c, all);
 	c->type = type;
 	c->done = done;
 	c->deadline_ms = a->now + CALL_MS;
 	return c;
 }
 
+void catalogue_init(struct aa *a)
+{
+	LIST_INIT(&a->catalogue->calls);
+	a->catalogue->hasher = key_hasher_new();
+}
+
+void catalogue_fini(struct aa *a)
+{
+	key_hasher_free(a->catalogue->hasher);
+}
+
 void catalogue_stop(struct aa *a)
 {
 	struct catalogue_call *c, *next;
 
-	for (c = LIST_FIRST(&a->calls); c != NULL; c = next) {
+	for (c = LIST_FIRST(&a->catalogue->calls); c != NULL; c = next) {
 		next = LIST_NEXT(c, all);
 		if (c->retry_at != 0)
 			finish_call(c, RESULT_UNAVAILABLE, BYTES_NONE);
@@ -184,7 +193,7 @@ static void key_of(struct aa *a, const char *pk, struct bytes sk, struct buf *ke
 {
 	item_build_reset(&a->build);
 	item_build_s(&a->build, bytes_str(pk));
-	key_begin(key, a->hasher, item_value(item_build_view(&a->build)));
+	key_begin(key, a->catalogue->hasher, item_value(item_build_view(&a->build)));
 	item_build_reset(&a->build);
 	item_build_s(&a->build, sk);
 	key_add(key, item_value(item_build_view(&a->build)));
@@ -221,15 +230,14 @@ static void add_op(struct catalogue_write *w, const struct msg_op *op)
 	w->n++;
 }
 
-void catalogue_begin(struct aa *a, struct catalogue_write *w, bool fenced)
+void catalogue_fence(struct aa *a, struct catalogue_write *w, const char *pk, const char *sk, const char *condition,
+                     struct catalogue_value value)
 {
 	struct buf key = { 0 }, prog = { 0 };
 
 	*w = (struct catalogue_write){ .n = 0 };
-	if (!fenced)
-		return;
-	key_of(a, "lease", BYTES_LIT("autoadmin"), &key);
-	compile_expression(a, false, "epoch = :e", (struct catalogue_value[]){ { ":e", a->epoch } }, 1, &prog);
+	key_of(a, pk, bytes_str(sk), &key);
+	compile_expression(a, false, condition, &value, 1, &prog);
 	add_op(w, &(struct msg_op){ .kind = MSG_OP_CHECK, .key = buf_view(&key), .condition = buf_view(&prog) });
 	buf_fini(&key);
 	buf_fini(&prog);
@@ -254,7 +262,7 @@ void catalogue_put(struct aa *a, struct catalogue_write *w, const char *conditio
 
 	item_build_close(&a->build);
 	item = item_build_view(&a->build);
-	if (key_of_item(&key, a->hasher, &schema, item, &part) != KEY_OK)
+	if (key_of_item(&key, a->catalogue->hasher, &schema, item, &part) != KEY_OK)
 		abort(); /* our own row */
 	if (condition != NULL)
 		compile_expression(a, false, condition, NULL, 0, &prog);
@@ -288,12 +296,9 @@ static void on_committed(struct catalogue_call *c, enum result r, struct bytes b
 {
 	struct msg_written m;
 
-	/* The first operation is the check of the lease: if that failed, somebody else is active. */
-	if (r == RESULT_CONDITION_FAILED && msg_get_written(body, &m, MSG_VERSION) && m.failed == 0) {
-		if (c->epoch == c->a->epoch)
-			lease_lost(c->a);
+	/* The first operation is the fence. */
+	if (r == RESULT_CONDITION_FAILED && msg_get_written(body, &m, MSG_VERSION) && m.failed == 0)
 		r = RESULT_FENCED;
-	}
 	c->on_write(c->arg, r);
 }
 
@@ -305,7 +310,7 @@ void catalogue_commit(struct aa *a, struct catalogue_write *w, void (*done)(void
 	buf_fini(&w->ops);
 	c->on_write = done;
 	c->arg = arg;
-	metrics_add(&a->changes, 1);
+	metrics_add(&a->catalogue->writes, 1);
 	attempt_call(c);
 }
 
@@ -419,4 +424,22 @@ bool catalogue_u64(struct bytes row, const char *name, uint64_t *out)
 	struct num n;
 
 	return item_get(row, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, out);
+}
+
+bool catalogue_bytes(struct bytes row, const char *name, uint8_t tag, struct bytes *out)
+{
+	struct value v;
+
+	if (!item_get(row, bytes_str(name), &v) || v.tag != tag)
+		return false;
+	*out = v.body;
+	return true;
+}
+
+bool catalogue_sort_number(struct bytes row, uint64_t *out)
+{
+	struct bytes sk;
+	struct num n;
+
+	return catalogue_bytes(row, "sk", ITEM_S, &sk) && num_parse(&n, sk) == NUM_OK && num_to_u64(&n, out);
 }

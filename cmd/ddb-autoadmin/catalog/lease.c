@@ -1,14 +1,7 @@
-/*
- * Decides which autoadmin is active.  The lease is a row in the catalogue with owner, epoch and end.  Whoever takes the
- * lease raises the epoch, and every write of the active autoadmin checks the epoch.  The owner is the address at which
- * autoadmin listens.  A process that listens at the same address replaces the old one, and need not wait for the end of
- * the lease.
- *
- * Wall clocks decide nothing.  Every renewal changes the row, and the others take the lease when they have seen the
- * same row for the length of a lease, by their monotonic clocks.  The end in the row is a time of the wall clock
- * because earlier versions go by it.
- */
-#include "autoadmin.h"
+#include "catalog/lease.h"
+
+#include <stdlib.h>
+
 #include "base/log.h"
 
 #define RETRY_MS 100
@@ -17,29 +10,34 @@
 
 void lease_lost(struct aa *a)
 {
-	if (!a->active)
+	if (!a->lease->held)
 		return;
 	log_warn("no longer active: the lease or the view of the catalogue is in doubt");
-	a->active = false;
-	state_clear(a);
-	changes_abandon(a);
+	a->lease->held = false;
+	a->lease->loaded = false;
+	a->lease->lost(a);
 }
 
 void lease_doubt(struct aa *a)
 {
-	a->lease_at = 0;
+	a->lease->next_at = 0;
 }
 
 bool lease_active(const struct aa *a)
 {
-	return a->active && a->loaded && a->now < a->until_ms;
+	return a->lease->held && a->lease->loaded && a->now < a->lease->until_ms;
+}
+
+bool lease_is_held(const struct aa *a, uint64_t epoch)
+{
+	return a->lease->held && a->lease->epoch == epoch;
 }
 
 /* The lease counts from the time of the request, which is not later than the time in the catalogue's row. */
 static void extend_lease(struct aa *a)
 {
-	a->lease_at = a->lease_asked + a->options.lease_ms / 3;
-	a->until_ms = a->lease_asked + a->options.lease_ms;
+	a->lease->next_at = a->lease->asked_at + a->options.lease_ms / 3;
+	a->lease->until_ms = a->lease->asked_at + a->options.lease_ms;
 }
 
 /* Somebody else has the lease. */
@@ -51,10 +49,10 @@ static void watch_other_lease(struct aa *a, struct bytes row)
 		return;
 	if (!catalogue_u64(row, "length_ms", &length))
 		length = a->options.lease_ms;
-	if (epoch != a->other.epoch || until != a->other.until_ms)
-		a->other = (struct aa_other_lease){ epoch, until, now + length };
+	if (epoch != a->lease->other.epoch || until != a->lease->other.until_ms)
+		a->lease->other = (struct other_lease){ epoch, until, now + length };
 	pause = length / LOOKS < LOOK_MS_MAX ? length / LOOKS : LOOK_MS_MAX;
-	a->lease_at = now + pause < a->other.over_at ? now + pause : a->other.over_at;
+	a->lease->next_at = now + pause < a->lease->other.over_at ? now + pause : a->lease->other.over_at;
 }
 
 static void on_acquired(void *arg, enum result r, struct bytes row)
@@ -62,17 +60,17 @@ static void on_acquired(void *arg, enum result r, struct bytes row)
 	struct aa *a = arg;
 	uint64_t epoch;
 
-	a->asking = false;
-	a->lease_at = a->now + RETRY_MS;
+	a->lease->asking = false;
+	a->lease->next_at = a->now + RETRY_MS;
 	if (r == RESULT_CONDITION_FAILED)
 		watch_other_lease(a, row);
 	if (r != RESULT_OK || !catalogue_u64(row, "epoch", &epoch))
 		return;
 	extend_lease(a);
-	a->active = true;
-	a->epoch = epoch;
+	a->lease->held = true;
+	a->lease->epoch = epoch;
 	log_info("active, in epoch %llu", (unsigned long long)epoch);
-	state_load(a);
+	a->lease->acquired(a);
 }
 
 static void on_renewed(void *arg, enum result r, struct bytes row)
@@ -80,8 +78,8 @@ static void on_renewed(void *arg, enum result r, struct bytes row)
 	struct aa *a = arg;
 
 	(void)row;
-	a->asking = false;
-	a->lease_at = a->now + RETRY_MS;
+	a->lease->asking = false;
+	a->lease->next_at = a->now + RETRY_MS;
 	if (r == RESULT_OK) {
 		extend_lease(a);
 	} else if (r == RESULT_CONDITION_FAILED) {
@@ -91,7 +89,7 @@ static void on_renewed(void *arg, enum result r, struct bytes row)
 
 static void renew_lease(struct aa *a, uint64_t until)
 {
-	const struct catalogue_value values[] = { { ":u", until }, { ":e", a->epoch } };
+	const struct catalogue_value values[] = { { ":u", until }, { ":e", a->lease->epoch } };
 
 	catalogue_update(a, "lease", "autoadmin", "SET until_ms = :u", "epoch = :e", values, 2, on_renewed, a);
 }
@@ -104,8 +102,9 @@ static void acquire_lease(struct aa *a, uint64_t until)
 		                                  { ":l", a->options.lease_ms },
 		                                  { ":one", 1 },
 		                                  { ":zero", 0 },
-		                                  { ":e", a->now >= a->other.over_at ? a->other.epoch : 0 },
-		                                  { ":seen", a->other.until_ms } };
+		                                  { ":e",
+		                                    a->now >= a->lease->other.over_at ? a->lease->other.epoch : 0 },
+		                                  { ":seen", a->lease->other.until_ms } };
 
 	catalogue_update(a, "lease", "autoadmin",
 	                 "SET holder = :o, epoch = if_not_exists(epoch, :zero) + :one, until_ms = :u, length_ms = :l",
@@ -115,12 +114,44 @@ static void acquire_lease(struct aa *a, uint64_t until)
 
 void lease_tick(struct aa *a)
 {
-	if (a->asking || a->now < a->lease_at)
+	if (a->lease->asking || a->now < a->lease->next_at)
 		return;
-	a->asking = true;
-	a->lease_asked = a->now;
-	if (a->active)
+	a->lease->asking = true;
+	a->lease->asked_at = a->now;
+	if (a->lease->held)
 		renew_lease(a, aa_wall_ms(a) + a->options.lease_ms);
 	else
 		acquire_lease(a, aa_wall_ms(a) + a->options.lease_ms);
+}
+
+/* --- fenced writes ------------------------------------------------------------------------------------------------ */
+
+struct fenced_write {
+	struct aa *a;
+	uint64_t epoch;
+	void (*done)(void *arg, enum result r);
+	void *arg;
+};
+
+void lease_begin_write(struct aa *a, struct catalogue_write *w)
+{
+	catalogue_fence(a, w, "lease", "autoadmin", "epoch = :e", (struct catalogue_value){ ":e", a->lease->epoch });
+}
+
+static void on_fenced_write_ended(void *arg, enum result r)
+{
+	struct fenced_write *f = arg;
+
+	if (r == RESULT_FENCED && lease_is_held(f->a, f->epoch))
+		lease_lost(f->a);
+	f->done(f->arg, r);
+	free(f);
+}
+
+void lease_commit(struct aa *a, struct catalogue_write *w, void (*done)(void *arg, enum result r), void *arg)
+{
+	struct fenced_write *f = mem_new(sizeof *f);
+
+	*f = (struct fenced_write){ a, a->lease->epoch, done, arg };
+	catalogue_commit(a, w, on_fenced_write_ended, f);
 }

@@ -1,12 +1,10 @@
-/*
- * Answers that wait until a table is ready.  Programs use a table as soon as CreateTable has answered, or ask once
- * whether it is ACTIVE and then sleep for many seconds.  The answer itself is the one that DynamoDB gives: CREATING,
- * UPDATING, DELETING.
- */
-#include <stdlib.h>
+#include "control/await.h"
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include <stdlib.h>
+#include <sys/queue.h>
+
+#include "control/push.h"
+#include "env/reply.h"
 
 struct await {
 	TAILQ_ENTRY(await) all;
@@ -18,6 +16,11 @@ struct await {
 	uint64_t pushed;     /* number of the push that told memds of the deletion */
 };
 
+void await_init(struct aa *a)
+{
+	TAILQ_INIT(&a->awaits->waiting);
+}
+
 static void add_waiter(struct aa *a, const struct await *like)
 {
 	struct await *w;
@@ -28,7 +31,7 @@ static void add_waiter(struct aa *a, const struct await *like)
 	w->answer = bytes_copy(like->answer);
 	w->name = bytes_copy(like->name);
 	w->until_ms = a->now + a->options.await_ms;
-	TAILQ_INSERT_TAIL(&a->awaits, w, all);
+	TAILQ_INSERT_TAIL(&a->awaits->waiting, w, all);
 }
 
 void await_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_table *t)
@@ -39,14 +42,15 @@ void await_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer,
 
 void await_drop(struct aa *a, uint64_t conn, uint64_t rid, struct bytes answer, const struct aa_drop *d)
 {
-	add_waiter(a, &(struct await){
-			      .conn = conn, .rid = rid, .answer = answer, .table = d->table, .pushed = a->pushes });
+	add_waiter(a,
+	           &(struct await){
+			   .conn = conn, .rid = rid, .answer = answer, .table = d->table, .pushed = a->push->count });
 }
 
 static void answer_waiter(struct aa *a, struct await *w)
 {
-	TAILQ_REMOVE(&a->awaits, w, all);
-	reply_admin(a, w->conn, w->rid, RESULT_OK, NULL, w->answer, false);
+	TAILQ_REMOVE(&a->awaits->waiting, w, all);
+	reply_ok(a, w->conn, w->rid, w->answer);
 	free((void *)w->answer.p);
 	free((void *)w->name.p);
 	free(w);
@@ -69,7 +73,7 @@ void await_flush(struct aa *a)
 	uint64_t now = a->now;
 	struct await *w, *next;
 
-	for (w = TAILQ_FIRST(&a->awaits); w != NULL; w = next) {
+	for (w = TAILQ_FIRST(&a->awaits->waiting); w != NULL; w = next) {
 		next = TAILQ_NEXT(w, all);
 		if (now >= w->until_ms || may_answer(a, w))
 			answer_waiter(a, w);
@@ -80,13 +84,12 @@ void await_dropped(struct aa *a, uint64_t table)
 {
 	struct await *w;
 
-	TAILQ_FOREACH(w, &a->awaits, all)
+	TAILQ_FOREACH(w, &a->awaits->waiting, all)
 		w->dropped |= w->name.n == 0 && w->table == table;
-	await_flush(a);
 }
 
 void await_end(struct aa *a)
 {
-	while (!TAILQ_EMPTY(&a->awaits))
-		answer_waiter(a, TAILQ_FIRST(&a->awaits));
+	while (!TAILQ_EMPTY(&a->awaits->waiting))
+		answer_waiter(a, TAILQ_FIRST(&a->awaits->waiting));
 }

@@ -1,12 +1,10 @@
-/*
- * Learns from memds which nodes there are on other hosts.  An autoadmin that waits to become the active one needs that:
- * the catalogue may have moved to nodes that came later than its cluster file, and can be reached only through them.
- * The file gets these nodes, too, for the next start.
- */
+#include "control/discovery.h"
+
 #include <string.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include "catalog/lease.h"
+#include "control/push.h"
+#include "nodes/nodes.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000
@@ -27,7 +25,7 @@ static void dial_new_nodes(struct aa *a, struct bytes list)
 {
 	struct msg_node m;
 
-	while (!a->active && next_node(&list, &m)) {
+	while (!a->lease->held && next_node(&list, &m)) {
 		struct aa_node like = { .number = m.number,
 			                .incarnation = m.incarnation,
 			                .name = mem_copy(m.name.p, m.name.n),
@@ -35,9 +33,7 @@ static void dial_new_nodes(struct aa *a, struct bytes list)
 			                .addr = mem_copy(m.addr.p, m.addr.n) };
 
 		nodes_add(a, &like);
-		free(like.name);
-		free(like.zone);
-		free(like.addr);
+		nodes_free_names(&like);
 	}
 }
 
@@ -48,16 +44,16 @@ static void on_route(void *arg, enum core_outcome outcome, unsigned type, struct
 	struct msg_route r;
 	struct msg_node m;
 
-	a->learning = false;
-	a->learn_at = a->now + EVERY_MS;
+	a->discovery->asking = false;
+	a->discovery->ask_at = a->now + EVERY_MS;
 	if (a->stopping || outcome != CORE_ANSWERED || type != MSG_route || !msg_get_route(body, &r, MSG_VERSION) ||
-	    r.nodes_version <= a->learned)
+	    r.nodes_version <= a->discovery->version)
 		return;
 	while (next_node(&r.nodes, &m))
 		MSG_LIST_PUT(&remote, node, &m, MSG_VERSION);
 	if (remote.n == 0)
 		return;
-	a->learned = r.nodes_version;
+	a->discovery->version = r.nodes_version;
 	dial_new_nodes(a, buf_view(&remote));
 	a->env.nodes_discovered(a->env.ctx, buf_view(&remote));
 	buf_fini(&remote);
@@ -74,9 +70,9 @@ static bool spans_hosts(const struct cluster *c)
 void discovery_tick(struct aa *a)
 {
 	/* The lookup names no table, so the answer has only the nodes. */
-	const struct msg_lookup m = { .nodes_version = a->learned, .limit = 1 };
+	const struct msg_lookup m = { .nodes_version = a->discovery->version, .limit = 1 };
 	struct peer *memds = push_memds(a);
 
-	if (!a->learning && a->now >= a->learn_at && memds != NULL && spans_hosts(a->options.cluster))
-		a->learning = PEER_CALL(memds, lookup, &m, ASK_MS, on_route, a);
+	if (!a->discovery->asking && a->now >= a->discovery->ask_at && memds != NULL && spans_hosts(a->options.cluster))
+		a->discovery->asking = PEER_CALL(memds, lookup, &m, ASK_MS, on_route, a);
 }

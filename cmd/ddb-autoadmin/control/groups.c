@@ -1,61 +1,20 @@
-/*
- * Brings the groups on the nodes to what the catalogue says: creates missing groups, replaces replicas of retired
- * incarnations, drops groups of deleted tables, and tells groups their time-to-live attribute and their indexes.
- * At every turn all is decided anew from the reports of the nodes, so a restart loses nothing.
- */
-#include <stdio.h>
+#include "control/groups.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoadmin.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/lease.h"
+#include "control/await.h"
 #include "data/catalogue.h"
+#include "events/events_watch.h"
+#include "nodes/nodes.h"
 #include "proto/entry.h"
-#include "proto/paxos.h"
 
 #define COMMAND_MS 5000
 #define RECONFIGURE_EVERY_MS 1000
 #define REFUSED_MS 100 /* then a leader that could not change its members yet is asked again */
 #define CREATE_EVERY_MS 200
-
-const struct replica_report *replicas_newest(struct aa *a, uint64_t group)
-{
-	const struct replica_report *best = NULL;
-
-	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
-		if (best == NULL || s->config_slot > best->config_slot)
-			best = s;
-	return best;
-}
-
-const struct replica_report *replicas_freshest(struct aa *a, uint64_t group)
-{
-	const struct replica_report *best = NULL;
-
-	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
-		if (best == NULL || s->applied > best->applied)
-			best = s;
-	return best;
-}
-
-bool replicas_exist(struct aa *a, uint64_t group)
-{
-	return replicas_of(a, group) != NULL;
-}
-
-/* Two nodes may claim to lead: the report of one is from before it lost the group, or it does not know that yet. */
-struct aa_node *replicas_leader(struct aa *a, uint64_t group)
-{
-	const struct replica_report *best = NULL;
-
-	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
-		if (s->leading != 0 && node_is_up(s->node) &&
-		    (best == NULL || s->config_slot > best->config_slot ||
-		     (s->config_slot == best->config_slot && s->ballot > best->ballot)))
-			best = s;
-	return best != NULL ? best->node : NULL;
-}
 
 bool groups_are_up(struct aa *a, const struct aa_partition *p)
 {
@@ -78,23 +37,6 @@ static void put_config(struct buf *b, const uint32_t *member, const uint8_t *rol
 	for (uint32_t i = 0; i < n; i++)
 		m[i] = (struct entry_member){ member[i], role != NULL ? role[i] : PX_STORAGE };
 	entry_put_config(b, 0, m, n);
-}
-
-bool replicas_has_member(const struct replica_report *s, uint32_t incarnation)
-{
-	for (uint32_t i = 0; i < s->nmembers; i++)
-		if (s->member[i] == incarnation)
-			return true;
-	return false;
-}
-
-uint32_t replicas_log_member(const struct replica_report *s)
-{
-	uint32_t i = 0;
-
-	while (i < s->nmembers && s->roles[i] != PX_LOG)
-		i++;
-	return i;
 }
 
 /* --- commands ----------------------------------------------------------------------------------------------------- */
@@ -153,7 +95,7 @@ static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsi
 	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
 		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
 	if (m.result != RESULT_OK)
-		n->polled_at = 0; /* its state is not as expected: ask for it */
+		n->poll.done_at = 0; /* its state is not as expected: ask for it */
 	return m.result == RESULT_OK;
 }
 
@@ -162,7 +104,7 @@ static void on_command_done(void *arg, enum core_outcome outcome, unsigned type,
 	struct aa_node *n = arg;
 
 	if (command_succeeded(n, outcome, type, body))
-		n->polled_at = 0;
+		n->poll.done_at = 0;
 }
 
 /* The command is over: its table, if the node has carried it out and the table still exists. */
@@ -171,7 +113,8 @@ static struct aa_table *table_of_command(const struct command *c, enum core_outc
 {
 	struct aa_table *t = NULL;
 
-	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation && c->n->a->loaded)
+	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation &&
+	    c->n->a->lease->loaded)
 		t = state_table(c->n->a, c->name);
 	return t != NULL && t->t.id == c->table ? t : NULL;
 }
@@ -185,7 +128,7 @@ static void on_group_created(void *arg, enum core_outcome outcome, unsigned type
 		if (t->part[i].group == c->group)
 			replicas_told_new(c->n, t->t.id, &t->part[i], c->leads);
 	if (t != NULL)
-		reconcile_table(c->n->a, t);
+		state_mark_due(c->n->a, t);
 	command_free(c);
 }
 
@@ -217,7 +160,7 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 		put_config(&config, s->member, s->roles, s->nmembers);
 	msg_put_group_create(peer_scratch(n->peer),
 	                     &(struct msg_group_create){
-				     .epoch = a->epoch,
+				     .epoch = a->lease->epoch,
 				     .group = p->group,
 				     .table = t != NULL ? t->t.id : CATALOGUE_TABLE,
 				     .schema = t != NULL ? t->t.schema : CATALOGUE_SCHEMA,
@@ -249,7 +192,7 @@ static void on_group_dropped(void *arg, enum core_outcome outcome, unsigned type
 
 	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation) {
 		replicas_told_dropped(c->n, c->group);
-		for (const struct aa_drop *d = a->drops; d != NULL; d = d->next)
+		for (const struct aa_drop *d = a->state->drops; d != NULL; d = d->next)
 			if (d->table == c->table && are_dropped(a, d))
 				await_dropped(a, d->table);
 	}
@@ -261,14 +204,14 @@ static bool send_drop(struct aa *a, struct aa_node *n, const struct aa_drop *d, 
 	struct command *c = command_new(n, group, NULL);
 
 	c->table = d->table;
-	msg_put_group_drop(peer_scratch(n->peer), &(struct msg_group_drop){ a->epoch, group, n->incarnation },
+	msg_put_group_drop(peer_scratch(n->peer), &(struct msg_group_drop){ a->lease->epoch, group, n->incarnation },
 	                   MSG_VERSION);
 	return send_command(n, MSG_group_drop, on_group_dropped, c);
 }
 
 static bool send_ttl(struct aa *a, struct aa_node *n, uint64_t group, struct bytes ttl)
 {
-	msg_put_group_ttl(peer_scratch(n->peer), &(struct msg_group_ttl){ a->epoch, group, n->incarnation, ttl },
+	msg_put_group_ttl(peer_scratch(n->peer), &(struct msg_group_ttl){ a->lease->epoch, group, n->incarnation, ttl },
 	                  MSG_VERSION);
 	if (!send_command(n, MSG_group_ttl, on_command_done, NULL))
 		return false;
@@ -283,24 +226,20 @@ static void on_indexes_set(void *arg, enum core_outcome outcome, unsigned type, 
 
 	if (t != NULL) {
 		replicas_told_indexes(c->n, c->group, c->version);
-		reconcile_table(c->n->a, t);
+		state_mark_due(c->n->a, t);
 	}
 	command_free(c);
 }
 
-bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t)
+bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t,
+                         struct bytes definition)
 {
 	struct command *c = command_new(leader, p->group, t);
-	struct item_build definition;
 
 	c->version = t->indexes.version;
-	item_build_init(&definition);
-	tables_index_for_groups(a, t, &definition);
 	msg_put_group_indexes(peer_scratch(leader->peer),
-	                      &(struct msg_group_indexes){ a->epoch, p->group, t->indexes.version,
-	                                                   item_build_view(&definition) },
+	                      &(struct msg_group_indexes){ a->lease->epoch, p->group, t->indexes.version, definition },
 	                      MSG_VERSION);
-	item_build_fini(&definition);
 	return send_command(leader, MSG_group_indexes, on_indexes_set, c);
 }
 
@@ -316,28 +255,16 @@ bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition 
 
 void groups_leave(struct aa *a, struct aa_node *n, uint64_t group)
 {
-	msg_put_group_leave(peer_scratch(n->peer), &(struct msg_group_leave){ a->epoch, group, n->incarnation },
+	msg_put_group_leave(peer_scratch(n->peer), &(struct msg_group_leave){ a->lease->epoch, group, n->incarnation },
 	                    MSG_VERSION);
 	send_command(n, MSG_group_leave, on_command_done, NULL);
 }
 
 void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to)
 {
-	msg_put_group_lead(peer_scratch(leader->peer), &(struct msg_group_lead){ a->epoch, group, to->incarnation },
-	                   MSG_VERSION);
+	msg_put_group_lead(peer_scratch(leader->peer),
+	                   &(struct msg_group_lead){ a->lease->epoch, group, to->incarnation }, MSG_VERSION);
 	send_command(leader, MSG_group_lead, on_command_done, NULL);
-}
-
-struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of)
-{
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
-		for (size_t i = 0; i < t->nparts; i++)
-			if (t->part[i].group == group) {
-				*of = t;
-				return &t->part[i];
-			}
-	*of = NULL;
-	return a->catalogue.group == group ? &a->catalogue : NULL;
 }
 
 static void on_configured(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
@@ -349,8 +276,8 @@ static void on_configured(void *arg, enum core_outcome outcome, unsigned type, s
 	                                 : state_partition_of(c->n->a, c->group, &t);
 
 	if (p != NULL)
-		p->asked_at = c->n->a->now + REFUSED_MS - RECONFIGURE_EVERY_MS;
-	c->n->polled_at = 0;
+		p->reconfigure_at = c->n->a->now + REFUSED_MS - RECONFIGURE_EVERY_MS;
+	c->n->poll.done_at = 0;
 	command_free(c);
 }
 
@@ -362,21 +289,21 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 	uint8_t roles[PX_MEMBERS_MAX];
 	struct buf config = { 0 };
 
-	if (leader == NULL || a->now < p->asked_at + RECONFIGURE_EVERY_MS)
+	if (leader == NULL || a->now < p->reconfigure_at + RECONFIGURE_EVERY_MS)
 		return;
-	p->asked_at = a->now;
+	p->reconfigure_at = a->now;
 	memcpy(member, s->member, sizeof member);
 	memcpy(roles, s->roles, sizeof roles);
 	member[at] = new->incarnation;
 	roles[at] = role;
 	put_config(&config, member, roles, s->nmembers);
 	msg_put_group_config(peer_scratch(leader->peer),
-	                     &(struct msg_group_config){ a->epoch, p->group, s->config_slot, buf_view(&config) },
+	                     &(struct msg_group_config){ a->lease->epoch, p->group, s->config_slot, buf_view(&config) },
 	                     MSG_VERSION);
 	buf_fini(&config);
 	if (!send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL)))
 		return;
-	metrics_add(&a->heals, 1);
+	metrics_add(&a->groups->replaced, 1);
 	events_watch_replaced(a, p, s, at, new, role);
 	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group,
 	         role == PX_LOG ? "log" : "storage", new->incarnation, s->member[at]);
@@ -393,8 +320,8 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
 {
 	struct aa_node *best = NULL;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
-		struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
 		bool used = false;
 
 		for (uint32_t j = 0; j < s->nmembers; j++) {
@@ -402,7 +329,8 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
 
 			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
 		}
-		if (!used && node_is_up(n) && n->wanted == NODE_ACTIVE && (best == NULL || n->nstates < best->nstates))
+		if (!used && node_is_up(n) && n->wanted == NODE_ACTIVE &&
+		    (best == NULL || n->nreports < best->nreports))
 			best = n;
 	}
 	return best;
@@ -418,8 +346,8 @@ static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct 
 
 	if (t == NULL || t->made)
 		return t != NULL;
-	for (size_t i = 0; i < a->nnodes; i++)
-		silent += !a->node[i]->known;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		silent += !a->nodes->v[i]->known;
 	return silent <= (p->nmembers - 1) / 2;
 }
 
@@ -467,10 +395,10 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 				groups_replace(a, p, s, i, next, s->roles[i]);
 		} else if (replicas_on(node, p->group) != NULL) {
 			sent += reconcile_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
-		} else if (a->now >= p->created_at[i] + CREATE_EVERY_MS && node_is_up(node) && node->known &&
+		} else if (a->now >= p->create_at[i] + CREATE_EVERY_MS && node_is_up(node) && node->known &&
 		           (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
 			sent += send_create(a, node, p, t, false, MSG_group_create);
-			p->created_at[i] = a->now;
+			p->create_at[i] = a->now;
 		}
 	}
 	return sent;
@@ -481,8 +409,8 @@ bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent)
 {
 	bool left = false;
 
-	for (size_t i = 0; i < a->nnodes; i++)
-		left |= !a->node[i]->known || a->node[i]->clean_at <= d->since;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		left |= !a->nodes->v[i]->known || a->nodes->v[i]->poll.clean_at <= d->since;
 	for (size_t i = 0; i < d->n; i++)
 		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next) {
 			left = true;

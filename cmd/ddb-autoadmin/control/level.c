@@ -1,15 +1,14 @@
-/*
- * The cluster's level (common/proto/format_level.h): which formats may be written.  `ddb upgrade finish` raises it,
- * once every node can read them.  The nodes are told, and note it in their hosts' cluster files: from then on earlier
- * versions of ddb refuse to start there.  A new cluster is at level 1, too.  But there is no upgrade that somebody
- * could finish: the level rises by itself when a format of the version that made the cluster is needed.
- */
+#include "control/level.h"
+
 #include <limits.h>
 #include <stdlib.h>
 
-#include "autoadmin.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "nodes/nodes.h"
 
 #define TELL_MS 2000
 
@@ -24,8 +23,8 @@ static void put_level_row(struct aa *a, struct catalogue_write *w, unsigned leve
 
 void level_first(struct aa *a, struct catalogue_write *w)
 {
-	a->born = FORMAT_LEVEL_LAST;
-	put_level_row(a, w, a->level, a->born);
+	a->level->born = FORMAT_LEVEL_LAST;
+	put_level_row(a, w, a->level->current, a->level->born);
 }
 
 bool level_load(struct aa *a, struct bytes row)
@@ -34,9 +33,14 @@ bool level_load(struct aa *a, struct bytes row)
 
 	if (!catalogue_u64(row, "level", &level) || !catalogue_u64(row, "born", &born))
 		return false;
-	a->level = (unsigned)level;
-	a->born = (unsigned)born;
+	a->level->current = (unsigned)level;
+	a->level->born = (unsigned)born;
 	return true;
+}
+
+void level_clear(struct aa *a)
+{
+	a->level->current = a->level->born = FORMAT_LEVEL_FIRST;
 }
 
 /* --- raising it --------------------------------------------------------------------------------------------------- */
@@ -48,7 +52,7 @@ struct raising {
 
 static bool answer_raise(struct aa *a, struct raising *r, enum result result, char *text)
 {
-	reply_admin(a, r->conn, r->rid, result, text, BYTES_NONE, false);
+	reply_result(a, r->conn, r->rid, result, text);
 	free(text);
 	free(r);
 	return false;
@@ -60,8 +64,8 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 
 	if (r->level > FORMAT_LEVEL_LAST)
 		return answer_raise(a, r, RESULT_IN_USE, mem_fmt("autoadmin can do level %u only", FORMAT_LEVEL_LAST));
-	for (size_t i = 0; i < a->nnodes; i++) {
-		const struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *n = a->nodes->v[i];
 
 		if (!node_is_up(n))
 			return answer_raise(a, r, RESULT_IN_USE, mem_fmt("node %s does not answer", n->name));
@@ -69,9 +73,9 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 			return answer_raise(a, r, RESULT_IN_USE,
 			                    mem_fmt("node %s can do level %u only", n->name, peer_version(n->peer)));
 	}
-	if (r->level <= a->level)
+	if (r->level <= a->level->current)
 		return answer_raise(a, r, RESULT_OK, NULL);
-	put_level_row(a, w, r->level, a->born);
+	put_level_row(a, w, r->level, a->level->born);
 	return true;
 }
 
@@ -80,30 +84,31 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 	struct raising *r = arg;
 
 	if (result == RESULT_OK) {
-		a->level = r->level;
-		log_info("the cluster is at level %u from now on", a->level);
-		for (size_t i = 0; i < a->nnodes; i++)
-			if (node_is_up(a->node[i]))
-				level_tell(a, a->node[i]);
+		a->level->current = r->level;
+		log_info("the cluster is at level %u from now on", a->level->current);
+		for (size_t i = 0; i < a->nodes->n; i++)
+			if (node_is_up(a->nodes->v[i]))
+				level_tell(a, a->nodes->v[i]);
 		if (r->conn != 0)
-			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at level %u", a->level);
+			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at level %u",
+			           a->level->current);
 		else
 			events_say(a, "version", NULL,
 			           "the cluster went to level %u by itself, because it needs formats of that level",
-			           a->level);
+			           a->level->current);
 	}
 	if (r->conn == 0)
-		a->rising = false;
+		a->level->rising = false;
 	answer_raise(a, r, result, result == RESULT_OK ? NULL : mem_str("the catalogue did not take it"));
 }
 
-void level_request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
+void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct raising *r = mem_new(sizeof *r);
 	uint64_t level;
 
 	*r = (struct raising){ .conn = conn, .rid = rid };
-	if (!item_check(body) || !catalogue_u64(body, "Level", &level)) {
+	if (!item_check(m->body) || !catalogue_u64(m->body, "Level", &level)) {
 		answer_raise(a, r, RESULT_INVALID, mem_str("malformed"));
 		return;
 	}
@@ -116,39 +121,39 @@ static bool build_automatic_raise(struct aa *a, void *arg, struct catalogue_writ
 {
 	struct raising *r = arg;
 
-	if (r->level <= a->level) { /* somebody has finished an upgrade meanwhile */
-		a->rising = false;
+	if (r->level <= a->level->current) { /* somebody has finished an upgrade meanwhile */
+		a->level->rising = false;
 		free(r);
 		return false;
 	}
-	put_level_row(a, w, r->level, a->born);
+	put_level_row(a, w, r->level, a->level->born);
 	return true;
 }
 
 unsigned level_reach(const struct aa *a)
 {
-	unsigned level = a->born < FORMAT_LEVEL_LAST ? a->born : FORMAT_LEVEL_LAST;
+	unsigned level = a->level->born < FORMAT_LEVEL_LAST ? a->level->born : FORMAT_LEVEL_LAST;
 
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (node_is_up(a->node[i]) && peer_version(a->node[i]->peer) < level)
-			level = peer_version(a->node[i]->peer);
-	return level > a->level ? level : a->level;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (node_is_up(a->nodes->v[i]) && peer_version(a->nodes->v[i]->peer) < level)
+			level = peer_version(a->nodes->v[i]->peer);
+	return level > a->level->current ? level : a->level->current;
 }
 
 bool level_may(struct aa *a, unsigned level)
 {
 	struct raising *r;
 
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (node_is_up(a->node[i]) && peer_version(a->node[i]->peer) < level)
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (node_is_up(a->nodes->v[i]) && peer_version(a->nodes->v[i]->peer) < level)
 			return false;
-	if (a->level >= level || a->born < level || a->rising)
-		return a->level >= level;
+	if (a->level->current >= level || a->level->born < level || a->level->rising)
+		return a->level->current >= level;
 	r = mem_new(sizeof *r);
 	*r = (struct raising){ .level = level };
-	a->rising = true;
+	a->level->rising = true;
 	if (!changes_queue(a, &(struct change){ .build = build_automatic_raise, .done = on_raised, .arg = r })) {
-		a->rising = false;
+		a->level->rising = false;
 		free(r);
 	}
 	return false;
@@ -163,17 +168,18 @@ static void on_level_noted(void *arg, enum core_outcome outcome, unsigned type, 
 
 	if (outcome == CORE_ANSWERED && type == MSG_done && msg_get_done(body, &m, MSG_VERSION) &&
 	    m.result == RESULT_OK)
-		n->noted_level = n->told_level;
+		n->level.noted = n->level.sent;
 	else
-		n->told_level = 0;
+		n->level.sent = 0;
 }
 
 void level_tell(struct aa *a, struct aa_node *n)
 {
-	const struct msg_level m = { a->epoch, a->level };
+	const struct msg_level m = { a->lease->epoch, a->level->current };
 
-	if (a->level <= FORMAT_LEVEL_FIRST || n->told_level == a->level || peer_version(n->peer) < a->level)
+	if (a->level->current <= FORMAT_LEVEL_FIRST || n->level.sent == a->level->current ||
+	    peer_version(n->peer) < a->level->current)
 		return;
 	if (PEER_CALL(n->peer, level, &m, TELL_MS, on_level_noted, n))
-		n->told_level = a->level;
+		n->level.sent = a->level->current;
 }

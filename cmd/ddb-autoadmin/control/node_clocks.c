@@ -1,5 +1,7 @@
-/* Asks each node how its wall clock compares with the others', and notes when that changes.  Source: DESIGN, Clocks. */
-#include "autoadmin.h"
+#include "control/node_clocks.h"
+
+#include "catalog/lease.h"
+#include "events/events.h"
 
 #define EVERY_MS 1000
 #define ASK_MS 2000

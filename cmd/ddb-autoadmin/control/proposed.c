@@ -1,12 +1,11 @@
-/*
- * Helps a group that cannot elect a leader because a change of its members is unfinished.  Such an election needs a
- * quorum of the proposed members, too (DESIGN, D2).  The new member may lack its replica: autoadmin told the node to
- * leave, as the node was not a member yet.  If an old member is then lost, the group waits for the new one.  So
- * autoadmin asks the replicas what is proposed, and creates what is missing.
- */
-#include "autoadmin.h"
+#include "control/proposed.h"
+
 #include "base/log.h"
-#include "proto/paxos.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/groups.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
 
 #define ANSWER_MS 5000
 

@@ -1,9 +1,10 @@
-/* Sends the routing map to every memds: the whole map when a memds connects or a new epoch begins, then each change. */
+#include "control/push.h"
+
 #include <stdlib.h>
 
-#include "autoadmin.h"
-#include "base/log.h"
-#include "base/mem.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "nodes/nodes.h"
 
 #define PUSH_MS 5000
 
@@ -27,7 +28,7 @@ static void on_map_ack(void *arg, enum core_outcome outcome, unsigned type, stru
 
 	if (outcome != CORE_ANSWERED || type != MSG_map_ack || !msg_get_map_ack(body, &m, MSG_VERSION))
 		return;
-	if (m.result == RESULT_FENCED && m.epoch > l->a->epoch)
+	if (m.result == RESULT_FENCED && m.epoch > l->a->lease->epoch)
 		lease_lost(l->a);
 }
 
@@ -45,8 +46,8 @@ static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, st
 
 bool push_heard(const struct aa *a, uint64_t pushed)
 {
-	for (size_t i = 0; i < a->nlinks; i++)
-		if (a->links[i].waiting > 0 && a->links[i].heard < pushed)
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		if (a->push->links[i].waiting > 0 && a->push->links[i].heard < pushed)
 			return false;
 	return true;
 }
@@ -54,7 +55,9 @@ bool push_heard(const struct aa *a, uint64_t pushed)
 static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 {
 	struct aa *a = l->a;
-	struct msg_map_table m = { .epoch = a->epoch, .version = a->counters.version, .name = t->t.name };
+	struct msg_map_table m = { .epoch = a->lease->epoch,
+		                   .version = a->changes->counters.version,
+		                   .name = t->t.name };
 	struct buf partitions = { 0 };
 	struct telling *telling;
 
@@ -67,7 +70,7 @@ static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 		m.partitions = buf_view(&partitions);
 	}
 	telling = mem_new(sizeof *telling);
-	*telling = (struct telling){ l, a->pushes };
+	*telling = (struct telling){ l, a->push->count };
 	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, telling))
 		l->waiting++;
 	else
@@ -81,8 +84,8 @@ bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
 	struct buf list = { 0 };
 	bool sent;
 
-	for (size_t i = 0; i < a->nnodes; i++) {
-		const struct aa_node *n = a->node[i];
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *n = a->nodes->v[i];
 		char *addr = cluster_addr(a->options.home, n->addr);
 
 		MSG_LIST_PUT(&list, node,
@@ -91,7 +94,8 @@ bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
 		             MSG_VERSION);
 		free(addr);
 	}
-	sent = PEER_CALL(to, map_nodes, (&(struct msg_map_nodes){ a->epoch, a->counters.version, buf_view(&list) }),
+	sent = PEER_CALL(to, map_nodes,
+	                 (&(struct msg_map_nodes){ a->lease->epoch, a->changes->counters.version, buf_view(&list) }),
 	                 timeout_ms, done, arg);
 	buf_fini(&list);
 	return sent;
@@ -107,17 +111,17 @@ static void send_all(struct push_link *l)
 	struct aa *a = l->a;
 	uint32_t n = 0;
 
-	if (!a->loaded || !peer_is_up(l->peer))
+	if (!a->lease->loaded || !peer_is_up(l->peer))
 		return;
 	send_nodes(l);
-	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		if (t->t.status == TABLE_CREATING)
 			continue; /* its groups would take items that its indexes never learn of */
 		/* Requests to a table that has served before may be routed at once: the nodes tell memds who leads. */
 		send_table(l, t, false);
 		n++;
 	}
-	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->epoch, n }), PUSH_MS, on_map_ack, l);
+	PEER_CALL(l->peer, map_complete, (&(struct msg_map_complete){ a->lease->epoch, n }), PUSH_MS, on_map_ack, l);
 }
 
 static void on_memds_changed(void *arg, bool up)
@@ -130,39 +134,44 @@ void push_open(struct aa *a)
 {
 	const struct cluster_addrs *m = &a->options.cluster->memds;
 
-	a->links = mem_new((m->n + 1) * sizeof *a->links);
+	a->push->links = mem_new((m->n + 1) * sizeof *a->push->links);
 	for (size_t i = 0; i < m->n; i++) {
-		struct push_link *l = &a->links[a->nlinks];
+		struct push_link *l = &a->push->links[a->push->nlinks];
 
 		l->a = a;
 		l->peer = peer_dial(a, CORE_MEMDS, &m->v[i], 1, on_memds_changed, l);
-		a->nlinks += l->peer != NULL;
+		a->push->nlinks += l->peer != NULL;
 	}
+}
+
+void push_close(struct aa *a)
+{
+	free(a->push->links);
 }
 
 struct peer *push_memds(const struct aa *a)
 {
-	for (size_t i = 0; i < a->nlinks; i++)
-		if (peer_is_up(a->links[i].peer))
-			return a->links[i].peer;
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		if (peer_is_up(a->push->links[i].peer))
+			return a->push->links[i].peer;
 	return NULL;
 }
 
 void push_table(struct aa *a, struct aa_table *t, bool gone)
 {
-	t->pushed = ++a->pushes;
-	for (size_t i = 0; i < a->nlinks; i++)
-		send_table(&a->links[i], t, gone);
+	t->pushed = ++a->push->count;
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		send_table(&a->push->links[i], t, gone);
 }
 
 void push_nodes(struct aa *a)
 {
-	for (size_t i = 0; i < a->nlinks; i++)
-		send_nodes(&a->links[i]);
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		send_nodes(&a->push->links[i]);
 }
 
 void push_all(struct aa *a)
 {
-	for (size_t i = 0; i < a->nlinks; i++)
-		send_all(&a->links[i]);
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		send_all(&a->push->links[i]);
 }

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <uthash.h>
 
-#include "autoadmin.h"
 #include "base/mem.h"
 
 struct peer {

@@ -2,8 +2,7 @@
 #ifndef AUTOADMIN_PEER_H
 #define AUTOADMIN_PEER_H
 
-#include "core.h"
-#include "proto/msg.h"
+#include "env/aa.h"
 
 struct peer;
 

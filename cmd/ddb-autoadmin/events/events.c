@@ -1,17 +1,16 @@
-/*
- * What has happened in the cluster, as rows of the catalogue.  The active autoadmin writes them, at most once every
- * WRITE_MS.  Event number n has the place n modulo EVENTS_MAX, so the newest ones take the places of the oldest.
- */
+#include "events/events.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoadmin.h"
-#include "base/log.h"
-#include "base/mem.h"
 #include "base/timestamp.h"
 #include "base/version.h"
+#include "catalog/catalogue.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "env/reply.h"
 #include "json/json.h"
 
 #define WRITE_MS 500
@@ -69,18 +68,17 @@ void events_clear(struct aa *a)
 {
 	struct events *v = a->events;
 
-	for (size_t i = 0; v != NULL && i < EVENTS_MAX; i++) {
+	for (size_t i = 0; i < EVENTS_MAX; i++) {
 		free(v->line[i]);
 		v->line[i] = NULL;
 	}
-	if (v != NULL)
-		v->last = 0;
+	v->last = 0;
 }
 
 void events_free(struct aa *a)
 {
 	events_clear(a);
-	while (a->events != NULL && a->events->first != NULL)
+	while (a->events->first != NULL)
 		drop_first(a->events);
 	free(a->events);
 	a->events = NULL;
@@ -118,7 +116,7 @@ void events_add(struct aa *a, const struct event *e)
 	struct events *v = a->events;
 	struct waiting *w;
 
-	if (v == NULL || !a->active || !a->loaded || (e->of == EVENTS_OF_TABLES && state_is_hidden(e->table)))
+	if (!a->lease->held || !a->lease->loaded || (e->of == EVENTS_OF_TABLES && state_is_hidden(e->table)))
 		return;
 	w = find_mergeable(v, e);
 	if (w == NULL && v->waiting < WAITING_MAX) {
@@ -258,19 +256,19 @@ bool events_load(struct aa *a, struct bytes row)
 	return true;
 }
 
-void events_loaded(struct aa *a)
+void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line))
 {
 	struct events *v = a->events;
 
 	/* While another autoadmin was active, it has noted the same. */
-	while (v->first != NULL && v->writing == 0 && a->epoch != v->epoch + 1)
+	while (v->first != NULL && v->writing == 0 && a->lease->epoch != v->epoch + 1)
 		drop_first(v);
-	v->epoch = a->epoch;
+	v->epoch = a->lease->epoch;
 	for (uint64_t n = v->last > EVENTS_MAX ? v->last - EVENTS_MAX + 1 : 1; n <= v->last; n++)
 		if (v->line[n % EVENTS_MAX] != NULL)
-			events_recall(a, v->line[n % EVENTS_MAX]);
+			recall(a, v->line[n % EVENTS_MAX]);
 	events_say(a, "control", NULL, "ddb-autoadmin %s is active, in epoch %llu", version_text,
-	           (unsigned long long)a->epoch);
+	           (unsigned long long)a->lease->epoch);
 }
 
 /* If it is unknown whether they were written, they are written again, to the same places. */
@@ -285,7 +283,7 @@ static void on_events_written(void *arg, enum result r)
 	v->write_at = a->now + WRITE_MS;
 	for (; r == RESULT_OK && n > 0; n--) {
 		/* else they are read with the catalogue */
-		if (a->active && a->loaded && a->epoch == v->writing_epoch) {
+		if (a->lease->loaded && lease_is_held(a, v->writing_epoch)) {
 			buf_clear(&line);
 			put_line(v->first, v->last + 1, &line);
 			keep_line(v, v->last + 1, buf_view(&line));
@@ -301,13 +299,10 @@ void events_tick(struct aa *a)
 	struct buf line = { 0 };
 	struct catalogue_write w;
 
-	if (!lease_active(a))
+	if (!lease_active(a) || v->first == NULL || v->writing > 0 || a->now < v->write_at)
 		return;
-	events_watch_tick(a);
-	if (v->first == NULL || v->writing > 0 || a->now < v->write_at)
-		return;
-	v->writing_epoch = a->epoch;
-	catalogue_begin(a, &w, true);
+	v->writing_epoch = a->lease->epoch;
+	lease_begin_write(a, &w);
 	for (struct waiting *e = v->first; e != NULL && v->writing < WRITE_EVENTS; e = e->next) {
 		v->writing++;
 		buf_clear(&line);
@@ -315,7 +310,7 @@ void events_tick(struct aa *a)
 		put_event_row(a, &w, v->last + v->writing, buf_view(&line));
 	}
 	buf_fini(&line);
-	catalogue_commit(a, &w, on_events_written, a);
+	lease_commit(a, &w, on_events_written, a);
 }
 
 /* --- telling ------------------------------------------------------------------------------------------------------ */
@@ -345,7 +340,7 @@ void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 	bool more;
 
 	if (c.bad || !cur_done(&c) || after == UINT64_MAX) {
-		reply_admin(a, conn, rid, RESULT_INVALID, "malformed", BYTES_NONE, false);
+		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
 	more = events_print(a, after, most, &lines);
@@ -359,5 +354,5 @@ void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 
 	if (good)
 		events_say(a, "deploy", NULL, "%.*s", BYTES_ARG(m->body));
-	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
+	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text");
 }

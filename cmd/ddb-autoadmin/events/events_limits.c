@@ -1,8 +1,10 @@
-/* Notes which tables need more than their throughput.  ddb-gac knows that; no request waits for it. */
-#include <stdlib.h>
+#include "events/events_limits.h"
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "catalog/lease.h"
+#include "events/events.h"
 
 #define EVERY_MS 5000
 #define ASK_MS 2000
@@ -22,7 +24,7 @@ void events_limits_open(struct aa *a)
 	const struct cluster_addrs *gac = &a->options.cluster->gac;
 
 	if (gac->n > 0)
-		a->gac = peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL);
+		a->events_limits->gac = peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL);
 }
 
 static void check_limit(struct aa *a, const struct msg_limit *m)
@@ -32,10 +34,10 @@ static void check_limit(struct aa *a, const struct msg_limit *m)
 
 	if (m->refused == 0)
 		return;
-	HASH_FIND(hh, a->limits, &like.key, sizeof like.key, l);
+	HASH_FIND(hh, a->events_limits->throttled, &like.key, sizeof like.key, l);
 	if (l == NULL) {
 		l = mem_copy(&like, sizeof like);
-		HASH_ADD(hh, a->limits, key, sizeof l->key, l);
+		HASH_ADD(hh, a->events_limits->throttled, key, sizeof l->key, l);
 	}
 	more = m->refused > l->refused;
 	l->refused = m->refused;
@@ -43,7 +45,7 @@ static void check_limit(struct aa *a, const struct msg_limit *m)
 	if (!more || (l->said_ms > 0 && a->now < l->said_ms + QUIET_MS))
 		return;
 	l->said_ms = a->now;
-	if (a->limits_known)
+	if (a->events_limits->known)
 		events_say(a, "limit", NULL, "table %.*s%s%.*s: %s beyond %llu unit%s a second are refused",
 		           BYTES_ARG(m->name), m->index_name.n > 0 ? ", index " : "", BYTES_ARG(m->index_name),
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
@@ -62,10 +64,10 @@ static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struc
 	while (msg_list_next(&all.limits, &part))
 		if (msg_get_limit(part, &m, MSG_VERSION))
 			check_limit(a, &m);
-	a->limits_known = true;
-	HASH_ITER(hh, a->limits, l, next) {
+	a->events_limits->known = true;
+	HASH_ITER(hh, a->events_limits->throttled, l, next) {
 		if (!l->there) {
-			HASH_DEL(a->limits, l);
+			HASH_DEL(a->events_limits->throttled, l);
 			free(l);
 		} else {
 			l->there = false;
@@ -75,18 +77,18 @@ static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struc
 
 void events_limits_tick(struct aa *a)
 {
-	if (a->now < a->limits_at || !peer_is_up(a->gac))
+	if (!lease_active(a) || a->now < a->events_limits->ask_at || !peer_is_up(a->events_limits->gac))
 		return;
-	a->limits_at = a->now + EVERY_MS;
-	peer_call(a->gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
+	a->events_limits->ask_at = a->now + EVERY_MS;
+	peer_call(a->events_limits->gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
 }
 
 void events_limits_free(struct aa *a)
 {
 	struct events_limit *l, *next;
 
-	HASH_ITER(hh, a->limits, l, next) {
-		HASH_DEL(a->limits, l);
+	HASH_ITER(hh, a->events_limits->throttled, l, next) {
+		HASH_DEL(a->events_limits->throttled, l);
 		free(l);
 	}
 }

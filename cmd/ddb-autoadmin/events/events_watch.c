@@ -1,10 +1,13 @@
-/* Notes what has changed since it looked last: which nodes are there, their disks and versions, and who leads. */
-#include <stdio.h>
+#include "events/events_watch.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "events/events.h"
+#include "events/troubles.h"
+#include "nodes/nodes.h"
 
 #define START_MS 3000 /* for nodes to be there when this autoadmin becomes active */
 #define LEADERS_MS 1000
@@ -13,34 +16,26 @@
 #define ASK_MS 2000
 #define VERSION "ddb_build_info{version=\""
 
-static struct aa_node *by_name(struct aa *a, struct bytes name)
-{
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (bytes_is(name, a->node[i]->name))
-			return a->node[i];
-	return NULL;
-}
-
 static void set_version(struct aa_node *n, struct bytes version)
 {
-	size_t size = version.n < sizeof n->version ? version.n : sizeof n->version - 1;
+	size_t size = version.n < sizeof n->noted.version ? version.n : sizeof n->noted.version - 1;
 
-	memcpy(n->version, version.p, size);
-	n->version[size] = '\0';
+	memcpy(n->noted.version, version.p, size);
+	n->noted.version[size] = '\0';
 }
 
 /* A line that an earlier active autoadmin has written: what does it say of a node, or of a trouble? */
-void events_recall(struct aa *a, const char *line)
+void events_watch_recall(struct aa *a, const char *line)
 {
 	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
 	struct aa_node *n = events_member(line, "kind", &kind) && events_member(line, "node", &name)
-	                            ? by_name(a, buf_view(&name))
+	                            ? nodes_by_name(a, buf_view(&name))
 	                            : NULL;
 
 	if (n != NULL && bytes_is(buf_view(&kind), "away"))
-		n->was_away = true;
+		n->noted.away = true;
 	else if (n != NULL && (bytes_is(buf_view(&kind), "back") || bytes_is(buf_view(&kind), "node")))
-		n->was_away = false;
+		n->noted.away = false;
 	else if (n != NULL && bytes_is(buf_view(&kind), "version") && events_member(line, "text", &version)) {
 		const uint8_t *blank = memrchr(version.p, ' ', version.n);
 
@@ -62,17 +57,18 @@ static void watch_presence(struct aa *a, struct aa_node *n)
 	uint64_t now = a->now;
 
 	if (node_is_up(n)) {
-		n->was_there = true;
-		if (n->was_away && n->away_at > 0)
+		n->noted.seen = true;
+		if (n->noted.away && n->noted.away_at > 0)
 			events_say(a, "back", n->name, "node %s answers again, after %.1f s", n->name,
-			           (double)(now - n->away_at) / 1000);
-		else if (n->was_away)
+			           (double)(now - n->noted.away_at) / 1000);
+		else if (n->noted.away)
 			events_say(a, "back", n->name, "node %s answers again", n->name);
-		n->was_away = false;
-	} else if (!n->was_away && n->attempt != AA_ATTEMPT_NONE && (n->was_there || now >= a->loaded_at + START_MS)) {
+		n->noted.away = false;
+	} else if (!n->noted.away && n->attempt != NODE_NEVER_JOINED &&
+	           (n->noted.seen || now >= a->lease->loaded_at + START_MS)) {
 		events_say(a, "away", n->name, "node %s does not answer", n->name);
-		n->was_away = true;
-		n->away_at = now;
+		n->noted.away = true;
+		n->noted.away_at = now;
 	}
 }
 
@@ -81,9 +77,9 @@ static void watch_disk(struct aa *a, struct aa_node *n)
 	static const char *const says[] = { "works again", "is full", "is slow: others lead its partitions", "hangs" };
 	int disk = n->sick ? 3 : n->slow ? 2 : n->full ? 1 : 0;
 
-	if (!node_is_up(n) || !n->known || disk == n->disk)
+	if (!node_is_up(n) || !n->known || disk == n->noted.disk)
 		return;
-	n->disk = disk;
+	n->noted.disk = disk;
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);
 }
 
@@ -102,17 +98,17 @@ static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, stru
 	if (end == NULL)
 		return;
 	version = (struct bytes){ at + strlen(VERSION), (size_t)(end - at) - strlen(VERSION) };
-	if (bytes_is(version, n->version))
+	if (bytes_is(version, n->noted.version))
 		return;
 	set_version(n, version);
-	events_say(n->a, "version", n->name, "node %s runs ddb %s", n->name, n->version);
+	events_say(n->a, "version", n->name, "node %s runs ddb %s", n->name, n->noted.version);
 }
 
 /* Once a connection. */
 static void ask_version(struct aa_node *n)
 {
-	if (!n->version_asked && node_is_up(n) && n->known)
-		n->version_asked = peer_call(n->peer, MSG_metrics, BYTES_NONE, ASK_MS, on_metrics, n);
+	if (!n->noted.version_asked && node_is_up(n) && n->known)
+		n->noted.version_asked = peer_call(n->peer, MSG_metrics, BYTES_NONE, ASK_MS, on_metrics, n);
 }
 
 /* --- leaders ------------------------------------------------------------------------------------------------------ */
@@ -122,11 +118,11 @@ static void watch_leader(struct aa *a, struct aa_partition *p)
 	const struct aa_node *leader = replicas_leader(a, p->group), *before;
 	char *text, *old;
 
-	p->unled_at = leader != NULL ? 0 : p->unled_at != 0 ? p->unled_at : a->now;
-	if (leader == NULL || p->led_by == leader->incarnation)
+	p->noted.unled_at = leader != NULL ? 0 : p->noted.unled_at != 0 ? p->noted.unled_at : a->now;
+	if (leader == NULL || p->noted.leader == leader->incarnation)
 		return;
-	if (p->led_by != 0) { /* else nobody knows who has led it, or it is new */
-		before = nodes_find(a, p->led_by);
+	if (p->noted.leader != 0) { /* else nobody knows who has led it, or it is new */
+		before = nodes_find(a, p->noted.leader);
 		text = mem_fmt("node %s leads ", leader->name);
 		old = before != NULL ? mem_fmt(" in place of node %s", before->name) : mem_str("");
 		events_add(a, &(struct event){ .kind = "leader",
@@ -138,7 +134,7 @@ static void watch_leader(struct aa *a, struct aa_partition *p)
 		free(text);
 		free(old);
 	}
-	p->led_by = leader->incarnation;
+	p->noted.leader = leader->incarnation;
 }
 
 static void watch_leaders(struct aa *a)
@@ -147,15 +143,15 @@ static void watch_leaders(struct aa *a)
 	struct buf unled = { 0 };
 	size_t more = 0;
 
-	if (a->now < a->leaders_at)
+	if (a->now < a->events_watch->leaders_at)
 		return;
-	watch_leader(a, &a->catalogue);
-	for (struct aa_table *t = a->tables; t != NULL; t = t->hh.next)
+	watch_leader(a, &a->state->catalogue);
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; t->serving && i < t->nparts; i++) {
 			struct aa_partition *p = &t->part[i];
 
 			watch_leader(a, p);
-			if (p->unled_at == 0 || a->now < p->unled_at + UNLED_MS)
+			if (p->noted.unled_at == 0 || a->now < p->noted.unled_at + UNLED_MS)
 				continue;
 			if (unled.n > 0)
 				more++;
@@ -170,18 +166,19 @@ static void watch_leaders(struct aa *a)
 		        more > 0 ? "have" : "has");
 	troubles_set(a, TROUBLES_QUORUM, BYTES_LIT(""), buf_view(&unled));
 	buf_fini(&unled);
-	a->leaders_at = a->now + LEADERS_MS + aa_rest_ms(aa_cpu_ms(a) - began, LEADERS_REST);
+	a->events_watch->leaders_at = a->now + LEADERS_MS + aa_rest_ms(aa_cpu_ms(a) - began, LEADERS_REST);
 }
 
 void events_watch_tick(struct aa *a)
 {
-	for (size_t i = 0; i < a->nnodes; i++) {
-		watch_presence(a, a->node[i]);
-		watch_disk(a, a->node[i]);
-		ask_version(a->node[i]);
+	if (!lease_active(a))
+		return;
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		watch_presence(a, a->nodes->v[i]);
+		watch_disk(a, a->nodes->v[i]);
+		ask_version(a->nodes->v[i]);
 	}
 	watch_leaders(a);
-	events_limits_tick(a);
 }
 
 /* --- members of partitions ---------------------------------------------------------------------------------------- */
@@ -192,10 +189,10 @@ void events_watch_replaced(struct aa *a, struct aa_partition *p, const struct re
 	const struct aa_node *old = nodes_find(a, s->member[at]);
 	char *text, *place;
 
-	if (p->told_slot == s->config_slot && p->told_new == new->incarnation)
+	if (p->noted.config_slot == s->config_slot && p->noted.new_member == new->incarnation)
 		return; /* asked once more for the same */
-	p->told_slot = s->config_slot;
-	p->told_new = new->incarnation;
+	p->noted.config_slot = s->config_slot;
+	p->noted.new_member = new->incarnation;
 	text = mem_fmt("node %s %s", new->name, role == PX_LOG ? "keeps the log of " : "has ");
 	place = old == NULL  ? mem_str(" in place of a replica that was lost")
 	        : old == new ? mem_str(" for good")

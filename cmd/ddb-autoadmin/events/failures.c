@@ -1,8 +1,11 @@
-/* Why restores have failed. */
-#include <stdlib.h>
+#include "events/failures.h"
 
-#include "autoadmin.h"
+#include <stdlib.h>
+#include <uthash.h>
+
 #include "base/mem.h"
+#include "env/reply.h"
+#include "events/events.h"
 
 #define FAILURES_MAX 256 /* the oldest is forgotten */
 #define TEXT_MAX 2048
@@ -17,7 +20,7 @@ static struct aa_failure *find_failure(struct aa *a, struct bytes table)
 {
 	struct aa_failure *f;
 
-	HASH_FIND(hh, a->failures, table.p, table.n, f);
+	HASH_FIND(hh, a->failures->by_table, table.p, table.n, f);
 	return f;
 }
 
@@ -25,7 +28,7 @@ static void forget_failure(struct aa *a, struct aa_failure *f)
 {
 	if (f == NULL)
 		return;
-	HASH_DEL(a->failures, f);
+	HASH_DEL(a->failures->by_table, f);
 	free((void *)f->table.p);
 	free(f->text);
 	free(f);
@@ -44,13 +47,13 @@ void failures_add(struct aa *a, struct bytes table, struct bytes item)
 	if (!item_check(item) || !item_get(item, BYTES_LIT("Failure"), &why) || why.tag != ITEM_B || !is_text(why.body))
 		return;
 	failures_forget(a, table);
-	if (HASH_COUNT(a->failures) == FAILURES_MAX)
-		forget_failure(a, a->failures);
+	if (HASH_COUNT(a->failures->by_table) == FAILURES_MAX)
+		forget_failure(a, a->failures->by_table);
 	f = mem_new(sizeof *f);
 	f->table = bytes_copy(table);
 	f->text = mem_fmt("The restore of table %.*s has failed, and the table was deleted: %.*s", BYTES_ARG(table),
 	                  BYTES_ARG(why.body));
-	HASH_ADD_KEYPTR(hh, a->failures, f->table.p, f->table.n, f);
+	HASH_ADD_KEYPTR(hh, a->failures->by_table, f->table.p, f->table.n, f);
 	events_say(a, "restore", NULL, "table %.*s: the restore has failed: %.*s", BYTES_ARG(table),
 	           BYTES_ARG(why.body));
 }
@@ -69,15 +72,16 @@ void failures_forget(struct aa *a, struct bytes table)
 
 void failures_free(struct aa *a)
 {
-	while (a->failures != NULL)
-		forget_failure(a, a->failures);
+	while (a->failures->by_table != NULL)
+		forget_failure(a, a->failures->by_table);
 }
 
-void failures_request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes text)
+void failures_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	struct bytes text = m->body;
 	bool good = is_text(text);
 
 	if (good)
 		events_say(a, "restore", NULL, "%.*s", BYTES_ARG(text));
-	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text", BYTES_NONE, false);
+	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text");
 }

@@ -1,17 +1,16 @@
-/*
- * What is wrong in the cluster at present.  Other processes tell some of it (trouble.h), and autoadmin sees the rest.
- * The beginning and the end of a trouble are events.  While it lasts it is in the report, which makes `ddb status`
- * fail, and in the metrics, for alarms.
- */
+#include "events/troubles.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include "catalog/lease.h"
 #include "cluster/trouble.h"
+#include "env/reply.h"
+#include "events/events.h"
 #include "json/json.h"
+#include "nodes/nodes.h"
 
-#define TROUBLES_MAX (2 * AA_NODES_MAX) /* of each kind that is told one for each host */
+#define TROUBLES_MAX (2 * CLUSTER_NODES_MAX) /* of each kind that is told one for each host */
 #define SILENT "no longer reported: "
 
 struct aa_trouble {
@@ -42,8 +41,8 @@ static void forget_trouble(struct aa_trouble **at)
 
 static void forget_recalled(struct aa *a, enum troubles_kind kind)
 {
-	free(a->recalled[kind]);
-	a->recalled[kind] = NULL;
+	free(a->troubles->recalled[kind]);
+	a->troubles->recalled[kind] = NULL;
 }
 
 void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
@@ -53,8 +52,8 @@ void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
 			continue;
 		forget_recalled(a, k);
 		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
-			a->recalled[k] = mem_copy(text.p, text.n);
-		a->recalled_until = a->now + TROUBLE_KEPT_MS;
+			a->troubles->recalled[k] = mem_copy(text.p, text.n);
+		a->troubles->recalled_until = a->now + TROUBLE_KEPT_MS;
 	}
 }
 
@@ -62,13 +61,13 @@ void troubles_clear(struct aa *a)
 {
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++)
 		forget_recalled(a, k);
-	while (a->troubles != NULL)
-		forget_trouble(&a->troubles);
+	while (a->troubles->list != NULL)
+		forget_trouble(&a->troubles->list);
 }
 
 void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text)
 {
-	struct aa_trouble **at = &a->troubles, *t;
+	struct aa_trouble **at = &a->troubles->list, *t;
 	size_t before = 0;
 
 	for (; *at != NULL && ((*at)->kind != kind || !bytes_is(source, (*at)->source)); at = &(*at)->next)
@@ -85,7 +84,7 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 		t = *at = mem_new(sizeof *t);
 		t->kind = kind;
 		t->source = mem_copy(source.p, source.n);
-		if (a->recalled[kind] == NULL || !bytes_is(text, a->recalled[kind]))
+		if (a->troubles->recalled[kind] == NULL || !bytes_is(text, a->troubles->recalled[kind]))
 			events_say(a, kinds[kind].name, NULL, "%.*s", BYTES_ARG(text));
 	}
 	forget_recalled(a, kind);
@@ -111,17 +110,17 @@ void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct ms
 	good = !c.bad && cur_done(&c) && kind < TROUBLES_KINDS && is_text(source) && is_text(text);
 	if (good)
 		troubles_set(a, kind, source, text);
-	reply_admin(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed", BYTES_NONE, false);
+	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "malformed");
 }
 
 void troubles_tick(struct aa *a)
 {
 	uint64_t now = a->now;
 
-	if (now < a->troubles_at)
+	if (now < a->troubles->expire_at)
 		return;
-	a->troubles_at = now + TROUBLE_TELL_MS;
-	for (struct aa_trouble **at = &a->troubles; *at != NULL;) {
+	a->troubles->expire_at = now + TROUBLE_TELL_MS;
+	for (struct aa_trouble **at = &a->troubles->list; *at != NULL;) {
 		if (now < (*at)->until_ms) {
 			at = &(*at)->next;
 			continue;
@@ -129,9 +128,9 @@ void troubles_tick(struct aa *a)
 		events_say(a, kinds[(*at)->kind].name, NULL, SILENT "%s", (*at)->text);
 		forget_trouble(at);
 	}
-	for (enum troubles_kind k = 0; k < TROUBLES_KINDS && now >= a->recalled_until; k++) {
-		if (a->recalled[k] != NULL)
-			events_say(a, kinds[k].name, NULL, SILENT "%s", a->recalled[k]);
+	for (enum troubles_kind k = 0; k < TROUBLES_KINDS && now >= a->troubles->recalled_until; k++) {
+		if (a->troubles->recalled[k] != NULL)
+			events_say(a, kinds[k].name, NULL, SILENT "%s", a->troubles->recalled[k]);
 		forget_recalled(a, k);
 	}
 }
@@ -158,15 +157,15 @@ void troubles_write(const struct aa *a, struct json_write *w)
 {
 	size_t n = 0;
 
-	for (const struct aa_trouble *t = a->troubles; t != NULL; t = t->next)
+	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)
 		put_trouble(w, &n, kinds[t->kind].name, t->source, t->text);
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (disk_hangs(a->node[i])) {
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (disk_hangs(a->nodes->v[i])) {
 			char *text = mem_fmt("the disk of node %s hangs: its replicas take no writes; see the log of "
 			                     "that host's kernel",
-			                     a->node[i]->name);
+			                     a->nodes->v[i]->name);
 
-			put_trouble(w, &n, "disk", a->node[i]->name, text);
+			put_trouble(w, &n, "disk", a->nodes->v[i]->name, text);
 			free(text);
 		}
 	if (n > 0)
@@ -182,10 +181,10 @@ void troubles_metrics(const struct aa *a, struct buf *out)
 		              "what is wrong at present; `ddb status` says more", &hung),
 	};
 
-	for (const struct aa_trouble *t = a->troubles; t != NULL; t = t->next)
+	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)
 		metrics_move(&n[t->kind], 1);
-	for (size_t i = 0; i < a->nnodes; i++)
-		metrics_move(&hung, disk_hangs(a->node[i]));
+	for (size_t i = 0; i < a->nodes->n; i++)
+		metrics_move(&hung, disk_hangs(a->nodes->v[i]));
 	for (size_t k = 0; k < TROUBLES_KINDS; k++)
 		rows[2 + k] = (struct metrics_row)METRICS_GAUGE("ddb_autoadmin_troubles", kinds[k].label, NULL, &n[k]);
 	metrics_print(rows, ARRAY_LEN(rows), out);

@@ -1,38 +1,35 @@
-/*
- * What the nodes have reported of their replicas.  A report is found by its group: one look into a table, then a step
- * for each node that has the group, however many nodes and groups there are.
- */
+#include "nodes/replicas.h"
+
 #include <stdlib.h>
 #include <string.h>
+#include <uthash.h>
 
-#include "autoadmin.h"
 #include "base/mem.h"
-#include "proto/paxos.h"
 
-struct aa_replicas { /* of one group */
+struct group_reports { /* of one group */
 	UT_hash_handle hh;
 	uint64_t group;
 	struct replica_report *first; /* by the numbers of the nodes */
 };
 
-static struct aa_replicas *find_group(const struct aa *a, uint64_t group)
+static struct group_reports *find_group(const struct aa *a, uint64_t group)
 {
-	struct aa_replicas *r;
+	struct group_reports *r;
 
-	HASH_FIND(hh, a->replicas, &group, sizeof group, r);
+	HASH_FIND(hh, a->replicas->by_group, &group, sizeof group, r);
 	return r;
 }
 
 const struct replica_report *replicas_of(const struct aa *a, uint64_t group)
 {
-	const struct aa_replicas *r = find_group(a, group);
+	const struct group_reports *r = find_group(a, group);
 
 	return r != NULL ? r->first : NULL;
 }
 
 static struct replica_report *find_report(const struct aa_node *n, uint64_t group)
 {
-	const struct aa_replicas *r = find_group(n->a, group);
+	const struct group_reports *r = find_group(n->a, group);
 	struct replica_report *s = r != NULL ? r->first : NULL;
 
 	while (s != NULL && s->node != n)
@@ -54,21 +51,21 @@ static void free_parts(struct replica_report *s)
 
 static struct replica_report *add_report(struct aa_node *n, uint64_t group)
 {
-	struct aa_replicas *r = find_group(n->a, group);
+	struct group_reports *r = find_group(n->a, group);
 	struct replica_report *s = mem_new(sizeof *s), **at;
 
 	if (r == NULL) {
 		r = mem_new(sizeof *r);
-		*r = (struct aa_replicas){ .group = group };
-		HASH_ADD(hh, n->a->replicas, group, sizeof r->group, r);
+		*r = (struct group_reports){ .group = group };
+		HASH_ADD(hh, n->a->replicas->by_group, group, sizeof r->group, r);
 	}
 	at = &r->first;
 	while (*at != NULL && (*at)->node->number < n->number)
 		at = &(*at)->next;
 	*s = (struct replica_report){ .node = n, .next = *at };
 	*at = s;
-	LIST_INSERT_HEAD(&n->states, s, of_node);
-	n->nstates++;
+	LIST_INSERT_HEAD(&n->reports, s, of_node);
+	n->nreports++;
 	return s;
 }
 
@@ -87,26 +84,26 @@ static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 static void forget_report(struct replica_report *s)
 {
 	struct aa *a = s->node->a;
-	struct aa_replicas *r = find_group(a, s->group);
+	struct group_reports *r = find_group(a, s->group);
 	struct replica_report **at = &r->first;
 
 	while (*at != s)
 		at = &(*at)->next;
 	*at = s->next;
 	if (r->first == NULL) {
-		HASH_DEL(a->replicas, r);
+		HASH_DEL(a->replicas->by_group, r);
 		free(r);
 	}
 	LIST_REMOVE(s, of_node);
-	s->node->nstates--;
+	s->node->nreports--;
 	free_parts(s);
 	free(s);
 }
 
 void replicas_forget(struct aa_node *n)
 {
-	while (!LIST_EMPTY(&n->states))
-		forget_report(LIST_FIRST(&n->states));
+	while (!LIST_EMPTY(&n->reports))
+		forget_report(LIST_FIRST(&n->reports));
 }
 
 /* --- what a status says ------------------------------------------------------------------------------------------- */
@@ -153,9 +150,9 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 		if (msg_get_group_state(part, &m, MSG_VERSION))
 			store_report(n, &m);
 	}
-	for (s = LIST_FIRST(&n->states); s != NULL; s = next) {
+	for (s = LIST_FIRST(&n->reports); s != NULL; s = next) {
 		next = LIST_NEXT(s, of_node);
-		if (s->status != n->statuses && s->told_at < n->asked_at)
+		if (s->status != n->statuses && s->told_at < n->poll.asked_at)
 			forget_report(s);
 	}
 }
@@ -201,4 +198,61 @@ void replicas_told_dropped(struct aa_node *n, uint64_t group)
 
 	if (s != NULL)
 		forget_report(s);
+}
+
+/* --- the group as a whole ----------------------------------------------------------------------------------------- */
+
+const struct replica_report *replicas_newest(const struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (best == NULL || s->config_slot > best->config_slot)
+			best = s;
+	return best;
+}
+
+const struct replica_report *replicas_freshest(const struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (best == NULL || s->applied > best->applied)
+			best = s;
+	return best;
+}
+
+bool replicas_exist(const struct aa *a, uint64_t group)
+{
+	return replicas_of(a, group) != NULL;
+}
+
+/* Two nodes may claim to lead: the report of one is from before it lost the group, or it does not know that yet. */
+struct aa_node *replicas_leader(const struct aa *a, uint64_t group)
+{
+	const struct replica_report *best = NULL;
+
+	for (const struct replica_report *s = replicas_of(a, group); s != NULL; s = s->next)
+		if (s->leading != 0 && node_is_up(s->node) &&
+		    (best == NULL || s->config_slot > best->config_slot ||
+		     (s->config_slot == best->config_slot && s->ballot > best->ballot)))
+			best = s;
+	return best != NULL ? best->node : NULL;
+}
+
+bool replicas_has_member(const struct replica_report *s, uint32_t incarnation)
+{
+	for (uint32_t i = 0; i < s->nmembers; i++)
+		if (s->member[i] == incarnation)
+			return true;
+	return false;
+}
+
+uint32_t replicas_log_member(const struct replica_report *s)
+{
+	uint32_t i = 0;
+
+	while (i < s->nmembers && s->roles[i] != PX_LOG)
+		i++;
+	return i;
 }

@@ -1,7 +1,8 @@
-/* Source: DESIGN, D8.  Decides only. */
+#include "plan/placement.h"
+
 #include <string.h>
 
-#include "autoadmin.h"
+#include "nodes/partition.h"
 
 #define ON_DEMAND_PARTITIONS 4u
 #define PARTITIONS_MANY 400u /* a hundred tables on demand */
@@ -22,7 +23,7 @@ size_t placement_partitions(const struct table *t, const struct throughput_limit
 	                    partitions_for(larger(t->read_units, t->warm_read), throughput_limits_partition(f, false)));
 
 	n = larger(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
-	return n < AA_PARTITIONS_MAX ? (size_t)n : AA_PARTITIONS_MAX;
+	return n < PARTITIONS_PER_TABLE_MAX ? (size_t)n : PARTITIONS_PER_TABLE_MAX;
 }
 
 /* The first 8 of the 16 bytes of a key's hash decide: i * 2^64 / n. */

@@ -1,11 +1,10 @@
-/*
- * The figures that were given for accounts (common/proto/throughput_limits.h): how much may be provisioned for a table,
- * and for all of them.  Those that have more already keep it.
- */
+#include "plan/quotas.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "autoadmin.h"
+#include "catalog/changes.h"
+#include "catalog/state.h"
 
 struct units {
 	uint64_t v[2]; /* read, write */
@@ -52,12 +51,12 @@ static struct units units_of_others(const struct aa *a, struct bytes name)
 	struct units all = { { 0, 0 } }, u;
 	struct table t;
 
-	for (const struct aa_table *other = a->tables; other != NULL; other = other->hh.next)
+	for (const struct aa_table *other = a->state->tables; other != NULL; other = other->hh.next)
 		if (!bytes_eq(other->t.name, name)) {
 			u = units_of(&other->t, &other->indexes);
 			add_units(&all, u.v[0], u.v[1]);
 		}
-	for (const struct tables_new *new = a->making; new != NULL; new = new->next)
+	for (const struct tables_new *new = a->changes->making; new != NULL; new = new->next)
 		for (size_t i = 0; i < new->n; i++)
 			if (table_init(&t, new->v[i].definition)) {
 				u = bytes_eq(t.name, name) ? (struct units){ { 0, 0 } } : units_in(&t);

@@ -1,18 +1,28 @@
-/*
- * Takes tables from CREATING to ACTIVE, and indexes from CREATING to ACTIVE and from DELETING to deleted.
- * Each step follows from the catalogue and from the reports of the nodes.  It is taken when a node's answer makes it
- * possible.  All tables are looked at again at every status of a node, so a restart or a lost answer delays a step and
- * loses nothing.
- */
+#include "tables/reconcile.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "autoadmin.h"
 #include "base/log.h"
-#include "base/mem.h"
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/groups.h"
+#include "control/level.h"
+#include "control/push.h"
+#include "events/events.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
+#include "tables/retention.h"
+#include "tables/tables_create.h"
+#include "tables/tables_index.h"
+#include "tables/tables_stream.h"
+#include "tables/tables_update.h"
 
 #define TELL_EVERY_MS 200
-#define MOVE_EVERY_MS 1000
+#define STEP_EVERY_MS 1000
+#define ALL_REST 10 /* the pause after a pass over all tables, in multiples of its CPU time */
 
 /*
  * For a table that was read from the catalogue.  If no node has one of its groups, the autoadmin that created the table
@@ -20,8 +30,8 @@
  */
 static void check_table(struct aa *a, struct aa_table *t)
 {
-	for (size_t i = 0; i < a->nnodes; i++)
-		if (!a->node[i]->known)
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (!a->nodes->v[i]->known)
 			return;
 	t->checked = true;
 	for (size_t i = 0; i < t->nparts; i++)
@@ -47,6 +57,18 @@ static bool index_tables_up(struct aa *a, const struct aa_table *t)
 	return true;
 }
 
+static bool send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t)
+{
+	struct item_build definition;
+	bool sent;
+
+	item_build_init(&definition);
+	tables_index_for_groups(a, t, &definition);
+	sent = groups_send_indexes(a, leader, p, t, item_build_view(&definition));
+	item_build_fini(&definition);
+	return sent;
+}
+
 /* True once every group maintains the indexes of t as they are now. */
 static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 {
@@ -64,12 +86,12 @@ static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 		if (s != NULL && s->indexes >= t->indexes.version)
 			continue;
 		all = false;
-		if (s == NULL || (p->told_version == t->indexes.version && a->now < p->told_at + TELL_EVERY_MS) ||
+		if (s == NULL || (p->indexes_version == t->indexes.version && a->now < p->indexes_at + TELL_EVERY_MS) ||
 		    *sent >= GROUPS_COMMANDS_MAX)
 			continue;
-		p->told_version = t->indexes.version;
-		p->told_at = a->now;
-		*sent += groups_send_indexes(a, n, p, t);
+		p->indexes_version = t->indexes.version;
+		p->indexes_at = a->now;
+		*sent += send_indexes(a, n, p, t);
 	}
 	t->told = all;
 	return all;
@@ -108,8 +130,8 @@ static void advance_indexes(struct aa *a, struct aa_table *t)
 		           x->status == INDEX_DELETING ? "gone" : "active");
 		item_build_init(&change);
 		tables_index_step(t, x, &change);
-		t->moved_at = a->now;
-		tables_update(a, 0, 0, t->t.name, item_build_view(&change));
+		t->stepped_at = a->now;
+		tables_update(a, t->t.name, item_build_view(&change));
 		item_build_fini(&change);
 		return;
 	}
@@ -123,22 +145,18 @@ static void begin_stream(struct aa *a, struct aa_table *t)
 	item_build_init(&nothing);
 	item_build_item(&nothing);
 	item_build_close(&nothing);
-	t->moved_at = a->now;
-	tables_update(a, 0, 0, t->t.name, item_build_view(&nothing));
+	t->stepped_at = a->now;
+	tables_update(a, t->t.name, item_build_view(&nothing));
 	item_build_fini(&nothing);
 }
 
 /* The groups of an index are up.  The next step of the table that the index belongs to may have waited for that. */
 static void wake_owner(struct aa *a, const struct aa_table *rows)
 {
-	for (struct aa_table *t = a->tables, *next; t != NULL; t = next) {
-		next = t->hh.next;
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; !t->told && i < t->indexes.n; i++)
-			if (bytes_eq(t->indexes.v[i].table, rows->t.name)) {
-				reconcile_table(a, t);
-				return;
-			}
-	}
+			if (bytes_eq(t->indexes.v[i].table, rows->t.name))
+				state_mark_due(a, t);
 }
 
 static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
@@ -147,7 +165,7 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 
 	if (!t->checked)
 		check_table(a, t);
-	if (a->level < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level)
+	if (a->level->current < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level->current)
 		level_may(a, FORMAT_LEVEL_SHARD_MS); /* in a new cluster the level follows its first stream */
 	for (size_t i = 0; i < t->nparts; i++) {
 		if (*sent < GROUPS_COMMANDS_MAX)
@@ -155,16 +173,16 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 		up = up && (t->serving || groups_are_up(a, &t->part[i]));
 	}
 	up = up && reconcile_indexes(a, t, sent);
-	a->moving |= state_indexes_changing(t);
-	if (up && t->serving && a->now >= t->moved_at + MOVE_EVERY_MS) {
+	a->reconcile->indexes_changing |= state_indexes_changing(t);
+	if (up && t->serving && a->now >= t->stepped_at + STEP_EVERY_MS) {
 		if (t->told)
 			advance_indexes(a, t);
 		if (tables_stream_is_due(t->t.definition))
 			begin_stream(a, t);
 	}
 	if (up && t->t.status == TABLE_CREATING) {
-		if (a->now >= t->moved_at + MOVE_EVERY_MS) {
-			t->moved_at = a->now;
+		if (a->now >= t->stepped_at + STEP_EVERY_MS) {
+			t->stepped_at = a->now;
 			tables_create_activate(a, t);
 		}
 	} else if (up && !t->serving) {
@@ -174,14 +192,6 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 		if (state_is_hidden(t->t.name))
 			wake_owner(a, t);
 	}
-}
-
-void reconcile_table(struct aa *a, struct aa_table *t)
-{
-	unsigned sent = 0;
-
-	if (lease_active(a))
-		advance_table(a, t, &sent);
 }
 
 /* --- deleted tables ----------------------------------------------------------------------------------------------- */
@@ -205,20 +215,13 @@ static void on_drop_ended(struct aa *a, void *arg, enum result r)
 	free(arg);
 }
 
-void reconcile_drop(struct aa *a, const struct aa_drop *d)
-{
-	unsigned sent = 0;
-
-	if (lease_active(a))
-		groups_drop(a, d, &sent);
-}
-
 static void reconcile_drops(struct aa *a, unsigned *sent)
 {
-	for (struct aa_drop **at = &a->drops; *at != NULL;) {
+	for (struct aa_drop **at = &a->state->drops; *at != NULL;) {
 		struct aa_drop *d = *at;
 		struct dropped *arg;
 
+		d->due = false;
 		if (!groups_drop(a, d, sent)) {
 			at = &d->next;
 			continue;
@@ -226,8 +229,7 @@ static void reconcile_drops(struct aa *a, unsigned *sent)
 		arg = mem_new(sizeof *arg);
 		snprintf(arg->sk, sizeof arg->sk, "%llu", (unsigned long long)d->table);
 		*at = d->next;
-		free(d->group);
-		free(d);
+		state_free_drop(d);
 		if (!changes_queue(a, &(struct change){ .about = bytes_str(arg->sk),
 		                                        .build = build_drop_end,
 		                                        .done = on_drop_ended,
@@ -242,12 +244,39 @@ void reconcile_all(struct aa *a)
 
 	if (!lease_active(a))
 		return;
-	groups_reconcile(a, &a->catalogue, NULL);
-	a->moving = false;
-	for (struct aa_table *t = a->tables, *next; t != NULL; t = next) {
+	groups_reconcile(a, &a->state->catalogue, NULL);
+	a->reconcile->indexes_changing = false;
+	for (struct aa_table *t = a->state->tables, *next; t != NULL; t = next) {
 		next = t->hh.next;
 		advance_table(a, t, &sent);
 	}
 	retention_expire(a);
 	reconcile_drops(a, &sent);
+}
+
+/* With thousands of tables a pass takes longer than a status.  Then one pass serves all that have arrived meanwhile. */
+static void reconcile_reported(struct aa *a)
+{
+	uint64_t began = aa_cpu_ms(a);
+
+	a->nodes->reported = false;
+	reconcile_all(a);
+	a->nodes->reconcile_ms = aa_cpu_ms(a) - began;
+	a->reconcile->all_at = a->now + aa_rest_ms(a->nodes->reconcile_ms, ALL_REST);
+}
+
+void reconcile_flush(struct aa *a)
+{
+	struct aa_table *t;
+
+	if (a->nodes->reported && a->now >= a->reconcile->all_at)
+		reconcile_reported(a);
+	while ((t = state_take_due(a)) != NULL)
+		if (lease_active(a))
+			advance_table(a, t, &(unsigned){ 0 });
+	/* New drops are at the head of the list. */
+	for (struct aa_drop *d = a->state->drops; d != NULL && d->due && lease_active(a); d = d->next) {
+		d->due = false;
+		groups_drop(a, d, &(unsigned){ 0 });
+	}
 }

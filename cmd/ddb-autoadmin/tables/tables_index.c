@@ -1,14 +1,10 @@
-/*
- * Indexes in the definitions of tables: their ids, the hidden tables of global indexes, their sizes.
- * Source: DESIGN, Indexes.  The lists are as in common/data/index.h.  Beside them a definition has two attributes that
- * only ddb has: NextIndex, the last id given out, and IndexVersion, the Version in which the indexes or the stream
- * changed last.  Groups are told of a new definition only if its IndexVersion is new.
- */
-#include <stdio.h>
-#include <stdlib.h>
+#include "tables/tables_index.h"
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include <stdio.h>
+
+#include "catalog/catalogue.h"
+#include "nodes/replicas.h"
+#include "tables/tables_stream.h"
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes" };
 /* of an index, whenever it is described */
@@ -304,7 +300,7 @@ static void describe_one(struct aa *a, const struct aa_table *t, int which, stru
 
 	put_all_but(b, map, counted, ARRAY_LEN(counted));
 	if (of != NULL)
-		tables_count(a, of, &rows, &bytes);
+		state_count(a, of, &rows, &bytes);
 	else if (which == LOCAL && x != NULL)
 		count_local(a, t, x->id, &rows, &bytes);
 	item_build_name(b, BYTES_LIT("ItemCount")), item_build_u64(b, rows);
@@ -345,14 +341,6 @@ bool tables_index_any(struct bytes definition)
 	list_of(definition, LOCAL, &local);
 	list_of(definition, GLOBAL, &global);
 	return item_count(local) + item_count(global) > 0;
-}
-
-bool state_indexes_changing(const struct aa_table *t)
-{
-	for (size_t i = 0; i < t->indexes.n; i++)
-		if (t->indexes.v[i].status == INDEX_CREATING || t->indexes.v[i].status == INDEX_DELETING)
-			return true;
-	return false;
 }
 
 void tables_index_step(const struct aa_table *t, const struct index *x, struct item_build *b)

@@ -1,23 +1,12 @@
-/*
- * Streams in the definitions of tables.  Streams is a list of those that can still be read, the oldest first.  Each is
- * a map:
- *   Label  number: when it was enabled, in milliseconds since 1970, as in its ARN
- *   View   string: its StreamViewType
- *   Ended  number: when it was disabled, in milliseconds since 1970; missing until then
- *   FirstSplit  number: the place in the table's list of splits (lineage.h), from 1 on, of the first one that was noted
- *               after the stream;
- *          earlier versions leave it out
- *   IdsInMs  true: the ids of its shards have milliseconds.  Missing in a stream that began below level 4: they have
- *            microseconds
- * Groups learn of the newest one with the indexes (tables_index.c).
- */
+#include "tables/tables_stream.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
 #include "base/timestamp.h"
+#include "catalog/catalogue.h"
 #include "data/lineage.h"
+#include "env/reply.h"
 
 struct stream {
 	uint64_t label, ended; /* 0: there is none; it goes on */
@@ -235,7 +224,7 @@ static struct found *collect_streams(const struct aa *a, struct bytes name, size
 	struct stream s;
 
 	*n = 0;
-	for (const struct aa_table *t = a->tables; t != NULL; t = t->hh.next) {
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		struct item_iter it = iterate_streams(t->t.definition);
 		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
 
@@ -250,7 +239,7 @@ static struct found *collect_streams(const struct aa *a, struct bytes name, size
 	return v;
 }
 
-void tables_stream_find(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void tables_stream_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct cur c = cur_of(m->body);
 	struct found last = { .label = m->body.n > 0 ? cur_u64(&c) : 0, .table = cur_rest(&c) }, *v;
@@ -266,7 +255,7 @@ void tables_stream_find(struct aa *a, uint64_t conn, uint64_t rid, const struct 
 		buf_lenbytes(&out, v[i].table);
 		left--;
 	}
-	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&out), false);
+	reply_ok(a, conn, rid, buf_view(&out));
 	buf_fini(&out);
 	free(v);
 }

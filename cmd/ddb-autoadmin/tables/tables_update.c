@@ -1,12 +1,21 @@
-/*
- * Changes a table's definition.  The definition is one row and changes in one entry, so it is always the old one or the
- * new one.
- */
+#include "tables/tables_update.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
-#include "autoadmin.h"
-#include "base/mem.h"
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/state.h"
+#include "control/await.h"
+#include "control/level.h"
+#include "control/push.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "plan/quotas.h"
+#include "tables/tables.h"
+#include "tables/tables_drop.h"
+#include "tables/tables_index.h"
+#include "tables/tables_make.h"
 
 struct updating {
 	uint64_t conn, rid;
@@ -21,9 +30,7 @@ static void free_updating(struct updating *u)
 {
 	table_fini(&u->new);
 	tables_make_fini(&u->rows);
-	if (u->drop != NULL)
-		free(u->drop->group);
-	free(u->drop);
+	state_free_drop(u->drop);
 	free((void *)u->gone.p);
 	free((void *)u->name.p);
 	free((void *)u->change.p);
@@ -89,7 +96,7 @@ enum result tables_update_apply(struct item_build *b, struct bytes old, struct b
 
 static bool refuse_update(struct aa *a, struct updating *u, enum result r, const char *text)
 {
-	reply_admin(a, u->conn, u->rid, r, text, BYTES_NONE, false);
+	reply_result(a, u->conn, u->rid, r, text);
 	free_updating(u);
 	return false;
 }
@@ -111,8 +118,7 @@ static void drop_index_tables(struct aa *a, struct updating *u, const struct aa_
 		if (u->drop == NULL)
 			u->drop = mem_new(sizeof *u->drop);
 		u->drop->table = rows->t.id;
-		tables_drop_add(u->drop, rows);
-		split_rows_drop(a, w, u->drop, rows);
+		tables_drop_add(a, w, u->drop, rows);
 		catalogue_delete(a, w, "table", rows->t.name);
 		buf_lenbytes(&gone, rows->t.name);
 	}
@@ -135,7 +141,6 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct updating *u = arg;
 	struct aa_table *t = state_table(a, u->name);
-	struct buf partitions = { 0 };
 	const char *why = "the table's definition cannot be changed like this";
 	enum result r;
 	char *text, limit[256];
@@ -152,10 +157,10 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 		free(text);
 		return false;
 	}
-	a->next.version++;
-	u->rows.next = a->making;
-	a->making = &u->rows;
-	r = tables_update_apply(&a->build, t->t.definition, u->change, a->next.version, &u->new);
+	a->changes->next.version++;
+	u->rows.next = a->changes->making;
+	a->changes->making = &u->rows;
+	r = tables_update_apply(&a->build, t->t.definition, u->change, a->changes->next.version, &u->new);
 	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), aa_wall_ms(a)))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !quotas_allow(a, &u->new, limit, sizeof limit)) {
@@ -167,9 +172,7 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 	if (r != RESULT_OK)
 		return refuse_update(a, u, r, r == RESULT_STALE_SCHEMA ? NULL : why);
 	drop_index_tables(a, u, t, w);
-	state_partitions(t, &partitions);
-	state_put_table(a, w, u->name, u->new.definition, buf_view(&partitions), "attribute_exists(pk)");
-	buf_fini(&partitions);
+	state_put_definition(a, w, t, u->new.definition);
 	return true;
 }
 
@@ -205,24 +208,24 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 	for (rest = u->gone; msg_list_next(&rest, &name);)
 		tables_drop_forget(a, name);
 	if (u->drop != NULL)
-		tables_drop_begin(a, u->drop);
+		state_add_drop(a, u->drop);
 	u->drop = NULL;
 	tables_make_done(a, &u->rows);
 	record_update_events(a, u, t);
 	state_redefine_table(a, t, &u->new);
 	push_table(a, t, false);
-	tables_describe(a, t, &a->build);
+	tables_describe(a, t, tables_status(t), &a->build);
 	await_table(a, u->conn, u->rid, item_build_view(&a->build), t);
-	reconcile_table(a, t);
+	state_mark_due(a, t);
 	free_updating(u);
 }
 
-void tables_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes change)
+static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes change)
 {
 	struct updating *u;
 
 	if (change.n > TABLE_DEFINITION_MAX || !item_check(change)) {
-		reply_admin(a, conn, rid, RESULT_INVALID, "malformed change", BYTES_NONE, false);
+		reply_result(a, conn, rid, RESULT_INVALID, "malformed change");
 		return;
 	}
 	u = mem_new(sizeof *u);
@@ -231,4 +234,14 @@ void tables_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name,
 		    a, &(struct change){
 			       .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u }))
 		refuse_update(a, u, RESULT_OVERLOADED, NULL);
+}
+
+void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	queue_update(a, conn, rid, m->name, m->body);
+}
+
+void tables_update(struct aa *a, struct bytes name, struct bytes change)
+{
+	queue_update(a, 0, 0, name, change);
 }

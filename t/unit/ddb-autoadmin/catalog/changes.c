@@ -1,12 +1,14 @@
-/* cmd/ddb-autoadmin/state.c: changes that wait at the same time share a write of the catalogue. */
+/* cmd/ddb-autoadmin/catalog/changes.c: changes that wait at the same time share a write of the catalogue. */
 #include "check.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/catalog/changes.h"
+#include "ddb-autoadmin/fake_host.h"
 
 #define JOBS_MAX 64
 
+static struct fake_host host;
 static struct aa *a;
 
-struct change {
+struct test_change {
 	const char *table;                       /* "": the change needs a write of its own */
 	size_t ops;
 	bool nothing;                            /* build finds that there is nothing to write */
@@ -17,30 +19,27 @@ struct change {
 
 static void start(void)
 {
-	static const struct cluster no_nodes;
-
-	a = core_new(&(struct core_env){ .ctx = NULL }, &(struct core_options){ .cluster = &no_nodes }, 1000);
-	a->active = a->loaded = true;
-	a->epoch = 1;
-	a->counters.version = 10;
+	a = fake_start(&host, "");
+	fake_activate(&host, 1);
+	a->changes->counters.version = 10;
 }
 
 static void stop(void)
 {
-	core_free(a);
+	fake_stop(&host);
 }
 
 /* Writes of the catalogue that have begun, the present one included. */
 static unsigned writes(void)
 {
-	return (unsigned)a->changes.v;
+	return (unsigned)a->catalogue->writes.v;
 }
 
 static bool build(struct aa *x, void *arg, struct catalogue_write *w)
 {
-	struct change *c = arg;
+	struct test_change *c = arg;
 
-	c->version = ++x->next.version;
+	c->version = ++x->changes->next.version;
 	for (size_t i = 0; i < c->ops; i++)
 		catalogue_delete(x, w, "table", bytes_str(c->table));
 	c->write = c->nothing ? 0 : writes() + 1;
@@ -50,10 +49,10 @@ static bool build(struct aa *x, void *arg, struct catalogue_write *w)
 static void done(struct aa *x, void *arg, enum result r)
 {
 	(void)x;
-	((struct change *)arg)->result = r;
+	((struct test_change *)arg)->result = r;
 }
 
-static void ask(struct change *c, size_t n)
+static void ask(struct test_change *c, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		CHECK(changes_queue(a, &(struct change){ .about = bytes_str(c[i].table), .build = build, .done = done, .arg = &c[i] }));
@@ -67,7 +66,7 @@ static void fail_write(void)
 
 TEST(changes_that_wait_are_written_together)
 {
-	struct change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 1 }, { .table = "four", .ops = 1 } };
+	struct test_change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 1 }, { .table = "four", .ops = 1 } };
 
 	start();
 	ask(c, 4);
@@ -83,7 +82,7 @@ TEST(changes_that_wait_are_written_together)
 
 TEST(of_two_changes_of_a_table_the_second_waits)
 {
-	struct change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "four", .ops = 1 } };
+	struct test_change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "four", .ops = 1 } };
 
 	start();
 	ask(c, 5);
@@ -96,7 +95,7 @@ TEST(of_two_changes_of_a_table_the_second_waits)
 
 TEST(a_change_of_a_node_is_written_alone)
 {
-	struct change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "", .ops = 1 }, { .table = "three", .ops = 1 } };
+	struct test_change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "", .ops = 1 }, { .table = "three", .ops = 1 } };
 
 	start();
 	ask(c, 4);
@@ -111,7 +110,7 @@ TEST(a_change_of_a_node_is_written_alone)
 
 TEST(a_change_without_a_write_leaves_no_trace)
 {
-	struct change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 40, .nothing = true }, { .table = "four", .ops = 40 } };
+	struct test_change c[] = { { .table = "one", .ops = 1 }, { .table = "two", .ops = 1 }, { .table = "three", .ops = 40, .nothing = true }, { .table = "four", .ops = 40 } };
 
 	start();
 	ask(c, 4);
@@ -123,13 +122,13 @@ TEST(a_change_without_a_write_leaves_no_trace)
 
 TEST(a_write_has_room_for_every_change_in_it)
 {
-	struct change c[JOBS_MAX];
+	struct test_change c[JOBS_MAX];
 	char name[JOBS_MAX][8];
 
 	start();
 	for (size_t i = 0; i < JOBS_MAX; i++) {
 		snprintf(name[i], sizeof name[i], "tab%zu", i);
-		c[i] = (struct change){ .table = name[i], .ops = CHANGES_OPS_MAX };
+		c[i] = (struct test_change){ .table = name[i], .ops = CHANGES_OPS_MAX };
 	}
 	ask(c, JOBS_MAX);
 	for (size_t i = 0; i < JOBS_MAX; i++) {

@@ -1,26 +1,28 @@
-/* cmd/ddb-autoadmin/replicas.c: what nodes have reported, by node and by group. */
+/* cmd/ddb-autoadmin/nodes/replicas.c: what nodes have reported, by node and by group. */
 #include "check.h"
 #include "base/clock.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/nodes/nodes.h"
+#include "cmd/ddb-autoadmin/nodes/replicas.h"
+#include "ddb-autoadmin/fake_host.h"
 #include "base/mem.h"
 
+static struct fake_host host;
 static struct aa *a;
 static struct aa_node node[3];
 
 static void start(void)
 {
-	a = mem_new(sizeof *a);
-	a->now = 1000;
+	a = fake_start(&host, "");
 	for (uint32_t i = 0; i < 3; i++)
-		node[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .asked_at = 1, .a = a };
+		node[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .poll.asked_at = 1, .a = a };
 }
 
 static void stop(void)
 {
 	for (size_t i = 0; i < 3; i++)
 		replicas_forget(&node[i]);
-	CHECK(a->replicas == NULL);
-	free(a);
+	CHECK(a->replicas->by_group == NULL);
+	fake_stop(&host);
 }
 
 /* A status of node i: its groups from `first` to `last`, all with this slot applied. */
@@ -65,7 +67,7 @@ TEST(a_status_replaces_the_one_before)
 	reports(0, 1, 3, 10);
 	reports(1, 1, 3, 10);
 	reports(0, 2, 4, 11);
-	CHECK_INT(node[0].nstates, 3);
+	CHECK_INT(node[0].nreports, 3);
 	CHECK_INT(who(1), 2);
 	CHECK_INT(who(3), 12);
 	CHECK_INT(who(4), 1);
@@ -73,7 +75,7 @@ TEST(a_status_replaces_the_one_before)
 	CHECK_INT(replicas_on(&node[1], 3)->applied, 10);
 	replicas_forget(&node[0]);
 	CHECK_INT(who(3), 2);
-	CHECK_INT(node[0].nstates, 0);
+	CHECK_INT(node[0].nreports, 0);
 	stop();
 }
 
@@ -82,12 +84,12 @@ TEST(the_answer_to_a_command_stays_until_a_status_that_was_asked_for_later)
 	struct aa_partition p = { .group = 7, .nmembers = 3, .member = { 1, 2, 3 } };
 
 	start();
-	node[0].asked_at = a->now;
+	node[0].poll.asked_at = a->now;
 	replicas_told_new(&node[0], 9, &p, true);
 	reports(0, 1, 1, 10);                    /* asked for before the group was there */
 	CHECK_INT(who(7), 1);
 	CHECK_INT(replicas_on(&node[0], 7)->leading, 2);
-	node[0].asked_at = a->now + 1;
+	node[0].poll.asked_at = a->now + 1;
 	reports(0, 1, 1, 10);
 	CHECK_INT(who(7), 0);
 	replicas_told_dropped(&node[0], 1);
@@ -116,10 +118,10 @@ static uint64_t looks_ms(uint32_t nodes)
 	struct aa_partition p = { .nmembers = 3 };
 	uint64_t began, took;
 
-	a = mem_new(sizeof *a);
+	a = fake_start(&host, "");
 	for (uint32_t i = 0; i < nodes; i++) {
 		n[i] = (struct aa_node){ .number = i + 1, .incarnation = i + 1, .a = a };
-		a->node[a->nnodes++] = &n[i];
+		a->nodes->v[a->nodes->n++] = &n[i];
 	}
 	for (p.group = 1; p.group <= 3000; p.group++)
 		for (uint32_t i = 0; i < 3; i++)
@@ -131,7 +133,8 @@ static uint64_t looks_ms(uint32_t nodes)
 	took = clock_cpu_ms() - began;
 	for (uint32_t i = 0; i < nodes; i++)
 		replicas_forget(&n[i]);
-	free(a);
+	a->nodes->n = 0;
+	fake_stop(&host);
 	free(n);
 	return took;
 }

@@ -1,12 +1,13 @@
-/* cmd/ddb-autoadmin/placement.c: ranges, zones, leaders. */
+/* cmd/ddb-autoadmin/plan/placement.c: ranges, zones, leaders. */
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/nodes/partition.h"
+#include "cmd/ddb-autoadmin/plan/placement.h"
 
 TEST(ranges_cover_everything_once)
 {
-	for (size_t n = 1; n <= AA_PARTITIONS_MAX; n++) {
+	for (size_t n = 1; n <= PARTITIONS_PER_TABLE_MAX; n++) {
 		struct buf low = { 0 }, high = { 0 }, before = { 0 };
 
 		for (size_t i = 0; i < n; i++) {
@@ -28,7 +29,7 @@ TEST(ranges_cover_everything_once)
 
 TEST(ranges_are_even)
 {
-	for (size_t n = 2; n <= AA_PARTITIONS_MAX; n++) {
+	for (size_t n = 2; n <= PARTITIONS_PER_TABLE_MAX; n++) {
 		uint64_t last = 0, least = UINT64_MAX, most = 0;
 
 		for (size_t i = 0; i < n; i++) {
@@ -66,7 +67,7 @@ TEST(partitions_follow_throughput)
 	CHECK_INT(parts(false, 1000, 3000, 0, 0), 1);
 	CHECK_INT(parts(false, 1001, 1, 0, 0), 2);
 	CHECK_INT(parts(false, 1, 9001, 0, 0), 4);
-	CHECK_INT(parts(false, UINT64_MAX, 1, 0, 0), AA_PARTITIONS_MAX);
+	CHECK_INT(parts(false, UINT64_MAX, 1, 0, 0), PARTITIONS_PER_TABLE_MAX);
 }
 
 TEST(among_many_tables_a_new_one_is_small)

@@ -1,6 +1,10 @@
-/* cmd/ddb-autoadmin/tables_index.c: what indexes are in definitions, from the first step to the last. */
+/* cmd/ddb-autoadmin/tables/tables_index.c: what indexes are in definitions, from the first step to the last. */
 #include "check.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/nodes/replicas.h"
+#include "cmd/ddb-autoadmin/tables/tables.h"
+#include "cmd/ddb-autoadmin/tables/tables_index.h"
+#include "cmd/ddb-autoadmin/tables/tables_update.h"
+#include "ddb-autoadmin/fake_host.h"
 
 #include <stdlib.h>
 
@@ -220,6 +224,7 @@ TEST(twenty_at_most)
 
 /* --- with the state of the cluster -------------------------------------------------------------------------------- */
 
+static struct fake_host host;
 static struct aa *a;
 
 /* A table of one group, `group`. */
@@ -242,14 +247,12 @@ static struct aa_table *add(const char *definition, uint64_t group)
 
 static void start(void)
 {
-	a = mem_new(sizeof *a);
+	a = fake_start(&host, "");
 }
 
 static void stop(void)
 {
-	while (a->tables != NULL)
-		state_remove_table(a, a->tables);
-	free(a);
+	fake_stop(&host);
 }
 
 #define ROWS_TABLE(name)                                                                                               \

@@ -1,7 +1,8 @@
 /* tables_stream: which streams a table has and had, and when groups are told. */
 #include "check.h"
 #include "base/clock.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/tables/tables_index.h"
+#include "cmd/ddb-autoadmin/tables/tables_stream.h"
 #include "golden.h"
 #include "item/item_build.h"
 

@@ -1,6 +1,6 @@
-/* cmd/ddb-autoadmin/tables_update.c: what a change makes of a definition. */
+/* cmd/ddb-autoadmin/tables/tables_update.c: what a change makes of a definition. */
 #include "check.h"
-#include "cmd/ddb-autoadmin/autoadmin.h"
+#include "cmd/ddb-autoadmin/tables/tables_update.h"
 
 struct fixture {
 	struct item_build old, change, b;

@@ -1,0 +1,90 @@
+#include "admin.h"
+
+#include "balance/node_admin.h"
+#include "balance/splits.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/level.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "events/failures.h"
+#include "events/troubles.h"
+#include "report.h"
+#include "tables/deleted.h"
+#include "tables/ledger_table.h"
+#include "tables/tables.h"
+#include "tables/tables_create.h"
+#include "tables/tables_delete.h"
+#include "tables/tables_stream.h"
+#include "tables/tables_update.h"
+
+enum verb_flags {
+	ON_STANDBY = 1, /* an autoadmin that is not active answers, too */
+	OF_TABLES = 2,  /* the name in the request is a table's, and must not be that of a hidden one */
+};
+
+struct verb {
+	const char *name;
+	void (*answer)(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+	unsigned flags;
+};
+
+/* clang-format off */
+/* clang-format off */
+/* clang-format off */
+static const struct verb verbs[] = {
+	{ "archived",         tables_archived_request,      OF_TABLES },
+	{ "create",           tables_create_request,        OF_TABLES },
+	{ "delete",           tables_delete_request,        OF_TABLES },
+	{ "describe",         tables_describe_request,      OF_TABLES },
+	{ "event",            events_record_request,        0 },
+	{ "events",           events_request,               0 },
+	{ "ledger",           ledger_table_request,         OF_TABLES },
+	{ "level",            level_request,                0 },
+	{ "list",             tables_list_request,          OF_TABLES },
+	{ "node-activate",    node_admin_activate_request,  0 },
+	{ "node-add",         node_admin_add_request,       0 },
+	{ "node-drain",       node_admin_drain_request,     0 },
+	{ "node-remove",      node_admin_remove_request,    0 },
+	{ "node-remove-lost", node_admin_lost_request,      0 },
+	{ "restore-event",    failures_request,             0 },
+	{ "restored-from",    tables_restored_from_request, 0 },
+	{ "split",            splits_request,               OF_TABLES },
+	{ "status",           report_request,               ON_STANDBY },
+	{ "stream",           deleted_request,              OF_TABLES },
+	{ "streams",          tables_stream_request,        OF_TABLES },
+	{ "trouble",          troubles_request,             0 },
+	{ "update",           tables_update_request,        OF_TABLES },
+};
+/* clang-format on */
+/* clang-format on */
+/* clang-format on */
+
+static const struct verb *find_verb(struct bytes name)
+{
+	for (size_t i = 0; i < ARRAY_LEN(verbs); i++)
+		if (bytes_is(name, verbs[i].name))
+			return &verbs[i];
+	return NULL;
+}
+
+void admin_dispatch(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	const struct verb *v;
+	struct msg_admin m;
+
+	if (!msg_get_admin(body, &m, MSG_VERSION) || m.name.n > TABLE_NAME_MAX) {
+		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
+		return;
+	}
+	v = find_verb(m.verb);
+	/* A standby does not refuse an unknown verb: the active autoadmin may be of a later version. */
+	if (!lease_active(a) && (v == NULL || !(v->flags & ON_STANDBY)))
+		reply_result(a, conn, rid, RESULT_NOT_READY, NULL);
+	else if (v == NULL)
+		reply_result(a, conn, rid, RESULT_NOT_SUPPORTED, "unknown verb");
+	else if ((v->flags & OF_TABLES) && state_is_hidden(m.name))
+		tables_not_found(a, conn, rid, m.name);
+	else
+		v->answer(a, conn, rid, &m);
+}

@@ -1,0 +1,19 @@
+/*
+ * hot_splits: splits partitions that have used nearly all of their throughput for a while.  The nodes know which these
+ * are, and which key halves the load.  If one item or partition key has most of the load, a split is useless, and the
+ * log says so once.  Source: ATC'22 paper, section 4.4.
+ */
+#ifndef AUTOADMIN_HOT_SPLITS_H
+#define AUTOADMIN_HOT_SPLITS_H
+
+#include "env/aa.h"
+
+struct hot_splits {
+	struct aa_hot *by_group; /* uthash */
+	uint64_t ask_at;
+};
+
+void hot_splits_tick(struct aa *a);
+void hot_splits_clear(struct aa *a);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * splits: splits partitions that are too large, that are hot (hot_splits.h), or that `ddb split` names.
+ *  1. The catalogue gets a row for the split, with the id of the new group, the child.
+ *  2. The leader is asked to split, again and again until it has done so or says that it never will.
+ *  3. One write puts both partitions into the table's row and deletes the split's row.  Then memds is told.
+ * If this autoadmin dies, the next one goes on from that row.  A leader that is asked twice for one child splits once.
+ */
+#ifndef AUTOADMIN_SPLITS_H
+#define AUTOADMIN_SPLITS_H
+
+#include "catalog/split_rows.h"
+
+struct splits {
+	struct aa_split *refused; /* by their leaders, oldest first; kept until `ddb split` has asked why */
+	uint64_t sizes_at;        /* when to look for large partitions next */
+	struct metrics_count done;
+};
+
+void splits_tick(struct aa *a);
+void splits_clear(struct aa *a);
+bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group); /* may autoadmin split it unasked? */
+void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key);
+/*
+ * The body is an item.  With Group N the answer says how far the split with that child is.  Otherwise a split begins,
+ * at Key B or in the middle of the largest partition.  Token N is the same when the request is repeated.
+ */
+void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

@@ -1,0 +1,66 @@
+/*
+ * changes: the queue of changes to the catalogue.  One write is under way at a time, and the changes that arrive
+ * meanwhile share the next one (group commit).
+ * Invariants: two changes of one write never concern the same table; each sees the counters that the one before left;
+ * the state in memory changes only after the write has succeeded.
+ */
+#ifndef AUTOADMIN_CHANGES_H
+#define AUTOADMIN_CHANGES_H
+
+#include "catalog/catalogue.h"
+#include "data/index.h"
+
+#define CHANGES_WAITING_MAX 1024
+#define CHANGES_SPLITS_MAX 4 /* splits that may be under way, and so may end with one table */
+/* Of one change: a table, its old and new index tables, the list of dropped groups, and the splits that end. */
+#define CHANGES_OPS_MAX (2 + 2 * INDEX_GLOBAL_MAX + CHANGES_SPLITS_MAX)
+
+/* The last numbers given out. */
+struct aa_counters {
+	uint64_t table, group, incarnation, version;
+};
+
+/* The tables that one change creates. */
+struct tables_new {
+	struct tables_new *next; /* of an earlier change in the same write */
+	size_t n;
+	struct {
+		struct bytes definition, partitions; /* owned */
+	} v[1 + INDEX_GLOBAL_MAX];
+};
+
+struct change {
+	struct bytes about; /* the table's name, in arg's memory; n = 0: the change needs a write of its own */
+	bool places;        /* it may need nodes for new partitions */
+	/*
+	 * Add at most CHANGES_OPS_MAX operations.  False: there is nothing to write; build has answered and freed arg.
+	 */
+	bool (*build)(struct aa *a, void *arg, struct catalogue_write *w);
+	/* With RESULT_OK, apply the change to the state.  Frees arg.  May be called without build before it. */
+	void (*done)(struct aa *a, void *arg, enum result r);
+	void *arg;
+	/* private */
+	struct change *next;
+	uint64_t queued_at;
+};
+
+struct changes {
+	struct aa_counters counters; /* as committed */
+	struct aa_counters next;     /* after the write that is being built */
+	struct tables_new *making;   /* the tables which that write creates */
+	struct change *waiting, **end;
+	size_t nwaiting;
+	bool writing;
+};
+
+void changes_init(struct aa *a);
+bool changes_queue(struct aa *a, const struct change *change); /* copies it; false: too many wait */
+void changes_run(struct aa *a);                                /* begin the next write, if that is possible */
+void changes_abandon(struct aa *a);                            /* end all that wait, as RESULT_NOT_READY */
+/* The first write of a new catalogue, ahead of the queue. */
+void changes_write_first(struct aa *a, const struct change *change);
+
+bool changes_load(struct aa *a, struct bytes row); /* the counters */
+void changes_clear(struct aa *a);
+
+#endif

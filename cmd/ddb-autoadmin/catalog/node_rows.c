@@ -1,0 +1,79 @@
+#include "catalog/node_rows.h"
+
+#include <stdio.h>
+
+#include "catalog/changes.h"
+#include "nodes/nodes.h"
+
+void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node *n, bool retired)
+{
+	struct item_build *b;
+	char sk[16];
+
+	snprintf(sk, sizeof sk, "%010u", n->incarnation);
+	b = catalogue_row(a, "node", bytes_str(sk));
+	item_build_name(b, BYTES_LIT("number")), item_build_u64(b, n->number);
+	item_build_name(b, BYTES_LIT("name")), item_build_s(b, bytes_str(n->name));
+	item_build_name(b, BYTES_LIT("zone")), item_build_s(b, bytes_str(n->zone));
+	item_build_name(b, BYTES_LIT("addr")), item_build_s(b, bytes_str(n->addr));
+	item_build_name(b, BYTES_LIT("attempt")), item_build_u64(b, n->attempt);
+	item_build_name(b, BYTES_LIT("retired")), item_build_bool(b, retired);
+	if (n->wanted != NODE_ACTIVE)
+		item_build_name(b, BYTES_LIT("wanted")), item_build_s(b, bytes_str(nodes_wanted_name(n->wanted)));
+	catalogue_put(a, w, NULL);
+}
+
+void node_rows_first(struct aa *a, struct catalogue_write *w)
+{
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		if (a->nodes->v[i]->incarnation > a->changes->next.incarnation)
+			a->changes->next.incarnation = a->nodes->v[i]->incarnation;
+		node_rows_put(a, w, a->nodes->v[i], false);
+	}
+}
+
+/* Rows come in order of incarnation: the newest stays, unless it was retired because the node was removed. */
+static void add_incarnation(struct aa *a, const struct aa_node *like, bool retired)
+{
+	if (like->number > a->nodes->highest_number)
+		a->nodes->highest_number = like->number;
+	if (!retired) {
+		struct aa_node *n = nodes_add(a, like);
+
+		if (n != NULL && n->incarnation == like->incarnation) {
+			n->wanted = like->wanted;
+			n->attempt = like->attempt; /* discovery.c does not know it */
+		}
+		return;
+	}
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (a->nodes->v[i]->number == like->number && a->nodes->v[i]->incarnation <= like->incarnation) {
+			nodes_remove(a, a->nodes->v[i]);
+			return;
+		}
+}
+
+bool node_rows_load(struct aa *a, struct bytes row)
+{
+	struct bytes name, zone, addr, wanted = BYTES_NONE;
+	struct aa_node like = { 0 };
+	uint64_t number, incarnation;
+	struct value retired;
+
+	if (!catalogue_u64(row, "number", &number) || !catalogue_bytes(row, "name", ITEM_S, &name) ||
+	    !catalogue_bytes(row, "zone", ITEM_S, &zone) || !catalogue_bytes(row, "addr", ITEM_S, &addr) ||
+	    !catalogue_sort_number(row, &incarnation) || !catalogue_u64(row, "attempt", &like.attempt))
+		return false;
+	like.number = (uint32_t)number;
+	like.name = mem_copy(name.p, name.n);
+	like.zone = mem_copy(zone.p, zone.n);
+	like.addr = mem_copy(addr.p, addr.n);
+	like.incarnation = (uint32_t)incarnation;
+	catalogue_bytes(row, "wanted", ITEM_S, &wanted);
+	for (enum node_wanted w = NODE_ACTIVE; w <= NODE_LOST; w++)
+		if (bytes_is(wanted, nodes_wanted_name(w)))
+			like.wanted = w;
+	add_incarnation(a, &like, item_get(row, BYTES_LIT("retired"), &retired) && retired.tag == ITEM_TRUE);
+	nodes_free_names(&like);
+	return true;
+}

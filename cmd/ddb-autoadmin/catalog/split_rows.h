@@ -1,0 +1,43 @@
+/* split_rows: splits that have begun and are not yet in their table's row.  balance/splits.h carries them out. */
+#ifndef AUTOADMIN_SPLIT_ROWS_H
+#define AUTOADMIN_SPLIT_ROWS_H
+
+#include "catalog/state.h"
+
+struct aa_split {
+	struct aa_split *next;
+	/* As in the catalogue. */
+	uint64_t child, group, table, token; /* table: its id */
+	struct bytes name;                   /* owned: the table's */
+	struct bytes key;                    /* owned: where to split; n = 0: the leader chooses */
+	/* How far it is. */
+	bool asked, saving; /* an answer of the leader is due; a write of the catalogue is */
+	uint64_t ask_at;
+	enum result result;     /* what the leader said last */
+	char *text;             /* owned */
+	struct bytes partition; /* owned: the child's, once the leader has split */
+	uint64_t time, slot;    /* of the split (lineage.h) */
+};
+
+struct split_rows {
+	struct aa_split *pending; /* oldest first */
+};
+
+/* Lists of splits. */
+struct aa_split **split_rows_find(struct aa_split **at, uint64_t child); /* the link to it, or the NULL at the end */
+void split_rows_append(struct aa_split **at, struct aa_split *s);
+size_t split_rows_count(const struct aa_split *s);
+void split_rows_unlink(struct aa_split **at); /* and free */
+
+void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_split *s);
+void split_rows_delete(struct aa *a, struct catalogue_write *w, uint64_t child);
+bool split_rows_load(struct aa *a, struct bytes row);
+
+/* w deletes t, so its splits end: their rows go, and d gets their groups.  split_rows_forget follows the write. */
+void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d, const struct aa_table *t);
+void split_rows_forget(struct aa *a, const struct aa_table *t);
+/* w gives t another name, and its splits go on.  split_rows_renamed follows the write. */
+void split_rows_rename(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes name);
+void split_rows_renamed(struct aa *a, const struct aa_table *t, struct bytes name);
+
+#endif

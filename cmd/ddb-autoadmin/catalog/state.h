@@ -1,0 +1,93 @@
+/* state: the active autoadmin's copy of the catalogue's tables, and of the groups that wait to be dropped. */
+#ifndef AUTOADMIN_STATE_H
+#define AUTOADMIN_STATE_H
+
+#include <sys/queue.h>
+#include <uthash.h>
+
+#include "catalog/catalogue.h"
+#include "data/index.h"
+#include "data/table.h"
+#include "nodes/partition.h"
+
+#define STATE_TABLES_MAX NODE_GROUPS_MAX /* those of global indexes included */
+
+struct aa_table {
+	UT_hash_handle hh;
+	struct table t;
+	struct index_set indexes;  /* of t */
+	struct aa_partition *part; /* in key order */
+	size_t nparts;
+	bool deleted; /* it only keeps the streams of a deleted table (deleted.h) */
+	bool serving; /* every group has come up, and memds may route requests to it */
+	bool made;    /* in this epoch, so no replica can have moved away unnoticed */
+	bool checked; /* in this epoch, whether its groups were ever created */
+	bool told;    /* every group maintains the present indexes and stream */
+	bool due;     /* it is in state.due */
+	TAILQ_ENTRY(aa_table) of_due;
+	uint64_t pushed;     /* the number of the last push to memds about it */
+	uint64_t stepped_at; /* when autoadmin last tried to change it by itself */
+	uint64_t full_at;    /* if deleted: since when the disks of one of its partitions are full; 0: they are not */
+};
+
+/* Groups of a deleted table or index that nodes may still have. */
+struct aa_drop {
+	struct aa_drop *next;
+	uint64_t table;  /* id */
+	uint64_t since;  /* when this autoadmin learned of it */
+	bool due;        /* no node has been told yet */
+	uint64_t *group; /* owned */
+	size_t n;
+};
+
+struct state {
+	struct aa_partition catalogue; /* the catalogue's own group, as the cluster file has it */
+	struct aa_table *tables;       /* uthash by name */
+	TAILQ_HEAD(, aa_table) due;    /* tables whose next step may have become possible */
+	size_t creating, deleted;      /* how many tables are not serving; are deleted */
+	uint64_t created_at;           /* when a table was last added, or began to serve */
+	struct aa_drop *drops;         /* newest first */
+};
+
+void state_init(struct aa *a);
+
+struct aa_table *state_table(const struct aa *a, struct bytes name); /* NULL: there is none */
+/* Searches all tables.  *of is NULL for the catalogue's group.  NULL: there is none. */
+struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of);
+bool state_is_hidden(struct bytes name);                          /* requests cannot name such a table */
+struct bytes state_deleted_name(struct bytes definition);         /* the name that it had; n = 0: it is not deleted */
+bool state_indexes_changing(const struct aa_table *t);            /* an index is CREATING or DELETING */
+void state_partitions(const struct aa_table *t, struct buf *out); /* appends a list of partition, as created */
+/* The items of t and their bytes, as the freshest replicas have reported them. */
+void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, uint64_t *bytes);
+
+struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct bytes partitions); /* NULL: malformed */
+void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new); /* takes ownership; the same name */
+void state_set_serving(struct aa *a, struct aa_table *t, bool serving);
+void state_remove_table(struct aa *a, struct aa_table *t);
+/* Have t reconciled at the end of this turn. */
+void state_mark_due(struct aa *a, struct aa_table *t);
+struct aa_table *state_take_due(struct aa *a); /* NULL: none is left */
+
+/*
+ * A new array with the partitions of t, in which child follows t->part[at] and has its keys from child->low on.  The
+ * keys are views of those of t and child.  state_split_table takes ownership of the array, and copies the new keys.
+ */
+struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at, const struct aa_partition *child);
+void state_split_table(struct aa_table *t, size_t at, struct aa_partition *parts);
+
+/* Write the row of a table.  condition: as for catalogue_put. */
+void state_put_table(struct aa *a, struct catalogue_write *w, struct bytes name, struct bytes definition,
+                     struct bytes partitions, const char *condition);
+/* The same for a new definition of t, which keeps its partitions. */
+void state_put_definition(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes definition);
+
+void state_add_drop(struct aa *a, struct aa_drop *d); /* takes ownership */
+void state_free_drop(struct aa_drop *d);              /* one that is in no list; NULL is harmless */
+
+bool state_load_table(struct aa *a, struct bytes row);
+bool state_load_drop(struct aa *a, struct bytes row);
+void state_clear_tables(struct aa *a);
+void state_clear_drops(struct aa *a);
+
+#endif

@@ -1,0 +1,18 @@
+/*
+ * discovery: learns from memds which nodes there are on other hosts.  A standby autoadmin needs that: the catalogue may
+ * have moved to nodes that are newer than its cluster file.
+ */
+#ifndef AUTOADMIN_DISCOVERY_H
+#define AUTOADMIN_DISCOVERY_H
+
+#include "env/aa.h"
+
+struct discovery {
+	bool asking;
+	uint64_t ask_at;
+	uint64_t version; /* of the last list */
+};
+
+void discovery_tick(struct aa *a);
+
+#endif

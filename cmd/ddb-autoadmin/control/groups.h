@@ -1,0 +1,38 @@
+/*
+ * groups: commands to nodes about their replication groups, and the healing of one group.  A command may be lost or
+ * repeated: its sender decides anew from the next reports.  In all functions t is NULL for the catalogue's group.
+ */
+#ifndef AUTOADMIN_GROUPS_H
+#define AUTOADMIN_GROUPS_H
+
+#include "catalog/state.h"
+#include "nodes/replicas.h"
+
+#define GROUPS_COMMANDS_MAX 256 /* of one pass over all tables; the rest follows after the next status */
+
+struct groups {
+	struct metrics_count replaced;
+};
+
+/*
+ * Create the replicas that members lack, replace members whose incarnation is retired, and tell the replicas their
+ * time-to-live attribute.  Returns how many commands it sent.
+ */
+unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t);
+bool groups_are_up(struct aa *a, const struct aa_partition *p); /* a quorum has replicas, and the leader serves */
+/* Tell nodes to drop the groups of d.  True once every node has reported that it has none of them. */
+bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent);
+/* definition: what tables_index_for_groups makes of t. */
+bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t,
+                         struct bytes definition);
+
+/* n is no member yet, and gets a replica without a vote: from a snapshot, or only for the log.  False: not sent. */
+bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
+bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
+void groups_leave(struct aa *a, struct aa_node *n, uint64_t group); /* n is no member, and drops its replica */
+void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to);
+/* Ask the leader to replace member `at` of the configuration s by `new` in that role; at most once a second. */
+void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
+                    struct aa_node *new, uint8_t role);
+
+#endif

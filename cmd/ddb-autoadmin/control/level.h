@@ -1,0 +1,33 @@
+/*
+ * level: the cluster's format level, which says what formats may be written.  `ddb upgrade finish` raises it once every
+ * node can read the new ones.  Each node stores it in its host's cluster file, so that older versions refuse to start.
+ * A new cluster begins at level 1, too.  It has no older version to go back to, so autoadmin raises the level by itself
+ * when a feature needs that.
+ */
+#ifndef AUTOADMIN_LEVEL_H
+#define AUTOADMIN_LEVEL_H
+
+#include "catalog/catalogue.h"
+#include "nodes/node.h"
+
+struct level {
+	unsigned current;
+	unsigned born; /* the highest level of the version that created the cluster */
+	bool rising;   /* an automatic raise is on its way to the catalogue */
+};
+
+void level_first(struct aa *a, struct catalogue_write *w);
+bool level_load(struct aa *a, struct bytes row);
+void level_clear(struct aa *a);
+
+/*
+ * May formats of this level be written, and can all nodes that are up read them?  If the level can rise by itself, the
+ * question starts that, and the answer is true a moment later.  A node may write them only once it has noted the level.
+ */
+bool level_may(struct aa *a, unsigned level);
+unsigned level_reach(const struct aa *a);         /* the level, or the higher one to which level_may would raise it */
+void level_tell(struct aa *a, struct aa_node *n); /* unless n, which is up, has been told */
+/* The body is an item: Level N. */
+void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

@@ -1,0 +1,116 @@
+#include "control/node_poll.h"
+
+#include "base/log.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "control/level.h"
+#include "control/node_clocks.h"
+#include "control/push.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
+
+#define POLL_MS 1000
+#define POLL_FAST_MS 100 /* while an index is CREATING or DELETING, or a new table is late */
+#define POLL_DEADLINE_MS 2000
+/* A status of thousands of groups is asked for after so many times what it took: while something changes, and else. */
+#define POLL_REST_FAST 10
+#define POLL_REST 1000
+
+/* A process that is stopped, or whose disk hangs, keeps its connections.  Its last report may be outdated. */
+static void note_responsive(struct aa_node *n, bool answered)
+{
+	if (n->silent == !answered)
+		return;
+	n->silent = !answered;
+	if (n->silent)
+		n->known = false;
+	log_info("node %s %s", n->name, answered ? "answers again" : "does not answer");
+}
+
+static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa_node *n = arg;
+	struct msg_node_state m;
+	uint64_t began = aa_cpu_ms(n->a);
+
+	n->poll.asking = false;
+	n->poll.done_at = n->poll.answered_at = n->a->now;
+	if (node_is_connected(n))
+		note_responsive(n, outcome == CORE_ANSWERED);
+	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
+	    m.incarnation != n->incarnation)
+		return;
+	n->sick = m.result == RESULT_UNAVAILABLE;
+	n->slow = m.result == RESULT_OVERLOADED;
+	n->full = m.result == RESULT_DISK_FULL;
+	n->log_bytes = m.log_bytes;
+	replicas_reported(n, m.groups);
+	n->known = true;
+	if (n->poll.asked_clean)
+		n->poll.clean_at = n->poll.asked_at;
+	n->poll.took_ms = aa_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;
+	n->a->nodes->reported = true;
+}
+
+static void request_status(struct aa_node *n)
+{
+	if (!PEER_CALL(n->peer, node_status, &(struct msg_node_status){ n->a->lease->epoch }, POLL_DEADLINE_MS,
+	               on_node_state, n))
+		return;
+	n->poll.asking = true;
+	n->poll.asked_at = n->a->now;
+	n->poll.asked_clean = n->commands == 0;
+}
+
+static void on_list_taken(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct aa_node *n = arg;
+	struct msg_done m;
+
+	/* One that was not told is told again when it answers a status. */
+	if (outcome != CORE_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
+		n->poll.list_version = 0;
+}
+
+/* Nodes must know each other. */
+static void send_node_list(struct aa *a, struct aa_node *n)
+{
+	if (push_send_nodes(a, n->peer, POLL_DEADLINE_MS, on_list_taken, n))
+		n->poll.list_version = a->nodes->list_version;
+}
+
+void node_poll_tick(struct aa *a, bool busy)
+{
+	/*
+	 * The nodes' answers tell when a new table's groups are up.  If no table has come up for a while, an answer may
+	 * be lost.
+	 */
+	bool late = a->state->creating > 0 && a->now >= a->state->created_at + POLL_FAST_MS;
+	bool fast = late || busy;
+	uint64_t every = fast ? POLL_FAST_MS : POLL_MS;
+
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
+
+		if (n->poll.list_version != a->nodes->list_version && lease_active(a) && n->known &&
+		    node_is_connected(n))
+			send_node_list(a, n);
+		if (lease_active(a) && n->known && node_is_connected(n))
+			level_tell(a, n);
+		if (n->known && node_is_connected(n))
+			node_clocks_ask(n);
+		if (a->now <
+		    n->poll.answered_at +
+		            aa_rest_ms(n->poll.took_ms, fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST))
+			continue;
+		if (node_is_connected(n) && !n->poll.asking &&
+		    (!n->known || a->now >= n->poll.done_at + (n->sick ? POLL_FAST_MS : every)))
+			request_status(n);
+	}
+}
+
+void node_poll_soon(struct aa *a)
+{
+	for (size_t i = 0; i < a->nodes->n; i++)
+		a->nodes->v[i]->poll.done_at = 0;
+}

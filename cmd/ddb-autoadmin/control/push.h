@@ -1,0 +1,27 @@
+/* push: sends the routing map to every memds: all of it when a memds connects or an epoch begins, then each change. */
+#ifndef AUTOADMIN_PUSH_H
+#define AUTOADMIN_PUSH_H
+
+#include "catalog/state.h"
+#include "env/peer.h"
+
+struct push {
+	struct push_link *links; /* one for each memds */
+	size_t nlinks;
+	uint64_t count; /* pushes of tables so far; they are numbered from 1 */
+};
+
+void push_open(struct aa *a);
+void push_close(struct aa *a);
+
+void push_all(struct aa *a);
+void push_nodes(struct aa *a);
+void push_table(struct aa *a, struct aa_table *t, bool gone);
+bool push_heard(const struct aa *a, uint64_t pushed); /* every memds that is up has answered that push */
+
+struct peer *push_memds(const struct aa *a); /* one that is up; NULL: none is */
+/* Send the list of nodes to a memds or a node, as peer_call does. */
+bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
+                     void (*done)(void *arg, enum core_outcome outcome, unsigned type, struct bytes body), void *arg);
+
+#endif

@@ -1,0 +1,61 @@
+/*
+ * aa: one autoadmin: its host, the present time, and the state of each module.  core.c allocates all of it.
+ * The structs of the modules are only named here, so a file can use a module's state only if it includes that module.
+ */
+#ifndef AUTOADMIN_AA_H
+#define AUTOADMIN_AA_H
+
+#include "env/env.h"
+#include "item/item_build.h"
+
+#define AA_REST_MS_MAX 5000 /* no change in the cluster goes unnoticed for longer */
+
+struct aa {
+	struct core_env env;
+	struct core_options options;
+	uint64_t now;            /* monotonic milliseconds, as of the host's last call */
+	bool stopping;           /* core_free is running: the host must not be called */
+	struct item_build build; /* scratch space for one item at a time */
+
+	struct peers *peers;
+	struct nodes *nodes;
+	struct replicas *replicas;
+	struct catalogue *catalogue;
+	struct lease *lease;
+	struct changes *changes;
+	struct state *state;
+	struct split_rows *split_rows;
+	struct events *events;
+	struct events_watch *events_watch;
+	struct events_limits *events_limits;
+	struct troubles *troubles;
+	struct failures *failures;
+	struct level *level;
+	struct push *push;
+	struct awaits *awaits;
+	struct groups *groups;
+	struct discovery *discovery;
+	struct reconcile *reconcile;
+	struct log_replicas *log_replicas;
+	struct rebalance *rebalance;
+	struct splits *splits;
+	struct hot_splits *hot_splits;
+};
+
+static inline uint64_t aa_wall_ms(const struct aa *a)
+{
+	return a->env.wall_us(a->env.ctx) / 1000;
+}
+
+static inline uint64_t aa_cpu_ms(const struct aa *a)
+{
+	return a->env.cpu_ms(a->env.ctx);
+}
+
+/* A pass over thousands of groups must not take a whole core, so a pause of `times` its CPU time follows it. */
+static inline uint64_t aa_rest_ms(uint64_t took_ms, uint64_t times)
+{
+	return took_ms * times < AA_REST_MS_MAX ? took_ms * times : AA_REST_MS_MAX;
+}
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * events: the cluster's history for ddb-events(1), as rows of the catalogue.  They form a ring: event number n is in
+ * row n modulo EVENTS_MAX.  The active autoadmin writes new ones in batches, at most twice a second.
+ */
+#ifndef AUTOADMIN_EVENTS_H
+#define AUTOADMIN_EVENTS_H
+
+#include "env/aa.h"
+
+#define EVENTS_MAX 10000
+
+enum events_of { EVENTS_OF_NOTHING, EVENTS_OF_PARTITIONS, EVENTS_OF_TABLES };
+
+/* Events that differ only in the table or partition are merged.  The names stand between `before` and `behind`. */
+struct event {
+	const char *kind; /* a literal, as ddb-events(1) lists them */
+	const char *node; /* or NULL */
+	enum events_of of;
+	struct bytes table;
+	uint64_t partition;
+	const char *before, *behind; /* behind may be NULL */
+};
+
+void events_open(struct aa *a);
+void events_free(struct aa *a);
+void events_tick(struct aa *a);
+
+/* Nothing is recorded while another autoadmin is active, or for a hidden table. */
+void events_add(struct aa *a, const struct event *e);
+void events_say(struct aa *a, const char *kind, const char *node, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+
+bool events_load(struct aa *a, struct bytes row);
+/* All rows are read: call recall with each, oldest first, and record that this autoadmin is active. */
+void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line));
+void events_clear(struct aa *a); /* forget what was read; events that are yet to be written stay */
+
+/*
+ * Append lines of JSON for the events after number `after`, or the newest `most` of them (0: all).  True: more follow.
+ */
+bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines);
+bool events_member(const char *line, const char *name, struct buf *out); /* a string in a line; replaces *out */
+
+void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+/* The body is the text of an event of a deployment. */
+void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

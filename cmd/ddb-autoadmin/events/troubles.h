@@ -1,0 +1,32 @@
+/*
+ * troubles: what is wrong in the cluster at present.  Other processes report some troubles (trouble.h); autoadmin sees
+ * the rest.  The beginning and the end of a trouble are events.  While it lasts it is in the report, which makes
+ * `ddb status` fail, and in the metrics.
+ */
+#ifndef AUTOADMIN_TROUBLES_H
+#define AUTOADMIN_TROUBLES_H
+
+#include "env/aa.h"
+
+struct json_write;
+
+enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
+
+struct troubles {
+	struct aa_trouble *list;
+	/* The last event of each kind, if it began a trouble that nobody has reported to this autoadmin yet. */
+	char *recalled[TROUBLES_KINDS];
+	uint64_t recalled_until, expire_at;
+};
+
+/* Kind and source name a trouble.  It begins, or lasts for another TROUBLE_KEPT_MS; with an empty text it is over. */
+void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text);
+void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+/* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
+void troubles_recall(struct aa *a, struct bytes kind, struct bytes text);
+void troubles_tick(struct aa *a);
+void troubles_write(const struct aa *a, struct json_write *w); /* the report's member "troubles", if there are any */
+void troubles_metrics(const struct aa *a, struct buf *out);
+void troubles_clear(struct aa *a);
+
+#endif

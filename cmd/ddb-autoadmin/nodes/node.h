@@ -1,0 +1,90 @@
+/*
+ * node: what autoadmin knows of the present incarnation of one node, and the predicates that all decisions share.
+ * nodes.h has the set of them.
+ */
+#ifndef AUTOADMIN_NODE_H
+#define AUTOADMIN_NODE_H
+
+#include <sys/queue.h>
+#include <uthash.h>
+
+#include "env/peer.h"
+
+#define NODE_INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
+#define NODE_NEVER_JOINED 1            /* as attempt; real attempts are random numbers */
+
+/* What the operator wants.  The replicas of DRAINING and LOST nodes move elsewhere.  A node is LOST only while down. */
+enum node_wanted { NODE_ACTIVE, NODE_DRAINING, NODE_LOST };
+
+struct aa_node {
+	UT_hash_handle hh;
+	struct aa *a;
+	struct peer *peer; /* NULL: the node was removed, or its address is malformed */
+
+	/* As in the catalogue. */
+	uint32_t number, incarnation;
+	uint64_t attempt; /* the number with which it joined */
+	enum node_wanted wanted;
+	char *name, *zone, *addr;
+
+	/* From its last status. */
+	bool known;            /* it has sent one since it connected, so its reports are complete */
+	bool silent;           /* it is connected, but did not answer the last request for one */
+	bool sick, slow, full; /* its disk hangs; is so slow that others should lead; is full */
+	uint64_t log_bytes;
+	LIST_HEAD(, replica_report) reports; /* one for each of its groups (replicas.c) */
+	size_t nreports;
+	uint64_t statuses; /* how many it has sent */
+
+	unsigned commands; /* about groups, which it has not answered yet */
+	struct {
+		bool asking;
+		uint64_t asked_at, answered_at;
+		uint64_t done_at; /* of the last request; 0: ask again as soon as possible */
+		uint64_t took_ms; /* CPU time for working through the last status */
+		/*
+		 * A request is clean if no command was outstanding when it was sent.  A group that its answer lacks was
+		 * not being created either.
+		 */
+		bool asked_clean;
+		uint64_t clean_at;     /* when the newest answered clean request was sent */
+		uint64_t list_version; /* of the list of nodes that it has */
+	} poll;
+	struct {
+		unsigned sent, noted; /* the format level that it was told, and that it has stored; 0: none */
+	} level;
+	struct {
+		bool asking, known;
+		uint64_t ask_at;
+		enum msg_clock_verdict verdict;
+		int64_t ahead_us; /* of the time that the node goes by */
+	} clock;
+	struct {
+		bool away, seen; /* seen: up at some time in the life of this process */
+		uint64_t away_at;
+		int disk;
+		bool version_asked; /* since it connected */
+		char version[32];
+	} noted; /* what the last events said (events_watch.c) */
+	struct {
+		uint64_t replicas, leads; /* moves that are under way count as done */
+		uint64_t surplus;         /* replicas that are to move elsewhere */
+		struct aa_node *emptiest; /* the node of this zone with the fewest replicas; NULL: none takes any */
+	} load;                           /* as rebalance.c counted last */
+	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
+	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
+	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
+};
+
+static inline bool node_is_connected(const struct aa_node *n)
+{
+	return peer_is_up(n->peer) && peer_incarnation(n->peer) == n->incarnation;
+}
+
+/* A process that is stopped keeps its connections, so a node is up only if it also answers. */
+static inline bool node_is_up(const struct aa_node *n)
+{
+	return node_is_connected(n) && !n->silent;
+}
+
+#endif

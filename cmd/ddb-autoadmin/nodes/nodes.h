@@ -1,0 +1,39 @@
+/*
+ * nodes: the nodes of the cluster, and the connection to each.  They come from the cluster file at first, then from
+ * the catalogue.  They outlive the lease, because the catalogue can be reached only through them.
+ */
+#ifndef AUTOADMIN_NODES_H
+#define AUTOADMIN_NODES_H
+
+#include "nodes/node.h"
+
+struct nodes {
+	struct aa_node *v[CLUSTER_NODES_MAX];
+	size_t n;
+	struct aa_node *by_incarnation; /* uthash of the same nodes */
+	struct aa_node **removed;       /* kept for the calls to them that have not ended */
+	size_t nremoved;
+	uint32_t highest_number; /* that a node has or had */
+	uint64_t list_version;   /* grows with every change of v */
+	bool reported;           /* a status has arrived since the last reconciliation of all tables */
+	uint64_t reconcile_ms;   /* the CPU time of that reconciliation, which every status costs */
+};
+
+/*
+ * Copy what the catalogue has of `like`, and dial the node.  It replaces an older incarnation with the same number; a
+ * newer or the same one stays, and is returned.  NULL: there is no room.
+ */
+struct aa_node *nodes_add(struct aa *a, const struct aa_node *like);
+void nodes_remove(struct aa *a, struct aa_node *n);
+void nodes_fini(struct aa *a);
+void nodes_free_names(struct aa_node *n); /* name, zone and addr */
+
+/* NULL: there is none.  A retired incarnation is not found. */
+struct aa_node *nodes_find(const struct aa *a, uint32_t incarnation);
+struct aa_node *nodes_by_number(const struct aa *a, uint32_t number);
+struct aa_node *nodes_by_name(const struct aa *a, struct bytes name);
+
+bool nodes_all_known(const struct aa *a); /* every node that is up has reported its groups */
+const char *nodes_wanted_name(enum node_wanted wanted);
+
+#endif

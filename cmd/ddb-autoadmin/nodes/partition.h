@@ -1,0 +1,42 @@
+/* partition: a key range of a table, and what the modules remember about its replication group. */
+#ifndef AUTOADMIN_PARTITION_H
+#define AUTOADMIN_PARTITION_H
+
+#include "proto/msg.h"
+#include "proto/paxos.h"
+
+#define PARTITIONS_PER_TABLE_MAX 512
+
+struct aa_partition {
+	/* As in the catalogue.  Later members are known only from the nodes' reports. */
+	uint64_t group;
+	struct bytes low, high; /* owned by the table */
+	uint64_t ballot;        /* of the first leader */
+	uint32_t nmembers;
+	uint32_t member[PX_MEMBERS_MAX]; /* incarnations, as created */
+	uint64_t parent;                 /* the group from which it was split; 0: none */
+
+	/* When a command was last sent, so that it is not repeated too soon. */
+	uint64_t create_at[PX_MEMBERS_MAX]; /* to each member: create the group */
+	uint64_t reconfigure_at;            /* change the members */
+	uint64_t indexes_at;                /* maintain the indexes ... */
+	uint64_t indexes_version;           /* ... of this IndexVersion */
+	uint64_t move_at;                   /* join, or transfer leadership */
+	uint64_t leave_at;                  /* drop a replica that is no member */
+	uint64_t log_at;                    /* create a log replica */
+
+	struct {
+		uint32_t leader;      /* the incarnation that led last */
+		uint64_t unled_at;    /* since when nobody leads; 0: somebody does */
+		uint32_t new_member;  /* the last change of members that became an event ... */
+		uint64_t config_slot; /* ... and the configuration that it replaced */
+	} noted;                      /* by events_watch.c */
+
+	uint64_t split_at;    /* when this autoadmin learned of the split from parent */
+	uint64_t stuck_bytes; /* its size when the leader said that it cannot be split */
+};
+
+/* The keys of *out are views of m.  False: m is malformed. */
+bool partition_from_message(const struct msg_partition *m, struct aa_partition *out);
+
+#endif

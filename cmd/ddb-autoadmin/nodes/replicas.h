@@ -1,0 +1,58 @@
+/*
+ * replicas: what the nodes have reported of their replicas.  Finding a report takes one hash lookup by group and a step
+ * for each replica of that group, however many nodes and groups there are.
+ */
+#ifndef AUTOADMIN_REPLICAS_H
+#define AUTOADMIN_REPLICAS_H
+
+#include <sys/queue.h>
+
+#include "nodes/node.h"
+#include "nodes/partition.h"
+
+struct replica_report {
+	struct aa_node *node;
+	struct replica_report *next; /* of the same group, by another node */
+	LIST_ENTRY(replica_report) of_node;
+	uint64_t group, table, ballot, committed, applied, rows, bytes, config_slot;
+	uint32_t leader;
+	uint8_t leading; /* 1: elected; 2: it takes requests */
+	uint8_t role;    /* PX_LOG: it votes, and has no rows */
+	uint32_t nmembers;
+	uint32_t member[PX_MEMBERS_MAX];
+	uint8_t roles[PX_MEMBERS_MAX]; /* of the members: enum px_role */
+	uint64_t indexes;              /* from a leader: the IndexVersion that the group maintains */
+	struct bytes ttl;              /* owned: the name of the attribute */
+	struct bytes filled;           /* owned: u32 each, the global indexes whose backfill from this group is done */
+	struct bytes locals;           /* owned: list of local_size */
+	uint64_t told_at;              /* when the answer to a command made this report; 0: a status did */
+	uint64_t status;               /* the number of that status */
+};
+
+struct replicas {
+	struct group_reports *by_group; /* uthash */
+};
+
+/* All of these return NULL if there is none. */
+const struct replica_report *replicas_of(const struct aa *a, uint64_t group); /* the first; follow ->next */
+const struct replica_report *replicas_on(const struct aa_node *n, uint64_t group);
+const struct replica_report *replicas_newest(const struct aa *a, uint64_t group);   /* by configuration */
+const struct replica_report *replicas_freshest(const struct aa *a, uint64_t group); /* by applied entries */
+struct aa_node *replicas_leader(const struct aa *a, uint64_t group);                /* among nodes that are up */
+
+bool replicas_exist(const struct aa *a, uint64_t group);
+bool replicas_has_member(const struct replica_report *s, uint32_t incarnation); /* in the configuration of s */
+uint32_t replicas_log_member(const struct replica_report *s); /* the index of a log replica; s->nmembers: none */
+
+/* A status that was requested at n->poll.asked_at.  groups: list of group_state. */
+void replicas_reported(struct aa_node *n, struct bytes groups);
+void replicas_forget(struct aa_node *n); /* all that n has reported */
+
+/* What the answer to a command implies.  It stands until a status arrives that was requested later. */
+void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl);
+void replicas_told_indexes(struct aa_node *n, uint64_t group, uint64_t version);
+/* The group of p is new, so it has its first members.  leads: n leads it, and it takes requests. */
+void replicas_told_new(struct aa_node *n, uint64_t table, const struct aa_partition *p, bool leads);
+void replicas_told_dropped(struct aa_node *n, uint64_t group);
+
+#endif

@@ -1,0 +1,25 @@
+/* placement: how many partitions a new table gets, their key ranges, and the nodes for their replicas. */
+#ifndef AUTOADMIN_PLACEMENT_H
+#define AUTOADMIN_PLACEMENT_H
+
+#include "data/table.h"
+#include "proto/throughput_limits.h"
+
+struct placement_node {
+	uint32_t incarnation;
+	const char *zone;
+	uint64_t load, leads; /* replicas, and first leaders among them; placement_group adds what it places */
+};
+
+/*
+ * One partition for each 1000 write and 3000 read units, as in DynamoDB.  On demand 4, but 1 if the cluster has many
+ * partitions (`all`) already, because each costs memory and an election.
+ */
+size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all);
+/* The bounds of partition i of n, which cut the hash space evenly.  The first low and the last high are empty. */
+void placement_range(size_t i, size_t n, struct buf *low, struct buf *high);
+size_t placement_zones(const struct placement_node *nodes, size_t n); /* how many there are */
+/* The least loaded node of each of at most `want` zones; out[0] is the first leader.  Returns how many. */
+size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out);
+
+#endif

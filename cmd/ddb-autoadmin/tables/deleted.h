@@ -1,0 +1,20 @@
+/*
+ * deleted: keeps the streams of a deleted table readable.  Its groups stay as the hidden table "#<id>.stream", which is
+ * healed and moved like any other.  That has the same Id, keys, Splits and Streams, and the old name as DeletedTable.
+ * The groups learn of it with their indexes.  Then they refuse all but readers of streams, and discard their items.
+ */
+#ifndef AUTOADMIN_DELETED_H
+#define AUTOADMIN_DELETED_H
+
+#include "catalog/state.h"
+
+/* Would t be kept if it were deleted now?  The first question may raise the format level. */
+bool deleted_is_kept(struct aa *a, const struct aa_table *t);
+/* Write the hidden table that replaces t.  *rest is its definition, which the caller frees. */
+void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest);
+/* The write has succeeded: add the hidden table to the state.  The caller removes t afterwards. */
+struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struct table *rest);
+/* m->name: a deleted table; body: the label of a stream, u64.  Answers with the name of the hidden table. */
+void deleted_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

@@ -1,0 +1,10 @@
+/* ledger_table: creates the ledger for the first transaction, so that a cluster without any has no groups for it. */
+#ifndef AUTOADMIN_LEDGER_TABLE_H
+#define AUTOADMIN_LEDGER_TABLE_H
+
+#include "env/aa.h"
+
+/* Answers as CreateTable does: IN_USE if the ledger exists. */
+void ledger_table_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

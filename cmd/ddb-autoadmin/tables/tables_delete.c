@@ -1,0 +1,175 @@
+#include "tables/tables_delete.h"
+
+#include <stdlib.h>
+
+#include "catalog/catalogue.h"
+#include "catalog/changes.h"
+#include "catalog/state.h"
+#include "control/await.h"
+#include "control/push.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "events/failures.h"
+#include "tables/deleted.h"
+#include "tables/tables.h"
+#include "tables/tables_drop.h"
+#include "tables/tables_stream.h"
+
+struct deleting {
+	uint64_t conn, rid;
+	struct bytes name;    /* owned */
+	struct aa_drop *drop; /* owned until done */
+	struct table rest;    /* what stays for its streams; id 0: nothing */
+	uint64_t failed;      /* the id of the table, if ddb-archive could not fill it; else 0 */
+};
+
+static void free_deleting(struct deleting *d)
+{
+	state_free_drop(d->drop);
+	table_fini(&d->rest);
+	free((void *)d->name.p);
+	free(d);
+}
+
+/* One entry deletes the table and the tables of its indexes, and lists the groups that nodes must drop. */
+static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct deleting *d = arg;
+	struct aa_table *t = state_table(a, d->name);
+	struct aa_table *rows;
+	struct value v;
+
+	if (t == NULL || (d->failed != 0 && d->failed != t->t.id)) {
+		tables_not_found(a, d->conn, d->rid, d->name);
+		free_deleting(d);
+		return false;
+	}
+	if (d->failed == 0 && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) &&
+	    v.tag == ITEM_TRUE) {
+		reply_result(a, d->conn, d->rid, RESULT_INVALID,
+		             "Resource cannot be deleted as it is currently protected against deletion. "
+		             "Disable deletion protection first.");
+		free_deleting(d);
+		return false;
+	}
+	a->changes->next.version++;
+	d->drop = mem_new(sizeof *d->drop);
+	d->drop->table = t->t.id;
+	if (deleted_is_kept(a, t))
+		deleted_put(a, w, t, &d->rest);
+	else
+		tables_drop_add(a, w, d->drop, t);
+	for (size_t i = 0; i < t->indexes.n; i++) {
+		rows = t->indexes.v[i].local ? NULL : state_table(a, t->indexes.v[i].table);
+		if (rows == NULL)
+			continue;
+		if (d->rest.id != 0)
+			d->drop->table = rows->t.id; /* the table's own number is for the day when its groups go */
+		tables_drop_add(a, w, d->drop, rows);
+		catalogue_delete(a, w, "table", rows->t.name);
+	}
+	if (d->drop->n > 0)
+		tables_drop_put(a, w, d->drop);
+	catalogue_delete(a, w, "table", d->name);
+	return true;
+}
+
+static void on_deleted(struct aa *a, void *arg, enum result r)
+{
+	struct deleting *d = arg;
+	struct aa_table *t = state_table(a, d->name), *rest = NULL;
+	struct bytes answer;
+
+	if (r != RESULT_OK || t == NULL) {
+		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
+		free_deleting(d);
+		return;
+	}
+	events_add(a,
+	           &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = d->name, .before = "deleted: " });
+	tables_describe(a, t, TABLE_DELETING, &a->build);
+	answer = bytes_copy(item_build_view(&a->build));
+	if (d->rest.id != 0)
+		rest = deleted_add(a, t, &d->rest);
+	else if (!t->deleted && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a))
+		events_say(a, "table", NULL,
+		           "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day",
+		           BYTES_ARG(d->name));
+	for (size_t i = 0; i < t->indexes.n; i++)
+		if (!t->indexes.v[i].local)
+			tables_drop_forget(a, t->indexes.v[i].table);
+	tables_drop_forget(a, d->name);
+	if (rest != NULL) {
+		/* the answer waits until its groups refuse items, and memds lacks the old name */
+		rest->pushed = a->push->count;
+		await_table(a, d->conn, d->rid, answer, rest);
+		state_mark_due(a, rest);
+	} else {
+		await_drop(a, d->conn, d->rid, answer, d->drop);
+	}
+	if (d->drop->n > 0) {
+		state_add_drop(a, d->drop);
+		d->drop = NULL;
+	}
+	free((void *)answer.p);
+	free_deleting(d);
+}
+
+/* An import has the attribute Restore, too, but no source. */
+static bool is_restored(const struct aa_table *t)
+{
+	struct value v;
+
+	return item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Table"), &v);
+}
+
+/* Is this the table that ddb-archive could not fill?  Earlier versions do not name its version. */
+static bool is_unfilled(const struct aa_table *t, struct bytes body)
+{
+	uint64_t version;
+
+	return t != NULL && t->t.restoring && item_check(body) &&
+	       (!catalogue_u64(body, "Version", &version) || version == t->t.version);
+}
+
+/* Dropping a table ends its restore.  body: empty, or ddb-archive cannot fill the table, and may say why. */
+static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
+{
+	struct aa_table *t = state_table(a, name);
+	bool failed = body.n > 0;
+	struct deleting *d;
+	char *text;
+
+	if (failed && !is_unfilled(t, body)) {
+		tables_not_found(a, conn, rid, name);
+		return;
+	}
+	if (t != NULL && tables_status(t) != TABLE_ACTIVE && !(t->serving && (failed || is_restored(t)))) {
+		text = mem_fmt("Attempt to change a resource which is still in use: Table is being %s: %.*s",
+		               tables_status(t) == TABLE_CREATING ? "created" : "updated", BYTES_ARG(name));
+		reply_result(a, conn, rid, RESULT_IN_USE, text);
+		free(text);
+		return;
+	}
+	if (t != NULL)
+		deleted_is_kept(a, t); /* if the level has to rise, that is written first */
+	if (failed)
+		failures_add(a, name, body);
+	d = mem_new(sizeof *d);
+	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed ? t->t.id : 0 };
+	if (!changes_queue(a,
+	                   &(struct change){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
+		reply_result(a, conn, rid, RESULT_OVERLOADED, NULL);
+		free_deleting(d);
+	}
+}
+
+void tables_delete(struct aa *a, struct bytes name)
+{
+	delete_table(a, 0, 0, name, BYTES_NONE);
+}
+
+void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	delete_table(a, conn, rid, m->name, m->body);
+}

@@ -1,0 +1,29 @@
+/*
+ * tables_index: secondary indexes in the definitions of tables: their ids, the hidden tables of global ones, their
+ * sizes.  The lists are as in index.h.  A definition has two more attributes that only ddb has: NextIndex, the last id
+ * given out, and IndexVersion, the Version in which the indexes or the stream changed last.  Groups are sent a
+ * definition only if its IndexVersion is new.
+ */
+#ifndef AUTOADMIN_TABLES_INDEX_H
+#define AUTOADMIN_TABLES_INDEX_H
+
+#include "catalog/state.h"
+
+/*
+ * Give the new indexes of t their ids, tables and status, and update its Streams.
+ *   old             the definition before; n = 0: the table is new
+ *   level, wall_ms  as for tables_stream_list
+ * False: the change alters the key or projection of an index, or removes one that was not DELETING.
+ */
+bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms);
+/* The definition of the hidden table that has the rows of x. */
+void tables_index_define(struct item_build *b, const struct table *t, const struct index *x);
+/* What the groups of t must maintain: the stream, and all indexes that are not DELETING. */
+void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item_build *b);
+void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_build *b); /* both lists, with sizes */
+bool tables_index_is_list(struct bytes name);
+bool tables_index_any(struct bytes definition);
+/* A change for tables_update: x becomes ACTIVE if it is CREATING, and is removed if it is DELETING. */
+void tables_index_step(const struct aa_table *t, const struct index *x, struct item_build *b);
+
+#endif

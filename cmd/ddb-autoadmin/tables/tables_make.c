@@ -1,0 +1,267 @@
+#include "tables/tables_make.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "catalog/state.h"
+#include "control/level.h"
+#include "nodes/nodes.h"
+#include "nodes/replicas.h"
+#include "plan/placement.h"
+#include "tables/tables_index.h"
+
+#define REPLICAS 3
+
+void tables_make_fini(struct tables_new *new)
+{
+	for (size_t i = 0; i < new->n; i++) {
+		free((void *)new->v[i].definition.p);
+		free((void *)new->v[i].partitions.p);
+	}
+	new->n = 0;
+}
+
+/* The TableId is unique in the world, because the cluster's id is random. */
+static void table_uuid(char out[40], const uint8_t cluster[16], uint64_t id)
+{
+	snprintf(out, 40, "%08x-%04x-4%03x-8%03x-%012llx", load_u32(cluster), load_u16(cluster + 4),
+	         load_u16(cluster + 6) & 0xfffu, load_u16(cluster + 8) & 0xfffu,
+	         (unsigned long long)id & 0xffffffffffffu);
+}
+
+/* The router's definition with what only the catalogue knows added. */
+static bool complete_definition(struct aa *a, struct bytes asked, struct bytes name, struct table *out)
+{
+	static const char *const given[] = { "Id",       "Version", "Schema",           "TableStatus",
+		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
+	struct item_build *b = &a->build;
+	struct item_iter it = item_iter(asked);
+	struct buf arn = { 0 };
+	struct num when;
+	char text[40];
+	struct bytes attribute;
+	struct value v;
+	uint64_t ms = aa_wall_ms(a);
+	bool ok;
+
+	item_build_reset(b);
+	item_build_item(b);
+	while (item_next_pair(&it, &attribute, &v)) {
+		bool ours = false;
+
+		for (size_t i = 0; i < ARRAY_LEN(given); i++)
+			ours |= bytes_is(attribute, given[i]);
+		if (ours)
+			continue;
+		item_build_name(b, attribute);
+		item_build_raw(b, v.raw);
+	}
+	table_arn(&arn, a->options.cluster->region, "000000000000", name);
+	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->changes->next.table);
+	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->changes->next.version);
+	item_build_name(b, BYTES_LIT("Schema")), item_build_u64(b, 1);
+	/*
+	 * A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds
+	 * for the next autoadmin, too.
+	 */
+	item_build_name(b, BYTES_LIT("TableStatus"));
+	item_build_s(b, bytes_str(table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE)));
+	item_build_name(b, BYTES_LIT("TableArn")), item_build_s(b, buf_view(&arn));
+	table_uuid(text, a->options.cluster->id, a->changes->next.table);
+	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, bytes_str(text));
+	snprintf(text, sizeof text, "%llu.%03u", (unsigned long long)(ms / 1000), (unsigned)(ms % 1000));
+	num_parse(&when, bytes_str(text));
+	item_build_name(b, BYTES_LIT("CreationDateTime")), item_build_n(b, &when);
+	ok = item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b));
+	buf_fini(&arn);
+	return ok;
+}
+
+static void add_load(struct placement_node *p, struct bytes partitions)
+{
+	struct bytes part, one;
+
+	while (msg_list_next(&partitions, &part)) {
+		struct msg_partition m;
+		struct msg_member member;
+		bool ok = msg_get_partition(part, &m, MSG_VERSION);
+
+		assert(ok); /* place made it */
+		p->leads += m.leader == p->incarnation;
+		while (msg_list_next(&m.members, &one))
+			p->load += msg_get_member(one, &member, MSG_VERSION) && member.replica == p->incarnation;
+	}
+}
+
+/* How many replicas a node has or will have.  Its report does not have those that were placed there just now. */
+static struct placement_node load_of(struct aa *a, const struct aa_node *n)
+{
+	/* A node with a far clock comes last as a first leader, because it would hand over. */
+	struct placement_node p = { n->incarnation, n->zone, 0, n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0 };
+
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			for (uint32_t j = 0; j < t->part[i].nmembers; j++)
+				if (t->part[i].member[j] == n->incarnation) {
+					p.load += replicas_on(n, t->part[i].group) == NULL &&
+					          (!t->serving || !n->known);
+					p.leads += j == 0;
+				}
+	p.load += n->nreports;
+	for (const struct tables_new *new = a->changes->making; new != NULL; new = new->next)
+		for (size_t i = 0; i < new->n; i++)
+			add_load(&p, new->v[i].partitions);
+	return p;
+}
+
+/*
+ * The nodes that are up and have room for one replica of each of `parts` partitions.  *full: some node is up and has no
+ * room.
+ */
+static size_t find_candidates(struct aa *a, size_t parts, struct placement_node *out, bool *full)
+{
+	size_t n = 0;
+
+	*full = false;
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		if (!node_is_up(a->nodes->v[i]) || a->nodes->v[i]->wanted != NODE_ACTIVE)
+			continue;
+		out[n] = load_of(a, a->nodes->v[i]);
+		if (out[n].load + parts <= NODE_GROUPS_MAX)
+			n++;
+		else
+			*full = true;
+	}
+	return n;
+}
+
+/*
+ * The members are fixed here, even if a node is late to create its replica.  First leaders take turns, also from table
+ * to table.
+ */
+static void place_partitions_on(struct placement_node *nodes, size_t n, size_t parts, struct aa_counters *c,
+                                struct buf *out)
+{
+	for (size_t i = 0; i < parts; i++) {
+		struct buf low = { 0 }, high = { 0 }, members = { 0 };
+		uint32_t m[PX_MEMBERS_MAX];
+		size_t got = placement_group(nodes, n, REPLICAS, c->group, m);
+
+		placement_range(i, parts, &low, &high);
+		for (size_t j = 0; j < got; j++)
+			MSG_LIST_PUT(&members, member, (&(struct msg_member){ m[j], PX_STORAGE }), MSG_VERSION);
+		MSG_LIST_PUT(out, partition,
+		             (&(struct msg_partition){ .group = ++c->group,
+		                                       .low = buf_view(&low),
+		                                       .high = buf_view(&high),
+		                                       .ballot = PX_BALLOT(1, m[0]),
+		                                       .leader = m[0],
+		                                       .members = buf_view(&members) }),
+		             MSG_VERSION);
+		buf_fini(&low);
+		buf_fini(&high);
+		buf_fini(&members);
+	}
+}
+
+static size_t count_partitions(const struct aa *a)
+{
+	size_t n = 0;
+
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		n += t->deleted ? 0 : t->nparts;
+	return n;
+}
+
+/*
+ * A replica in each of three zones, or in all if there are fewer.  If a zone has no node that is up, the table is
+ * refused, because it would begin without its redundancy.
+ */
+static enum result place_table(struct aa *a, const struct table *t, struct bytes *out)
+{
+	struct placement_node *nodes = mem_new(CLUSTER_NODES_MAX * sizeof *nodes);
+	size_t parts = a->options.one_partition ? 1 : placement_partitions(t, &a->options.figures, count_partitions(a));
+	struct buf partitions = { 0 };
+	enum result r = RESULT_OK;
+	bool full;
+	size_t n = 0, wanted;
+
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (a->nodes->v[i]->attempt != NODE_NEVER_JOINED)
+			nodes[n++].zone = a->nodes->v[i]->zone;
+	wanted = placement_zones(nodes, n);
+	n = find_candidates(a, parts, nodes, &full);
+	if (placement_zones(nodes, n) < (wanted < REPLICAS ? wanted : REPLICAS)) {
+		r = full ? RESULT_LIMIT : RESULT_UNAVAILABLE;
+	} else {
+		place_partitions_on(nodes, n, parts, &a->changes->next, &partitions);
+		*out = bytes_copy(buf_view(&partitions));
+	}
+	buf_fini(&partitions);
+	free(nodes);
+	return r;
+}
+
+enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
+                        struct table *t, const char **text)
+{
+	struct value name;
+	enum result r;
+
+	*t = (struct table){ 0 };
+	*text = "the table's definition is malformed";
+	if (!item_get(asked, BYTES_LIT("TableName"), &name) || name.tag != ITEM_S)
+		return RESULT_INVALID;
+	a->changes->next.table++;
+	if (!complete_definition(a, asked, name.body, t) ||
+	    !tables_index_number(t, BYTES_NONE, level_reach(a), aa_wall_ms(a)))
+		return RESULT_INVALID;
+	assert(new->n < ARRAY_LEN(new->v));
+	r = place_table(a, t, &new->v[new->n].partitions);
+	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions"
+	                          : "a zone has no node that is up";
+	if (r != RESULT_OK)
+		return r;
+	new->v[new->n].definition = bytes_copy(t->definition);
+	state_put_table(a, w, t->name, t->definition, new->v[new->n].partitions, "attribute_not_exists(pk)");
+	new->n++;
+	return RESULT_OK;
+}
+
+enum result tables_make_indexes(struct aa *a, struct catalogue_write *w, const struct table *t, struct tables_new *new,
+                                const char **text)
+{
+	enum result r = RESULT_OK;
+	struct index_set set;
+
+	*text = "the table's indexes are malformed";
+	if (!index_set_init(&set, t->definition))
+		return RESULT_INVALID;
+	for (size_t i = 0; i < set.n && r == RESULT_OK; i++) {
+		struct item_build asked;
+		struct table rows;
+
+		if (set.v[i].local || state_table(a, set.v[i].table) != NULL)
+			continue;
+		item_build_init(&asked);
+		tables_index_define(&asked, t, &set.v[i]);
+		r = tables_make(a, w, item_build_view(&asked), new, &rows, text);
+		table_fini(&rows);
+		item_build_fini(&asked);
+	}
+	index_set_fini(&set);
+	return r;
+}
+
+void tables_make_done(struct aa *a, struct tables_new *new)
+{
+	for (size_t i = 0; i < new->n; i++) {
+		struct aa_table *t = state_add_table(a, new->v[i].definition, new->v[i].partitions);
+
+		if (t == NULL)
+			continue;
+		t->checked = t->made = true;
+		state_mark_due(a, t);
+	}
+}

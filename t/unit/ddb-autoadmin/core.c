@@ -1,0 +1,158 @@
+/* The core of ddb-autoadmin as a whole, among nodes that answer as a test tells them.  t/sim has real nodes. */
+#include "cmd/ddb-autoadmin/core.h"
+
+#include "cmd/ddb-autoadmin/catalog/state.h"
+#include "data/catalogue.h"
+#include "fake_host.h"
+
+#define EPOCH 7
+
+/* The nodes 1 to 3 have the catalogue, and node 2 leads it.  No other group is ever reported. */
+struct world {
+	struct fake_host h;
+	uint32_t hung;                        /* the node whose disk hangs; 0: none */
+	unsigned created[FAKE_NODES_MAX + 1]; /* how often each node was told to create a replica */
+};
+
+static void answer_write(struct fake_host *h, const struct fake_call *c)
+{
+	struct item_build lease;
+
+	item_build_init(&lease);
+	item_build_item(&lease);
+	item_build_name(&lease, BYTES_LIT("epoch")), item_build_u64(&lease, EPOCH);
+	item_build_close(&lease);
+	FAKE_ANSWER(h, c, written, .result = RESULT_OK, .attributes = item_build_view(&lease));
+	item_build_fini(&lease);
+}
+
+static void answer_status(struct world *w, const struct fake_call *c)
+{
+	struct buf members = { 0 }, groups = { 0 };
+	struct msg_group_state s = { .group = CATALOGUE_GROUP, .role = PX_STORAGE, .leader = 2, .applied = 5 };
+
+	for (uint32_t i = 1; i <= CATALOGUE_REPLICAS; i++)
+		MSG_LIST_PUT(&members, member, (&(struct msg_member){ i, PX_STORAGE }), MSG_VERSION);
+	s.members = buf_view(&members);
+	s.leading = c->peer == s.leader ? 2 : 0;
+	if (c->peer <= CATALOGUE_REPLICAS)
+		MSG_LIST_PUT(&groups, group_state, &s, MSG_VERSION);
+	FAKE_ANSWER(&w->h, c, node_state, .result = c->peer == w->hung ? RESULT_UNAVAILABLE : RESULT_OK,
+	            .incarnation = c->peer, .groups = buf_view(&groups));
+	buf_fini(&members);
+	buf_fini(&groups);
+}
+
+/* One turn: the oldest call is answered, or else the time of a tick passes. */
+static void step(struct world *w)
+{
+	struct fake_host *h = &w->h;
+	const struct fake_call *c = h->calls;
+
+	if (h->ncalls == 0) {
+		h->now = core_tick_at(h->a);
+		core_tick(h->a, h->now);
+	} else if (c->type == MSG_write) {
+		answer_write(h, c);
+	} else if (c->type == MSG_scan) {
+		FAKE_ANSWER(h, c, page, .result = RESULT_OK);
+	} else if (c->type == MSG_node_status) {
+		answer_status(w, c);
+	} else {
+		w->created[c->peer] += c->type == MSG_group_create;
+		FAKE_ANSWER(h, c, done, .result = RESULT_OK);
+	}
+	core_flush(h->a, h->now);
+}
+
+static void run_for(struct world *w, uint64_t ms)
+{
+	for (uint64_t until = w->h.now + ms; w->h.now < until || w->h.ncalls > 0;)
+		step(w);
+}
+
+static void ask(struct world *w, const char *verb, const char *name)
+{
+	struct buf b = { 0 };
+
+	msg_put_admin(&b, &(struct msg_admin){ .verb = bytes_str(verb), .name = bytes_str(name) }, MSG_VERSION);
+	w->h.result = RESULT_COUNT;
+	CHECK(core_request(w->h.a, &(struct core_client){ .conn = 1 }, 1, MSG_admin, buf_view(&b), w->h.now) == NULL);
+	core_flush(w->h.a, w->h.now);
+	buf_fini(&b);
+}
+
+/* The result, once the request has been carried out. */
+static enum result result_of(struct world *w, const char *verb, const char *name)
+{
+	ask(w, verb, name);
+	run_for(w, 0);
+	return w->h.result;
+}
+
+TEST(a_standby_answers_only_for_its_status)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABC");
+	CHECK_INT(result_of(&w, "status", ""), RESULT_OK);
+	CHECK_INT(result_of(&w, "list", ""), RESULT_NOT_READY);
+	CHECK_INT(result_of(&w, "no-such-verb", ""), RESULT_NOT_READY);
+	run_for(&w, 100);
+	CHECK_INT(result_of(&w, "list", ""), RESULT_OK);
+	CHECK_INT(result_of(&w, "no-such-verb", ""), RESULT_NOT_SUPPORTED);
+	fake_stop(&w.h);
+}
+
+TEST(the_lease_runs_out_unless_it_is_renewed)
+{
+	struct world w = { .hung = 0 };
+	struct aa *a = fake_start(&w.h, "ABC");
+
+	CHECK_INT(core_epoch(a, w.h.now), 0);
+	run_for(&w, 100);
+	CHECK_INT(core_epoch(a, FAKE_START_MS + a->options.lease_ms - 1), EPOCH);
+	CHECK_INT(core_epoch(a, FAKE_START_MS + a->options.lease_ms), 0);
+	run_for(&w, 3 * a->options.lease_ms);
+	CHECK_INT(core_epoch(a, w.h.now), EPOCH);
+	fake_stop(&w.h);
+}
+
+TEST(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABC");
+	run_for(&w, 100);
+	CHECK_INT(result_of(&w, "ledger", ""), RESULT_IN_USE); /* the format level is raised first */
+	CHECK_INT(result_of(&w, "ledger", ""), RESULT_OK);
+	CHECK(w.created[1] == 4 && w.created[2] == 4 && w.created[3] == 4);
+	CHECK_INT(result_of(&w, "describe", "#ledger"), RESULT_NO_TABLE);
+	fake_stop(&w.h);
+}
+
+/* Under the sanitizers this finds whatever an outstanding call or a waiting change leaks. */
+TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
+{
+	struct world other = { .hung = 0 };
+
+	fake_start(&other.h, "ABC");
+	for (unsigned steps = 0; steps < 150; steps++) {
+		struct world w = { .hung = 0 };
+
+		fake_start(&w.h, "ABCA");
+		for (unsigned i = 0; i < steps; i++) {
+			step(&w);
+			if (i % 10 == 9)
+				ask(&w, i % 40 == 39 ? "node-drain" : "ledger", "a");
+		}
+		fake_stop(&w.h);
+		step(&other);
+	}
+	CHECK_INT(core_epoch(other.h.a, other.h.now), EPOCH);
+	fake_stop(&other.h);
+}
+
+CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
+           X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
+           X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
