@@ -47,7 +47,7 @@ def added: def at($le): (map(select(.le <= $le) | .n) | max) // 0;
 	| [$what, "<= \($most | fixed(2))", if $is == null then "not measured" else ($is | fixed(3)) end, ($values | spread),
 	   if $is == null then "-" elif $is <= $most then "PASS" else "FAIL" end] | row;
   "# What a request of ddb costs", "",
-  "Written by `make bench-cost`, at \($m.commit), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
+  "Written by `make bench-cost`, with version \($m.version), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
   ([$m.busy, $lines[].busy_after // empty] | "Other work took \(map("\(.) %") | join(" and ")) of the cores before and after"
 	+ if max > 10 then ": **the machine was not quiet**." else "." end),
   "\($m.connections) connections, the load generator on the same cores; \($m.rounds) rounds of \($m.seconds) s a measurement, kinds taking turns.",

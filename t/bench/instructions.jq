@@ -8,7 +8,7 @@ def totals: map(.by | add);
 . as $lines
 | def cells($kind; $build): $lines | map(select(.kind == $kind and .build == $build));
   "## Thousands of instructions a request", "",
-  "At \($commit), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
+  "Version \($version), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
   "Items have 1 KB.  A transaction has a token and puts two items.", "",
   (["", "all", "over the rounds", "by process", "ratio, wanted <= \($most)"] | row), "|---|--:|---|---|---|",
   (("put", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells

@@ -19,7 +19,7 @@ def row: "| " + join(" | ") + " |";
   def against($a; $b): if of_model($a) and of_model($b) then of_model($a) / of_model($b) else ratio($a; $b) end;
 
   "# Ten thousand items, and a million", "",
-  "Written by `make bench ARGS=--large`, at \($m.commit), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
+  "Written by `make bench ARGS=--large`, with version \($m.version), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
   "Other work took \($m.busy) % of the cores before. Items of 1 KB, \($m.connections) connections, the load generator on the same cores. Figures are medians of \($m.rounds) rounds, in which the model (t/bench/model.c) had its turn after ddb; ratios are those of neighbours, and a million items are compared with ten thousand by what both are to the model.",
   "With items of 4 KB and 100 KB, the time of ddb counts until the merges that follow a round have ended.", "",
   (["", "wanted", "is", ""] | row), "|---|---|--:|---|",

@@ -26,8 +26,8 @@ programs_of() { # DIR|COMMIT
 	fi
 }
 
-name_of() { # DIR|COMMIT
-	if [ -d "$1" ]; then git -C "$1" rev-parse --short HEAD; else git rev-parse --short "$1"; fi 2>/dev/null || echo unknown
+version_of() { # DIR
+	"$1/ddb" --version | cut -d ' ' -f 2
 }
 
 now_us() {
@@ -79,7 +79,7 @@ machine() {
 	note --arg cpu "$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)" --argjson cores "$(nproc)" \
 		--arg kernel "$(uname -sr)" --arg fs "$fs" --argjson memory "$(awk '/MemTotal/ { print $2 }' /proc/meminfo)" \
 		--argjson busy "$(busy)" --arg date "$(date -u +%Y-%m-%d)" \
-		--arg commit "$(git rev-parse --short HEAD 2>/dev/null || echo unknown)" \
+		--arg version "$(version_of bin)" \
 		--argjson rounds "$rounds" --argjson connections "$connections" --arg seconds "${seconds:-10 s, with items of 1 KB 60}" \
 		'{machine: $ARGS.named}'
 }

@@ -46,7 +46,7 @@ def op_name: {"put": "puts", "get": "strong gets", "eventual": "eventual gets"}[
 | ($lines | map(select(.get_us)) | .[0].get_us | if . == null then null else median end) as $get_us
 
 | "# How fast ddb is, beside others", "",
-  "Written by `make bench`, at \($m.commit), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
+  "Written by `make bench`, with version \($m.version), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
   ([$m.busy, $lines[].busy_after // empty] | "Other work took \(map("\(.) %") | join(" and ")) of the cores before and after"
 	+ if max > 10 then ": **the machine was not quiet**." else "." end),
   "\($m.connections) connections, the load generator on the same cores; \($m.rounds) round\(if $m.rounds == 1 then "" else "s" end) of \($m.seconds) s a measurement, systems taking turns.",
