@@ -26,7 +26,7 @@ enum report_form {      /* value in   table                  JSON */
 	REPORT_BOOL,    /* number     yes, no                true, false */
 	REPORT_TIME,    /* number     2026-12-23T16:00:00Z   with microseconds.  Microseconds since 1970; 0 is none */
 	REPORT_NUMBER,  /* number     12                     12.  This form and those below are numbers */
-	REPORT_DIGITS,  /* text       12                     12: a number that is text already */
+	REPORT_DIGITS,  /* text       12                     12: a number that is text already; in a table it may have a unit */
 	REPORT_BYTES,   /* number     1.5K                   1536 */
 	REPORT_SECONDS, /* number     12s                    12 */
 	REPORT_REAL,    /* real       12.5                   12.5, with `decimals` digits after the point */

@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/home.h"
 #include "cmd.h"
 #include "json/json.h"
@@ -253,7 +253,7 @@ static int make_host(struct certs *c, char **names, size_t n)
 /* --- the list ----------------------------------------------------------------------------------------------------- */
 
 struct listing {
-	struct libscols_table *t; /* for people, or NULL: */
+	struct report *table; /* NULL: json is written instead */
 	struct json_write json;
 	bool expired;
 };
@@ -273,16 +273,14 @@ static void say_end(int64_t until, struct buf *out)
 		buf_fmt(out, "%s, in %" PRId64 " days", date, (left + 43200) / 86400); /* to the nearest day */
 }
 
-static void add_row(struct libscols_table *t, const char *file, const struct cert *x)
+static void add_row(struct report *r, const char *file, const struct cert *x)
 {
-	struct libscols_line *line = scols_table_new_line(t, NULL);
 	struct buf end = { 0 };
 
 	say_end(x->until, &end);
-	scols_line_refer_data(line, 0, mem_str(file));
-	scols_line_refer_data(line, 1, mem_copy(end.p, end.n));
-	scols_line_refer_data(line, 2, mem_copy(x->names.p, x->names.n));
-	scols_line_refer_data(line, 3, mem_copy(x->roles.p, x->roles.n));
+	REPORT_ROW(r, { "file", .text = file }, { "ends", .text = report_keep(r, mem_copy(end.p, end.n)) },
+	           { "host", .text = report_keep(r, mem_copy(x->names.p, x->names.n)) },
+	           { "processes", .text = report_keep(r, mem_copy(x->roles.p, x->roles.n)) });
 	buf_fini(&end);
 }
 
@@ -320,8 +318,8 @@ static void list_one(const char *home, const char *file, struct listing *l)
 
 	if (get(home, file, &pem) && cert_read(buf_view(&pem), &x)) {
 		l->expired |= x.until < (int64_t)time(NULL);
-		if (l->t != NULL)
-			add_row(l->t, file, &x);
+		if (l->table != NULL)
+			add_row(l->table, file, &x);
 		else
 			add_object(&l->json, file, &x);
 		cert_fini(&x);
@@ -358,19 +356,19 @@ static void list_issued(const char *home, struct listing *l)
 
 static int list(const char *home, bool json)
 {
-	static const char *const columns[] = { "FILE", "ENDS", "HOST", "PROCESSES" };
+	struct report table;
 	struct buf out = { 0 };
-	struct listing l = { .t = json ? NULL : term_table_new(), .json = { .b = &out } };
+	struct listing l = { .table = json ? NULL : &table, .json = { .b = &out } };
 	int code;
 
 	if (!home_has(home, "tls/ca.pem") && !home_has(home, "tls/host.pem")) {
 		log_err("%s has no certificates; `ddb cert` makes the authority, `ddb cert host` the others", home);
 		return DDB_EXIT_NEGATIVE;
 	}
-	for (size_t i = 0; l.t != NULL && i < ARRAY_LEN(columns); i++)
-		scols_table_new_column(l.t, columns[i], 0, 0);
 	if (json)
 		json_write_array(&l.json);
+	else
+		report_begin(&table, false);
 	list_one(home, "tls/ca.pem", &l);
 	list_one(home, "tls/host.pem", &l);
 	list_issued(home, &l);
@@ -378,7 +376,7 @@ static int list(const char *home, bool json)
 		json_write_array_end(&l.json);
 		buf_str(&out, "\n");
 	} else {
-		term_table_put(l.t, &out);
+		report_end_in(&table, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	buf_fini(&out);

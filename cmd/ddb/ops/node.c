@@ -14,7 +14,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/rpc.h"
 #include "cmd.h"
@@ -39,7 +39,7 @@ struct job {
 };
 
 /* What autoadmin reports of a node.  Strings are owned. */
-struct report {
+struct node_row {
 	char *name, *zone, *wanted;
 	bool up;
 	uint64_t groups, leading, to_move;
@@ -112,7 +112,7 @@ static int tell(struct job *j, const char *verb, struct bytes body, struct buf *
 	return code_of(r);
 }
 
-static void read_node(struct json_read *r, struct report *n)
+static void read_node(struct json_read *r, struct node_row *n)
 {
 	while (json_read_next(r) == JSON_KEY) {
 		struct {
@@ -149,7 +149,7 @@ static void read_node(struct json_read *r, struct report *n)
 	}
 }
 
-static void free_reports(struct report *v, size_t n)
+static void free_reports(struct node_row *v, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		free(v[i].name);
@@ -160,7 +160,7 @@ static void free_reports(struct report *v, size_t n)
 }
 
 /* *active: the report is from an active autoadmin.  Another one knows only what the cluster file says. */
-static int read_nodes(struct job *j, struct report **v, size_t *n, bool *active)
+static int read_nodes(struct job *j, struct node_row **v, size_t *n, bool *active)
 {
 	struct buf report = { 0 };
 	struct json_read r;
@@ -182,7 +182,7 @@ static int read_nodes(struct job *j, struct report **v, size_t *n, bool *active)
 			}
 			while (json_read_next(&r) == JSON_OBJECT) {
 				*v = mem_resize(*v, (*n + 1) * sizeof **v);
-				(*v)[*n] = (struct report){ NULL };
+				(*v)[*n] = (struct node_row){ NULL };
 				read_node(&r, &(*v)[(*n)++]);
 			}
 		}
@@ -191,7 +191,7 @@ static int read_nodes(struct job *j, struct report **v, size_t *n, bool *active)
 	return code;
 }
 
-static int look(struct job *j, struct report **v, size_t *n)
+static int look(struct job *j, struct node_row **v, size_t *n)
 {
 	uint64_t end = clock_ms() + ASK_MS_MAX;
 	bool active;
@@ -212,7 +212,7 @@ static int look(struct job *j, struct report **v, size_t *n)
 /* The node that is meant; all is 0 if autoadmin does not know it.  *left: replicas that it has to lose. */
 static int look_at(struct job *j, bool *up, uint64_t *left)
 {
-	struct report *v;
+	struct node_row *v;
 	size_t n;
 	int code = look(j, &v, &n);
 
@@ -282,49 +282,22 @@ static int take_from_file(struct job *j)
 
 static int list(struct job *j)
 {
-	static const char *const titles[] = { "NODE", "ZONE", "STATE", "WANTED", "REPLICAS", "LEADS", "TO MOVE" };
-	struct libscols_table *t = j->json ? NULL : term_table_new();
-	struct report *v;
-	struct buf out = { 0 };
+	struct node_row *v;
+	struct report r;
 	size_t n;
 	int code = look(j, &v, &n);
 
-	for (size_t i = 0; t != NULL && i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(t, titles[i], 0, i >= 4 ? SCOLS_FL_RIGHT : 0);
-	for (size_t i = 0; i < n; i++) {
-		const struct report *r = &v[i];
-		struct libscols_line *line;
-
-		if (t == NULL) {
-			struct json_write w = { .b = &out };
-
-			json_write_object(&w);
-			json_write_name(&w, "name"), json_write_str(&w, r->name);
-			json_write_name(&w, "zone"), json_write_str(&w, r->zone);
-			json_write_name(&w, "up"), json_write_bool(&w, r->up);
-			json_write_name(&w, "wanted"), json_write_str(&w, r->wanted);
-			json_write_name(&w, "replicas"), json_write_u64(&w, r->groups);
-			json_write_name(&w, "leads"), json_write_u64(&w, r->leading);
-			json_write_name(&w, "to_move"), json_write_u64(&w, r->to_move);
-			json_write_object_end(&w);
-			buf_str(&out, "\n");
-			continue;
-		}
-		line = scols_table_new_line(t, NULL);
-		scols_line_refer_data(line, 0, mem_str(r->name));
-		scols_line_refer_data(line, 1, mem_str(r->zone));
-		scols_line_refer_data(line, 2, mem_str(r->up ? "up" : "down"));
-		scols_line_refer_data(line, 3, mem_str(r->wanted));
-		scols_line_refer_data(line, 4, mem_fmt("%llu", (unsigned long long)r->groups));
-		scols_line_refer_data(line, 5, mem_fmt("%llu", (unsigned long long)r->leading));
-		scols_line_refer_data(line, 6, mem_fmt("%llu", (unsigned long long)r->to_move));
-	}
-	if (t != NULL)
-		term_table_put(t, &out);
+	report_begin(&r, j->json);
+	for (const struct node_row *x = v; x < v + n; x++)
+		REPORT_ROW(&r, { "name", .text = x->name, .title = "NODE" }, { "zone", .text = x->zone },
+		           { "up", REPORT_BOOL, .number = x->up, .title = "STATE", .shown = x->up ? "up" : "down" },
+		           { "wanted", .text = x->wanted }, { "replicas", REPORT_NUMBER, .number = x->groups },
+		           { "leads", REPORT_NUMBER, .number = x->leading },
+		           { "to_move", REPORT_NUMBER, .number = x->to_move });
 	if (code == 0)
-		code = j->json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
+		code = report_end(&r);
+	report_fini(&r);
 	free_reports(v, n);
-	buf_fini(&out);
 	return code;
 }
 
@@ -332,7 +305,7 @@ static int list(struct job *j)
 static int safe(struct job *j)
 {
 	struct buf report = { 0 }, why = { 0 };
-	struct report *v;
+	struct node_row *v;
 	bool known = false;
 	unsigned unsafe;
 	size_t n;

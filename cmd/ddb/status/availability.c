@@ -8,13 +8,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "base/out.h"
 #include "base/timestamp.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/availability.h"
 #include "cluster/home.h"
 #include "cmd.h"
-#include "json/json.h"
 
 struct sums {
 	struct availability *v; /* by zone and operation, in the order of the files; p99: the worst */
@@ -53,73 +51,38 @@ static double percent(const struct availability *a)
 	return judged > 0 ? 100.0 * (double)(judged - a->failed - a->wrong) / (double)judged : 100;
 }
 
-static void put_json(struct buf *out, const struct availability *a, double known)
+static void add_row(struct report *r, const struct availability *a, double known)
 {
-	struct json_write w = { .b = out };
+	double p99_ms = (double)a->p99_us / 1000;
 
-	json_write_object(&w);
-	json_write_name(&w, "zone"), json_write_str(&w, a->zone);
-	json_write_name(&w, "operation"), json_write_str(&w, a->op);
-	json_write_name(&w, "requests"), json_write_u64(&w, a->sent);
-	json_write_name(&w, "failed"), json_write_u64(&w, a->failed);
-	json_write_name(&w, "wrong"), json_write_u64(&w, a->wrong);
-	json_write_name(&w, "refused"), json_write_u64(&w, a->refused);
-	json_write_name(&w, "percent"), json_write_double(&w, percent(a), 4);
-	json_write_name(&w, "known"), json_write_double(&w, known, 2);
-	json_write_name(&w, "p99_ms"), json_write_double(&w, (double)a->p99_us / 1000, 3);
-	json_write_object_end(&w);
-	buf_str(out, "\n");
-}
-
-static struct libscols_table *titles(void)
-{
-	static const char *const title[] = { "ZONE",  "OPERATION", "REQUESTS", "FAILED",
-		                             "WRONG", "AVAILABLE", "KNOWN",    "P99" };
-	struct libscols_table *grid = term_table_new();
-
-	for (size_t i = 0; i < ARRAY_LEN(title); i++)
-		scols_table_new_column(grid, title[i], 0, i >= 2 ? SCOLS_FL_RIGHT : 0);
-	return grid;
-}
-
-static void put_line(struct libscols_table *grid, const struct availability *a, double known)
-{
-	struct libscols_line *line = scols_table_new_line(grid, NULL);
-
-	scols_line_refer_data(line, 0, mem_str(a->zone));
-	scols_line_refer_data(line, 1, mem_str(a->op));
-	scols_line_refer_data(line, 2, mem_fmt("%llu", (unsigned long long)a->sent));
-	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)a->failed));
-	scols_line_refer_data(line, 4, mem_fmt("%llu", (unsigned long long)a->wrong));
-	scols_line_refer_data(line, 5, mem_fmt("%.3f %%", percent(a)));
-	scols_line_refer_data(line, 6, mem_fmt("%.1f %%", known));
-	scols_line_refer_data(line, 7, mem_fmt("%.1f ms", (double)a->p99_us / 1000));
+	REPORT_ROW(r, { "zone", .text = a->zone }, { "operation", .text = a->op },
+	           { "requests", REPORT_NUMBER, .number = a->sent }, { "failed", REPORT_NUMBER, .number = a->failed },
+	           { "wrong", REPORT_NUMBER, .number = a->wrong },
+	           { "refused", REPORT_NUMBER, .number = a->refused, .hidden = true },
+	           { "percent", REPORT_REAL, .real = percent(a), .decimals = 4, .title = "AVAILABLE",
+	             .shown = report_fmt(r, "%.3f %%", percent(a)) },
+	           { "known", REPORT_REAL, .real = known, .decimals = 2, .shown = report_fmt(r, "%.1f %%", known) },
+	           { "p99_ms", REPORT_REAL, .real = p99_ms, .decimals = 3, .title = "P99",
+	             .shown = report_fmt(r, "%.1f ms", p99_ms) });
 }
 
 /* A canary sends a request of each kind a second. */
 static int show(const struct sums *s, uint64_t seconds, double below, bool json)
 {
-	struct libscols_table *grid = json ? NULL : titles();
-	struct buf out = { 0 };
+	struct report r;
 	bool bad = false;
-	int code = 0;
+	int code;
 
+	report_begin(&r, json);
 	for (const struct availability *a = s->v; a < s->v + s->n; a++) {
 		double known = seconds > 0 ? 100.0 * (double)a->sent / (double)seconds : 100;
 
 		if (percent(a) >= below)
 			continue;
 		bad = true;
-		if (json)
-			put_json(&out, a, known < 100 ? known : 100);
-		else
-			put_line(grid, a, known < 100 ? known : 100);
+		add_row(&r, a, known < 100 ? known : 100);
 	}
-	if (!json)
-		term_table_put(grid, &out);
-	if (out.n > 0)
-		code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
-	buf_fini(&out);
+	code = report_end(&r);
 	return code != 0 ? code : below <= 100 && bad ? DDB_EXIT_NEGATIVE : 0;
 }
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_fanout.h"
@@ -86,89 +86,60 @@ static void explain(struct job *j)
 	}
 }
 
-static void put_hot(const struct job *j, struct json_write *w, uint64_t group)
+/* --- rows */
+
+/* The key's attributes as JSON, as `ddb get` takes and prints them.  To be freed. */
+static char *key_json(const struct job *j, struct bytes key)
 {
-	struct msg_hot_group m;
+	struct buf b = { 0 };
+	struct json_write w = { .b = &b };
+	struct item_build item;
+	char *text;
+
+	item_build_init(&item);
+	item_build_item(&item);
+	if (key_attributes(&item, &j->place.table.key, key) && item_build_close(&item))
+		pjson_write_item(&w, item_build_view(&item));
+	else
+		json_write_str(&w, "?");
+	text = mem_copy(b.p, b.n);
+	item_build_fini(&item);
+	buf_fini(&b);
+	return text;
+}
+
+static void add_row(const struct job *j, struct report *r, const struct spot *s)
+{
+	double share = j->spots.all > 0 ? (double)hot_keys_heat(s) * 100 / (double)j->spots.all : 0;
+	struct msg_hot_group m = { .percent = 0 };
+	bool key = s->key.n > 0, hot = !key && is_hot(j, s->group, &m);
 	struct buf why = { 0 };
 
-	if (!is_hot(j, group, &m))
-		return;
-	json_write_name(w, "cap_used"), json_write_u64(w, m.percent);
-	hot_why(&m, &why);
-	if (why.n > 0)
-		json_write_name(w, "no_split"), json_write_string(w, buf_view(&why));
+	if (hot)
+		hot_why(&m, &why);
+	REPORT_ROW(r,
+	           { "key", REPORT_JSON, .text = key ? report_keep(r, key_json(j, s->key)) : NULL, .absent = !key,
+	             .hidden = !key },
+	           { "partition", REPORT_NUMBER, .number = s->group, .hidden = !key },
+	           /* as the first column, the partition is aligned to the left */
+	           { .title = "PARTITION", .text = report_fmt(r, "%llu", (unsigned long long)s->group), .hidden = key },
+	           { "reads", REPORT_REAL, .real = (double)s->reads / 1000, .decimals = 1 },
+	           { "writes", REPORT_REAL, .real = (double)s->writes / 1000, .decimals = 1 },
+	           { .title = "SHARE", .form = REPORT_REAL, .shown = report_fmt(r, "%.0f %%", share) },
+	           { "cap_used", REPORT_NUMBER, .number = m.percent, .absent = !hot, .hidden = true },
+	           { "no_split", .text = report_keep(r, mem_copy(why.p, why.n)), .absent = why.n == 0,
+	             .hidden = true });
 	buf_fini(&why);
 }
 
-/* --- a line a spot */
-
-/* The key's attributes, as `ddb get` takes and prints them. */
-static void write_key(const struct job *j, struct json_write *w, struct bytes key)
+static void put_rows(struct job *j, const struct spot *s, size_t n)
 {
-	struct item_build b;
+	struct report r;
 
-	item_build_init(&b);
-	item_build_item(&b);
-	if (key_attributes(&b, &j->place.table.key, key) && item_build_close(&b))
-		pjson_write_item(w, item_build_view(&b));
-	else
-		json_write_str(w, "?");
-	item_build_fini(&b);
-}
-
-static void put_json(struct job *j, const struct spot *s)
-{
-	struct json_write w = { .b = &j->out };
-
-	json_write_object(&w);
-	if (s->key.n > 0)
-		json_write_name(&w, "key"), write_key(j, &w, s->key);
-	json_write_name(&w, "partition"), json_write_u64(&w, s->group);
-	json_write_name(&w, "reads"), json_write_double(&w, (double)s->reads / 1000, 1);
-	json_write_name(&w, "writes"), json_write_double(&w, (double)s->writes / 1000, 1);
-	if (s->key.n == 0)
-		put_hot(j, &w, s->group);
-	json_write_object_end(&w);
-	buf_str(&j->out, "\n");
-}
-
-static char *name_of(const struct job *j, const struct spot *s)
-{
-	struct buf text = { 0 };
-	char *name;
-
-	if (s->key.n == 0)
-		return mem_fmt("%llu", (unsigned long long)s->group);
-	write_key(j, &(struct json_write){ .b = &text }, s->key);
-	name = mem_copy(text.p, text.n);
-	buf_fini(&text);
-	return name;
-}
-
-static void put(struct job *j, const char *title, const struct spot *s, size_t n)
-{
-	const char *const titles[] = { title, s != NULL && s->key.n > 0 ? "PARTITION" : NULL, "READS", "WRITES",
-		                       "SHARE" };
-	struct libscols_table *grid = term_table_new();
-
-	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
-		if (titles[i] != NULL)
-			scols_table_new_column(grid, titles[i], 0, i >= 1 ? SCOLS_FL_RIGHT : 0);
-	for (size_t i = 0; i < n; i++) {
-		struct libscols_line *line = scols_table_new_line(grid, NULL);
-		size_t c = 0;
-
-		scols_line_refer_data(line, c++, name_of(j, &s[i]));
-		if (titles[1] != NULL)
-			scols_line_refer_data(line, c++, mem_fmt("%llu", (unsigned long long)s[i].group));
-		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].reads / 1000));
-		scols_line_refer_data(line, c++, mem_fmt("%.1f", (double)s[i].writes / 1000));
-		scols_line_refer_data(line, c++,
-		                      mem_fmt("%.0f %%", j->spots.all > 0 ? (double)hot_keys_heat(&s[i]) * 100 /
-		                                                                    (double)j->spots.all
-		                                                          : 0));
-	}
-	term_table_put(grid, &j->out);
+	report_begin(&r, j->json);
+	for (size_t i = 0; i < n; i++)
+		add_row(j, &r, &s[i]);
+	report_end_in(&r, &j->out);
 }
 
 static int run(struct job *j, const char *table)
@@ -189,21 +160,16 @@ static int run(struct job *j, const char *table)
 		return DDB_EXIT_UNAVAILABLE;
 	ask_the_nodes(j);
 	keys = j->spots.keys < j->most ? j->spots.keys : j->most;
-	for (size_t i = 0; j->json && i < keys; i++)
-		put_json(j, &j->spots.key[i]);
-	for (size_t i = 0; j->json && i < j->spots.groups; i++)
-		put_json(j, &j->spots.group[i]);
+	put_rows(j, j->spots.key, keys);
+	if (keys > 0 && !j->json)
+		buf_str(&j->out, "\n");
+	put_rows(j, j->spots.group, j->spots.groups);
 	if (j->json)
 		return out_write(buf_view(&j->out));
 	if (j->spots.groups == 0) {
 		log_info("%s: no requests of late", table);
 		return 0;
 	}
-	if (keys > 0) {
-		put(j, "KEY", j->spots.key, keys);
-		buf_str(&j->out, "\n");
-	}
-	put(j, "PARTITION", j->spots.group, j->spots.groups);
 	explain(j);
 	return out_coloured(buf_view(&j->out));
 }

@@ -6,23 +6,20 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
 #include "cmd.h"
 #include "data/index.h"
 #include "data/token_bucket.h"
-#include "json/json.h"
 
 struct job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *link;
-	struct buf answer;           /* of ddb-gac */
-	struct bytes limits;         /* in it: a list of `limit`; empty: nothing is known */
-	struct libscols_table *grid; /* NULL: JSON */
-	struct buf out;
+	struct buf answer;   /* of ddb-gac */
+	struct bytes limits; /* in it: a list of `limit`; empty: nothing is known */
+	struct report report;
 	bool known; /* ddb-gac has answered */
 	size_t lines;
 };
@@ -70,52 +67,26 @@ static char *text_of(struct bytes v)
 	return mem_copy(v.p, v.n);
 }
 
-static void put_json(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units,
-                     const struct msg_limit *m)
-{
-	struct json_write w = { .b = &j->out };
-
-	json_write_object(&w);
-	json_write_name(&w, "table"), json_write_string(&w, t->name);
-	if (x != NULL)
-		json_write_name(&w, "index"), json_write_string(&w, x->name);
-	json_write_name(&w, "kind"), json_write_str(&w, write ? "write" : "read");
-	json_write_name(&w, "provisioned"), json_write_u64(&w, units);
-	if (j->known) {
-		json_write_name(&w, "used"), json_write_double(&w, (double)m->used / TOKEN_BUCKET_RATE_UNIT, 1);
-		json_write_name(&w, "burst"), json_write_u64(&w, m->left / TOKEN_BUCKET_UNIT);
-		json_write_name(&w, "refused"), json_write_u64(&w, m->refused);
-	}
-	json_write_object_end(&w);
-	buf_str(&j->out, "\n");
-}
-
 /* units 0: the definition has no limit, but routers may have been given one for every table on demand. */
 static void put(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
 {
 	struct msg_limit m = find(j, t, x, write, units);
-	struct libscols_line *line;
+	struct report *r = &j->report;
+	const char *unknown = j->known ? NULL : "-";
 
 	if (units == 0)
 		units = m.units;
 	if (units == 0)
 		return;
 	j->lines++;
-	if (j->grid == NULL) {
-		put_json(j, t, x, write, units, &m);
-		return;
-	}
-	line = scols_table_new_line(j->grid, NULL);
-	scols_line_refer_data(line, 0, text_of(t->name));
-	scols_line_refer_data(line, 1, x != NULL ? text_of(x->name) : mem_str(""));
-	scols_line_refer_data(line, 2, mem_str(write ? "write" : "read"));
-	scols_line_refer_data(line, 3, mem_fmt("%llu", (unsigned long long)units));
-	scols_line_refer_data(line, 4,
-	                      j->known ? mem_fmt("%.1f", (double)m.used / TOKEN_BUCKET_RATE_UNIT) : mem_str("-"));
-	scols_line_refer_data(line, 5,
-	                      j->known ? mem_fmt("%llu", (unsigned long long)(m.left / TOKEN_BUCKET_UNIT))
-	                               : mem_str("-"));
-	scols_line_refer_data(line, 6, j->known ? mem_fmt("%llu", (unsigned long long)m.refused) : mem_str("-"));
+	REPORT_ROW(r, { "table", .text = report_keep(r, text_of(t->name)) },
+	           { "index", .text = x != NULL ? report_keep(r, text_of(x->name)) : NULL, .absent = x == NULL },
+	           { "kind", .text = write ? "write" : "read" }, { "provisioned", REPORT_NUMBER, .number = units },
+	           { "used", REPORT_REAL, .real = (double)m.used / TOKEN_BUCKET_RATE_UNIT, .decimals = 1,
+	             .absent = !j->known, .shown = unknown },
+	           { "burst", REPORT_NUMBER, .number = m.left / TOKEN_BUCKET_UNIT, .absent = !j->known,
+	             .shown = unknown },
+	           { "refused", REPORT_NUMBER, .number = m.refused, .absent = !j->known, .shown = unknown });
 }
 
 static void put_indexes(struct job *j, const struct table *t)
@@ -180,19 +151,14 @@ static int show_all(struct job *j)
 
 static int run(struct job *j, const char *table, bool json)
 {
-	static const char *const titles[] = { "TABLE", "INDEX", "KIND", "PROVISIONED", "USED", "BURST", "REFUSED" };
 	int code;
 
 	ask_gac(j);
-	j->grid = json ? NULL : term_table_new();
-	for (size_t i = 0; !json && i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(j->grid, titles[i], 0, i >= 3 ? SCOLS_FL_RIGHT : 0);
+	report_begin(&j->report, json);
 	code = table != NULL ? show(j, table, true) : show_all(j);
-	if (!json)
-		term_table_put(j->grid, &j->out);
 	if (code == 0)
-		code = json ? out_write(buf_view(&j->out)) : out_coloured(buf_view(&j->out));
-	buf_fini(&j->out);
+		code = report_end(&j->report);
+	report_fini(&j->report);
 	buf_fini(&j->answer);
 	return code;
 }

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "json/json.h"
 #include "status/status.h"
 
@@ -110,64 +110,24 @@ static void say(struct buf *out, const char *fmt, ...)
 	free(text);
 }
 
-static void cell(struct libscols_line *line, size_t column, char *text)
-{
-	scols_line_refer_data(line, column, text); /* takes ownership */
-}
-
 static void show_processes(const struct status *s, double now_s, struct buf *out)
 {
-	struct libscols_table *t = term_table_new();
+	struct report r;
 
-	scols_table_new_column(t, "PROCESS", 0, 0);
-	scols_table_new_column(t, "STATE", 0, 0);
-	scols_table_new_column(t, "CPU", 0, SCOLS_FL_RIGHT);
-	scols_table_new_column(t, "MEMORY", 0, SCOLS_FL_RIGHT);
-	scols_table_new_column(t, "AGE", 0, SCOLS_FL_RIGHT);
-	scols_table_new_column(t, "VERSION", 0, 0);
-	for (size_t i = 0; i < s->processes_n; i++) {
-		const struct status_process *p = &s->processes[i];
-		struct libscols_line *line = scols_table_new_line(t, NULL);
+	report_begin(&r, false);
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+		const char *state = p->up ? "up" : p->hangs != 0 ? "hangs" : "down";
 
-		cell(line, 0, mem_str(p->name));
-		cell(line, 1, mem_str(p->up ? "up" : p->hangs != 0 ? "hangs" : "down"));
-		scols_line_set_color(line, p->up ? NULL : "red");
-		if (!p->up)
-			continue;
-		cell(line, 2, mem_fmt("%.1fs", p->cpu_s));
-		cell(line, 3, mem_fmt("%.1fM", p->rss_bytes / (1 << 20)));
-		if (p->start_s > 0)
-			cell(line, 4, age(now_s - p->start_s));
-		if (p->version != NULL)
-			cell(line, 5, mem_str(p->version));
+		REPORT_ROW(&r, { "process", .text = p->name, .colour = p->up ? NULL : "red" },
+		           { "state", .text = state },
+		           { "cpu", REPORT_DIGITS, .text = report_fmt(&r, "%.1fs", p->cpu_s), .absent = !p->up },
+		           { "memory", REPORT_DIGITS, .text = report_fmt(&r, "%.1fM", p->rss_bytes / (1 << 20)),
+		             .absent = !p->up },
+		           { "age", REPORT_DIGITS, .text = report_keep(&r, age(now_s - p->start_s)),
+		             .absent = p->start_s <= 0 },
+		           { "version", .text = p->version, .absent = p->version == NULL });
 	}
-	term_table_put(t, out);
-}
-
-struct columns {
-	struct libscols_table *t;
-	struct bytes names[COLUMNS_MAX];
-	size_t n;
-};
-
-/* The column of a member; the first object that has the member adds the column. */
-static size_t column(struct columns *c, struct bytes name, bool number)
-{
-	char *title;
-	size_t i;
-
-	for (i = 0; i < c->n; i++)
-		if (bytes_eq(c->names[i], name))
-			return i;
-	if (i == COLUMNS_MAX)
-		return i;
-	c->names[c->n++] = bytes_copy(name);
-	title = mem_copy(name.p, name.n);
-	for (char *p = title; *p != '\0'; p++)
-		*p = *p == '_' ? ' ' : *p >= 'a' && *p <= 'z' ? (char)(*p - 32) : *p;
-	scols_table_new_column(c->t, title, 0, number ? SCOLS_FL_RIGHT : 0);
-	free(title);
-	return i;
+	report_end_in(&r, out);
 }
 
 /* --- counting what is deep inside */
@@ -236,59 +196,60 @@ static char *scalar(const struct json_read *r)
 }
 
 struct row {
-	char *texts[COLUMNS_MAX];
+	struct report *table;
+	struct report_value v[COLUMNS_MAX];
+	size_t n;
 };
 
-static void put(struct columns *c, struct row *row, struct bytes name, bool number, char *text)
+/* Takes ownership of text.  Of two cells with one name, the first counts. */
+static void add_cell(struct row *row, struct bytes name, bool number, char *text)
 {
-	size_t i = column(c, name, number);
-
-	if (i < COLUMNS_MAX && row->texts[i] == NULL)
-		row->texts[i] = text;
-	else
-		free(text);
+	report_keep(row->table, text);
+	for (size_t i = 0; i < row->n; i++)
+		if (bytes_is(name, row->v[i].name))
+			return;
+	if (row->n < COLUMNS_MAX)
+		row->v[row->n++] = (struct report_value){ .name = report_keep(row->table, mem_copy(name.p, name.n)),
+			                                  .form = number ? REPORT_DIGITS : REPORT_TEXT,
+			                                  .text = text };
 }
 
 /* Show the object at r->token as a row.  For a list in it, show the number of its elements. */
-static void show_row(struct columns *c, struct json_read *r)
+static void show_row(struct report *table, struct json_read *r)
 {
-	struct libscols_line *line;
-	struct row row = { { NULL } };
+	struct row row = { .table = table };
 
 	while (json_read_next(r) == JSON_KEY) {
-		struct bytes name = bytes_copy(r->str), raw;
+		struct bytes name = r->str, raw;
 
 		json_read_next(r);
 		if (r->token == JSON_ARRAY && json_read_raw(r, &raw)) {
 			struct counts n = count_list(raw);
 
-			put(c, &row, name, true, mem_fmt("%zu", n.items));
-			put(c, &row, BYTES_LIT("leaders"), true, mem_fmt("%zu", n.leaders));
-			put(c, &row, BYTES_LIT("replicas_up"), true, mem_fmt("%zu/%zu", n.up, n.replicas));
+			add_cell(&row, name, true, mem_fmt("%zu", n.items));
+			add_cell(&row, BYTES_LIT("leaders"), true, mem_fmt("%zu", n.leaders));
+			add_cell(&row, BYTES_LIT("replicas_up"), true, mem_fmt("%zu/%zu", n.up, n.replicas));
 			if (n.logs > 0)
-				put(c, &row, BYTES_LIT("log_replicas"), true, mem_fmt("%zu", n.logs));
+				add_cell(&row, BYTES_LIT("log_replicas"), true, mem_fmt("%zu", n.logs));
 		} else if (r->token == JSON_OBJECT) {
 			json_read_skip(r);
 		} else {
-			put(c, &row, name, r->token == JSON_NUMBER, scalar(r));
+			add_cell(&row, name, r->token == JSON_NUMBER, scalar(r));
 		}
-		free((void *)(uintptr_t)name.p);
 	}
-	line = scols_table_new_line(c->t, NULL);
-	for (size_t i = 0; i < c->n; i++)
-		if (row.texts[i] != NULL)
-			cell(line, i, row.texts[i]);
+	report_row(table, row.v, row.n);
 }
 
 /* r->token is the array. */
 static void show_list(struct json_read *r, const char *title, struct buf *out)
 {
-	struct columns c = { .t = term_table_new() };
+	struct report table;
 	size_t rows = 0;
 
+	report_begin(&table, false);
 	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR) {
 		if (r->token == JSON_OBJECT) {
-			show_row(&c, r);
+			show_row(&table, r);
 			rows++;
 		} else {
 			json_read_skip(r);
@@ -296,9 +257,7 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 	}
 	buf_str(out, "\n");
 	say(out, "%s%s", title, rows == 0 ? ": none" : "");
-	term_table_put(c.t, out);
-	for (size_t i = 0; i < c.n; i++)
-		free((void *)(uintptr_t)c.names[i].p);
+	report_end_in(&table, out);
 }
 
 /* Members that the table leaves out; if something is wrong, a message says it. */

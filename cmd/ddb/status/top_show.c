@@ -3,76 +3,11 @@
 
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "cli/term_table.h"
-#include "json/json.h"
+#include "cli/report.h"
 #include "status/events.h"
 #include "status/top.h"
 
-/* --- for machines */
-
-static void begin(struct json_write *w, const struct top *t, const char *kind)
-{
-	struct buf when = { 0 };
-
-	json_write_object(w);
-	timestamp_print(&when, t->us);
-	json_write_name(w, "time"), json_write_string(w, buf_view(&when));
-	json_write_name(w, "kind"), json_write_str(w, kind);
-	buf_fini(&when);
-}
-
-static void number(struct json_write *w, const char *name, double v)
-{
-	json_write_name(w, name);
-	json_write_double(w, v, 3);
-}
-
-static void end(struct json_write *w)
-{
-	json_write_object_end(w);
-	buf_str(w->b, "\n");
-	*w = (struct json_write){ .b = w->b };
-}
-
-void top_show_json(const struct top *t, struct buf *out)
-{
-	struct json_write w = { .b = out };
-
-	begin(&w, t, "cluster");
-	number(&w, "requests", t->requests), number(&w, "p99_ms", t->ms);
-	number(&w, "throttled", t->throttled), number(&w, "failed", t->failed);
-	end(&w);
-	for (const struct top_table *x = t->table; x < t->table + t->tables; x++) {
-		begin(&w, t, "table");
-		json_write_name(&w, "table"), json_write_str(&w, x->name);
-		number(&w, "requests", x->requests), number(&w, "mean_ms", x->ms), number(&w, "refused", x->refused);
-		number(&w, "throttled", x->throttled), number(&w, "failed", x->failed);
-		end(&w);
-	}
-	for (const struct top_part *x = t->part; x < t->part + t->parts; x++) {
-		begin(&w, t, "partition");
-		json_write_name(&w, "table"), json_write_str(&w, x->table);
-		json_write_name(&w, "partition"), json_write_u64(&w, x->group);
-		number(&w, "reads", x->reads), number(&w, "writes", x->writes);
-		end(&w);
-	}
-	for (const struct top_node *x = t->node; x < t->node + t->nodes; x++) {
-		begin(&w, t, "node");
-		json_write_name(&w, "node"), json_write_str(&w, x->name);
-		json_write_name(&w, "zone"), json_write_str(&w, x->zone);
-		json_write_name(&w, "up"), json_write_bool(&w, x->up);
-		if (x->up) {
-			json_write_name(&w, "leads"), json_write_u64(&w, (uint64_t)x->leads);
-			number(&w, "requests", x->requests), number(&w, "refused", x->refused);
-			number(&w, "sync_p99_ms", x->sync_ms), number(&w, "behind_p99_ms", x->behind_ms);
-			json_write_name(&w, "free_bytes"), json_write_u64(&w, (uint64_t)x->free_bytes);
-			number(&w, "cpu", x->cpu);
-		}
-		end(&w);
-	}
-}
-
-/* --- for people */
+/* --- rows */
 
 static char *rate(double v)
 {
@@ -89,77 +24,108 @@ static char *bytes(double v)
 	return v < 1e9 ? mem_fmt("%.0f MB", v / 1e6) : mem_fmt("%.0f GB", v / 1e9);
 }
 
-/* titles ends with NULL; the first `names` columns are not numbers. */
-static struct libscols_table *grid(const char *const *titles, size_t names)
+/* Takes ownership of shown. */
+static struct report_value real(struct report *r, const char *name, const char *title, double v, char *shown)
 {
-	struct libscols_table *g = term_table_new();
-
-	for (size_t i = 0; titles[i] != NULL; i++)
-		scols_table_new_column(g, titles[i], 0, i >= names ? SCOLS_FL_RIGHT : i == 0 ? SCOLS_FL_TRUNC : 0);
-	return g;
+	return (struct report_value){ name,          REPORT_REAL,    .real = v,
+		                      .decimals = 3, .title = title, .shown = report_keep(r, shown) };
 }
 
-static void put_tables(const struct top *t, size_t most, struct buf *out)
+static struct report_value per_second(struct report *r, const char *name, double v)
 {
-	static const char *const titles[] = { "TABLE", "REQUESTS", "MEAN", "REFUSED", "THROTTLED", "FAILED", NULL };
-	struct libscols_table *g = grid(titles, 1);
+	return real(r, name, NULL, v, rate(v));
+}
 
+/* Every JSON object begins with these two members. */
+#define TIME_AND_KIND(t, kind)                                      \
+	{ "time", REPORT_TIME, .number = (t)->us, .hidden = true }, \
+	{                                                           \
+		"kind", .text = kind, .hidden = true                \
+	}
+
+static void put_tables(const struct top *t, size_t most, bool json, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, json);
 	for (size_t i = 0; i < t->tables && i < most; i++) {
 		const struct top_table *x = &t->table[i];
-		struct libscols_line *line = scols_table_new_line(g, NULL);
 
-		scols_line_refer_data(line, 0, mem_str(x->name));
-		scols_line_refer_data(line, 1, rate(x->requests));
-		scols_line_refer_data(line, 2, ms(x->ms));
-		scols_line_refer_data(line, 3, rate(x->refused));
-		scols_line_refer_data(line, 4, rate(x->throttled));
-		scols_line_refer_data(line, 5, rate(x->failed));
-		scols_line_set_color(line, x->failed > 0 ? "red" : NULL);
+		REPORT_ROW(&r, TIME_AND_KIND(t, "table"),
+		           { "table", .text = x->name, .cut = true, .colour = x->failed > 0 ? "red" : NULL },
+		           per_second(&r, "requests", x->requests), real(&r, "mean_ms", "MEAN", x->ms, ms(x->ms)),
+		           per_second(&r, "refused", x->refused), per_second(&r, "throttled", x->throttled),
+		           per_second(&r, "failed", x->failed));
 	}
-	term_table_put(g, out);
+	report_end_in(&r, out);
 }
 
-static void put_parts(const struct top *t, size_t most, struct buf *out)
+static void put_parts(const struct top *t, size_t most, bool json, struct buf *out)
 {
-	static const char *const titles[] = { "PARTITION OF", "NUMBER", "READS", "WRITES", NULL };
-	struct libscols_table *g = grid(titles, 1);
+	struct report r;
 
+	report_begin(&r, json);
 	for (size_t i = 0; i < t->parts && i < most; i++) {
-		struct libscols_line *line = scols_table_new_line(g, NULL);
+		const struct top_part *x = &t->part[i];
 
-		scols_line_refer_data(line, 0, mem_str(t->part[i].table));
-		scols_line_refer_data(line, 1, mem_fmt("%llu", (unsigned long long)t->part[i].group));
-		scols_line_refer_data(line, 2, rate(t->part[i].reads));
-		scols_line_refer_data(line, 3, rate(t->part[i].writes));
+		REPORT_ROW(&r, TIME_AND_KIND(t, "partition"),
+		           { "table", .text = x->table, .title = "PARTITION OF", .cut = true },
+		           { "partition", REPORT_NUMBER, .number = x->group, .title = "NUMBER" },
+		           per_second(&r, "reads", x->reads), per_second(&r, "writes", x->writes));
 	}
-	term_table_put(g, out);
+	report_end_in(&r, out);
 }
 
-static void put_nodes(const struct top *t, size_t most, struct buf *out)
+static void add_node(struct report *r, const struct top *t, const struct top_node *x)
 {
-	static const char *const titles[] = { "NODE", "ZONE",   "LEADS", "REQUESTS", "REFUSED",
-		                              "SYNC", "BEHIND", "FREE",  "CPU",      NULL };
-	struct libscols_table *g = grid(titles, 2);
+	enum { LEADS = 5 }; /* the first value that only a node that is up has */
+	struct report_value v[] = {
+		TIME_AND_KIND(t, "node"),
+		{ "node", .text = x->name, .cut = true, .colour = x->up ? NULL : "red" },
+		{ "zone", .text = x->zone },
+		{ "up", REPORT_BOOL, .number = x->up, .hidden = true },
+		[LEADS] = { "leads", REPORT_NUMBER, .number = (uint64_t)x->leads },
+		per_second(r, "requests", x->requests),
+		per_second(r, "refused", x->refused),
+		real(r, "sync_p99_ms", "SYNC", x->sync_ms, ms(x->sync_ms)),
+		real(r, "behind_p99_ms", "BEHIND", x->behind_ms, ms(x->behind_ms)),
+		{ "free_bytes", REPORT_NUMBER, .number = (uint64_t)x->free_bytes, .title = "FREE",
+		  .shown = report_keep(r, bytes(x->free_bytes)) },
+		real(r, "cpu", NULL, x->cpu, mem_fmt("%.0f %%", x->cpu * 100)),
+	};
 
-	for (size_t i = 0; i < t->nodes && i < most; i++) {
-		const struct top_node *x = &t->node[i];
-		struct libscols_line *line = scols_table_new_line(g, NULL);
-
-		scols_line_refer_data(line, 0, mem_str(x->name));
-		scols_line_refer_data(line, 1, mem_str(x->zone));
-		scols_line_refer_data(line, 2, x->up ? mem_fmt("%.0f", x->leads) : mem_str("away"));
-		scols_line_set_color(line, x->up ? NULL : "red");
-		if (!x->up)
-			continue;
-		scols_line_refer_data(line, 3, rate(x->requests));
-		scols_line_refer_data(line, 4, rate(x->refused));
-		scols_line_refer_data(line, 5, ms(x->sync_ms));
-		scols_line_refer_data(line, 6, ms(x->behind_ms));
-		scols_line_refer_data(line, 7, bytes(x->free_bytes));
-		scols_line_refer_data(line, 8, mem_fmt("%.0f %%", x->cpu * 100));
+	for (size_t i = LEADS; !x->up && i < ARRAY_LEN(v); i++) {
+		v[i].absent = true;
+		v[i].shown = i == LEADS ? "away" : NULL;
 	}
-	term_table_put(g, out);
+	report_row(r, v, ARRAY_LEN(v));
 }
+
+static void put_nodes(const struct top *t, size_t most, bool json, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, json);
+	for (size_t i = 0; i < t->nodes && i < most; i++)
+		add_node(&r, t, &t->node[i]);
+	report_end_in(&r, out);
+}
+
+void top_show_json(const struct top *t, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, true);
+	REPORT_ROW(&r, TIME_AND_KIND(t, "cluster"), per_second(&r, "requests", t->requests),
+	           real(&r, "p99_ms", NULL, t->ms, NULL), per_second(&r, "throttled", t->throttled),
+	           per_second(&r, "failed", t->failed));
+	report_end_in(&r, out);
+	put_tables(t, SIZE_MAX, true, out);
+	put_parts(t, SIZE_MAX, true, out);
+	put_nodes(t, SIZE_MAX, true, out);
+}
+
+/* --- the screen */
 
 static size_t count_lines(struct bytes text)
 {
@@ -245,11 +211,11 @@ void top_show_text(const struct top *t, size_t lines, struct buf *out)
 		share(lines > taken ? lines - taken : 0, wanted, given, 4);
 	put_head(t, out);
 	buf_str(out, given[0] > 0 ? "\n" : "");
-	put_tables(t, given[0], out);
+	put_tables(t, given[0], false, out);
 	buf_str(out, given[1] > 0 ? "\n" : "");
-	put_parts(t, given[1], out);
+	put_parts(t, given[1], false, out);
 	buf_str(out, given[2] > 0 ? "\n" : "");
-	put_nodes(t, given[2], out);
+	put_nodes(t, given[2], false, out);
 	buf_str(out, given[3] > 0 ? "\n" : "");
 	put_events(t, events - given[3], out);
 }

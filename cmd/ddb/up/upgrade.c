@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
 #include "cmd.h"
@@ -61,20 +61,16 @@ static int show_json(const struct job *j)
 
 static int show(const struct job *j)
 {
-	struct libscols_table *t = term_table_new();
 	struct buf out = { 0 };
+	struct report r;
 	int code;
 
-	scols_table_new_column(t, "PROCESS", 0, 0);
-	scols_table_new_column(t, "CAN DO LEVEL", 0, SCOLS_FL_RIGHT);
-	for (size_t i = 0; i < j->levels.n; i++) {
-		const struct levels_process *p = &j->levels.process[i];
-		struct libscols_line *line = scols_table_new_line(t, NULL);
-
-		scols_line_refer_data(line, 0, mem_str(p->name));
-		scols_line_refer_data(line, 1, p->level > 0 ? mem_fmt("%u", p->level) : mem_str("away"));
-	}
-	term_table_put(t, &out);
+	report_begin(&r, false);
+	for (const struct levels_process *p = j->levels.process; p < j->levels.process + j->levels.n; p++)
+		REPORT_ROW(&r, { "process", .text = p->name },
+		           { "can_do_level", REPORT_NUMBER, .number = p->level,
+		             .shown = p->level > 0 ? NULL : "away" });
+	report_end_in(&r, &out);
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
 	else if (levels_can(&j->levels, FORMAT_LEVEL_LAST))

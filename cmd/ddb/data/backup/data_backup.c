@@ -4,6 +4,7 @@
  */
 #include "data/backup/data_backup.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -14,7 +15,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cmd.h"
 
 #define LOOK_MS 200 /* at a backup that is being made */
@@ -115,20 +116,19 @@ static int create(struct data *d, const char *name, bool wait)
 
 /* --- all of them -------------------------------------------------------------------------------------------------- */
 
-static void add_line(void *t, struct bytes summary)
+static void add_row(void *report, struct bytes summary)
 {
-	static const char *const members[] = { "TableName",       "BackupName",   NULL,
-		                               "BackupSizeBytes", "BackupStatus", "BackupArn" };
-	struct libscols_line *line = scols_table_new_line(t, NULL);
+	char *created = member(summary, "BackupCreationDateTime", NULL);
+	struct report *r = report;
 	struct buf time = { 0 };
-	char *created;
 
-	for (size_t i = 0; i < ARRAY_LEN(members); i++)
-		if (members[i] != NULL)
-			scols_line_refer_data(line, i, member(summary, members[i], NULL));
-	created = member(summary, "BackupCreationDateTime", NULL);
 	data_backup_put_time(&time, bytes_str(created));
-	scols_line_refer_data(line, 2, mem_fmt("%.19sZ", (const char *)time.p));
+	REPORT_ROW(r, { "table", .text = report_keep(r, member(summary, "TableName", NULL)) },
+	           { "name", .text = report_keep(r, member(summary, "BackupName", NULL)) },
+	           { "created", .text = report_fmt(r, "%.19sZ", (const char *)time.p) },
+	           { "bytes", REPORT_DIGITS, .text = report_keep(r, member(summary, "BackupSizeBytes", NULL)) },
+	           { "status", .text = report_keep(r, member(summary, "BackupStatus", NULL)) },
+	           { "arn", .text = report_keep(r, member(summary, "BackupArn", NULL)) });
 	buf_fini(&time);
 	free(created);
 }
@@ -213,14 +213,12 @@ int data_backup_newest(struct data *d, char **arn)
 
 static int list(struct data *d, bool system)
 {
-	static const char *const titles[] = { "TABLE", "NAME", "CREATED", "BYTES", "STATUS", "ARN" };
-	struct libscols_table *t = term_table_new();
+	struct report r;
 	int code;
 
-	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(t, titles[i], 0, i == 3 ? SCOLS_FL_RIGHT : 0);
-	code = list_all(d, system ? "ALL" : NULL, add_line, t);
-	term_table_put(t, &d->out);
+	report_begin(&r, false);
+	code = list_all(d, system ? "ALL" : NULL, add_row, &r);
+	report_end_in(&r, &d->out);
 	return code;
 }
 

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 
 #define LOOK_MS 50 /* the first pause; each next one is longer by half */
 #define LOOK_MS_MAX 2000
@@ -47,11 +47,13 @@ bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *o
 int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path)
 {
 	char timeout[32];
+	/* clang-format off */
 	const char *words[][2] = {
 		{ "--home", d->where.home },     { "--endpoint", d->where.endpoint },
 		{ "--region", d->where.region }, { "--profile", d->where.profile },
 		{ "--timeout", timeout },        { "--", table },
 	};
+	/* clang-format on */
 	const char *argv[2 * ARRAY_LEN(words) + 3] = { "ddb" };
 	int argc = 1;
 
@@ -213,8 +215,8 @@ int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bo
 struct listing {
 	const struct data_job_kind *kind;
 	const char *table;
-	struct libscols_table *grid; /* NULL: JSON */
-	char *token;                 /* of the next page; NULL: there is none */
+	struct report *report; /* NULL: print the server's JSON */
+	char *token;           /* of the next page; NULL: there is none */
 };
 
 /* The summary of an export names neither table nor time.  The table is a part of the ARN. */
@@ -225,12 +227,10 @@ static void add_summary(struct data *d, const struct listing *l, struct bytes su
 	struct bytes table = { (const uint8_t *)name, strcspn(name, "/") };
 	bool wanted = l->table == NULL || bytes_is(table, l->table);
 
-	if (wanted && l->grid != NULL) {
-		struct libscols_line *line = scols_table_new_line(l->grid, NULL);
-
-		scols_line_refer_data(line, 0, mem_copy(table.p, table.n));
-		scols_line_refer_data(line, 1, data_schema_text(summary, l->kind->status));
-		scols_line_set_data(line, 2, arn);
+	if (wanted && l->report != NULL) {
+		REPORT_ROW(l->report, { "table", .text = report_fmt(l->report, "%.*s", BYTES_ARG(table)) },
+		           { "status", .text = report_keep(l->report, data_schema_text(summary, l->kind->status)) },
+		           { "arn", .text = arn });
 	} else if (wanted) {
 		out_text(&d->out, summary);
 		buf_str(&d->out, "\n");
@@ -263,16 +263,14 @@ static int list_page(struct data *d, struct listing *l)
 
 int data_job_list(struct data *d, const struct data_job_kind *k, const char *table, bool json)
 {
-	static const char *const titles[] = { "TABLE", "STATUS", "ARN" };
-	struct listing l = { k, table, json ? NULL : term_table_new(), NULL };
+	struct report r;
+	struct listing l = { k, table, json ? NULL : &r, NULL };
 	int code;
 
-	for (size_t i = 0; !json && i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(l.grid, titles[i], 0, 0);
+	report_begin(&r, false);
 	do {
 		code = list_page(d, &l);
 	} while (l.token != NULL);
-	if (!json)
-		term_table_put(l.grid, &d->out);
+	report_end_in(&r, &d->out);
 	return code;
 }

@@ -9,7 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_spec.h"
@@ -41,9 +41,8 @@ static char *text_of(struct buf *b)
 	return text;
 }
 
-static void add_row(struct libscols_table *t, const struct data_schema *s, struct bytes index, bool global)
+static void add_row(struct report *r, const struct data_schema *s, struct bytes index, bool global)
 {
-	struct libscols_line *row = scols_table_new_line(t, NULL);
 	struct key_schema key;
 	struct buf keys = { 0 }, has = { 0 };
 
@@ -52,38 +51,34 @@ static void add_row(struct libscols_table *t, const struct data_schema *s, struc
 		data_schema_free_key(&key);
 	}
 	data_schema_projection_text(index, &has);
-	scols_line_refer_data(row, 0, data_schema_text(index, "IndexName"));
-	scols_line_refer_data(row, 1, mem_str(global ? "global" : "local"));
-	scols_line_refer_data(row, 2, text_of(&keys));
-	scols_line_refer_data(row, 3, text_of(&has));
-	scols_line_refer_data(row, 4, status_of(index));
-	scols_line_refer_data(row, 5, data_schema_text(index, "ItemCount"));
-	scols_line_refer_data(row, 6, data_schema_text(index, "IndexSizeBytes"));
+	REPORT_ROW(r, { "index", .text = report_keep(r, data_schema_text(index, "IndexName")) },
+	           { "kind", .text = global ? "global" : "local" }, { "key", .text = report_keep(r, text_of(&keys)) },
+	           { "has", .text = report_keep(r, text_of(&has)) },
+	           { "status", .text = report_keep(r, status_of(index)) },
+	           { "items", REPORT_DIGITS, .text = report_keep(r, data_schema_text(index, "ItemCount")) },
+	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(index, "IndexSizeBytes")) });
 }
 
 /* As a table, or, if json, a line each. */
 static int list(struct data *d, bool json)
 {
-	static const char *const titles[] = { "INDEX", "KIND", "KEY", "HAS", "STATUS", "ITEMS", "BYTES" };
-	struct libscols_table *t;
+	struct report r;
 	int code = data_describe(d);
 	struct bytes index;
 	bool global;
 
 	if (code != 0)
 		return code;
-	t = term_table_new();
-	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(t, titles[i], 0, i >= 5 ? SCOLS_FL_RIGHT : 0);
+	report_begin(&r, false);
 	for (size_t n = 0; data_schema_index(&d->schema, n, &index, &global); n++) {
 		if (json) {
 			buf_bytes(&d->out, index);
 			buf_str(&d->out, "\n");
 		} else {
-			add_row(t, &d->schema, index, global);
+			add_row(&r, &d->schema, index, global);
 		}
 	}
-	term_table_put(t, &d->out);
+	report_end_in(&r, &d->out);
 	return 0;
 }
 

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cli/term_table.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "data/core/data_settings.h"
 #include "data/table/data_create.h"
@@ -270,29 +270,26 @@ void data_tables_list_fini(struct data_tables_names *names)
 	free(names->v);
 }
 
-static void add_row(struct libscols_table *t, const struct data *d)
+static void add_row(struct report *r, const struct data *d)
 {
 	struct bytes table = buf_view(&d->schema.text);
-	struct libscols_line *row = scols_table_new_line(t, NULL);
 	struct bytes index;
 	bool global;
 	size_t n = 0;
 
 	while (data_schema_index(&d->schema, n, &index, &global))
 		n++;
-	scols_line_refer_data(row, 0, data_schema_text(table, "TableName"));
-	scols_line_refer_data(row, 1, data_schema_text(table, "TableStatus"));
-	scols_line_refer_data(row, 2, key_of(&d->schema.key));
-	scols_line_refer_data(row, 3, billing_of(table));
-	scols_line_refer_data(row, 4, mem_fmt("%zu", n));
-	scols_line_refer_data(row, 5, data_schema_text(table, "ItemCount"));
-	scols_line_refer_data(row, 6, data_schema_text(table, "TableSizeBytes"));
-	if (!data_schema_is(&d->schema, "ACTIVE"))
-		scols_line_set_color(row, "yellow");
+	REPORT_ROW(r, { "table", .text = report_keep(r, data_schema_text(table, "TableName")) },
+	           { "status", .text = report_keep(r, data_schema_text(table, "TableStatus")),
+	             .colour = data_schema_is(&d->schema, "ACTIVE") ? NULL : "yellow" },
+	           { "key", .text = report_keep(r, key_of(&d->schema.key)) },
+	           { "units", .text = report_keep(r, billing_of(table)) }, { "indexes", REPORT_NUMBER, .number = n },
+	           { "items", REPORT_DIGITS, .text = report_keep(r, data_schema_text(table, "ItemCount")) },
+	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(table, "TableSizeBytes")) });
 }
 
-/* Each table described: as a row of t, or, if t is NULL, as a line of JSON. */
-static int describe_all(struct data *d, const struct data_tables_names *names, struct libscols_table *t)
+/* Each table described: as a row of r, or, if r is NULL, as a line of JSON. */
+static int describe_all(struct data *d, const struct data_tables_names *names, struct report *r)
 {
 	for (size_t i = 0; i < names->n; i++) {
 		int code;
@@ -304,8 +301,8 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 			continue; /* dropped since */
 		if (code != 0)
 			return code;
-		if (t != NULL) {
-			add_row(t, d);
+		if (r != NULL) {
+			add_row(r, d);
 			continue;
 		}
 		buf_bytes(&d->out, buf_view(&d->schema.text));
@@ -319,17 +316,14 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 
 static int show_long(struct data *d, const struct data_tables_names *names)
 {
-	static const char *const titles[] = { "TABLE", "STATUS", "KEY", "UNITS", "INDEXES", "ITEMS", "BYTES" };
-	struct libscols_table *t = term_table_new();
+	struct report r;
 	int code;
 
-	for (size_t i = 0; i < ARRAY_LEN(titles); i++)
-		scols_table_new_column(t, titles[i], 0, i >= 4 ? SCOLS_FL_RIGHT : 0);
-	code = describe_all(d, names, t);
-	term_table_put(t, &d->out);
+	report_begin(&r, false);
+	code = describe_all(d, names, &r);
 	if (code == 0)
-		code = out_coloured(buf_view(&d->out));
-	buf_clear(&d->out);
+		code = report_end(&r);
+	report_fini(&r);
 	return code;
 }
 
