@@ -6,8 +6,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
+#include "call.h"
 #include "client/client.h"
-#include "cmd.h"
 
 #define BODY_BYTES_MAX ((size_t)16 << 20) /* as the API's own bound */
 #define OPERATION_MAX 128

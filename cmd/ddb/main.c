@@ -11,7 +11,17 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cmd.h"
+#include "bench/bench.h"
+#include "call.h"
+#include "data/backup/commands.h"
+#include "data/bulk/commands.h"
+#include "data/item/commands.h"
+#include "data/stream/data_tail.h"
+#include "data/table/commands.h"
+#include "deploy/deploy.h"
+#include "ops/commands.h"
+#include "status/commands.h"
+#include "up/commands.h"
 
 static const struct opt_command commands[] = {
 	{ "availability", "show what canaries saw of the cluster", availability_run },

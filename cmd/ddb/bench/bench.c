@@ -4,12 +4,12 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "bench/bench.h"
 #include "bench/bench_dynamo.h"
 #include "bench/bench_go.h"
 #include "bench/bench_table.h"
 #include "client/client.h"
 #include "client/client_find.h"
-#include "cmd.h"
 
 #define INDEXES_MAX 20 /* the API's bound */
 

@@ -19,8 +19,8 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "cluster/home.h"
-#include "cmd.h"
 #include "json/json.h"
+#include "ops/commands.h"
 #include "tls/cert.h"
 
 #define AUTHORITY_DAYS 7300

@@ -17,9 +17,9 @@
 #include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/rpc.h"
-#include "cmd.h"
 #include "item/item_build.h"
 #include "json/json.h"
+#include "ops/commands.h"
 #include "proto/msg.h"
 #include "proto/result.h"
 

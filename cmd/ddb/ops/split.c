@@ -8,9 +8,9 @@
 #include "base/opt.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/key.h"
+#include "ops/commands.h"
 
 #define LOOK_MS 50
 

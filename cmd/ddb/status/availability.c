@@ -12,7 +12,7 @@
 #include "cli/report.h"
 #include "cluster/availability.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "status/commands.h"
 
 struct sums {
 	struct availability *v; /* by zone and operation, in the order of the files; p99: the worst */

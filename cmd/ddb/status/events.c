@@ -15,8 +15,8 @@
 #include "base/signals.h"
 #include "base/timestamp.h"
 #include "cluster/home.h"
-#include "cmd.h"
 #include "json/json.h"
+#include "status/commands.h"
 
 #define LAST_DEFAULT 40
 #define FOLLOW_MS 1000

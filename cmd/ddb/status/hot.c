@@ -14,10 +14,10 @@
 #include "cluster/home.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_fanout.h"
-#include "cmd.h"
 #include "json/json.h"
 #include "json/pjson.h"
 #include "proto/hot.h"
+#include "status/commands.h"
 
 #define WAIT_MS 2000
 

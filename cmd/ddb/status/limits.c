@@ -9,9 +9,9 @@
 #include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
-#include "cmd.h"
 #include "data/index.h"
 #include "data/token_bucket.h"
+#include "status/commands.h"
 
 struct job {
 	char *home;

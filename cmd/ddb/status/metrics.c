@@ -6,7 +6,7 @@
 #include "base/out.h"
 #include "cluster/home.h"
 #include "cluster/metrics_merge.h"
-#include "cmd.h"
+#include "status/commands.h"
 
 #define WAIT_MS 3000
 

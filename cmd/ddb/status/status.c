@@ -15,10 +15,10 @@
 #include "base/out.h"
 #include "cluster/home.h"
 #include "cluster/rpc_fanout.h"
-#include "cmd.h"
 #include "json/json.h"
 #include "net/net_addr.h"
 #include "proto/result.h"
+#include "status/commands.h"
 
 #define WAIT_MS 3000
 

@@ -17,7 +17,7 @@
 #include "base/out.h"
 #include "base/signals.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "status/commands.h"
 
 #define WAIT_MS 1000 /* for processes that hang */
 #define FIRST_MS 500 /* a screen is empty for no longer */

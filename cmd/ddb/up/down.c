@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "up/commands.h"
 
 /* 0 when it has left, -1 if it is still there. */
 static int await(int pidfd, uint64_t wait_ms)

@@ -8,7 +8,7 @@
 #include "cli/quote.h"
 #include "client/client.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "up/commands.h"
 
 /*
  * The first word that is neither an option nor an option's value is the service.  The body is in parentheses, so its

@@ -21,7 +21,7 @@
 #include "client/client.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "up/commands.h"
 
 #define DETACHED_WAIT_MS 60000
 

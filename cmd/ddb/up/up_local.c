@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "cmd.h"
+#include "up/commands.h"
 #include "up/up.h"
 
 #define HOME_NAME "ddb-local" /* in the directory of -dbPath; contrib/container/enter knows it, too */

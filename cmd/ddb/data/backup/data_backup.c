@@ -16,7 +16,7 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
-#include "cmd.h"
+#include "data/backup/commands.h"
 
 #define LOOK_MS 200 /* at a backup that is being made */
 

@@ -9,8 +9,9 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cluster/home.h"
-#include "cmd.h"
+#include "data/backup/commands.h"
 #include "data/backup/data_job.h"
+#include "data/bulk/commands.h"
 
 static const struct data_job_kind exports = {
 	.name = "export",

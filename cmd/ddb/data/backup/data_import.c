@@ -7,8 +7,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cmd.h"
+#include "data/backup/commands.h"
 #include "data/backup/data_job.h"
+#include "data/bulk/commands.h"
 #include "data/core/data_spec.h"
 #include "data/table/data_create.h"
 

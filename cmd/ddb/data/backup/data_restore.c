@@ -7,7 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/timestamp.h"
-#include "cmd.h"
+#include "data/backup/commands.h"
 #include "data/backup/data_backup.h"
 
 #define STALLED_MS 30000 /* a restore that adds no items for so long is worth a word */

@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
-#include "cmd.h"
+#include "data/bulk/commands.h"
 #include "data/bulk/data_batch.h"
 #include "data/bulk/data_change.h"
 #include "data/bulk/data_keys.h"

@@ -1,9 +1,9 @@
 /* data_get: ddb get and ddb del, which both name one item. */
 #include "base/exit.h"
 #include "base/log.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_words.h"
+#include "data/item/commands.h"
 
 static void put_flag(struct data *d, const char *member, bool on)
 {

@@ -4,10 +4,10 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_input.h"
 #include "data/core/data_words.h"
+#include "data/item/commands.h"
 #include "json/djson.h"
 
 struct put {

@@ -3,9 +3,9 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cmd.h"
 #include "data/core/data_range.h"
 #include "data/core/data_read.h"
+#include "data/item/commands.h"
 
 static int put_value(struct data_read *r, struct data *d, const struct key_part *part, const char *text,
                      struct buf *out)

@@ -1,7 +1,7 @@
 /* data_scan: ddb scan. */
-#include "cmd.h"
 #include "data/core/data_pool.h"
 #include "data/core/data_read.h"
+#include "data/item/commands.h"
 
 int data_scan_run(int argc, char **argv)
 {

@@ -9,9 +9,9 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_expr.h"
+#include "data/item/commands.h"
 #include "json/djson.h"
 
 #define TEXT_MAX ((size_t)64 << 10) /* the server has a lower limit, and says so */

@@ -1,9 +1,9 @@
 /* data_update: ddb update. */
 #include "base/exit.h"
 #include "base/log.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_words.h"
+#include "data/item/commands.h"
 
 /* The actions of --set, with commas between. */
 static bool put_sets(struct data_words *words, const struct opt_list *sets, bool typed, struct buf *out)

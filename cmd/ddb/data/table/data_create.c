@@ -8,10 +8,10 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cmd.h"
 #include "data/core/data_settings.h"
 #include "data/core/data_source.h"
 #include "data/core/data_spec.h"
+#include "data/table/commands.h"
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000

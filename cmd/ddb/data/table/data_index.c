@@ -10,10 +10,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/report.h"
-#include "cmd.h"
 #include "data/core/data.h"
 #include "data/core/data_spec.h"
 #include "data/core/data_types.h"
+#include "data/table/commands.h"
 #include "data/table/data_create.h"
 
 #define WAIT_MS_MAX 86400000 /* a large table takes long */

@@ -12,8 +12,8 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cmd.h"
 #include "data/core/data_settings.h"
+#include "data/table/commands.h"
 #include "data/table/data_create.h"
 #include "data/table/data_tables.h"
 

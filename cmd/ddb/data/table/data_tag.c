@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cmd.h"
 #include "data/core/data_settings.h"
+#include "data/table/commands.h"
 
 static void show_line(struct buf *out, const char *name, const char *between, const char *value)
 {

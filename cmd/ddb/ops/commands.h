@@ -1,0 +1,12 @@
+/*
+ * commands: the commands that change a cluster's nodes, partitions and certificates.
+ * Each parses its own argv and returns an exit code.
+ */
+#ifndef DDB_OPS_COMMANDS_H
+#define DDB_OPS_COMMANDS_H
+
+int certs_run(int argc, char **argv);
+int node_run(int argc, char **argv);
+int split_run(int argc, char **argv);
+
+#endif

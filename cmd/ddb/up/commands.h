@@ -1,0 +1,14 @@
+/*
+ * commands: the commands that start, stop and upgrade a cluster.
+ * Each parses its own argv and returns an exit code.
+ */
+#ifndef DDB_UP_COMMANDS_H
+#define DDB_UP_COMMANDS_H
+
+int down_run(int argc, char **argv);
+int env_run(int argc, char **argv);
+int up_local_run(int argc, char **argv);
+int up_run(int argc, char **argv);
+int upgrade_run(int argc, char **argv);
+
+#endif
