@@ -18,7 +18,7 @@
 #include "data/item/commands.h"
 #include "data/stream/data_tail.h"
 #include "data/table/commands.h"
-#include "deploy/deploy.h"
+#include "deploy/commands.h"
 #include "ops/commands.h"
 #include "status/commands.h"
 #include "up/commands.h"

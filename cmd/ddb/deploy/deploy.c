@@ -26,7 +26,7 @@
 #include "cluster/daemon.h"
 #include "cluster/home.h"
 #include "cluster/rpc.h"
-#include "deploy/deploy.h"
+#include "deploy/commands.h"
 #include "deploy/deploy_note.h"
 #include "deploy/deploy_watch.h"
 #include "status/events.h"

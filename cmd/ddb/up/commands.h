@@ -1,5 +1,5 @@
 /*
- * commands: the commands that start, stop and upgrade a cluster.
+ * commands: the commands that start and stop a cluster, and point clients at it.
  * Each parses its own argv and returns an exit code.
  */
 #ifndef DDB_UP_COMMANDS_H
@@ -9,6 +9,5 @@ int down_run(int argc, char **argv);
 int env_run(int argc, char **argv);
 int up_local_run(int argc, char **argv);
 int up_run(int argc, char **argv);
-int upgrade_run(int argc, char **argv);
 
 #endif

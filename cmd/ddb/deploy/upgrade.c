@@ -15,9 +15,9 @@
 #include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
+#include "deploy/commands.h"
 #include "item/item_build.h"
 #include "json/json.h"
-#include "up/commands.h"
 
 struct job {
 	char *home;
