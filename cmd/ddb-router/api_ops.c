@@ -1,8 +1,5 @@
-/* Every operation of today's API, by name; those without a function are not built yet. */
-#include <stdlib.h>
-#include <string.h>
+#include "api_ops.h"
 
-#include "api/api_impl.h"
 #include "base/mem.h"
 
 #define BUILT(name, kind, op)                                                     \
@@ -26,7 +23,7 @@
 		name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL \
 	}
 
-const struct api_op api_ops[] = {
+static const struct api_op rows[] = {
 	TESTS("BatchExecuteStatement", CONTROL, partiql_batch, op_partiql_read, op_partiql_test),
 	READS("BatchGetItem", GETS, batch_get, op_batch_read),
 	READS("BatchWriteItem", WRITES, batch_write, op_batch_read),
@@ -94,14 +91,5 @@ const struct api_op api_ops[] = {
 	LATER("UpdateTableReplicaAutoScaling"),
 	TESTS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_test),
 };
-const size_t api_ops_n = ARRAY_LEN(api_ops);
 
-static int compare(const void *name, const void *op)
-{
-	return bytes_cmp(*(const struct bytes *)name, bytes_str(((const struct api_op *)op)->name));
-}
-
-const struct api_op *api_op_find(struct bytes name)
-{
-	return bsearch(&name, api_ops, api_ops_n, sizeof api_ops[0], compare);
-}
+const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "api_ops.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -154,7 +155,8 @@ static void on_ready(struct http_req *http, bool leaving)
 
 static bool open_api(void)
 {
-	struct api_options o = { .credentials = in_home(credentials, "credentials"),
+	struct api_options o = { .ops = &api_ops,
+		                 .credentials = in_home(credentials, "credentials"),
 		                 .inflight_max = (unsigned)inflight,
 		                 .ready = on_ready };
 

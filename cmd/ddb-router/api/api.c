@@ -113,6 +113,11 @@ void api_for(struct api_req *q, const struct route_table *t)
 		q->for_table[q->for_tables++] = of;
 }
 
+struct buf *api_scratch(struct api_req *q)
+{
+	return &q->api->scratch;
+}
+
 static void count_tables(const struct api_req *q, int status, uint64_t us)
 {
 	enum traffic_end end = status < 400                  ? TRAFFIC_2XX
@@ -127,7 +132,7 @@ static void count_tables(const struct api_req *q, int status, uint64_t us)
 void api_ended(struct api_req *q, int status)
 {
 	struct api *a = q->api;
-	struct api_op_metrics *m = &a->ops[q->op - api_ops];
+	struct api_op_metrics *m = &a->op_metrics[q->op - a->ops.op];
 	uint64_t us = clock_us() - q->start_us;
 
 	metrics_add(&m->answered[status < 400 ? API_2XX : status < 500 ? API_4XX : API_5XX], 1);
@@ -143,7 +148,7 @@ struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(vo
 	struct api_req *q = take(outer->api);
 
 	q->http = outer->http;
-	q->op = api_op_find(bytes_str(op));
+	q->op = api_op_find(&q->api->ops, bytes_str(op));
 	q->region = outer->region;
 	q->start_us = outer->start_us;
 	q->deadline_ms = outer->deadline_ms;
@@ -160,12 +165,12 @@ void api_told(struct api_req *q, const struct api_outcome *o)
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
-static const struct api_op *target_of(struct bytes v)
+static const struct api_op *target_of(const struct api *a, struct bytes v)
 {
 	const char *start = bytes_starts(v, BYTES_LIT(TARGET)) ? TARGET : TARGET_STREAMS;
 	size_t n = strlen(start);
 
-	return bytes_starts(v, bytes_str(start)) ? api_op_find((struct bytes){ v.p + n, v.n - n }) : NULL;
+	return bytes_starts(v, bytes_str(start)) ? api_op_find(&a->ops, (struct bytes){ v.p + n, v.n - n }) : NULL;
 }
 
 static void unknown(struct api *a, struct http_req *http, const struct api_op *op, int status)
@@ -223,7 +228,7 @@ void api_handle(struct http_req *http, void *arg)
 
 	if (!at_door(a, http))
 		return;
-	op = target_of(httpmsg_header(m, "x-amz-target", NULL));
+	op = target_of(a, httpmsg_header(m, "x-amz-target", NULL));
 	/* Any path will do: that of an endpoint's URL is where a proxy stands, or what other emulators want. */
 	if (op == NULL || op->run == NULL || !bytes_is(m->method, "POST")) {
 		unknown(a, http, op, bytes_is(m->method, "POST") ? 400 : 404);
@@ -266,18 +271,19 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	}
 	a = mem_new(sizeof *a);
 	a->r = r;
+	a->ops = *o->ops;
 	a->keys = keys;
 	a->sigv4 = sigv4_new();
 	a->traffic = traffic_new();
 	a->ready = o->ready;
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
-	a->ops = mem_new(api_ops_n * sizeof *a->ops);
-	for (size_t i = 0; i < api_ops_n; i++) {
-		snprintf(a->ops[i].label, sizeof a->ops[i].label, "op=\"%s\"", api_ops[i].name);
+	a->op_metrics = mem_new(a->ops.n * sizeof *a->op_metrics);
+	for (size_t i = 0; i < a->ops.n; i++) {
+		snprintf(a->op_metrics[i].label, sizeof a->op_metrics[i].label, "op=\"%s\"", a->ops.op[i].name);
 		for (size_t c = 0; c < API_CLASSES; c++)
-			snprintf(a->ops[i].labels[c], sizeof a->ops[i].labels[c], "op=\"%s\",status=\"%s\"",
-			         api_ops[i].name, classes[c]);
+			snprintf(a->op_metrics[i].labels[c], sizeof a->op_metrics[i].labels[c],
+			         "op=\"%s\",status=\"%s\"", a->ops.op[i].name, classes[c]);
 	}
 	return a;
 }
@@ -297,7 +303,7 @@ void api_free(struct api *a)
 	traffic_free(a->traffic);
 	buf_fini(&a->out);
 	buf_fini(&a->scratch);
-	free(a->ops);
+	free(a->op_metrics);
 	free(a);
 }
 
@@ -335,12 +341,12 @@ static int64_t behind(void *arg)
 /* Only operations that were ever asked for: the others would be 3,000 lines of zeros. */
 static void print_ops(const struct api *a, struct buf *out)
 {
-	struct metrics_row *counts = mem_new(api_ops_n * API_CLASSES * sizeof *counts),
-			   *times = mem_new(api_ops_n * sizeof *times);
+	struct metrics_row *counts = mem_new(a->ops.n * API_CLASSES * sizeof *counts),
+			   *times = mem_new(a->ops.n * sizeof *times);
 	size_t ncounts = 0, ntimes = 0;
 
-	for (size_t i = 0; i < api_ops_n; i++) {
-		const struct api_op_metrics *m = &a->ops[i];
+	for (size_t i = 0; i < a->ops.n; i++) {
+		const struct api_op_metrics *m = &a->op_metrics[i];
 
 		for (size_t c = 0; c < API_CLASSES; c++)
 			if (m->answered[c].v > 0)

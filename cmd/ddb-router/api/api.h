@@ -209,6 +209,14 @@ struct api_op {
 	const char *list;                /* for op_info_none: the name of the empty list in the answer */
 };
 
+/* All operations that a router knows, sorted by name. */
+struct api_op_table {
+	const struct api_op *op;
+	size_t n;
+};
+
+const struct api_op *api_op_find(const struct api_op_table *t, struct bytes name); /* NULL: no such operation */
+
 /* --- a request ---------------------------------------------------------------------------------------------------- */
 
 enum api_prog { API_PROG_CONDITION, API_PROG_FILTER, API_PROG_PROJECTION, API_PROG_UPDATE, API_PROGS };
@@ -502,6 +510,7 @@ void api_collection(struct json_write *w, const struct route_table *t, struct by
 /* --- api.c -------------------------------------------------------------------------------------------------------- */
 
 struct api_options {
+	const struct api_op_table *ops;                     /* not copied */
 	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: there is no such route */
 	const char *credentials;                            /* path */
 	unsigned inflight_max;                              /* 0: API_INFLIGHT_DEFAULT */
@@ -519,7 +528,8 @@ void api_leaves(struct api *a);
 void api_metrics(struct api *a, struct buf *out);
 /* The request is for this table, too: it counts in the table's metrics.  Saying so twice does no harm. */
 void api_for(struct api_req *q, const struct route_table *t);
-const struct api_op *api_op_find(struct bytes name); /* NULL: no such operation */
+/* A buffer for building a part of a message.  All requests share it, so its content is gone when the caller returns. */
+struct buf *api_scratch(struct api_req *q);
 
 /* --- the operations: op/op_*.c ------------------------------------------------------------------------------------ */
 
@@ -529,16 +539,21 @@ const struct api_op *api_op_find(struct bytes name); /* NULL: no such operation 
 API_OP(table_create)
 API_OP(table_describe)
 API_OP(table_list)
-API_OP(table_delete) API_OP(table_update) API_OP(tag) API_OP(tag_remove) API_OP(tag_list) API_OP(info_endpoints) API_OP(
-	info_limits) API_OP(info_none) API_OP(info_insights) API_OP(info_kinesis) API_OP(info_policy)
-	API_OP(ttl_describe) API_OP(ttl_update) API_OP(recovery_describe) API_OP(recovery_update) API_OP(
-		backup_create) API_OP(backup_describe) API_OP(backup_list) API_OP(backup_delete) API_OP(restore_backup)
-		API_OP(restore_time) API_OP(export) API_OP(export_describe) API_OP(export_list) API_OP(import) API_OP(
-			import_describe) API_OP(import_list) API_OP(item_put) API_OP(item_get) API_OP(item_update)
-			API_OP(item_delete) API_OP(query) API_OP(query_scan) API_OP(batch_get) API_OP(batch_write)
-				API_OP(tx_get) API_OP(tx_write) API_OP(partiql) API_OP(partiql_batch) API_OP(partiql_tx)
-					API_OP(stream_list) API_OP(stream_describe) API_OP(stream_iterator)
-						API_OP(stream_records) void op_table_spec_test(struct api_req *q);
+API_OP(table_delete)
+API_OP(table_update)
+API_OP(tag)
+API_OP(tag_remove) API_OP(tag_list) API_OP(info_endpoints) API_OP(info_limits) API_OP(info_none) API_OP(info_insights)
+	API_OP(info_kinesis) API_OP(info_policy) API_OP(ttl_describe) API_OP(ttl_update) API_OP(recovery_describe)
+		API_OP(recovery_update) API_OP(backup_create) API_OP(backup_describe) API_OP(backup_list)
+			API_OP(backup_delete) API_OP(restore_backup) API_OP(restore_time) API_OP(export) API_OP(
+				export_describe) API_OP(export_list) API_OP(import) API_OP(import_describe)
+				API_OP(import_list) API_OP(item_put) API_OP(item_get) API_OP(item_update)
+					API_OP(item_delete) API_OP(query) API_OP(query_scan) API_OP(batch_get)
+						API_OP(batch_write) API_OP(tx_get) API_OP(tx_write) API_OP(partiql)
+							API_OP(partiql_batch) API_OP(partiql_tx) API_OP(stream_list)
+								API_OP(stream_describe) API_OP(stream_iterator)
+									API_OP(stream_records) void op_table_spec_test(
+										struct api_req *q);
 void op_ttl_test(struct api_req *q);
 void op_recovery_test(struct api_req *q);
 void op_backup_list_test(struct api_req *q);

@@ -26,7 +26,8 @@ struct api {
 	unsigned pooled, inflight, inflight_max;
 	struct buf out, scratch; /* the answer; a message's text or a list of operations */
 	struct json_write w;
-	struct api_op_metrics *ops; /* one for each row of api_ops */
+	struct api_op_table ops;
+	struct api_op_metrics *op_metrics; /* one for each row of ops */
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
 	bool leaving;                                      /* api_leaves */
@@ -34,9 +35,6 @@ struct api {
 	struct metrics_count refused, overloaded, unknown; /* at the door: not authentic, no room, no such operation */
 	struct metrics_gauge inflight_now;
 };
-
-extern const struct api_op api_ops[]; /* sorted by name */
-extern const size_t api_ops_n;
 
 /*
  * auth.c: true if the request may go on; else it was answered.

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/api_ops.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "net/net_timer.h"
@@ -383,7 +384,7 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 	f->r.archive = &cluster.archive;
 	f->r.region = "us-east-1";
 	route_init(&f->r);
-	f->r.api = api_new(&f->r, &(struct api_options){ .credentials = f->path, .inflight_max = inflight_max });
+	f->r.api = api_new(&f->r, &(struct api_options){ .ops = &api_ops, .credentials = f->path, .inflight_max = inflight_max });
 	f->sigv4 = sigv4_new();
 }
 

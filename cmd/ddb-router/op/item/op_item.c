@@ -1,13 +1,14 @@
 /* PutItem, GetItem, UpdateItem, DeleteItem: one item, one partition. */
 #include <string.h>
 
-#include "api/api_impl.h"
+#include "api/api.h"
 #include "api/legacy.h"
 #include "base/mem.h"
 #include "expr/expr_eval.h"
 #include "proto/msg.h"
 #include "throttle/throttle.h"
 
+/* clang-format off */
 const uint8_t op_item_put_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED,
 	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
@@ -16,6 +17,8 @@ const uint8_t op_item_put_members[] = {
 	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format off */
 const uint8_t op_item_delete_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,
 	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
@@ -24,6 +27,7 @@ const uint8_t op_item_delete_members[] = {
 	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
+/* clang-format on */
 const uint8_t op_item_update_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
 	API_KEY | API_REQUIRED,
@@ -40,10 +44,12 @@ const uint8_t op_item_update_members[] = {
 	API_CONDITIONAL_OPERATOR,
 	API_NO_MEMBER,
 };
+/* clang-format off */
 const uint8_t op_item_get_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,       API_CONSISTENT_READ,   API_PROJECTION_EXPRESSION,
 	API_EXPRESSION_NAMES,          API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER,
 };
+/* clang-format on */
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
 
@@ -55,10 +61,12 @@ static uint8_t kind_of(const struct api_req *q)
 static uint8_t returns_of(const struct api_req *q)
 {
 	/* clang-format off */
+	/* clang-format off */
 	static const char *const names[] = {
 		[MSG_RETURN_NONE] = "NONE",           [MSG_RETURN_ALL_OLD] = "ALL_OLD",         [MSG_RETURN_UPDATED_OLD] = "UPDATED_OLD",
 		[MSG_RETURN_ALL_NEW] = "ALL_NEW",     [MSG_RETURN_UPDATED_NEW] = "UPDATED_NEW",
 	};
+	/* clang-format on */
 	/* clang-format on */
 
 	for (uint8_t i = 0; i < ARRAY_LEN(names); i++)
@@ -77,7 +85,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
                          struct buf *out)
 {
 	struct api_req *q = arg;
-	struct buf *ops = &q->api->scratch;
+	struct buf *ops = api_scratch(q);
 	uint8_t kind = kind_of(q);
 	struct msg_op op = {
 		.kind = kind,

@@ -1,0 +1,13 @@
+#include <stdlib.h>
+
+#include "api/api.h"
+
+static int compare_name(const void *name, const void *op)
+{
+	return bytes_cmp(*(const struct bytes *)name, bytes_str(((const struct api_op *)op)->name));
+}
+
+const struct api_op *api_op_find(const struct api_op_table *t, struct bytes name)
+{
+	return bsearch(&name, t->op, t->n, sizeof *t->op, compare_name);
+}
