@@ -425,6 +425,12 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 
+/* True if ddb-archive answered with a valid item.  Otherwise this function fails the request. */
+bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m);
+/* An attribute of an item that autoadmin or ddb-archive has sent; 0 or empty if it is missing or has another type. */
+uint64_t api_admin_u64(struct bytes item, const char *name);
+struct bytes api_admin_string(struct bytes item, const char *name);
+
 /* --- api_answer.c ------------------------------------------------------------------------------------------------- */
 
 /* Begin the answer, an open object; api_end closes and sends it.  No other request may run between the two. */
@@ -542,18 +548,18 @@ API_OP(table_list)
 API_OP(table_delete)
 API_OP(table_update)
 API_OP(tag)
-API_OP(tag_remove) API_OP(tag_list) API_OP(info_endpoints) API_OP(info_limits) API_OP(info_none) API_OP(info_insights)
-	API_OP(info_kinesis) API_OP(info_policy) API_OP(ttl_describe) API_OP(ttl_update) API_OP(recovery_describe)
-		API_OP(recovery_update) API_OP(backup_create) API_OP(backup_describe) API_OP(backup_list)
-			API_OP(backup_delete) API_OP(restore_backup) API_OP(restore_time) API_OP(export) API_OP(
-				export_describe) API_OP(export_list) API_OP(import) API_OP(import_describe)
-				API_OP(import_list) API_OP(item_put) API_OP(item_get) API_OP(item_update)
-					API_OP(item_delete) API_OP(query) API_OP(query_scan) API_OP(batch_get)
-						API_OP(batch_write) API_OP(tx_get) API_OP(tx_write) API_OP(partiql)
-							API_OP(partiql_batch) API_OP(partiql_tx) API_OP(stream_list)
-								API_OP(stream_describe) API_OP(stream_iterator)
-									API_OP(stream_records) void op_table_spec_test(
-										struct api_req *q);
+API_OP(tag_remove)
+API_OP(tag_list)
+API_OP(info_endpoints)
+API_OP(info_limits) API_OP(info_none) API_OP(info_insights) API_OP(info_kinesis) API_OP(info_policy) API_OP(
+	ttl_describe) API_OP(ttl_update) API_OP(recovery_describe) API_OP(recovery_update) API_OP(backup_create)
+	API_OP(backup_describe) API_OP(backup_list) API_OP(backup_delete) API_OP(restore_backup) API_OP(restore_time)
+		API_OP(export) API_OP(export_describe) API_OP(export_list) API_OP(import) API_OP(import_describe)
+			API_OP(import_list) API_OP(item_put) API_OP(item_get) API_OP(item_update) API_OP(
+				item_delete) API_OP(query) API_OP(query_scan) API_OP(batch_get) API_OP(batch_write)
+				API_OP(tx_get) API_OP(tx_write) API_OP(partiql) API_OP(partiql_batch) API_OP(partiql_tx)
+					API_OP(stream_list) API_OP(stream_describe) API_OP(stream_iterator)
+						API_OP(stream_records) void op_table_spec_test(struct api_req *q);
 void op_ttl_test(struct api_req *q);
 void op_recovery_test(struct api_req *q);
 void op_backup_list_test(struct api_req *q);

@@ -7,6 +7,7 @@
 #include "api/api_impl.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "route/pause.h"
 
 #define RETRY_MS 25
@@ -120,4 +121,27 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 			     "ddb-cluster(7)";
 	}
 	ask(x);
+}
+
+uint64_t api_admin_u64(struct bytes item, const char *name)
+{
+	uint64_t v;
+
+	return item.n > 0 && attr_u64(item, name, UINT64_MAX, &v) ? v : 0;
+}
+
+struct bytes api_admin_string(struct bytes item, const char *name)
+{
+	struct bytes v;
+
+	return item.n > 0 && attr_s(item, name, &v) ? v : BYTES_NONE;
+}
+
+bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	bool given = result == RESULT_OK && item_check(m->body);
+
+	if (!given)
+		api_fail(q, result == RESULT_OK ? RESULT_INTERNAL : result, m->text);
+	return given;
 }

@@ -22,15 +22,6 @@ const uint8_t op_backup_list_members[] = {
 	API_BACKUP_TYPE, API_NO_MEMBER,
 };
 
-bool op_backup_given(struct api_req *q, enum result result, const struct msg_admin_done *m)
-{
-	bool given = result == RESULT_OK && item_check(m->body);
-
-	if (!given)
-		api_fail(q, result == RESULT_OK ? RESULT_INTERNAL : result, m->text);
-	return given;
-}
-
 bool op_backup_named(struct api_req *q)
 {
 	return op_job_named(q, q->m[API_BACKUP_ARN].s, "backup", "Backup");
@@ -57,21 +48,21 @@ static void write_table(struct json_write *w, struct bytes backup)
 	pjson_write_member(w, backup, "TableName", "TableName");
 	pjson_write_member(w, op_backup_definition(backup), "TableId", "TableId");
 	json_write_name(w, "TableArn");
-	json_write_string(w, op_recovery_table_arn(op_recovery_s(backup, "BackupArn")));
+	json_write_string(w, op_recovery_table_arn(api_admin_string(backup, "BackupArn")));
 }
 
 static void write_details(struct json_write *w, struct bytes backup)
 {
-	uint64_t created = op_recovery_u64(backup, "Created") * 1000;
+	uint64_t created = api_admin_u64(backup, "Created") * 1000;
 
 	pjson_write_member(w, backup, "BackupArn", "BackupArn");
 	pjson_write_member(w, backup, "BackupName", "BackupName");
-	write_u64(w, "BackupSizeBytes", op_recovery_u64(backup, "Bytes"));
+	write_u64(w, "BackupSizeBytes", api_admin_u64(backup, "Bytes"));
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
 	pjson_write_member(w, backup, "Lost", "FailureMessage");
 	api_answer_time(w, "BackupCreationDateTime", created);
-	if (bytes_is(op_recovery_s(backup, "Type"), "SYSTEM"))
+	if (bytes_is(api_admin_string(backup, "Type"), "SYSTEM"))
 		api_answer_time(w, "BackupExpiryDateTime", created + SYSTEM_DAYS * 86400 * (uint64_t)1000000);
 }
 
@@ -100,8 +91,8 @@ static void write_source(struct json_write *w, struct bytes backup)
 	struct bytes d = op_backup_definition(backup);
 
 	write_table(w, backup);
-	write_u64(w, "TableSizeBytes", op_recovery_u64(backup, "Bytes"));
-	write_u64(w, "ItemCount", op_recovery_u64(backup, "Items"));
+	write_u64(w, "TableSizeBytes", api_admin_u64(backup, "Bytes"));
+	write_u64(w, "ItemCount", api_admin_u64(backup, "Items"));
 	pjson_write_member(w, d, "KeySchema", "KeySchema");
 	pjson_write_member(w, d, "CreationDateTime", "TableCreationDateTime");
 	op_backup_write_throughput(w, d, true);
@@ -157,7 +148,7 @@ static void created(struct api_req *q, enum result result, const struct msg_admi
 {
 	struct json_write *w;
 
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "BackupDetails");
@@ -170,7 +161,7 @@ static void created(struct api_req *q, enum result result, const struct msg_admi
 static void to_create(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	bool creating = result == RESULT_OK && item_check(m->body) &&
-	                bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING");
+	                bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING");
 	struct bytes name = q->m[API_TABLE_NAME].s;
 	struct item_build *b = &q->item;
 
@@ -195,7 +186,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 {
 	struct json_write *w;
 
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "BackupDescription");

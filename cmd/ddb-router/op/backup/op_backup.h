@@ -7,8 +7,6 @@
 
 #include "op/backup/op_recovery.h"
 
-/* Did ddb-archive answer with a backup?  If not, q has been answered. */
-bool op_backup_given(struct api_req *q, enum result result, const struct msg_admin_done *m);
 /* Is the request's BackupArn that of a backup?  If not, q has been answered. */
 bool op_backup_named(struct api_req *q);
 /* The definition of a backup's table, as it was then; ITEM_EMPTY: it is damaged. */

@@ -62,7 +62,7 @@ static void write_changes(struct json_write *w, struct bytes export)
 		{ "View", "ExportViewType", OP_JOB_VALUE },
 	};
 
-	if (!bytes_is(op_recovery_s(export, "Type"), "INCREMENTAL_EXPORT"))
+	if (!bytes_is(api_admin_string(export, "Type"), "INCREMENTAL_EXPORT"))
 		return;
 	json_write_name(w, "IncrementalExportSpecification");
 	json_write_object(w);
@@ -73,7 +73,7 @@ static void write_changes(struct json_write *w, struct bytes export)
 /* As it was asked for. */
 static void write_filter(struct json_write *w, struct bytes export)
 {
-	struct bytes text = op_recovery_s(export, "FilterSpecification");
+	struct bytes text = api_admin_string(export, "FilterSpecification");
 
 	if (text.n > 0)
 		json_write_name(w, "FilterSpecification"), json_write_raw(w, text);
@@ -91,7 +91,7 @@ static void write_defaults(struct json_write *w, struct bytes export)
 		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
 	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
 		json_write_name(w, "S3SseAlgorithm"),
-			json_write_str(w, op_recovery_s(export, "SseKey").n > 0 ? "KMS" : "AES256");
+			json_write_str(w, api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -119,13 +119,13 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 	};
 	struct json_write *w;
 
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "ExportDescription");
 	json_write_object(w);
 	op_job_write(w, m->body, members, N(members));
-	op_job_write_table(w, op_recovery_s(m->body, "ExportArn"));
+	op_job_write_table(w, api_admin_string(m->body, "ExportArn"));
 	write_defaults(w, m->body);
 	write_changes(w, m->body);
 	write_filter(w, m->body);
@@ -148,7 +148,7 @@ static void summary(struct json_write *w, struct bytes export)
 	};
 
 	op_job_write(w, export, members, N(members));
-	if (op_recovery_s(export, "Type").n == 0)
+	if (api_admin_string(export, "Type").n == 0)
 		json_write_name(w, "ExportType"), json_write_str(w, "FULL_EXPORT");
 }
 
@@ -211,7 +211,7 @@ static void create(struct api_req *q, struct bytes definition)
 	for (size_t i = 0; i < N(programs); i++)
 		if (q->prog[programs[i].prog].n > 0)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
-	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, op_recovery_s(definition, "TableId"));
+	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, api_admin_string(definition, "TableId"));
 	item_build_close(b);
 	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, described);
 }
@@ -252,7 +252,7 @@ static void test_period(const struct api_req *q, const struct op_recovery_window
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes definition = buf_view(&op_table_spec_of(q)->old);
-	struct op_recovery r = op_recovery_of(definition);
+	struct op_table_pitr r = op_table_settings_pitr(definition);
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 	uint64_t time = op_recovery_time(&w, (uint64_t)q->m[API_EXPORT_TIME].i);
 	struct buf wrong = { 0 };

@@ -15,11 +15,13 @@
 #define HEADER_BYTES_MAX 65536
 #define HEADERS_BYTES_MAX ((size_t)1 << 20) /* of all together; the model has no bound */
 
+/* clang-format off */
 const uint8_t op_import_members[] = {
 	API_CLIENT_TOKEN,  API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED,
 	API_INPUT_OPTIONS, API_INPUT_COMPRESSION,        API_CREATION | API_REQUIRED,
 	API_NO_MEMBER,
 };
+/* clang-format on */
 const uint8_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
 
@@ -229,7 +231,7 @@ static void answer(struct api_req *q, struct bytes import, struct bytes table)
 	json_write_name(w, "ImportTableDescription");
 	json_write_object(w);
 	op_job_write(w, import, members, N(members));
-	op_job_write_table(w, op_recovery_s(import, "ImportArn"));
+	op_job_write_table(w, api_admin_string(import, "ImportArn"));
 	pjson_write_member(w, table.n > 0 ? table : d, "TableId", "TableId");
 	write_zeros(w, import);
 	write_bucket(w, import);
@@ -250,19 +252,19 @@ static void show(struct api_req *q, struct bytes import)
 {
 	struct buf *kept = &op_table_spec_of(q)->old;
 
-	if (!bytes_is(op_recovery_s(import, "Status"), "IN_PROGRESS")) {
+	if (!bytes_is(api_admin_string(import, "Status"), "IN_PROGRESS")) {
 		answer(q, import, BYTES_NONE);
 		return;
 	}
 	buf_clear(kept);
 	buf_bytes(kept, import);
-	api_admin(q, "describe", op_recovery_s(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
+	api_admin(q, "describe", api_admin_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
 	          table_described);
 }
 
 static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	if (op_backup_given(q, result, m))
+	if (api_archive_ok(q, result, m))
 		show(q, m->body);
 }
 
@@ -281,7 +283,7 @@ static void summary(struct json_write *w, struct bytes import)
 	};
 
 	op_job_write(w, import, members, N(members));
-	op_job_write_table(w, op_recovery_s(import, "ImportArn"));
+	op_job_write_table(w, api_admin_string(import, "ImportArn"));
 	write_bucket(w, import);
 }
 
@@ -333,7 +335,7 @@ static void again(struct api_req *q, enum result result, const struct msg_admin_
 
 		if (c.bad || !item_check(import))
 			break;
-		if (token.n > 0 && bytes_eq(op_recovery_s(import, "ClientToken"), token)) {
+		if (token.n > 0 && bytes_eq(api_admin_string(import, "ClientToken"), token)) {
 			show(q, import);
 			return;
 		}

@@ -8,7 +8,6 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
@@ -23,20 +22,6 @@ const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME
 
 /* --- of a table --------------------------------------------------------------------------------------------------- */
 
-uint64_t op_recovery_u64(struct bytes item, const char *name)
-{
-	uint64_t v;
-
-	return item.n > 0 && attr_u64(item, name, UINT64_MAX, &v) ? v : 0;
-}
-
-struct bytes op_recovery_s(struct bytes item, const char *name)
-{
-	struct bytes v;
-
-	return item.n > 0 && attr_s(item, name, &v) ? v : BYTES_NONE;
-}
-
 struct bytes op_recovery_table_arn(struct bytes arn)
 {
 	size_t n = 0;
@@ -47,28 +32,15 @@ struct bytes op_recovery_table_arn(struct bytes arn)
 	return (struct bytes){ arn.p, n };
 }
 
-struct op_recovery op_recovery_of(struct bytes definition)
-{
-	struct op_recovery r = { .enabled = false };
-	struct value v, enabled;
-
-	if (!item_get(definition, BYTES_LIT("Recovery"), &v) || v.tag != ITEM_M)
-		return r;
-	r.enabled = item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
-	r.days = op_recovery_u64(v.body, "Days");
-	r.since = op_recovery_u64(v.body, "Since") * 1000;
-	return r;
-}
-
-struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct bytes archived, uint64_t now)
+struct op_recovery_window op_recovery_window(const struct op_table_pitr *r, struct bytes archived, uint64_t now)
 {
 	struct op_recovery_window w = { .latest = 0 };
 	uint64_t oldest = now > r->days * DAY ? now - r->days * DAY : 0;
 
 	if (!item_check(archived))
 		return w;
-	w.earliest = op_recovery_u64(archived, "Earliest");
-	w.latest = op_recovery_u64(archived, "Latest");
+	w.earliest = api_admin_u64(archived, "Earliest");
+	w.latest = api_admin_u64(archived, "Latest");
 	if (w.earliest < r->since)
 		w.earliest = r->since;
 	if (w.earliest < oldest)
@@ -88,11 +60,11 @@ void op_recovery_ask(struct api_req *q, struct bytes definition, const char *fir
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, op_recovery_u64(definition, "Id"));
+	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, api_admin_u64(definition, "Id"));
 	if (first != NULL)
 		item_build_name(b, BYTES_LIT("First")), item_build_s(b, bytes_str(first));
 	item_build_close(b);
-	api_archive(q, "window", op_recovery_s(definition, "TableName"), item_build_view(b), 0, done);
+	api_archive(q, "window", api_admin_string(definition, "TableName"), item_build_view(b), 0, done);
 }
 
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
@@ -105,7 +77,7 @@ bool op_recovery_table(struct api_req *q, struct bytes name, enum result result,
 
 bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definition)
 {
-	if (op_recovery_of(definition).enabled)
+	if (op_table_settings_pitr(definition).enabled)
 		return true;
 	api_refuse(q, RESULT_NO_RECOVERY, "Point in time recovery is not enabled for table '%.*s'", BYTES_ARG(name));
 	return false;
@@ -113,7 +85,7 @@ bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definitio
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
-static void answer(struct api_req *q, const struct op_recovery *r, const struct op_recovery_window *window)
+static void answer(struct api_req *q, const struct op_table_pitr *r, const struct op_recovery_window *window)
 {
 	struct json_write *w = api_begin(q);
 
@@ -144,7 +116,7 @@ static void answer(struct api_req *q, const struct op_recovery *r, const struct 
  */
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	struct op_recovery r = op_recovery_of(buf_view(&op_table_spec_of(q)->old));
+	struct op_table_pitr r = op_table_settings_pitr(buf_view(&op_table_spec_of(q)->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 
 	answer(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
@@ -153,7 +125,7 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 static void show_after(struct api_req *q, struct bytes definition, const char *first,
                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	struct op_recovery r = op_recovery_of(definition);
+	struct op_table_pitr r = op_table_settings_pitr(definition);
 
 	if (!r.enabled) {
 		answer(q, &r, NULL);
@@ -204,7 +176,7 @@ void op_recovery_test(struct api_req *q)
 static enum result change(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
-	struct op_recovery old = op_recovery_of(definition);
+	struct op_table_pitr old = op_table_settings_pitr(definition);
 	struct item_build *b = &q->item;
 
 	op_table_settings_begin(b, definition);
@@ -227,7 +199,7 @@ static void look(void *arg);
 static void begun(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
-	struct op_recovery r = op_recovery_of(buf_view(&s->old));
+	struct op_table_pitr r = op_table_settings_pitr(buf_view(&s->old));
 
 	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 &&
 	    clock_ms() < s->wait_until_ms)
@@ -265,7 +237,7 @@ static void to_update(struct api_req *q, enum result result, const struct msg_ad
 
 	if (!op_recovery_table(q, name, result, m))
 		return;
-	if (bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
+	if (bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING"))
 		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later",
 		           BYTES_ARG(name));
 	else if (op_table_spec_of(q)->recovery)

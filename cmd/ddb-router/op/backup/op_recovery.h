@@ -6,25 +6,19 @@
 #define ROUTER_OP_BACKUP_OP_RECOVERY_H
 
 #include "op/table/op_table.h"
+#include "op/table/op_table_settings.h"
 
 #define OP_RECOVERY_DAYS_MAX 35
-
-struct op_recovery {
-	bool enabled;
-	uint64_t days;
-	uint64_t since; /* when it was enabled */
-};
 
 struct op_recovery_window {
 	uint64_t earliest, latest; /* latest 0: the table cannot be restored to any time yet */
 };
 
-struct op_recovery op_recovery_of(struct bytes definition);
 /*
  * To which times a table can be restored.
  *   archived  what ddb-archive answers to `window`
  */
-struct op_recovery_window op_recovery_window(const struct op_recovery *r, struct bytes archived, uint64_t now);
+struct op_recovery_window op_recovery_window(const struct op_table_pitr *r, struct bytes archived, uint64_t now);
 /*
  * Clients send the earliest time back without a part of its fraction.  Such a time means the earliest; any other is
  * returned as it is.
@@ -45,9 +39,6 @@ bool op_recovery_table(struct api_req *q, struct bytes name, enum result result,
 /* Is recovery enabled?  If not, q has been answered. */
 bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definition);
 
-/* Attributes of ddb-archive's answers; 0 or empty if they are missing. */
-uint64_t op_recovery_u64(struct bytes item, const char *name);
-struct bytes op_recovery_s(struct bytes item, const char *name);
 /* The table's ARN, from that of its backup, export or import: it begins so. */
 struct bytes op_recovery_table_arn(struct bytes arn);
 

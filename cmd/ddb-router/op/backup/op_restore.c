@@ -42,7 +42,8 @@ static void taken(struct api_req *q, enum result result, const struct msg_admin_
 {
 	struct bytes name = q->m[API_TARGET_TABLE].s;
 
-	if (result == RESULT_OK && item_check(m->body) && bytes_is(op_recovery_s(m->body, "TableStatus"), "CREATING"))
+	if (result == RESULT_OK && item_check(m->body) &&
+	    bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING"))
 		api_refuse(q, RESULT_TABLE_IN_USE, "Table is being created or restored: %.*s", BYTES_ARG(name));
 	else
 		api_fail(q, RESULT_TABLE_EXISTS, buf_view(&q->failed));
@@ -57,7 +58,7 @@ static void restored(struct api_req *q, enum result result, const struct msg_adm
 		api_admin(q, "describe", q->m[API_TARGET_TABLE].s, BYTES_NONE, 0, taken);
 		return;
 	}
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
@@ -79,7 +80,7 @@ static void restore(struct api_req *q, struct bytes source, const char *from, st
 		item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, item_build_view(&definition));
 		item_build_name(b, bytes_str(from)), item_build_s(b, name);
 		if (!q->m[API_BACKUP_ARN].given)
-			item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, op_recovery_u64(source, "Id"));
+			item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, api_admin_u64(source, "Id"));
 		if (time > 0)
 			item_build_name(b, BYTES_LIT("Time")), item_build_u64(b, time);
 		item_build_close(b);
@@ -92,7 +93,7 @@ static void restore(struct api_req *q, struct bytes source, const char *from, st
 
 static void found(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	if (op_backup_given(q, result, m))
+	if (api_archive_ok(q, result, m))
 		restore(q, op_backup_definition(m->body), "Backup", q->m[API_BACKUP_ARN].s, 0);
 }
 
@@ -107,7 +108,7 @@ void op_restore_backup(struct api_req *q)
 static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
-	struct op_recovery r = op_recovery_of(buf_view(&s->old));
+	struct op_table_pitr r = op_table_settings_pitr(buf_view(&s->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 	uint64_t time = op_recovery_time(&w, (uint64_t)q->m[API_RESTORE_TIME].i);
 

@@ -123,7 +123,7 @@ static struct bytes original(struct bytes list, const struct op_index_spec *x)
 
 	while (item_next_value(&it, &v))
 		if (same_keys(x, v.body) && same_projection(x, v.body) &&
-		    (found.n == 0 || bytes_eq(op_recovery_s(v.body, "IndexName"), x->name)))
+		    (found.n == 0 || bytes_eq(api_admin_string(v.body, "IndexName"), x->name)))
 			found = v.body;
 	return found;
 }
@@ -147,7 +147,7 @@ static bool is_inherited(const struct define *d, const char *list, enum api_memb
 	struct value v;
 
 	while (!d->q->m[override].given && item_next_value(&it, &v))
-		if (bytes_eq(op_recovery_s(v.body, "IndexName"), name))
+		if (bytes_eq(api_admin_string(v.body, "IndexName"), name))
 			return true;
 	return false;
 }
@@ -175,7 +175,7 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 {
 	struct op_table_settings was = op_table_settings_of_index(d->source, index, d->now_ms);
 	struct op_index_spec x = asked != NULL ? *asked
-	                                       : (struct op_index_spec){ .name = op_recovery_s(index, "IndexName") };
+	                                       : (struct op_index_spec){ .name = api_admin_string(index, "IndexName") };
 
 	if (asked == NULL || d->on_demand)
 		/* a provisioned index that is named needs its throughput, as in CreateTable */
@@ -191,7 +191,7 @@ static void put_index(const struct define *d, struct bytes index, const struct o
 {
 	item_build_open(d->b, ITEM_M);
 	item_build_name(d->b, BYTES_LIT("IndexName")),
-		item_build_s(d->b, asked != NULL ? asked->name : op_recovery_s(index, "IndexName"));
+		item_build_s(d->b, asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
 	copy(d->b, index, "KeySchema");
 	copy(d->b, index, "Projection");
 	if (global)
@@ -212,7 +212,7 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 	for (size_t i = 0; d->err->n == 0 && (chosen ? i < asked->kept : item_next_value(&it, &v)); i++) {
 		struct bytes index = chosen ? original(list, &asked->v[i]) : v.body;
 
-		if (!chosen && bytes_is(op_recovery_s(index, "IndexStatus"), "DELETING"))
+		if (!chosen && bytes_is(api_admin_string(index, "IndexStatus"), "DELETING"))
 			continue;
 		if (!any)
 			item_build_name(d->b, bytes_str(name)), item_build_open(d->b, ITEM_L);

@@ -7,7 +7,8 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "op/backup/op_backup.h"
+#include "op/table/op_table.h"
+#include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
 #define LOOK_MS 50      /* how often one looks whether the backup is complete */
@@ -81,10 +82,10 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 	struct deletion *d = q->own;
 	struct bytes lost;
 
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
-	lost = op_recovery_s(m->body, "Lost");
-	if (bytes_is(op_recovery_s(m->body, "Status"), "AVAILABLE"))
+	lost = api_admin_string(m->body, "Lost");
+	if (bytes_is(api_admin_string(m->body, "Status"), "AVAILABLE"))
 		delete (q);
 	else if (lost.n > 0)
 		api_refuse(q, RESULT_NO_BACKUPS,
@@ -110,9 +111,9 @@ static void begun(struct api_req *q, enum result result, const struct msg_admin_
 {
 	struct deletion *d = q->own;
 
-	if (!op_backup_given(q, result, m))
+	if (!api_archive_ok(q, result, m))
 		return;
-	buf_bytes(&d->backup, op_recovery_s(m->body, "BackupArn"));
+	buf_bytes(&d->backup, api_admin_string(m->body, "BackupArn"));
 	pause_for(q->r->loop, LOOK_MS, look, q);
 }
 
@@ -139,7 +140,7 @@ static bool can_go(struct bytes definition)
 {
 	struct value v;
 
-	return bytes_is(op_recovery_s(definition, "TableStatus"), "ACTIVE") &&
+	return bytes_is(api_admin_string(definition, "TableStatus"), "ACTIVE") &&
 	       !(item_get(definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE);
 }
 
@@ -147,7 +148,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 {
 	if (!op_table_given(q, result, m))
 		return;
-	if (op_recovery_of(m->body).enabled && can_go(m->body))
+	if (op_table_settings_pitr(m->body).enabled && can_go(m->body))
 		back_up(q, m->body);
 	else
 		delete (q);

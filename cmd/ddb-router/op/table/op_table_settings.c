@@ -202,3 +202,16 @@ void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec 
 	item_build_close(b);
 	buf_fini(&arn);
 }
+
+struct op_table_pitr op_table_settings_pitr(struct bytes definition)
+{
+	struct op_table_pitr r = { .enabled = false };
+	struct value v, enabled;
+
+	if (!item_get(definition, BYTES_LIT("Recovery"), &v) || v.tag != ITEM_M)
+		return r;
+	r.enabled = item_get(v.body, BYTES_LIT("Enabled"), &enabled) && enabled.tag == ITEM_TRUE;
+	r.days = api_admin_u64(v.body, "Days");
+	r.since = api_admin_u64(v.body, "Since") * 1000;
+	return r;
+}

@@ -26,6 +26,14 @@ struct op_table_settings {
 	uint64_t decreases;                  /* on the day (UTC) of now_ms */
 };
 
+/* Point-in-time recovery. */
+struct op_table_pitr {
+	bool enabled;
+	uint64_t days;
+	uint64_t since; /* when it was enabled, in microseconds since 1970 */
+};
+
+struct op_table_pitr op_table_settings_pitr(struct bytes definition);
 struct op_table_settings op_table_settings_of(struct bytes definition, uint64_t now_ms);
 /* Of a global index, which the definition has as this map. */
 struct op_table_settings op_table_settings_of_index(struct bytes definition, struct bytes map, uint64_t now_ms);
