@@ -1,6 +1,21 @@
 #include "api_ops.h"
 
 #include "base/mem.h"
+#include "op/backup/op_backup.h"
+#include "op/backup/op_export.h"
+#include "op/backup/op_import.h"
+#include "op/backup/op_recovery.h"
+#include "op/backup/op_restore.h"
+#include "op/item/op_batch.h"
+#include "op/item/op_item.h"
+#include "op/item/op_query.h"
+#include "op/partiql/op_partiql.h"
+#include "op/stream/op_stream.h"
+#include "op/table/op_info.h"
+#include "op/table/op_table.h"
+#include "op/table/op_tag.h"
+#include "op/table/op_ttl.h"
+#include "op/tx/op_tx.h"
 
 #define BUILT(name, kind, op)                                                     \
 	{                                                                         \

@@ -2,7 +2,7 @@
 #ifndef ROUTER_API_OPS_H
 #define ROUTER_API_OPS_H
 
-#include "api/api.h"
+#include "api/api_op.h"
 
 extern const struct api_op_table api_ops;
 

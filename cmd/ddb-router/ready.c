@@ -1,4 +1,5 @@
 #include "ready.h"
+#include "route/route.h"
 
 #include <stdlib.h>
 #include <string.h>

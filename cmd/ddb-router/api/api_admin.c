@@ -4,7 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "api/api_impl.h"
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"

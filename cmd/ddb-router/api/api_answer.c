@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/api_answer.h"
 #include "api/api_impl.h"
 
 #define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)

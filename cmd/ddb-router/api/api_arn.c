@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "api/api.h"
+#include "api/api_arn.h"
 #include "data/table.h"
 
 #define FORMAT                                                                                                        \
@@ -102,4 +102,19 @@ enum result api_arn_resource(struct bytes v, const char *op, const char *region,
 	if (!table_name_ok(name_in(&a)))
 		return say(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v, "");
 	return RESULT_OK;
+}
+
+struct bytes api_table_name(struct bytes v)
+{
+	static const char start[] = "arn:", kind[] = ":table/";
+	const uint8_t *at;
+	size_t skip;
+
+	if (!bytes_starts(v, bytes_str(start)))
+		return v;
+	at = memmem(v.p, v.n, kind, sizeof kind - 1);
+	if (at == NULL)
+		return v;
+	skip = (size_t)(at - v.p) + sizeof kind - 1;
+	return (struct bytes){ v.p + skip, v.n - skip };
 }

@@ -1,7 +1,7 @@
 /* Source: API reference, ConsumedCapacity and ItemCollectionMetrics. */
 #include <stdlib.h>
 
-#include "api/api.h"
+#include "api/api_capacity.h"
 #include "base/mem.h"
 
 #define GB ((uint64_t)1 << 30)

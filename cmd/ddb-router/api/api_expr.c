@@ -1,20 +1,31 @@
 /* The expressions of a request.  Checked in the order in which the service complains. */
-#include "api/api_impl.h"
+#include "api/api_answer.h"
+#include "api/api_expr.h"
+#include "api/api_key.h"
+#include "api/api_words.h"
 #include "api/legacy.h"
 #include "base/mem.h"
 
 /* In the order of compilation; a key condition has no program. */
+/* clang-format off */
+/* clang-format off */
 static const enum api_member texts[] = {
 	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION,    API_KEY_CONDITION_EXPRESSION,
 	API_UPDATE_EXPRESSION,     API_CONDITION_EXPRESSION,
 };
+/* clang-format on */
+/* clang-format on */
 #define TEXTS_N (ARRAY_LEN(texts))
 
 /* In the order in which messages name them. */
+/* clang-format off */
+/* clang-format off */
 static const enum api_member legacy[] = {
 	API_ATTRIBUTES_TO_GET, API_ATTRIBUTE_UPDATES,    API_EXPECTED,       API_QUERY_FILTER,
 	API_SCAN_FILTER,       API_CONDITIONAL_OPERATOR, API_KEY_CONDITIONS,
 };
+/* clang-format on */
+/* clang-format on */
 #define LEGACY_N (ARRAY_LEN(legacy))
 
 /* "{A, B}" of those that are given. */

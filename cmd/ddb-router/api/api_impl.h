@@ -2,7 +2,7 @@
 #ifndef ROUTER_API_API_IMPL_H
 #define ROUTER_API_API_IMPL_H
 
-#include "api/api.h"
+#include "api/api_req.h"
 #include "api/traffic.h"
 #include "aws/cred.h"
 #include "aws/sigv4.h"
@@ -36,30 +36,12 @@ struct api {
 	struct metrics_gauge inflight_now;
 };
 
-/*
- * auth.c: true if the request may go on; else it was answered.
- *   auth_guard  with --any-key, who must not use the server at all: guard.h
- *   auth_check  is it authentic?  Reads the clock
- */
-bool auth_guard(struct api *a, struct http_req *http);
-bool auth_check(struct api *a, struct http_req *http);
-void auth_region(struct api_req *q); /* sets q->region */
-
-/*
- * api_words.c
- *   api_words_counted  does api_words_refuse put API_ONE_ERROR before the text?
- *   api_words_order    the members whose constraints are listed together, even beside a bad table name; NULL: the usual
- *                      order holds
- *   api_words_first    a message that outranks all that was found in the request, or NULL
- */
-bool api_words_counted(const struct api_req *q);
-const uint8_t *api_words_order(const struct api_req *q);
-const char *api_words_first(const struct api_req *q);
-
 /* Answers without a request from the pool. */
 void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
                       const char *message);
 void api_answer_text(struct http_req *http, int status, struct bytes text);
+struct api_req *api_req_new(struct api *a); /* from the pool, if that has one */
+void api_req_free(struct api_req *q);       /* frees a request of the pool */
 /* The request was answered with this status: count it, and free or reuse all that it had. */
 void api_ended(struct api_req *q, int status);
 

@@ -1,6 +1,6 @@
-#include <stdlib.h>
+#include "api/api_op.h"
 
-#include "api/api.h"
+#include <stdlib.h>
 
 static int compare_name(const void *name, const void *op)
 {
@@ -10,4 +10,9 @@ static int compare_name(const void *name, const void *op)
 const struct api_op *api_op_find(const struct api_op_table *t, struct bytes name)
 {
 	return bsearch(&name, t->op, t->n, sizeof *t->op, compare_name);
+}
+
+bool api_op_takes(const struct api_op *op, enum api_member m)
+{
+	return api_member_in(op->members, m);
 }

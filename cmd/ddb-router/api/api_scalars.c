@@ -1,4 +1,4 @@
-#include "api/api.h"
+#include "api/api_scalars.h"
 
 static bool scalars(const struct key_schema *s, size_t n, const char *what, struct bytes prog, enum expr_kind kind,
                     struct buf *err)

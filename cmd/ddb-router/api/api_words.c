@@ -2,7 +2,8 @@
  * The service has two front ends, which refuse the same requests in different words.  The current one reads the
  * operations on items, and Query.  It hands a request to the older one if it cannot parse it.
  */
-#include "api/api_impl.h"
+#include "api/api_answer.h"
+#include "api/api_words.h"
 
 #define CURRENT_DEPTH_MAX 127 /* JSON objects and arrays that the current front end can have open */
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "api/api_impl.h"
+#include "api/auth.h"
 #include "base/clock.h"
 #include "base/log.h"
 

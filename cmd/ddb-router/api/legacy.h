@@ -13,7 +13,7 @@
 #ifndef ROUTER_API_LEGACY_H
 #define ROUTER_API_LEGACY_H
 
-#include "api/api.h"
+#include "api/api_req.h"
 
 /* Our own limits: what passes them fits a program (EXPR_PROG_CODE_MAX), as expr_code.c writes it. */
 #define LEGACY_ENTRIES_MAX 2048               /* attributes of one parameter */

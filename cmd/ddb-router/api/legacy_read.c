@@ -2,6 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_read.h"
+#include "api/api_validate.h"
+#include "api/api_words.h"
 #include "api/legacy.h"
 #include "base/mem.h"
 
@@ -18,18 +21,6 @@ struct reading {
 	struct legacy_entry entry; /* the current one; added once it is read */
 	bool op_bad, action_bad;   /* reported */
 };
-
-void legacy_free(struct legacy *l)
-{
-	if (l == NULL)
-		return;
-	for (size_t i = 0; i < LEGACY_MAPS; i++)
-		free(l->map[i].entry);
-	free(l->value);
-	buf_fini(&l->bytes);
-	buf_fini(&l->invalid);
-	free(l);
-}
 
 static void invalid(struct reading *x, const char *message)
 {

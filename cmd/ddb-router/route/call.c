@@ -17,9 +17,9 @@
 #include "base/mem.h"
 #include "net/net_timer.h"
 #include "proto/msg.h"
+#include "route/call.h"
 #include "route/hot_keys.h"
 #include "route/pause.h"
-#include "route/router.h"
 
 #define BACKOFF_MS_MIN 2
 #define BACKOFF_MS_MAX 100

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "proto/msg.h"
-#include "route/router.h"
+#include "route/call.h"
 
 #define WAIT_MS 5000 /* enough for a change of leaders, and for a machine that is busy */
 

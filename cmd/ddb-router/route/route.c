@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "route/pause.h"
-#include "route/router.h"
+#include "route/route.h"
 
 #define LOOKUP_MS 2000
 #define MISS_RETRY_MS_MIN 5 /* while memds is down or its map is not complete; twice as long each time */

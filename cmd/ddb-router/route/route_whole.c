@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "route/pause.h"
-#include "route/router.h"
+#include "route/route.h"
 
 #define RETRY_MS 20 /* while memds is down or its map is not complete */
 

@@ -1,3 +1,4 @@
+#include "api/api_answer.h"
 #include "throttle/throttle.h"
 
 #include <stdlib.h>

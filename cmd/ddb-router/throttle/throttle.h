@@ -12,7 +12,8 @@
 #ifndef ROUTER_THROTTLE_THROTTLE_H
 #define ROUTER_THROTTLE_THROTTLE_H
 
-#include "api/api.h"
+#include "api/api_capacity.h"
+#include "api/api_req.h"
 
 enum throttle_kind { THROTTLE_READ, THROTTLE_WRITE };
 

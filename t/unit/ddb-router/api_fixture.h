@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/api/api_impl.h"
 #include "cmd/ddb-router/api_ops.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"

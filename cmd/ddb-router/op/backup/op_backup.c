@@ -2,6 +2,9 @@
  * CreateBackup, DescribeBackup, ListBackups, DeleteBackup.  ddb-archive has the backups; a backup has the definition of
  * its table, from which most of a description is made.  Source: the API reference.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_validate.h"
 #include "op/backup/op_backup.h"
 
 #include <stdio.h>

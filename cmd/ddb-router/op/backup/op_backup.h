@@ -7,6 +7,15 @@
 
 #include "op/backup/op_recovery.h"
 
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_backup_create(struct api_req *q);   /* CreateBackup */
+void op_backup_delete(struct api_req *q);   /* DeleteBackup */
+void op_backup_describe(struct api_req *q); /* DescribeBackup */
+void op_backup_list(struct api_req *q);     /* ListBackups */
+extern const uint8_t op_backup_create_members[], op_backup_delete_members[], op_backup_describe_members[],
+	op_backup_list_members[];
+void op_backup_list_test(struct api_req *q);
+
 /* Is the request's BackupArn that of a backup?  If not, q has been answered. */
 bool op_backup_named(struct api_req *q);
 /* The definition of a backup's table, as it was then; ITEM_EMPTY: it is damaged. */

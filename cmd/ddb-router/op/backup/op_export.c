@@ -2,10 +2,17 @@
  * ExportTableToPointInTime, DescribeExport, ListExports.  Source: the API reference; the developer guide on exports to
  * S3, for the length of incremental ones and for filters.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_expr.h"
+#include "api/api_parse.h"
+#include "api/api_validate.h"
 #include "base/clock.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
 #include "op/backup/op_backup.h"
+#include "op/backup/op_export.h"
 #include "op/backup/op_job.h"
 
 #define MINUTE ((uint64_t)60 * 1000000)

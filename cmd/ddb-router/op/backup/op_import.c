@@ -6,8 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_parse.h"
+#include "api/api_read.h"
+#include "api/api_validate.h"
 #include "json/pjson.h"
 #include "op/backup/op_backup.h"
+#include "op/backup/op_import.h"
 #include "op/backup/op_job.h"
 
 #define AGAIN_MAX 25 /* imports of one table name among which a repeated request is looked for */
@@ -16,11 +22,15 @@
 #define HEADERS_BYTES_MAX ((size_t)1 << 20) /* of all together; the model has no bound */
 
 /* clang-format off */
+/* clang-format off */
+/* clang-format off */
 const uint8_t op_import_members[] = {
 	API_CLIENT_TOKEN,  API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED,
 	API_INPUT_OPTIONS, API_INPUT_COMPRESSION,        API_CREATION | API_REQUIRED,
 	API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format on */
 /* clang-format on */
 const uint8_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };

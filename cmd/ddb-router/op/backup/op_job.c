@@ -1,4 +1,8 @@
 /* Source: the service's model, for patterns. */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_validate.h"
 #include "op/backup/op_job.h"
 
 #include <stdio.h>

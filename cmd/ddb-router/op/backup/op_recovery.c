@@ -3,6 +3,9 @@
  * there, and knows to which times the table can be restored.  Source: the API reference; the developer guide on
  * point-in-time recovery.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_validate.h"
 #include "op/backup/op_recovery.h"
 
 #include <stdio.h>

@@ -10,6 +10,12 @@
 
 #define OP_RECOVERY_DAYS_MAX 35
 
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_recovery_describe(struct api_req *q); /* DescribeContinuousBackups */
+void op_recovery_update(struct api_req *q);   /* UpdateContinuousBackups */
+extern const uint8_t op_recovery_describe_members[], op_recovery_update_members[];
+void op_recovery_test(struct api_req *q);
+
 struct op_recovery_window {
 	uint64_t earliest, latest; /* latest 0: the table cannot be restored to any time yet */
 };

@@ -2,6 +2,9 @@
  * RestoreTableFromBackup and RestoreTableToPointInTime.  ddb-archive has autoadmin create the table, and fills it;
  * until it is full, the table is CREATING.  Source: the API reference; the order of the checks is the service's.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_arn.h"
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"

@@ -2,6 +2,7 @@
  * A restored table has the keys, indexes, throughput, class and encryption of its source, but not its stream, time to
  * live, recovery, tags and protection.  Source: the API reference, RestoreTableToPointInTime.
  */
+#include "api/api_admin.h"
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"

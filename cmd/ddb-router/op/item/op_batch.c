@@ -1,4 +1,7 @@
+#include "api/api_answer.h"
+#include "api/api_key.h"
 #include "op/item/op_batch.h"
+#include "route/call.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,13 +10,20 @@
 #ifndef ROUTER_OP_ITEM_OP_BATCH_H
 #define ROUTER_OP_ITEM_OP_BATCH_H
 
-#include "api/api.h"
+#include "api/api_capacity.h"
+#include "api/api_req.h"
 
 #define OP_BATCH_GET_MAX 100  /* keys */
 #define OP_BATCH_WRITE_MAX 25 /* puts and deletes */
 #define OP_BATCH_ROWS_MAX OP_BATCH_GET_MAX
 #define OP_BATCH_TABLES_MAX OP_BATCH_ROWS_MAX
 #define OP_BATCH_ANSWER_BYTES_MAX ((size_t)16 << 20) /* of a BatchGetItem: of items, and of their JSON */
+
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_batch_get(struct api_req *q);   /* BatchGetItem */
+void op_batch_write(struct api_req *q); /* BatchWriteItem */
+extern const uint8_t op_batch_get_members[], op_batch_write_members[];
+enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
 struct op_batch;
 

@@ -1,7 +1,10 @@
 #include <stdlib.h>
 
+#include "api/api_answer.h"
+#include "api/api_scalars.h"
 #include "op/item/op_batch.h"
 #include "proto/msg.h"
+#include "route/call.h"
 #include "throttle/throttle.h"
 
 const uint8_t op_batch_get_members[] = {

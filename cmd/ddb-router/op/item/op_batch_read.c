@@ -1,3 +1,7 @@
+#include "api/api_arn.h"
+#include "api/api_read.h"
+#include "api/api_validate.h"
+#include "api/api_words.h"
 #include "op/item/op_batch_read.h"
 
 #include <stdarg.h>

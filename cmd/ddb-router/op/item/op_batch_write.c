@@ -1,3 +1,4 @@
+#include "api/api_answer.h"
 #include "op/item/op_batch.h"
 #include "proto/msg.h"
 #include "throttle/throttle.h"

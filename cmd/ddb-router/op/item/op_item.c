@@ -1,13 +1,20 @@
 /* PutItem, GetItem, UpdateItem, DeleteItem: one item, one partition. */
 #include <string.h>
 
-#include "api/api.h"
+#include "api/api_answer.h"
+#include "api/api_key.h"
+#include "api/api_route.h"
+#include "api/api_words.h"
 #include "api/legacy.h"
 #include "base/mem.h"
 #include "expr/expr_eval.h"
+#include "op/item/op_item.h"
 #include "proto/msg.h"
+#include "route/call.h"
 #include "throttle/throttle.h"
 
+/* clang-format off */
+/* clang-format off */
 /* clang-format off */
 const uint8_t op_item_put_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED,
@@ -18,6 +25,10 @@ const uint8_t op_item_put_members[] = {
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
 /* clang-format on */
+/* clang-format on */
+/* clang-format on */
+/* clang-format off */
+/* clang-format off */
 /* clang-format off */
 const uint8_t op_item_delete_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,
@@ -27,6 +38,8 @@ const uint8_t op_item_delete_members[] = {
 	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format on */
 /* clang-format on */
 const uint8_t op_item_update_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
@@ -45,10 +58,14 @@ const uint8_t op_item_update_members[] = {
 	API_NO_MEMBER,
 };
 /* clang-format off */
+/* clang-format off */
+/* clang-format off */
 const uint8_t op_item_get_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,       API_CONSISTENT_READ,   API_PROJECTION_EXPRESSION,
 	API_EXPRESSION_NAMES,          API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format on */
 /* clang-format on */
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
@@ -62,10 +79,14 @@ static uint8_t returns_of(const struct api_req *q)
 {
 	/* clang-format off */
 	/* clang-format off */
+	/* clang-format off */
+	/* clang-format off */
 	static const char *const names[] = {
 		[MSG_RETURN_NONE] = "NONE",           [MSG_RETURN_ALL_OLD] = "ALL_OLD",         [MSG_RETURN_UPDATED_OLD] = "UPDATED_OLD",
 		[MSG_RETURN_ALL_NEW] = "ALL_NEW",     [MSG_RETURN_UPDATED_NEW] = "UPDATED_NEW",
 	};
+	/* clang-format on */
+	/* clang-format on */
 	/* clang-format on */
 	/* clang-format on */
 

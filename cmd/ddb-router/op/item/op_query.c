@@ -1,3 +1,7 @@
+#include "api/api_answer.h"
+#include "api/api_route.h"
+#include "api/api_words.h"
+#include "op/item/op_query.h"
 #include "op/item/op_query_index.h"
 
 #include <assert.h>

@@ -2,6 +2,8 @@
  * The cache may have an old definition of the table.  So the definition is fetched again before an index is reported as
  * missing.
  */
+#include "api/api_answer.h"
+#include "api/api_route.h"
 #include "op/item/op_query_index.h"
 
 #include <stdlib.h>

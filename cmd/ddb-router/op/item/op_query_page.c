@@ -1,4 +1,9 @@
+#include "api/api_answer.h"
+#include "api/api_key.h"
+#include "api/api_route.h"
 #include "op/item/op_query_index.h"
+#include "op/item/op_query_page.h"
+#include "route/call.h"
 
 #include <stdlib.h>
 #include <string.h>

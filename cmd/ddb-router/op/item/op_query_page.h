@@ -8,7 +8,7 @@
 #ifndef ROUTER_OP_ITEM_OP_QUERY_PAGE_H
 #define ROUTER_OP_ITEM_OP_QUERY_PAGE_H
 
-#include "api/api.h"
+#include "api/api_req.h"
 
 #define OP_QUERY_INVALID_START "The provided starting key is invalid"
 

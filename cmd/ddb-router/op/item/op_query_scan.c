@@ -1,3 +1,6 @@
+#include "api/api_answer.h"
+#include "api/api_route.h"
+#include "op/item/op_query.h"
 #include "op/item/op_query_index.h"
 
 const uint8_t op_query_scan_members[] = {

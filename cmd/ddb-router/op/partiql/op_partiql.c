@@ -2,6 +2,7 @@
  * ExecuteStatement.  A NextToken is, in base64: u8 version = 1, 16 bytes of a hash of the statement and its parameters,
  * varint index of the read (partiql_plan), and ExclusiveStartKey as an item, or nothing.
  */
+#include "api/api_answer.h"
 #include "op/partiql/op_partiql.h"
 
 #include <assert.h>
@@ -14,10 +15,14 @@
 #define VERSION 1
 #define HASH_N 16
 
+/* clang-format off */
+/* clang-format off */
 const uint8_t op_partiql_members[] = {
 	API_STATEMENT | API_REQUIRED, API_PARAMETERS, API_CONSISTENT_READ,          API_NEXT_TOKEN,
 	API_RETURN_CONSUMED_CAPACITY, API_LIMIT,      API_RETURN_VALUES_ON_FAILURE, API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format on */
 
 /* --- NextToken ---------------------------------------------------------------------------------------------------- */
 

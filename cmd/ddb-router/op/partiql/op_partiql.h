@@ -12,12 +12,21 @@
 #ifndef ROUTER_OP_PARTIQL_OP_PARTIQL_H
 #define ROUTER_OP_PARTIQL_OP_PARTIQL_H
 
-#include "api/api.h"
+#include "api/api_capacity.h"
+#include "api/api_req.h"
 #include "partiql/partiql.h"
 
 #define OP_PARTIQL_BATCH_MAX 25
 #define OP_PARTIQL_TX_MAX 100
 #define OP_PARTIQL_TOKEN_MAX 32768 /* characters of a NextToken */
+
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_partiql(struct api_req *q);       /* ExecuteStatement */
+void op_partiql_batch(struct api_req *q); /* BatchExecuteStatement */
+void op_partiql_tx(struct api_req *q);    /* ExecuteTransaction */
+extern const uint8_t op_partiql_members[], op_partiql_batch_members[], op_partiql_tx_members[];
+enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
+void op_partiql_test(struct api_req *q);
 
 /* A statement as the request has it. */
 struct op_partiql_given {

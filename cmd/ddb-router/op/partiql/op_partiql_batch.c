@@ -1,4 +1,5 @@
 /* BatchExecuteStatement: statements about different items, all at once.  Each has its own answer or error. */
+#include "api/api_answer.h"
 #include "op/partiql/op_partiql.h"
 
 #include "op/item/op_batch.h"

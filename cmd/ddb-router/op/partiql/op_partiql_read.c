@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/api_read.h"
+#include "api/api_validate.h"
 #include "base/mem.h"
 #include "op/partiql/op_partiql.h"
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_arn.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "expr/expr_code.h"

@@ -2,6 +2,9 @@
  * ExecuteTransaction: each statement is an item of an op_tx.  Its key and its programs are made when the table is
  * known, and again if that changes meanwhile.
  */
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_scalars.h"
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
 #include "op/partiql/op_partiql.h"

@@ -1,4 +1,8 @@
 /* ListStreams and DescribeStream. */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_validate.h"
 #include "op/stream/op_stream.h"
 
 #include "base/clock.h"

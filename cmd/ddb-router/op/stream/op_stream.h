@@ -11,10 +11,20 @@
 #ifndef ROUTER_OP_STREAM_OP_STREAM_H
 #define ROUTER_OP_STREAM_OP_STREAM_H
 
-#include "api/api.h"
+#include "api/api_req.h"
 
 #define OP_STREAM_KEPT_MS ((uint64_t)24 * 3600 * 1000) /* so long changes can be read */
 #define OP_STREAM_LAST UINT16_MAX                      /* place behind all changes of an entry */
+
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_stream_describe(struct api_req *q); /* DescribeStream */
+void op_stream_iterator(struct api_req *q); /* GetShardIterator */
+void op_stream_list(struct api_req *q);     /* ListStreams */
+void op_stream_records(struct api_req *q);  /* GetRecords */
+extern const uint8_t op_stream_describe_members[], op_stream_iterator_members[], op_stream_list_members[],
+	op_stream_records_members[];
+enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
+void op_stream_test(struct api_req *q);
 
 /* --- op_stream_shards.c: which streams and shards there are; reads no clock --------------------------------------- */
 

@@ -1,4 +1,5 @@
 #include "op/stream/op_stream_ask.h"
+#include "route/call.h"
 
 #include "base/clock.h"
 

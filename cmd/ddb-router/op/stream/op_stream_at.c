@@ -12,6 +12,7 @@
 #include <time.h>
 #include <zlib.h>
 
+#include "api/api_arn.h"
 #include "base/timestamp.h"
 #include "data/table.h"
 #include "op/stream/op_stream.h"

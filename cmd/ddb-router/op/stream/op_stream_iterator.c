@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_answer.h"
+#include "api/api_arn.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"
@@ -262,7 +264,7 @@ static void begin(struct api_req *q, const struct op_stream_shard *s, const stru
                   const struct op_stream *stream)
 {
 	struct placing x = {
-		.i = { .after = s->after, .group = s->group, .range = op_stream_range(s->high, s->upto == 0) }
+		.i = { .after = s->after, .group = s->group, .range = op_stream_range(s->high, s->upto == 0) },
 	};
 	bool latest = is_of(q, "LATEST"), closed = s->upto > 0;
 

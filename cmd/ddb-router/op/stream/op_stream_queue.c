@@ -1,3 +1,4 @@
+#include "api/api_answer.h"
 #include "op/stream/op_stream_queue.h"
 
 #include <stdlib.h>

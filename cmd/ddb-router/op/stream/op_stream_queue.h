@@ -10,7 +10,7 @@
 
 #include <sys/queue.h>
 
-#include "api/api.h"
+#include "api/api_req.h"
 
 #define OP_STREAM_QUEUE_TURNS_MAX 32
 #define OP_STREAM_QUEUE_WAITING_MAX 1024

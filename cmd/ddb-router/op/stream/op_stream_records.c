@@ -17,11 +17,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_route.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "op/stream/op_stream_ask.h"
 #include "op/stream/op_stream_queue.h"
 #include "op/stream/op_stream_tail.h"
+#include "route/call.h"
 #include "route/pause.h"
 
 #define INVALID "Invalid ShardIterator"

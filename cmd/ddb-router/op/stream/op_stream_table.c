@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "api/api_admin.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "op/stream/op_stream.h"

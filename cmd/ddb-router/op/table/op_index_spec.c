@@ -1,4 +1,6 @@
 /* Source: the service's model. */
+#include "api/api_validate.h"
+#include "api/api_words.h"
 #include "op/table/op_index_spec.h"
 
 #include <stdio.h>

@@ -1,6 +1,9 @@
 /* Questions about the service, and those that Terraform, CloudFormation and similar tools ask about each table. */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "base/mem.h"
 #include "op/table/op_index.h"
+#include "op/table/op_info.h"
 #include "op/table/op_table.h"
 
 const uint8_t op_info_endpoints_members[] = { API_NO_MEMBER };

@@ -5,6 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_arn.h"
+#include "api/api_validate.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "op/table/op_index.h"

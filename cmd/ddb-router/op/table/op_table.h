@@ -4,6 +4,15 @@
 
 #include "op/table/op_table_spec.h"
 
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_table_create(struct api_req *q);   /* CreateTable */
+void op_table_delete(struct api_req *q);   /* DeleteTable */
+void op_table_describe(struct api_req *q); /* DescribeTable */
+void op_table_list(struct api_req *q);     /* ListTables */
+void op_table_update(struct api_req *q);   /* UpdateTable */
+extern const uint8_t op_table_create_members[], op_table_delete_members[], op_table_describe_members[],
+	op_table_list_members[], op_table_update_members[];
+
 /* Where a TableDescription differs from the table's definition; NULL: it does not. */
 struct op_table_view {
 	const char *region; /* of ARNs; never NULL */

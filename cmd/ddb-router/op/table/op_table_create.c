@@ -2,6 +2,8 @@
  * CreateTable: makes a definition from the request.  Autoadmin creates the table, or refuses if it exists.  Messages
  * are those of the service.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"

@@ -5,6 +5,8 @@
  */
 #include <stdlib.h>
 
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "op/table/op_table.h"

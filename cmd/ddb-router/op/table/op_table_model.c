@@ -1,4 +1,6 @@
 /* Source: the service's model, for names and constraints; their order is the service's. */
+#include "api/api_read.h"
+#include "api/api_validate.h"
 #include "op/table/op_table_model.h"
 
 #include <inttypes.h>

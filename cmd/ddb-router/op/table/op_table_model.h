@@ -6,7 +6,7 @@
 #ifndef ROUTER_OP_TABLE_OP_TABLE_MODEL_H
 #define ROUTER_OP_TABLE_OP_TABLE_MODEL_H
 
-#include "api/api.h"
+#include "api/api_req.h"
 
 #define OP_TABLE_WHERE_MAX 160 /* "globalSecondaryIndexUpdates.1.member.create.indexName" */
 

@@ -1,3 +1,4 @@
+#include "api/api_admin.h"
 #include "op/table/op_table_settings.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
 /* Source: the service's model, for names and constraints; their order is the service's. */
+#include "api/api_validate.h"
 #include "op/table/op_table_spec.h"
 
 #include <stdio.h>

@@ -38,6 +38,7 @@ struct op_table_spec {
 
 /* A row's op->read (and op->test, op_table_spec_test): into q->own, a struct op_table_spec made when first needed. */
 enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
+void op_table_spec_test(struct api_req *q);
 struct op_table_spec *op_table_spec_of(struct api_req *q);
 /* The constraints of an SSESpecification; where: "sSESpecification". */
 void op_table_spec_test_sse(struct api_req *q, const char *where);

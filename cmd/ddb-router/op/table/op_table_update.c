@@ -2,10 +2,13 @@
  * UpdateTable.  When it answers, all changes but those of indexes are in force.  The answer says UPDATING, as that of
  * the service.
  */
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_change.h"
 
+/* clang-format off */
+/* clang-format off */
 /* clang-format off */
 const uint8_t op_table_update_members[] = {
 	API_ATTRIBUTE_DEFINITIONS, API_TABLE_NAME, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT,
@@ -13,6 +16,8 @@ const uint8_t op_table_update_members[] = {
 	API_MULTI_REGION, API_GLOBAL_TABLE_WITNESSES, API_GLOBAL_TABLE_SETTINGS, API_ON_DEMAND_THROUGHPUT,
 	API_WARM_THROUGHPUT, API_DISASSOCIATION_PROTECTION, API_VECTOR_INDEX_UPDATES, API_NO_MEMBER,
 };
+/* clang-format on */
+/* clang-format on */
 /* clang-format on */
 
 static enum result change(struct api_req *q, struct bytes old)

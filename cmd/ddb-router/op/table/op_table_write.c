@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "data/attr.h"
 #include "json/pjson.h"

@@ -1,4 +1,6 @@
 /* Source: the API reference, and "Tagging restrictions in DynamoDB" of the guide; the messages are the service's. */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "op/table/op_tag.h"
 
 #include <stdlib.h>

@@ -4,6 +4,12 @@
 
 #include "op/table/op_table_spec.h"
 
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_tag(struct api_req *q);        /* TagResource */
+void op_tag_list(struct api_req *q);   /* ListTagsOfResource */
+void op_tag_remove(struct api_req *q); /* UntagResource */
+extern const uint8_t op_tag_members[], op_tag_list_members[], op_tag_remove_members[];
+
 /* Tags (values) or TagKeys as a request has them, one at least: the first mistake, appended.  For CreateTable too. */
 void op_tag_test(const struct op_table_spec *s, bool values, struct buf *err);
 

@@ -2,10 +2,14 @@
  * DescribeTimeToLive and UpdateTimeToLive.  A table's definition says which attribute it is (common/data/table.h);
  * autoadmin tells the nodes.  Source: the API reference; the refusals are in the words that users of the service quote.
  */
+#include "api/api_admin.h"
+#include "api/api_answer.h"
+#include "api/api_validate.h"
 #include "base/clock.h"
 #include "data/table.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
+#include "op/table/op_ttl.h"
 
 const uint8_t op_ttl_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint8_t op_ttl_update_members[] = { API_TABLE_NAME, API_TIME_TO_LIVE | API_REQUIRED, API_NO_MEMBER };

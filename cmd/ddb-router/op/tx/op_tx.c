@@ -1,4 +1,8 @@
+#include "api/api_answer.h"
+#include "api/api_key.h"
+#include "api/api_scalars.h"
 #include "op/tx/op_tx.h"
+#include "route/call.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -9,6 +9,7 @@
 #ifndef ROUTER_OP_TX_OP_TX_H
 #define ROUTER_OP_TX_OP_TX_H
 
+#include "api/api_capacity.h"
 #include "data/ledger.h"
 #include "throttle/throttle.h"
 
@@ -22,6 +23,12 @@
 #define OP_TX_STALE_US 3000000u /* the coordinator of an older pending row is taken to be dead */
 #define OP_TX_TOKEN_MAX 36      /* characters; keys of rows without a token are longer */
 #define OP_TX_HASH_N 32
+
+/* The operations, for the table in api_ops.c; api_op.h has their contracts. */
+void op_tx_get(struct api_req *q);   /* TransactGetItems */
+void op_tx_write(struct api_req *q); /* TransactWriteItems */
+extern const uint8_t op_tx_get_members[], op_tx_write_members[];
+enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
 enum { OP_TX_GET = 0 }; /* beside enum msg_op_kind */
 

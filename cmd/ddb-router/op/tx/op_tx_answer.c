@@ -1,6 +1,7 @@
 /* Source: API reference, TransactionCanceledException. */
 #include <string.h>
 
+#include "api/api_answer.h"
 #include "op/tx/op_tx.h"
 
 /* Of a cancellation, up to the end of its last Item.  The rest of an answer is left for the reasons that follow. */

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "op/tx/op_tx.h"
 #include "route/pause.h"

@@ -5,10 +5,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "api/api_admin.h"
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"
 #include "op/tx/op_tx.h"
+#include "route/call.h"
 #include "route/pause.h"
 
 #define ATTEMPT_MS 2000

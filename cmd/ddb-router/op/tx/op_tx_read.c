@@ -2,6 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/api_arn.h"
+#include "api/api_read.h"
+#include "api/api_validate.h"
+#include "api/api_words.h"
 #include "base/mem.h"
 #include "data/table.h"
 #include "op/tx/op_tx.h"

@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/fault.h"
 #include "op/tx/op_tx.h"

@@ -1,6 +1,7 @@
 /* cmd/ddb-router/api/api_arn.c: ARNs of tables of this cluster and of anything else. */
 #include "check.h"
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/api/api_arn.h"
 
 static void is(enum result (*f)(struct bytes v, const char *op, const char *region, struct buf *text), const char *arn,
                enum result wanted, const char *text)

@@ -1,6 +1,6 @@
 /* route: what a router learns from nodes when a partition is split. */
 #include "check.h"
-#include "cmd/ddb-router/route/router.h"
+#include "cmd/ddb-router/route/route.h"
 #include "base/mem.h"
 #include "proto/msg.h"
 

@@ -5,6 +5,13 @@
 
 #include "check.h"
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/api/api_key.h"
+#include "cmd/ddb-router/api/api_answer.h"
+#include "cmd/ddb-router/api/api_arn.h"
+#include "cmd/ddb-router/api/api_read.h"
+#include "cmd/ddb-router/api/api_route.h"
+#include "cmd/ddb-router/api/api_validate.h"
+#include "cmd/ddb-router/route/call.h"
 #include "cmd/ddb-router/op/item/op_batch.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
@@ -68,11 +75,6 @@ void api_refuse(struct api_req *q, enum result result, const char *fmt, ...)
 		vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
 	api_fail(q, result, bytes_str(text));
-}
-
-bool api_is(const struct api_req *q, enum api_member m, const char *value)
-{
-	return q->m[m].given && bytes_is(q->m[m].s, value);
 }
 
 void api_key_message(struct buf *out, const struct key_schema *s, enum key_result result, size_t part,

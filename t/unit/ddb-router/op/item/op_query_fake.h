@@ -10,6 +10,11 @@
 #include <stdlib.h>
 #include "check.h"
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/api/api_key.h"
+#include "cmd/ddb-router/api/api_answer.h"
+#include "cmd/ddb-router/api/api_route.h"
+#include "cmd/ddb-router/op/item/op_query.h"
+#include "cmd/ddb-router/route/call.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "proto/msg.h"
@@ -45,16 +50,6 @@ static struct {
 } fake;
 
 /* --- the rest of the router --------------------------------------------------------------------------------------- */
-
-bool api_is(const struct api_req *q, enum api_member m, const char *value)
-{
-	return q->m[m].given && bytes_is(q->m[m].s, value);
-}
-
-bool api_true(const struct api_req *q, enum api_member m, bool otherwise)
-{
-	return q->m[m].given ? q->m[m].i != 0 : otherwise;
-}
 
 const char *api_member_name(enum api_member m)
 {

@@ -3,6 +3,8 @@
 #define T_OP_TX_CLIENT_H
 
 #include "cmd/ddb-router/op/tx/op_tx.h"
+#include "cmd/ddb-router/api/api_parse.h"
+#include "cmd/ddb-router/route/call.h"
 #include "data/attr.h"
 #include "op_tx_fake.h"
 

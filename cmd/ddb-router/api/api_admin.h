@@ -1,0 +1,26 @@
+/* api_admin: sends requests to autoadmin and to ddb-archive. */
+#ifndef ROUTER_API_API_ADMIN_H
+#define ROUTER_API_API_ADMIN_H
+
+#include "api/api_req.h"
+
+/*
+ * Send a verb to autoadmin (messages.def), again and again while no autoadmin is active.  verb is not copied.
+ *   done  called once, later; m is empty unless autoadmin answered
+ */
+void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
+               void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
+/*
+ * The same for ddb-archive (cmd/ddb-archive/agent/agent.h).  If nobody answers for 2 s, the result is UNAVAILABLE, and
+ * m has a text; in a cluster without an archive it is NO_BACKUPS, at once.
+ */
+void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
+                 void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
+
+/* True if ddb-archive answered with a valid item.  Otherwise this function fails the request. */
+bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m);
+/* An attribute of an item that autoadmin or ddb-archive has sent; 0 or empty if it is missing or has another type. */
+uint64_t api_admin_u64(struct bytes item, const char *name);
+struct bytes api_admin_string(struct bytes item, const char *name);
+
+#endif

@@ -1,0 +1,49 @@
+/* api_op: the description of one operation of the API, and tables of operations. */
+#ifndef ROUTER_API_API_OP_H
+#define ROUTER_API_API_OP_H
+
+#include "api/api_member.h"
+#include "json/djson.h"
+#include "json/json.h"
+
+struct api_req;
+
+/* The kind of an operation, for code that several operations share. */
+enum api_op_kind {
+	API_OP_CONTROL, /* tables, their settings and tags, the account */
+	API_OP_LIST,    /* something of one table, or of all if there is no TableName */
+	API_OP_GET,     /* one item */
+	API_OP_PUT,
+	API_OP_UPDATE,
+	API_OP_DELETE,
+	API_OP_QUERY,
+	API_OP_SCAN,
+	API_OP_GETS, /* several items: a batch or a transaction */
+	API_OP_WRITES,
+	API_OP_STREAMS, /* of DynamoDB Streams, which has no values in its constraint messages */
+};
+
+struct api_op {
+	const char *name; /* "PutItem" */
+	enum api_op_kind kind;
+	void (*run)(struct api_req *q); /* NULL: known to the real service, not to this one */
+	const uint8_t *members; /* of its requests, in the order of the constraint messages; ends with API_NO_MEMBER */
+	/*
+	 * Reads the value of a member of kind OWN: r->token is its first token, and its last afterwards.  Serialisation
+	 * errors are returned with e filled in; constraint errors go to api_constraint, others to api_invalid.
+	 */
+	enum djson_result (*read)(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
+	void (*test)(struct api_req *q); /* or NULL: checks the values from read, and reports to api_constraint */
+	const char *list;                /* for op_info_none: the name of the empty list in the answer */
+};
+
+/* All operations that a router knows, sorted by name. */
+struct api_op_table {
+	const struct api_op *op;
+	size_t n;
+};
+
+const struct api_op *api_op_find(const struct api_op_table *t, struct bytes name); /* NULL: no such operation */
+bool api_op_takes(const struct api_op *op, enum api_member m);
+
+#endif

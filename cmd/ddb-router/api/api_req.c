@@ -1,0 +1,158 @@
+#include "api/api_req.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/api_impl.h"
+#include "api/legacy.h"
+#include "base/clock.h"
+#include "base/mem.h"
+
+struct api_req *api_req_new(struct api *a)
+{
+	struct api_req *q = a->pool;
+
+	if (q != NULL) {
+		a->pool = q->next;
+		a->pooled--;
+	} else {
+		q = mem_new(sizeof *q);
+		q->api = a;
+		q->r = a->r;
+		json_read_init(&q->json, BYTES_NONE, JSON_DEPTH_MAX);
+		item_build_init(&q->item);
+		item_build_init(&q->value);
+	}
+	return q;
+}
+
+void api_req_free(struct api_req *q)
+{
+	json_read_fini(&q->json);
+	item_build_fini(&q->item);
+	item_build_fini(&q->value);
+	expr_subst_fini(&q->subst);
+	free(q->names);
+	buf_fini(&q->key);
+	buf_fini(&q->values);
+	buf_fini(&q->failed);
+	buf_fini(&q->invalid);
+	buf_fini(&q->throttled.resource);
+	for (size_t i = 0; i < API_PROGS; i++)
+		buf_fini(&q->progs[i]);
+	free(q);
+}
+
+static bool modest(const struct api_req *q)
+{
+	size_t n = q->item.out.cap + q->item.spare.cap + q->value.out.cap + q->value.spare.cap + q->values.cap +
+	           q->failed.cap;
+
+	for (size_t i = 0; i < API_PROGS; i++)
+		n += q->progs[i].cap;
+	return n + q->subst.names_cap * sizeof *q->subst.names <= API_KEEP_BYTES_MAX;
+}
+
+static void give(struct api *a, struct api_req *q)
+{
+	if (a->pooled == API_POOL_MAX || !modest(q)) {
+		api_req_free(q);
+		return;
+	}
+	memset(q->m, 0, sizeof q->m);
+	memset(q->prog, 0, sizeof q->prog);
+	q->names_n = 0;
+	q->for_tables = 0;
+	q->subst.names_n = q->subst.values_n = q->subst.bytes = 0;
+	q->subst.program = 0;
+	q->subst.sealed = false;
+	q->constraints = 0;
+	q->invalid_as = RESULT_OK;
+	q->refresh_due = false;
+	buf_clear(&q->values);
+	buf_clear(&q->failed);
+	buf_clear(&q->invalid);
+	q->next = a->pool;
+	a->pool = q;
+	a->pooled++;
+}
+
+/* Free or reuse all that it had. */
+static void forget(struct api_req *q)
+{
+	if (q->refresh_due) /* it was refused before its key was known */
+		route_refresh(q->r, q->table, BYTES_NONE);
+	route_release(q->table);
+	q->table = NULL;
+	if (q->own_free != NULL)
+		q->own_free(q->own);
+	q->own = NULL;
+	q->own_free = NULL;
+	legacy_free(q->legacy);
+	q->legacy = NULL;
+	q->told = NULL;
+	buf_clear(&q->throttled.resource);
+	q->page_bytes = 0;
+	give(q->api, q);
+}
+
+void api_for(struct api_req *q, const struct route_table *t)
+{
+	uint16_t of = (uint16_t)traffic_of(q->api->traffic, t->table.name, q->start_us / 1000);
+
+	for (unsigned i = 0; i < q->for_tables; i++)
+		if (q->for_table[i] == of)
+			return;
+	if (q->for_tables < API_TABLES_MAX)
+		q->for_table[q->for_tables++] = of;
+}
+
+struct buf *api_scratch(struct api_req *q)
+{
+	return &q->api->scratch;
+}
+
+static void count_tables(const struct api_req *q, int status, uint64_t us)
+{
+	enum traffic_end end = status < 400                  ? TRAFFIC_2XX
+	                       : status >= 500               ? TRAFFIC_5XX
+	                       : q->throttled.resource.n > 0 ? TRAFFIC_THROTTLED
+	                                                     : TRAFFIC_4XX;
+
+	for (unsigned i = 0; i < q->for_tables; i++)
+		traffic_ended(q->api->traffic, q->for_table[i], end, us);
+}
+
+void api_ended(struct api_req *q, int status)
+{
+	struct api *a = q->api;
+	struct api_op_metrics *m = &a->op_metrics[q->op - a->ops.op];
+	uint64_t us = clock_us() - q->start_us;
+
+	metrics_add(&m->answered[status < 400 ? API_2XX : status < 500 ? API_4XX : API_5XX], 1);
+	metrics_observe(&m->us, us);
+	count_tables(q, status, us);
+	a->inflight--;
+	forget(q);
+}
+
+struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(void *arg, const struct api_outcome *o),
+                          void *arg)
+{
+	struct api_req *q = api_req_new(outer->api);
+
+	q->http = outer->http;
+	q->op = api_op_find(&q->api->ops, bytes_str(op));
+	q->region = outer->region;
+	q->start_us = outer->start_us;
+	q->deadline_ms = outer->deadline_ms;
+	q->told = told;
+	q->told_arg = arg;
+	return q;
+}
+
+void api_told(struct api_req *q, const struct api_outcome *o)
+{
+	q->told(q->told_arg, o);
+	forget(q);
+}

@@ -1,0 +1,89 @@
+/* route: the router's cache of the routing map, which it gets from memds. */
+#ifndef ROUTER_ROUTE_ROUTE_H
+#define ROUTER_ROUTE_ROUTE_H
+
+#include <uthash.h>
+
+#include "data/index.h"
+#include "data/table.h"
+#include "proto/paxos.h"
+#include "route/router.h"
+
+struct route_part {
+	struct bytes low, high; /* owned; high.n = 0: to the end */
+	uint64_t group, ballot, config_slot;
+	uint32_t leader;   /* replica; 0 = unknown */
+	uint64_t asked_ms; /* when memds was last asked about it because somebody waits */
+	uint64_t read_ms;  /* when it was last asked for an eventually consistent read */
+	uint32_t nmembers;
+	uint32_t member[PX_MEMBERS_MAX]; /* those that hold data */
+};
+
+/* A table as memds described it.  References are counted, because the cache may replace a table at any time. */
+struct route_table {
+	UT_hash_handle hh;
+	unsigned refs;
+	uint64_t version; /* of the map's entry */
+	struct table table;
+	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
+	struct route_part *part;  /* ascending; partitions that are missing must be asked for */
+	size_t nparts;
+};
+
+/* Can the table's items be read and written? */
+static inline bool route_serves(const struct route_table *t)
+{
+	return !t->table.restoring && (t->table.status == TABLE_ACTIVE || t->table.status == TABLE_UPDATING);
+}
+
+struct route_table *route_hold(struct route_table *t);
+void route_release(struct route_table *t); /* NULL is harmless */
+
+/* From the cache, or NULL.  If it is not NULL, call route_refresh once, so that memds sees every request. */
+struct route_table *route_cached(struct router *r, struct bytes name);
+/*
+ * Ask memds about the table and the partition that holds key.  The answer only updates the cache; no request waits for
+ * it.
+ */
+void route_refresh(struct router *r, struct route_table *t, struct bytes key);
+/*
+ * Ask memds, then call done(arg, RESULT_OK, table), or done with NO_TABLE or UNAVAILABLE and NULL.  The table is valid
+ * during done.
+ *   key  the partition wanted and those behind it; empty = from the first
+ */
+void route_fetch(struct router *r, struct bytes name, struct bytes key,
+                 void (*done)(void *arg, enum result, struct route_table *t), void *arg);
+/* The same with a deadline instead of 2 seconds. */
+void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint64_t deadline_ms,
+                    void (*done)(void *arg, enum result, struct route_table *t), void *arg);
+/* The partition that holds key; NULL if the cache does not know it. */
+struct route_part *route_part(const struct route_table *t, struct bytes key);
+/*
+ * Use a node's report about one of the table's partitions (a `partition` message).  True: it was not known, because
+ * another one was split.
+ */
+bool route_learn(struct router *r, struct route_table *t, struct bytes partition);
+struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL if unknown or down */
+void route_init(struct router *r);
+void route_fini(struct router *r);
+
+/* --- route_whole.c ------------------------------------------------------------------------------------------------ */
+
+struct route_range {
+	uint64_t group;
+	struct bytes low, high; /* owned */
+};
+
+/* A table's definition and all its partitions, as they were at the same moment. */
+struct route_whole {
+	uint64_t version;
+	struct bytes definition;  /* owned; a valid item */
+	struct route_range *part; /* owned; ascending */
+	size_t n;
+};
+
+/* Ask memds.  done is called once, later; t is valid during the call, and NULL unless the result is RESULT_OK. */
+void route_whole(struct router *r, struct bytes name, uint64_t deadline_ms,
+                 void (*done)(void *arg, enum result result, const struct route_whole *t), void *arg);
+
+#endif
