@@ -39,7 +39,7 @@ bool reserve_spend(void)
 bool reserve_check(struct reserve *r, uint64_t owed)
 {
 	if (!diskfree_of(r->dir, &r->room))
-		return false; /* whoever writes will say why */
+		return false; /* the next write will report the error */
 	if (!r->never && r->room.free >= r->room.floor + 2 * size(r) && access(path, F_OK) != 0)
 		allocate(r);
 	r->full = r->room.free < r->room.floor + owed + (r->full ? size(r) : 0);

@@ -1,9 +1,9 @@
 /*
- * reserve: a file that keeps some of the disk free for this node.  Others may fill the disk to its last byte: the first
- * write of the node that finds no room deletes the file and is done again.  So the node can still store what it
- * accepted, shorten its log and drop tables.  When there is room again, the file comes back.
- * A process has one.
- * Does not: fail.  Without the file, what is left on the disk has to do.
+ * reserve: a file that reserves some of the disk for this node.  If other programs fill the disk to its last byte, the
+ * first write of the node that finds no room deletes the file and is retried.  So the node can still store what it has
+ * accepted, trim its WAL and drop tables.  When there is room again, the file is allocated again.
+ * A process has one reserve.
+ * Does not: fail.  Without the file, the node has only the disk's free space.
  */
 #ifndef NODE_DISK_RESERVE_H
 #define NODE_DISK_RESERVE_H
@@ -12,16 +12,17 @@
 
 struct reserve {
 	const char *dir; /* the caller's */
-	bool never;      /* this file system cannot */
+	bool never;      /* this file system has no fallocate */
 	bool full;
 	struct diskfree room; /* at the last check */
 };
 
 void reserve_open(struct reserve *r, const char *dir); /* before anything else needs the disk */
-/* True: the disk is full, once what was accepted is stored, too: owed bytes.  Costs some microseconds. */
+/* Is the disk full, counting `owed` bytes that were accepted and are not yet written?  Costs some microseconds. */
 bool reserve_check(struct reserve *r, uint64_t owed);
 /*
- * A write found no room.  True: now there is some, so try again.  For any thread, and for signal handlers: errno stays.
+ * Call it when a write has found no room.  True: the file was deleted, so try again.  Safe in any thread and in signal
+ * handlers; errno is preserved.
  */
 bool reserve_spend(void);
 

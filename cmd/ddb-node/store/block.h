@@ -17,8 +17,8 @@
 /* A block is sealed when it has so many bytes; a large row may exceed it. */
 #define BLOCK_BYTES 4096u
 /*
- * Of rows that are read one after the other: a large block costs half as much a row.  Two fill a page of a run, with
- * what SQLite adds to them.
+ * For rows that are read in order: a large block halves the cost per row.  Two such blocks and SQLite's overhead fill a
+ * page of a run.
  */
 #define BLOCK_BYTES_IN_ORDER (32768u - 128)
 
@@ -29,7 +29,7 @@ struct block {
 
 void block_begin(struct buf *b); /* clears b */
 void block_add(struct buf *b, struct bytes key, struct bytes row);
-/* The checksum covers the place of the block, too: a block that lies where another belongs is damaged. */
+/* The checksum also covers run and number, so a block in the wrong position counts as damaged. */
 void block_seal(struct buf *b, uint64_t run, uint64_t number, struct bytes until);
 
 bool block_open(struct bytes raw, uint64_t run, uint64_t number, struct block *out); /* false: it is damaged */

@@ -1,6 +1,6 @@
 /*
- * change_log_id: under which ids a store keeps the history of a group (ddb-store(5)): a group of rows for each chapter,
- * which go all at once.  Groups of tables have smaller ids.
+ * change_log_id: the ids under which a store keeps the change log of a group (ddb-store(5)).  The store treats each
+ * segment as a group of its own, so a segment is dropped as a whole.  The groups of tables have smaller ids.
  */
 #ifndef NODE_STORE_CHANGE_LOG_ID_H
 #define NODE_STORE_CHANGE_LOG_ID_H
@@ -18,7 +18,7 @@ static inline uint64_t change_log_id(uint64_t group, uint32_t chapter)
 	return CHANGE_LOG_ID | (uint64_t)chapter << 40 | group;
 }
 
-/* Whose history it is; 0: it is a group of a table. */
+/* The group whose change log has this id; 0: id is not that of a change log. */
 static inline uint64_t change_log_id_group(uint64_t id)
 {
 	return (id & CHANGE_LOG_ID) != 0 ? id & CHANGE_LOG_GROUP_MAX : 0;

@@ -2,7 +2,7 @@
 
 #include <stdbool.h>
 
-/* a late sweep holds back nothing while it could end in time by merging so many bytes for a new one */
+/* no stall while a late major compaction can still end in time by compacting so many bytes per new byte */
 #define EASY_RATIO 4
 
 static uint64_t sum_of(const uint64_t *v, size_t n)
@@ -15,9 +15,9 @@ static uint64_t sum_of(const uint64_t *v, size_t n)
 }
 
 /*
- * Files are a tenth larger than their rows.  So all runs take 1.6 times the space of the old rows, and a few units.  A
- * small store gets more: its sweeps begin with COMPACTION_PLAN_MAJOR_UNITS_MIN, and would hold back new rows to save
- * very little.
+ * Files are a tenth larger than their rows, so with L0 at 45 % all runs take 1.6 times the size of L1's rows, and a few
+ * units.  A small store gets more: its major compactions begin only at COMPACTION_PLAN_MAJOR_UNITS_MIN, and would stall
+ * writes to save very little.
  */
 uint64_t compaction_plan_l0_bytes_max(uint64_t l1_bytes, uint64_t unit)
 {
@@ -26,7 +26,7 @@ uint64_t compaction_plan_l0_bytes_max(uint64_t l1_bytes, uint64_t unit)
 	return share > least ? share : least;
 }
 
-/* Merging the newest runs costs what is in them, so an older, larger run is left out. */
+/* How many of the newest runs to compact.  The cost is their size, so an older run that outweighs them is left out. */
 static size_t minor_run_count(const uint64_t *l0, size_t n)
 {
 	uint64_t sum = l0[0];
@@ -40,25 +40,25 @@ static size_t minor_run_count(const uint64_t *l0, size_t n)
 struct compaction_plan compaction_plan_next(const uint64_t *l0, size_t n, size_t in_major, uint64_t l1_bytes,
                                             uint64_t unit)
 {
-	size_t fresh = n - in_major; /* those that came since the sweep began */
+	size_t fresh = n - in_major; /* runs that were flushed since the major compaction began */
 	bool many = fresh > COMPACTION_PLAN_L0_MAX ||
 	            (n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
-	size_t compact = many ? minor_run_count(l0, fresh) : 0;
+	size_t minor_n = many ? minor_run_count(l0, fresh) : 0;
 	uint64_t sum = sum_of(l0, n);
-	/* Young runs that are merged into one are on the disk twice meanwhile. */
-	bool no_room = sum + sum_of(l0, compact) > compaction_plan_l0_bytes_max(l1_bytes, unit);
+	/* During a minor compaction, its rows are on the disk twice. */
+	bool no_room = sum + sum_of(l0, minor_n) > compaction_plan_l0_bytes_max(l1_bytes, unit);
 
 	if (in_major == 0 && sum >= COMPACTION_PLAN_MAJOR_UNITS_MIN * unit && (sum >= l1_bytes / 10 * 3 || no_room))
 		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MAJOR };
-	/* Each step of a sweep reads all young runs, and so may a client's read. */
-	if (compact > 0)
-		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MINOR, .n = compact };
+	/* A minor compaction goes first: each step of a major one reads all L0 runs, and so may a client's read. */
+	if (minor_n > 0)
+		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MINOR, .n = minor_n };
 	return (struct compaction_plan){ .kind = in_major > 0 ? COMPACTION_PLAN_MAJOR : COMPACTION_PLAN_NONE };
 }
 
 /*
- * The bytes of new runs that may come during a sweep.  Swept runs stay on the disk until the sweep ends, so new ones
- * have what is left of the space for young runs.  One unit of that is kept for a sweep that is late.
+ * How many bytes may be flushed during a major compaction.  Its L0 input stays on the disk until it ends, so new runs
+ * get the rest of L0's budget.  One unit of that is held back in case the compaction is late.
  */
 static uint64_t room_for_new(uint64_t major_bytes, uint64_t l1_bytes, uint64_t unit)
 {
@@ -81,7 +81,10 @@ enum compaction_plan_pace compaction_plan_pace(const uint64_t *l0, size_t n, siz
 		return COMPACTION_PLAN_STALL;
 	if (in_major == 0)
 		return least;
-	/* A sweep is on time if it has done the same part of its work as new runs have taken of their room. */
+	/*
+	 * A major compaction is on time if its share of work done is at least the share of room that new runs have
+	 * used.
+	 */
 	room = room_for_new(sum_of(l0 + fresh, in_major), l1_bytes, unit);
 	on_time = done > 0 ? (uint64_t)((double)room * (double)done / (double)l1_bytes) : 0;
 	if (arrived > on_time + unit && arrived + (l1_bytes - done) / EASY_RATIO > room)

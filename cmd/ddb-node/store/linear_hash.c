@@ -12,7 +12,7 @@ static struct linear_hash_entry **bucket(const struct linear_hash *h, size_t i)
 	return &h->part[i / PART_BUCKETS][i % PART_BUCKETS];
 }
 
-/* A hash whose bucket is not there yet is in the one that will be divided for that. */
+/* If the bucket of a hash does not exist yet, the hash is in the bucket that will be split to make it. */
 static size_t bucket_index(const struct linear_hash *h, uint64_t hash)
 {
 	size_t i = hash & h->mask;

@@ -1,9 +1,8 @@
 /*
- * hashed: finds entries by a hash, in the same time however many there are.
+ * linear_hash: an intrusive hash table that grows without pauses.
  *
- * Linear hashing (Litwin, 1980): each entry that comes adds a bucket, and one older bucket gives half of its entries to
- * that one.  So no entry waits until all others have moved.  Entries belong to the caller, and stay where they are
- * until linear_hash_fini.
+ * Linear hashing (Litwin, 1980): each insert adds one hash bucket, and splits one older bucket's entries with it.  So
+ * no insert waits for a rehash of the whole table.  Entries belong to the caller, and must stay until linear_hash_fini.
  */
 #ifndef NODE_STORE_LINEAR_HASH_H
 #define NODE_STORE_LINEAR_HASH_H
@@ -19,9 +18,9 @@ struct linear_hash_entry {
 };
 
 struct linear_hash {
-	struct linear_hash_entry ***part; /* of the buckets, a fixed number each */
+	struct linear_hash_entry ***part; /* arrays of a fixed number of buckets */
 	size_t buckets, parts;
-	size_t mask; /* of the hash, for all buckets there are or half of them */
+	size_t mask; /* a power of two, less one, that covers all buckets */
 };
 
 void linear_hash_add(struct linear_hash *h, struct linear_hash_entry *e); /* e->hash is set; h: zeroed at first */
@@ -31,7 +30,7 @@ void linear_hash_fini(struct linear_hash *h);
 const struct linear_hash_entry *linear_hash_first(const struct linear_hash *h, uint64_t hash);
 const struct linear_hash_entry *linear_hash_next(const struct linear_hash_entry *e);
 
-/* Who does not know the secret cannot choose values that have the same hash. */
+/* A keyed hash: without the secret, a client cannot choose keys that collide. */
 uint64_t linear_hash_of(uint64_t secret, uint32_t space, struct bytes key);
 
 #endif

@@ -9,9 +9,9 @@
 #include "store/linear_hash.h"
 
 /*
- * A skip list for each space (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") has the order of the
- * keys.  Heights come from a counter, so that nobody who picks keys can make the list flat.  Single keys are found by
- * their hash: a search goes through a dozen nodes, which are seldom in the processor's cache.
+ * Each space has a skip list (Pugh, "Skip Lists: A Probabilistic Alternative to Balanced Trees") for the order of its
+ * keys.  Heights come from a counter, so no choice of keys can flatten the list.  Point lookups use a hash table
+ * instead, because a search of the list visits a dozen nodes that are seldom in the processor's cache.
  */
 #define HEIGHT_MAX 12
 
@@ -22,7 +22,7 @@ struct chunk { /* the memory of one batch */
 };
 
 /*
- * Nodes lie in slabs, which go all at once: to free tens of thousands of nodes would hold up the loop for milliseconds.
+ * Nodes are allocated from slabs: freeing tens of thousands of nodes one by one would block the loop for milliseconds.
  */
 #define SLAB_BYTES (64u << 10)
 
@@ -32,10 +32,7 @@ struct slab {
 	_Alignas(16) uint8_t room[SLAB_BYTES];
 };
 
-/*
- * The next node, and how its key begins: most comparisons need no more, and its memory is seldom in the processor's
- * cache.
- */
+/* A link carries the first bytes of the next node's key.  That decides most comparisons without a cache miss. */
 struct link {
 	struct node *to;
 	uint64_t begin;
@@ -43,7 +40,7 @@ struct link {
 
 struct node {
 	struct linear_hash_entry hashed; /* first: linear_hash_first gives a pointer to it */
-	uint32_t space;                  /* 0: it is gone */
+	uint32_t space;                  /* 0: its space was dropped */
 	struct bytes key, row;
 	struct chunk *chunk;
 	struct node *before;
@@ -210,7 +207,7 @@ static void put(struct memtable *r, struct space *s, struct chunk *c, const stru
 	n = search(s, row->key, before);
 	h = height(r);
 	r->count++;
-	r->replaced += row->was.bytes; /* it was not here, so it is on the disk */
+	r->replaced += row->was.bytes; /* the row that it replaces is not in this memtable */
 	left = n != NULL ? n->before : s->last;
 	n = node_new(r, h);
 	*n = (struct node){
@@ -243,7 +240,7 @@ void memtable_add(struct memtable *r, uint32_t space, struct store_batch *b)
 		HASH_ADD(hh, r->spaces, number, sizeof s->number, s);
 	}
 	c->memory = b->memory;
-	c->rows = 1; /* until all are here */
+	c->rows = 1; /* holds the chunk until all rows are added */
 	LIST_INSERT_HEAD(&r->chunks, c, link);
 	r->bytes += b->memory.n;
 	for (size_t i = 0; i < b->n; i++)

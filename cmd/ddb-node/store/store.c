@@ -34,7 +34,7 @@ struct store_was store_row_was(struct bytes key, struct bytes row)
 	return (struct store_was){ .known = true, .item = w.rows > 0, .bytes = (uint32_t)w.bytes };
 }
 
-/* NULL: all places are taken.  No table has so many local indexes. */
+/* NULL: all STORE_LOCALS_MAX are in use.  No table has more local indexes. */
 static struct store_local *local_of(struct store_meta *m, uint32_t index)
 {
 	for (size_t i = 0; i < STORE_LOCALS_MAX; i++) {

@@ -1,16 +1,16 @@
 /*
- * store: what the storage replicas of a node hold: one ordered map of key -> row for each group, with the slot
- * applied last.
- * Source: DESIGN, D6 and D13.  Two implementations behind this interface: store_runs.c and the simulator's
- * (t/sim/store_mem.c).
+ * store: what the storage replicas of a node hold: for each group an ordered map of key -> row, and the last slot
+ * applied.
+ * Source: DESIGN, D6 and D13.  This interface has two implementations: the LSM tree (disk/lsm/lsm.h) and the
+ * simulator's (t/sim/store_mem.c).
  *
  * A row is an item header (item_head_put) and a binary item.  Calls come from the loop; what is submitted is carried
  * out in order, in the background, and reported on the loop by store_events.  Any I/O error ends the process: the
  * implementation's `failed` callback is called on the loop and does not return, so that no caller sees a wrong
  * "absent".
  *
- * A power cut may lose the newest batches of a group, and then also what came later in its history (change_log_id.h);
- * of that it loses nothing that was submitted before a batch of the group that it spares.
+ * A power cut may lose the newest batches of a group and of its change log (change_log_id.h).  If a batch of the group
+ * survives, so does every batch of its change log that was submitted earlier.
  */
 #ifndef NODE_STORE_STORE_H
 #define NODE_STORE_STORE_H
@@ -21,20 +21,20 @@
 #define STORE_META_BYTES_MAX 4096
 #define STORE_LOCALS_MAX 5 /* local indexes of a table: INDEX_LOCAL_MAX */
 
-/* What suits one batch.  Not limits. */
+/* The preferred size of a batch, not a limit. */
 #define STORE_BATCH_ROWS 2000
 #define STORE_BATCH_BYTES (2u << 20)
 
-struct store_was {      /* what was under a key before a row came there */
-	bool known;     /* false: nobody has looked */
-	bool item;      /* store_row_worth says that it counts */
-	uint32_t bytes; /* and this is its size */
+struct store_was {      /* the row that a new row replaces */
+	bool known;     /* false: not looked up yet */
+	bool item;      /* it counts as an item (store_row_worth) */
+	uint32_t bytes; /* its size */
 };
 
 struct store_row {
 	struct bytes key;
 	struct bytes row; /* n = 0: the row is deleted */
-	/* with all batches applied that were submitted before.  If it is not known, the store looks */
+	/* as of after all earlier batches.  If it is not known, the store looks it up */
 	struct store_was was;
 };
 
@@ -43,15 +43,15 @@ struct store_local {    /* rows of a local index */
 	uint64_t rows, bytes;
 };
 
-/* What a store knows of itself, changed in the same transaction as the rows. */
+/* The state of a group's store.  It changes atomically with the rows. */
 struct store_meta {
 	uint64_t applied;       /* slot; 0 = empty */
 	uint64_t clock;         /* the timestamp of the entry at that slot */
 	uint64_t deleted_clock; /* the highest timestamp of a delete */
 	struct entry_hash hash; /* after that slot */
-	uint64_t rows, bytes;   /* of items (store_row_worth); for DescribeTable, as are: */
+	uint64_t rows, bytes;   /* of items (store_row_worth); these and `local` are for DescribeTable */
 	struct store_local local[STORE_LOCALS_MAX];
-	bool estimated;        /* these counts are, since a split.  The store counts soon */
+	bool estimated;        /* the counts are estimates, from a split until the store has counted */
 	uint32_t config_bytes; /* the governing configuration as an encoded CONFIG entry, and its slot */
 	uint64_t config_slot;
 	uint8_t config[256];
@@ -64,9 +64,9 @@ struct store_batch {
 	struct store_row *rows; /* sorted by key, each key once */
 	size_t n;
 	/*
-	 * The batch also ends the group's rows at this key: what was there from it on becomes the store of `child`,
-	 * with copies of the system rows of three kinds: INDEXES, SOURCE and PARENT.  n = 0: it does not.  child 0:
-	 * nobody here gets them.
+	 * If n > 0, the batch also splits the group at this key.  The rows from the key on go to `child`, with copies
+	 * of the system rows INDEXES, SOURCE and PARENT.  child = 0: this node has no replica of the child, and the
+	 * rows are dropped.
 	 */
 	struct bytes split;
 	uint64_t child;
@@ -75,11 +75,11 @@ struct store_batch {
 	struct buf memory; /* what rows point into; the store frees it, rows and the batch */
 };
 
-/* What is left of the rows of a group whose store was damaged. */
+/* The remains of a group whose store was damaged. */
 struct store_left {
-	struct store_meta meta;    /* as of when; applied = 0: nothing is left, or nobody knows yet what */
+	struct store_meta meta;    /* their state; applied = 0: nothing remains, or the check is not done yet */
 	struct store_cursor *rows; /* to be closed; NULL: they are lost */
-	struct bytes until; /* that holds for the rows before this key; n = 0: for all.  Valid until the next call */
+	struct bytes until; /* `rows` describes the keys before this one; n = 0: all.  Valid until the next call */
 };
 
 struct store_cursor; /* over one group, in key order; sees a consistent state until closed */
@@ -93,31 +93,27 @@ struct store_ops {
 	/* 1 found (appended to row), 0 absent */
 	int (*get)(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 	/*
-	 * From the first key >= from (reverse: the last key <= from; from.n = 0 means the end of the range).  Nobody
-	 * wants the rows from `until` on (reverse: those before it; until.n = 0: all are wanted), so they may be
-	 * missing.
+	 * A cursor from the first key >= from (reverse: the last key <= from); from.n = 0: all keys.  `until` is a
+	 * hint: the cursor may omit the rows from it on (reverse: those before it).  until.n = 0: no hint.
 	 */
 	struct store_cursor *(*seek)(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
 	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row); /* valid until the next call */
 	void (*close)(struct store_cursor *c);
-	/*
-	 * The rows with locks, as applied so far, in key order: calls each(arg, key, row) once a row.  Costs what they
-	 * cost.
-	 */
+	/* Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs. */
 	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
 	              void *arg);
 
 	void (*apply)(void *ctx, struct store_batch *b); /* takes ownership; creates the store if needed */
 	/*
-	 * Make all that is applied survive a power cut, in a while, then report checkpointed.  The store also
-	 * checkpoints on its own, and reports that too.  A group without a store: reports slot 0.
+	 * Requests a checkpoint: soon, all that is applied survives a power cut, and `checkpointed` is reported.  The
+	 * store also makes and reports checkpoints on its own.  For a group without a store it reports slot 0.
 	 */
 	void (*checkpoint)(void *ctx, uint64_t group);
 
 	/*
-	 * Snapshots.  A reader holds one consistent state, with its meta, however long it takes (bounded by the caller:
-	 * it keeps the store from giving back disk space).  NULL: no such store.  It outlives an installation and a
-	 * drop of its group.
+	 * A cursor that holds one consistent state, with its meta, until it is closed.  The caller must bound that
+	 * time, because the store cannot free the state's disk space meanwhile.  The cursor outlives an installation
+	 * and a drop of its group.  NULL: no such store.
 	 */
 	struct store_cursor *(*snapshot)(void *ctx, uint64_t group, struct store_meta *meta);
 	/*
@@ -127,15 +123,15 @@ struct store_ops {
 	struct store_cursor *(*look)(struct store_cursor *snapshot, struct bytes from);
 	bool (*damaged)(const struct store_cursor *c);
 	/*
-	 * Of a group that scan_all has reported as damaged: the rows from the first key >= from on, as far as they are
-	 * left.  To find out what is left takes a while, in the background, from the first call on.
+	 * For a group that scan_all has reported as damaged: what remains of its rows from the first key >= from on.
+	 * The first call starts a check in the background, which takes a while.
 	 */
 	void (*left)(void *ctx, uint64_t group, struct bytes from, struct store_left *out);
 	/*
-	 * A new content for group, built aside, replacing the old one durably at install_end (reported by
-	 * `installed`).
+	 * Installs a snapshot.  It is built aside, and replaces the group's rows durably at install_end, which reports
+	 * `installed`.
 	 */
-	void (*install_begin)(void *ctx, uint64_t group); /* one under way is given up */
+	void (*install_begin)(void *ctx, uint64_t group); /* aborts one that is under way */
 	/* takes ownership; keys ascend over all batches; meta is ignored */
 	void (*install_rows)(void *ctx, struct store_batch *b);
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);

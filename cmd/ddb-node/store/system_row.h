@@ -1,13 +1,13 @@
 /*
  * system_row: the keys of the rows that a group writes for its own use, among the rows of its items.
- * Source: DESIGN, Indexes.  What is in the rows: ddb-stream(5).
+ * Source: cmd/ddb-node/service/DESIGN, Indexes.  What is in the rows: ddb-stream(5).
  *
  *   00 'i'              the indexes that the group maintains
  *   00 'o' be64 time    outbox: what the entry with that timestamp changed for global indexes
  *   00 'f' be32 index   progress of the backfill of a global index
  *   00 'c' be64 group   in an index group: up to what time it has all changes of that group
- *   00 'p' be64 group   some keys were that group's once, before a split
- *   00 's' be64 slot    the group that got a part of the keys by the entry in that slot, as a `partition` message
+ *   00 'p' be64 group   a parent: that group had some of our keys before a split
+ *   00 's' be64 slot    the child that the split in that slot made, as a `partition` message
  *
  * Keys of items are longer (key.h), so no group has these keys in its range.
  */
@@ -23,7 +23,7 @@ enum system_row_kind {
 	SYSTEM_ROW_BACKFILL = 'f',
 	SYSTEM_ROW_SOURCE = 'c',
 	SYSTEM_ROW_PARENT = 'p',
-	SYSTEM_ROW_SPLIT = 's'
+	SYSTEM_ROW_SPLIT = 's',
 };
 
 struct system_key {
@@ -69,8 +69,8 @@ static inline struct system_key system_row_parent(uint64_t group)
 }
 
 /*
- * What the row of that key says: when the split was; 0: global indexes have all that came before.  Rows of one byte say
- * the same as 0.
+ * The value of a PARENT row: the time of the split; 0: the global indexes have all of the parent's changes.  A row of
+ * one byte also means 0.
  */
 static inline uint64_t system_row_parent_time(struct bytes image)
 {

@@ -12,9 +12,9 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define CHANGE_LOG_FLUSH_DIVISOR 2 /* histories become a run earlier: nobody looks up their rows */
+#define CHANGE_LOG_FLUSH_DIVISOR 2 /* change logs are flushed earlier: no read looks up their rows by key */
 #define SCRUB_RUNS_MAX 16          /* runs open for store_ops.look */
-#define URGENT_ROWS_MAX 1000       /* rows that the loop looks up itself; that takes some milliseconds at most */
+#define URGENT_ROWS_MAX 1000       /* the loop looks up so many rows of an urgent batch itself, in a few milliseconds */
 
 _Noreturn void lsm_failed(struct lsm *s)
 {
@@ -77,7 +77,7 @@ void lsm_set_view(struct lsm *s, const struct lsm_view *v)
 	lsm_release_view(s, before);
 }
 
-/* Rows at rest, or young runs, that are newer than all others. */
+/* Adds a frozen memtable or an L0 run to the view, in the order of age. */
 static void add_newest(struct lsm *s, struct lsm_memtable *frozen, struct lsm_run *run)
 {
 	struct lsm_view v = *s->view;
@@ -126,9 +126,8 @@ static void submit_for(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 }
 
 /*
- * A job that is done without the thread comes back at the next poll all the same.  All that is kept comes back in the
- * order given, whatever the groups: so a history, of which nothing must be looked up, has a change before its group has
- * the entry.
+ * Queues a job that needs no worker; it completes at the next poll.  Such jobs complete in the order given, across
+ * all groups.  The batches of a change log need no lookup, so a change is stored before the entry that caused it.
  */
 static void queue_on_loop(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
@@ -136,7 +135,7 @@ static void queue_on_loop(struct lsm *s, struct lsm_group *k, struct lsm_job *jo
 
 	assign_group(k, job);
 	job->on_loop = true;
-	job->next = NULL; /* it may come from the list that is being reported */
+	job->next = NULL; /* the job may come from the list that finish_jobs is walking */
 	k->on_loop++;
 	*s->loop_jobs_end = job;
 	s->loop_jobs_end = &job->next;
@@ -150,9 +149,9 @@ struct lsm_memtable **lsm_active(struct lsm *s, uint64_t group)
 }
 
 /*
- * What rests there goes into a run, and with it the meta of all groups that have changed; of past only the meta of
- * histories, for the others may have rows in active.  A group that gets a snapshot has its rows in another space soon;
- * its meta waits for that.
+ * Freezes a memtable and submits its flush, with the meta of every dirty group.  The memtable of change logs takes
+ * only the meta of change logs, because other groups may still have rows in the memtable of items.  A group that is
+ * installing a snapshot is left out: the installation commits its new space and meta.
  */
 static void freeze(struct lsm *s, struct lsm_memtable **active)
 {
@@ -176,7 +175,7 @@ static void freeze(struct lsm *s, struct lsm_memtable **active)
 	}
 	f->next_space = s->next_space;
 	add_newest(s, f, NULL);
-	lsm_memtable_drop(f); /* the view has it */
+	lsm_memtable_drop(f); /* the view holds it now */
 	job = lsm_job_new(LSM_JOB_FLUSH);
 	job->frozen = f;
 	lsm_submit(s, job);
@@ -188,7 +187,7 @@ static void freeze_change_log(struct lsm *s)
 		freeze(s, &s->change_log);
 }
 
-/* Histories go first: a group that has an entry must have what the entry has changed. */
+/* Change logs are flushed first: if an entry survives a power cut, its change records must survive, too. */
 void lsm_freeze(struct lsm *s)
 {
 	s->checkpoint_wanted = false;
@@ -202,7 +201,7 @@ void lsm_freeze(struct lsm *s)
 
 /* --- applying ----------------------------------------------------------------------------------------------------- */
 
-/* What rows of a batch replace is often in memory.  False: for some the thread must look into runs. */
+/* Finds in memory what the rows of a batch replace.  False: the worker must search the runs for some of them. */
 static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
 {
 	const struct memtable *rows = (*lsm_active(s, k->group))->rows;
@@ -216,12 +215,12 @@ static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_
 		if (r->was.known)
 			continue;
 		if (system_row_is(r->key))
-			r->was.known = true; /* they do not count */
+			r->was.known = true; /* system rows are not counted */
 		else if (k->space != 0 && memtable_get(rows, k->space, r->key, &old))
 			r->was = store_row_was(r->key, old);
 		else
 			r->was.known = nothing;
-		/* The thread may have other things to do. */
+		/* Clients wait for an urgent batch, and the worker may be busy. */
 		if (urgent && lsm_view_replaced(s->view, s->pool, k->space, r, &s->key) != 0)
 			lsm_failed(s);
 		all &= r->was.known;
@@ -231,7 +230,7 @@ static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_
 
 static void start_lookup(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
-	bool here = k->jobs == k->on_loop; /* else it would overtake what the thread has */
+	bool here = k->jobs == k->on_loop; /* else the job would overtake those that the worker has */
 
 	job->space = k->space;
 	job->late = k->jobs > 0;
@@ -252,7 +251,7 @@ static void apply(void *ctx, struct store_batch *b)
 	start_lookup(ctx, lsm_group_get(ctx, b->group), job);
 }
 
-/* Of batches that were submitted together a later one has not seen the rows of the earlier. */
+/* The lookup of a batch has not seen the rows of earlier batches that were still under way. */
 static void lookup_again(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
 {
 	for (size_t i = 0; i < job->batch->n; i++) {
@@ -274,7 +273,7 @@ void lsm_unshare_memtable(struct lsm *s, uint64_t group)
 		lsm_freeze(s);
 	if ((*active)->refs == 1)
 		return;
-	f = *active; /* it has no rows, and who reads it must go on to see none */
+	f = *active; /* it is empty, and its readers must not see later rows */
 	*active = lsm_memtable_new();
 	lsm_memtable_drop(f);
 }
@@ -282,7 +281,7 @@ void lsm_unshare_memtable(struct lsm *s, uint64_t group)
 static void add_batch(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 {
 	struct store_meta m = job->batch->meta;
-	struct bytes at = bytes_copy(job->batch->split); /* what it points to goes with the rows */
+	struct bytes at = bytes_copy(job->batch->split); /* the memtable takes over the batch's memory */
 	bool is_split = at.n > 0;
 
 	if (k->space == 0)
@@ -302,7 +301,7 @@ static void add_batch(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 		lsm_split(s, k, job->batch, at);
 	free((void *)at.p);
 	m = k->meta;
-	/* Both groups wait for a checkpoint of their split: neither can be split again before, nor leave the node. */
+	/* After a split, neither group can split again or leave the node until the next checkpoint. */
 	if (is_split || memtable_bytes(s->active->rows) >= s->o.flush_bytes)
 		lsm_freeze(s);
 	else if (memtable_bytes(s->change_log->rows) >= s->o.flush_bytes / CHANGE_LOG_FLUSH_DIVISOR)
@@ -349,7 +348,7 @@ static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
 	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_END);
 
 	if (k->share != NULL)
-		lsm_freeze(ctx); /* who shares the space must not need the log of this group any more */
+		lsm_freeze(ctx); /* the groups that share the space must not depend on this group's log any more */
 	job->meta = *to;
 	job->space = k->install_space;
 	k->installing = true;
@@ -370,12 +369,12 @@ void lsm_abandon_space(struct lsm *s, struct lsm_group *k)
 
 	if (active->refs == 1 && k->share == NULL)
 		memtable_drop(active->rows, k->space);
-	share_drop(k->share); /* merges leave out what nobody has any more */
+	share_drop(k->share); /* compaction drops the rows that no group owns */
 	k->share = NULL;
 	free(k->baseline);
 	k->baseline = NULL;
 	s->dropped = true;
-	/* old chapters go all the time, and soon all others of their runs */
+	/* Segments of change logs expire all the time, and whole runs soon follow.  They are not worth a purge. */
 	s->drops += change_log_id_group(k->group) == 0;
 	lsm_set_dirty(s, k, false);
 }
@@ -403,7 +402,7 @@ static void finish_install(struct lsm *s, struct lsm_group *k, struct lsm_job *j
 	k->meta = job->meta;
 	k->durable = job->meta.applied;
 	s->events.installed(s->events.arg, job->group, &job->meta);
-	/* somebody may have asked for one before */
+	/* This answers a checkpoint that was requested before the installation. */
 	s->events.checkpointed(s->events.arg, job->group, job->meta.applied);
 }
 
@@ -429,15 +428,15 @@ static int meta(void *ctx, uint64_t group, struct store_meta *out)
 	return 1;
 }
 
-/* --- reports ------------------------------------------------------------------------------------------------------ */
+/* --- completed jobs ----------------------------------------------------------------------------------------------- */
 
-/* Its run takes the place of the rows in memory; they are the oldest that are frozen. */
+/* The new run replaces the oldest frozen memtable. */
 static void finish_flush(struct lsm *s, struct lsm_job *job)
 {
 	struct lsm_memtable *f = job->frozen;
 	struct lsm_view v = *s->view, *held = s->view;
 
-	held->refs++; /* what is reported must stay */
+	held->refs++; /* keeps f alive until its groups are reported */
 	assert(v.frozen[v.nfrozen - 1] == f);
 	v.nfrozen--;
 	lsm_set_view(s, &v);
@@ -461,7 +460,7 @@ static void finish_flush(struct lsm *s, struct lsm_job *job)
 
 static void release_job(struct lsm *s, struct lsm_job *job)
 {
-	lsm_release_view(s, job->view); /* runs may be of no use any more */
+	lsm_release_view(s, job->view); /* this may delete runs that were compacted away */
 	job->view = NULL;
 	lsm_job_free(job);
 }
@@ -477,7 +476,7 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 	if (job->kind == LSM_JOB_INSTALL_END && job->nmade > 0)
 		add_newest(s, NULL, lsm_run_new(&job->made[0]));
 	if (current && job->kind == LSM_JOB_LOOKUP && job->space != k->space && job->view != NULL) {
-		lsm_release_view(s, job->view); /* the rows came into another space meanwhile */
+		lsm_release_view(s, job->view); /* the group has moved to another space: look up again */
 		job->view = NULL;
 		for (size_t i = 0; i < job->batch->n; i++)
 			job->batch->rows[i].was.known = false;
@@ -489,7 +488,7 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 	else if (current && job->kind == LSM_JOB_INSTALL_END)
 		finish_install(s, k, job);
 	else if (job->kind == LSM_JOB_INSTALL_END)
-		s->dropped = true; /* the run that was made is of no use */
+		s->dropped = true; /* the group was dropped, so the new run is dead */
 	else if (current && job->kind == LSM_JOB_ECHO)
 		s->events.checkpointed(s->events.arg, k->group, k->durable);
 	release_job(s, job);
@@ -572,7 +571,7 @@ void lsm_poll(struct lsm *s)
 		return;
 	s->loop_jobs = NULL;
 	s->loop_jobs_end = &s->loop_jobs;
-	finish_jobs(s, loop_jobs); /* first: of a group it was submitted before all that the thread has */
+	finish_jobs(s, loop_jobs); /* first: within a group these were submitted before the worker's jobs */
 	finish_jobs(s, done);
 	lsm_plan(s);
 	lsm_salvage_tick(s);
@@ -601,8 +600,7 @@ struct lsm *lsm_open(const struct lsm_options *o)
 
 	assert(o->notify != NULL && o->failed != NULL);
 	/*
-	 * Memory statistics would make the two threads wait for one lock at every allocation.  If this fails, nothing
-	 * breaks.
+	 * SQLite's memory statistics would make both threads take one lock at every allocation.  A failure is harmless.
 	 */
 	sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 	/* Else every connection takes 20 pages at once, and most stay idle. */

@@ -7,8 +7,9 @@
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
 
-#define CHANGE_LOG_RUN_UNITS_MAX 4 /* larger runs of histories stay as they are until all in them is old */
-#define CHANGE_LOG_SLACK_UNITS 16  /* what is old among the rest may take so much, and a quarter of past_bytes */
+/* a larger run of change logs is not compacted; it goes when all its segments have expired */
+#define CHANGE_LOG_RUN_UNITS_MAX 4
+#define CHANGE_LOG_SLACK_UNITS 16 /* runs of change logs may exceed their limit by a quarter and by so many units */
 
 static int by_number(const void *a, const void *b)
 {
@@ -24,7 +25,6 @@ static int by_space_and_key(const void *a, const void *b)
 	return x->space != y->space ? (x->space < y->space ? -1 : 1) : bytes_cmp(x->low, y->low);
 }
 
-/* Rows that no group has any more are left out of what is merged. */
 void lsm_list_live(const struct lsm *s, struct lsm_job *job)
 {
 	struct lsm_group *k, *next;
@@ -55,7 +55,7 @@ static void submit(struct lsm *s, struct lsm_job *job)
 	lsm_submit(s, job);
 }
 
-/* --- runs without a live row: they can go as they are ------------------------------------------------------------- */
+/* --- runs without a live row are deleted whole -------------------------------------------------------------------- */
 
 static void add_dead(struct lsm_job *job, struct lsm_run *const *run, size_t n)
 {
@@ -80,7 +80,7 @@ static bool forget_dead(struct lsm *s)
 	return true;
 }
 
-/* Copies those that are not among the forgotten. */
+/* Copies the runs that the job has not removed from the manifest. */
 static size_t copy_remaining(const struct lsm_job *job, struct lsm_run *const *run, size_t n, struct lsm_run **out)
 {
 	size_t kept = 0;
@@ -113,15 +113,18 @@ void lsm_forgotten(struct lsm *s, struct lsm_job *job)
 	s->compacting = false;
 }
 
-/* --- merging ------------------------------------------------------------------------------------------------------ */
+/* --- starting a compaction ---------------------------------------------------------------------------------------- */
 
-/* Changes of histories come in order, stay as they are, and go all at once.  So sweeps leave them alone. */
+/*
+ * The number of L0 runs with items.  Major compactions skip the runs of change logs, whose rows arrive in order, never
+ * change, and expire together.
+ */
 static size_t item_runs(const struct lsm_view *v)
 {
 	return v->l0_n - v->change_log_n;
 }
 
-/* How many young runs are not in the sweep that is under way: they came later. */
+/* The number of L0 runs that were flushed after the current major compaction began. */
 static size_t newer_than_major(const struct lsm *s)
 {
 	size_t i = 0;
@@ -139,8 +142,9 @@ static int by_age(const void *a, const void *b)
 }
 
 /*
- * Changes of a table that was dropped may be among those of others, and take space until these go.  If that is much,
- * what is there is merged like items.  A sweep that is under way has passed some of the keys, so it must end before.
+ * The change logs of a dropped table may share runs with others, and take space until those expire.  If they take too
+ * much, all runs of change logs become ordinary L0 runs.  A major compaction that is under way has already passed some
+ * of their keys, so it must end first.
  */
 static void limit_change_log_runs(struct lsm *s)
 {
@@ -161,7 +165,10 @@ static void limit_change_log_runs(struct lsm *s)
 	free(v.l0);
 }
 
-/* What is to be merged next; while a merge is under way, only how fast that one must go.  *past: it is of histories. */
+/*
+ * Sets the worker's pace and, unless a compaction is under way, chooses the next one.  *change_log: the plan is for the
+ * runs of change logs.  *urgent: compaction is not keeping up.
+ */
 static struct compaction_plan next_plan(const struct lsm *s, bool *change_log, bool *urgent)
 {
 	const struct lsm_view *v = s->view;
@@ -201,7 +208,7 @@ static void prepare_minor(const struct lsm_view *v, const struct compaction_plan
 	job->last = true;
 }
 
-/* The next part of the old runs, with everything young that belongs there. */
+/* The next step of a major compaction: the next L1 runs, and the L0 rows in their key range. */
 static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 {
 	const struct lsm_view *v = s->view;
@@ -230,8 +237,8 @@ static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 }
 
 /*
- * What a merge writes needs room until what it replaces can go.  A step of a sweep takes only its share of the young
- * runs.  It may use some of the space that is kept on a full disk, for in the end it frees more.
+ * A compaction needs room for its output until its input is deleted.  A step of a major compaction reads only its share
+ * of L0.  It may use half of the space that is kept free on a full disk, because in the end it frees more.
  */
 static bool has_room(const struct lsm *s, const struct lsm_job *job)
 {
@@ -282,7 +289,7 @@ void lsm_plan(struct lsm *s)
 	bool change_log, urgent;
 	struct compaction_plan p;
 
-	/* The manifest must have the new space of an emptied group before it loses rows of the old one. */
+	/* The manifest must have the new space of an emptied group before compaction drops rows of the old one. */
 	if (s->emptied)
 		lsm_freeze(s);
 	s->emptied = false;
@@ -308,9 +315,9 @@ void lsm_tidy(struct lsm *s, bool disk_full)
 	lsm_plan(s);
 }
 
-/* --- the result --------------------------------------------------------------------------------------------------- */
+/* --- finishing a compaction --------------------------------------------------------------------------------------- */
 
-/* `made` takes the place of n elements of run from `at` on. */
+/* Returns a copy of `run` in which `made` replaces the n elements from `at` on. */
 static struct lsm_run **replace(struct lsm_run *const *run, size_t *count, size_t at, size_t n,
                                 struct lsm_run *const *made, size_t nmade)
 {
@@ -334,7 +341,7 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 	size_t at = 0, n = job->nmade;
 	bool into_l1 = job->level == MANIFEST_L1, change_log = job->l0_n > 0 && job->view->l0[job->l0]->change_log;
 
-	while (job->l0_n > 0 && v.l0[at] != job->view->l0[job->l0]) { /* others came meanwhile */
+	while (job->l0_n > 0 && v.l0[at] != job->view->l0[job->l0]) { /* newer runs were added meanwhile */
 		at++;
 		assert(at < v.l0_n);
 	}

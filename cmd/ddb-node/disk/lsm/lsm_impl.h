@@ -1,12 +1,12 @@
 /*
- * lsm_impl: what the files of store_runs share.  Private to them.
- *   store_runs.c        writing, and what the thread reports
- *   store_runs_read.c   rows, cursors, snapshots
- *   store_runs_merge.c  what to merge next
- *   lsm_purge.c  gives back the space of dropped groups
- *   lsm_split.c  a group gets a part of another one's rows, or keeps only its system rows
- *   lsm_load.c   opening: runs that are there, and stores of earlier versions
- *   lsm_salvage_read.c   what is left of the rows of damaged stores
+ * lsm_impl: what the files of lsm share.  Private to them.  These functions run on the event loop.
+ *   lsm.c             applies batches, freezes memtables, handles completed jobs
+ *   lsm_read.c        gets, cursors, snapshots
+ *   lsm_compaction.c  starts and finishes compactions
+ *   lsm_purge.c       reclaims the space of dropped groups
+ *   lsm_split.c       splits or empties a group
+ *   lsm_load.c        opens the store
+ *   lsm_salvage.c     keeps and reads the remains of a damaged store
  */
 #ifndef NODE_DISK_LSM_LSM_IMPL_H
 #define NODE_DISK_LSM_LSM_IMPL_H
@@ -22,18 +22,18 @@ struct lsm_group {
 	UT_hash_handle hh;
 	uint64_t group;
 	uint32_t space;      /* where its rows are; 0: no store */
-	struct share *share; /* what it has of the space; NULL: all */
-	/* if its rows must be counted: what meta said when the last rows at rest were frozen */
+	struct share *share; /* its key range in the space; NULL: all of it */
+	/* while its rows must be counted: meta as of the last freeze */
 	struct store_meta *baseline;
 	uint32_t install_space; /* of the snapshot that is being installed; 0: none */
 	uint32_t generation;    /* number of drops; jobs from before one are not reported */
 	unsigned jobs;          /* submitted and not yet back */
-	unsigned on_loop;       /* of these, by the loop */
+	unsigned on_loop;       /* those among them that need no worker */
 	struct store_meta meta;
 	uint64_t durable;            /* the slot up to which the manifest has everything */
 	bool dirty;                  /* meta is neither in the manifest nor on its way there */
 	bool installing;             /* the end of the installation was submitted */
-	TAILQ_ENTRY(lsm_group) next; /* if changed */
+	TAILQ_ENTRY(lsm_group) next; /* in lsm.dirty */
 };
 
 struct lsm {
@@ -47,42 +47,44 @@ struct lsm {
 	TAILQ_HEAD(, lsm_group) dirty;
 	uint32_t next_space;
 
-	struct lsm_memtable *active;     /* rows that are applied now; cursors have a reference, too */
-	struct lsm_memtable *change_log; /* the same of histories, whose many rows would push items out of memory */
-	struct lsm_view *view;           /* everything older */
-	bool checkpoint_wanted;          /* a checkpoint */
-	struct lsm_job *loop_jobs, **loop_jobs_end; /* that the thread need not see */
+	struct lsm_memtable *active; /* the memtable for items; open cursors hold references to it */
+	/* the memtable for change logs, whose many rows would push items out of memory */
+	struct lsm_memtable *change_log;
+	struct lsm_view *view;                      /* frozen memtables and runs */
+	bool checkpoint_wanted;                     /* a WAKE job is under way */
+	struct lsm_job *loop_jobs, **loop_jobs_end; /* queue of the jobs that need no worker */
 
-	size_t uncounted; /* groups of which that is so, about */
-	bool compacting;
-	bool dropped;               /* a group, since dead runs were looked for */
-	bool emptied;               /* a group, and no flush that says so was submitted yet */
-	uint64_t drops;             /* 1, and how often groups of tables have left their rows since the start */
-	bool reclaiming, disk_full; /* lsm_tidy was called, and there may be runs to measure or purge */
-	uint64_t major_age;         /* a sweep merges the young runs up to this age; 0: there is none */
-	struct buf major_from;      /* where its next step begins */
+	size_t uncounted;           /* about how many groups have estimated row counts */
+	bool compacting;            /* a COMPACT, COUNT, MEASURE or FORGET job is under way */
+	bool dropped;               /* a group has left its space since the last search for dead runs */
+	bool emptied;               /* a group was emptied, and the flush that records it is not submitted yet */
+	uint64_t drops;             /* 1 + the number of spaces that groups of tables have left since the start */
+	bool reclaiming, disk_full; /* reclaiming: since lsm_tidy, there may be runs to measure or purge */
+	uint64_t major_age;         /* the major compaction includes the L0 runs up to this age; 0: none is under way */
+	struct buf major_from;      /* the key at which its next step begins */
 
-	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or nothing is left of them */
+	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or no remains were saved */
 
-	struct buf key; /* of run_key */
+	struct buf key; /* scratch for run_key */
 };
 
 _Noreturn void lsm_failed(struct lsm *s);
 struct lsm_group *lsm_group_find(const struct lsm *s, uint64_t group);
-struct lsm_group *lsm_group_get(struct lsm *s, uint64_t group); /* or make it */
+struct lsm_group *lsm_group_get(struct lsm *s, uint64_t group); /* creates it if needed */
 void lsm_set_dirty(struct lsm *s, struct lsm_group *k, bool dirty);
-struct lsm_memtable **lsm_active(struct lsm *s, uint64_t group); /* where its rows rest */
-void lsm_unshare_memtable(struct lsm *s, uint64_t group);        /* someone may be reading what would change */
+struct lsm_memtable **lsm_active(struct lsm *s, uint64_t group); /* the group's memtable */
+/* call before adding rows: replaces the memtable if a cursor reads it */
+void lsm_unshare_memtable(struct lsm *s, uint64_t group);
 void lsm_submit(struct lsm *s, struct lsm_job *job);
 void lsm_abandon_space(struct lsm *s, struct lsm_group *k); /* its rows there are dead from now on */
-void lsm_freeze(struct lsm *s);                             /* what rests in memory, into a run */
+void lsm_freeze(struct lsm *s);                             /* freezes both memtables and submits their flush */
 
-/* --- views: v becomes the present one; its arrays are the caller's */
+/* Makes a copy of v the current view.  The caller keeps v and its arrays. */
 void lsm_set_view(struct lsm *s, const struct lsm_view *v);
 void lsm_release_view(struct lsm *s, struct lsm_view *v);
 
-/* --- store_runs_read.c */
-/* row.n = 0: deleted */
+/* --- lsm_read.c */
+/* Searches the active and the frozen memtables.  row->n = 0: a tombstone. */
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row);
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
@@ -95,19 +97,19 @@ struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from);
 bool lsm_damaged(const struct store_cursor *c);
 
 /* --- lsm_split.c */
-/* b has been applied.  at: its `split`. */
+/* Splits the group at the key `at`, after b has been applied. */
 void lsm_split(struct lsm *s, struct lsm_group *k, const struct store_batch *b, struct bytes at);
 void lsm_empty(void *ctx, uint64_t group);
-/* b's rows go to rest, in their spaces */
+/* adds the rows of b to the memtable */
 void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b);
 
-bool lsm_count(struct lsm *s); /* begin to count the rows of a group, if some are to be counted and can be */
+bool lsm_count(struct lsm *s); /* true: it has begun to count the rows of a group that was split */
 void lsm_counted(struct lsm *s, struct lsm_job *job);
-void lsm_count_baseline(struct lsm *s); /* all rows at rest are being frozen */
+void lsm_count_baseline(struct lsm *s); /* call when the memtable of items is frozen */
 
-/* --- store_runs_merge.c */
-void lsm_plan(struct lsm *s);                                 /* begin a merge if one is due and none is under way */
-void lsm_list_live(const struct lsm *s, struct lsm_job *job); /* which rows some group has */
+/* --- lsm_compaction.c */
+void lsm_plan(struct lsm *s); /* begins a compaction if one is due and none is under way */
+void lsm_list_live(const struct lsm *s, struct lsm_job *job); /* tells the job which spaces and ranges are in use */
 void lsm_compacted(struct lsm *s, struct lsm_job *job);
 void lsm_forgotten(struct lsm *s, struct lsm_job *job);
 
@@ -115,11 +117,11 @@ void lsm_forgotten(struct lsm *s, struct lsm_job *job);
 /* the next job that measures or purges a run, without its view; NULL: none is due */
 struct lsm_job *lsm_purge(struct lsm *s);
 
-/* --- lsm_salvage_read.c */
-/* Before groups give up their rows: keep the files that they are in.  run: as the manifest has them. */
+/* --- lsm_salvage.c */
+/* Saves the store's files in left-N, before groups give up their rows.  run: all runs of the manifest. */
 void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *const *run, size_t n);
-void lsm_salvage_open(struct lsm *s); /* what is kept; it goes if no group needs it */
-void lsm_salvage_tick(struct lsm *s); /* the same, later */
+void lsm_salvage_open(struct lsm *s); /* finds the saved stores; deletes them if no group needs them */
+void lsm_salvage_tick(struct lsm *s); /* deletes them once no group needs them */
 void lsm_salvage_close(struct lsm *s);
 void lsm_salvage_read(void *ctx, uint64_t group, struct bytes from, struct store_left *out);
 

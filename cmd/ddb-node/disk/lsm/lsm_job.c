@@ -1,4 +1,3 @@
-/* Which rows some group still has.  Merges leave out the others. */
 #include "disk/lsm/lsm_job.h"
 
 #include <stdlib.h>
@@ -41,7 +40,7 @@ static struct bytes without_space(struct bytes key)
 	return (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
 }
 
-/* The first share that is behind key. */
+/* The index of the first share that begins after key. */
 static size_t share_after(const struct lsm_job *job, uint32_t space, struct bytes key)
 {
 	size_t low = 0, high = job->nshares;
@@ -92,7 +91,7 @@ bool lsm_job_next_dead(const struct lsm_job *job, struct bytes from, struct byte
 	return false;
 }
 
-/* Somebody has all of the space, or a part that begins before the run's last key and ends behind its first. */
+/* Does a group own all of the space, or a range of it that overlaps the run? */
 static bool has_live_keys(const struct lsm_job *job, uint32_t space, const struct manifest_run *run)
 {
 	size_t at = share_after(job, space, BYTES_NONE);

@@ -15,7 +15,7 @@
 struct load {
 	struct lsm *s;
 	struct manifest *m;
-	struct lsm_run **run; /* as the manifest has them */
+	struct lsm_run **run; /* in the manifest's order */
 	size_t n, cap;
 };
 
@@ -68,7 +68,7 @@ static int make_dir(const char *dir)
 	char *parent = mem_fmt("%s/..", dir);
 	int fd = -1, r = mkdir(dir, 0700) == 0 || errno == EEXIST ? 0 : -1;
 
-	/* Log is deleted because the store has its entries.  So the name of the store must survive a power cut, too. */
+	/* WAL is deleted because the store has its entries.  So the store's directory must survive a power cut, too. */
 	if (r == 0)
 		fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || fsync(fd) != 0) {
@@ -123,7 +123,7 @@ static int by_age(const void *a, const void *b)
 	return x->generation < y->generation ? -1 : x->generation > y->generation;
 }
 
-/* Of two generations of a group the higher one counts; clean() removes the other. */
+/* Of two generations of a group the higher one counts; remove_orphans deletes the other. */
 static int list_old(const char *dir, struct old_files *all)
 {
 	DIR *d = opendir(dir);
@@ -163,7 +163,7 @@ static int inspect_old(const char *path, struct store_meta *meta, struct manifes
 	return r;
 }
 
-/* Each becomes an old run, in a space of its own.  Merging replaces it in time. */
+/* Makes the file an L1 run, in a space of its own.  A major compaction replaces it later. */
 static int adopt(struct load *l, const struct old_file *f, struct manifest_next *next)
 {
 	struct manifest_group g = { .group = f->group };
@@ -214,10 +214,7 @@ static bool may_have_space(const struct manifest_run *run, uint32_t space)
 	return space >= run_space(run->low) && space <= run_space(run->high);
 }
 
-/*
- * A run that was found to be damaged had another name since (run_damaged).  All groups that may have had rows in it
- * have lost them.
- */
+/* The run is missing, or run_damaged has renamed it.  Every group that may have had rows in it loses all its rows. */
 static int give_up_run(struct load *l, const struct manifest_run *run)
 {
 	struct lsm_group *k, *next;
@@ -290,7 +287,7 @@ static bool is_named(const struct load *l, struct lsm_run *const *sorted, const 
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
-/* What a crash has left: runs without a place in the manifest, half-written ones, and those that were damaged. */
+/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged runs. */
 static int remove_orphans(const struct load *l)
 {
 	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
@@ -312,12 +309,9 @@ static int remove_orphans(const struct load *l)
 	return r;
 }
 
-/* --- all of it ---------------------------------------------------------------------------------------------------- */
+/* --- loading ------------------------------------------------------------------------------------------------------ */
 
-/*
- * The manifest does not say whether a run has only rows of histories.  It has if no other group is in reach of its
- * keys.
- */
+/* The manifest does not mark the runs of change logs.  A run is one if no other group has a space in its key range. */
 static bool has_only_change_logs(const struct lsm *s, const struct manifest_run *run)
 {
 	bool change_log = false;
@@ -394,7 +388,7 @@ static void unload(struct load *l)
 	l->m = NULL;
 }
 
-/* Without its manifest the store is empty.  The log then tells whether the node has lost anything that matters. */
+/* A damaged manifest is set aside, and the store begins empty.  Recovery then learns from the WAL what is missing. */
 int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 {
 	struct load l = { .s = s };

@@ -1,16 +1,15 @@
 /*
- * A run may have rows of many groups, so it stays when some of them are dropped.  Merges leave such rows out, but a
- * store that gets no new rows merges nothing.  So after a drop each run that may have dead rows is measured.  If they
- * are worth it, the run is purged: it is written anew without them, on its own.  That needs room only for the live rows
- * of this one run.
+ * A run may have rows of many groups, so it stays when some of them are dropped.  Compaction drops such dead rows, but
+ * an idle store does not compact.  So after a drop, each run that may have dead rows is measured.  If it has enough of
+ * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
  */
 #include "base/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 
-#define DEAD_DIVISOR 16       /* of a file must be dead, or as much as a run from memory has */
+#define DEAD_DIVISOR 16       /* a run is purged if this fraction of its file is dead, or one unit */
 #define DEAD_DIVISOR_FULL 256 /* on a full disk */
 
-/* The young runs, then the old ones. */
+/* The L0 runs, then the L1 runs. */
 static struct lsm_run *run_at(const struct lsm_view *v, size_t i)
 {
 	return i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n];
@@ -28,7 +27,7 @@ static void select_run(const struct lsm_view *v, size_t i, struct lsm_job *job)
 		job->l1 = i - v->l0_n;
 		job->l1_n = 1;
 		job->from = bytes_copy(run_at(v, i)->info.low);
-		job->part_bytes = UINT64_MAX; /* one run becomes one, so a purge that gives up has published none */
+		job->part_bytes = UINT64_MAX; /* one output run, so an aborted purge has published nothing */
 	}
 }
 
@@ -41,8 +40,8 @@ static struct lsm_job *job_new(const struct lsm *s, enum lsm_job_kind kind)
 }
 
 /*
- * Of most runs the lowest and the highest key tell that nothing in them is dead.  Stores of earlier versions have one
- * group each.
+ * For most runs, the lowest and highest key prove that no row is dead.  A store of an earlier version has only one
+ * group, and needs no purge.
  */
 static struct lsm_job *next_measure(struct lsm *s)
 {
@@ -84,7 +83,7 @@ static bool has_room(const struct lsm *s, const struct lsm_dead *d)
 	return !diskfree_of(s->dir, &room) || room.free + d->bytes > LSM_PURGE_HEADROOM_BYTES + d->file_bytes;
 }
 
-/* The run that gives back most goes first: it may make room for the others. */
+/* The run with the most dead bytes goes first: it may make room for the others. */
 static struct lsm_job *next_purge(struct lsm *s)
 {
 	const struct lsm_view *v = s->view;

@@ -13,9 +13,9 @@ struct store_cursor {
 	uint32_t space;
 	struct share *share;
 	bool reverse;
-	unsigned parts_left;    /* parts that follow the present one: system rows may be in another space */
-	bool begun;             /* rows is there */
-	bool tolerant, damaged; /* store_ops.look */
+	unsigned parts_left;    /* spaces to read after this one: system rows may have their own */
+	bool begun;             /* `rows` is initialized */
+	bool tolerant, damaged; /* tolerant: damage ends the cursor, not the process (store_ops.look) */
 };
 
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row)
@@ -46,7 +46,7 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 
 /* --- cursors ------------------------------------------------------------------------------------------------------ */
 
-/* The old runs in which a space has rows, or might have. */
+/* The L1 runs that may have rows of a space. */
 static struct lsm_run *const *l1_runs_of(const struct lsm_view *v, uint32_t space, size_t *n)
 {
 	struct buf key = { 0 };
@@ -79,7 +79,7 @@ static int add_sources(struct store_cursor *c, uint32_t space)
 	return merge_iter_add_l1(&c->rows, l1, n);
 }
 
-/* What is read does not change any more, so that can begin at any time (begin). */
+/* The cursor holds an immutable state, so begin can be called at any later time. */
 static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, struct lsm_memtable *active,
                                        uint32_t space, struct share *share, bool tolerant)
 {
@@ -98,14 +98,14 @@ static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, str
 	return c;
 }
 
-/* The rows of a space from low on and below high (n = 0: to the end); until: as of store_ops.seek. */
+/* Begins to read the rows of a space in low <= key < high (n = 0: to the end).  until: as in store_ops.seek. */
 static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low, struct bytes high, struct bytes from,
                        struct bytes until)
 {
 	bool reverse = c->reverse;
 
 	if (reverse ? high.n > 0 && (from.n == 0 || bytes_cmp(from, high) > 0) : bytes_cmp(from, low) < 0)
-		from = reverse ? high : low; /* no row has a key at which groups were split */
+		from = reverse ? high : low; /* no row has the key of a split point */
 	if (until.n > 0 && reverse && bytes_cmp(until, low) > 0)
 		low = until;
 	if (until.n > 0 && !reverse && (high.n == 0 || bytes_cmp(until, high) < 0))
@@ -121,7 +121,7 @@ static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low,
 		lsm_failed(c->store);
 }
 
-/* System rows come before all keys of a group that has them in another space. */
+/* If a group has its system rows in another space, they sort before all its other keys. */
 static void begin(struct store_cursor *c, struct bytes from, struct bytes until, bool reverse)
 {
 	const struct share *s = c->share;
@@ -204,8 +204,8 @@ void lsm_cursor_close(struct store_cursor *c)
 }
 
 /*
- * Rows that come while a cursor is open go where it does not see them (applied, in store_runs.c).  Nothing is read yet:
- * who only wants to look may meet damage, and that must not end the process.
+ * Rows that are applied later go to a new memtable (lsm_unshare_memtable).  No run is opened yet: a scrub may meet
+ * damage, and that must not end the process.
  */
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta)
 {
@@ -304,7 +304,7 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 		qsort(c.key, c.n, sizeof *c.key, by_key);
 	for (size_t i = 0; i < c.n; i++) {
 		buf_clear(&row);
-		/* Keys of others in the same space are not found. */
+		/* lsm_get does not find the keys of other groups that share the space. */
 		if ((i == 0 || !bytes_eq(c.key[i], c.key[i - 1])) && lsm_get(s, group, c.key[i], &row) &&
 		    store_row_worth(c.key[i], buf_view(&row)).locked)
 			each(arg, c.key[i], buf_view(&row));

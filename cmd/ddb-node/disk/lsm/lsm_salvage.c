@@ -1,12 +1,11 @@
 /*
- * What is left of the rows of damaged stores.
+ * Keeps and reads the remains of a damaged store.
  *
- * A damaged run costs all replicas that may have rows in it their rows; they get them anew from another node.  But if
- * all nodes have lost some, each has what the others lack.  So before rows are given up, the files of the store stay in
- * a directory of their own, left-N: links to the runs, and a copy of the manifest.  When somebody asks what is left, a
- * thread reads these runs, and writes those anew that are damaged, without what is damaged; the file `gaps` then says
- * which keys that were.  So the directory is a store that can be read like any other.  It goes when no group lacks its
- * rows any more.
+ * When a run is damaged, every replica that may have rows in it gives up its rows, and gets a snapshot from another
+ * node.  But all replicas of a group may have lost different rows.  So the store is first saved in a directory left-N:
+ * hard links to the runs, and a copy of the manifest.  When a repair asks for the remains, a thread checks these runs
+ * and rewrites the damaged ones without their bad blocks.  The file `gaps` lists the key ranges that were lost.  The
+ * directory can then be read like any other store.  It is deleted when no group lacks its rows any more.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -30,7 +29,7 @@
 #define PREFIX "left-"
 #define GAPS "gaps"
 
-struct saved_store { /* one such directory */
+struct saved_store { /* one directory left-N */
 	unsigned number;
 	char *dir;
 	struct buf gaps;  /* keys with their space, each with its length in front: from, until, from, until, ... */
@@ -41,14 +40,14 @@ struct lsm_salvage {
 	struct saved_store *saved; /* the newest first */
 	size_t n;
 	struct buf until;
-	pthread_t thread; /* looks for damage */
+	pthread_t thread; /* runs check_stores */
 	bool started;
 	atomic_bool stop, done;
 };
 
 /* --- directories -------------------------------------------------------------------------------------------------- */
 
-/* The number of a directory of ours; 0: it is none, or not complete. */
+/* The N of left-N; 0: another name, or a directory that was not completed. */
 static unsigned number_of(const char *name)
 {
 	unsigned number;
@@ -85,9 +84,9 @@ static int sync_path(const char *path, int flags)
 	return r;
 }
 
-/* --- keeping ------------------------------------------------------------------------------------------------------ */
+/* --- saving ------------------------------------------------------------------------------------------------------- */
 
-/* A damaged run has another name (run_damaged); here it keeps its own. */
+/* run_damaged has renamed a damaged run; its link gets the original name. */
 static int link_run(const char *from, const char *to, const char *file)
 {
 	char *name = mem_fmt("%s/%s", from, file), *aside = mem_fmt("%s.damaged", name),
@@ -126,7 +125,7 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 ||
 	               rename(new, dir) != 0 || sync_path(s->dir, O_DIRECTORY) != 0))
 		r = -1;
-	/* Most damage is mended without it. */
+	/* Not fatal: a snapshot from another replica repairs most damage. */
 	if (r != 0) {
 		log_warn("%s: what is left of the damaged rows cannot be kept: %m", dir);
 		remove_dir(new);
@@ -141,7 +140,7 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 struct rewrite {
 	struct lsm_salvage *salvage;
 	struct saved_store *saved;
-	const struct manifest_run *run; /* in hand */
+	const struct manifest_run *run; /* the one being checked */
 	int r;
 };
 
@@ -188,7 +187,7 @@ static int rewrite_run(struct rewrite *m, const char *path)
 	r = run_salvage(path, new, m->run, add_gap, m);
 	if (r == 0)
 		r = sync_path(new, 0);
-	/* The gaps first: the new run does not show them. */
+	/* The gaps are saved first, because the new run does not show that rows are missing. */
 	if (r == 0)
 		r = file_replace(gaps, buf_view(&m->saved->gaps), true);
 	if (r == 0)
@@ -234,7 +233,7 @@ static void *check_stores(void *arg)
 		}
 		manifest = m.r == 0 ? manifest_open(path, true, &fresh) : NULL;
 		if (manifest == NULL || fresh || manifest_runs(manifest, check_run, &m) != 0 || m.r != 0)
-			atomic_store(&l->stop, true); /* nothing that is here can be used */
+			atomic_store(&l->stop, true); /* the saved stores cannot be used */
 		manifest_close(manifest);
 		free(gaps);
 		free(path);
@@ -247,7 +246,7 @@ static void start_checking(struct lsm_salvage *l)
 {
 	sigset_t all, before;
 
-	/* Signals are the loop's, but for that of sql_sigbus. */
+	/* The loop handles all signals but SIGBUS (sql_sigbus.h). */
 	sigfillset(&all);
 	sigdelset(&all, SIGBUS);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -274,7 +273,7 @@ static bool open_saved(struct lsm *s, struct saved_store *k)
 	return k->runs != NULL;
 }
 
-/* Is the key in a gap?  *until: up to where that is so. */
+/* Is the key in a gap?  *until: the key up to which the answer stays the same. */
 static bool is_lost(const struct saved_store *k, struct bytes key, struct buf *until)
 {
 	struct cur c = cur_of(buf_view(&k->gaps));
@@ -299,7 +298,7 @@ static void seek_saved(struct lsm_salvage *l, struct saved_store *k, uint64_t gr
 	struct store store = lsm_store(k->runs);
 	const struct lsm_group *of = lsm_group_find(k->runs, group);
 	const struct share *share = of->share;
-	/* these have a space of their own */
+	/* system rows have a space of their own */
 	bool system = share != NULL && share->system_space != share->space && bytes_cmp(from, share->low) < 0;
 	uint32_t space = system ? share->system_space : of->space;
 	struct buf key = { 0 };
@@ -316,7 +315,7 @@ static void seek_saved(struct lsm_salvage *l, struct saved_store *k, uint64_t gr
 	buf_fini(&key);
 }
 
-/* Of several directories the newest one in which the group has rows has them as they were last. */
+/* Reads the newest saved store that has the group. */
 void lsm_salvage_read(void *ctx, uint64_t group, struct bytes from, struct store_left *out)
 {
 	struct lsm *s = ctx;
@@ -406,7 +405,7 @@ void lsm_salvage_close(struct lsm *s)
 	s->salvage = NULL;
 }
 
-/* Nobody waits for the thread on the loop. */
+/* The loop must not block, so it joins the thread only when that is done. */
 void lsm_salvage_tick(struct lsm *s)
 {
 	struct lsm_salvage *l = s->salvage;
@@ -418,5 +417,5 @@ void lsm_salvage_tick(struct lsm *s)
 		return;
 	}
 	lsm_salvage_close(s);
-	lsm_salvage_open(s); /* which removes it */
+	lsm_salvage_open(s); /* deletes the directories */
 }

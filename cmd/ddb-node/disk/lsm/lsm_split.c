@@ -1,6 +1,6 @@
 /*
- * A split leaves all rows where they are: both groups have a part of the same space.  Only system rows would have the
- * same keys, so those of the new group get a space of their own.
+ * A split moves no rows: parent and child each own a key range of the same space.  Their system rows would have the
+ * same keys, so those of the child get a space of their own.
  */
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@ static void push_row(struct store_batch *b, struct bytes key, struct bytes row)
 	MEM_PUSH(b->rows, b->n, (struct store_row){ .key = key, .row = row });
 }
 
-/* The rows point into the memory, which must not move any more. */
+/* b->memory has each key and its row, one after the other.  It no longer grows, so the rows can point into it now. */
 static void add_to_memtable(struct lsm *s, uint32_t space, struct store_batch *b)
 {
 	uint8_t *p = b->memory.p;
@@ -75,8 +75,8 @@ static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_ke
 }
 
 /*
- * What the new group must know from the beginning: its indexes; of an index, how much it has of each group of the
- * table; whose keys it has.
+ * Copies the system rows that the child needs from the start: its indexes, its parents and, in a global index, how far
+ * it has applied the changes of each partition of the table.
  */
 static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_space)
 {
@@ -89,7 +89,7 @@ static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_sp
 	add_to_memtable(s, system_space, &b);
 }
 
-/* Until the rows are counted the halves are taken for equal. */
+/* Until the rows are counted, each group is taken to have half of them. */
 static void halve(struct store_meta *a, struct store_meta *b)
 {
 	a->estimated = true;
@@ -161,9 +161,9 @@ void lsm_empty(void *ctx, uint64_t group)
 /* --- counting ----------------------------------------------------------------------------------------------------- */
 
 /*
- * How many rows each group has got is found out by reading them, in the background.  What the runs have is what meta
- * said when the last of them was frozen, but for the mistake that is looked for.  Later changes are counted as always,
- * so the mistake stays the same.
+ * After a split, the worker counts each group's rows in the runs.  The baseline is what meta said when the newest run
+ * was frozen, so count minus baseline is the error of the estimate.  Later changes are counted exactly, so the error
+ * stays the same and can be corrected at any time.
  */
 static bool is_uncounted(const struct lsm_group *k)
 {
@@ -241,13 +241,13 @@ void lsm_counted(struct lsm *s, struct lsm_job *job)
 
 	s->compacting = false;
 	if (k == NULL || k->share != job->share[0] || k->baseline == NULL)
-		return; /* it has other rows by now */
+		return; /* the group was split, dropped or replaced meanwhile */
 	add_counts(&k->meta, &job->meta, &job->baseline);
 	k->meta.estimated = false;
 	share = *k->share;
 	share.counted = true;
 	k->share = share_new(&share);
-	share_drop(job->share[0]); /* that of k */
+	share_drop(job->share[0]); /* the reference that k had */
 	free(k->baseline);
 	k->baseline = NULL;
 	lsm_set_dirty(s, k, true);

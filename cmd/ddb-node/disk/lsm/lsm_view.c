@@ -20,7 +20,7 @@ struct lsm_memtable *lsm_memtable_new(void)
 	uint64_t secret;
 
 	if (getrandom(&secret, sizeof secret, GRND_NONBLOCK) != sizeof secret)
-		secret = (uintptr_t)f; /* the system has just started */
+		secret = (uintptr_t)f; /* the kernel has no entropy yet */
 	f->rows = memtable_new(secret);
 	f->refs = 1;
 	return f;
@@ -104,7 +104,7 @@ bool lsm_view_get_frozen(const struct lsm_view *v, uint32_t space, struct bytes 
 	return false;
 }
 
-/* Asks the runs that may have key, the newest first, until one does. */
+/* Searches the runs that may have key, newest first, until one has it. */
 static int search_runs(const struct lsm_view *v, struct run_pool *p, struct bytes key, struct buf *row,
                        struct store_worth *worth)
 {

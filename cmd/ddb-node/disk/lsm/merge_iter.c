@@ -8,11 +8,11 @@ struct merge_iter_source {
 	struct bytes key, row;
 	uint64_t head; /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
 	bool valid;
-	/* Rows at rest, */
+	/* A source is either a memtable, */
 	struct memtable_walk memtable;
 	uint32_t space;
 	struct buf with_space;
-	/* or runs, one after the other. */
+	/* or a sequence of disjoint runs. */
 	struct lsm_run *const *run;
 	size_t nruns, at;
 	struct run_walk *walk;
@@ -151,7 +151,7 @@ static int compare(const struct merge_iter_source *a, const struct merge_iter_so
 	return bytes_cmp(a->key, b->key);
 }
 
-/* The source with the next key; of several the newest; n: none is left. */
+/* The source with the next key, the newest if several have it; m->n: all are exhausted. */
 static size_t next_source(const struct merge_iter *m)
 {
 	size_t at = m->n;

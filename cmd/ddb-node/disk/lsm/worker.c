@@ -112,7 +112,7 @@ void worker_output_abort(struct worker *w, struct worker_output *r)
 	*r = (struct worker_output){ 0 };
 }
 
-/* --- looking ------------------------------------------------------------------------------------------------------ */
+/* --- lookups ------------------------------------------------------------------------------------------------------ */
 
 static int look_up_batch(struct worker *w, struct lsm_job *job)
 {
@@ -156,7 +156,7 @@ static int install_begin(struct worker *w, struct lsm_job *job)
 	return 0;
 }
 
-/* The first rows tell whether the run will be small: those of a large one come in large parts. */
+/* The size of the first batch predicts the size of the run: a large snapshot comes in large batches. */
 static int install_rows(struct worker *w, struct lsm_job *job)
 {
 	struct worker_install *i = install_of(w, job->group);
@@ -194,7 +194,7 @@ static int install_end(struct worker *w, struct lsm_job *job)
 		job->made = mem_new(sizeof *job->made);
 		job->nmade = 1;
 		r = worker_output_end(w, &i->run, job->made);
-		job->made->age = w->next.run++; /* others were made since it was begun */
+		job->made->age = w->next.run++; /* not its number: other runs were written since it was begun */
 	}
 	end_install(w, i);
 	if (job->space >= w->next.space)
@@ -206,7 +206,7 @@ static int install_end(struct worker *w, struct lsm_job *job)
 	return manifest_commit(w->manifest);
 }
 
-/* --- the rest ----------------------------------------------------------------------------------------------------- */
+/* --- other jobs --------------------------------------------------------------------------------------------------- */
 
 static int drop_group(struct worker *w, struct lsm_job *job)
 {
@@ -265,7 +265,10 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 
 int worker_run_job(struct worker *w, struct lsm_job *job)
 {
-	/* What is looked at is the same before a flush and after it.  All else comes in the order given. */
+	/*
+	 * A lookup gives the same result before and after a flush, so it may overtake one.  Other jobs keep their
+	 * order.
+	 */
 	if (job->kind != LSM_JOB_LOOKUP && worker_flush_finish(w) != 0)
 		return -1;
 	if (job->kind == LSM_JOB_FLUSH)
@@ -273,7 +276,7 @@ int worker_run_job(struct worker *w, struct lsm_job *job)
 	if (job->kind == LSM_JOB_COMPACT || job->kind == LSM_JOB_COUNT || job->kind == LSM_JOB_MEASURE)
 		return worker_compact_begin(w, job);
 	if (run_short_job(w, job) != 0)
-		return -1; /* the job stays: its view is the loop's */
+		return -1; /* the job is not freed: only the loop may release its view */
 	w->deliver(w->arg, job);
 	return 0;
 }

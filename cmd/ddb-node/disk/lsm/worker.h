@@ -1,5 +1,5 @@
 /*
- * worker: what the thread of store_runs does to runs and manifest.  For one thread.
+ * worker: carries out the jobs of lsm_job.h on runs and manifest.  Only the worker thread calls these functions.
  * Every -1 has been logged; the process must then end.
  * Fault points: store.publish, store.dirsync.
  */
@@ -20,31 +20,32 @@ struct worker {
 	struct run_pool *pool;
 	struct worker_install *installs;      /* uthash by group */
 	struct worker_flush *flush;           /* under way; NULL: none */
-	struct worker_compaction *compaction; /* the same */
+	struct worker_compaction *compaction; /* under way; NULL: none */
 	void (*deliver)(void *arg, struct lsm_job *job);
 	void *arg;
 };
 
 int worker_open(struct worker *w);
 void worker_close(struct worker *w);
-int worker_run_job(struct worker *w, struct lsm_job *job); /* takes ownership.  FLUSH and MERGE only begin */
+/* takes ownership; FLUSH, COMPACT, COUNT and MEASURE only begin here */
+int worker_run_job(struct worker *w, struct lsm_job *job);
 
-#define WORKER_PIECE_BYTES (1u << 20) /* of rows: other jobs never wait longer */
+#define WORKER_PIECE_BYTES (1u << 20) /* rows of one piece of a flush or compaction; other jobs run between pieces */
 
 /* --- a flush (worker_flush.c) */
 int worker_flush_begin(struct worker *w, struct lsm_job *job);
 int worker_flush_piece(struct worker *w);
-int worker_flush_finish(struct worker *w); /* all that is left */
+int worker_flush_finish(struct worker *w); /* all remaining pieces */
 void worker_flush_free(struct worker *w);
 
-/* --- a merge (worker_compact.c) */
+/* --- a compaction, count or measurement (worker_compact.c) */
 int worker_compact_begin(struct worker *w, struct lsm_job *job);
-int worker_compact_piece(struct worker *w); /* of the merge that is under way */
-/* it is there to give back space, so somebody waits for it */
+int worker_compact_piece(struct worker *w); /* of the one under way */
+/* a purge or a measurement: somebody waits for space */
 bool worker_compact_is_reclaiming(const struct worker *w);
 void worker_compact_free(struct worker *w);
 
-/* --- a run that is being written: it gets its name when it is whole and synced */
+/* --- a run that is being written: it gets its name when it is complete and synced */
 struct worker_output {
 	struct run_writer *writer;
 	struct manifest_run info;

@@ -14,7 +14,7 @@ struct worker_compaction {
 	struct merge_iter rows;
 	struct worker_output to;
 	uint64_t expected; /* bytes that are still to come, at most */
-	struct buf from;   /* of a measuring: where it has gone on last */
+	struct buf from;   /* MEASURE: the key of the last seek */
 };
 
 static int add_sources(struct worker_compaction *m)
@@ -73,9 +73,7 @@ static int end_run(struct worker *w, struct worker_compaction *m)
 	return worker_output_end(w, &m->to, &job->made[job->nmade++]);
 }
 
-/*
- * An old run ends when it is large enough; also where a new space begins, so that dropping a table removes whole runs.
- */
+/* An L1 run ends at its full size, or earlier where a new space begins, so that dropping a table frees whole runs. */
 static bool is_full(const struct worker_compaction *m, struct bytes key)
 {
 	uint64_t bytes = run_written(m->to.writer);
@@ -101,7 +99,7 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 		count_row(job, key, row);
 		return 0;
 	}
-	/* Nothing older is left that a delete would have to hide. */
+	/* In L1 a tombstone has no older row left to hide. */
 	if ((row.n == 0 && job->level == MANIFEST_L1) || !lsm_job_is_live(job, key))
 		return 0;
 	if (m->to.writer != NULL && is_full(m, key) && end_run(w, m) != 0)
@@ -111,7 +109,7 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 	return worker_output_add(&m->to, key, row);
 }
 
-/* What the young runs have replaced is still in old ones. */
+/* The output in L0 keeps the weight of its input, because the rows that the input replaced are still in L1. */
 static uint64_t replaced_bytes(const struct lsm_job *job)
 {
 	uint64_t sum = 0;
@@ -133,7 +131,7 @@ static int commit(struct worker *w, struct lsm_job *job)
 		made->age = job->level == MANIFEST_L0 ? v->l0[job->l0]->info.age : 0;
 		if (job->level == MANIFEST_L0)
 			made->bytes = replaced_bytes(job);
-		if (job->level == MANIFEST_L1 && i == 0) { /* it has all keys from the beginning of this step on */
+		if (job->level == MANIFEST_L1 && i == 0) { /* it covers all keys from the beginning of this step on */
 			free((void *)made->low.p);
 			made->low = bytes_copy(job->from);
 		}
@@ -158,9 +156,7 @@ static int measured(struct worker *w, const struct manifest_run *run)
 	return 0;
 }
 
-/*
- * Rows that some group has are skipped.  So measuring costs about as much as the dead rows, however large the run is.
- */
+/* Seeks past live rows, so a measurement costs about as much as the dead rows, however large the run is. */
 static int measure_piece(struct worker *w)
 {
 	struct worker_compaction *m = w->compaction;
@@ -190,8 +186,8 @@ static int measure_piece(struct worker *w)
 }
 
 /*
- * The nodes of one disk all purge at the same time.  Each has counted on the same free space, and a write without room
- * would end it.
+ * Nodes that share a disk all purge at the same time, and each has counted on the same free space.  A write that finds
+ * no room would end the process.
  */
 static bool must_abort(const struct worker *w)
 {

@@ -1,4 +1,4 @@
-/* Rows at rest become a run, piece by piece, so that jobs and the log's syncs do not wait for all of it. */
+/* Writes a frozen memtable to an L0 run, piece by piece, so that lookups and WAL syncs do not wait for all of it. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@
 struct worker_flush {
 	struct lsm_job *job;
 	struct worker_output to;
-	uint32_t *spaces; /* of which there are rows */
+	uint32_t *spaces; /* those that have rows */
 	size_t n, at;
 	struct memtable_walk walk; /* over spaces[at] */
 	struct buf key;
@@ -26,7 +26,7 @@ static void begin_space(struct worker_flush *f)
 		f->walk = memtable_seek(rows_of(f), f->spaces[f->at], BYTES_NONE, false);
 }
 
-/* The rows are durable when the manifest names their run, and with them the slots of all groups up to which they go. */
+/* The checkpoint: one transaction adds the run to the manifest and advances the applied slots of its groups. */
 static int commit(struct worker *w, const struct lsm_job *job)
 {
 	const struct lsm_memtable *f = job->frozen;
@@ -116,7 +116,7 @@ int worker_flush_piece(struct worker *w)
 	return f->at < f->n ? 0 : publish(w);
 }
 
-/* Something waits for all of it.  With large items that is the next flush. */
+/* Another job is waiting, so the flush hurries.  With large items that job is the next flush. */
 int worker_flush_finish(struct worker *w)
 {
 	int r = 0;

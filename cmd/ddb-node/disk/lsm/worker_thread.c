@@ -15,12 +15,12 @@
 #include "disk/lsm/worker.h"
 #include "disk/run/sql_vfs.h"
 
-#define NICE 10                 /* of the thread: clients wait for the loop, and for the log */
-#define THROTTLE_PAUSE_FACTOR 9 /* times as long as a piece of a merge took */
-/* flushes that tell how often one comes: histories have some of their own, between those of items */
+#define NICE 10                 /* clients wait for the loop and the WAL, so those go first */
+#define THROTTLE_PAUSE_FACTOR 9 /* a throttled compaction pauses so many times as long as its last piece took */
+/* intervals that predict the next flush; flushes of change logs come between those of items */
 #define FLUSH_INTERVALS 3
 #define KEEP_MEMORY_US 5000000u         /* after a flush, at least */
-#define FLUSH_INTERVAL_US_MAX 15000000u /* gentle merges keep up with runs that come more seldom */
+#define FLUSH_INTERVAL_US_MAX 15000000u /* if flushes are rarer than this, throttled compaction keeps up */
 
 struct list {
 	struct lsm_job *first, **end;
@@ -30,10 +30,10 @@ struct worker_thread {
 	struct worker work; /* the thread's own */
 	pthread_t thread;
 	bool started;
-	uint64_t flush_at, compact_at;      /* the next piece comes then: the thread's own */
+	uint64_t flush_at, compact_at;      /* when the next piece is due; the thread's own */
 	uint64_t flushed;                   /* when the last flush began */
 	uint64_t interval[FLUSH_INTERVALS]; /* times between the last flushes, the newest first */
-	bool grown;                         /* memory, since it was given back */
+	bool grown;                         /* there was a flush since memory was last returned to the system */
 	uint64_t wake_us;
 	void (*notify)(void *arg);
 	void *arg;
@@ -112,7 +112,7 @@ struct worker_thread *worker_thread_new(const char *dir, struct manifest *manife
 	return t;
 }
 
-/* Until then another run may come, if writing goes on as before. */
+/* The time by which the next flush is expected, if writing goes on as before. */
 static uint64_t next_flush(const struct worker_thread *t)
 {
 	uint64_t most = 0;
@@ -122,7 +122,7 @@ static uint64_t next_flush(const struct worker_thread *t)
 	return t->flushed + most + most / 4;
 }
 
-/* To touch memory that was given back costs more than to keep it for a moment. */
+/* When to return free memory.  Faulting it in again costs more than keeping it for a few seconds. */
 static uint64_t memory_is_due(const struct worker_thread *t)
 {
 	uint64_t soon = t->flushed + KEEP_MEMORY_US, at = next_flush(t);
@@ -130,7 +130,7 @@ static uint64_t memory_is_due(const struct worker_thread *t)
 	return at > soon ? at : soon;
 }
 
-/* When the next piece of a flush or a merge is due.  Flushes go before merges: memory waits for them. */
+/* When the next piece of a flush or compaction is due.  A flush goes first, because it frees memory. */
 static uint64_t next_piece(const struct worker_thread *t)
 {
 	if (t->work.flush != NULL)
@@ -138,8 +138,8 @@ static uint64_t next_piece(const struct worker_thread *t)
 	if (t->work.compaction == NULL)
 		return UINT64_MAX;
 	/*
-	 * What has to keep up with new runs need not hurry when the next one is overdue: writing has stopped, and
-	 * readers want the cores.
+	 * When the next flush is overdue, writing has stopped.  Compaction then need not hurry, and leaves the cores to
+	 * readers.
 	 */
 	if (t->pace == COMPACTION_PLAN_THROTTLED ||
 	    (t->pace == COMPACTION_PLAN_FULL_SPEED && clock_us() > next_flush(t)))
@@ -158,8 +158,8 @@ static void record_flush(struct worker_thread *t)
 }
 
 /*
- * main keeps what was freed for the next rows.  When none come, the system can use it.  Called and returns with the
- * lock held.
+ * main.c tells malloc to keep freed memory for the next memtable.  When writing has stopped, the system gets it back.
+ * Called and returns with the lock held.
  */
 static void give_memory_back(struct worker_thread *t)
 {
@@ -169,9 +169,7 @@ static void give_memory_back(struct worker_thread *t)
 	pthread_mutex_lock(&t->lock);
 }
 
-/*
- * Waits, with the lock held, until there is something to do.  NULL: a piece of a flush or a merge, or nothing any more.
- */
+/* Waits for work, with the lock held.  Returns the next job; NULL: a piece is due, or the thread is to stop. */
 static struct lsm_job *wait_for_work(struct worker_thread *t)
 {
 	while (!t->stop) {
@@ -201,9 +199,8 @@ static struct lsm_job *wait_for_work(struct worker_thread *t)
 }
 
 /*
- * After a piece of a flush the thread rests for as long as the piece took.  Then the disk is the log's, for whose syncs
- * clients wait.  Merges rest for longer, but only while they keep up with writing, and not if they give back the space
- * of dropped groups.
+ * After a piece of a flush the thread pauses for as long as the piece took, and leaves the disk to the WAL, whose syncs
+ * clients wait for.  A throttled compaction pauses longer, unless it reclaims the space of dropped groups.
  */
 static int do_piece(struct worker_thread *t)
 {
@@ -220,7 +217,8 @@ static int do_piece(struct worker_thread *t)
 }
 
 /*
- * Merge so many bytes before the next job.  New rows wait meanwhile, and the node then slows down its log (DESIGN, D6).
+ * A write stall: compacts so many bytes before the next job.  Batches wait meanwhile, and the node then slows down its
+ * WAL (DESIGN, D6).
  */
 static int catch_up(struct worker_thread *t, uint64_t bytes)
 {
@@ -250,22 +248,22 @@ static void *thread_main(void *arg)
 	int r = 0;
 
 	pthread_setname_np(pthread_self(), "ddb-node store");
-	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE); /* if it fails, nothing breaks */
+	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE); /* a failure is harmless */
 	while (r == 0) {
 		struct lsm_job *job;
 		uint64_t owed;
-		bool over, first;
+		bool over, stall;
 
 		pthread_mutex_lock(&t->lock);
 		job = wait_for_work(t);
-		first = t->pace == COMPACTION_PLAN_STALL;
+		stall = t->pace == COMPACTION_PLAN_STALL;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
 		if (over && worker_flush_finish(&t->work) == 0)
 			return NULL;
 		if (job != NULL && job->kind == LSM_JOB_FLUSH)
 			record_flush(t);
-		owed = job != NULL && first ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
+		owed = job != NULL && stall ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
 		if (job != NULL)
 			r = worker_run_job(&t->work, job);
 		else
@@ -284,7 +282,7 @@ int worker_thread_start(struct worker_thread *t)
 
 	if (worker_open(&t->work) != 0)
 		return -1;
-	/* Signals are the loop's, but for that of sql_sigbus. */
+	/* The loop handles all signals but SIGBUS (sql_sigbus.h). */
 	sigfillset(&all);
 	sigdelset(&all, SIGBUS);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -298,7 +296,7 @@ int worker_thread_start(struct worker_thread *t)
 
 void worker_thread_submit(struct worker_thread *t, struct lsm_job *job)
 {
-	/* What waits for its time is no work that is left. */
+	/* A timer does not count as queued work. */
 	job->bytes = job->kind == LSM_JOB_WAKE ? 0 : sizeof *job + (job->batch != NULL ? job->batch->memory.n : 0);
 	pthread_mutex_lock(&t->lock);
 	if (t->failed || (job->kind == LSM_JOB_WAKE && t->wake != NULL)) {

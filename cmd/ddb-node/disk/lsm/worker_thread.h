@@ -1,4 +1,7 @@
-/* worker_thread: the thread. */
+/*
+ * worker_thread: the background thread of the LSM tree, its two queues, and the pacing of flushes and compactions.
+ * The loop calls these functions.  notify is called by the thread when a completed job is waiting.
+ */
 #ifndef NODE_DISK_LSM_WORKER_THREAD_H
 #define NODE_DISK_LSM_WORKER_THREAD_H
 
@@ -10,10 +13,11 @@ struct worker_thread;
 struct worker_thread *worker_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
                                         unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg);
 int worker_thread_start(struct worker_thread *t);
-/* of merges, also of the one under way */
+/* sets the pace of compaction, also of the one under way */
 void worker_thread_pace(struct worker_thread *t, enum compaction_plan_pace pace);
-void worker_thread_submit(struct worker_thread *t, struct lsm_job *job);       /* takes ownership */
-struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued); /* in order, as a list */
+void worker_thread_submit(struct worker_thread *t, struct lsm_job *job); /* takes ownership */
+/* the completed jobs, as a list; *queued: bytes of those still waiting */
+struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued);
 void worker_thread_free(struct worker_thread *t); /* carries out what is queued; closes the manifest */
 
 #endif

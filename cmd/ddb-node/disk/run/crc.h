@@ -1,4 +1,4 @@
-/* sum: a CRC-32 over several things, one after the other. */
+/* crc: a running CRC-32 over several byte strings. */
 #ifndef NODE_DISK_RUN_CRC_H
 #define NODE_DISK_RUN_CRC_H
 
@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 
-/* libdeflate takes NULL for a wish to begin anew. */
+/* libdeflate would restart the CRC if it got NULL. */
 static inline uint32_t crc_add(uint32_t sum, struct bytes v)
 {
 	return v.n > 0 ? libdeflate_crc32(sum, v.p, v.n) : sum;

@@ -15,7 +15,7 @@
 
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define FORMAT 5
-#define FORMAT_SHARED 6 /* with spaces that groups share since a split: only then, so that others can go back */
+#define FORMAT_SHARED 6 /* written only after the first split, so that other nodes can still be downgraded */
 
 enum statement {
 	NEXT_PUT,
@@ -58,7 +58,7 @@ struct manifest {
 	sqlite3_stmt *statement[STATEMENTS];
 };
 
-/* The next start makes a new one. */
+/* Sets the manifest aside; the next start makes a new one. */
 static int damaged(struct manifest *m)
 {
 	char *wal = mem_fmt("%s-wal", m->path);
@@ -73,7 +73,7 @@ static int fail(struct manifest *m, const char *what)
 {
 	int code = sqlite3_errcode(m->db), err = code == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(m->db);
 
-	/* No statement of ours is an error, unless the schema is another one. */
+	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
 		return damaged(m);
 	log_err("%s: %s: %s%s%s", m->path, what, sqlite3_errmsg(m->db), err != 0 ? ": " : "",
@@ -236,7 +236,7 @@ static uint32_t share_sum(uint64_t group, const struct share *s)
 	return crc_add(crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), s->low), s->high);
 }
 
-/* 0 also if the group has none. */
+/* Returns 0 also if the group has no share. */
 static int read_share(struct manifest *m, struct manifest_group *g)
 {
 	sqlite3_stmt *s = m->shares ? prepared(m, SHARE) : NULL;
@@ -380,7 +380,7 @@ int manifest_remove_group(struct manifest *m, uint64_t group)
 	return remove_share(m, group) == 0 ? remove_one(m, GROUP_REMOVE, group) : -1;
 }
 
-/* From now on earlier versions refuse the store: they would give each of the groups all rows. */
+/* From now on earlier versions refuse the store: they would give all rows of a space to each of its groups. */
 static int begin_sharing(struct manifest *m)
 {
 	char text[64];

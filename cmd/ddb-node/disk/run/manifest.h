@@ -1,8 +1,8 @@
 /*
- * manifest: which runs a store consists of, and what it knows of each group: an SQLite database.  Format: ddb-store(5).
+ * manifest: an SQLite database that lists the runs of a store and the state of each group.  Format: ddb-store(5).
  *
- * Everything between manifest_begin and manifest_commit becomes durable at once, or not at all.  What a run has counts
- * from the commit on that names it.  Every -1 has been logged.
+ * All changes between manifest_begin and manifest_commit become durable at once, or not at all.  A run is part of the
+ * store from the commit that adds it.  Every -1 has been logged.
  * Fault point: store.commit.
  */
 #ifndef NODE_DISK_RUN_MANIFEST_H
@@ -20,17 +20,18 @@
 struct manifest;
 
 enum manifest_level {
-	MANIFEST_L0 = 0, /* newer than all runs with a lower age */
-	MANIFEST_L1 = 1, /* older than all young runs; the old ones divide the keys among them */
+	MANIFEST_L0 = 0, /* may overlap; a higher age is newer */
+	MANIFEST_L1 = 1, /* disjoint, and older than all L0 runs */
 };
 
 struct manifest_run {
 	uint64_t number, age, locked; /* locked: rows that transactions have locked */
-	uint64_t bytes;               /* of its rows, or of those that they replaced, whichever is more */
+	uint64_t bytes; /* its weight: the size of its rows or of those that they replaced, whichever is more */
 	enum manifest_level level;
-	bool old_format;        /* a store of an earlier version: its keys have no space */
-	char *file;             /* its name; owned, as are: */
-	struct bytes low, high; /* of the keys in it; OLD: it has all keys from low to the low of the next one */
+	bool old_format; /* a store of an earlier version: its keys have no space */
+	char *file;      /* its name; owned */
+	/* owned; its lowest and highest key.  An L1 run covers all keys from low to the next run's low */
+	struct bytes low, high;
 };
 
 struct manifest_group {
@@ -40,21 +41,21 @@ struct manifest_group {
 	struct store_meta meta;
 };
 
-struct manifest_next { /* numbers that were never used */
+struct manifest_next { /* the lowest numbers that were never used */
 	uint64_t run;
 	uint32_t space;
 };
 
 /*
- * Made if it is missing.  *fresh: it has just been made, by a transaction that the caller must commit.  look: as in
- * run.h.
+ * Creates the manifest if it is missing.  *fresh: it was created, in a transaction that the caller must commit.
+ * read_only: as in run.h.
  */
 struct manifest *manifest_open(const char *path, bool read_only, bool *fresh);
 void manifest_close(struct manifest *m);
 int manifest_next(struct manifest *m, struct manifest_next *out);
-/* Newest first, then the old ones by low; each may keep what run points to. */
+/* L0 newest first, then L1 by low.  `each` takes ownership of what run points to. */
 int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg);
-/* The share is new, and each keeps it. */
+/* `each` takes ownership of the group's share. */
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg);
 
 int manifest_begin(struct manifest *m);

@@ -1,6 +1,6 @@
 /*
- * old_store: reads the stores of earlier versions: an SQLite database for each replication group, a row a row.  Formats
- * 1 to 4 are in ddb-store(5).  Nothing changes such a file but old_store_settle, once.
+ * old_store: reads the stores of earlier versions: an SQLite database for each replication group, with an SQL row for
+ * each key.  Formats 1 to 4 are in ddb-store(5).  Only old_store_settle changes such a file, once.
  * Functions that return int return -1 after logging an error, with the file's name.  A store that turns out to be
  * damaged is renamed (run_damaged).
  */
@@ -13,10 +13,10 @@
 
 struct old_store;
 
-/* Move what the write-ahead log has into the database, and sync it: then the file is all there is. */
+/* Moves SQLite's own write-ahead log into the database and syncs it, so that the one file has everything. */
 int old_store_settle(const char *path);
 
-struct old_store *old_store_open(const char *path, bool read_only); /* a settled one; look: as in run.h */
+struct old_store *old_store_open(const char *path, bool read_only); /* after old_store_settle; read_only: as in run.h */
 void old_store_close(struct old_store *s);
 int old_store_meta(struct old_store *s, struct store_meta *out);
 int old_store_get(struct old_store *s, struct bytes key, struct buf *row); /* 1 appended to row, 0 absent */

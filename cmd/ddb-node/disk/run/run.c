@@ -20,7 +20,7 @@
 #define MMAP_BYTES (1ull << 30)
 #define CACHE_KB 64
 #define SPARES_MAX 4
-/* One transaction for as long as the run is open: each one that begins copies the first page. */
+/* One transaction lasts as long as the run is open, because each new one would copy the first page. */
 #define STAY "BEGIN; SELECT 1 FROM sqlite_schema"
 
 struct run {
@@ -33,25 +33,25 @@ struct run {
 
 	sqlite3 *db;
 	sqlite3_stmt *find;
-	sqlite3_stmt *spare[SPARES_MAX]; /* of walks that are over */
+	sqlite3_stmt *spare[SPARES_MAX]; /* prepared statements of finished walks */
 	unsigned spares;
 	uint64_t blocks;
-	struct bytes filter, locked; /* owned, as is: */
-	struct bytes collections;    /* a filter; n = 0: not known */
-	sqlite3_blob *worths;        /* NULL: nobody has asked yet */
-	struct run_fences *fences;   /* the same */
+	struct bytes filter, locked; /* owned */
+	struct bytes collections;    /* owned; the Bloom filter of partition keys; n = 0: the run has none */
+	sqlite3_blob *worths;        /* opened on first use */
+	struct run_fences *fences;   /* opened on first use */
 };
 
 struct run_walk {
 	struct run *run;
 	bool reverse;
-	struct buf from; /* rows on the wrong side of it are left out */
+	struct buf from; /* the walk skips the rows before it (reverse: after it) */
 	struct old_store_walk *old;
 	struct buf key; /* of old, with its space */
 
-	sqlite3_stmt *read; /* stands at the block in hand */
+	sqlite3_stmt *read; /* positioned at the current block */
 	uint64_t next;      /* number of the next block; 0: none */
-	struct bytes rows;  /* left of the block in hand */
+	struct bytes rows;  /* what remains of the current block */
 	struct {
 		struct bytes key, row;
 	} * back; /* reverse: those that are left, the next one last */
@@ -108,7 +108,7 @@ static int fail(const struct run *r, const char *what)
 	int err = r->db != NULL ? sqlite3_system_errno(r->db) : 0,
 	    code = r->db != NULL ? sqlite3_errcode(r->db) : SQLITE_NOMEM;
 
-	/* No statement of ours is an error, unless the schema is another one. */
+	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
 		return damaged(r, what);
 	log_err("%s: %s: %s%s%s", r->path, what, sqlite3_errstr(code), err != 0 ? ": " : "",
@@ -154,7 +154,7 @@ static int load_summary(struct run *r)
 	return ok;
 }
 
-/* Versions before have not written it. */
+/* Runs of earlier versions lack this table. */
 static int load_collections(struct run *r)
 {
 	sqlite3_stmt *s;
@@ -183,7 +183,7 @@ static int set_up(struct run *r)
 	int rc = sql_open(r->path, SQL_IMMUTABLE, &r->db);
 	char text[128];
 
-	/* Without a mapping, an error of the disk is an error of a read, and no signal. */
+	/* Without mmap, a disk error fails a read instead of raising SIGBUS. */
 	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d",
 	                 r->read_only ? 0 : MMAP_BYTES, CACHE_KB);
 	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK ||
@@ -248,8 +248,8 @@ bool run_is_busy(const struct run *r)
 /* --- getting ------------------------------------------------------------------------------------------------------ */
 
 /*
- * A damaged index may lead to another block, in which the key would be missed.  So the block must say that key belongs
- * there.
+ * A damaged index may lead to the wrong block, and the key would seem absent.  So the block itself must confirm that
+ * its range includes key.
  */
 static bool belongs(struct bytes key, const struct block *b, uint64_t number)
 {
@@ -275,7 +275,7 @@ static int find_block(struct run *r, struct bytes key, uint64_t *number, struct 
 	return belongs(key, out, *number) ? 0 : damaged(r, "the index");
 }
 
-/* The same, quicker; out points into room.  False: ask find_block. */
+/* The same, but faster; out points into room.  False: use find_block. */
 static bool find_by_fences(struct run *r, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX], struct block *out)
 {
 	struct bytes raw;
@@ -403,7 +403,7 @@ struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
 		uint32_t space = from.n > 0 ? run_space(from) : r->space;
 		bool beyond = reverse ? space < r->space : space > r->space;
 
-		/* A key of another space is before all that is here, or behind. */
+		/* A key of another space sorts before or after all rows of this file. */
 		w->old = beyond ? NULL
 		                : old_store_seek(r->old, space == r->space ? without_space(from) : BYTES_NONE, reverse);
 		found = beyond || w->old != NULL ? 0 : -1;
@@ -445,7 +445,7 @@ static bool next_here(struct run_walk *w, struct bytes *key, struct bytes *row)
 	if (!w->reverse) {
 		while (block_next(&w->rows, key, row))
 			if (w->from.n == 0 || bytes_cmp(*key, buf_view(&w->from)) >= 0) {
-				buf_clear(&w->from); /* all that follow are behind it */
+				buf_clear(&w->from); /* the following rows need no comparison */
 				return true;
 			}
 		return false;

@@ -1,11 +1,11 @@
 /*
- * run: a file of rows in key order that is written once and never changes: an SQLite database of blocks
- * (store/block.h), with a filter of its keys.  Format: ddb-store(5).
+ * run: a sorted run: an immutable file of rows in key order.  It is an SQLite database of blocks (store/block.h), with
+ * a Bloom filter of its keys.  Format: ddb-store(5).
  *
- * A key here begins with the number of its space, RUN_SPACE_BYTES, big-endian.  A row with n = 0 says that the key is
- * deleted.  Functions that return int return -1 after logging an error, with the file's name; the process must then
- * end.  A run that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  With
- * `look` it keeps its name: somebody only looks at it.  A reader belongs to one thread.
+ * A key here begins with the number of its space, RUN_SPACE_BYTES, big-endian.  A row with n = 0 is a tombstone.
+ * Functions that return int return -1 after logging an error, with the file's name; the process must then end.  A run
+ * that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  A run that was opened
+ * read_only keeps its name.  A reader belongs to one thread.
  * Fault points: store.open, store.read.
  */
 #ifndef NODE_DISK_RUN_RUN_H
@@ -15,7 +15,8 @@
 
 #define RUN_SPACE_BYTES 4
 
-int run_damaged(const char *path, const char *what, bool read_only); /* says so, and returns -1 */
+/* logs it, renames the file unless read_only, returns -1 */
+int run_damaged(const char *path, const char *what, bool read_only);
 
 void run_key(struct buf *out, uint32_t space, struct bytes key); /* clears out */
 uint32_t run_space(struct bytes key);
@@ -24,12 +25,12 @@ uint32_t run_space(struct bytes key);
 
 struct run_writer;
 
-/* bytes: how much will come, and of that a row, roughly: they decide how pages are filled. */
+/* bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes);
 int run_add(struct run_writer *w, struct bytes key, struct bytes row); /* keys ascend */
 uint64_t run_written(const struct run_writer *w);                      /* bytes of rows so far */
 uint64_t run_written_locked(const struct run_writer *w);               /* rows that a transaction has locked */
-/* Complete the file and close it, but do not sync it.  In any case w is gone. */
+/* Completes the file and closes it, without a sync.  Frees w, also on failure. */
 int run_finish(struct run_writer *w);
 void run_abort(struct run_writer *w); /* the file stays, unusable */
 
@@ -43,20 +44,20 @@ struct run *run_open_old(const char *path, uint32_t space, bool read_only);
 void run_close(struct run *r);         /* no walk may be open */
 bool run_is_busy(const struct run *r); /* a walk is open */
 
-/* hash is run_hash(key): who asks many runs needs it once. */
+/* The hash that run_get and run_worth need.  It is the same for all runs, so a read computes it once. */
 uint64_t run_hash(struct bytes key);
-/* 1 and the row appended (nothing: deleted), 0: not here */
+/* 1: found, and appended to row (a tombstone appends nothing).  0: not in this run. */
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row);
 
-/* What the row under key adds to the counts of its group, without reading it; 0: not here.  The deleted add nothing. */
+/* What the row under key adds to the counts of its group, without reading the row.  1: found; 0: not in this run. */
 int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth *out);
 
-/* The rows with one partition key: what a Query reads. */
+/* An item collection: the rows with one partition key, which is what a Query reads. */
 struct run_collection {
 	uint64_t hash; /* of space and hash of the partition key */
 	uint64_t item; /* of the key of the item, if the table has no sort key */
 };
-/* False: keys in from <= key <= until are of several partition keys, or perhaps. */
+/* False: the keys in from <= key <= until may have several partition keys. */
 bool run_collection_of(struct bytes from, struct bytes until, struct run_collection *out);
 bool run_may_have(const struct run *r, const struct run_collection *c); /* false: none of its rows is in c */
 
@@ -67,8 +68,8 @@ int run_next(struct run_walk *w, struct bytes *key, struct bytes *row); /* 1, va
 void run_end(struct run_walk *w);
 
 /*
- * Read everything, and call each for what is damaged: the keys that were there are in from <= key < until (n = 0:
- * open).  -1: more than rows is damaged.  Only for a run that was opened to look.
+ * Reads all blocks, and calls each with every damaged key range, from <= key < until (n = 0: unbounded).  -1: the
+ * damage is not limited to blocks.  Only for a run that was opened read_only.
  */
 int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg);
 

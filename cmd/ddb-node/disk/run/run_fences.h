@@ -1,7 +1,7 @@
 /*
- * run_fences: the block in which a key most likely lies, found in memory and read without a statement of SQLite.
+ * run_fences: fence pointers.  They find the likely block of a key in memory, and read it without an SQL statement.
  * Private to run.c.
- * Does not: check a block, report errors.  If the fences fail or mislead, the caller asks the run's index, and meets
+ * Does not: check a block, report errors.  If the fences fail or mislead, the caller uses the run's index, and meets
  * any damage there.
  */
 #ifndef NODE_DISK_RUN_RUN_FENCES_H
@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 
-#define RUN_FENCES_BLOCK_BYTES_MAX 16384 /* of a larger block, finding costs little beside reading */
+#define RUN_FENCES_BLOCK_BYTES_MAX 16384 /* for a larger block, the index costs little beside the read */
 
 struct run_fences;
 
@@ -19,7 +19,7 @@ struct run_fences;
 struct run_fences *run_fences_open(sqlite3 *db, uint64_t blocks);
 void run_fences_close(struct run_fences *f); /* before db */
 
-/* Reads the block into room, and tells its number.  Returns its bytes; n = 0: the fences cannot tell. */
+/* Reads the block into room and sets *number.  Returns the block's bytes; n = 0: the fences cannot find it. */
 struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX],
                              uint64_t *number);
 

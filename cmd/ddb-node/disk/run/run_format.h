@@ -11,7 +11,7 @@
 #define RUN_APPLICATION_ID 0x64646272 /* "ddbr" */
 #define RUN_VERSION 1
 
-#define RUN_FILTER_BITS 10  /* a key: one in a hundred that is not here seems to be */
+#define RUN_FILTER_BITS 10  /* per key: about 1 % false positives */
 #define RUN_FILTER_PROBES 6 /* an even number */
 
 /* Mixes 8 bytes at a time (splitmix64). */
@@ -52,13 +52,14 @@ static inline bool run_filter_has(struct bytes filter, uint64_t h)
 }
 
 /*
- * What each row adds to the counts of its group (store_row_worth), for those who replace it: a hash table, 8 bytes a
- * slot.  The first 4 are a tag, 0 in an empty slot; the others are 0 for a row that does not count, else its size as
- * the API counts it, and 1.
+ * The table `worth` has what each row adds to the counts of its group (store_row_worth), so that a write can subtract
+ * that without reading the row.  It is a hash table with 8 bytes a slot.  The first 4 are a tag, 0 in an empty slot.
+ * The others are 0 for a row that does not count, else 1 + its size as the API counts it.
  * A wrong byte here makes a wrong count, not a wrong item.
  */
 #define RUN_WORTH_BYTES 8
-#define RUN_WORTH_ROWS_MAX 50000000u /* SQLite's limit of 1 GB is near; without the table, rows are read */
+/* near SQLite's limit of 1 GB a blob; a larger run has no table, and its rows are read */
+#define RUN_WORTH_ROWS_MAX 50000000u
 
 static inline uint64_t run_worth_slots(uint64_t rows)
 {
@@ -76,8 +77,8 @@ static inline uint32_t run_worth_tag(uint64_t h)
 }
 
 /*
- * A Query asks every young run for the rows of one partition key.  A second filter has the partition keys of rows that
- * have more than that in their key; of others the whole key is in the first filter.
+ * A Query would have to read every L0 run.  So a second Bloom filter has the partition keys of the rows whose key is
+ * longer than that.  For other rows the first filter has the whole key.
  */
 #define RUN_COLLECTION_BYTES (RUN_SPACE_BYTES + KEY_HASH_N)
 
@@ -98,7 +99,7 @@ static inline uint32_t run_collections_sum(uint64_t run, struct bytes filter)
 #define RUN_FENCE_BYTES 8
 #define RUN_FENCES_MAX (1u << 20) /* a run with more blocks has none */
 
-/* A damaged filter would hide rows, a damaged list of locked keys a transaction. */
+/* A damaged filter would hide rows, and a damaged list of locked keys would hide a transaction. */
 static inline uint32_t run_summary_sum(uint64_t run, uint64_t blocks, struct bytes filter, struct bytes locked)
 {
 	uint8_t head[24];

@@ -20,8 +20,8 @@ struct run_pool {
 	uint64_t time;
 	struct pooled *all;
 	/*
-	 * By number, without a search: a read asks a dozen runs, one after the other.  NULL, or another run with the
-	 * same place: see all.
+	 * A direct-mapped cache in front of `all`, because one read visits a dozen runs.  A slot may be NULL or have
+	 * another run.
 	 */
 	struct pooled *cache[CACHE_SLOTS];
 };

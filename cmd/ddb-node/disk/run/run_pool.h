@@ -1,4 +1,4 @@
-/* run_pool: the runs that one thread has open: those that it used last. */
+/* run_pool: the open runs of one thread.  Beyond a limit, the least recently used one is closed. */
 #ifndef NODE_DISK_RUN_RUN_POOL_H
 #define NODE_DISK_RUN_RUN_POOL_H
 
@@ -7,7 +7,7 @@
 
 struct run_pool;
 
-struct run_pool *run_pool_new(const char *dir, unsigned max, bool read_only); /* look: as in run.h */
+struct run_pool *run_pool_new(const char *dir, unsigned max, bool read_only); /* read_only: as in run.h */
 void run_pool_free(struct run_pool *p);                                       /* no walk may be open */
 
 /* NULL after logging why; the process must then end */

@@ -14,7 +14,7 @@
 struct salvage {
 	sqlite3 *db;
 	sqlite3_stmt *read;
-	uint64_t run, blocks; /* blocks: at least as many as there are */
+	uint64_t run, blocks; /* blocks: an upper bound */
 };
 
 static uint64_t count_blocks(sqlite3 *db, uint64_t most)
@@ -55,7 +55,7 @@ int run_salvage(const char *from, const char *to, const struct manifest_run *run
 {
 	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
 	struct salvage s = { .run = run->number };
-	struct buf until = { 0 }; /* of the last sound block: the first key behind it */
+	struct buf until = { 0 }; /* the first key after the last sound block */
 	bool lost = false, end = false;
 	int r = w != NULL ? 0 : -1;
 

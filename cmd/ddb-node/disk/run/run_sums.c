@@ -13,13 +13,13 @@
 #include "disk/run/crc.h"
 
 /*
- * Behind the database: a CRC-32 of each part, 4 bytes, then the END: the length of the database, 8 bytes, a CRC-32 of
+ * After the database: a CRC-32 of each part, 4 bytes, then the END: the length of the database, 8 bytes, a CRC-32 of
  * the number of the run (8 bytes), the checksums and the length, and MAGIC.
  */
 #define END_BYTES 20u
 #define MAGIC BYTES_LIT("ddbrsums")
 #define WINDOW_BYTES (1u << 20) /* read at once */
-#define ALIGN 4096u             /* of reads that pass the page cache */
+#define ALIGN 4096u             /* for O_DIRECT */
 
 static uint32_t sum_of_end(uint64_t run, struct bytes sums, uint64_t length)
 {
@@ -72,7 +72,8 @@ struct reader {
 };
 
 /*
- * Some file systems cannot read past the cache.  Then what is not mapped by another process is dropped from it first.
+ * Some file systems lack O_DIRECT.  There the file is dropped from the page cache first, except for pages that another
+ * process has mapped.
  */
 static bool open_reader(struct reader *r, const char *path)
 {

@@ -67,9 +67,10 @@ static int step(struct run_writer *w, sqlite3_stmt *s)
 }
 
 /*
- * Several blocks fill a large page well; a row that is larger than most of a page does not.  In smaller pages such a
- * row lies in overflow pages, of which only the last is not full.  SQLite writes each page by itself, so they are no
- * smaller than that needs.  The smallest pages are also for small runs, which have six tables like any other.
+ * Several blocks fill a large page well, but a row that takes most of a page wastes the rest.  With smaller pages such
+ * a row goes to overflow pages, and only the last of those is partly empty.  SQLite writes each page separately, so
+ * pages are no smaller than needed.  Small runs get the smallest pages, because each of their six tables takes at least
+ * one.
  */
 static unsigned page_bytes(uint64_t bytes, size_t row_bytes)
 {
@@ -137,7 +138,7 @@ static int end_block(struct run_writer *w, struct bytes until)
 	block_seal(&w->block, w->number, ++w->blocks, until);
 	sqlite3_bind_int64(w->put_block, 1, (int64_t)w->blocks);
 	sql_bind(w->put_block, 2, buf_view(&w->block));
-	/* Every key has a block where it would be, those before all others, too. */
+	/* The first block is indexed under the empty key, so that every key maps to a block. */
 	sql_bind(w->put_place, 1, w->blocks > 1 ? buf_view(&w->first) : BYTES_NONE);
 	sqlite3_bind_int64(w->put_place, 2, (int64_t)w->blocks);
 	return step(w, w->put_block) == 0 ? step(w, w->put_place) : -1;
@@ -172,10 +173,7 @@ static void add_collection(struct run_writer *w, struct bytes key)
 	w->collections[w->ncollections++] = run_filter_hash((struct bytes){ key.p, RUN_COLLECTION_BYTES });
 }
 
-/*
- * Items are looked up one by one.  What a group writes for its own use, above all the changes that a stream has, is
- * read in order.
- */
+/* Items are looked up one by one.  System rows, above all those of change logs, are read in order. */
 static size_t block_bytes(struct bytes short_key)
 {
 	return key_is_system(short_key) ? BLOCK_BYTES_IN_ORDER : BLOCK_BYTES;

@@ -12,7 +12,7 @@ int sql_open(const char *path, enum sql_use use, sqlite3 **db)
 	struct buf uri = { 0 };
 	int rc;
 
-	/* Behind "file:", two slashes would begin the name of a host, and ":memory:" is no file. */
+	/* After "file:", two slashes would begin a host name, and ":memory:" would not be a file. */
 	buf_str(&uri, path[0] == '/' ? "file://" : "file:./");
 	for (const char *c = path; *c != '\0'; c++)
 		if (strchr("%?#", *c) != NULL)

@@ -1,4 +1,4 @@
-/* sql: opens SQLite's databases; blobs of its statements as struct bytes. */
+/* sql: opens SQLite databases, and binds and reads blobs as struct bytes. */
 #ifndef NODE_DISK_RUN_SQL_H
 #define NODE_DISK_RUN_SQL_H
 
@@ -16,7 +16,7 @@ enum sql_use {
 /* As sqlite3_open_v2, for one thread.  path is the name of a file, whatever characters it has, and never a URI. */
 int sql_open(const char *path, enum sql_use use, sqlite3 **db);
 
-/* Valid until the statement goes on. */
+/* Valid until the statement is stepped or reset. */
 static inline struct bytes sql_column(sqlite3_stmt *s, int i)
 {
 	const void *p = sqlite3_column_blob(s, i); /* before its length: the order SQLite asks for */

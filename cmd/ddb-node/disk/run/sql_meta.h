@@ -1,6 +1,6 @@
 /*
- * store_meta: struct store_meta as nine columns of a table: applied, clock, deleted_clock, hash, rows, bytes,
- * config_slot, config, locals.
+ * sql_meta: struct store_meta as nine SQL columns: applied, clock, deleted_clock, hash, rows, bytes, config_slot,
+ * config, locals.
  */
 #ifndef NODE_DISK_RUN_SQL_META_H
 #define NODE_DISK_RUN_SQL_META_H
@@ -15,6 +15,6 @@
 /* Binds parameters first .. first + 8; scratch must live until the statement has run. */
 void sql_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[SQL_META_LOCALS_BYTES]);
 bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out); /* false: damaged */
-uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m);          /* a CRC-32 that goes on over all of m */
+uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m);          /* continues a CRC-32 over all of m */
 
 #endif

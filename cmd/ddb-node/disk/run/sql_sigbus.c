@@ -48,10 +48,10 @@ static void on_bus(int number, siginfo_t *info, void *context)
 		return;
 	}
 	if (writable && reserve_spend())
-		return; /* the access is done again */
+		return; /* the access is retried */
 	/*
-	 * The kernel does not say why.  Databases are mapped to be read only; a -shm is new, and seldom read from the
-	 * disk.
+	 * The kernel does not give the cause.  Databases are mapped read-only; a -shm file is new, and seldom read from
+	 * the disk.
 	 */
 	errno = writable ? ENOSPC : EIO;
 	log_err("%s: %m", path);

@@ -11,10 +11,10 @@
 #define NAME "ddb-store"
 #define METHODS_VERSION 3 /* the last one that sqlite3_io_methods, as compiled in, has room for */
 
-/* Stored behind the VFS's own file, whose table of methods is replaced by `ours`. */
+/* Stored after the base VFS's file, whose table of methods is replaced by `ours`. */
 struct tail {
 	const sqlite3_io_methods *base;
-	sqlite3_io_methods ours; /* the same, but for two of them */
+	sqlite3_io_methods ours; /* a copy with our xWrite and xSync */
 	size_t unsynced;         /* bytes written since the last sync */
 };
 
@@ -77,7 +77,7 @@ void sql_vfs_register(void)
 
 	if (sqlite3_vfs_find(NAME) != NULL)
 		return;
-	ours = mem_new(sizeof *ours); /* SQLite's from now on */
+	ours = mem_new(sizeof *ours); /* owned by SQLite from now on */
 	*ours = *below;
 	ours->szOsFile = (int)(tail_at(below) + sizeof(struct tail));
 	ours->zName = NAME;

@@ -307,7 +307,7 @@ static int open_dir(struct wal_disk *d)
 		else if (unlinkat(d->dirfd, name, 0) != 0)
 			return wal_disk_fail(d, name, "unlink");
 	}
-	/* Names that a process before this one changed last may not be on the disk yet. */
+	/* The last renames of an earlier process may not be durable yet. */
 	return n < 0 ? -1 : wal_disk_sync_dir(d);
 }
 
@@ -325,7 +325,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	condvar_init(&d->wake);
 	if (open_dir(d) != 0)
 		goto bad;
-	/* Signals are the loop's. */
+	/* The loop handles all signals. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	errno = pthread_create(&d->thread, NULL, wal_disk_run, d);

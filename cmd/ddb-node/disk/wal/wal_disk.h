@@ -1,13 +1,14 @@
 /*
- * wal_disk: the disk under wal: a directory of segment files, and the thread that writes them.
+ * wal_disk: the files of the write-ahead log (WAL): a directory of segments, and the thread that writes them.
  * Files: NNNNNNNNNNNN.seg (its sequence number), NNNNNNNNNNNN.spare (recycled, its old number), new.tmp (being made).
- * Without room for the next segment the thread tries again, and the log stands still only once this one is full.
- * The thread does in this order: recycling, batches, and slices of zero-filling whenever no batch waits or the next
- * segment falls behind; a batch waits for one slice at most.  Any error is final: logged, then failed() is called, and
- * nothing is written any more.  After a batch it takes no other for as long as that one took, WAL_DISK_REST_US_MAX at
- * most.  A disk that syncs one record after the other all the time is as busy at a third of the load as under all of
- * it, and leaves the stores nothing.
- * Does not: lock the directory (the home is locked), read a clock other than for its latencies.
+ *
+ * The thread's priorities are: recycle segments, write batches, fill the next segment with zeros.  It fills a slice
+ * whenever no batch waits or the filling falls behind, so a batch waits for one slice at most.  If the disk has no room
+ * for the next segment, the thread retries; the WAL stalls only when the current segment is full.
+ * After a batch the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.  Without this group
+ * commit, a third of the full load would keep the disk busy with syncs, and leave no time for the store.
+ * Any other error is final: it is logged, failed() is called, and nothing more is written.
+ * Does not: lock the directory (the home is locked).
  */
 #ifndef NODE_DISK_WAL_WAL_DISK_H
 #define NODE_DISK_WAL_WAL_DISK_H
@@ -40,12 +41,12 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 void wal_disk_close(struct wal_disk *d); /* waits for what was submitted */
 struct wal_io wal_disk_io(struct wal_disk *d);
 
-/* Remove the spare segments, those that were recycled until now included. */
+/* Deletes the spare segments, including those whose recycling is still queued. */
 void wal_disk_shed(struct wal_disk *d);
 
 /* Calls wal_written(w) if a submit is done, and wal_ready(w) if the next may come.  Spurious calls are harmless. */
 void wal_disk_poll(struct wal_disk *d, struct wal *w);
-/* No submit has been on its way for longer than most_us (now_us: clock_us). */
+/* True unless a submitted batch has been waiting for longer than most_us.  now_us is from clock_us. */
 bool wal_disk_healthy(const struct wal_disk *d, uint64_t now_us, uint64_t most_us);
 struct wal_disk_metrics *wal_disk_metrics(struct wal_disk *d);
 

@@ -11,7 +11,7 @@
 
 #include "disk/wal/wal_disk.h"
 
-#define WAL_DISK_RECYCLES_MAX 1024 /* orders waiting; collection is slower than the thread */
+#define WAL_DISK_RECYCLES_MAX 1024 /* queued segments; log trimming is slower than the thread */
 #define WAL_DISK_NAME_BYTES 64
 #define WAL_DISK_TEMPORARY "new.tmp"
 
@@ -29,7 +29,7 @@ struct wal_disk {
 	void (*failed)(void *arg);
 	void *arg;
 	struct wal_disk_metrics metrics;
-	_Atomic uint64_t since_us; /* when the submit on its way was given; 0: none */
+	_Atomic uint64_t since_us; /* when the pending batch was submitted; 0: there is none */
 
 	/* The loop's own. */
 	int read_fd;
@@ -47,7 +47,7 @@ struct wal_disk {
 	bool shed;
 
 	/* The thread's own. */
-	uint64_t rest_until; /* 0: takes a batch */
+	uint64_t rest_until; /* end of the pause after a batch; 0: no pause */
 	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
 	uint64_t spares[WAL_DISK_SPARES_MAX]; /* old numbers */
@@ -58,14 +58,14 @@ struct wal_disk {
 		uint64_t filled;
 	} next;
 	uint64_t room_again; /* when to try once more to make the next segment; 0: the disk had room */
-	uint64_t owed;       /* bytes of zeros that batches have asked for by taking room */
+	uint64_t owed;       /* bytes of the next segment to fill now, to keep ahead of the batches */
 };
 
 void wal_disk_segment_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);
 void wal_disk_spare_name(char out[WAL_DISK_NAME_BYTES], uint64_t seq);
-/* Says what failed, with errno; returns -1. */
+/* Logs what failed, with errno; returns -1. */
 int wal_disk_fail(struct wal_disk *d, const char *name, const char *what);
-/* 0, or -1 after a planned fault. */
+/* 0, or -1 if a test has injected this fault. */
 int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, const char *what);
 int wal_disk_sync_dir(struct wal_disk *d);
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name);

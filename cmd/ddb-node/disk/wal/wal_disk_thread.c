@@ -71,7 +71,10 @@ static bool is_needed(struct wal_disk *d, uint64_t seq)
 	return yes;
 }
 
-/* Begin to make segment seq: from itself, a spare, or nothing.  Leaves d->next with what is still to be filled. */
+/*
+ * Begins to prepare segment seq from an existing file of that name, from a spare, or from scratch.  d->next then says
+ * what is still to be filled.
+ */
 static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 {
 	char name[WAL_DISK_NAME_BYTES], spare[WAL_DISK_NAME_BYTES];
@@ -271,7 +274,7 @@ static void wait_for_order(struct wal_disk *d)
 		condvar_wait_us(&d->wake, &d->lock, d->rest_until - now);
 }
 
-/* The same; the rest is over, so the next batch may come. */
+/* Ends the pause: the next batch may be submitted.  Called and returns with the lock held. */
 static void signal_ready(struct wal_disk *d)
 {
 	d->rest_until = 0;
