@@ -25,7 +25,7 @@ static bool is_listed(struct bytes list, const struct cluster_node *n)
 	return false;
 }
 
-/* Nodes of this host alone (unix:) come and go with `ddb node`. */
+/* Only `ddb node` removes nodes with unix: addresses. */
 static bool remove_old(struct cluster *c, struct bytes list)
 {
 	for (size_t i = 0; i < c->nodes_n; i++)

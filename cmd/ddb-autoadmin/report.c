@@ -39,7 +39,7 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	put_u64(w, "groups", n->nreports);
 	put_u64(w, "leading", leading);
 	put_str(w, "wanted", nodes_wanted_name(n->wanted));
-	/* What has not reported yet is not empty. */
+	/* A node that has not reported yet must not look empty. */
 	put_u64(w, "to_move",
 	        n->wanted == NODE_ACTIVE ? n->load.surplus
 	        : n->known               ? n->nreports
@@ -57,7 +57,7 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	json_write_object_end(w);
 }
 
-/* Of a replica that does not lead.  A member without rows is no log replica if it is only waiting for them. */
+/* The role of a replica that does not lead.  A member that only waits for its rows is no log replica. */
 static const char *role_name(const struct replica_report *newest, uint32_t incarnation, const struct replica_report *s)
 {
 	for (uint32_t i = 0; i < newest->nmembers; i++)
@@ -158,7 +158,7 @@ static void put_splits(const struct aa *a, struct json_write *w)
  * Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted
  * tables.
  */
-static bool is_rows(const struct aa_table *t)
+static bool is_left_out(const struct aa_table *t)
 {
 	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
@@ -187,7 +187,7 @@ static void write_report(struct aa *a, struct buf *out)
 	json_write_name(&w, "tables");
 	json_write_array(&w);
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if (!is_rows(t))
+		if (!is_left_out(t))
 			put_table(a, &w, t);
 	json_write_array_end(&w);
 	if (a->split_rows->pending != NULL)

@@ -13,12 +13,12 @@
 
 #define ASK_MS 1000 /* how often nodes are asked */
 #define ANSWER_MS 2000
-#define GAP_MS 10000 /* a partition that was not hot for so long begins anew */
+#define GAP_MS 10000 /* a partition that was not hot for this long counts as cool */
 
 struct aa_hot {
 	UT_hash_handle hh;
 	uint64_t group, since, seen;
-	uint8_t said; /* advice that is in the log already */
+	uint8_t said; /* the advice that has been logged */
 };
 
 void hot_splits_clear(struct aa *a)
@@ -106,7 +106,7 @@ static void on_hot_groups(void *arg, enum core_outcome outcome, unsigned type, s
 	struct msg_hot_told told;
 	struct bytes part;
 
-	/* Nodes of earlier versions do not know the question. */
+	/* Nodes of earlier versions do not know this request. */
 	if (outcome != CORE_ANSWERED || type != MSG_hot_told || !lease_active(n->a) ||
 	    !msg_get_hot_told(body, &told, MSG_VERSION))
 		return;

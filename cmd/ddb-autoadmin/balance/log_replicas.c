@@ -10,17 +10,17 @@
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 
-#define AWAY_MS 1000  /* a process that died is up again by then, as a rule */
-#define START_MS 3000 /* more patience with nodes that this process has never seen: all may be starting */
-#define TURN_MS 100
+#define AWAY_MS 1000  /* a process that has died is usually restarted within this time */
+#define START_MS 3000 /* extra time for nodes that were never up: the whole cluster may be starting */
+#define PASS_MS 100
 #define ASK_MS 300 /* between two requests to a node about one group */
 #define IDLE_MS 1000
-#define TURN_REST 10  /* the next turn comes after this many times what the last one took */
-#define FILLING_MAX 2 /* log replicas that get rows at the same time: each costs the disks of two nodes */
+#define PASS_REST 10  /* the pause after a pass, in multiples of its CPU time */
+#define FILLING_MAX 2 /* log replicas that copy rows at the same time; each loads two disks */
 
-struct turn {
-	size_t logs, changing; /* log replicas; changes that are under way */
-	size_t filling, more;  /* members that have no rows yet; log replicas that are to be some from now on */
+struct pass {
+	size_t logs, changing;    /* log replicas; changes that are under way */
+	size_t filling, promoted; /* members that have no rows yet; log replicas promoted in this pass */
 };
 
 static bool is_away(const struct aa_node *n)
@@ -45,7 +45,7 @@ static bool update_presence(struct aa *a)
 	return away;
 }
 
-/* May n be in the place of the member with index `at`?  Never two replicas of a group in one zone. */
+/* May n replace member `at`?  A zone never has two replicas of a group. */
 static bool may_replace(struct aa *a, const struct replica_report *s, uint32_t at, const struct aa_node *n)
 {
 	for (uint32_t i = 0; i < s->nmembers; i++) {
@@ -62,7 +62,7 @@ static bool is_ready(const struct aa_node *n)
 	return node_is_up(n) && !n->sick && n->known && n->wanted == NODE_ACTIVE;
 }
 
-/* Who takes the log: a node that was told to do so, or one that has nothing of the group, and the fewest replicas. */
+/* The node for a log replica: one that has it already, or else the least loaded one without a replica of the group. */
 static struct aa_node *choose_log_node(struct aa *a, const struct replica_report *s, uint32_t at)
 {
 	struct aa_node *best = NULL;
@@ -83,24 +83,24 @@ static struct aa_node *choose_log_node(struct aa *a, const struct replica_report
 }
 
 /*
- * The replica is there before the configuration names it: otherwise the change could wait for a member that nobody ever
- * creates.
+ * The replica is created before the configuration names it.  Otherwise the change could wait for a member that nobody
+ * ever creates.
  */
-static void add_log_replica(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t,
+static void add_log_replica(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
                             const struct replica_report *s, uint32_t at)
 {
 	struct aa_node *n = choose_log_node(a, s, at);
 
 	if (n == NULL || !level_may(a, FORMAT_LEVEL_LOG_REPLICAS)) {
-		turn->changing += n != NULL && a->level->rising;
+		pass->changing += n != NULL && a->level->rising;
 		return;
 	}
-	turn->changing++;
+	pass->changing++;
 	if (replicas_on(n, s->group) != NULL) {
 		groups_replace(a, p, s, at, n, PX_LOG);
 		return;
 	}
-	n->load.replicas++; /* until rebalance.c counts anew: others go elsewhere */
+	n->load.replicas++; /* so that the next group chooses another node; rebalance.c counts anew */
 	if (a->now < p->log_at + ASK_MS || n->level.noted < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
 	p->log_at = a->now;
@@ -116,7 +116,7 @@ static uint32_t away_member(struct aa *a, const struct replica_report *s)
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 
 		if (n == NULL)
-			return s->nmembers; /* that one is replaced for good (groups.c) */
+			return s->nmembers; /* groups.c replaces a retired member permanently */
 		if (is_away(n))
 			at = i;
 		else
@@ -126,8 +126,8 @@ static uint32_t away_member(struct aa *a, const struct replica_report *s)
 }
 
 /*
- * A storage replica that is no member: it was away, and its configuration still names it, or it is joining and has its
- * rows.
+ * The node of a storage replica that is no member.  It was away and its configuration still names it, or it is joining
+ * and has its rows.
  */
 static struct aa_node *returned_node(struct aa *a, const struct replica_report *s, uint32_t at)
 {
@@ -139,7 +139,7 @@ static struct aa_node *returned_node(struct aa *a, const struct replica_report *
 	return NULL;
 }
 
-/* Somebody who is away, and whose replica might be the one that is missing. */
+/* Is a node away that may have the replica for which member `at` stands in? */
 static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
@@ -149,37 +149,37 @@ static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at
 	return false;
 }
 
-static void reconcile_log_member(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t,
+static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
                                  const struct replica_report *s, uint32_t at)
 {
 	struct aa_node *log = nodes_find(a, s->member[at]), *n = returned_node(a, s, at);
 
-	turn->logs++;
+	pass->logs++;
 	if (n != NULL) {
-		turn->changing++;
+		pass->changing++;
 		groups_replace(a, p, s, at, n, PX_STORAGE);
 	} else if (log == NULL || is_away(log)) {
-		add_log_replica(a, turn, p, t, s, at);
+		add_log_replica(a, pass, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
-		turn->changing++; /* it is being created */
-	} else if (is_ready(log) && !is_awaited(a, s, at) && a->log_replicas->filling + turn->more < FILLING_MAX) {
-		turn->more++;
-		turn->changing++;
+		pass->changing++; /* it is being created */
+	} else if (is_ready(log) && !is_awaited(a, s, at) && a->log_replicas->filling + pass->promoted < FILLING_MAX) {
+		pass->promoted++;
+		pass->changing++;
 		groups_replace(a, p, s, at, log, PX_STORAGE);
 	}
 }
 
-static void count_filling(struct aa *a, struct turn *turn, const struct replica_report *s)
+static void count_filling(struct aa *a, struct pass *pass, const struct replica_report *s)
 {
 	for (uint32_t i = 0; i < s->nmembers; i++) {
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 		const struct replica_report *has = n != NULL ? replicas_on(n, s->group) : NULL;
 
-		turn->filling += has != NULL && has->role == PX_LOG;
+		pass->filling += has != NULL && has->role == PX_LOG;
 	}
 }
 
-static void check_group(struct aa *a, struct turn *turn, struct aa_partition *p, const struct aa_table *t)
+static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
 	uint32_t at;
@@ -188,40 +188,40 @@ static void check_group(struct aa *a, struct turn *turn, struct aa_partition *p,
 		return;
 	at = replicas_log_member(s);
 	if (at < s->nmembers) {
-		reconcile_log_member(a, turn, p, t, s, at);
+		reconcile_log_member(a, pass, p, t, s, at);
 		return;
 	}
-	count_filling(a, turn, s);
+	count_filling(a, pass, s);
 	at = away_member(a, s);
 	if (at < s->nmembers)
-		add_log_replica(a, turn, p, t, s, at);
+		add_log_replica(a, pass, p, t, s, at);
 }
 
 /*
- * Nothing to do while all nodes are there and no group has a log replica.  Whoever has just become active does not know
- * that yet.
+ * There is nothing to do while all nodes are up and no group has a log replica.  A new epoch needs one pass to learn
+ * that.
  */
 void log_replicas_tick(struct aa *a)
 {
 	bool away = update_presence(a), news = away && !a->log_replicas->away;
 	uint64_t began = aa_cpu_ms(a), took;
-	struct turn turn = { 0 };
+	struct pass pass = { 0 };
 
 	a->log_replicas->away = away;
 	if (lease_active(a) && a->nodes->n > CATALOGUE_REPLICAS)
-		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* asked before a node is away, for then every moment counts */
+		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* early: when a node is away, every moment counts */
 	if (!lease_active(a) || !nodes_all_known(a) ||
 	    (!away && a->log_replicas->count == 0 && a->log_replicas->epoch == a->lease->epoch) ||
 	    (a->now < a->log_replicas->next_at && !news))
 		return;
-	check_group(a, &turn, &a->state->catalogue, NULL);
+	check_group(a, &pass, &a->state->catalogue, NULL);
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
-			check_group(a, &turn, &t->part[i], t);
-	a->log_replicas->count = turn.logs;
-	a->log_replicas->changing = turn.changing;
-	a->log_replicas->filling = turn.filling + turn.more;
+			check_group(a, &pass, &t->part[i], t);
+	a->log_replicas->count = pass.logs;
+	a->log_replicas->changing = pass.changing;
+	a->log_replicas->filling = pass.filling + pass.promoted;
 	a->log_replicas->epoch = a->lease->epoch;
 	took = aa_cpu_ms(a) - began;
-	a->log_replicas->next_at = a->now + (turn.changing > 0 ? TURN_MS : IDLE_MS) + aa_rest_ms(took, TURN_REST);
+	a->log_replicas->next_at = a->now + (pass.changing > 0 ? PASS_MS : IDLE_MS) + aa_rest_ms(took, PASS_REST);
 }

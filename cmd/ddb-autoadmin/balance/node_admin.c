@@ -19,7 +19,7 @@ enum node_verb { ADD, DRAIN, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by autoadmin
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
 	enum node_verb verb;
-	struct aa_node like; /* strings owned; ADD: the new node.  Otherwise number and name say which */
+	struct aa_node like; /* strings owned.  ADD: the new node; otherwise only its name counts */
 };
 
 static void free_node_change(struct node_change *w)
@@ -59,7 +59,7 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 {
 	struct aa_node *old = nodes_by_name(a, bytes_str(w->like.name));
 
-	/* Whoever asked may have died before the node was in the cluster file. */
+	/* The client of an earlier request may have died before it had put the node into the cluster file. */
 	if (old != NULL && old->attempt == NODE_NEVER_JOINED && strcmp(old->zone, w->like.zone) == 0 &&
 	    strcmp(old->addr, w->like.addr) == 0) {
 		answer_node(a, w, old);
@@ -113,8 +113,7 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 }
 
 /*
- * Its replicas have no place to go.  One that has just been added may have room in a moment, so whoever asks does well
- * to ask again.
+ * No node can take the replicas of n.  A node that is not up yet may do so in a moment; then the client should retry.
  */
 static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n)
 {
@@ -159,7 +158,7 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 		break;
 	}
 	if (n->wanted == w->like.wanted)
-		return refuse_node_change(a, w, RESULT_OK, NULL); /* it is so already */
+		return refuse_node_change(a, w, RESULT_OK, NULL); /* nothing changes */
 	return put_node_row(a, write, n, w->like.wanted, false);
 }
 
@@ -192,7 +191,7 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 	free_node_change(w);
 }
 
-/* --- asking ------------------------------------------------------------------------------------------------------- */
+/* --- requests ----------------------------------------------------------------------------------------------------- */
 
 static void queue_node_change(struct aa *a, struct node_change *w)
 {
@@ -267,7 +266,7 @@ void node_admin_lost_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 
 /* --- nodes that are down for long --------------------------------------------------------------------------------- */
 
-static bool has_company(struct aa *a, const struct aa_node *n)
+static bool zone_has_substitute(struct aa *a, const struct aa_node *n)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i] != n && node_is_up(a->nodes->v[i]) && a->nodes->v[i]->known &&
@@ -288,7 +287,7 @@ void node_admin_tick(struct aa *a)
 		if (n->wanted == NODE_LOST && node_is_up(n))
 			mark_node(a, n, NODE_ACTIVE);
 		else if (a->options.replace_ms > 0 && n->wanted == NODE_ACTIVE &&
-		         a->now > n->up_at + a->options.replace_ms && has_company(a, n))
+		         a->now > n->up_at + a->options.replace_ms && zone_has_substitute(a, n))
 			mark_node(a, n, NODE_LOST);
 	}
 }

@@ -11,15 +11,15 @@
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 
-#define MOVES_MAX 2 /* at the same time: each costs the disks of two nodes */
-#define LEADS_MAX 4 /* leaderships handed over in a turn */
-#define TURN_MS 100
-#define TURN_REST 10 /* with thousands of groups the next turn comes after this many times what the last one took, */
+#define MOVES_MAX 2 /* at the same time; each loads the disks of two nodes */
+#define LEADS_MAX 4 /* leadership transfers in one pass */
+#define PASS_MS 100
+#define PASS_REST 10 /* the pause after a pass, in multiples of its CPU time */
 #define IDLE_MS 1000
-#define IDLE_REST 100 /* or, if there was nothing to do, after this many times */
+#define IDLE_REST 100 /* the same after a pass that found nothing to do */
 #define ASK_MS 300    /* between two requests about one group */
 
-struct group_now {
+struct group_view {
 	struct aa_partition *p;
 	const struct aa_table *t; /* NULL: the catalogue */
 	const struct replica_report *s;
@@ -29,15 +29,15 @@ struct group_now {
 	bool whole; /* every member is present and has rows */
 };
 
-struct turn {
+struct pass {
 	size_t moves, leads;
-	const struct aa_node *of; /* rebalance_can_drain: this node's replicas are meant */
-	size_t stuck;             /* and so many of them have no other place */
+	const struct aa_node *of; /* for rebalance_can_drain: the node */
+	size_t stuck;             /* and how many of its replicas no other node can take */
 };
 
-static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_now *g)
+static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_view *g)
 {
-	*g = (struct group_now){ .p = p, .t = t, .s = replicas_newest(a, p->group) };
+	*g = (struct group_view){ .p = p, .t = t, .s = replicas_newest(a, p->group) };
 	if (g->s == NULL)
 		return false;
 	g->n = g->s->nmembers;
@@ -50,20 +50,20 @@ static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_tab
 	return true;
 }
 
-static void visit_groups(struct aa *a, struct turn *turn,
-                         void (*visit)(struct aa *a, struct turn *turn, struct group_now *g))
+static void visit_groups(struct aa *a, struct pass *pass,
+                         void (*visit)(struct aa *a, struct pass *pass, struct group_view *g))
 {
-	struct group_now g;
+	struct group_view g;
 
 	if (view_group(a, &a->state->catalogue, NULL, &g))
-		visit(a, turn, &g);
+		visit(a, pass, &g);
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			if (view_group(a, &t->part[i], t, &g))
-				visit(a, turn, &g);
+				visit(a, pass, &g);
 }
 
-static bool is_member(const struct group_now *g, const struct aa_node *n)
+static bool is_member(const struct group_view *g, const struct aa_node *n)
 {
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i] == n)
@@ -76,8 +76,8 @@ static bool is_ready(const struct aa_node *n)
 	return node_is_up(n) && n->known && n->wanted == NODE_ACTIVE;
 }
 
-/* The index of a member whose node is to have no replicas; g->n: there is none. */
-static uint32_t leaving_member(const struct group_now *g)
+/* The index of a member whose node is draining or lost; g->n: there is none. */
+static uint32_t leaving_member(const struct group_view *g)
 {
 	uint32_t i = 0;
 
@@ -86,7 +86,7 @@ static uint32_t leaving_member(const struct group_now *g)
 	return i;
 }
 
-static uint32_t member_in_zone(const struct group_now *g, const char *zone)
+static uint32_t member_in_zone(const struct group_view *g, const char *zone)
 {
 	uint32_t i = 0;
 
@@ -95,20 +95,20 @@ static uint32_t member_in_zone(const struct group_now *g, const char *zone)
 	return i;
 }
 
-/* May n have the replica of the member with index `from`?  Never two of a group in one zone. */
-static bool may_move_to(const struct group_now *g, const struct aa_node *n, uint32_t from)
+/* May the replica of member `from` move to n?  A zone never has two replicas of a group. */
+static bool may_move_to(const struct group_view *g, const struct aa_node *n, uint32_t from)
 {
 	uint32_t same = member_in_zone(g, n->zone);
 
 	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load.replicas < NODE_GROUPS_MAX;
 }
 
-/* --- looking ------------------------------------------------------------------------------------------------------ */
+/* --- the load of nodes -------------------------------------------------------------------------------------------- */
 
-static void count_load(struct aa *a, struct turn *turn, struct group_now *g)
+static void count_load(struct aa *a, struct pass *pass, struct group_view *g)
 {
 	(void)a;
-	(void)turn;
+	(void)pass;
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i] != NULL)
 			g->node[i]->load.replicas++;
@@ -116,7 +116,7 @@ static void count_load(struct aa *a, struct turn *turn, struct group_now *g)
 		g->leader->load.leads++;
 }
 
-/* Replicas that a node has more than it should have, and who of its zone has the fewest. */
+/* For each node: how many replicas it has above the average of its zone, and which node of that zone has the fewest. */
 static void count_surplus(struct aa *a)
 {
 	for (size_t i = 0; i < a->nodes->n; i++) {
@@ -141,7 +141,7 @@ static void count_surplus(struct aa *a)
 
 /* --- one group ---------------------------------------------------------------------------------------------------- */
 
-static bool may_ask(const struct aa *a, struct group_now *g)
+static bool may_ask(const struct aa *a, struct group_view *g)
 {
 	if (a->now < g->p->move_at + ASK_MS)
 		return false;
@@ -149,23 +149,23 @@ static bool may_ask(const struct aa *a, struct group_now *g)
 	return true;
 }
 
-/* It would hand over what it is given. */
+/* Such a node would give up any leadership at once. */
 static bool shuns_leading(const struct aa_node *n)
 {
 	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
 }
 
-/* 0: it cannot lead for long; 1: if nobody else can; 2: it can. */
+/* 0: n should not lead; 1: only if no other node can; 2: it can. */
 static int leader_fitness(const struct aa_node *n)
 {
 	return is_ready(n) ? 1 + !shuns_leading(n) : 0;
 }
 
 /*
- * The member that leads fewest groups, but not the one with index `but`, and has all its rows.
- *   any  it may be on a node that is draining, too, if there is no other: all members may be
+ * The member with rows that leads the fewest groups, other than member `but`.
+ *   any  as a last resort it may be on a draining node, for all members may be
  */
-static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool any)
+static struct aa_node *next_leader(const struct group_view *g, uint32_t but, bool any)
 {
 	struct aa_node *best = NULL;
 
@@ -182,33 +182,33 @@ static struct aa_node *next_leader(const struct group_now *g, uint32_t but, bool
 	return best;
 }
 
-static void hand_over(struct aa *a, struct turn *turn, struct group_now *g, struct aa_node *to)
+static void hand_over(struct aa *a, struct pass *pass, struct group_view *g, struct aa_node *to)
 {
-	if (to == NULL || turn->leads >= LEADS_MAX || !may_ask(a, g))
+	if (to == NULL || pass->leads >= LEADS_MAX || !may_ask(a, g))
 		return;
-	turn->leads++;
+	pass->leads++;
 	g->leader->load.leads--;
 	to->load.leads++;
 	groups_hand_over(a, g->leader, g->p->group, to);
 }
 
-/* Steps 2 and 3.  `to` has the group already. */
-static void advance_move(struct aa *a, struct turn *turn, struct group_now *g, uint32_t from, struct aa_node *to)
+/* Steps 2 and 3 of a move.  `to` has a replica already. */
+static void advance_move(struct aa *a, struct pass *pass, struct group_view *g, uint32_t from, struct aa_node *to)
 {
 	const struct replica_report *s = replicas_on(to, g->p->group);
 
-	turn->moves++;
+	pass->moves++;
 	g->node[from]->load.replicas--;
 	to->load.replicas++;
 	if (g->leader == g->node[from] && g->n > 1)
-		hand_over(a, turn, g, next_leader(g, from, true));
+		hand_over(a, pass, g, next_leader(g, from, true));
 	else if (g->leader != NULL && s->applied > 0)
 		groups_replace(a, g->p, g->s, from, to, PX_STORAGE);
 }
 
-static void begin_move(struct aa *a, struct turn *turn, struct group_now *g, uint32_t from, struct aa_node *to)
+static void begin_move(struct aa *a, struct pass *pass, struct group_view *g, uint32_t from, struct aa_node *to)
 {
-	turn->moves++;
+	pass->moves++;
 	g->node[from]->load.replicas--;
 	to->load.replicas++;
 	if (!may_ask(a, g) || !groups_join(a, to, g->p, g->t))
@@ -218,8 +218,8 @@ static void begin_move(struct aa *a, struct turn *turn, struct group_now *g, uin
 	         g->node[from]->name, to->name);
 }
 
-/* Has every member its rows?  Until then a former member keeps what it has. */
-static bool is_complete(const struct group_now *g)
+/* Does every member have its rows?  Until then a former member keeps its replica. */
+static bool is_complete(const struct group_view *g)
 {
 	for (uint32_t i = 0; i < g->n; i++) {
 		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
@@ -230,8 +230,8 @@ static bool is_complete(const struct group_now *g)
 	return true;
 }
 
-/* A log replica goes when nobody needs it.  Before it becomes a member, it is needed because one is away. */
-static bool may_leave(const struct group_now *g, const struct replica_report *s)
+/* A log replica that is no member stays while a member is away, because it may be about to replace that one. */
+static bool may_leave(const struct group_view *g, const struct replica_report *s)
 {
 	if (g->leader == NULL)
 		return false; /* the election may need this replica's vote (proposed.c) */
@@ -246,7 +246,7 @@ static bool may_leave(const struct group_now *g, const struct replica_report *s)
  * that configuration.  So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its
  * node joins anew.
  */
-static bool can_join(const struct group_now *g, const struct replica_report *s)
+static bool can_join(const struct group_view *g, const struct replica_report *s)
 {
 	bool knows_a_member = false;
 
@@ -256,8 +256,11 @@ static bool can_join(const struct group_now *g, const struct replica_report *s)
 	       (s->applied > 0 || (knows_a_member && !replicas_has_member(s, s->node->incarnation)));
 }
 
-/* Nodes that have the group and are no members: the first for which there is a reason joins, the others leave. */
-static struct aa_node *choose_joiner(struct aa *a, struct group_now *g, uint32_t *from)
+/*
+ * Of the nodes that have the group without being members, the first to which a move is wanted joins.  The others are
+ * told to leave.
+ */
+static struct aa_node *choose_joiner(struct aa *a, struct group_view *g, uint32_t *from)
 {
 	struct aa_node *to = NULL;
 
@@ -280,7 +283,7 @@ static struct aa_node *choose_joiner(struct aa *a, struct group_now *g, uint32_t
 }
 
 /* The node with the fewest replicas, of the same zone if there is one. */
-static struct aa_node *choose_target(struct aa *a, const struct group_now *g, uint32_t from)
+static struct aa_node *choose_target(struct aa *a, const struct group_view *g, uint32_t from)
 {
 	struct aa_node *best = NULL;
 	bool best_same = false;
@@ -299,8 +302,8 @@ static struct aa_node *choose_target(struct aa *a, const struct group_now *g, ui
 	return best;
 }
 
-/* Moves that are under way go on first; so their number is known when others may begin. */
-static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
+/* Moves that are under way are continued first, so that their number is known when new ones may begin. */
+static void continue_move(struct aa *a, struct pass *pass, struct group_view *g)
 {
 	uint32_t from = leaving_member(g);
 	struct aa_node *to;
@@ -311,29 +314,29 @@ static void continue_move(struct aa *a, struct turn *turn, struct group_now *g)
 		return; /* it is healed first (groups.c, log_replicas.c) */
 	to = choose_joiner(a, g, &from);
 	if (to != NULL)
-		advance_move(a, turn, g, from, to);
+		advance_move(a, pass, g, from, to);
 	else if (from < g->n && g->leader == g->node[from])
-		hand_over(a, turn, g, next_leader(g, from, false));
+		hand_over(a, pass, g, next_leader(g, from, false));
 }
 
-static void drain_group(struct aa *a, struct turn *turn, struct group_now *g)
+static void drain_group(struct aa *a, struct pass *pass, struct group_view *g)
 {
 	uint32_t from = leaving_member(g);
 	struct aa_node *to;
 
-	if (from == g->n || !g->whole || turn->moves >= MOVES_MAX)
+	if (from == g->n || !g->whole || pass->moves >= MOVES_MAX)
 		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (!is_member(g, s->node))
 			return;
 	to = choose_target(a, g, from);
 	if (to != NULL)
-		begin_move(a, turn, g, from, to);
+		begin_move(a, pass, g, from, to);
 }
 
-/* --- the same number of replicas for all nodes of a zone, and about as many leaderships for all ------------------- */
+/* --- equal numbers of replicas within a zone, and of leaderships among all nodes ---------------------------------- */
 
-static bool is_uneven(const struct group_now *g)
+static bool is_uneven(const struct group_view *g)
 {
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i]->load.emptiest != NULL &&
@@ -342,9 +345,9 @@ static bool is_uneven(const struct group_now *g)
 	return false;
 }
 
-static void balance_replicas(struct aa *a, struct turn *turn, struct group_now *g)
+static void balance_replicas(struct aa *a, struct pass *pass, struct group_view *g)
 {
-	if (turn->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL ||
+	if (pass->moves >= MOVES_MAX || !g->whole || !is_uneven(g) || g->leader == NULL ||
 	    (g->t != NULL && !g->t->serving) || leaving_member(g) < g->n)
 		return;
 	for (size_t i = 0; i < a->nodes->n; i++) {
@@ -353,22 +356,22 @@ static void balance_replicas(struct aa *a, struct turn *turn, struct group_now *
 
 		if (from < g->n && may_move_to(g, n, from) && replicas_on(n, g->p->group) == NULL &&
 		    is_ready(g->node[from]) && g->node[from]->load.replicas >= n->load.replicas + 2) {
-			begin_move(a, turn, g, from, n);
+			begin_move(a, pass, g, from, n);
 			return;
 		}
 	}
 }
 
-static void balance_leaders(struct aa *a, struct turn *turn, struct group_now *g)
+static void balance_leaders(struct aa *a, struct pass *pass, struct group_view *g)
 {
 	struct aa_node *to = next_leader(g, g->n, false);
 
-	if (turn->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) &&
+	if (pass->leads == 0 && g->whole && g->leader != NULL && to != NULL && !shuns_leading(to) &&
 	    g->leader->load.leads >= to->load.leads + 2)
-		hand_over(a, turn, g, to);
+		hand_over(a, pass, g, to);
 }
 
-/* --- turns -------------------------------------------------------------------------------------------------------- */
+/* --- passes ------------------------------------------------------------------------------------------------------- */
 
 static void recount_load(struct aa *a)
 {
@@ -393,46 +396,48 @@ static size_t count_zones(struct aa *a)
 
 void rebalance_tick(struct aa *a)
 {
-	struct turn turn = { 0 };
+	struct pass pass = { 0 };
 	uint64_t began = aa_cpu_ms(a), took;
 
 	if (!lease_active(a) || a->now < a->rebalance->next_at || !nodes_all_known(a))
 		return;
 	recount_load(a);
 	count_surplus(a);
-	visit_groups(a, &turn, continue_move);
-	visit_groups(a, &turn, drain_group);
-	/* With one node a zone there is nothing to choose for replicas, and leaders stay where they are. */
-	/* who has just come back gets its own replicas first */
+	visit_groups(a, &pass, continue_move);
+	visit_groups(a, &pass, drain_group);
+	/*
+	 * With one node a zone replicas have no choice, and leaders stay where they are.  A node that has just come
+	 * back first gets its own replicas from the log replicas.
+	 */
 	if (a->nodes->n > count_zones(a) && (a->log_replicas->count == 0 || a->log_replicas->away)) {
-		visit_groups(a, &turn, balance_replicas);
-		if (turn.moves == 0 && turn.leads == 0)
-			visit_groups(a, &turn, balance_leaders);
+		visit_groups(a, &pass, balance_replicas);
+		if (pass.moves == 0 && pass.leads == 0)
+			visit_groups(a, &pass, balance_leaders);
 	}
-	a->rebalance->under_way = turn.moves + turn.leads;
+	a->rebalance->under_way = pass.moves + pass.leads;
 	took = aa_cpu_ms(a) - began;
-	a->rebalance->next_at = a->now + (a->rebalance->under_way > 0 ? TURN_MS + aa_rest_ms(took, TURN_REST)
+	a->rebalance->next_at = a->now + (a->rebalance->under_way > 0 ? PASS_MS + aa_rest_ms(took, PASS_REST)
 	                                                              : IDLE_MS + aa_rest_ms(took, IDLE_REST));
 }
 
-/* --- questions ---------------------------------------------------------------------------------------------------- */
+/* --- for node_admin.c --------------------------------------------------------------------------------------------- */
 
-static void count_stuck(struct aa *a, struct turn *turn, struct group_now *g)
+static void count_stuck(struct aa *a, struct pass *pass, struct group_view *g)
 {
 	uint32_t from = 0;
 
-	while (from < g->n && g->node[from] != turn->of)
+	while (from < g->n && g->node[from] != pass->of)
 		from++;
-	turn->stuck += from < g->n && choose_target(a, g, from) == NULL;
+	pass->stuck += from < g->n && choose_target(a, g, from) == NULL;
 }
 
 bool rebalance_can_drain(struct aa *a, const struct aa_node *n)
 {
-	struct turn turn = { .of = n };
+	struct pass pass = { .of = n };
 
 	recount_load(a);
-	visit_groups(a, &turn, count_stuck);
-	return turn.stuck == 0;
+	visit_groups(a, &pass, count_stuck);
+	return pass.stuck == 0;
 }
 
 size_t rebalance_count_replicas(struct aa *a, const struct aa_node *n)

@@ -20,9 +20,9 @@
 #define COMMAND_MS 5000
 #define ASK_MS 50 /* between two requests to a leader */
 #define SIZES_MS 1000
-#define REST_MS 5000u  /* a partition that came from a split is not split by itself before */
-#define HEAL_MS 2000   /* a member that lacks the child has so long to find the split in its log */
-#define REFUSED_MAX 16 /* that are remembered */
+#define REST_MS 5000u  /* after a split, neither part is split for its size within this time */
+#define HEAL_MS 2000   /* a member that lacks the child gets this long to find the split in its log */
+#define REFUSED_MAX 16 /* refused splits that are remembered */
 
 void splits_clear(struct aa *a)
 {
@@ -32,7 +32,7 @@ void splits_clear(struct aa *a)
 		split_rows_unlink(&a->splits->refused);
 }
 
-/* The table to which the index with these rows belongs; NULL: they are no index's. */
+/* The table that has an index with these rows; NULL: `rows` is no table of an index. */
 static struct aa_table *owner_of(struct aa *a, const struct aa_table *rows)
 {
 	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->state->tables : NULL; t != NULL; t = t->hh.next)
@@ -42,7 +42,9 @@ static struct aa_table *owner_of(struct aa *a, const struct aa_table *rows)
 	return NULL;
 }
 
-/* Changes of a table and of its indexes' partitions go into different writes. */
+/*
+ * The split of an index changes its table's definition, too, so it must not share a write with a change of that table.
+ */
 static struct bytes change_subject(struct aa *a, struct bytes name)
 {
 	const struct aa_table *t = state_table(a, name), *owner = t != NULL ? owner_of(a, t) : NULL;
@@ -71,9 +73,9 @@ static const struct aa_split *split_of(const struct aa *a, uint64_t group)
 /* --- 1. a split begins -------------------------------------------------------------------------------------------- */
 
 struct beginning {
-	uint64_t conn, rid; /* 0: the partition has become too large */
+	uint64_t conn, rid; /* 0: autoadmin has begun the split itself */
 	struct bytes about; /* owned */
-	struct aa_split *s; /* the same, until it is begun; group 0: the one with s->key, or the largest */
+	struct aa_split *s; /* owned until it has begun.  Group 0: the partition with s->key, or the largest */
 };
 
 static void free_beginning(struct beginning *b)
@@ -236,7 +238,7 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 
 /* --- 2. the leader splits ----------------------------------------------------------------------------------------- */
 
-/* The state may be read anew before the answer comes, so the question knows its split by the child. */
+/* The catalogue may be read again before the answer comes, so the request names its split by the child. */
 struct asking {
 	struct aa *a;
 	struct aa_node *leader;
@@ -250,7 +252,7 @@ static void set_result(struct aa_split *s, enum result r, struct bytes text)
 	s->text = text.n > 0 ? mem_copy(text.p, text.n) : mem_str(result_info(r)->name);
 }
 
-/* Is it the upper part of the partition?  Then both follow one another. */
+/* Is `partition` the child of s, with the upper part of the parent's key range? */
 static bool is_upper_part(struct aa *a, const struct aa_split *s, struct bytes partition)
 {
 	const struct aa_table *t = state_table(a, s->name);
@@ -264,7 +266,7 @@ static bool is_upper_part(struct aa *a, const struct aa_split *s, struct bytes p
 	       (child.high.n == 0 || bytes_cmp(child.low, child.high) < 0);
 }
 
-/* A node that does not know the question answers as to other commands. */
+/* A node that does not know the request answers with MSG_done. */
 static bool get_answer(unsigned type, struct bytes body, struct msg_group_parted *m)
 {
 	struct msg_done done;
@@ -299,8 +301,8 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 		lease_doubt(a);
 	set_result(s, m.result, m.text);
 	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
-		log_err("group %llu: it was split, and the new group %llu does not fit", (unsigned long long)s->group,
-		        (unsigned long long)s->child);
+		log_err("group %llu: its leader reports a split, but the key range of the new group %llu is wrong",
+		        (unsigned long long)s->group, (unsigned long long)s->child);
 		set_result(s, RESULT_INTERNAL, BYTES_LIT("the leader's answer makes no sense"));
 	} else if (m.result == RESULT_OK && s->partition.n == 0) {
 		fault_hit("autoadmin.split.done");
@@ -337,8 +339,8 @@ static void ask_leader(struct aa *a, struct aa_split *s)
 struct saving {
 	uint64_t child;
 	struct bytes about;          /* owned */
-	size_t at;                   /* of the old partition in its table */
-	struct aa_partition *parted; /* state_split_partitions */
+	size_t at;                   /* the index of the parent in its table */
+	struct aa_partition *parted; /* from state_split_partitions */
 	struct table new, owner;     /* definitions; owner: of the table whose index this is */
 };
 
@@ -352,8 +354,8 @@ static void free_saving(struct saving *v)
 }
 
 /*
- * The definition of t with a new version.  l: a split more; NULL: other partitions of an index, which the groups of t
- * must be told.
+ * The definition of t with a new version.
+ *   l  a split to add; NULL: an index of t has other partitions now, so the groups of t must be told
  */
 static void redefine_table(struct aa *a, const struct aa_table *t, const struct lineage *l, struct table *out)
 {
@@ -426,7 +428,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 
 	if (s != NULL)
 		s->saving = false;
-	if (r != RESULT_OK || t == NULL) { /* the next turn tries again */
+	if (r != RESULT_OK || t == NULL) { /* the next tick tries again */
 		free_saving(v);
 		return;
 	}
@@ -465,7 +467,7 @@ static void queue_step(struct aa *a, struct aa_split *s,
 	free_saving(v);
 }
 
-/* --- or the leader never will ------------------------------------------------------------------------------------- */
+/* --- or the leader refuses for good ------------------------------------------------------------------------------- */
 
 static bool build_end(struct aa *a, void *arg, struct catalogue_write *w)
 {
@@ -510,7 +512,7 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 {
 	uint64_t bytes = bytes_of(a, p), now = a->now;
 
-	for (size_t i = 0; i < t->nparts; i++) /* what both have is known a while after the cut */
+	for (size_t i = 0; i < t->nparts; i++) /* the sizes of both parts are known only a while after a split */
 		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
 		    now < t->part[i].split_at + REST_MS)
 			return false;
@@ -518,7 +520,6 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 	       split_of(a, p->group) == NULL;
 }
 
-/* By itself. */
 static bool may_split_unasked(const struct aa_table *t)
 {
 	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
@@ -573,7 +574,7 @@ void splits_tick(struct aa *a)
 
 /* --- `ddb split` -------------------------------------------------------------------------------------------------- */
 
-/* How far is the split that has made this group, or will? */
+/* Answers with the progress of the split that has this child. */
 static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, uint64_t child)
 {
 	const struct aa_split *s = *split_rows_find(&a->split_rows->pending, child);
@@ -595,10 +596,6 @@ static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct by
 	}
 }
 
-/*
- * The body is an item.  Group N: tell how far that split is; else a new one begins.  Key B: there; without it in the
- * middle of the largest partition.  Token N: the same when the request is repeated.
- */
 void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct value key = { .tag = ITEM_NONE };

@@ -97,8 +97,8 @@ static void on_attempt_ended(void *arg, enum core_outcome outcome, unsigned type
 }
 
 /*
- * The leader is chosen by what nodes answer, because the catalogue may not have been read yet.  A write that a hanging
- * node has got is over, so the next one must begin elsewhere.
+ * The nodes' answers name the leader, because the catalogue may not have been read yet.  A write that was sent to a
+ * hanging node ends as unknown, so such a node is the last choice.
  */
 static struct aa_node *choose_node(struct catalogue_call *c)
 {
@@ -215,8 +215,8 @@ static void compile_expression(struct aa *a, bool update, const char *text, cons
 	ok = expr_subst_seal(&s, &err) && (update ? expr_compile_update(bytes_str(text), &s, NULL, prog, &err)
 	                                          : expr_compile_condition(bytes_str(text), &s, prog, &err));
 	if (!ok) {
-		log_err("expression \"%s\": %.*s", text, BYTES_ARG(err));
-		abort(); /* our own text */
+		log_err("the expression \"%s\" does not compile: %.*s", text, BYTES_ARG(err));
+		abort(); /* the text is a literal of this program */
 	}
 	for (size_t i = 0; i < n; i++)
 		buf_fini(&raw[i]);
@@ -263,7 +263,7 @@ void catalogue_put(struct aa *a, struct catalogue_write *w, const char *conditio
 	item_build_close(&a->build);
 	item = item_build_view(&a->build);
 	if (key_of_item(&key, a->catalogue->hasher, &schema, item, &part) != KEY_OK)
-		abort(); /* our own row */
+		abort(); /* catalogue_row has given it both keys */
 	if (condition != NULL)
 		compile_expression(a, false, condition, NULL, 0, &prog);
 	add_op(w, &(struct msg_op){

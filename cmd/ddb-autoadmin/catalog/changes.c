@@ -9,7 +9,7 @@
 
 #define WAIT_MS_MAX 8000          /* a change that has waited longer is refused: its client is about to give up */
 #define BYTES_ENOUGH (256u << 10) /* a write of this size takes no further change */
-#define ARRIVE_MS_MAX 5000        /* nodes that are up have connected this long after the start of an epoch */
+#define ARRIVE_MS_MAX 5000        /* nodes that are up have connected within this time after the start of an epoch */
 
 /*
  * The write of the catalogue that is under way.  There is one at a time; the changes that arrive meanwhile share the
@@ -67,7 +67,7 @@ static void on_write_ended(void *arg, enum result r)
 	if (r == RESULT_FENCED || r == RESULT_CONDITION_FAILED)
 		r = RESULT_NOT_READY; /* nothing was written; the active autoadmin can do it */
 	else if (r == RESULT_OK && !ours)
-		r = RESULT_UNKNOWN; /* the copy in memory is another one than that from which the write was built */
+		r = RESULT_UNKNOWN; /* the state was read again since the write was built */
 	else if (r == RESULT_OK)
 		a->changes->counters = c->counters;
 	while ((j = c->batch) != NULL) {

@@ -5,8 +5,8 @@
 #include "base/log.h"
 
 #define RETRY_MS 100
-#define LOOKS 12 /* at the row in the length of a lease, while somebody else is active */
-#define LOOK_MS_MAX 1000
+#define READS_PER_LEASE 12 /* how often a standby reads the row in the length of a lease */
+#define READ_MS_MAX 1000
 
 void lease_lost(struct aa *a)
 {
@@ -51,7 +51,7 @@ static void watch_other_lease(struct aa *a, struct bytes row)
 		length = a->options.lease_ms;
 	if (epoch != a->lease->other.epoch || until != a->lease->other.until_ms)
 		a->lease->other = (struct other_lease){ epoch, until, now + length };
-	pause = length / LOOKS < LOOK_MS_MAX ? length / LOOKS : LOOK_MS_MAX;
+	pause = length / READS_PER_LEASE < READ_MS_MAX ? length / READS_PER_LEASE : READ_MS_MAX;
 	a->lease->next_at = now + pause < a->lease->other.over_at ? now + pause : a->lease->other.over_at;
 }
 

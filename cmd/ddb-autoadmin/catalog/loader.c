@@ -31,7 +31,7 @@ static void on_row(void *arg, struct bytes row)
 	const struct loading *l = arg;
 
 	if (lease_is_held(l->a, l->epoch) && !load_row(l, row))
-		log_err("a row of the catalogue cannot be read; it is left alone");
+		log_err("a row of the catalogue is malformed, and is ignored");
 }
 
 static void finish_loading(struct loading *l, enum result r)

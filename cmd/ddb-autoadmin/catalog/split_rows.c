@@ -96,7 +96,7 @@ void split_rows_drop(struct aa *a, struct catalogue_write *w, struct aa_drop *d,
 void split_rows_forget(struct aa *a, const struct aa_table *t)
 {
 	for (struct aa_split **at = &a->split_rows->pending; *at != NULL;)
-		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* else they were renamed, and go on */
+		if ((*at)->table == t->t.id && bytes_eq((*at)->name, t->t.name)) /* renamed ones go on */
 			split_rows_unlink(at);
 		else
 			at = &(*at)->next;

@@ -157,7 +157,7 @@ void state_set_serving(struct aa *a, struct aa_table *t, bool serving)
 
 void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
 {
-	HASH_DEL(a->state->tables, t); /* the key is a view of what goes */
+	HASH_DEL(a->state->tables, t); /* the hash key points into the old definition */
 	table_fini(&t->t);
 	index_set_fini(&t->indexes);
 	index_set_init(&t->indexes, new->definition);

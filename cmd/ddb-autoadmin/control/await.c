@@ -9,7 +9,7 @@
 struct await {
 	TAILQ_ENTRY(await) all;
 	uint64_t conn, rid, until_ms;
-	struct bytes answer; /* owned, as name is */
+	struct bytes answer; /* owned, as is name */
 	uint64_t table;      /* id */
 	struct bytes name;   /* n = 0: the table is deleted */
 	bool dropped;        /* its groups are, too */

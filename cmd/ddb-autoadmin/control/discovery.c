@@ -9,7 +9,7 @@
 #define EVERY_MS 1000
 #define ASK_MS 2000
 
-/* An element of a list of nodes that is on another host, or could be.  False at the end. */
+/* The next node of a list that has a tls: address, and so may be on another host.  False at the end. */
 static bool next_node(struct bytes *rest, struct msg_node *n)
 {
 	struct bytes part;

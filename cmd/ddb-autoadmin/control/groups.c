@@ -13,7 +13,7 @@
 
 #define COMMAND_MS 5000
 #define RECONFIGURE_EVERY_MS 1000
-#define REFUSED_MS 100 /* then a leader that could not change its members yet is asked again */
+#define REFUSED_MS 100 /* the pause before a leader that has refused to change its members is asked again */
 #define CREATE_EVERY_MS 200
 
 bool groups_are_up(struct aa *a, const struct aa_partition *p)
@@ -29,7 +29,7 @@ bool groups_are_up(struct aa *a, const struct aa_partition *p)
 	return up > p->nmembers / 2 && leader != NULL && replicas_on(leader, p->group)->leading == 2;
 }
 
-/* role: NULL: all are storage replicas. */
+/* role NULL: all members are storage replicas. */
 static void put_config(struct buf *b, const uint32_t *member, const uint8_t *role, uint32_t n)
 {
 	struct entry_member m[PX_MEMBERS_MAX];
@@ -82,7 +82,7 @@ static bool send_command(struct aa_node *n, unsigned type,
 	return sent;
 }
 
-/* Takes note that a command is over.  True if the node has carried it out. */
+/* Accounts for a command that has ended.  True if the node has carried it out. */
 static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct msg_done m;
@@ -93,7 +93,7 @@ static bool command_succeeded(struct aa_node *n, enum core_outcome outcome, unsi
 	if (m.result == RESULT_FENCED)
 		lease_doubt(n->a);
 	else if (m.result != RESULT_OK && m.result != RESULT_NOT_READY)
-		log_warn("node %s: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
+		log_warn("node %s refused a command: %s %.*s", n->name, result_info(m.result)->name, BYTES_ARG(m.text));
 	if (m.result != RESULT_OK)
 		n->poll.done_at = 0; /* its state is not as expected: ask for it */
 	return m.result == RESULT_OK;
@@ -107,7 +107,7 @@ static void on_command_done(void *arg, enum core_outcome outcome, unsigned type,
 		n->poll.done_at = 0;
 }
 
-/* The command is over: its table, if the node has carried it out and the table still exists. */
+/* The table of a command that has ended, if the node has carried it out and the table still exists. */
 static struct aa_table *table_of_command(const struct command *c, enum core_outcome outcome, unsigned type,
                                          struct bytes body)
 {
@@ -305,16 +305,16 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 		return;
 	metrics_add(&a->groups->replaced, 1);
 	events_watch_replaced(a, p, s, at, new, role);
-	log_info("group %llu: %s replica %u takes the place of %u", (unsigned long long)p->group,
+	log_info("group %llu: %s replica %u replaces %u", (unsigned long long)p->group,
 	         role == PX_LOG ? "log" : "storage", new->incarnation, s->member[at]);
 }
 
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
 
 /*
- * Who takes the place of an incarnation that is gone for good: as a rule the new one of the same node.  Old
- * incarnations are not kept in memory, but a zone has at most one replica of a group.  So it is a node that is not a
- * member, in a zone that has no member; of several the one with the fewest groups.
+ * The node that replaces a retired incarnation, usually the new incarnation of the same node.  Old incarnations are not
+ * kept in memory, but a zone has at most one replica of a group.  So the successor is in a zone without a member; of
+ * several nodes it is the one with the fewest groups.
  */
 static struct aa_node *choose_successor(struct aa *a, const struct replica_report *s)
 {
@@ -337,8 +337,8 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
 }
 
 /*
- * May a replica be created as one of a new group?  Not if the group may be elsewhere by now, on nodes that have not
- * reported yet.  It would be on a quorum of them.
+ * May a replica be created empty, as one of a new group?  Not if the group may exist on nodes that have not reported
+ * yet; these would be a quorum.
  */
 static bool may_be_new(struct aa *a, const struct aa_partition *p, const struct aa_table *t)
 {
@@ -404,7 +404,7 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 	return sent;
 }
 
-/* True when every node has reported that it has none of the groups.  A node that is down is asked when it is back. */
+/* A node that is down is told when it is back. */
 bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent)
 {
 	bool left = false;

@@ -43,7 +43,7 @@ void level_clear(struct aa *a)
 	a->level->current = a->level->born = FORMAT_LEVEL_FIRST;
 }
 
-/* --- raising it --------------------------------------------------------------------------------------------------- */
+/* --- raising the level -------------------------------------------------------------------------------------------- */
 
 struct raising {
 	uint64_t conn, rid; /* who waits for an answer; 0: nobody */
@@ -85,7 +85,7 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 
 	if (result == RESULT_OK) {
 		a->level->current = r->level;
-		log_info("the cluster is at level %u from now on", a->level->current);
+		log_info("the cluster is at format level %u from now on", a->level->current);
 		for (size_t i = 0; i < a->nodes->n; i++)
 			if (node_is_up(a->nodes->v[i]))
 				level_tell(a, a->nodes->v[i]);
@@ -159,7 +159,7 @@ bool level_may(struct aa *a, unsigned level)
 	return false;
 }
 
-/* --- nodes learn of it -------------------------------------------------------------------------------------------- */
+/* --- telling the nodes -------------------------------------------------------------------------------------------- */
 
 static void on_level_noted(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {

@@ -59,7 +59,7 @@ static void on_joined(struct aa *a, void *arg, enum result r)
 	if (r == RESULT_OK) {
 		nodes_add(a, &j->like);
 		push_nodes(a);
-		log_info("node %s lives on as incarnation %u", j->like.name, j->like.incarnation);
+		log_info("node %s has joined with an empty disk, as incarnation %u", j->like.name, j->like.incarnation);
 		events_say(a, "node", j->like.name, "node %s came with an empty disk, and lives on as incarnation %u",
 		           j->like.name, j->like.incarnation);
 	}

@@ -12,7 +12,7 @@
 #define POLL_MS 1000
 #define POLL_FAST_MS 100 /* while an index is CREATING or DELETING, or a new table is late */
 #define POLL_DEADLINE_MS 2000
-/* A status of thousands of groups is asked for after so many times what it took: while something changes, and else. */
+/* The pause after a status, in multiples of the CPU time that it took: while something changes, and otherwise. */
 #define POLL_REST_FAST 10
 #define POLL_REST 1000
 
@@ -67,7 +67,7 @@ static void on_list_taken(void *arg, enum core_outcome outcome, unsigned type, s
 	struct aa_node *n = arg;
 	struct msg_done m;
 
-	/* One that was not told is told again when it answers a status. */
+	/* The list is sent again at the next tick. */
 	if (outcome != CORE_ANSWERED || type != MSG_done || !msg_get_done(body, &m, MSG_VERSION))
 		n->poll.list_version = 0;
 }

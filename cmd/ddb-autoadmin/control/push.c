@@ -16,7 +16,7 @@ struct push_link {
 };
 
 /* A push of a table to one memds. */
-struct telling {
+struct table_push {
 	struct push_link *l;
 	uint64_t push; /* number */
 };
@@ -35,7 +35,7 @@ static void on_map_ack(void *arg, enum core_outcome outcome, unsigned type, stru
 /* A memds that went down without an answer gets the whole map when it is back. */
 static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
-	struct telling *t = arg;
+	struct table_push *t = arg;
 	struct push_link *l = t->l;
 
 	l->heard = t->push;
@@ -59,7 +59,7 @@ static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 		                   .version = a->changes->counters.version,
 		                   .name = t->t.name };
 	struct buf partitions = { 0 };
-	struct telling *telling;
+	struct table_push *table_push;
 
 	if (!peer_is_up(l->peer))
 		return;
@@ -69,12 +69,12 @@ static void send_table(struct push_link *l, const struct aa_table *t, bool gone)
 		m.definition = t->t.definition;
 		m.partitions = buf_view(&partitions);
 	}
-	telling = mem_new(sizeof *telling);
-	*telling = (struct telling){ l, a->push->count };
-	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, telling))
+	table_push = mem_new(sizeof *table_push);
+	*table_push = (struct table_push){ l, a->push->count };
+	if (PEER_CALL(l->peer, map_table, &m, PUSH_MS, on_table_ack, table_push))
 		l->waiting++;
 	else
-		free(telling);
+		free(table_push);
 	buf_fini(&partitions);
 }
 

@@ -15,29 +15,29 @@
 
 #define WRITE_MS 500
 #define WRITE_EVENTS 50  /* of one write */
-#define WAITING_MAX 1000 /* events; while more wait for the catalogue, others are not noted */
+#define WAITING_MAX 1000 /* further events are dropped while this many wait for the catalogue */
 #define NAMED_MAX 100    /* partitions or tables of one event, in JSON */
 #define SAID_MAX 5       /* and in its text */
-#define TOLD_MAX 4096    /* bytes of a text from somebody else */
+#define TOLD_MAX 4096    /* bytes of a text from a client */
 #define ANSWER_BYTES ((size_t)256 << 10)
 
 struct waiting {
 	struct waiting *next;
 	uint64_t us;
 	const char *kind;
-	char *node, *before, *behind; /* node: NULL: of none */
+	char *node, *before, *behind; /* node may be NULL */
 	enum events_of of;
 	char *named[NAMED_MAX];
-	size_t n; /* partitions or tables, of which NAMED_MAX have names here */
+	size_t n; /* partitions or tables; the first NAMED_MAX have their names here */
 };
 
 struct events {
 	char *line[EVENTS_MAX]; /* JSON; [number % EVENTS_MAX] */
-	uint64_t last;          /* number */
+	uint64_t last;          /* the highest number */
 	struct waiting *first, **end;
 	size_t waiting;
 	size_t writing; /* how many of the first ones are on their way to the catalogue */
-	uint64_t epoch; /* in which they were noted */
+	uint64_t epoch; /* in which they were recorded */
 	uint64_t writing_epoch;
 	uint64_t write_at;
 };
@@ -84,7 +84,7 @@ void events_free(struct aa *a)
 	a->events = NULL;
 }
 
-/* --- noting ------------------------------------------------------------------------------------------------------- */
+/* --- recording ---------------------------------------------------------------------------------------------------- */
 
 static bool same_text(const char *a, const char *b)
 {
@@ -260,7 +260,7 @@ void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line))
 {
 	struct events *v = a->events;
 
-	/* While another autoadmin was active, it has noted the same. */
+	/* If another autoadmin was active meanwhile, it has recorded the same events. */
 	while (v->first != NULL && v->writing == 0 && a->lease->epoch != v->epoch + 1)
 		drop_first(v);
 	v->epoch = a->lease->epoch;
@@ -271,7 +271,7 @@ void events_loaded(struct aa *a, void (*recall)(struct aa *a, const char *line))
 	           (unsigned long long)a->lease->epoch);
 }
 
-/* If it is unknown whether they were written, they are written again, to the same places. */
+/* After a write with an unknown outcome the events are written again, to the same rows. */
 static void on_events_written(void *arg, enum result r)
 {
 	struct aa *a = arg;
@@ -313,7 +313,7 @@ void events_tick(struct aa *a)
 	lease_commit(a, &w, on_events_written, a);
 }
 
-/* --- telling ------------------------------------------------------------------------------------------------------ */
+/* --- requests ----------------------------------------------------------------------------------------------------- */
 
 bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf *lines)
 {

@@ -8,15 +8,15 @@
 
 #define EVERY_MS 5000
 #define ASK_MS 2000
-#define QUIET_MS 600000u /* an event for a limit that refuses requests all the time: one so often */
+#define QUIET_MS 600000u /* between two events for a limit that keeps throttling */
 
-struct events_limit { /* one that has refused requests */
+struct events_limit { /* one that has throttled requests */
 	UT_hash_handle hh;
 	struct {
 		uint64_t table, index, write;
 	} key;
 	uint64_t refused, said_ms;
-	bool there; /* in the last answer */
+	bool there; /* it was in the last answer */
 };
 
 void events_limits_open(struct aa *a)

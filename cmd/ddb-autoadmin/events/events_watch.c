@@ -9,10 +9,10 @@
 #include "events/troubles.h"
 #include "nodes/nodes.h"
 
-#define START_MS 3000 /* for nodes to be there when this autoadmin becomes active */
+#define START_MS 3000 /* a node has this long to connect after the start of an epoch */
 #define LEADERS_MS 1000
-#define LEADERS_REST 100 /* looking at all partitions takes one of so many parts of the time at most */
-#define UNLED_MS 10000   /* no election takes so long */
+#define LEADERS_REST 100 /* the pause after a pass over all partitions, in multiples of its CPU time */
+#define UNLED_MS 10000   /* no election takes this long */
 #define ASK_MS 2000
 #define VERSION "ddb_build_info{version=\""
 
@@ -24,7 +24,6 @@ static void set_version(struct aa_node *n, struct bytes version)
 	n->noted.version[size] = '\0';
 }
 
-/* A line that an earlier active autoadmin has written: what does it say of a node, or of a trouble? */
 void events_watch_recall(struct aa *a, const char *line)
 {
 	struct buf kind = { 0 }, name = { 0 }, version = { 0 }, text = { 0 };
@@ -104,7 +103,7 @@ static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, stru
 	events_say(n->a, "version", n->name, "node %s runs ddb %s", n->name, n->noted.version);
 }
 
-/* Once a connection. */
+/* Once for each connection. */
 static void ask_version(struct aa_node *n)
 {
 	if (!n->noted.version_asked && node_is_up(n) && n->known)
@@ -121,7 +120,7 @@ static void watch_leader(struct aa *a, struct aa_partition *p)
 	p->noted.unled_at = leader != NULL ? 0 : p->noted.unled_at != 0 ? p->noted.unled_at : a->now;
 	if (leader == NULL || p->noted.leader == leader->incarnation)
 		return;
-	if (p->noted.leader != 0) { /* else nobody knows who has led it, or it is new */
+	if (p->noted.leader != 0) { /* else the partition is new, or its former leader is unknown */
 		before = nodes_find(a, p->noted.leader);
 		text = mem_fmt("node %s leads ", leader->name);
 		old = before != NULL ? mem_fmt(" in place of node %s", before->name) : mem_str("");
@@ -190,7 +189,7 @@ void events_watch_replaced(struct aa *a, struct aa_partition *p, const struct re
 	char *text, *place;
 
 	if (p->noted.config_slot == s->config_slot && p->noted.new_member == new->incarnation)
-		return; /* asked once more for the same */
+		return; /* the same request was repeated */
 	p->noted.config_slot = s->config_slot;
 	p->noted.new_member = new->incarnation;
 	text = mem_fmt("node %s %s", new->name, role == PX_LOG ? "keeps the log of " : "has ");

@@ -12,7 +12,7 @@
 
 struct aa_failure {
 	UT_hash_handle hh;
-	struct bytes table; /* owned, as is */
+	struct bytes table; /* owned, as is text */
 	char *text;
 };
 

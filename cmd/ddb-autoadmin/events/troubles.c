@@ -10,14 +10,14 @@
 #include "json/json.h"
 #include "nodes/nodes.h"
 
-#define TROUBLES_MAX (2 * CLUSTER_NODES_MAX) /* of each kind that is told one for each host */
+#define TROUBLES_MAX (2 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
 
 struct aa_trouble {
 	struct aa_trouble *next;
 	enum troubles_kind kind;
 	char *source, *text;
-	uint64_t until_ms; /* then it is forgotten, unless it is told again */
+	uint64_t until_ms; /* then it is forgotten, unless it is reported again */
 };
 
 static const struct {

@@ -102,7 +102,7 @@ struct aa_node *nodes_add(struct aa *a, const struct aa_node *like)
 	return n;
 }
 
-/* Requests to the node may still end, so its memory stays. */
+/* Calls to the node may still end, so its memory stays. */
 void nodes_remove(struct aa *a, struct aa_node *n)
 {
 	size_t i = 0;

@@ -9,7 +9,7 @@
 struct group_reports { /* of one group */
 	UT_hash_handle hh;
 	uint64_t group;
-	struct replica_report *first; /* by the numbers of the nodes */
+	struct replica_report *first; /* in the order of the nodes' numbers */
 };
 
 static struct group_reports *find_group(const struct aa *a, uint64_t group)
@@ -227,7 +227,7 @@ bool replicas_exist(const struct aa *a, uint64_t group)
 	return replicas_of(a, group) != NULL;
 }
 
-/* Two nodes may claim to lead: the report of one is from before it lost the group, or it does not know that yet. */
+/* Two nodes may claim to lead.  Then one report is outdated, or one node does not know yet that it was deposed. */
 struct aa_node *replicas_leader(const struct aa *a, uint64_t group)
 {
 	const struct replica_report *best = NULL;

@@ -20,10 +20,7 @@ static struct units units_of(const struct table *t, const struct index_set *inde
 {
 	struct units u = { { 0, 0 } };
 
-	/*
-	 * The rows of a global index are a table, too, with a name that begins with #.  What they may use is said in
-	 * the index.
-	 */
+	/* The hidden table of a global index does not count: the index has its capacity units. */
 	if (t->billing != TABLE_PROVISIONED || t->name.p[0] == '#')
 		return u;
 	add_units(&u, t->read_units, t->write_units);
@@ -45,7 +42,7 @@ static struct units units_in(const struct table *t)
 	return u;
 }
 
-/* Of all tables but this one, and of those that are being created. */
+/* Of all other tables, including those of the write that is being built. */
 static struct units units_of_others(const struct aa *a, struct bytes name)
 {
 	struct units all = { { 0, 0 } }, u;

@@ -58,7 +58,7 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 	added->checked = true;
 	state_set_serving(a, added, true);
 	split_rows_renamed(a, t, rest->name);
-	push_table(a, added, false); /* before t goes there, and with it who leads the groups */
+	push_table(a, added, false); /* first, because memds forgets the groups' leaders with their last table */
 	return added;
 }
 

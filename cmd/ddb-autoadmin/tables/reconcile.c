@@ -113,8 +113,8 @@ static bool is_backfilled(struct aa *a, const struct aa_table *t, uint32_t id)
 }
 
 /*
- * Takes one index a step further: ACTIVE when every group has filled it, deleted when no group maintains it.  If the
- * step fails, it is tried again at a later turn.
+ * Takes one index a step further: ACTIVE when every group has backfilled it, deleted when no group maintains it.  A
+ * step that fails is repeated by a later pass.
  */
 static void advance_indexes(struct aa *a, struct aa_table *t)
 {
@@ -137,7 +137,7 @@ static void advance_indexes(struct aa *a, struct aa_table *t)
 	}
 }
 
-/* A change that changes nothing numbers the definition anew, so that groups are told. */
+/* An empty change gives the definition a new IndexVersion, so that the groups learn of the stream. */
 static void begin_stream(struct aa *a, struct aa_table *t)
 {
 	struct item_build nothing;

@@ -6,10 +6,10 @@
 #include "tables/tables_delete.h"
 #include "tables/tables_stream.h"
 
-/* of all deleted tables; the oldest go early, so that new tables always have room */
+/* of all deleted tables, so that new tables always have room */
 #define PARTITIONS_MAX (NODE_GROUPS_MAX / 16)
-#define FULL_MS 20000 /* the space of the items is back by then; if writes are still refused, the streams go */
-#define AGAIN_MS 1000 /* a deletion that has failed is tried again then */
+#define FULL_MS 20000 /* the items' space is free by then; if disks are still full, the streams go */
+#define AGAIN_MS 1000 /* before a failed deletion is tried again */
 
 static bool is_retained(const struct aa *a, const struct aa_table *t)
 {

@@ -113,7 +113,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		refuse_create(a, c, RESULT_OVERLOADED, NULL);
 }
 
-/* --- the last step: its groups maintain its indexes, so items may come -------------------------------------------- */
+/* --- the last step of a table with indexes ------------------------------------------------------------------------ */
 
 struct activating {
 	struct bytes name; /* owned */
@@ -159,7 +159,7 @@ static bool build_activate(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
-/* If the change failed, state_mark_due tries again. */
+/* If the change has failed, reconcile.c tries again. */
 static void on_activated(struct aa *a, void *arg, enum result r)
 {
 	struct activating *o = arg;

@@ -20,7 +20,7 @@ struct deleting {
 	struct bytes name;    /* owned */
 	struct aa_drop *drop; /* owned until done */
 	struct table rest;    /* what stays for its streams; id 0: nothing */
-	uint64_t failed;      /* the id of the table, if ddb-archive could not fill it; else 0 */
+	uint64_t failed;      /* the id of the table, if ddb-archive could not restore it; else 0 */
 };
 
 static void free_deleting(struct deleting *d)
@@ -64,7 +64,7 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 		if (rows == NULL)
 			continue;
 		if (d->rest.id != 0)
-			d->drop->table = rows->t.id; /* the table's own number is for the day when its groups go */
+			d->drop->table = rows->t.id; /* the table's own id is needed when its streams expire */
 		tables_drop_add(a, w, d->drop, rows);
 		catalogue_delete(a, w, "table", rows->t.name);
 	}
@@ -123,8 +123,8 @@ static bool is_restored(const struct aa_table *t)
 	return item_get(t->t.definition, BYTES_LIT("Restore"), &v) && item_get(v.body, BYTES_LIT("Table"), &v);
 }
 
-/* Is this the table that ddb-archive could not fill?  Earlier versions do not name its version. */
-static bool is_unfilled(const struct aa_table *t, struct bytes body)
+/* Is this the table that ddb-archive could not restore?  Earlier versions do not name its version. */
+static bool is_failed_restore(const struct aa_table *t, struct bytes body)
 {
 	uint64_t version;
 
@@ -132,7 +132,7 @@ static bool is_unfilled(const struct aa_table *t, struct bytes body)
 	       (!catalogue_u64(body, "Version", &version) || version == t->t.version);
 }
 
-/* Dropping a table ends its restore.  body: empty, or ddb-archive cannot fill the table, and may say why. */
+/* Deleting a table ends its restore.  body: as for tables_delete_request. */
 static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
 {
 	struct aa_table *t = state_table(a, name);
@@ -140,7 +140,7 @@ static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 	struct deleting *d;
 	char *text;
 
-	if (failed && !is_unfilled(t, body)) {
+	if (failed && !is_failed_restore(t, body)) {
 		tables_not_found(a, conn, rid, name);
 		return;
 	}

@@ -38,7 +38,7 @@ static bool same_in(struct bytes a, struct bytes b, const char *name)
 	return bytes_eq(x.raw, y.raw);
 }
 
-/* The entry with this id; its count of entries is *n. */
+/* Finds the entry with this id.  *n is the number of entries in the list. */
 static bool entry_of(struct bytes list, uint64_t id, struct bytes *map, size_t *n)
 {
 	struct item_iter it = item_iter(list);
@@ -97,7 +97,7 @@ static void put_new_index(struct numbering *x, int which, struct bytes map)
 	item_build_name(x->b, BYTES_LIT("Id")), item_build_u64(x->b, ++x->next);
 	item_build_name(x->b, BYTES_LIT("IndexArn")), item_build_s(x->b, buf_view(&arn));
 	if (which == GLOBAL) {
-		/* A new table has no items, so its indexes know them all. */
+		/* A new table has no items, so its indexes need no backfill. */
 		item_build_name(x->b, BYTES_LIT("IndexStatus"));
 		item_build_s(x->b, bytes_str(index_status_name(x->old.n > 0 ? INDEX_CREATING : INDEX_ACTIVE)));
 		snprintf(text, sizeof text, "#%llu.%llu", (unsigned long long)x->t->id, (unsigned long long)x->next);

@@ -87,7 +87,7 @@ static void add_load(struct placement_node *p, struct bytes partitions)
 		struct msg_member member;
 		bool ok = msg_get_partition(part, &m, MSG_VERSION);
 
-		assert(ok); /* place made it */
+		assert(ok); /* place_partitions_on has made it */
 		p->leads += m.leader == p->incarnation;
 		while (msg_list_next(&m.members, &one))
 			p->load += msg_get_member(one, &member, MSG_VERSION) && member.replica == p->incarnation;
@@ -97,7 +97,7 @@ static void add_load(struct placement_node *p, struct bytes partitions)
 /* How many replicas a node has or will have.  Its report does not have those that were placed there just now. */
 static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 {
-	/* A node with a far clock comes last as a first leader, because it would hand over. */
+	/* A node with a wrong clock comes last as a first leader, because it would give up the leadership. */
 	struct placement_node p = { n->incarnation, n->zone, 0, n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0 };
 
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)

@@ -9,7 +9,7 @@
 #include "env/reply.h"
 
 struct stream {
-	uint64_t label, ended; /* 0: there is none; it goes on */
+	uint64_t label, ended; /* label 0: there is no stream; ended 0: it is enabled */
 	uint64_t first_split;  /* 0: not known */
 	struct bytes view;
 	bool ids_in_ms;
@@ -101,7 +101,7 @@ unsigned tables_stream_level(struct bytes definition)
 	return newest_stream(definition).ids_in_ms ? FORMAT_LEVEL_SHARD_MS : FORMAT_LEVEL_FIRST;
 }
 
-/* Labels are by a router's clock, and splits by the groups'.  Whatever ours shows, a stream ends after both. */
+/* A label is by a router's clock, and a split by a group's.  A stream ends after both, whatever our clock shows. */
 static uint64_t end_ms(const struct stream *s, struct bytes definition, uint64_t now_ms)
 {
 	struct item_iter it = lineage_begin(definition);

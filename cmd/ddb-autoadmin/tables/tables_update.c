@@ -21,8 +21,8 @@ struct updating {
 	uint64_t conn, rid;
 	struct bytes name, change; /* owned */
 	struct table new;          /* once built */
-	struct tables_new rows;    /* of indexes that come */
-	struct aa_drop *drop;      /* of those that are gone; owned */
+	struct tables_new rows;    /* the tables of new indexes */
+	struct aa_drop *drop;      /* owned: the groups of removed indexes */
 	struct bytes gone;         /* list of their tables' names; owned */
 };
 
@@ -129,7 +129,7 @@ static void drop_index_tables(struct aa *a, struct updating *u, const struct aa_
 	index_set_fini(&set);
 }
 
-/* Only ddb-archive changes a table that is being restored, and only when it is filled. */
+/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
 static bool ends_restore(struct bytes change)
 {
 	struct value v;
