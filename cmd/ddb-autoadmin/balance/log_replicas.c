@@ -57,11 +57,6 @@ static bool may_replace(struct aa *a, const struct replica_report *s, uint32_t a
 	return true;
 }
 
-static bool is_ready(const struct aa_node *n)
-{
-	return node_is_up(n) && !n->sick && n->known && n->wanted == NODE_ACTIVE;
-}
-
 /* The node for a log replica: one that has it already, or else the least loaded one without a replica of the group. */
 static struct aa_node *choose_log_node(struct aa *a, const struct replica_report *s, uint32_t at)
 {
@@ -71,7 +66,7 @@ static struct aa_node *choose_log_node(struct aa *a, const struct replica_report
 		struct aa_node *n = a->nodes->v[i];
 		const struct replica_report *has = replicas_on(n, s->group);
 
-		if (!is_ready(n) || !may_replace(a, s, at, n))
+		if (!node_can_take_replica(n) || !may_replace(a, s, at, n))
 			continue;
 		if (has != NULL && has->role == PX_LOG)
 			return n;
@@ -132,7 +127,7 @@ static uint32_t away_member(struct aa *a, const struct replica_report *s)
 static struct aa_node *returned_node(struct aa *a, const struct replica_report *s, uint32_t at)
 {
 	for (const struct replica_report *has = replicas_of(a, s->group); has != NULL; has = has->next)
-		if (is_ready(has->node) && has->role != PX_LOG &&
+		if (node_can_take_replica(has->node) && has->role != PX_LOG &&
 		    (has->applied > 0 || replicas_has_member(has, has->node->incarnation)) &&
 		    may_replace(a, s, at, has->node))
 			return has->node;
@@ -162,7 +157,8 @@ static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_part
 		add_log_replica(a, pass, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
 		pass->changing++; /* it is being created */
-	} else if (is_ready(log) && !is_awaited(a, s, at) && a->log_replicas->filling + pass->promoted < FILLING_MAX) {
+	} else if (node_can_take_replica(log) && !is_awaited(a, s, at) &&
+	           a->log_replicas->filling + pass->promoted < FILLING_MAX) {
 		pass->promoted++;
 		pass->changing++;
 		groups_replace(a, p, s, at, log, PX_STORAGE);

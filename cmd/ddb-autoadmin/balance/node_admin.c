@@ -269,8 +269,8 @@ void node_admin_lost_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 static bool zone_has_substitute(struct aa *a, const struct aa_node *n)
 {
 	for (size_t i = 0; i < a->nodes->n; i++)
-		if (a->nodes->v[i] != n && node_is_up(a->nodes->v[i]) && a->nodes->v[i]->known &&
-		    a->nodes->v[i]->wanted == NODE_ACTIVE && strcmp(a->nodes->v[i]->zone, n->zone) == 0)
+		if (a->nodes->v[i] != n && node_can_take_replica(a->nodes->v[i]) &&
+		    strcmp(a->nodes->v[i]->zone, n->zone) == 0)
 			return true;
 	return false;
 }

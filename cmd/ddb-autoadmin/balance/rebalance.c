@@ -71,11 +71,6 @@ static bool is_member(const struct group_view *g, const struct aa_node *n)
 	return false;
 }
 
-static bool is_ready(const struct aa_node *n)
-{
-	return node_is_up(n) && n->known && n->wanted == NODE_ACTIVE;
-}
-
 /* The index of a member whose node is draining or lost; g->n: there is none. */
 static uint32_t leaving_member(const struct group_view *g)
 {
@@ -100,7 +95,8 @@ static bool may_move_to(const struct group_view *g, const struct aa_node *n, uin
 {
 	uint32_t same = member_in_zone(g, n->zone);
 
-	return is_ready(n) && !is_member(g, n) && (same == from || same == g->n) && n->load.replicas < NODE_GROUPS_MAX;
+	return node_can_take_replica(n) && !is_member(g, n) && (same == from || same == g->n) &&
+	       n->load.replicas < NODE_GROUPS_MAX;
 }
 
 /* --- the load of nodes -------------------------------------------------------------------------------------------- */
@@ -125,7 +121,7 @@ static void count_surplus(struct aa *a)
 
 		n->load.emptiest = NULL;
 		for (size_t j = 0; j < a->nodes->n; j++)
-			if (strcmp(a->nodes->v[j]->zone, n->zone) == 0 && is_ready(a->nodes->v[j])) {
+			if (strcmp(a->nodes->v[j]->zone, n->zone) == 0 && node_can_take_replica(a->nodes->v[j])) {
 				sum += a->nodes->v[j]->load.replicas;
 				nodes++;
 				if (n->load.emptiest == NULL ||
@@ -133,9 +129,9 @@ static void count_surplus(struct aa *a)
 					n->load.emptiest = a->nodes->v[j];
 			}
 		sum = nodes > 0 ? (sum + nodes - 1) / nodes : 0;
-		n->load.surplus = n->wanted != NODE_ACTIVE                ? n->load.replicas
-		                  : is_ready(n) && n->load.replicas > sum ? n->load.replicas - sum
-		                                                          : 0;
+		n->load.surplus = n->wanted != NODE_ACTIVE                             ? n->load.replicas
+		                  : node_can_take_replica(n) && n->load.replicas > sum ? n->load.replicas - sum
+		                                                                       : 0;
 	}
 }
 
@@ -158,7 +154,7 @@ static bool shuns_leading(const struct aa_node *n)
 /* 0: n should not lead; 1: only if no other node can; 2: it can. */
 static int leader_fitness(const struct aa_node *n)
 {
-	return is_ready(n) ? 1 + !shuns_leading(n) : 0;
+	return node_can_take_replica(n) ? 1 + !shuns_leading(n) : 0;
 }
 
 /*
@@ -173,7 +169,7 @@ static struct aa_node *next_leader(const struct group_view *g, uint32_t but, boo
 		struct aa_node *n = g->node[i];
 		const struct replica_report *s = n != NULL && i != but ? replicas_on(n, g->p->group) : NULL;
 
-		if (s != NULL && (is_ready(n) || (any && node_is_up(n))) && s->applied > 0 &&
+		if (s != NULL && (node_can_take_replica(n) || (any && node_is_up(n))) && s->applied > 0 &&
 		    s->config_slot == g->s->config_slot &&
 		    (best == NULL || leader_fitness(n) > leader_fitness(best) ||
 		     (leader_fitness(n) == leader_fitness(best) && n->load.leads < best->load.leads)))
@@ -355,7 +351,7 @@ static void balance_replicas(struct aa *a, struct pass *pass, struct group_view 
 		uint32_t from = member_in_zone(g, n->zone);
 
 		if (from < g->n && may_move_to(g, n, from) && replicas_on(n, g->p->group) == NULL &&
-		    is_ready(g->node[from]) && g->node[from]->load.replicas >= n->load.replicas + 2) {
+		    node_can_take_replica(g->node[from]) && g->node[from]->load.replicas >= n->load.replicas + 2) {
 			begin_move(a, pass, g, from, n);
 			return;
 		}

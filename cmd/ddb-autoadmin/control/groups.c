@@ -329,8 +329,7 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
 
 			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
 		}
-		if (!used && node_is_up(n) && n->wanted == NODE_ACTIVE &&
-		    (best == NULL || n->nreports < best->nreports))
+		if (!used && node_can_take_replica(n) && (best == NULL || n->nreports < best->nreports))
 			best = n;
 	}
 	return best;

@@ -87,4 +87,10 @@ static inline bool node_is_up(const struct aa_node *n)
 	return node_is_connected(n) && !n->silent;
 }
 
+/* May n get a replica, of any group?  Until it has reported, nobody knows which groups it has, or if its disk works. */
+static inline bool node_can_take_replica(const struct aa_node *n)
+{
+	return node_is_up(n) && n->known && !n->sick && n->wanted == NODE_ACTIVE;
+}
+
 #endif

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalog/state.h"
 #include "control/level.h"
@@ -115,25 +116,46 @@ static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 	return p;
 }
 
-/*
- * The nodes that are up and have room for one replica of each of `parts` partitions.  *full: some node is up and has no
- * room.
- */
-static size_t find_candidates(struct aa *a, size_t parts, struct placement_node *out, bool *full)
-{
-	size_t n = 0;
+/* The nodes among which the replicas of one table are placed. */
+struct candidates {
+	struct placement_node v[CLUSTER_NODES_MAX];
+	size_t n;
+	bool full; /* some node was left out because it has no room */
+};
 
-	*full = false;
+/* Adds n if it has room for one replica of each of `parts` partitions. */
+static void add_candidate(struct aa *a, struct candidates *c, const struct aa_node *n, size_t parts)
+{
+	c->v[c->n] = load_of(a, n);
+	if (c->v[c->n].load + parts <= NODE_GROUPS_MAX)
+		c->n++;
+	else
+		c->full = true;
+}
+
+/*
+ * If too few zones have a node that can take a replica now, a node that is up will do in the others: it may report in a
+ * moment, or its disk may recover, and the table serves on a quorum meanwhile.
+ */
+static void find_candidates(struct aa *a, size_t parts, size_t zones, struct candidates *c)
+{
+	size_t good;
+
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (node_can_take_replica(a->nodes->v[i]))
+			add_candidate(a, c, a->nodes->v[i], parts);
+	good = c->n;
+	if (placement_zones(c->v, good) >= zones)
+		return;
 	for (size_t i = 0; i < a->nodes->n; i++) {
-		if (!node_is_up(a->nodes->v[i]) || a->nodes->v[i]->wanted != NODE_ACTIVE)
-			continue;
-		out[n] = load_of(a, a->nodes->v[i]);
-		if (out[n].load + parts <= NODE_GROUPS_MAX)
-			n++;
-		else
-			*full = true;
+		const struct aa_node *n = a->nodes->v[i];
+		bool covered = false;
+
+		for (size_t j = 0; j < good; j++)
+			covered |= strcmp(c->v[j].zone, n->zone) == 0;
+		if (!covered && node_is_up(n) && n->wanted == NODE_ACTIVE)
+			add_candidate(a, c, n, parts);
 	}
-	return n;
 }
 
 /*
@@ -180,26 +202,26 @@ static size_t count_partitions(const struct aa *a)
  */
 static enum result place_table(struct aa *a, const struct table *t, struct bytes *out)
 {
-	struct placement_node *nodes = mem_new(CLUSTER_NODES_MAX * sizeof *nodes);
+	struct candidates *c = mem_new(sizeof *c);
 	size_t parts = a->options.one_partition ? 1 : placement_partitions(t, &a->options.figures, count_partitions(a));
 	struct buf partitions = { 0 };
 	enum result r = RESULT_OK;
-	bool full;
-	size_t n = 0, wanted;
+	size_t n = 0, zones;
 
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i]->attempt != NODE_NEVER_JOINED)
-			nodes[n++].zone = a->nodes->v[i]->zone;
-	wanted = placement_zones(nodes, n);
-	n = find_candidates(a, parts, nodes, &full);
-	if (placement_zones(nodes, n) < (wanted < REPLICAS ? wanted : REPLICAS)) {
-		r = full ? RESULT_LIMIT : RESULT_UNAVAILABLE;
+			c->v[n++].zone = a->nodes->v[i]->zone;
+	zones = placement_zones(c->v, n);
+	zones = zones < REPLICAS ? zones : REPLICAS;
+	find_candidates(a, parts, zones, c);
+	if (placement_zones(c->v, c->n) < zones) {
+		r = c->full ? RESULT_LIMIT : RESULT_UNAVAILABLE;
 	} else {
-		place_partitions_on(nodes, n, parts, &a->changes->next, &partitions);
+		place_partitions_on(c->v, c->n, parts, &a->changes->next, &partitions);
 		*out = bytes_copy(buf_view(&partitions));
 	}
 	buf_fini(&partitions);
-	free(nodes);
+	free(c);
 	return r;
 }
 

@@ -131,6 +131,48 @@ TEST(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
 	fake_stop(&w.h);
 }
 
+TEST(no_replica_moves_to_a_node_whose_disk_hangs)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABCA");
+	w.hung = 4;
+	run_for(&w, 200);
+	CHECK_INT(result_of(&w, "node-drain", "a"), RESULT_UNAVAILABLE);
+	w.hung = 0;
+	run_for(&w, 200);
+	w.hung = 4; /* autoadmin hears of it only after it has accepted the drain */
+	CHECK_INT(result_of(&w, "node-drain", "a"), RESULT_OK);
+	run_for(&w, 1500);
+	w.created[4] = 0;
+	run_for(&w, 3000);
+	CHECK_INT(w.created[4], 0);
+	w.hung = 0;
+	run_for(&w, 3000);
+	CHECK(w.created[4] > 0);
+	fake_stop(&w.h);
+}
+
+/* How many replicas of the ledger node 4 gets, whose disk hangs. */
+static unsigned placed_on_hung_node(const char *zones)
+{
+	struct world w = { .hung = 4 };
+
+	fake_start(&w.h, zones);
+	run_for(&w, 200);
+	result_of(&w, "ledger", "");
+	CHECK_INT(result_of(&w, "ledger", ""), RESULT_OK);
+	fake_stop(&w.h);
+	return w.created[4];
+}
+
+TEST(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
+{
+	CHECK_INT(placed_on_hung_node("ABCA"), 0);
+	CHECK_INT(placed_on_hung_node("ABCD"), 0);
+	CHECK_INT(placed_on_hung_node("AABC"), 4);
+}
+
 /* Under the sanitizers this finds whatever an outstanding call or a waiting change leaks. */
 TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 {
@@ -155,4 +197,6 @@ TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 
 CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
+           X(no_replica_moves_to_a_node_whose_disk_hangs)
+           X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
