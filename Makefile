@@ -107,7 +107,7 @@ objects = $(patsubst %.c,$(build)/%.o,$(wildcard $(1)))
 sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 
 # A program's sources see its own headers, tests those of every program.
-see = $(if $(filter t/unit/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
+see = $(if $(filter t/%,$(1)),-It/unit) $(patsubst %,-Icmd/%,$(if $(filter cmd/%,$(1)),$(word 2,$(subst /, ,$(1))),$(folders)))
 
 test_files = $(foreach d,t/* t/unit/* t/unit/*/* t/unit/*/*/*,$(wildcard $(d)/$(1)))
 tests := $(filter t/unit/%,$(call test_files,*.c)) $(wildcard t/fuzz/*.c t/tools/*.c t/bench/*.c)
