@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/opt.h"
+#include "base/wait.h"
 
 #define FAULT_TEXT_MAX 64
 #define FAULT_DELAY_MS_MAX 3600000
@@ -115,7 +116,6 @@ int fault_strike(const char *name)
 {
 	for (size_t i = 0; i < faults_n; i++) {
 		struct fault *f = &faults[i];
-		struct timespec left = { (time_t)(f->delay_ms / 1000), (long)(f->delay_ms % 1000) * 1000000 };
 		uint64_t hit;
 
 		if (strcmp(f->name, name) != 0)
@@ -127,8 +127,8 @@ int fault_strike(const char *name)
 			log_warn("fault %s: %s", f->name, f->what);
 		if (f->kill)
 			kill(getpid(), SIGKILL);
-		while (f->delay_ms > 0 && nanosleep(&left, &left) < 0)
-			assert(errno == EINTR);
+		if (f->delay_ms > 0)
+			wait_sleep_ms(f->delay_ms);
 		if (f->err != 0)
 			return f->err;
 	}

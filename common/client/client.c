@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "client/client_curl.h"
 #include "client/client_find.h"
 #include "client/client_http.h"
@@ -265,15 +265,6 @@ static bool is_hopeless(const struct client *c, uint64_t waited_ms)
 	return stopped || waited_ms > REFUSED_MS_MAX;
 }
 
-static uint64_t pause_ms(unsigned attempts)
-{
-	uint64_t most = attempts < 10 ? (uint64_t)PAUSE_MS << (attempts - 1) : PAUSE_MS_MAX, dice = 0;
-
-	if (getrandom(&dice, sizeof dice, 0) != (ssize_t)sizeof dice)
-		dice = clock_us();
-	return dice % ((most < PAUSE_MS_MAX ? most : PAUSE_MS_MAX) + 1);
-}
-
 static bool is_read(const char *op)
 {
 	static const char *const verbs[] = { "BatchGet", "Describe", "Get", "List", "Query", "Scan", "TransactGet" };
@@ -303,13 +294,13 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 		now = clock_ms();
 		if (c->raw.refused && a->status == 0 && is_hopeless(c, now - start))
 			break;
-		wait = pause_ms(a->attempts);
+		wait = wait_jitter(wait_backoff(PAUSE_MS, PAUSE_MS_MAX, a->attempts - 1));
 		/* An attempt that the timeout cuts short would hide the reason that the server has given. */
 		if (now + wait + (a->status != 0 ? now - began : 0) >= end)
 			break;
 		log_debug("%s: attempt %u: %s %s; again in %u ms", op, a->attempts, a->type, a->message,
 		          (unsigned)wait);
-		nanosleep(&(struct timespec){ (time_t)(wait / 1000), (long)(wait % 1000) * 1000000 }, NULL);
+		wait_sleep_ms(wait);
 	}
 	return a->status;
 }
