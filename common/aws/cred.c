@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 
@@ -304,33 +305,18 @@ static int write_fresh(int fd)
 {
 	char id[17], secret[41], *text;
 	size_t n;
-	ssize_t w;
+	int rc;
 
 	if (random_text(id, 16, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != 0 ||
 	    random_text(secret, 40, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789") != 0)
 		return -1;
 	text = mem_fmt("[default]\naws_access_key_id = AKIA%s\naws_secret_access_key = %s\n", id, secret);
 	n = strlen(text);
-	w = write(fd, text, n);
+	rc = file_write_all(fd, bytes_str(text));
 	explicit_bzero(secret, sizeof secret);
 	explicit_bzero(text, n);
 	free(text);
-	if (w >= 0 && (size_t)w != n)
-		errno = ENOSPC;
-	return w == (ssize_t)n ? fsync(fd) : -1;
-}
-
-/* The name is durable only when the directory is. */
-static int sync_dir(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	char *dir = slash == NULL ? mem_str(".") : mem_copy(path, slash == path ? 1 : (size_t)(slash - path));
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
-
-	if (fd >= 0)
-		close(fd);
-	free(dir);
-	return rc;
+	return rc == 0 ? fsync(fd) : -1;
 }
 
 int cred_create(const char *path, char *error)
@@ -352,7 +338,7 @@ int cred_create(const char *path, char *error)
 	linked = write_fresh(fd) == 0 && link(temporary, path) == 0;
 	if (!linked && errno != EEXIST)
 		fail(error, "%s: %s", path, strerror(errno));
-	else if (sync_dir(path) != 0)
+	else if (file_sync_parent(path) != 0)
 		fail(error, "%s: directory: %s", path, strerror(errno));
 	else
 		rc = linked;

@@ -2,9 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,13 +15,20 @@
 #include "base/text.h"
 
 #define PIECE_BYTES 4096
-#define PRIVATE 0600
+#define TEMP_NAME "%s.new"
+
+static void close_keeping_errno(int fd)
+{
+	int error = errno;
+
+	close(fd);
+	errno = error;
+}
 
 int file_read(const char *path, struct buf *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t n = -1;
-	int error;
 
 	if (fd < 0)
 		return -1;
@@ -35,9 +44,7 @@ int file_read(const char *path, struct buf *out)
 		if (n > 0)
 			out->n += (size_t)n;
 	} while (n > 0 || (n < 0 && errno == EINTR));
-	error = errno;
-	close(fd);
-	errno = error;
+	close_keeping_errno(fd);
 	return n == 0 ? 0 : -1;
 }
 
@@ -49,60 +56,160 @@ int file_read_text(const char *path, struct buf *out)
 	return 0;
 }
 
-static int write_all(int fd, struct bytes v, bool durable)
+int file_write_all(int fd, struct bytes data)
 {
-	for (size_t at = 0; at < v.n;) {
-		ssize_t n = write(fd, v.p + at, v.n - at);
+	for (size_t at = 0; at < data.n;) {
+		ssize_t n = write(fd, data.p + at, data.n - at);
 
 		if (n < 0 && errno != EINTR)
 			return -1;
 		at += n > 0 ? (size_t)n : 0;
 	}
-	return durable ? fsync(fd) : 0;
+	return 0;
 }
 
-/* The directory that path is in. */
-static int sync_above(const char *path)
+int file_sync(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	char *dir = slash == NULL ? mem_str(".") : mem_copy(path, slash == path ? 1 : (size_t)(slash - path));
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = -1;
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return -1;
+	rc = fsync(fd);
+	close_keeping_errno(fd);
+	return rc;
+}
+
+int file_sync_parent(const char *path)
+{
+	char *copy = mem_str(path);
+	int rc = file_sync(dirname(copy));
+
+	free(copy);
+	return rc;
+}
+
+/* --- replacing */
+
+/* Does path still name the file that fd has open? */
+static bool is_named(int fd, const char *path)
+{
+	struct stat a, b;
+
+	return fstat(fd, &a) == 0 && stat(path, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/* Returns a descriptor that holds the file's lock, or -1. */
+static int open_locked(const char *path, int flags)
+{
+	for (;;) {
+		int fd = open(path, O_WRONLY | O_CLOEXEC | flags, 0666);
+
+		if (fd < 0)
+			return -1;
+		if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+			close_keeping_errno(fd);
+			return -1;
+		}
+		if (is_named(fd, path))
+			return fd;
+		close(fd); /* another writer renamed the file before we got the lock */
+	}
+}
+
+static int open_temp(struct file_writer *w)
+{
+	bool secret = (w->flags & FILE_SECRET) != 0;
+	struct stat old;
+
+	if ((w->flags & FILE_OUTPUT) == 0) {
+		w->fd = open(w->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, secret ? 0600 : 0644);
+	} else {
+		w->fd = open_locked(w->temp, O_CREAT);
+		if (w->fd >= 0 &&
+		    (ftruncate(w->fd, 0) != 0 || (stat(w->path, &old) == 0 && fchmod(w->fd, old.st_mode & 0777) != 0)))
+			return -1;
+	}
+	if (w->fd < 0)
+		return -1;
+	return secret ? fchmod(w->fd, 0600) : 0; /* a file left by a crash may have another mode */
+}
+
+static void release(struct file_writer *w)
+{
+	free(w->path);
+	free(w->temp);
+	*w = (struct file_writer){ .fd = -1 };
+}
+
+int file_begin(struct file_writer *w, const char *path, unsigned flags)
+{
+	*w = (struct file_writer){ .fd = -1, .flags = flags, .path = mem_str(path), .temp = mem_fmt(TEMP_NAME, path) };
+	if (open_temp(w) == 0)
+		return 0;
+	file_abort(w);
+	return -1;
+}
+
+static int sync_name(const struct file_writer *w)
+{
+	if (file_sync_parent(w->path) == 0)
+		return 0;
+	return (w->flags & FILE_OUTPUT) != 0 && (errno == EACCES || errno == EINVAL) ? 0 : -1;
+}
+
+int file_commit(struct file_writer *w)
+{
+	bool durable = (w->flags & FILE_DURABLE) != 0;
+	int rc;
+
+	/* Rename before close, because the descriptor holds the lock. */
+	if ((durable && fsync(w->fd) != 0) || rename(w->temp, w->path) != 0) {
+		file_abort(w);
+		return -1;
+	}
+	rc = close(w->fd);
+	if (rc == 0 && durable)
+		rc = sync_name(w);
+	release(w);
+	return rc;
+}
+
+void file_abort(struct file_writer *w)
+{
+	int error = errno;
+
+	if (w->fd >= 0) {
+		unlink(w->temp);
+		close(w->fd);
+	}
+	release(w);
+	errno = error;
+}
+
+void file_remove_stale(const char *path)
+{
+	char *temp = mem_fmt(TEMP_NAME, path);
+	int fd = open_locked(temp, 0);
 
 	if (fd >= 0) {
-		rc = fsync(fd);
+		unlink(temp);
 		close(fd);
 	}
-	free(dir);
-	return rc;
-}
-
-static int replace(const char *path, struct bytes text, bool durable, mode_t mode)
-{
-	char *temp = mem_fmt("%s.new", path);
-	const char *failed = temp;
-	int fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode), rc = -1;
-
-	if (fd < 0 || (mode == PRIVATE && fchmod(fd, mode) != 0) || write_all(fd, text, durable) != 0)
-		goto out;
-	failed = path;
-	if (rename(temp, path) != 0 || (durable && sync_above(path) != 0))
-		goto out;
-	rc = 0;
-out:
-	if (rc != 0)
-		log_err("%s: %m", failed);
-	if (fd >= 0)
-		close(fd);
 	free(temp);
-	return rc;
 }
 
-int file_replace(const char *path, struct bytes text, bool durable)
+int file_replace(const char *path, struct bytes text, unsigned flags)
 {
-	return replace(path, text, durable, 0644);
-}
+	struct file_writer w;
 
-int file_replace_secret(const char *path, struct bytes text)
-{
-	return replace(path, text, true, PRIVATE);
+	if (file_begin(&w, path, flags) != 0 || file_write_all(w.fd, text) != 0) {
+		log_err(TEMP_NAME ": %m", path);
+		file_abort(&w);
+		return -1;
+	}
+	if (file_commit(&w) != 0) {
+		log_err("%s: %m", path);
+		return -1;
+	}
+	return 0;
 }

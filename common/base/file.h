@@ -1,20 +1,51 @@
 /*
- * file: small files that are read and replaced as a whole.
+ * file: read a small file, replace a file atomically, sync a file or a directory, write a whole buffer.
+ * A file is replaced by writing PATH.new and renaming it, so a reader finds the old contents or the new ones.
+ * All functions return 0, or -1 with errno.  Only file_replace logs.
+ * Does not: inject faults; a caller with a DDB_FAULT site calls fault_hit itself.
  */
 #ifndef COMMON_BASE_FILE_H
 #define COMMON_BASE_FILE_H
 
 #include "base/bytes.h"
 
-/* appends.  0, or -1 with errno, saying nothing; EFBIG: more than out takes */
-int file_read(const char *path, struct buf *out);
-/* the same for a file that people write, into an empty out; see text_decode */
-int file_read_text(const char *path, struct buf *out);
-/*
- * Writes PATH.new and renames it, so that path has the old text or the new one.  durable: also after a power cut, in
- * which a file may otherwise become empty.  0, or -1 after saying why.
- */
-int file_replace(const char *path, struct bytes text, bool durable);
-int file_replace_secret(const char *path, struct bytes text); /* the same, durable; only its owner can read the file */
+int file_read(const char *path, struct buf *out); /* appends to out.  EFBIG: the file is larger than out may become */
+int file_read_text(const char *path, struct buf *out); /* a file that people edit, into an empty out; see text_decode */
+
+int file_write_all(int fd, struct bytes data); /* goes on after short writes and EINTR */
+
+int file_sync(const char *path);        /* fsync a file or a directory */
+int file_sync_parent(const char *path); /* fsync the directory that holds path, which makes the name durable */
+
+enum file_flag {
+	/* Sync the file and its directory.  Without this flag a power cut may leave the file empty. */
+	FILE_DURABLE = 1,
+	/* Mode 0600 instead of 0644. */
+	FILE_SECRET = 2,
+	/*
+	 * The user has named the file.  It keeps its mode; a new one gets 0666 less the umask.  PATH.new is locked
+	 * against a second writer, who gets EWOULDBLOCK.  It is no error if the directory cannot be opened or does not
+	 * support fsync.
+	 */
+	FILE_OUTPUT = 4,
+};
+
+int file_replace(const char *path, struct bytes text, unsigned flags); /* logs why it failed */
+
+/* The same for contents that are streamed: file_begin, writes to fd, then file_commit or file_abort. */
+struct file_writer {
+	int fd; /* of PATH.new; -1 when the writer is closed */
+	/* private */
+	unsigned flags;
+	char *path, *temp;
+};
+
+int file_begin(struct file_writer *w, const char *path, unsigned flags); /* on failure w is closed */
+/* Closes w.  After a failure path has the old contents, or the new ones if only the steps after the rename failed. */
+int file_commit(struct file_writer *w);
+void file_abort(struct file_writer *w); /* removes PATH.new and closes w; harmless if w is closed; keeps errno */
+
+/* Remove the PATH.new that a killed FILE_OUTPUT writer has left, unless another writer has it now. */
+void file_remove_stale(const char *path);
 
 #endif

@@ -16,14 +16,16 @@
 #include "base/diskfree.h"
 #include "base/endpoint.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
+#include "base/wait.h"
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 
 #define OPEN_DIRS_MAX 16
-#define LOCK_TRIES_MAX 20
+#define LOCK_MS 100
 #define ROOM_MB_MIN 64 /* for a segment of each node's log, and some more */
 
 /* The pid in the file at fd, or 0. */
@@ -138,12 +140,10 @@ int home_lock(const char *home, int *code)
 		goto out;
 	}
 	/* Try again for a while: home_running holds a shared lock for an instant. */
-	for (int i = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; i++) {
-		struct timespec instant = { 0, 5000000 };
-
+	for (struct wait w = wait_begin(LOCK_MS, WAIT_LOCAL); flock(fd, LOCK_EX | LOCK_NB) != 0;) {
 		if (errno != EWOULDBLOCK)
 			goto bad;
-		if (i == LOCK_TRIES_MAX) {
+		if (!wait_more(&w)) {
 			other = read_pid(fd);
 			*code = DDB_EXIT_BUSY;
 			if (other > 0)
@@ -155,7 +155,6 @@ int home_lock(const char *home, int *code)
 			fd = -1;
 			goto out;
 		}
-		nanosleep(&instant, NULL);
 	}
 	n = snprintf(text, sizeof text, "%d\n", (int)getpid());
 	if (ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)n, 0) == n)
@@ -265,22 +264,16 @@ static bool read_line(const char *home, const char *name, char *line, size_t siz
 /* line NULL removes the file. */
 static int write_line(const char *home, const char *name, const char *line)
 {
-	char *path = mem_fmt("%s/%s", home, name), *temp = mem_fmt("%s.new", path);
-	int fd = -1, rc = -1;
+	char *path = mem_fmt("%s/%s", home, name), *text = line != NULL ? mem_fmt("%s\n", line) : NULL;
+	int rc = 0;
 
-	if (line == NULL) {
-		rc = unlink(path) == 0 || errno == ENOENT ? 0 : -1;
-	} else {
-		/* Write another file and rename it, so that no reader finds the file empty. */
-		fd = open(temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-		if (fd >= 0 && dprintf(fd, "%s\n", line) > 0 && rename(temp, path) == 0)
-			rc = 0;
-	}
-	if (rc != 0)
+	if (text != NULL) {
+		rc = file_replace(path, bytes_str(text), FILE_SECRET);
+	} else if (unlink(path) != 0 && errno != ENOENT) {
 		log_err("%s: %m", path);
-	if (fd >= 0)
-		close(fd);
-	free(temp);
+		rc = -1;
+	}
+	free(text);
 	free(path);
 	return rc;
 }

@@ -157,7 +157,7 @@ int encrypt_add_key(const char *path, struct buf *why)
 		buf_hex(&text, (struct bytes){ key, sizeof key });
 		buf_u8(&text, '\n');
 		buf_bytes(&text, buf_view(&old));
-		r = file_replace_secret(path, buf_view(&text));
+		r = file_replace(path, buf_view(&text), FILE_DURABLE | FILE_SECRET);
 	}
 	OPENSSL_cleanse(key, sizeof key);
 	text_forget(&old);
