@@ -138,6 +138,15 @@ void cluster_add_addr(struct cluster_addrs *a, const char *addr)
 	add_addr(a, mem_str(addr));
 }
 
+bool cluster_lists(const struct cluster_addrs *a, const char *program)
+{
+	if (a->n == 0)
+		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see "
+		        "ddb-cluster(5)",
+		        program, program);
+	return a->n > 0;
+}
+
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name)
 {
 	for (size_t i = 0; i < c->nodes_n; i++)
@@ -399,7 +408,10 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		const char *verb;
 		const struct cluster_addrs *a;
 	} lists[] = {
-		{ "memds", &c->memds }, { "autoadmin", &c->autoadmin }, { "router", &c->router }, { "gac", &c->gac }
+		{ "memds", &c->memds },
+		{ "autoadmin", &c->autoadmin },
+		{ "router", &c->router },
+		{ "gac", &c->gac },
 	};
 
 	buf_fmt(out, "format %u\ncluster ", c->level > 0 ? c->level : FORMAT_LEVEL_FIRST);

@@ -90,6 +90,9 @@ int cluster_lock(const char *home, struct cluster *c);
 /* the same, or at once CLUSTER_BUSY if somebody has the lock */
 int cluster_try_lock(const char *home, struct cluster *c);
 
+/* Does a have an address?  If not, logs which line the cluster file lacks.  program: "memds" or "autoadmin". */
+bool cluster_lists(const struct cluster_addrs *a, const char *program);
+
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);
 

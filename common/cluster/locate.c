@@ -4,11 +4,10 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/mem.h"
 
 #define PATIENCE_MS 30000
-#define AGAIN_MS 50
+#define RETRY_PACE WAIT_EVERY(50)
 
 /* --- finding ------------------------------------------------------------------------------------------------------ */
 
@@ -81,46 +80,24 @@ static bool is_whole(const struct location *p)
 	return p->parts > 0 && p->part[p->parts - 1].high.n == 0;
 }
 
-static bool is_listed(const struct cluster_addrs *a, const char *program)
-{
-	if (a->n == 0)
-		log_err("ddb-%s cannot be asked, because the cluster file has no line \"%s ADDRESS\"; see "
-		        "ddb-cluster(5)",
-		        program, program);
-	return a->n > 0;
-}
-
-static bool reaches_any(struct rpc *l, const struct cluster_addrs *a)
-{
-	for (size_t i = 0; i < a->n; i++)
-		if (rpc_reaches(l, a->v[i]))
-			return true;
-	return false;
-}
-
 bool locate_is_reached(struct rpc *l, const struct cluster *c)
 {
-	return is_listed(&c->memds, "memds") && reaches_any(l, &c->memds);
-}
-
-bool locate_admin_is_reached(struct rpc *l, const struct cluster *c)
-{
-	return is_listed(&c->autoadmin, "autoadmin") && reaches_any(l, &c->autoadmin);
+	return rpc_reaches_any(l, &c->memds, "memds");
 }
 
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
-	uint64_t end = clock_ms() + PATIENCE_MS;
+	struct wait w = wait_begin(PATIENCE_MS, RETRY_PACE);
 	enum result r = RESULT_UNAVAILABLE;
 
 	*out = (struct location){ .parts = 0 };
-	if (!is_listed(&c->memds, "memds"))
+	if (!cluster_lists(&c->memds, "memds"))
 		return r;
-	for (size_t turn = 0; !is_whole(out) && r != RESULT_NO_TABLE && r != RESULT_INTERNAL && clock_ms() < end;
-	     turn++) {
-		r = look_up(l, c->memds.v[turn % c->memds.n], name, out);
+	for (size_t i = 0; !is_whole(out) && r != RESULT_NO_TABLE && r != RESULT_INTERNAL && clock_ms() < w.end_ms;
+	     i++) {
+		r = look_up(l, c->memds.v[i % c->memds.n], name, out);
 		if (r != RESULT_OK && r != RESULT_NO_TABLE)
-			rpc_rest(l, AGAIN_MS);
+			rpc_retry(l, &w);
 	}
 	if (is_whole(out))
 		return RESULT_OK;
@@ -182,7 +159,7 @@ static void turn(struct location_part *p)
 
 enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
 {
-	uint64_t end = clock_ms() + PATIENCE_MS;
+	struct wait w = wait_begin(PATIENCE_MS, RETRY_PACE);
 	enum result r = RESULT_UNAVAILABLE;
 
 	for (size_t asked = 1;; asked++) {
@@ -193,34 +170,11 @@ enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, st
 			r = (enum result)load_u16(answer->p);
 		if (has_left(r, p, buf_view(answer)))
 			return RESULT_NO_GROUP;
-		if (!is_for_later(r) || clock_ms() >= end)
+		if (!is_for_later(r) || clock_ms() >= w.end_ms)
 			return r;
 		if (r != RESULT_OVERLOADED)
 			turn(p);
 		if (asked % p->replicas == 0 || r == RESULT_OVERLOADED)
-			rpc_rest(l, AGAIN_MS);
+			rpc_retry(l, &w);
 	}
-}
-
-enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body,
-                         struct buf *answer, struct msg_admin_done *out)
-{
-	uint64_t end = clock_ms() + PATIENCE_MS;
-	enum result r = RESULT_UNAVAILABLE;
-	struct buf q = { 0 };
-
-	if (!is_listed(&c->autoadmin, "autoadmin"))
-		return r;
-	msg_put_admin(&q, &(struct msg_admin){ bytes_str(verb), name, body, 0 }, MSG_VERSION);
-	for (size_t turn = 0; clock_ms() < end; turn++) {
-		buf_clear(answer);
-		if (rpc_ask(l, c->autoadmin.v[turn % c->autoadmin.n], MSG_admin, buf_view(&q), answer) &&
-		    msg_get_admin_done(buf_view(answer), out, MSG_VERSION) && out->result < RESULT_COUNT)
-			r = (enum result)out->result;
-		if (r != RESULT_NOT_READY && r != RESULT_UNAVAILABLE)
-			break;
-		rpc_rest(l, AGAIN_MS);
-	}
-	buf_fini(&q);
-	return r;
 }

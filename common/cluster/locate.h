@@ -25,9 +25,8 @@ struct location {
 	size_t parts;
 };
 
-/* Does any memds, any autoadmin answer?  On several hosts one may be down. */
+/* Does any memds answer?  On several hosts one may be down. */
 bool locate_is_reached(struct rpc *l, const struct cluster *c);
-bool locate_admin_is_reached(struct rpc *l, const struct cluster *c);
 /* RESULT_OK; NO_TABLE; UNAVAILABLE: nobody knows now. */
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out);
 void locate_fini(struct location *p);
@@ -40,9 +39,5 @@ void locate_fini(struct location *p);
 enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer);
 
 struct location_part *locate_key(const struct location *p, struct bytes key); /* the partition that has this key */
-
-/* A question to autoadmin (common/proto/messages.def, admin); *body points into *answer, which is replaced. */
-enum result locate_admin(struct rpc *l, const struct cluster *c, const char *verb, struct bytes name, struct bytes body,
-                         struct buf *answer, struct msg_admin_done *out);
 
 #endif

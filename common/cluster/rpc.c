@@ -7,11 +7,13 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/signals.h"
+#include "cluster/rpc_impl.h"
 
 #define UP_MS 1000 /* so long a connection may take */
 #define MISSED_MS 5000
 
-struct link_peer {
+struct rpc_peer {
 	UT_hash_handle hh;
 	char *addr;
 	struct net_peer *net;
@@ -22,15 +24,6 @@ struct asked {
 	struct rpc *link;
 	void (*done)(void *arg, struct bytes answer);
 	void *arg;
-};
-
-struct rpc {
-	char *home;
-	uv_loop_t loop;
-	uv_timer_t clock; /* wakes the loop while a peer is not there yet */
-	struct net *net;
-	struct link_peer *peers;
-	size_t open; /* requests without an answer */
 };
 
 static void on_clock(uv_timer_t *t)
@@ -47,6 +40,7 @@ struct rpc *rpc_open(const char *home, const struct cluster *c)
 	id.tls = tls;
 	memcpy(id.cluster, c->id, sizeof id.cluster);
 	l->home = mem_str(home);
+	l->answer_ms = RPC_MS;
 	if (uv_loop_init(&l->loop) != 0)
 		abort();
 	uv_timer_init(&l->loop, &l->clock);
@@ -57,10 +51,11 @@ struct rpc *rpc_open(const char *home, const struct cluster *c)
 
 void rpc_close(struct rpc *l)
 {
-	struct link_peer *p, *next;
+	struct rpc_peer *p, *next;
 
 	if (l == NULL)
 		return;
+	l->closing = true;
 	net_free(l->net);
 	uv_close((uv_handle_t *)&l->clock, NULL);
 	uv_run(&l->loop, UV_RUN_NOWAIT);
@@ -74,9 +69,9 @@ void rpc_close(struct rpc *l)
 	free(l);
 }
 
-static struct link_peer *peer(struct rpc *l, const char *addr)
+static struct rpc_peer *peer(struct rpc *l, const char *addr)
 {
-	struct link_peer *p;
+	struct rpc_peer *p;
 	char *whole;
 
 	HASH_FIND_STR(l->peers, addr, p);
@@ -101,8 +96,28 @@ void rpc_rest(struct rpc *l, uint64_t ms)
 	uv_timer_stop(&l->clock);
 }
 
+bool rpc_retry(struct rpc *l, struct wait *w)
+{
+	uint64_t pause = wait_next(w, clock_ms());
+
+	if (pause == 0)
+		return false;
+	rpc_rest(l, pause);
+	return w->signals == NULL || !signals_asked(w->signals);
+}
+
+bool rpc_reaches_any(struct rpc *l, const struct cluster_addrs *a, const char *program)
+{
+	if (!cluster_lists(a, program))
+		return false;
+	for (size_t i = 0; i < a->n; i++)
+		if (rpc_reaches(l, a->v[i]))
+			return true;
+	return false;
+}
+
 /* Somebody who did not come a moment ago is not waited for again: the caller has others to ask. */
-static bool wait_up(struct rpc *l, struct link_peer *p)
+static bool wait_up(struct rpc *l, struct rpc_peer *p)
 {
 	uint64_t end = clock_ms() + UP_MS;
 
@@ -123,7 +138,7 @@ bool rpc_reaches(struct rpc *l, const char *addr)
 
 unsigned rpc_level(struct rpc *l, const char *addr)
 {
-	struct link_peer *p = peer(l, addr);
+	struct rpc_peer *p = peer(l, addr);
 
 	return wait_up(l, p) ? net_peer_version(p->net) : 0;
 }
@@ -134,6 +149,9 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 
 	(void)type;
 	a->link->open--;
+	/* A request without an answer ends just before the loop polls, and that poll must not block. */
+	if (!a->link->closing)
+		uv_stop(&a->link->loop);
 	a->done(a->arg, outcome == NET_ANSWERED ? body : BYTES_NONE);
 	free(a);
 }
@@ -141,13 +159,13 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg)
 {
-	struct link_peer *p = peer(l, addr);
+	struct rpc_peer *p = peer(l, addr);
 	struct asked *a = mem_new(sizeof *a);
 	struct buf *b = NULL;
 
 	*a = (struct asked){ l, done, arg };
 	if (wait_up(l, p))
-		b = net_request(p->net, type, clock_ms() + RPC_MS, on_answer, a);
+		b = net_request(p->net, type, clock_ms() + l->answer_ms, on_answer, a);
 	if (b == NULL) {
 		free(a);
 		done(arg, BYTES_NONE);

@@ -9,6 +9,7 @@
 #ifndef COMMON_CLUSTER_RPC_H
 #define COMMON_CLUSTER_RPC_H
 
+#include "base/wait.h"
 #include "cluster/cluster.h"
 #include "net/net.h"
 
@@ -20,6 +21,8 @@ struct rpc *rpc_open(const char *home, const struct cluster *c);
 void rpc_close(struct rpc *l);
 
 bool rpc_reaches(struct rpc *l, const char *addr); /* somebody answers there within a second */
+/* The same for any instance of a program, such as "memds".  Logs if the cluster file lists none. */
+bool rpc_reaches_any(struct rpc *l, const struct cluster_addrs *a, const char *program);
 /* the level that they can do (level.h), as far as this program knows; 0: nobody answers */
 unsigned rpc_level(struct rpc *l, const char *addr);
 /*
@@ -36,5 +39,7 @@ void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg);
 void rpc_wait(struct rpc *l, size_t most); /* until no more than so many are without an answer */
 void rpc_rest(struct rpc *l, uint64_t ms); /* do nothing else for so long */
+/* As wait_more, but connections are served during the pause.  Signals are looked for at its end. */
+bool rpc_retry(struct rpc *l, struct wait *w);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "proto/result.h"
+#include "cluster/rpc_admin.h"
 
 #define ASK_MS 5000
 #define FINDING ".json" /* the end of its file's name (cmd/ddb-scrub/finding.h) */
@@ -49,18 +49,13 @@ char *trouble_of_scrub(const char *home)
 	return text;
 }
 
-static void on_told(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_told(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	struct trouble *t = arg;
-	struct msg_admin_done m;
 
+	(void)result;
 	t->asking = false;
-	if (outcome != NET_ANSWERED || type != MSG_admin_done ||
-	    !msg_get_admin_done(body, &m, net_peer_version(t->autoadmin)))
-		return;
-	if (m.result == RESULT_NOT_READY)
-		net_elsewhere(t->autoadmin);
-	else if (t->ending)
+	if (m != NULL && t->ending)
 		t->known = false;
 }
 
@@ -80,24 +75,24 @@ static void put_text(struct buf *b, const char *text)
 
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
 {
-	struct buf body = { 0 }, *b;
+	struct buf body = { 0 };
 	char *source;
 
 	if (t->asking || (text == NULL && !t->known))
 		return;
-	b = net_request(autoadmin, MSG_admin, clock_ms() + ASK_MS, on_told, t);
-	if (b == NULL)
+	if (!net_is_up(autoadmin))
 		return;
-	t->autoadmin = autoadmin;
 	t->asking = t->known = true;
 	t->ending = text == NULL;
 	source = trouble_source(t->home);
 	put_text(&body, t->kind);
 	put_text(&body, source);
 	put_text(&body, text != NULL ? text : "");
-	msg_put_admin(b, &(struct msg_admin){ .verb = BYTES_LIT("trouble"), .body = buf_view(&body) },
-	              net_peer_version(autoadmin));
-	net_requested(autoadmin);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = autoadmin,
+	                                          .verb = "trouble",
+	                                          .body = buf_view(&body),
+	                                          .deadline_ms = clock_ms() + ASK_MS },
+	               on_told, t);
 	buf_fini(&body);
 	free(source);
 }

@@ -21,7 +21,6 @@ struct trouble {
 	const char *kind; /* "archive" or "scrub" */
 	const char *home;
 	/* private; zero at first */
-	struct net_peer *autoadmin;
 	bool known;          /* autoadmin may know of it */
 	bool asking, ending; /* a message is under way, and it says that the trouble is over */
 };
