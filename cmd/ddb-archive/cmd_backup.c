@@ -5,6 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/out.h"
+#include "cluster/rpc_admin.h"
 #include "cmd.h"
 #include "format/backup.h"
 #include "format/object.h"
@@ -58,7 +59,7 @@ static int ask(struct archive *a, const char *table, const char *name, char id[J
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
-	enum result r = locate_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
 	int code;
 
 	if (r == RESULT_OK) {

@@ -188,7 +188,7 @@ static int write_metrics(const struct status *s, const char *path)
 	of_commands(&s->a, &out, "ddb_archive_last_success_seconds", "when the command last ended with 0, since 1970",
 	            true);
 	of_commands(&s->a, &out, "ddb_archive_last_exit_code", "how the command last ended", false);
-	code = file_replace(path, buf_view(&out), false) == 0 ? 0 : DDB_EXIT_IO;
+	code = file_replace(path, buf_view(&out), 0) == 0 ? 0 : DDB_EXIT_IO;
 	buf_fini(&out);
 	return code;
 }

@@ -43,7 +43,7 @@ static int save(const struct state *s)
 	int rc;
 
 	buf_fmt(&text, "turn %" PRIu64 "\nfrom %s\n", s->turn, s->from);
-	rc = file_replace(s->path, buf_view(&text), false);
+	rc = file_replace(s->path, buf_view(&text), 0);
 	buf_fini(&text);
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }

@@ -36,7 +36,7 @@ static bool create_file(const char *path, const char *table, const char *zone)
 	pad(&text, head, ACKED_HEAD);
 	for (unsigned i = 0; i < ACKED_KEYS; i++)
 		pad(&text, "0", ACKED_LINE);
-	made = file_replace(path, buf_view(&text), true) == 0;
+	made = file_replace(path, buf_view(&text), FILE_DURABLE) == 0;
 	buf_fini(&text);
 	free(head);
 	return made;

@@ -201,7 +201,7 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 		l->units = use->units;
 		token_bucket_change(&l->bucket, token_bucket_rate(use->units), now_ms);
 	}
-	token_bucket_fill(&l->bucket, now_ms);
+	token_bucket_refill(&l->bucket, now_ms);
 	l->refused += use->refused;
 	h = holder_of(l, router, now_ms);
 	if (h == NULL)
@@ -228,7 +228,7 @@ void shares_sweep(struct shares *s, uint64_t now_ms)
 
 	HASH_ITER(hh, s->limits, l, next) {
 		holder_of(l, 0, now_ms);
-		token_bucket_fill(&l->bucket, now_ms);
+		token_bucket_refill(&l->bucket, now_ms);
 		if (l->holders == 0 && l->bucket.level >= token_bucket_full(l->bucket.rate, now_ms).level)
 			forget(s, l);
 	}
@@ -252,7 +252,7 @@ void shares_print(struct shares *s, uint64_t now_ms, struct buf *list)
 		double used = 0;
 
 		holder_of(l, 0, now_ms);
-		token_bucket_fill(&l->bucket, now_ms);
+		token_bucket_refill(&l->bucket, now_ms);
 		for (size_t i = 0; i < l->holders; i++)
 			used += l->holder[i].used;
 		m.used = (uint64_t)(used * TOKEN_BUCKET_RATE_UNIT);

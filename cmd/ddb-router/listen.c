@@ -57,7 +57,7 @@ bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf
 	struct http_options o = { 0 };
 	struct endpoint e;
 
-	return parse(where, &o, &e) && origin_check_check(g, o.path != NULL ? NULL : &e, why);
+	return parse(where, &o, &e) && origin_check_validate(g, o.path != NULL ? NULL : &e, why);
 }
 
 struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,

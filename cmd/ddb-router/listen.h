@@ -19,7 +19,7 @@ struct listen_options {
 struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
                                 void (*handler)(struct http_req *req, void *arg), void *arg);
 bool listen_ok(const char *where); /* can the router listen at this address? */
-/* origin_check_check for it; where is ok */
+/* origin_check_validate for it; where is ok */
 bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf *why);
 /* daemon_dial; NULL after saying why. */
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what);

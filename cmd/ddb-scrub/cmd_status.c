@@ -128,7 +128,7 @@ int cmd_pause(int argc, char **argv)
 	if (code == 0) {
 		path = mem_fmt("%s/paused", s.dir);
 		buf_fmt(&text, "%" PRIu64 "\n", ms > 0 ? clock_wall_us() / 1000 + ms : 0);
-		code = file_replace(path, buf_view(&text), true) == 0 ? 0 : DDB_EXIT_IO;
+		code = file_replace(path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
 		free(path);
 	}
 	buf_fini(&text);

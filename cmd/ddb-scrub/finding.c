@@ -233,7 +233,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 	if (load(path, &item))
 		first = finding_number(item_build_view(&item), "first_us");
 	print(f, id, first, now, &text);
-	code = file_replace(path, buf_view(&text), true) == 0 ? 0 : DDB_EXIT_IO;
+	code = file_replace(path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
 	if (parse(buf_view(&text), &item)) {
 		finding_line(&line, item_build_view(&item));
 		log_err("%.*s (ddb-scrub explain %s)", BYTES_ARG(line), id);

@@ -75,7 +75,7 @@ int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int co
 	read_last(last, &success);
 	success = code == 0 ? now : success;
 	buf_fmt(&text, "exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, now, success);
-	ok = file_replace(last, buf_view(&text), false);
+	ok = file_replace(last, buf_view(&text), 0);
 	buf_clear(&text);
 	if (metrics != NULL) {
 		progress_make(s, interval, now, &r);
@@ -90,7 +90,7 @@ int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int co
 		gauge(&text, "ddb_scrub_finish_seconds", "when this pass will have ended, since 1970; 0: unknown",
 		      (double)pace_finish(&r.pace, now) / 1000);
 		gauge(&text, "ddb_scrub_open_findings", "what is wrong", r.findings);
-		ok |= file_replace(metrics, buf_view(&text), false);
+		ok |= file_replace(metrics, buf_view(&text), 0);
 	}
 	buf_fini(&text);
 	free(last);

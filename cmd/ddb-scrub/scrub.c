@@ -127,7 +127,7 @@ int scrub_save(const struct scrub *s)
 	int code;
 
 	state_print(&s->state, &text);
-	code = file_replace(path, buf_view(&text), true) == 0 ? 0 : DDB_EXIT_IO;
+	code = file_replace(path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
 	buf_fini(&text);
 	free(path);
 	return code;

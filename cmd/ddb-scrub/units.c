@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "data/catalogue.h"
 #include "data/index.h"
 #include "data/ledger.h"
@@ -76,7 +77,7 @@ static int add_tables(struct scrub *s, struct units *u)
 	struct msg_admin_done m;
 	int code = 0;
 
-	if (locate_admin(s->link, &s->cluster, "archived", BYTES_NONE, BYTES_LIT("all"), &answer, &m) != RESULT_OK) {
+	if (rpc_admin_ask(s->link, &s->cluster, "archived", BYTES_NONE, BYTES_LIT("all"), &answer, &m) != RESULT_OK) {
 		log_err("ddb-autoadmin does not answer");
 		code = DDB_EXIT_UNAVAILABLE;
 	}

@@ -26,7 +26,7 @@ void canaries_note(const char *home, const struct canaries_one *c)
 
 	buf_fmt(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n%s\n", c->at, c->sent, c->failed, c->wrong,
 	        c->why);
-	file_replace(path, buf_view(&text), false);
+	file_replace(path, buf_view(&text), 0);
 	buf_fini(&text);
 	free(path);
 }

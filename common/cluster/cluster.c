@@ -466,11 +466,11 @@ int cluster_save(const char *home, const struct cluster *c)
 
 	if (c->gac.n == 1 && strcmp(c->gac.v[0], CLUSTER_GAC) == 0) {
 		as.gac.n = 0;
-		rc = access(throttle, F_OK) == 0 ? 0 : file_replace(throttle, BYTES_NONE, true);
+		rc = access(throttle, F_OK) == 0 ? 0 : file_replace(throttle, BYTES_NONE, FILE_DURABLE);
 	}
 	cluster_print(&as, &text);
 	if (rc == 0)
-		rc = file_replace(path, buf_view(&text), true);
+		rc = file_replace(path, buf_view(&text), FILE_DURABLE);
 	buf_fini(&text);
 	free(path);
 	free(throttle);

@@ -19,7 +19,7 @@
 /* A connection to a process. */
 struct contact {
 	LIST_ENTRY(contact) next;
-	struct asker *asker;
+	struct rpc_fanout_pool *asker;
 	char *addr;            /* owned */
 	struct net_peer *peer; /* NULL: nobody waits for the answer any more; when its request ends, the contact goes */
 	struct rpc_fanout *ask; /* NULL: it is kept for the next questions */
@@ -31,7 +31,7 @@ struct contact {
  * A greeting over TLS costs a millisecond of this process's time.  So with a thousand processes a time limit for all of
  * them would end before the first one is heard, and each connection that is kept needs a descriptor.
  */
-struct asker {
+struct rpc_fanout_pool {
 	uv_loop_t loop;
 	struct net *net;
 	uv_timer_t timer;
@@ -158,7 +158,7 @@ static void drop(struct contact *c)
 }
 
 /* Several questions may be for one address. */
-static struct contact *kept(const struct asker *a, const char *addr)
+static struct contact *kept(const struct rpc_fanout_pool *a, const char *addr)
 {
 	struct contact *c;
 
@@ -168,7 +168,7 @@ static struct contact *kept(const struct asker *a, const char *addr)
 	return NULL;
 }
 
-static struct contact *new (struct asker *a, const char *addr)
+static struct contact *new (struct rpc_fanout_pool *a, const char *addr)
 {
 	struct contact *c = mem_new(sizeof *c);
 
@@ -183,7 +183,7 @@ static struct contact *new (struct asker *a, const char *addr)
 }
 
 /* So many more questions. */
-static void begin(struct asker *a, size_t most)
+static void begin(struct rpc_fanout_pool *a, size_t most)
 {
 	while (most > 0 && a->next < a->n) {
 		struct rpc_fanout *ask = &a->asks[a->next++];
@@ -205,7 +205,7 @@ static void begin(struct asker *a, size_t most)
 /* The connection stays, if there is room for it. */
 static void finish(struct contact *c, bool answered)
 {
-	struct asker *a = c->asker;
+	struct rpc_fanout_pool *a = c->asker;
 
 	c->ask = NULL;
 	a->quiet_ms = 0;
@@ -266,7 +266,7 @@ static void on_up(void *arg, bool up)
 
 static void on_tick(uv_timer_t *t)
 {
-	struct asker *a = t->data;
+	struct rpc_fanout_pool *a = t->data;
 
 	a->quiet_ms += TICK_MS;
 	if (a->next < a->n && a->quiet_ms >= AWAY_MS) {
@@ -277,10 +277,10 @@ static void on_tick(uv_timer_t *t)
 	}
 }
 
-struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep)
+struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep)
 {
 	struct net_identity id = { .role = NET_TOOL, .name = "ddb" };
-	struct asker *a = mem_new(sizeof *a);
+	struct rpc_fanout_pool *a = mem_new(sizeof *a);
 	char *tls = cluster_tls(home);
 
 	id.tls = tls;
@@ -296,7 +296,7 @@ struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t 
 }
 
 /* Who has not answered is dialled anew for the next question. */
-static void give_up(struct asker *a)
+static void give_up(struct rpc_fanout_pool *a)
 {
 	struct contact *c, *next;
 
@@ -314,7 +314,7 @@ static void give_up(struct asker *a)
 	}
 }
 
-void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
+void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
 {
 	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
 	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
@@ -338,7 +338,7 @@ void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsign
 	log_limit(most);
 }
 
-void rpc_fanout_close(struct asker *a)
+void rpc_fanout_close(struct rpc_fanout_pool *a)
 {
 	struct contact *c, *next;
 
@@ -358,7 +358,7 @@ void rpc_fanout_close(struct asker *a)
 
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
 {
-	struct asker *a = rpc_fanout_open(home, c, 0);
+	struct rpc_fanout_pool *a = rpc_fanout_open(home, c, 0);
 
 	rpc_fanout_again(a, asks, n, wait_ms);
 	rpc_fanout_close(a);

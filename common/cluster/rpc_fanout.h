@@ -36,16 +36,17 @@ void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms);
 
 /*
- * For whoever asks again and again: connections stay open, up to ASKER_KEEP of them.  If one has broken since the last
- * question, the process is dialled anew; it may get the question twice then.
+ * For whoever asks again and again: connections stay open, up to RPC_FANOUT_KEEP of them.  If one has broken since the
+ * last question, the process is dialled anew; it may get the question twice then.
  */
-#define ASKER_KEEP 64
+#define RPC_FANOUT_KEEP 64
 
-struct asker;
+struct rpc_fanout_pool;
 
 /* keep: how many connections stay open */
-struct asker *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep);
-void rpc_fanout_again(struct asker *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms); /* as rpc_fanout_all */
-void rpc_fanout_close(struct asker *a);                                                      /* NULL is harmless */
+struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep);
+/* as rpc_fanout_all */
+void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms);
+void rpc_fanout_close(struct rpc_fanout_pool *a); /* NULL is harmless */
 
 #endif

@@ -31,7 +31,7 @@ struct token_bucket token_bucket_full(uint64_t rate, uint64_t now_ms)
 	return b;
 }
 
-void token_bucket_fill(struct token_bucket *b, uint64_t now_ms)
+void token_bucket_refill(struct token_bucket *b, uint64_t now_ms)
 {
 	/* fills any bucket, and does not overflow */
 	const uint64_t long_ms = (TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000;
@@ -46,7 +46,7 @@ void token_bucket_fill(struct token_bucket *b, uint64_t now_ms)
 
 void token_bucket_change(struct token_bucket *b, uint64_t rate, uint64_t now_ms)
 {
-	token_bucket_fill(b, now_ms);
+	token_bucket_refill(b, now_ms);
 	b->rate = rate;
 	bound(b);
 }

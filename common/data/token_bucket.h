@@ -30,7 +30,7 @@ struct token_bucket {
 uint64_t token_bucket_rate(uint64_t units); /* of units a second, bounded */
 struct token_bucket token_bucket_full(uint64_t rate, uint64_t now_ms);
 /* The level of now. */
-void token_bucket_fill(struct token_bucket *b, uint64_t now_ms);
+void token_bucket_refill(struct token_bucket *b, uint64_t now_ms);
 /* Another rate from now on; what is above the new bounds is lost. */
 void token_bucket_change(struct token_bucket *b, uint64_t rate, uint64_t now_ms);
 /* Take cost, or give it back if it is negative. */

@@ -63,7 +63,7 @@ bool origin_check_is_origin(const char *origin)
 	return host_of(after_scheme(bytes_str(origin)), host) && (is_name(host) || endpoint_is_address(host));
 }
 
-bool origin_check_check(const struct origin_check *g, const struct endpoint *at, struct buf *why)
+bool origin_check_validate(const struct origin_check *g, const struct endpoint *at, struct buf *why)
 {
 	if (!g->any_key && g->origins.n + g->names.n > 0) {
 		buf_fmt(why, "--%s says whom --any-key lets in, and that is not given",

@@ -43,7 +43,7 @@ bool origin_check_is_origin(const char *origin);
  * Check that the options may be used together.  False, with one line in why, if not.
  *   at  where the router will listen; NULL: at a Unix socket
  */
-bool origin_check_check(const struct origin_check *g, const struct endpoint *at, struct buf *why);
+bool origin_check_validate(const struct origin_check *g, const struct endpoint *at, struct buf *why);
 
 /* Both functions return true without any_key. */
 /*

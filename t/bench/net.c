@@ -215,7 +215,7 @@ static void put_certificates(const char *dir, bool there_now)
 	assert(cert_issue(buf_view(&pem[0]), buf_view(&key), router.cluster, &(struct cert_host){ names, 1, roles, 2 }, 100, &pem[1], &why));
 	for (int i = 0; i < 2; i++) {
 		snprintf(path, sizeof path, "%s/%s.pem", dir, i == 0 ? "ca" : "host");
-		assert((there_now ? file_replace(path, buf_view(&pem[i]), false) : unlink(path)) == 0);
+		assert((there_now ? file_replace(path, buf_view(&pem[i]), 0) : unlink(path)) == 0);
 		buf_fini(&pem[i]);
 	}
 	buf_fini(&key);

@@ -19,7 +19,7 @@ static const uint8_t cluster[16] = { 1 };
 static void put(char path[64], const char *dir, const char *name, struct bytes text)
 {
 	snprintf(path, 64, "%s/%s", dir, name);
-	assert(file_replace(path, text, false) == 0);
+	assert(file_replace(path, text, 0) == 0);
 }
 
 static struct tls_ctx *make(void)

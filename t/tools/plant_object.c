@@ -42,7 +42,7 @@ static bool plant(const char *path, const char *old, const char *new)
 		item_build_close(&build);
 		object_make(&build, buf_view(&data), &out);
 		chmod(path, 0644);
-		done = file_replace(path, buf_view(&out), false) == 0;
+		done = file_replace(path, buf_view(&out), 0) == 0;
 	}
 	item_build_fini(&build);
 	buf_fini(&raw);

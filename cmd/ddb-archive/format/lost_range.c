@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/timestamp.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "format/job_state.h"
 #include "format/object.h"
 
@@ -23,7 +24,7 @@ static void tell(struct archive *a, struct bytes name, const struct lost_range *
 	timestamp_print(&text, l->to);
 	buf_str(&text, " are lost; a new snapshot restores later ones");
 	log_warn("%.*s", BYTES_ARG(text));
-	locate_admin(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
+	rpc_admin_ask(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
 	buf_fini(&text);
 	buf_fini(&answer);
 }

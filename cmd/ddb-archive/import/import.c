@@ -10,6 +10,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/rpc_admin.h"
 #include "data/index.h"
 #include "export/export_target.h"
 #include "format/object.h"
@@ -147,8 +148,8 @@ static const char *id_of(const struct import *m)
 static enum result ask_admin(struct import *m, const char *verb, const struct item_build *body, struct buf *answer,
                              struct msg_admin_done *done)
 {
-	return locate_admin(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table),
-	                    body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
+	return rpc_admin_ask(m->r->a->link, &m->r->a->cluster, verb, bytes_str(m->table),
+	                     body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
 }
 
 /* Is the table there, and only for this import? */
@@ -398,7 +399,8 @@ bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 	struct value restore;
 	struct bytes is = BYTES_NONE;
 
-	if (locate_admin(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) == RESULT_OK &&
+	if (rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &done) ==
+	            RESULT_OK &&
 	    item_get(done.body, BYTES_LIT("Restore"), &restore) && restore.tag == ITEM_M)
 		is = object_bytes(restore.body, "Import");
 	if (is.n >= JOB_STATE_ID_MAX)

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
+#include "cluster/rpc_admin.h"
 #include "format/watermark.h"
 #include "push/push.h"
 #include "run/job.h"
@@ -72,8 +73,8 @@ static bool read_list(struct archive *a, struct followed **all)
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	struct followed *f, *next;
-	bool ok = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE,
-	                       a->archives_all ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
+	bool ok = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE,
+	                        a->archives_all ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;

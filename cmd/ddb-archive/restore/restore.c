@@ -9,6 +9,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/rpc_admin.h"
 #include "format/object.h"
 #include "push/push.h"
 #include "push/repair.h"
@@ -30,7 +31,7 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 	restore_schema_for_restore(&b, item_build_view(&like),
 	                           &(struct restore_schema_source){
 					   .table = &p->table, .time = time, .cluster = a->id });
-	result = locate_admin(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
+	result = rpc_admin_ask(a->link, &a->cluster, "create", bytes_str(name), item_build_view(&b), &answer, &m);
 	if (result != RESULT_OK)
 		log_err("table %s cannot be created: %.*s", name, BYTES_ARG(m.text));
 	item_build_fini(&like);
@@ -74,8 +75,8 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 	if (code != 0)
 		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);
-	result = locate_admin(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
-	                      item_build_view(&change), &answer, &m);
+	result = rpc_admin_ask(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
+	                       item_build_view(&change), &answer, &m);
 	if (result == RESULT_STALE_SCHEMA && control_plane_table(a, name, t->id) == CONTROL_PLANE_PRESENT)
 		result = RESULT_OK; /* an attempt whose answer was lost has opened it */
 	if (result != RESULT_OK)

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 
 bool control_plane_is_up(struct archive *a)
 {
@@ -15,7 +16,7 @@ bool control_plane_is_up(struct archive *a)
 	bool up;
 
 	log_limit(LOG_LEVEL_ERR); /* that it is down is no mistake */
-	up = locate_admin_is_reached(a->link, &a->cluster);
+	up = rpc_admin_is_reached(a->link, &a->cluster);
 	log_limit(most);
 	return up;
 }
@@ -24,7 +25,7 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
-	enum result r = locate_admin(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
 	int code = 0;
 
 	if (r != RESULT_OK) {
@@ -55,7 +56,7 @@ enum control_plane_presence control_plane_table(struct archive *a, const char *n
 
 	if (!control_plane_is_up(a))
 		return CONTROL_PLANE_UNKNOWN;
-	r = locate_admin(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
+	r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(name), BYTES_NONE, &answer, &m);
 	if (r == RESULT_NO_TABLE) {
 		there = CONTROL_PLANE_GONE;
 	} else if (r == RESULT_OK && table_init(&t, m.body)) {

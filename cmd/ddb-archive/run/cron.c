@@ -144,7 +144,7 @@ static void note(const struct cron *c, int code)
 
 	read_last(path, &last);
 	buf_fmt(&text, "exit %d\nran %" PRIu64 "\ndone %" PRIu64 "\n", code, now, code == 0 ? now : last.done);
-	file_replace(path, buf_view(&text), false);
+	file_replace(path, buf_view(&text), 0);
 	buf_fini(&text);
 	free(path);
 }

@@ -92,7 +92,7 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 	if (job_state_create(a, KIND, made, &empty) == 0) {
 		if (repo_key(a->repo) != NULL)
 			repo_announce_key(a->repo); /* an archive that begins anew lacks that, too */
-		if (file_replace(path, bytes_str(made), false) == 0)
+		if (file_replace(path, bytes_str(made), 0) == 0)
 			snprintf(id, JOB_STATE_ID_MAX, "%s", made);
 		else
 			job_state_delete(a, KIND, made);

@@ -65,7 +65,7 @@ static struct token_bucket first(const struct group *g, const struct caps *c, ui
 		return b;
 	b.level = (int64_t)(rate * TAKEN_OVER_MS);
 	b.from_ms = c->led_ms;
-	token_bucket_fill(&b, now_ms);
+	token_bucket_refill(&b, now_ms);
 	return b;
 }
 
@@ -83,7 +83,7 @@ static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps
 		token_bucket_change(b, rate, now_ms);
 		service_group(g)->caps.kept[kind] = 0;
 	} else
-		token_bucket_fill(b, now_ms);
+		token_bucket_refill(b, now_ms);
 	return b;
 }
 

@@ -109,7 +109,7 @@ static struct limit *meet(struct quota *l, const struct quota_of *of, uint64_t n
 	}
 	x->used_ms = now_ms;
 	x->resting = false;
-	token_bucket_fill(&x->bucket, now_ms);
+	token_bucket_refill(&x->bucket, now_ms);
 	return x;
 }
 
@@ -193,7 +193,7 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 	HASH_ITER(hh, l->all, x, next) {
 		bool idle = now_ms - x->used_ms >= QUOTA_IDLE_MS;
 
-		token_bucket_fill(&x->bucket, now_ms);
+		token_bucket_refill(&x->bucket, now_ms);
 		if (x->alone && now_ms - x->used_ms >= FULL_MS) {
 			forget(l, x); /* nobody answers, and a limit never met is full, too */
 			continue;

@@ -31,8 +31,8 @@ static void add(struct spot **all, size_t *n, struct bytes list)
 	}
 }
 
-bool hot_keys_ask(struct hot_keys *s, struct asker *a, const char *home, const struct cluster *c, uint64_t table,
-                  unsigned wait_ms)
+bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *home, const struct cluster *c,
+                  uint64_t table, unsigned wait_ms)
 {
 	struct msg_heat m;
 	size_t answers = 0;

@@ -20,8 +20,8 @@ struct hot_keys {                 /* zeroed is empty */
 };
 
 /* Asks all routers.  False: none has answered. */
-bool hot_keys_ask(struct hot_keys *s, struct asker *a, const char *home, const struct cluster *c, uint64_t table,
-                  unsigned wait_ms);
+bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *home, const struct cluster *c,
+                  uint64_t table, unsigned wait_ms);
 void hot_keys_fini(struct hot_keys *s);
 
 static inline uint64_t hot_keys_heat(const struct spot *s)

@@ -45,7 +45,7 @@ static void read_all(const char *home, struct buf *out)
 int programs_begin(const char *home)
 {
 	char *path = path_of(home);
-	int rc = file_replace(path, BYTES_NONE, false);
+	int rc = file_replace(path, BYTES_NONE, 0);
 
 	free(path);
 	return rc;
@@ -108,7 +108,7 @@ int programs_set(const char *home, const char *process, const char *dir)
 		if (!bytes_is(name, process))
 			buf_fmt(&new, "%.*s %.*s\n", BYTES_ARG(name), BYTES_ARG(old));
 	buf_fmt(&new, "%s %s\n", process, dir);
-	rc = file_replace(path, buf_view(&new), true);
+	rc = file_replace(path, buf_view(&new), FILE_DURABLE);
 	buf_fini(&text);
 	buf_fini(&new);
 	free(path);

@@ -91,7 +91,7 @@ int deploy_note_write(const char *home, const struct deploy_note *n)
 		buf_fmt(&text, "speed %s %.0f %.3f\n", n->before.v[i].op, n->before.v[i].requests, n->before.v[i].ms);
 	if (n->watching != NULL)
 		buf_fmt(&text, "watching %s\n", n->watching);
-	rc = file_replace(path, buf_view(&text), false);
+	rc = file_replace(path, buf_view(&text), 0);
 	buf_fini(&text);
 	free(path);
 	return rc;

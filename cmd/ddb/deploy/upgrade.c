@@ -15,6 +15,7 @@
 #include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "deploy/commands.h"
 #include "item/item_build.h"
 #include "json/json.h"
@@ -137,7 +138,7 @@ static int finish(struct job *j)
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, FORMAT_LEVEL_LAST);
 	item_build_close(&b);
-	r = locate_admin(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK) {
 		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
 		code = r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;

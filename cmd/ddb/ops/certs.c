@@ -57,7 +57,7 @@ static bool get(const char *home, const char *name, struct buf *out)
 static bool put(const char *home, const char *name, struct bytes text)
 {
 	char *path = mem_fmt("%s/%s", home, name);
-	bool ok = file_replace(path, text, true) == 0;
+	bool ok = file_replace(path, text, FILE_DURABLE) == 0;
 
 	free(path);
 	return ok;

@@ -8,6 +8,7 @@
 #include "base/opt.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "data/core/data.h"
 #include "data/key.h"
 #include "ops/commands.h"
@@ -103,7 +104,7 @@ static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
 	if (*group == 0 && key.n > 0)
 		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
 	item_build_close(&b);
-	r = locate_admin(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK)
 		code = fail(j, r, m.text);
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))

@@ -25,7 +25,7 @@ struct job {
 	char *home;
 	struct cluster cluster;
 	struct rpc *link;
-	struct asker *asker;
+	struct rpc_fanout_pool *asker;
 	struct location place;
 	struct hot_keys spots;
 	struct rpc_fanout *node;

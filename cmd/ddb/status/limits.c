@@ -9,6 +9,7 @@
 #include "cli/report.h"
 #include "cluster/home.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "data/index.h"
 #include "data/token_bucket.h"
 #include "status/commands.h"
@@ -133,7 +134,7 @@ static int show_all(struct job *j)
 	int code = 0;
 
 	while (code == 0 && m.more) {
-		if (locate_admin(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
+		if (rpc_admin_ask(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
 		    RESULT_OK) {
 			log_err("the control plane does not answer");
 			code = DDB_EXIT_UNAVAILABLE;

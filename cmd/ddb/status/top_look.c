@@ -18,7 +18,7 @@ struct top_look {
 	const char *home;
 	const struct cluster *cluster;
 	struct rpc *link;
-	struct asker *asker;
+	struct rpc_fanout_pool *asker;
 	struct metrics_parsed *samples;
 	struct times *now, *before; /* of the processes, in the order of rpc_fanout_everyone */
 	size_t processes;
@@ -42,7 +42,7 @@ struct top_look *top_look_open(const char *home, const struct cluster *c)
 	l->home = home;
 	l->cluster = c;
 	l->link = rpc_open(home, c);
-	l->asker = rpc_fanout_open(home, c, ASKER_KEEP);
+	l->asker = rpc_fanout_open(home, c, RPC_FANOUT_KEEP);
 	l->samples = metrics_parse_new();
 	return l;
 }

@@ -24,7 +24,7 @@ bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct bu
 		buf_fmt(why, "--listen %s: not of the form HOST:PORT, with an address or localhost as HOST", listen);
 		return false;
 	}
-	return origin_check_check(&u->guard, &u->at, why);
+	return origin_check_validate(&u->guard, &u->at, why);
 }
 
 int up_listen_reserve(struct up *u)

@@ -174,7 +174,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	u->table_wait_ms = TABLE_WAIT_MS;
 	u->at = (struct endpoint){ .port = (int)l->port };
 	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
-	if (!origin_check_check(&u->guard, &u->at, &why))
+	if (!origin_check_validate(&u->guard, &u->at, &why))
 		opt_fail(usage, "%.*s", BYTES_ARG(why));
 	log_open("ddb"); /* a daemon now */
 	if (u->guard.any_origin)

@@ -189,7 +189,7 @@ static int rewrite_run(struct rewrite *m, const char *path)
 		r = sync_path(new, 0);
 	/* The gaps are saved first, because the new run does not show that rows are missing. */
 	if (r == 0)
-		r = file_replace(gaps, buf_view(&m->saved->gaps), true);
+		r = file_replace(gaps, buf_view(&m->saved->gaps), FILE_DURABLE);
 	if (r == 0)
 		r = rename(new, path);
 	if (r != 0)

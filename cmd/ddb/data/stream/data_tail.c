@@ -172,7 +172,7 @@ static int save(struct tail *t, bool last)
 		buf_clear(&t->held);
 		buf_bytes(&t->held, buf_view(&now));
 	}
-	if (file_replace(t->state, buf_view(&t->held), false) != 0)
+	if (file_replace(t->state, buf_view(&t->held), 0) != 0)
 		code = DDB_EXIT_IO;
 	buf_fini(&t->held);
 	t->held = now;

@@ -178,7 +178,7 @@ TEST(loads_files_as_editors_save_them)
 	for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
 		struct cluster c;
 
-		CHECK_INT(file_replace(path, bytes_str(forms[i]), false), 0);
+		CHECK_INT(file_replace(path, bytes_str(forms[i]), 0), 0);
 		CHECK_INT(cluster_load(home, &c), 0);
 		CHECK(c.id[15] == 15);
 		CHECK_STR(c.archive.url, "dir:a#b");

@@ -10,7 +10,7 @@ static uint64_t spend(struct token_bucket *b, uint64_t *now_ms, uint64_t units, 
 
 	for (uint64_t i = 1; i <= units * seconds; i++) {
 		*now_ms = from + i * 1000 / units;
-		token_bucket_fill(b, *now_ms);
+		token_bucket_refill(b, *now_ms);
 		if (b->level > 0) {
 			token_bucket_charge(b, TOKEN_BUCKET_UNIT);
 			n++;
@@ -38,11 +38,11 @@ TEST(no_more_than_300_seconds_are_kept)
 	struct token_bucket b = token_bucket_full(token_bucket_rate(10), 0);
 
 	token_bucket_charge(&b, 3000 * (int64_t)TOKEN_BUCKET_UNIT);
-	token_bucket_fill(&b, 299000);
+	token_bucket_refill(&b, 299000);
 	CHECK_INT(b.level, 2990 * (int64_t)TOKEN_BUCKET_UNIT);
-	token_bucket_fill(&b, 3600000);
+	token_bucket_refill(&b, 3600000);
 	CHECK_INT(b.level, 3000 * (int64_t)TOKEN_BUCKET_UNIT);
-	token_bucket_fill(&b, 1000);                           /* a clock that goes back gives nothing */
+	token_bucket_refill(&b, 1000);                           /* a clock that goes back gives nothing */
 	CHECK_INT(b.level, 3000 * (int64_t)TOKEN_BUCKET_UNIT);
 }
 
@@ -52,9 +52,9 @@ TEST(a_large_request_is_paid_by_the_next_seconds_but_not_by_minutes)
 
 	token_bucket_charge(&b, 299 * (int64_t)TOKEN_BUCKET_UNIT);
 	token_bucket_charge(&b, 400 * (int64_t)TOKEN_BUCKET_UNIT);
-	token_bucket_fill(&b, TOKEN_BUCKET_DEBT_S * 1000);
+	token_bucket_refill(&b, TOKEN_BUCKET_DEBT_S * 1000);
 	CHECK_INT(b.level, 0);
-	token_bucket_fill(&b, TOKEN_BUCKET_DEBT_S * 1000 + 1);
+	token_bucket_refill(&b, TOKEN_BUCKET_DEBT_S * 1000 + 1);
 	CHECK(b.level > 0);
 }
 

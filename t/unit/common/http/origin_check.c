@@ -104,7 +104,7 @@ static const char *check(struct origin_check g, const char *at)
 
 	if (at != NULL)
 		CHECK(endpoint_parse(at, &e));
-	ok = origin_check_check(&g, at != NULL ? &e : NULL, &why);
+	ok = origin_check_validate(&g, at != NULL ? &e : NULL, &why);
 	CHECK(ok == (why.n == 0));
 	snprintf(text, sizeof text, "%.*s", (int)why.n, why.n > 0 ? (const char *)why.p : "");
 	buf_fini(&why);

@@ -106,7 +106,7 @@ TEST(a_certificate_of_another_cluster_is_refused)
 	/* It knows the right authority, so that the listening side is the one that refuses. */
 	char path[100];
 	snprintf(path, sizeof path, "%s/ca.pem", t.here);
-	CHECK_INT(file_replace(path, buf_view(&t.ca), false), 0);
+	CHECK_INT(file_replace(path, buf_view(&t.ca), 0), 0);
 	expect_refusal(&t, NET_NODE, "refuses this side's certificate, which is of another cluster", "its certificate is of another cluster");
 	buf_fini(&ca);
 	buf_fini(&key);
@@ -147,7 +147,7 @@ static void put_expired(struct trust *t, const char *dir)
 
 	CHECK(cert_issue(buf_view(&t->ca), buf_view(&t->key), here_id.cluster, &(struct cert_host){ &host, 1, both, 2 }, 0, &pem, &why));
 	snprintf(path, sizeof path, "%s/host.pem", dir);
-	CHECK_INT(file_replace(path, buf_view(&pem), false), 0);
+	CHECK_INT(file_replace(path, buf_view(&pem), 0), 0);
 	buf_fini(&pem);
 }
 

@@ -91,9 +91,9 @@ static inline void put_certificates(const char *dir, const uint8_t cluster[16], 
 		cert_authority(cluster, 90, ca, ca_key);
 	CHECK(cert_issue(buf_view(ca), buf_view(ca_key), cluster, &(struct cert_host){ &host, 1, roles, roles_n }, 60, &pem, &why));
 	snprintf(path, sizeof path, "%s/ca.pem", dir);
-	assert(file_replace(path, buf_view(ca), false) == 0);
+	assert(file_replace(path, buf_view(ca), 0) == 0);
 	snprintf(path, sizeof path, "%s/host.pem", dir);
-	assert(file_replace(path, buf_view(&pem), false) == 0);
+	assert(file_replace(path, buf_view(&pem), 0) == 0);
 	buf_fini(&pem);
 	buf_fini(&why);
 }

@@ -37,7 +37,7 @@ static struct encrypt_keys *open_keys(const char *text, unsigned mode, const cha
 	struct buf why = { 0 };
 	struct encrypt_keys *s;
 
-	CHECK_INT(file_replace(path, bytes_str(text), false), 0);
+	CHECK_INT(file_replace(path, bytes_str(text), 0), 0);
 	CHECK_INT(chmod(path, mode), 0);
 	s = encrypt_open(path, &why);
 	buf_u8(&why, 0);
