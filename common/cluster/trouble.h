@@ -11,7 +11,8 @@
 #define COMMON_CLUSTER_TROUBLE_H
 
 #include "base/bytes.h"
-#include "net/net.h"
+
+struct net_peer;
 
 #define TROUBLE_TELL_MS 1000  /* how often trouble_tell is to be called */
 #define TROUBLE_KEPT_MS 30000 /* autoadmin forgets a trouble that is not told for so long */
