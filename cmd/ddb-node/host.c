@@ -116,7 +116,7 @@ static int by_number(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static void unique(struct host *h)
+static void dedup_changed(struct host *h)
 {
 	size_t n = 0;
 
@@ -134,7 +134,7 @@ static void env_changed(void *ctx, uint64_t group)
 	if (h->nchanged > 0 && h->changed[h->nchanged - 1] == group)
 		return;
 	if (h->nchanged == CHANGED_MAX)
-		unique(h);
+		dedup_changed(h);
 	if (h->nchanged == h->changed_room) {
 		h->changed_room = h->changed_room > 0 ? 2 * h->changed_room : 64;
 		h->changed = mem_resize(h->changed, h->changed_room * sizeof *h->changed);
@@ -184,7 +184,7 @@ static uint64_t wal_random(void *arg)
 
 /* --- the routing map hears of changes ----------------------------------------------------------------------------- */
 
-static void push(struct host *h, struct net_peer *p, const uint64_t *groups, size_t n)
+static void push_to_memds(struct host *h, struct net_peer *p, const uint64_t *groups, size_t n)
 {
 	struct buf list = { 0 }, one = { 0 };
 	struct buf *b;
@@ -219,7 +219,7 @@ static void on_memds(void *arg, bool up)
 	all = mem_new(replica_count(h->node) * sizeof *all);
 	for (const struct group *g = NULL; (g = replica_next(h->node, g)) != NULL;)
 		all[n++] = group_id(g);
-	push(h, link->peer, all, n);
+	push_to_memds(h, link->peer, all, n);
 	free(all);
 }
 
@@ -247,14 +247,14 @@ static void on_turn(uv_prepare_t *p)
 	batching_turn_ends(&h->batching, now);
 	if (h->nchanged == 0)
 		return;
-	unique(h);
+	dedup_changed(h);
 	for (size_t i = 0; i < h->nmemds; i++)
 		if (net_is_up(h->memds[i].peer))
-			push(h, h->memds[i].peer, h->changed, h->nchanged);
+			push_to_memds(h, h->memds[i].peer, h->changed, h->nchanged);
 	h->nchanged = 0;
 }
 
-static void look_at_room(struct host *h, uint64_t now)
+static void check_disk_space(struct host *h, uint64_t now)
 {
 	bool was = h->disk_full;
 
@@ -273,25 +273,25 @@ static void look_at_room(struct host *h, uint64_t now)
 }
 
 /* After a start the runs are yet to be searched for the rows of dropped groups. */
-static void note_merging(struct host *h)
+static void update_merging_gauge(struct host *h)
 {
 	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_merging(h->stores));
 }
 
 /* Gives back the space of dropped groups. */
-static void tidy(struct host *h, uint64_t now)
+static void reclaim_space(struct host *h, uint64_t now)
 {
 	if (now < h->tidy_at)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_tidy(h->stores, h->disk_full);
-	note_merging(h);
+	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
 	h->shrinks = log_trim_shrinks(h->node);
 }
 
-static void look_at_rest(struct host *h, uint64_t now)
+static void check_idle_time(struct host *h, uint64_t now)
 {
 	uint64_t passed = now - h->rest.from, idle_us;
 	bool busy;
@@ -310,9 +310,9 @@ static void on_tick(uv_timer_t *t)
 {
 	struct host *h = t->data;
 
-	look_at_room(h, clock_us());
-	tidy(h, clock_us());
-	look_at_rest(h, clock_us());
+	check_disk_space(h, clock_us());
+	reclaim_space(h, clock_us());
+	check_idle_time(h, clock_us());
 	node_tick(h->node, clock_us());
 	if (!h->stopping || !node_stopped(h->node))
 		return;
@@ -358,7 +358,7 @@ static void failed(void *arg)
 /* --- the other nodes ---------------------------------------------------------------------------------------------- */
 
 /* Takes ownership of addr. */
-static void meet(struct host *h, char *addr)
+static void add_node(struct host *h, char *addr)
 {
 	struct net_peer *p = NULL;
 
@@ -389,7 +389,7 @@ static bool is_listed(struct bytes list, const char *addr)
 }
 
 /* autoadmin says which nodes there are: some have come or gone since the cluster file was read. */
-static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
+static void on_map_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_map_nodes m;
 	struct bytes part, rest;
@@ -406,7 +406,7 @@ static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes
 		}
 	for (rest = good ? m.nodes : BYTES_NONE; msg_list_next(&rest, &part);)
 		if (msg_get_node(part, &one, MSG_VERSION))
-			meet(h, mem_copy(one.addr.p, one.addr.n));
+			add_node(h, mem_copy(one.addr.p, one.addr.n));
 	b = net_answer(h->d->net, conn, rid, MSG_done);
 	if (b == NULL)
 		return;
@@ -418,7 +418,7 @@ static void take_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes
  * The file keeps earlier versions of ddb from starting here, also while there is nobody to ask.  Another node that has
  * its lock may hang, so this one does not wait; autoadmin tells it again.
  */
-static enum result note_level(struct host *h, uint32_t level)
+static enum result save_level(struct host *h, uint32_t level)
 {
 	struct cluster c = { 0 };
 	int lock = cluster_try_lock(h->d->home, &c), rc = 0;
@@ -440,14 +440,14 @@ static enum result note_level(struct host *h, uint32_t level)
 	return rc == 0 ? RESULT_OK : RESULT_INTERNAL;
 }
 
-static void take_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
+static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_level m;
 	enum result r = RESULT_INVALID;
 	struct buf *b;
 
 	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= FORMAT_LEVEL_LAST)
-		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : note_level(h, m.level);
+		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : save_level(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
 	b = net_answer(h->d->net, conn, rid, MSG_done);
@@ -467,9 +467,9 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	if (forbidden != NULL)
 		net_conn_drop(c, forbidden);
 	else if (type == MSG_map_nodes)
-		take_nodes(h, net_conn_id(c), rid, body);
+		on_map_nodes(h, net_conn_id(c), rid, body);
 	else if (type == MSG_level)
-		take_level(h, net_conn_id(c), rid, body);
+		on_level(h, net_conn_id(c), rid, body);
 	else if (type >= 0x0200 && type < 0x0300)
 		node_message(h->node, type, body, clock_us());
 	else
@@ -504,7 +504,7 @@ static void on_progress(void *arg, uint64_t queued_bytes)
 	struct host *h = arg;
 
 	metrics_set(&h->metrics.store_queued, (int64_t)queued_bytes);
-	note_merging(h);
+	update_merging_gauge(h);
 }
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
@@ -593,7 +593,7 @@ static void await_disk(struct host *h)
 		uv_run(&h->d->loop, UV_RUN_ONCE);
 }
 
-static void wire(struct host *h)
+static void init_handles(struct host *h)
 {
 	uv_loop_t *loop = &h->d->loop;
 
@@ -609,13 +609,13 @@ static void wire(struct host *h)
 	clock_boot_id(h->boot_id);
 }
 
-static void dial(struct host *h, const struct cluster_node *self)
+static void dial_peers(struct host *h, const struct cluster_node *self)
 {
 	const struct cluster *c = &h->d->cluster;
 
 	for (size_t i = 0; i < c->nodes_n; i++)
 		if (&c->nodes[i] != self)
-			meet(h, daemon_addr(h->d, c->nodes[i].addr));
+			add_node(h, daemon_addr(h->d, c->nodes[i].addr));
 	for (size_t i = 0; i < c->memds.n; i++) {
 		char *addr = daemon_addr(h->d, c->memds.v[i]);
 		struct memds_link *link = &h->memds[h->nmemds];
@@ -643,7 +643,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (!open_storage(h, id->dir, o->node.replica.stream_bytes))
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
-	note_merging(h);
+	update_merging_gauge(h);
 	options.replica.boot_id = h->boot_id;
 	options.service.level = h->d->cluster.level;
 	h->overdue_us = options.replica.lease_us / 2;
@@ -672,7 +672,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->server = net_listen(h->d->net, h->addr, on_message, h);
 	if (h->server == NULL)
 		return DDB_EXIT_USAGE;
-	dial(h, self);
+	dial_peers(h, self);
 	/* libuv runs the prepare handles started last first: the core's turn ends before the sockets' does. */
 	uv_prepare_start(&h->turn, on_turn);
 	return 0;
@@ -685,7 +685,7 @@ struct host *host_new(struct daemon *d, const struct cluster_node *self, struct 
 
 	h->d = d;
 	h->incarnation = id->incarnation;
-	wire(h);
+	init_handles(h);
 	*code = start(h, self, id, o);
 	if (*code == 0)
 		return h;

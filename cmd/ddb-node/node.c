@@ -33,7 +33,7 @@ struct store_events node_store_events(struct node *n)
 	return replica_store_events(n);
 }
 
-static void take(struct node *n, unsigned type, struct bytes body)
+static void dispatch(struct node *n, unsigned type, struct bytes body)
 {
 	if (!replica_is_over(n) && !replica_message(n, type, body) && !service_message(n, type, body))
 		replica_bad_message(n);
@@ -42,7 +42,7 @@ static void take(struct node *n, unsigned type, struct bytes body)
 void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now)
 {
 	turn_begin(n, now);
-	take(n, type, body);
+	dispatch(n, type, body);
 }
 
 void node_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t now)
@@ -94,7 +94,7 @@ void node_flush(struct node *n, uint64_t now)
 	turn_begin(n, now);
 	service_flush(n);
 	do {
-		turn_deliver(n, take);
+		turn_deliver(n, dispatch);
 		while ((g = turn_next_changed(n)) != NULL) {
 			replica_flush_group(n, g);
 			service_flush_group(n, g);

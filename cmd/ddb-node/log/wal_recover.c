@@ -106,7 +106,7 @@ static bool read_headers(struct recovery *r)
 	return true;
 }
 
-static bool load(struct recovery *r, uint64_t seq, struct bytes *image)
+static bool load_segment(struct recovery *r, uint64_t seq, struct bytes *image)
 {
 	size_t n = 0;
 	long got;
@@ -127,7 +127,7 @@ static bool load(struct recovery *r, uint64_t seq, struct bytes *image)
 	return true;
 }
 
-static void show(struct recovery *r, const struct wal_segment_record *record, struct bytes body, bool damaged)
+static void visit_record(struct recovery *r, const struct wal_segment_record *record, struct bytes body, bool damaged)
 {
 	struct wal_record give = { record->kind,     record->group, record->ballot, record->slot,
 		                   record->position, body,          damaged };
@@ -143,7 +143,7 @@ static void show(struct recovery *r, const struct wal_segment_record *record, st
 }
 
 /* The log ends where no sound record follows.  Log it if there were other bytes. */
-static void tail(const struct wal_segment_walk *at, enum wal_segment_verdict v, uint64_t seq)
+static void log_torn_tail(const struct wal_segment_walk *at, enum wal_segment_verdict v, uint64_t seq)
 {
 	struct wal_segment_walk w = *at;
 
@@ -161,7 +161,7 @@ static bool read_segment(struct recovery *r, size_t i)
 
 	if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
 		return lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before");
-	if (!load(r, seq, &image))
+	if (!load_segment(r, seq, &image))
 		return false;
 	proven = last ? wal_segment_proven(image, &r->headers[i]) : bound;
 	wal_segment_walk_init(&w, image, &r->headers[i]);
@@ -178,12 +178,12 @@ static bool read_segment(struct recovery *r, size_t i)
 			break;
 		v = wal_segment_walk_next(&w, &record, &body);
 		if (v == WAL_SEGMENT_OK || (v == WAL_SEGMENT_BAD_BODY && position < proven)) {
-			show(r, &record, body, v == WAL_SEGMENT_BAD_BODY);
+			visit_record(r, &record, body, v == WAL_SEGMENT_BAD_BODY);
 			continue;
 		}
 		if (position < proven)
 			return lost(r, seq, position, "a record that was synced is gone");
-		tail(&at, v, seq);
+		log_torn_tail(&at, v, seq);
 		break;
 	}
 	return true;
@@ -195,7 +195,7 @@ static bool check_unborn(struct recovery *r)
 	uint64_t seq = r->seqs[r->born];
 	struct bytes image;
 
-	if (!load(r, seq, &image))
+	if (!load_segment(r, seq, &image))
 		return false;
 	if (wal_segment_any(image, r->born > 0 ? &r->out->end : NULL))
 		return lost(r, seq, r->out->end, "the segment's header is bad");

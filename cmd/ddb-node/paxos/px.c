@@ -77,7 +77,7 @@ uint64_t px_governing(const struct px *px, uint64_t slot, const struct px_config
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
-static void tell(struct px *px, struct px_actions *out)
+static void emit_follow(struct px *px, struct px_actions *out)
 {
 	struct px_action *a = px_emit(out, PX_DO_FOLLOW);
 
@@ -86,10 +86,10 @@ static void tell(struct px *px, struct px_actions *out)
 	a->last = px->committed;
 }
 
-static void tell_news(struct px *px, struct px_actions *out)
+static void emit_follow_if_changed(struct px *px, struct px_actions *out)
 {
 	if (px->state <= PX_INQUIRING && (px->told != px->leader || px->told_ballot != px->promised))
-		tell(px, out);
+		emit_follow(px, out);
 }
 
 static void set_unknown(struct px *px, uint64_t first, uint64_t last)
@@ -172,7 +172,7 @@ void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_action
 	px->wait = px_jitter(px);
 	px->leader = leader;
 	if (proposed)
-		tell(px, out);
+		emit_follow(px, out);
 }
 
 void px_collected(struct px *px, uint64_t base)
@@ -260,11 +260,11 @@ void px_message(struct px *px, const struct px_msg *m, uint64_t now, uint64_t ra
 		px_on_release(px, m, now, out);
 		break;
 	}
-	tell_news(px, out);
+	emit_follow_if_changed(px, out);
 }
 
 /* The leader, if it is still the one, believes that we know what we knew before the restart. */
-static void greet(struct px *px, uint64_t now, struct px_actions *out)
+static void announce_restart(struct px *px, uint64_t now, struct px_actions *out)
 {
 	struct px_msg *m = px_send(px, PX_ACCEPTED, PX_BALLOT_REPLICA(px->promised), px->token, out);
 
@@ -282,7 +282,7 @@ static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 	                                px_max(px->since, px->leader_seen));
 
 	if (!px->greeted && px_ask_again(px, now))
-		greet(px, now, out);
+		announce_restart(px, now, out);
 	if (!px_can_campaign(px, now))
 		return;
 	if (px_alone(px)) {
@@ -313,7 +313,7 @@ void px_tick(struct px *px, uint64_t now, uint64_t random, struct px_actions *ou
 		px_lead_tick(px, now, out);
 		break;
 	}
-	tell_news(px, out);
+	emit_follow_if_changed(px, out);
 }
 
 void px_persisted(struct px *px, uint64_t token, uint64_t now, struct px_actions *out)

@@ -176,7 +176,7 @@ void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct p
 }
 
 /* Take entries match + 1 .. m->last.  False if they make no sense. */
-static bool take_entries(struct px *px, const struct px_msg *m, struct px_actions *out)
+static bool accept_entries(struct px *px, const struct px_msg *m, struct px_actions *out)
 {
 	bool config = m->config != NULL && m->config->slot == m->last;
 	struct px_action *a;
@@ -248,7 +248,7 @@ void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px
 			a->ballot = px->promised;
 			a->token = ++px->token;
 		}
-	} else if (!take_entries(px, m, out)) {
+	} else if (!accept_entries(px, m, out)) {
 		return;
 	}
 	px_commit(px, px_min(m->committed, px->match), out);

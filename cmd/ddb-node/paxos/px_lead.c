@@ -130,7 +130,7 @@ static bool chosen(struct px *px, uint64_t slot)
 	       (px->nconfig == 1 || slot != px->config[1].slot || accepted_by(px, &px->config[1], slot));
 }
 
-static void count(struct px *px, struct px_actions *out)
+static void count_votes(struct px *px, struct px_actions *out)
 {
 	uint64_t slot;
 
@@ -176,7 +176,7 @@ void px_progress(struct px *px, uint64_t now, struct px_actions *out)
 
 	do {
 		match = px->match;
-		count(px, out);
+		count_votes(px, out);
 		if (px->state == PX_PREPARING)
 			px_advance(px, now, out);
 		if (px->state == PX_LEADER)
@@ -243,7 +243,7 @@ static void send_accept(struct px *px, struct px_progress *p, uint64_t first, ui
  * Members hear with the next entries what is chosen.  While there are none they are told at once, even if other entries
  * are under way: these may wait for a slow disk, and eventual reads would be late for as long.
  */
-static bool is_untold(const struct px *px, const struct px_progress *p)
+static bool has_unsent_commit(const struct px *px, const struct px_progress *p)
 {
 	return p->committed_sent < px->committed;
 }
@@ -266,7 +266,7 @@ void px_flush(struct px *px, uint64_t now, struct px_actions *out)
 				p->owing = now;
 			send_accept(px, p, p->next, upto, now, out);
 			p->next = upto + 1;
-		} else if (is_untold(px, p)) {
+		} else if (has_unsent_commit(px, p)) {
 			send_accept(px, p, p->next, p->next - 1, now, out);
 		}
 	}
@@ -278,7 +278,7 @@ bool px_wants_flush(const struct px *px)
 		return false;
 	for (uint32_t i = 0; i < px->npeers; i++)
 		if (open_to(px, &px->peer[i]) &&
-		    (px->peer[i].next <= send_upto(px, &px->peer[i]) || is_untold(px, &px->peer[i])))
+		    (px->peer[i].next <= send_upto(px, &px->peer[i]) || has_unsent_commit(px, &px->peer[i])))
 			return true;
 	return px->more;
 }
@@ -340,7 +340,7 @@ static bool owes(const struct px *px, const struct px_progress *p)
 	return may_accept(px, p) && (p->next > p->match + 1 || p->probing || p->snapshot || p->next < px->base);
 }
 
-static bool lacks_news(const struct px *px, const struct px_progress *p)
+static bool lacks_commit(const struct px *px, const struct px_progress *p)
 {
 	return may_accept(px, p) && p->committed < px->committed;
 }
@@ -352,7 +352,7 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 		struct px_progress *p = &px->peer[i];
 
 		if (!owes(px, p)) {
-			if (lacks_news(px, p) && now >= p->owing + px->options->retry_us) {
+			if (lacks_commit(px, p) && now >= p->owing + px->options->retry_us) {
 				p->owing = now;
 				send_accept(px, p, p->next, p->next - 1, now, out);
 			}
@@ -502,7 +502,7 @@ bool px_wants_tick(const struct px *px, uint64_t now)
 	if (px->state != PX_LEADER || px->draining || !px->ready || px->more || px_lease_until(px) <= now)
 		return true;
 	for (uint32_t i = 0; i < px->npeers; i++)
-		if (owes(px, &px->peer[i]) || lacks_news(px, &px->peer[i]))
+		if (owes(px, &px->peer[i]) || lacks_commit(px, &px->peer[i]))
 			return true;
 	return false;
 }

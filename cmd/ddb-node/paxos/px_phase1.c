@@ -11,7 +11,7 @@
 
 #define STAGE_ACTIONS_MAX 48 /* no-ops are staged while a step has fewer actions than this */
 
-static void rewait(struct px *px, enum px_state state, uint64_t now)
+static void enter_state(struct px *px, enum px_state state, uint64_t now)
 {
 	px->state = state;
 	px->since = px->asked = now;
@@ -36,7 +36,7 @@ static void send_inquire(struct px *px, const struct px_progress *p, struct px_a
 
 void px_inquire(struct px *px, uint64_t now, struct px_actions *out)
 {
-	rewait(px, PX_INQUIRING, now);
+	enter_state(px, PX_INQUIRING, now);
 	px->ballot = PX_BALLOT(px_max(px->round_seen, PX_BALLOT_ROUND(px->promised)) + 1, px->self);
 	px_peers(px);
 	for (uint32_t i = 0; i < px->npeers; i++) {
@@ -53,12 +53,12 @@ void px_inquired(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 	if (px->state != PX_INQUIRING || m->ballot != px->ballot || p == NULL)
 		return;
 	if (m->healthy || px_healthy(px, now)) {
-		rewait(px, PX_FOLLOWER, now);
+		enter_state(px, PX_FOLLOWER, now);
 		return;
 	}
 	p->ok = m->ok;
 	if (!px_can_campaign(px, now))
-		rewait(px, PX_FOLLOWER, now);
+		enter_state(px, PX_FOLLOWER, now);
 	else if (granted(px, &px->config[0]) && (px->nconfig == 1 || granted(px, &px->config[1])))
 		px_campaign(px, now, out);
 }
@@ -66,7 +66,7 @@ void px_inquired(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 void px_inquire_tick(struct px *px, uint64_t now, struct px_actions *out)
 {
 	if (px_healthy(px, now) || !px_can_campaign(px, now)) {
-		rewait(px, PX_FOLLOWER, now);
+		enter_state(px, PX_FOLLOWER, now);
 	} else if (now >= px->since + px->wait) {
 		px->tries++;
 		px_inquire(px, now, out); /* old answers do not count */
@@ -80,7 +80,7 @@ void px_inquire_tick(struct px *px, uint64_t now, struct px_actions *out)
 
 /* --- prepare ------------------------------------------------------------------------------------------------------ */
 
-static void ask(struct px *px, struct px_progress *p, struct px_actions *out)
+static void request_promise(struct px *px, struct px_progress *p, struct px_actions *out)
 {
 	uint64_t first = px_max(p->upto, px->committed) + 1;
 	struct px_msg *m;
@@ -107,7 +107,7 @@ void px_campaign(struct px *px, uint64_t now, struct px_actions *out)
 
 	px_raise(px, ballot);
 	px->ballot = ballot;
-	rewait(px, PX_PREPARING, now);
+	enter_state(px, PX_PREPARING, now);
 	memset(px->ring, 0, sizeof px->ring);
 	px->npeers = 0;
 	px_peers(px);
@@ -115,7 +115,7 @@ void px_campaign(struct px *px, uint64_t now, struct px_actions *out)
 	a->ballot = ballot;
 	a->token = px->promise_token = ++px->token;
 	for (uint32_t i = 0; i < px->npeers; i++)
-		ask(px, &px->peer[i], out);
+		request_promise(px, &px->peer[i], out);
 }
 
 /* Has the voter reported all its entries? */
@@ -124,19 +124,19 @@ static bool reported(const struct px *px, const struct px_progress *p)
 	return p->ok && px_max(p->upto, px->committed) >= p->top;
 }
 
-static void ask_new(struct px *px, struct px_actions *out)
+static void request_new_promises(struct px *px, struct px_actions *out)
 {
 	for (uint32_t i = 0; i < px->npeers; i++)
 		if (px->peer[i].heard == 0 && px->peer[i].sent == 0 && !px->peer[i].ok)
-			ask(px, &px->peer[i], out);
+			request_promise(px, &px->peer[i], out);
 }
 
 /* Ask voters for their next pages, also those that were beyond the window before it moved. */
-static void ask_on(struct px *px, struct px_actions *out)
+static void request_next_pages(struct px *px, struct px_actions *out)
 {
 	for (uint32_t i = 0; i < px->npeers; i++)
 		if (px->peer[i].held_back && px->peer[i].upto < px->committed + PX_WINDOW)
-			ask(px, &px->peer[i], out);
+			request_promise(px, &px->peer[i], out);
 }
 
 void px_prepare_tick(struct px *px, uint64_t now, struct px_actions *out)
@@ -150,7 +150,7 @@ void px_prepare_tick(struct px *px, uint64_t now, struct px_actions *out)
 		px->asked = now;
 		for (uint32_t i = 0; i < px->npeers; i++)
 			if (!reported(px, &px->peer[i]) && !px->peer[i].held_back)
-				ask(px, &px->peer[i], out);
+				request_promise(px, &px->peer[i], out);
 	}
 	px_retry(px, now, out);
 	px_progress(px, now, out);
@@ -169,7 +169,7 @@ static void find_config(struct px *px, const struct px_config *config, struct px
 	px->config[1] = *config;
 	px->nconfig = 2;
 	px_peers(px);
-	ask_new(px, out);
+	request_new_promises(px, out);
 }
 
 /* Take over what the voter knows to be chosen, if it continues what we have. */
@@ -234,7 +234,7 @@ static void refused(struct px *px, const struct px_msg *m, uint64_t now, struct 
 		px_step_down(px, 0, now, out);
 }
 
-static void take_page(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
+static void process_page(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
 {
 	struct px_progress *p;
 	uint64_t upto;
@@ -280,7 +280,7 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 	p->unknown_first = m->unknown_first;
 	p->unknown_last = m->unknown_last;
 	if (m->first <= px_max(p->upto, px->committed) + 1)
-		take_page(px, m, now, out);
+		process_page(px, m, now, out);
 	px_progress(px, now, out);
 }
 
@@ -314,7 +314,7 @@ void px_advance(struct px *px, uint64_t now, struct px_actions *out)
 	bool done = false;
 
 	px->more = false;
-	ask_on(px, out);
+	request_next_pages(px, out);
 	for (uint32_t i = 0; i < px->npeers; i++)
 		if (px->peer[i].ok)
 			top = px_max(top, px->peer[i].top);

@@ -16,7 +16,7 @@ static uint64_t apart(int64_t a, int64_t b)
 }
 
 /* c->n if it is not there. */
-static unsigned place_of(const struct clocks *c, uint32_t replica)
+static unsigned index_of(const struct clocks *c, uint32_t replica)
 {
 	unsigned i = 0;
 
@@ -26,7 +26,7 @@ static unsigned place_of(const struct clocks *c, uint32_t replica)
 }
 
 /* Where a new peer goes; CLOCKS_PEERS_MAX: nowhere. */
-static unsigned vacancy(const struct clocks *c, uint32_t replica)
+static unsigned free_index(const struct clocks *c, uint32_t replica)
 {
 	unsigned highest = 0;
 
@@ -43,7 +43,7 @@ static unsigned vacancy(const struct clocks *c, uint32_t replica)
 /*
  * Our offset, and those of the peers that have answered a question of `since` or later, ascending.  Returns how many.
  */
-static unsigned sorted(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_PEERS_MAX + 1])
+static unsigned sorted_offsets(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_PEERS_MAX + 1])
 {
 	unsigned n = 1;
 
@@ -67,7 +67,7 @@ static unsigned sorted(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_
 static enum msg_clock_verdict vote(const struct clocks *c, uint64_t since, int64_t *agreed)
 {
 	int64_t v[CLOCKS_PEERS_MAX + 1];
-	unsigned n = sorted(c, since, v), near = 0;
+	unsigned n = sorted_offsets(c, since, v), near = 0;
 	int64_t median = v[(n - 1) / 2];
 
 	for (unsigned i = 0; i < n; i++)
@@ -78,7 +78,7 @@ static enum msg_clock_verdict vote(const struct clocks *c, uint64_t since, int64
 	return apart(c->own, median) > CLOCKS_FAR_US ? MSG_CLOCK_FAR : MSG_CLOCK_GOOD;
 }
 
-static void judge(struct clocks *c, uint64_t now, uint64_t wall)
+static void update_verdict(struct clocks *c, uint64_t now, uint64_t wall)
 {
 	int64_t own = (int64_t)(wall - now), unused;
 	enum msg_clock_verdict state;
@@ -113,11 +113,11 @@ static void forget_silent(struct clocks *c)
 
 bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall)
 {
-	judge(c, now, wall);
+	update_verdict(c, now, wall);
 	if (now < c->ask_at)
 		return false;
 	forget_silent(c);
-	judge(c, now, wall);
+	update_verdict(c, now, wall);
 	c->ask_at = now + (c->n > 0 ? ROUND_US : ROUND_ALONE_US);
 	return true;
 }
@@ -137,31 +137,31 @@ static int64_t estimate(int64_t believed, int64_t low, int64_t high)
 
 void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now, uint64_t wall)
 {
-	unsigned at = place_of(c, replica);
+	unsigned at = index_of(c, replica);
 	int64_t believed = at < c->n ? c->peer[at].offset : (int64_t)(wall - now);
 
 	if (asked > now || told > WALL_US_MAX || (at < c->n && asked < c->peer[at].asked))
 		return;
 	if (at == c->n)
-		at = vacancy(c, replica);
+		at = free_index(c, replica);
 	if (at == CLOCKS_PEERS_MAX)
 		return;
 	c->n += at == c->n;
 	c->peer[at] = (struct clocks_peer){ replica, estimate(believed, (int64_t)(told - now), (int64_t)(told - asked)),
 		                            asked, 0 };
-	judge(c, now, wall);
+	update_verdict(c, now, wall);
 }
 
 /* --- what is known ------------------------------------------------------------------------------------------------ */
 
 bool clocks_wants(const struct clocks *c, uint32_t replica)
 {
-	return place_of(c, replica) == c->n && vacancy(c, replica) < CLOCKS_PEERS_MAX;
+	return index_of(c, replica) == c->n && free_index(c, replica) < CLOCKS_PEERS_MAX;
 }
 
 bool clocks_trusts(const struct clocks *c, uint32_t replica)
 {
-	unsigned at = place_of(c, replica);
+	unsigned at = index_of(c, replica);
 
 	return at < c->n ? apart(c->peer[at].offset, c->agreed) <= CLOCKS_FAR_US : !clocks_wants(c, replica);
 }
@@ -174,7 +174,7 @@ int64_t clocks_ahead_us(const struct clocks *c)
 uint64_t clocks_spread_us(const struct clocks *c)
 {
 	int64_t v[CLOCKS_PEERS_MAX + 1];
-	unsigned n = sorted(c, 0, v);
+	unsigned n = sorted_offsets(c, 0, v);
 
 	return apart(v[0], v[n - 1]);
 }

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-static const char *check(const struct node *n, const struct msg_group_create *m, struct px_config *c)
+static const char *refusal_of(const struct node *n, const struct msg_group_create *m, struct px_config *c)
 {
 	if (m->incarnation != n->self)
 		return "another incarnation is meant";
@@ -84,7 +84,7 @@ static struct group *create_or_find(struct node *n, const struct msg_group_creat
 	*why = NULL;
 	if (g != NULL)
 		return g;
-	*why = check(n, m, &c);
+	*why = refusal_of(n, m, &c);
 	if (*why == NULL && !log_only && m->ballot == 0 && is_to_be_split(n, m))
 		*why = "the group that has these keys here will make it, when it is split";
 	if (*why != NULL)

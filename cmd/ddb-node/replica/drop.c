@@ -65,7 +65,7 @@ void drop_items(struct node *n, struct group *g)
 /* --- groups that live on elsewhere -------------------------------------------------------------------------------- */
 
 /* Of the groups that were left first, only the highest promise of all is kept, as that of group 0. */
-static void fold(struct node *n)
+static void fold_oldest_left(struct node *n)
 {
 	if (n->left[1].ballot > n->left[0].ballot)
 		n->left[0].ballot = n->left[1].ballot;
@@ -77,7 +77,7 @@ static void fold(struct node *n)
 static void add_left(struct node *n, uint64_t group, uint64_t ballot)
 {
 	if (n->nleft == REPLICA_LEFT_MAX)
-		fold(n);
+		fold_oldest_left(n);
 	MEM_PUSH(n->left, n->nleft, (struct msg_cover){ group, ballot });
 }
 

@@ -13,7 +13,7 @@ void glog_init(struct glog *l, uint64_t base)
 	*l = (struct glog){ .base = base, .cached_from = base };
 }
 
-static struct glog_slot *place(const struct glog *l, uint64_t slot)
+static struct glog_slot *slot_at(const struct glog *l, uint64_t slot)
 {
 	return &l->v[(l->head + (size_t)(slot - l->base)) & (l->cap - 1)];
 }
@@ -46,7 +46,7 @@ struct glog_slot *glog_at(const struct glog *l, uint64_t slot)
 
 	if (slot < l->base || slot - l->base >= l->n)
 		return NULL;
-	s = place(l, slot);
+	s = slot_at(l, slot);
 	return s->ballot > 0 ? s : NULL;
 }
 
@@ -93,7 +93,7 @@ void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position,
 			l->v[(l->head + i) & (l->cap - 1)] = (struct glog_slot){ 0 };
 		l->n = n;
 	}
-	s = place(l, slot);
+	s = slot_at(l, slot);
 	uncache(l, s);
 	*s = (struct glog_slot){ ballot, position, entry, bytes, false };
 	if (entry != NULL) {
@@ -110,7 +110,7 @@ void glog_forget(struct glog *l, uint64_t upto)
 	if (l->cached_from < l->base)
 		l->cached_from = l->base;
 	for (; l->cached_from <= upto && l->cached_from <= top; l->cached_from++)
-		uncache(l, place(l, l->cached_from));
+		uncache(l, slot_at(l, l->cached_from));
 }
 
 void glog_trim(struct glog *l, uint64_t base)

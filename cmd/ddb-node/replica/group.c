@@ -251,7 +251,7 @@ static void persist_entries(struct node *n, struct group *g, const struct px_act
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
-static void learn(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
+static void persist_learned(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
 {
 	assert(in != NULL && in->m.type == PX_PROMISE);
 	for (uint64_t slot = a->first; slot <= a->last; slot++)
@@ -259,7 +259,7 @@ static void learn(struct node *n, struct group *g, const struct px_action *a, co
 	turn_expect(n, g->id, a->token, g->last_end);
 }
 
-static void chosen(struct node *n, struct group *g, uint64_t last)
+static void on_chosen(struct node *n, struct group *g, uint64_t last)
 {
 	if (last > g->overlay_top) {
 		if (!g->rowless)
@@ -278,7 +278,7 @@ static void chosen(struct node *n, struct group *g, uint64_t last)
 	reply_release(n, g);
 }
 
-static void follow(struct node *n, struct group *g, const struct px_action *a)
+static void on_follow(struct node *n, struct group *g, const struct px_action *a)
 {
 	log_debug("group %llu: follows %u in ballot %llx", (unsigned long long)g->id, a->replica,
 	          (unsigned long long)a->ballot);
@@ -290,7 +290,7 @@ static void follow(struct node *n, struct group *g, const struct px_action *a)
 	metrics_add(&n->metrics.stepdowns, 1);
 }
 
-static void configured(struct node *n, struct group *g, const struct px_config *c)
+static void on_config(struct node *n, struct group *g, const struct px_config *c)
 {
 	g->config = *c;
 	g->px.role = recover_role(g, n->self);
@@ -301,7 +301,7 @@ static void configured(struct node *n, struct group *g, const struct px_config *
 	         (unsigned long long)c->slot);
 }
 
-static void act(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
+static void run_action(struct node *n, struct group *g, const struct px_action *a, const struct inbound *in)
 {
 	switch (a->type) {
 	case PX_DO_PERSIST_PROMISE:
@@ -312,7 +312,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 		persist_entries(n, g, a, in);
 		break;
 	case PX_DO_LEARN:
-		learn(n, g, a, in);
+		persist_learned(n, g, a, in);
 		break;
 	case PX_DO_SEND:
 		wire_send(n, g, &a->msg, a->token > g->px.durable ? g->last_end : 0);
@@ -324,10 +324,10 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 		stage_noop(g, a->first, 0); /* the no-op gets its timestamp when it is logged */
 		break;
 	case PX_DO_CHOSEN:
-		chosen(n, g, a->last);
+		on_chosen(n, g, a->last);
 		break;
 	case PX_DO_FOLLOW:
-		follow(n, g, a);
+		on_follow(n, g, a);
 		break;
 	case PX_DO_LEAD:
 		log_info("group %llu: leads in ballot %llx", (unsigned long long)g->id, (unsigned long long)a->ballot);
@@ -346,7 +346,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 			snap_ask(n, g, log_replica_instead(n, g, a->replica));
 		break;
 	case PX_DO_CONFIG:
-		configured(n, g, a->config);
+		on_config(n, g, a->config);
 		break;
 	}
 }
@@ -354,7 +354,7 @@ static void act(struct node *n, struct group *g, const struct px_action *a, cons
 void group_act(struct node *n, struct group *g, const struct inbound *in)
 {
 	for (size_t i = 0; i < n->actions.n; i++)
-		act(n, g, &n->actions.v[i], in);
+		run_action(n, g, &n->actions.v[i], in);
 	n->actions.n = 0;
 	heartbeat_moved(n, g);
 	turn_changed(n, g);

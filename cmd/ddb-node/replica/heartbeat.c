@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-static struct heartbeat_peer *find(struct node *n, uint32_t replica)
+static struct heartbeat_peer *find_peer(struct node *n, uint32_t replica)
 {
 	for (uint32_t i = 0; i < n->leases.n; i++)
 		if (n->peer[i].replica == replica)
@@ -57,7 +57,7 @@ static void free_peer(struct heartbeat_peer *p)
  * A place for one more peer: wiped disks come back as other replicas, so that in time there are more than fit.  -1:
  * none.
  */
-static int vacancy(struct node *n)
+static int free_index(struct node *n)
 {
 	if (n->leases.n < REPLICA_PEERS_MAX)
 		return (int)n->leases.n++;
@@ -73,9 +73,9 @@ void heartbeat_members(struct node *n, const struct px_config *c)
 		uint32_t replica = c->m[i].replica;
 		int at;
 
-		if (replica == n->self || find(n, replica) != NULL)
+		if (replica == n->self || find_peer(n, replica) != NULL)
 			continue;
-		at = vacancy(n);
+		at = free_index(n);
 		if (at < 0) {
 			log_err("more than %d peers: replica %u gets no heartbeats", REPLICA_PEERS_MAX, replica);
 			continue;
@@ -100,7 +100,7 @@ static bool next_cover(struct bytes *rest, struct msg_cover *c, bool *ok)
 
 /* --- our list ----------------------------------------------------------------------------------------------------- */
 
-static void list(struct node *n, struct group *g)
+static void update_list(struct node *n, struct group *g)
 {
 	uint64_t ballot = g->px.state == PX_LEADER ? g->px.ballot : 0;
 	/* A member that joins must say that it covers the group, too. */
@@ -127,7 +127,7 @@ void heartbeat_list_again(struct node *n, struct group *g)
 	TAILQ_INSERT_TAIL(&n->listed, g, listed_next);
 }
 
-static void beat(struct node *n, struct heartbeat_peer *p)
+static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 {
 	struct buf b = { 0 }, changes = { 0 };
 
@@ -165,7 +165,7 @@ void heartbeat_tick(struct node *n)
 		return;
 	n->heartbeat_at = n->now + n->opt.heartbeat_us;
 	for (uint32_t i = 0; i < n->leases.n; i++)
-		beat(n, &n->peer[i]);
+		send_heartbeat(n, &n->peer[i]);
 }
 
 /* Many changes are told in few heartbeats: the next waits for the answer to the last, or until it is due. */
@@ -175,7 +175,7 @@ void heartbeat_flush(struct node *n)
 		struct heartbeat_peer *p = &n->peer[i];
 
 		if (p->nonce == 0 && p->sent < n->list_upto && may_beat(n))
-			beat(n, p);
+			send_heartbeat(n, p);
 	}
 }
 
@@ -190,7 +190,7 @@ static void set_covers(struct node *n, const struct heartbeat_peer *p, uint64_t 
 }
 
 /* The peer covers our list as of change upto, but for what it says. */
-static bool take_answer(struct node *n, struct heartbeat_peer *p, uint64_t upto, struct bytes uncovered)
+static bool apply_ack(struct node *n, struct heartbeat_peer *p, uint64_t upto, struct bytes uncovered)
 {
 	struct msg_cover c;
 	bool ok;
@@ -217,7 +217,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	struct heartbeat_peer *p;
 	uint64_t held;
 
-	if (!msg_get_heartbeat_ack(body, &m, MSG_VERSION) || m.to != n->self || (p = find(n, m.from)) == NULL ||
+	if (!msg_get_heartbeat_ack(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL ||
 	    m.nonce != p->nonce || m.nonce == 0)
 		return; /* late or repeated: it confirms nothing */
 	p->nonce = 0;
@@ -228,7 +228,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 		p->taken = 0;
 		return;
 	}
-	if (!take_answer(n, p, m.upto, m.uncovered)) {
+	if (!apply_ack(n, p, m.upto, m.uncovered)) {
 		replica_bad_message(n);
 		for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 			set_covers(n, p, g->id, UINT64_MAX, false);
@@ -287,7 +287,7 @@ static void forget_list(struct node *n, struct heartbeat_peer *p)
 	p->life = p->upto = 0;
 }
 
-static void take_change(struct node *n, struct heartbeat_peer *p, const struct msg_cover *m)
+static void apply_change(struct node *n, struct heartbeat_peer *p, const struct msg_cover *m)
 {
 	struct group *g = turn_find(n, m->group);
 	struct claim *c;
@@ -302,7 +302,7 @@ static void take_change(struct node *n, struct heartbeat_peer *p, const struct m
 }
 
 /* False: what we have of the list does not reach up to these changes. */
-static bool take_list(struct node *n, struct heartbeat_peer *p, const struct msg_heartbeat *m)
+static bool apply_list(struct node *n, struct heartbeat_peer *p, const struct msg_heartbeat *m)
 {
 	struct bytes rest = m->list;
 	struct msg_cover c;
@@ -315,7 +315,7 @@ static bool take_list(struct node *n, struct heartbeat_peer *p, const struct msg
 	else if (m->life != p->life || m->after > p->upto)
 		return false;
 	while (next_cover(&rest, &c, &ok))
-		take_change(n, p, &c);
+		apply_change(n, p, &c);
 	if (!ok) {
 		replica_bad_message(n);
 		forget_list(n, p);
@@ -346,10 +346,10 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 	struct heartbeat_peer *p;
 	uint64_t upto = 0;
 
-	if (!msg_get_heartbeat(body, &m, MSG_VERSION) || m.to != n->self || (p = find(n, m.from)) == NULL)
+	if (!msg_get_heartbeat(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL)
 		return;
 	/* After a crash we are silent for one of our own leases: a longer one would be forgotten. */
-	if (take_list(n, p, &m) && m.lease_us <= n->opt.lease_us) {
+	if (apply_list(n, p, &m) && m.lease_us <= n->opt.lease_us) {
 		uint64_t until = n->now + m.lease_us + m.lease_us * n->opt.drift_permille / 1000;
 
 		upto = p->upto;
@@ -406,10 +406,10 @@ void heartbeat_moved(struct node *n, struct group *g)
 {
 	struct heartbeat_peer *p;
 
-	list(n, g);
+	update_list(n, g);
 	if (g->covered_by == 0 || g->px.covered == g->px.promised)
 		return;
-	p = find(n, g->covered_by);
+	p = find_peer(n, g->covered_by);
 	if (p != NULL)
 		claim(p, g->id, 0);
 	uncover(n, g);
@@ -417,8 +417,8 @@ void heartbeat_moved(struct node *n, struct group *g)
 
 void heartbeat_forget(struct node *n, struct group *g)
 {
-	if (g->covered_by != 0 && find(n, g->covered_by) != NULL)
-		claim(find(n, g->covered_by), g->id, 0);
+	if (g->covered_by != 0 && find_peer(n, g->covered_by) != NULL)
+		claim(find_peer(n, g->covered_by), g->id, 0);
 	if (g->listed_at == 0)
 		return;
 	for (uint32_t i = 0; i < n->leases.n; i++) {

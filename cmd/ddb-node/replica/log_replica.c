@@ -80,7 +80,7 @@ uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t rep
  * Everything up to there is chosen, and all storage replicas that can be heard know it.  They know it even after a
  * restart, if they have accepted the configuration behind it.  What has gone from our own log is in our store only.
  */
-static uint64_t beginning(const struct group *g, uint32_t replica)
+static uint64_t begin_slot(const struct group *g, uint32_t replica)
 {
 	const struct px *px = &g->px;
 	uint64_t slot = px->committed < px->config[0].slot ? px->committed : px->config[0].slot;
@@ -95,7 +95,7 @@ static uint64_t beginning(const struct group *g, uint32_t replica)
 	return slot + 1 < g->log.base ? g->log.base - 1 : slot;
 }
 
-static void tell(struct node *n, const struct group *g, uint32_t replica, bool begin)
+static void send_log_state(struct node *n, const struct group *g, uint32_t replica, bool begin)
 {
 	struct buf b = { 0 }, config = { 0 };
 
@@ -108,7 +108,7 @@ static void tell(struct node *n, const struct group *g, uint32_t replica, bool b
 				 .to = replica,
 				 .stored = g->rowless ? 0 : g->checkpointed,
 				 .begin = begin,
-				 .slot = begin ? beginning(g, replica) : 0,
+				 .slot = begin ? begin_slot(g, replica) : 0,
 				 .config_slot = g->px.config[0].slot,
 				 .config = buf_view(&config),
 			 },
@@ -122,7 +122,7 @@ static void tell(struct node *n, const struct group *g, uint32_t replica, bool b
  * The log is short if it begins at the configuration that names the replica, and what the others know is known.  Both
  * takes some milliseconds, unless the configuration cannot be chosen without this very replica.
  */
-static bool is_early(const struct node *n, struct group *g, uint32_t replica)
+static bool is_too_early(const struct node *n, struct group *g, uint32_t replica)
 {
 	bool early = g->px.nconfig == 2;
 
@@ -139,8 +139,8 @@ static bool is_early(const struct node *n, struct group *g, uint32_t replica)
 
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica)
 {
-	if (!is_early(n, g, replica))
-		tell(n, g, replica, true);
+	if (!is_too_early(n, g, replica))
+		send_log_state(n, g, replica, true);
 }
 
 void log_replica_on_want(struct node *n, struct bytes body)
@@ -165,7 +165,7 @@ void log_replica_on_want(struct node *n, struct bytes body)
 	if (m.begun)
 		log_trim_checkpoint(n, g); /* so that it may delete more the next time */
 	if (m.begun)
-		tell(n, g, m.from, false);
+		send_log_state(n, g, m.from, false);
 	else if (leads)
 		log_replica_begin(n, g, m.from);
 }
@@ -200,7 +200,7 @@ static uint64_t stored_by(const struct log_only *o, uint32_t replica)
 }
 
 /* What all storage replicas have, also those of a configuration that is not chosen yet. */
-static void release(const struct node *n, struct group *g)
+static void update_released(const struct node *n, struct group *g)
 {
 	uint64_t slot = g->submitted.slot;
 
@@ -216,7 +216,7 @@ static void release(const struct node *n, struct group *g)
 		g->log_only->released = slot;
 }
 
-static void note_stored(struct node *n, struct group *g, uint32_t replica, uint64_t slot)
+static void set_stored(struct node *n, struct group *g, uint32_t replica, uint64_t slot)
 {
 	struct log_only *o = g->log_only;
 	uint32_t at = 0;
@@ -231,14 +231,14 @@ static void note_stored(struct node *n, struct group *g, uint32_t replica, uint6
 	}
 	o->stored[at].replica = replica;
 	o->stored[at].slot = slot;
-	release(n, g);
+	update_released(n, g);
 }
 
 /*
  * Entries up to the slot do not count any more, as with a snapshot.  The record says so: without it, recovery would
  * find a gap in the log.
  */
-static void begin(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
+static void log_begin_slot(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
 {
 	struct buf b = { 0 };
 
@@ -265,15 +265,15 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	g = m.to == n->self ? turn_find(n, m.group) : NULL;
 	if (g == NULL || !g->ready || !log_replica_is(n, g))
 		return;
-	note_stored(n, g, m.from, m.stored);
+	set_stored(n, g, m.from, m.stored);
 	if (!m.begin || g->log_only->end > 0)
 		return;
 	if (m.slot > g->chosen)
-		begin(n, g, m.slot, &c);
+		log_begin_slot(n, g, m.slot, &c);
 	g->log_only->begun = true;
 }
 
-static void begun(struct node *n, struct group *g)
+static void on_begin_durable(struct node *n, struct group *g)
 {
 	struct log_only *o = g->log_only;
 
@@ -298,7 +298,7 @@ void log_replica_durable(struct node *n)
 {
 	for (struct group *g = n->beginning > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
 		if (g->log_only != NULL && g->log_only->end > 0 && g->log_only->end <= wal_durable(n->wal))
-			begun(n, g);
+			on_begin_durable(n, g);
 }
 
 void log_replica_tick(struct node *n)

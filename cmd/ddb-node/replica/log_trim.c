@@ -30,7 +30,7 @@ void log_trim_checkpoint(struct node *n, struct group *g)
 }
 
 /* Slots up to there are safe elsewhere: in the store, or, for a log replica, in the stores of the others. */
-static uint64_t dispensable(const struct node *n, const struct group *g)
+static uint64_t safe_upto(const struct node *n, const struct group *g)
 {
 	if (g->log_only == NULL)
 		return g->checkpointed;
@@ -41,9 +41,9 @@ static uint64_t dispensable(const struct node *n, const struct group *g)
  * The lowest position of an entry that is still needed.  The group's description does not count: it can be written
  * again.
  */
-static uint64_t needed(const struct node *n, const struct group *g, bool peers)
+static uint64_t first_needed(const struct node *n, const struct group *g, bool peers)
 {
-	uint64_t first = dispensable(n, g) + 1, lagging = group_lagging(g), keep = UINT64_MAX;
+	uint64_t first = safe_upto(n, g) + 1, lagging = group_lagging(g), keep = UINT64_MAX;
 
 	if (log_trim_is_ahead(g))
 		return 0;
@@ -66,7 +66,7 @@ static uint64_t keep_position(struct node *n)
 	uint64_t keep = wal_end(n->wal);
 
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t k = needed(n, g, peers);
+		uint64_t k = first_needed(n, g, peers);
 
 		if (k < keep)
 			keep = k;
@@ -77,7 +77,7 @@ static uint64_t keep_position(struct node *n)
 	return keep;
 }
 
-static uint64_t start_wait(const struct node *n)
+static uint64_t start_grace_us(const struct node *n)
 {
 	return n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
 }
@@ -86,11 +86,11 @@ static uint64_t start_wait(const struct node *n)
  * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is
  * deleted that was there then, unless the log grows too long meanwhile.
  */
-static bool is_short(const struct node *n)
+static bool is_below_limit(const struct node *n)
 {
 	uint64_t most = n->opt.collect_bytes;
 
-	if (n->now < n->started + start_wait(n) && wal_bytes(n->wal) < n->opt.archive_bytes)
+	if (n->now < n->started + start_grace_us(n) && wal_bytes(n->wal) < n->opt.archive_bytes)
 		most += n->started_bytes;
 	return wal_bytes(n->wal) < most;
 }
@@ -112,8 +112,9 @@ void log_trim_dropped(struct node *n, const struct group *g)
  */
 static bool is_shrinking(const struct node *n)
 {
-	uint64_t from = n->started_bytes == 0 ? 0
-	                                      : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_wait(n));
+	uint64_t from = n->started_bytes == 0
+	                        ? 0
+	                        : n->started + (replica_disk_full(n) ? START_SHRINK_US : start_grace_us(n));
 
 	return wal_end(n->wal) - wal_bytes(n->wal) < n->shrink_upto && n->now >= from &&
 	       n->now < (n->shrink_at > from ? n->shrink_at : from) + SHRINK_US;
@@ -140,7 +141,7 @@ void log_trim_tick(struct node *n)
 		return;
 	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
-	if (is_short(n) && !is_shrinking(n))
+	if (is_below_limit(n) && !is_shrinking(n))
 		return;
 	keep = keep_position(n);
 	/* Write the descriptions of groups again that are only in the part to be deleted. */
@@ -170,7 +171,7 @@ void log_trim_durable(struct node *n)
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		uint64_t base = g->log.base, upto = g->log_only != NULL ? dispensable(n, g) : g->meta.applied;
+		uint64_t base = g->log.base, upto = g->log_only != NULL ? safe_upto(n, g) : g->meta.applied;
 
 		while (base <= glog_top(&g->log) && base <= upto) {
 			const struct glog_slot *s = glog_at(&g->log, base);

@@ -68,7 +68,7 @@ static struct found *find(struct recovery *r, uint64_t id)
 /*
  * Deleting old log writes the description of a group anew, at the end.  So other records of the group may come first.
  */
-static struct found *meet(struct recovery *r, uint64_t id)
+static struct found *find_or_add(struct recovery *r, uint64_t id)
 {
 	struct found *f = find(r, id);
 
@@ -82,7 +82,7 @@ static struct found *meet(struct recovery *r, uint64_t id)
 	return f;
 }
 
-static void describe(struct found *f, const struct msg_group_desc *d)
+static void set_description(struct found *f, const struct msg_group_desc *d)
 {
 	struct group *g = f->g;
 
@@ -107,7 +107,7 @@ static void forget(struct recovery *r, struct found *f)
  * damaged store may have had it, too; that everything up to there is chosen is true in any case.  For a log replica
  * (log_only) the record is enough.
  */
-static void replaced(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
+static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
 	struct glog *l = &f->g->log;
 	struct applied *a;
@@ -123,7 +123,7 @@ static void replaced(struct recovery *r, struct found *f, uint64_t slot, bool lo
 		glog_trim(l, slot + 1);
 }
 
-static void described(struct recovery *r, const struct wal_record *rec)
+static void read_description(struct recovery *r, const struct wal_record *rec)
 {
 	struct found *f = find(r, rec->group);
 	struct msg_group_desc d;
@@ -139,8 +139,8 @@ static void described(struct recovery *r, const struct wal_record *rec)
 			r->failed = true; /* the group has no other record */
 		return;
 	}
-	f = meet(r, rec->group);
-	describe(f, &d);
+	f = find_or_add(r, rec->group);
+	set_description(f, &d);
 	if (d.promised > f->promised)
 		f->promised = d.promised;
 	if (d.committed > f->committed)
@@ -152,10 +152,10 @@ static void described(struct recovery *r, const struct wal_record *rec)
 	f->installed = rec->kind == WAL_SEGMENT_INSTALLED;
 	f->log_only = d.log_only != 0;
 	if (rec->kind == WAL_SEGMENT_INSTALLED)
-		replaced(r, f, rec->slot, d.log_only == 1);
+		skip_snapshot_slots(r, f, rec->slot, d.log_only == 1);
 }
 
-static void accepted(struct recovery *r, struct found *f, const struct wal_record *rec)
+static void read_entry(struct recovery *r, struct found *f, const struct wal_record *rec)
 {
 	struct group *g = f->g;
 	struct applied *a;
@@ -208,7 +208,7 @@ static bool has_left_groups(const struct node *n, const struct wal_record *rec)
 	return longer;
 }
 
-static void node_record(struct recovery *r, const struct wal_record *rec)
+static void read_node_record(struct recovery *r, const struct wal_record *rec)
 {
 	struct msg_node_desc d;
 
@@ -233,17 +233,17 @@ static void visit(void *arg, const struct wal_record *rec)
 
 	if (f == NULL &&
 	    (rec->kind == WAL_SEGMENT_ENTRY || rec->kind == WAL_SEGMENT_PROMISE || rec->kind == WAL_SEGMENT_CHOSEN))
-		f = meet(r, rec->group);
+		f = find_or_add(r, rec->group);
 	if (rec->kind != WAL_SEGMENT_NODE && rec->kind != WAL_SEGMENT_PAD)
 		r->clean = false; /* a clean mark counts only as the last record */
 	switch (rec->kind) {
 	case WAL_SEGMENT_GROUP:
 	case WAL_SEGMENT_STATE:
 	case WAL_SEGMENT_INSTALLED:
-		described(r, rec);
+		read_description(r, rec);
 		break;
 	case WAL_SEGMENT_ENTRY:
-		accepted(r, f, rec);
+		read_entry(r, f, rec);
 		break;
 	case WAL_SEGMENT_PROMISE:
 		if (rec->ballot > f->promised)
@@ -258,7 +258,7 @@ static void visit(void *arg, const struct wal_record *rec)
 			forget(r, f);
 		break;
 	case WAL_SEGMENT_NODE:
-		node_record(r, rec);
+		read_node_record(r, rec);
 		break;
 	}
 }
@@ -294,7 +294,7 @@ static void adopt_store(struct found *f, const struct store_meta *m)
  * Entries that are applied need no repair if they are damaged or missing.  But the log then begins behind them: a
  * promise that leaves them out would tell a candidate that nothing was accepted there.
  */
-static void pass_applied(struct group *g)
+static void skip_damaged_applied(struct group *g)
 {
 	uint64_t top = glog_top(&g->log);
 
@@ -327,7 +327,7 @@ static void find_unknown(struct found *f)
 }
 
 /* Chosen entries must be readable.  So `committed` ends before the first missing or damaged entry. */
-static void settle_committed(struct found *f)
+static void limit_committed(struct found *f)
 {
 	struct group *g = f->g;
 	uint64_t top = glog_top(&g->log);
@@ -348,7 +348,7 @@ static void settle_committed(struct found *f)
 		f->unknown_first++;
 }
 
-static void configs(struct node *n, struct found *f, struct px_start *start)
+static void find_configs(struct node *n, struct found *f, struct px_start *start)
 {
 	struct group *g = f->g;
 	struct buf scratch = { 0 };
@@ -395,7 +395,7 @@ uint8_t recover_role(const struct group *g, uint32_t self)
  * the rows are made again from it.  Otherwise everything before the log is chosen, and the store had applied it, or
  * needs not: the replica has forgotten rows, but no vote.
  */
-static void go_on_without_rows(struct node *n, struct found *f, bool log_only)
+static void start_without_rows(struct node *n, struct found *f, bool log_only)
 {
 	struct group *g = f->g;
 
@@ -475,15 +475,15 @@ static void start_group(struct recovery *r, struct found *f)
 	HASH_FIND(hh, r->applied, &g->id, sizeof g->id, a);
 	g->submitted.config = g->config;
 	if (lacks_rows(r, f, a))
-		go_on_without_rows(n, f, a == NULL && f->log_only);
+		start_without_rows(n, f, a == NULL && f->log_only);
 	else if (a != NULL)
 		adopt_store(f, &a->meta);
 	else if (birth != NULL)
 		await_rows(f, birth);
-	pass_applied(g);
+	skip_damaged_applied(g);
 	find_unknown(f);
-	settle_committed(f);
-	configs(n, f, &start);
+	limit_committed(f);
+	find_configs(n, f, &start);
 	start.promised = f->promised;
 	start.committed = f->committed;
 	start.base = g->log.base;
@@ -528,7 +528,7 @@ static void start_group(struct recovery *r, struct found *f)
  * Log and store together must hold every entry that was accepted here.  If a store is missing, or older than the
  * beginning of the log, the replica has forgotten votes, as if its disk had been wiped.
  */
-static bool gap(struct recovery *r, const struct found *f)
+static bool has_gap(struct recovery *r, const struct found *f)
 {
 	const struct glog *l = &f->g->log;
 	const struct applied *a;
@@ -545,7 +545,7 @@ static bool gap(struct recovery *r, const struct found *f)
 	return l->n > 0 && l->base > applied + 1;
 }
 
-static void silence(struct recovery *r)
+static void set_silent_until(struct recovery *r)
 {
 	struct node *n = r->n;
 	uint64_t lease = n->opt.lease_us + n->opt.lease_us * n->opt.drift_permille / 1000;
@@ -558,7 +558,7 @@ static void silence(struct recovery *r)
 		n->silent_until = r->granted_until;
 }
 
-static void clear(struct recovery *r)
+static void finish_recovery(struct recovery *r)
 {
 	struct found *f, *fnext;
 	struct applied *a, *anext;
@@ -609,7 +609,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	/* If the log could not be read to its end, nothing is known to be lost. */
 	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
-		if (gap(&r, f)) {
+		if (has_gap(&r, f)) {
 			log_err("group %llu: its store does not reach what is left of its log",
 			        (unsigned long long)f->id);
 			*lost = true;
@@ -619,7 +619,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	if (n->wal != NULL && !*lost) {
 		n->started = n->now;
 		n->started_bytes = wal_bytes(n->wal);
-		silence(&r);
+		set_silent_until(&r);
 		for (struct found *f = r.found; f != NULL; f = f->hh.next)
 			start_group(&r, f);
 		/*
@@ -635,7 +635,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		while (r.found != NULL)
 			forget(&r, r.found);
 	else
-		clear(&r);
+		finish_recovery(&r);
 	free(r.birth);
 	while (r.applied != NULL) {
 		struct applied *a = r.applied;

@@ -92,7 +92,7 @@ static bool is_led(const struct node *n, const struct group *g)
 }
 
 /* Our own rows are the beginning, if the log goes on behind them. */
-static bool begin(struct node *n, struct group *g)
+static bool begin_repair(struct node *n, struct group *g)
 {
 	struct repair *a = g->repair;
 	struct store_left left = { .rows = NULL };
@@ -109,7 +109,7 @@ static bool begin(struct node *n, struct group *g)
 }
 
 /* To ourselves, as if another replica had sent it. */
-static void take(struct node *n, struct group *g, const struct part *p)
+static void install_part(struct node *n, struct group *g, const struct part *p)
 {
 	struct repair *a = g->repair;
 	const struct store_meta *meta = &a->meta;
@@ -144,7 +144,7 @@ static bool may_have_rows(const struct node *n, const struct px_member *m)
 	return m->replica != n->self && m->role == PX_STORAGE;
 }
 
-static void ask(struct node *n, struct group *g)
+static void request_rows(struct node *n, struct group *g)
 {
 	const struct px_config *c = &g->px.config[0];
 	struct repair *a = g->repair;
@@ -180,7 +180,7 @@ bool repair_tick(struct node *n, struct group *g)
 		a = g->repair = mem_new(sizeof *a);
 		a->since = n->now;
 	}
-	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin(n, g)))
+	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin_repair(n, g)))
 		return false;
 	if (a->seq > 0 && g->install.transfer != a->transfer) {
 		repair_free(g); /* a snapshot has come in between, or we were too slow */
@@ -189,9 +189,9 @@ bool repair_tick(struct node *n, struct group *g)
 	g->install.heard = n->now;
 	taken = read_left(n, g, a->meta.applied, buf_view(&a->at), &own) && !own.lost;
 	if (taken)
-		take(n, g, &own);
+		install_part(n, g, &own);
 	else
-		ask(n, g);
+		request_rows(n, g);
 	part_fini(&own);
 	return taken;
 }
@@ -219,7 +219,7 @@ void repair_on_want(struct node *n, struct bytes body)
 	buf_fini(&b);
 }
 
-static void note_lost(const struct node *n, struct group *g, uint32_t from)
+static void on_rows_lost(const struct node *n, struct group *g, uint32_t from)
 {
 	const struct px_config *c = &g->px.config[0];
 	struct repair *a = g->repair;
@@ -260,7 +260,7 @@ void repair_on_left(struct node *n, struct bytes body)
 	    (a->seq > 0 && g->install.transfer != a->transfer))
 		return;
 	if (m.lost != 0) {
-		note_lost(n, g, m.from);
+		on_rows_lost(n, g, m.from);
 	} else {
 		struct part p = { .lost = false };
 
@@ -272,7 +272,7 @@ void repair_on_left(struct node *n, struct bytes body)
 			a->meta.deleted_clock = g->clock;
 		buf_bytes(&p.rows, m.rows);
 		buf_bytes(&p.next, m.next);
-		take(n, g, &p);
+		install_part(n, g, &p);
 		part_fini(&p);
 	}
 }

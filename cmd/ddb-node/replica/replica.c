@@ -150,7 +150,7 @@ struct store_events replica_store_events(struct node *n)
  * It takes memory that is not there.  Whoever leads tries again, and the quorum does without us; what we have is
  * chosen, so the store will have it.
  */
-static bool is_too_much(const struct node *n, const struct px_msg *m)
+static bool must_drop_accept(const struct node *n, const struct px_msg *m)
 {
 	return m->type == PX_ACCEPT && m->last >= m->first && n->behind > n->opt.overlay_bytes_max;
 }
@@ -167,7 +167,7 @@ static void on_px(struct node *n, struct bytes body)
 		g = turn_find(n, id);
 		if (g != NULL && in->m.type == PX_ACCEPT)
 			fresh_heard(n, g, in->m.committed);
-		if (is_too_much(n, &in->m))
+		if (must_drop_accept(n, &in->m))
 			return;
 		if (in->m.type == PX_RELEASE && n->stopping > 0)
 			in->m.target = 0; /* we are leaving, too: somebody else may lead */
@@ -264,7 +264,7 @@ void replica_written(struct node *n)
  * all who write: 2 ms between its syncs at a quarter of what may be behind, 30 ms at half, and REST_US_MAX when writes
  * are about to be refused.
  */
-static void survey(struct node *n)
+static void update_backpressure(struct node *n)
 {
 	uint64_t u; /* per mille of what may be behind */
 
@@ -350,7 +350,7 @@ void replica_tick(struct node *n, bool round)
 	if (round) {
 		n->campaigns = n->campaigns_seen;
 		n->campaigns_seen = 0;
-		survey(n);
+		update_backpressure(n);
 		snap_tick(n);
 		log_replica_tick(n);
 		barrier_tick(n);

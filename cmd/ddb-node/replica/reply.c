@@ -120,8 +120,8 @@ void reply_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_
 	buf_fini(&partition);
 }
 
-static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t slot, uint64_t conn, uint64_t rid,
-                unsigned type, struct bytes body)
+static void add_waiter(struct node *n, struct group *g, enum waiter_kind kind, uint64_t slot, uint64_t conn,
+                       uint64_t rid, unsigned type, struct bytes body)
 {
 	struct waiter *w;
 
@@ -149,7 +149,7 @@ static void add(struct node *n, struct group *g, enum waiter_kind kind, uint64_t
 void reply_when_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
                        struct bytes body)
 {
-	add(n, g, WAIT_WRITE, slot, conn, rid, type, body);
+	add_waiter(n, g, WAIT_WRITE, slot, conn, rid, type, body);
 }
 
 void reply_when_leased(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
@@ -158,10 +158,10 @@ void reply_when_leased(struct node *n, struct group *g, uint64_t slot, uint64_t 
 	if (slot <= g->chosen && px_may_serve(&g->px, n->now))
 		n->env.answer(n->env.ctx, conn, rid, type, body);
 	else
-		add(n, g, WAIT_CHECK, slot, conn, rid, type, body);
+		add_waiter(n, g, WAIT_CHECK, slot, conn, rid, type, body);
 }
 
-static void take(struct node *n, struct waiters *q, struct waiter *w)
+static void remove_first(struct node *n, struct waiters *q, struct waiter *w)
 {
 	STAILQ_REMOVE_HEAD(q, next);
 	n->nwaiters--;
@@ -179,12 +179,12 @@ void reply_release(struct node *n, struct group *g)
 	 */
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && w->slot <= g->chosen) {
 		turn_answer(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
-		take(n, &g->writes, w);
+		remove_first(n, &g->writes, w);
 	}
 	/* What was read stands only if the lease still does (DESIGN, D4: first read, then check it, then answer). */
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && w->slot <= g->chosen && px_may_serve(&g->px, n->now)) {
 		n->env.answer(n->env.ctx, w->conn, w->rid, w->type, w->body);
-		take(n, &g->checks, w);
+		remove_first(n, &g->checks, w);
 	}
 }
 
@@ -195,11 +195,11 @@ void reply_fail_all(struct node *n, struct group *g)
 	reply_release(n, g);
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
-		take(n, &g->writes, w);
+		remove_first(n, &g->writes, w);
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_LEADER, NULL);
-		take(n, &g->checks, w);
+		remove_first(n, &g->checks, w);
 	}
 }
 
@@ -209,10 +209,10 @@ void reply_expire(struct node *n, struct group *g)
 
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && n->now - w->since > n->opt.waiter_us) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_UNKNOWN, NULL);
-		take(n, &g->writes, w);
+		remove_first(n, &g->writes, w);
 	}
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && n->now - w->since > n->opt.waiter_us) {
 		reply_refuse(n, g, w->conn, w->rid, w->type, RESULT_NOT_READY, NULL);
-		take(n, &g->checks, w);
+		remove_first(n, &g->checks, w);
 	}
 }

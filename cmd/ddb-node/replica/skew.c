@@ -13,7 +13,7 @@ static uint64_t own_wall_us(const struct node *n)
 }
 
 /* replica 0: all other nodes. */
-static void ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
+static void send_clock_ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
 {
 	struct buf b = { 0 };
 
@@ -28,7 +28,7 @@ static void ask(struct node *n, uint32_t replica, bool in_return, uint64_t end)
 void skew_ask_first(struct node *n, uint32_t replica, uint64_t end)
 {
 	if (replica != n->self && clocks_wants(&n->clocks, replica))
-		ask(n, replica, false, end);
+		send_clock_ask(n, replica, false, end);
 }
 
 void skew_on_ask(struct node *n, struct bytes body)
@@ -47,7 +47,7 @@ void skew_on_ask(struct node *n, struct bytes body)
 	turn_send(n, m.from, MSG_clock_told, buf_view(&b), 0);
 	buf_fini(&b);
 	if (!m.in_return && clocks_wants(&n->clocks, m.from))
-		ask(n, m.from, true, 0);
+		send_clock_ask(n, m.from, true, 0);
 }
 
 void skew_on_answer(struct node *n, struct bytes body)
@@ -61,7 +61,7 @@ void skew_on_answer(struct node *n, struct bytes body)
 }
 
 /* A member that could lead at once, and has a good clock; 0: there is none.  Groups differ in whom they prefer. */
-static uint32_t heir(const struct node *n, const struct group *g)
+static uint32_t pick_successor(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
 		const struct px_progress *p = &g->px.peer[(i + turn_hash(g->id)) % g->px.npeers];
@@ -77,8 +77,8 @@ static void hand_over(struct node *n)
 {
 	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && heir(n, g) != 0)
-			group_hand_over(n, g, heir(n, g));
+		if (px_may_serve(&g->px, n->now) && !g->px.draining && pick_successor(n, g) != 0)
+			group_hand_over(n, g, pick_successor(n, g));
 }
 
 static void log_state(const struct clocks *c)
@@ -103,10 +103,10 @@ void skew_tick(struct node *n)
 
 	if (clocks_tick(c, n->now, own_wall_us(n))) {
 		if (c->n < CLOCKS_PEERS_MAX)
-			ask(n, 0, false, 0);
+			send_clock_ask(n, 0, false, 0);
 		else
 			for (unsigned i = 0; i < c->n; i++)
-				ask(n, c->peer[i].replica, false, 0);
+				send_clock_ask(n, c->peer[i].replica, false, 0);
 	}
 	if (c->state != n->skew.logged)
 		log_state(c);

@@ -19,7 +19,7 @@ void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot)
 {
 	if (n->slow_disk.end == 0 && g->px.state == PX_LEADER && g->px.ready)
 		n->slow_disk = (struct slow_disk){
-			g->id, slot, g->last_end, n->now, 0, n->slow_disk.times, n->slow_disk.until
+			g->id, slot, g->last_end, n->now, 0, n->slow_disk.times, n->slow_disk.until,
 		};
 }
 
@@ -29,7 +29,7 @@ void slow_disk_chosen(struct node *n, const struct group *g)
 		n->slow_disk.chosen_at = n->now;
 }
 
-static bool has_heir(const struct node *n, const struct group *g)
+static bool has_successor(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++)
 		if (group_could_lead(n, g, &g->px.peer[i]))
@@ -42,7 +42,7 @@ static void hand_over(struct node *n)
 	log_warn("the disk is slow: the other nodes had the last entries long before; they are to lead");
 	n->slow_disk.until = n->now + REST_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (px_may_serve(&g->px, n->now) && !g->px.draining && has_heir(n, g))
+		if (px_may_serve(&g->px, n->now) && !g->px.draining && has_successor(n, g))
 			group_hand_over(n, g, 0);
 }
 

@@ -68,7 +68,7 @@ static void send_chunk(struct node *n, struct snap_out *s)
 	buf_fini(&b);
 }
 
-static void pump(struct node *n, struct snap_out *s)
+static void send_window(struct node *n, struct snap_out *s)
 {
 	while (!s->gentle && !s->done && s->sent - s->acked < SNAP_WINDOW)
 		send_chunk(n, s);
@@ -115,7 +115,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	metrics_add(&n->metrics.snapshots_sent, 1);
 	log_info("group %llu: sending replica %u a snapshot of slot %llu", (unsigned long long)g->id, replica,
 	         (unsigned long long)s->meta.applied);
-	pump(n, s);
+	send_window(n, s);
 }
 
 void snap_on_got(struct node *n, struct bytes body)
@@ -134,7 +134,7 @@ void snap_on_got(struct node *n, struct bytes body)
 	if (!m.ok || (s->done && s->acked == s->sent))
 		end_out(n, s);
 	else
-		pump(n, s);
+		send_window(n, s);
 }
 
 /* --- the receiving end -------------------------------------------------------------------------------------------- */
@@ -160,7 +160,7 @@ void snap_on_want(struct node *n, struct bytes body)
 		snap_start(n, g, m.from);
 }
 
-static void answer(struct node *n, const struct msg_snap_rows *m, bool ok)
+static void ack_chunk(struct node *n, const struct msg_snap_rows *m, bool ok)
 {
 	struct buf b = { 0 };
 
@@ -178,7 +178,7 @@ static void stop_install(struct node *n, struct group *g)
 }
 
 /* Does this chunk belong to the transfer under way, or may it begin a new one? */
-static bool expected(struct node *n, struct group *g, const struct msg_snap_rows *m)
+static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
 	if (g->install.complete || g->px.state == PX_LEADER || g->px.state == PX_PREPARING)
 		return false;
@@ -211,7 +211,7 @@ static bool is_next(struct group *g, const struct msg_row *r)
 	return true;
 }
 
-static void note_time(struct group *g, struct bytes row)
+static void track_newest(struct group *g, struct bytes row)
 {
 	struct cur c = cur_of(row);
 	struct item_head h;
@@ -220,7 +220,7 @@ static void note_time(struct group *g, struct bytes row)
 		g->install.newest = h.time_us;
 }
 
-static bool take_rows(struct node *n, struct group *g, struct bytes list)
+static bool install_rows(struct node *n, struct group *g, struct bytes list)
 {
 	struct store_batch *b = mem_new(sizeof *b);
 	struct bytes rest = list, part;
@@ -241,7 +241,7 @@ static bool take_rows(struct node *n, struct group *g, struct bytes list)
 			b->rows = mem_resize(b->rows, cap * sizeof *b->rows);
 		}
 		b->rows[at++] = (struct store_row){ .key = r.key, .row = r.value };
-		note_time(g, r.value);
+		track_newest(g, r.value);
 	}
 	b->n = at;
 	if (ok && rest.n == 0) {
@@ -258,7 +258,7 @@ static bool take_rows(struct node *n, struct group *g, struct bytes list)
  * Our log may hold entries up to the snapshot's slot that were never chosen.  So a record says that they do not count,
  * before the store takes the snapshot: after a crash in between, recovery compares the store with that record.
  */
-static void announce(struct node *n, struct group *g, const struct store_meta *meta)
+static void log_install(struct node *n, struct group *g, const struct store_meta *meta)
 {
 	struct buf b = { 0 };
 
@@ -284,7 +284,7 @@ void snap_durable(struct node *n)
 	}
 }
 
-static bool finish(struct node *n, struct group *g, const struct msg_snap_rows *m)
+static bool finish_transfer(struct node *n, struct group *g, const struct msg_snap_rows *m)
 {
 	struct store_meta meta = { .applied = m->slot,
 		                   .clock = m->clock,
@@ -300,7 +300,7 @@ static bool finish(struct node *n, struct group *g, const struct msg_snap_rows *
 		return false;
 	memcpy(meta.hash.b, m->hash.p, m->hash.n);
 	memcpy(meta.config, m->config.p, m->config.n);
-	announce(n, g, &meta);
+	log_install(n, g, &meta);
 	return true;
 }
 
@@ -312,18 +312,18 @@ void snap_on_rows(struct node *n, struct bytes body)
 	if (!msg_get_snap_rows(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
 	g = turn_find(n, m.group);
-	if (g == NULL || !g->ready || !expected(n, g, &m)) {
-		answer(n, &m, false);
+	if (g == NULL || !g->ready || !admit_chunk(n, g, &m)) {
+		ack_chunk(n, &m, false);
 		return;
 	}
 	g->install.heard = n->now;
 	g->install.seq = m.seq + 1;
-	if (!take_rows(n, g, m.rows) || (m.done && !finish(n, g, &m))) {
+	if (!install_rows(n, g, m.rows) || (m.done && !finish_transfer(n, g, &m))) {
 		stop_install(n, g);
-		answer(n, &m, false);
+		ack_chunk(n, &m, false);
 		return;
 	}
-	answer(n, &m, true);
+	ack_chunk(n, &m, true);
 }
 
 /* A damaged store is replaced.  The log still has what was chosen since the snapshot. */

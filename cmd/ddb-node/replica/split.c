@@ -17,22 +17,22 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
-#define LOOKS_MAX 20u     /* groups whose parents are looked up for one question */
-#define YOUNG_US 1000000u /* requests wait for so long at most until a new group serves */
+#define LOOKUPS_MAX 20u    /* groups whose parents are looked up for one question */
+#define RECENT_US 1000000u /* requests wait for so long at most until a new group serves */
 
 /* --- who has the keys now ----------------------------------------------------------------------------------------- */
 
-static void heir_fini(struct split_child *h)
+static void child_fini(struct split_child *h)
 {
 	free((void *)h->low.p);
 	free((void *)h->high.p);
 	free((void *)h->partition.p);
 }
 
-static void forget_heirs(struct group *g)
+static void forget_children(struct group *g)
 {
 	for (size_t i = 0; i < g->split.n; i++)
-		heir_fini(&g->split.children[i]);
+		child_fini(&g->split.children[i]);
 	free(g->split.children);
 	g->split.children = NULL;
 	g->split.n = 0;
@@ -43,7 +43,7 @@ static void forget_heirs(struct group *g)
 	g->split.parents_known = false;
 }
 
-static void add_heir(struct group *g, uint64_t slot, uint64_t time, struct bytes partition)
+static void add_child(struct group *g, uint64_t slot, uint64_t time, struct bytes partition)
 {
 	struct msg_partition m;
 
@@ -55,7 +55,7 @@ static void add_heir(struct group *g, uint64_t slot, uint64_t time, struct bytes
 }
 
 /* Those of the store; what is chosen and not applied is added when it is chosen (part). */
-static void know_heirs(struct node *n, struct group *g)
+static void load_children(struct node *n, struct group *g)
 {
 	struct system_key from = system_row_split(0);
 	struct store_cursor *c;
@@ -70,17 +70,17 @@ static void know_heirs(struct node *n, struct group *g)
 		struct image im = { 0 };
 
 		if (image_of_row(row, &im))
-			add_heir(g, slot, im.time, im.item);
+			add_child(g, slot, im.time, im.item);
 	}
 	n->store.ops->close(c);
 }
 
 /* key.n = 0: the end of all keys. */
-static const struct split_child *heir_of(struct node *n, struct group *g, struct bytes key)
+static const struct split_child *child_of(struct node *n, struct group *g, struct bytes key)
 {
 	if (g->high.n == 0 || (key.n > 0 && bytes_cmp(key, g->high) < 0))
 		return NULL;
-	know_heirs(n, g);
+	load_children(n, g);
 	for (size_t i = 0; i < g->split.n; i++) {
 		const struct split_child *h = &g->split.children[i];
 
@@ -93,12 +93,12 @@ static const struct split_child *heir_of(struct node *n, struct group *g, struct
 
 bool split_has_left(struct node *n, struct group *g, struct bytes key)
 {
-	return heir_of(n, g, key) != NULL;
+	return child_of(n, g, key) != NULL;
 }
 
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out)
 {
-	const struct split_child *h = heir_of(n, g, key);
+	const struct split_child *h = child_of(n, g, key);
 	struct group *child = h != NULL ? turn_find(n, h->group) : NULL;
 
 	if (h == NULL)
@@ -111,7 +111,7 @@ void split_partition(struct node *n, struct group *g, struct bytes key, struct b
 
 bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time, uint64_t *slot, struct buf *partition)
 {
-	know_heirs(n, g);
+	load_children(n, g);
 	for (size_t i = 0; i < g->split.n; i++)
 		if (g->split.children[i].group == child) {
 			*time = g->split.children[i].time;
@@ -124,7 +124,7 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 
 /* --- who had them ------------------------------------------------------------------------------------------------- */
 
-static void know_parents(struct node *n, struct group *g)
+static void load_parents(struct node *n, struct group *g)
 {
 	struct system_key from = system_row_parent(0);
 	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), BYTES_NONE, false);
@@ -138,7 +138,7 @@ static void know_parents(struct node *n, struct group *g)
 	n->store.ops->close(c);
 }
 
-static bool comes_of(const struct group *g, uint64_t id)
+static bool descends_from(const struct group *g, uint64_t id)
 {
 	for (size_t i = 0; i < g->split.nparents; i++)
 		if (g->split.parents[i] == id)
@@ -156,9 +156,9 @@ struct group *split_successor(struct node *n, uint64_t id, struct bytes key)
 	for (g = n->groups; g != NULL; g = g->hh.next) {
 		if (!group_leads(g) || g->rowless || !group_in_range(g, key))
 			continue;
-		if (!g->split.parents_known && looks++ < LOOKS_MAX)
-			know_parents(n, g);
-		if (comes_of(g, id))
+		if (!g->split.parents_known && looks++ < LOOKUPS_MAX)
+			load_parents(n, g);
+		if (descends_from(g, id))
 			return g;
 	}
 	return NULL;
@@ -175,7 +175,7 @@ static uint32_t members_of(const struct px_config *c, struct entry_member *m)
 
 void split_mark_recent(struct node *n)
 {
-	n->splitting_until = n->now + YOUNG_US;
+	n->splitting_until = n->now + RECENT_US;
 }
 
 enum result split_propose(struct node *n, struct group *g, uint64_t child, struct bytes key, uint64_t *slot)
@@ -296,11 +296,11 @@ static bool is_narrow(const struct group *g, struct bytes low)
 	return g->high.n > 0 && bytes_cmp(g->high, low) <= 0;
 }
 
-static void note_heir(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+static void remember_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct buf members = { 0 }, partition = { 0 };
 
-	know_heirs(n, g);
+	load_children(n, g);
 	for (size_t i = 0; i < g->split.n; i++)
 		if (g->split.children[i].slot == slot)
 			return;
@@ -318,16 +318,16 @@ static void note_heir(struct node *n, struct group *g, uint64_t slot, const stru
 				  .members = buf_view(&members),
 			  },
 	                  MSG_VERSION);
-	add_heir(g, slot, e->timestamp, buf_view(&partition));
+	add_child(g, slot, e->timestamp, buf_view(&partition));
 	buf_fini(&members);
 	buf_fini(&partition);
 }
 
-static void part(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+static void execute_split(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct buf b = { 0 };
 
-	note_heir(n, g, slot, e);
+	remember_child(n, g, slot, e);
 	g->split.last = slot;
 	if (g->split.end <= wal_durable(n->wal))
 		g->split.from = slot;
@@ -353,7 +353,7 @@ void split_chosen(struct node *n, struct group *g)
 		struct entry e;
 
 		if (wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e) && e.type == ENTRY_SPLIT)
-			part(n, g, slot, &e);
+			execute_split(n, g, slot, &e);
 		buf_fini(&scratch);
 		split_find_next(n, g, slot + 1);
 	}
@@ -371,7 +371,7 @@ bool split_is_near(const struct group *g)
 	return g->split.last > g->submitted.slot || g->split.ours > g->submitted.slot;
 }
 
-static struct group *unborn(struct node *n, const struct group *parent, uint64_t id)
+static struct group *unborn_child(struct node *n, const struct group *parent, uint64_t id)
 {
 	struct group *c = turn_find(n, id);
 
@@ -382,7 +382,7 @@ struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const s
 {
 	struct buf config = { 0 };
 
-	b->child = unborn(n, g, e->child) != NULL ? e->child : 0;
+	b->child = unborn_child(n, g, e->child) != NULL ? e->child : 0;
 	b->child_meta.config_slot = slot;
 	entry_put_config(&config, 0, e->member, e->nmembers);
 	entry_stamp(&config, e->origin, 0);
@@ -397,7 +397,7 @@ struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const s
 	return BYTES_NONE;
 }
 
-static void take_locks(struct node *n, struct group *c, const struct lock_table_keys *keys)
+static void inherit_locks(struct node *n, struct group *c, const struct lock_table_keys *keys)
 {
 	const struct lock_table_key *k;
 
@@ -407,7 +407,7 @@ static void take_locks(struct node *n, struct group *c, const struct lock_table_
 			               (struct bytes){ k->txid, TX_LOCK_TXID_N }, n->now);
 }
 
-static void leave_locks(struct group *g, struct lock_table_keys *keys)
+static void drop_moved_locks(struct group *g, struct lock_table_keys *keys)
 {
 	struct lock_table_key *k, *next;
 
@@ -418,7 +418,7 @@ static void leave_locks(struct group *g, struct lock_table_keys *keys)
 	}
 }
 
-static void bear(struct node *n, struct group *g, struct group *c)
+static void start_child(struct node *n, struct group *g, struct group *c)
 {
 	struct store_meta m;
 
@@ -431,9 +431,9 @@ static void bear(struct node *n, struct group *g, struct group *c)
 	c->deleted_clock = m.deleted_clock;
 	if (m.clock > c->clock)
 		c->clock = m.clock;
-	take_locks(n, c, &g->locks.fresh);
-	take_locks(n, c, &g->locks.asked);
-	take_locks(n, c, &g->locks.released);
+	inherit_locks(n, c, &g->locks.fresh);
+	inherit_locks(n, c, &g->locks.asked);
+	inherit_locks(n, c, &g->locks.released);
 	c->split.unborn = false;
 	c->split.born = n->now;
 	split_mark_recent(n);
@@ -445,13 +445,13 @@ static void bear(struct node *n, struct group *g, struct group *c)
 /* A new group that was dropped meanwhile gets nothing. */
 void split_applied(struct node *n, struct group *g, uint64_t child)
 {
-	struct group *c = unborn(n, g, child);
+	struct group *c = unborn_child(n, g, child);
 
 	if (c != NULL)
-		bear(n, g, c);
-	leave_locks(g, &g->locks.fresh);
-	leave_locks(g, &g->locks.asked);
-	leave_locks(g, &g->locks.released);
+		start_child(n, g, c);
+	drop_moved_locks(g, &g->locks.fresh);
+	drop_moved_locks(g, &g->locks.asked);
+	drop_moved_locks(g, &g->locks.released);
 }
 
 /* --- what else happens -------------------------------------------------------------------------------------------- */
@@ -471,10 +471,10 @@ static void orphan(struct group *c)
 
 void split_installed(struct node *n, struct group *g)
 {
-	forget_heirs(g);
-	know_heirs(n, g);
+	forget_children(g);
+	load_children(n, g);
 	for (size_t i = 0; i < g->split.n; i++) {
-		struct group *c = unborn(n, g, g->split.children[i].group);
+		struct group *c = unborn_child(n, g, g->split.children[i].group);
 
 		if (!is_narrow(g, g->split.children[i].low))
 			narrow(g, g->split.children[i].low);
@@ -525,7 +525,7 @@ bool split_is_recent(const struct node *n)
 /* The first answers of members that do not cover the new group yet are outdated as soon as they have it. */
 void split_heard(struct node *n, struct group *g, uint32_t from)
 {
-	if (g->split.parent == 0 || g->px.state != PX_LEADER || n->now > g->split.born + YOUNG_US)
+	if (g->split.parent == 0 || g->px.state != PX_LEADER || n->now > g->split.born + RECENT_US)
 		return;
 	for (uint32_t i = 0; i < g->px.npeers; i++)
 		if (g->px.peer[i].replica == from && !g->px.peer[i].covers)
@@ -534,5 +534,5 @@ void split_heard(struct node *n, struct group *g, uint32_t from)
 
 void split_fini(struct group *g)
 {
-	forget_heirs(g);
+	forget_children(g);
 }

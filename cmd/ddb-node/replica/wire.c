@@ -159,7 +159,7 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
  * The entry of a slot cannot be read from the disk.  It is applied, because entries that are not applied are in memory,
  * or known to be damaged.  From now on the log begins behind it, and a replica that lacks it gets a snapshot.
  */
-static void lose(struct node *n, struct group *g, uint64_t slot)
+static void trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 {
 	if (slot > g->meta.applied)
 		return;
@@ -174,8 +174,8 @@ static void lose(struct node *n, struct group *g, uint64_t slot)
  * Adds entries from slot `first` on until a page is full, a configuration ends it, or `last` is reached.  Returns the
  * last slot covered, or first - 1 if the very first one cannot be read.
  */
-static uint64_t fill(struct node *n, struct group *g, const struct px_msg *m, uint64_t first, uint64_t last,
-                     struct buf *list)
+static uint64_t put_page(struct node *n, struct group *g, const struct px_msg *m, uint64_t first, uint64_t last,
+                         struct buf *list)
 {
 	struct buf scratch = { 0 };
 	uint64_t slot = first, done = first - 1;
@@ -228,10 +228,10 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 		if (m->type == PX_PROMISE && last > glog_top(&g->log))
 			last = glog_top(&g->log);
 		buf_clear(&list);
-		part.last = fill(n, g, m, part.first, last, &list);
+		part.last = put_page(n, g, m, part.first, last, &list);
 		/* Send nothing.  The other replica asks again, and then gets the new beginning of the log. */
 		if (part.last < part.first && part.first <= last) {
-			lose(n, g, part.first);
+			trim_unreadable(n, g, part.first);
 			break;
 		}
 		send_one(n, g, &part, buf_view(&list), end);

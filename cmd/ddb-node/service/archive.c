@@ -4,7 +4,8 @@
 #define BYTES_MAX (4u << 20) /* of one answer: other requests wait meanwhile */
 
 /* The entries of consecutive slots from m->first on. */
-static void take(struct node *n, struct group *g, uint32_t bytes_max, struct msg_log_part *m, struct buf *entries)
+static void read_entries(struct node *n, struct group *g, uint32_t bytes_max, struct msg_log_part *m,
+                         struct buf *entries)
 {
 	struct buf scratch = { 0 };
 	struct bytes raw;
@@ -50,7 +51,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	part.first = m.from > group_log_begins(g) ? m.from : group_log_begins(g);
 	part.chosen = group_chosen(g);
 	part.time = m.consistent ? complete_until(n, g) : 0;
-	take(n, g, m.bytes_max < BYTES_MAX ? m.bytes_max : BYTES_MAX, &part, &entries);
+	read_entries(n, g, m.bytes_max < BYTES_MAX ? m.bytes_max : BYTES_MAX, &part, &entries);
 	group_partition(g, &partition);
 	part.partition = buf_view(&partition);
 	msg_put_log_part(&out, &part, MSG_VERSION);

@@ -23,7 +23,7 @@ void caps_fini(struct caps *c)
 }
 
 /* The group came of a split of `from` a moment ago. */
-static void part(struct caps *from, struct caps *to)
+static void share_with_child(struct caps *from, struct caps *to)
 {
 	for (size_t i = 0; i < ARRAY_LEN(from->bucket); i++) {
 		if (from->bucket[i].level > 0)
@@ -34,13 +34,13 @@ static void part(struct caps *from, struct caps *to)
 	forget_load(from); /* half of its keys have left */
 }
 
-static void begin(struct node *n, struct group *g)
+static void first_use(struct node *n, struct group *g)
 {
 	const struct group *parent = split_is_recent(n) && split_parent(g) != 0 ? turn_find(n, split_parent(g)) : NULL;
 
 	service_group(g)->caps.begun = true;
 	if (parent != NULL)
-		part(&service_group(parent)->caps, &service_group(g)->caps);
+		share_with_child(&service_group(parent)->caps, &service_group(g)->caps);
 }
 
 void caps_lead(struct node *n, struct group *g)
@@ -57,7 +57,7 @@ void caps_lead(struct node *n, struct group *g)
 	c->led_ms = turn_now(n) / 1000;
 }
 
-static struct token_bucket first(const struct group *g, const struct caps *c, uint64_t rate, uint64_t now_ms)
+static struct token_bucket initial_bucket(const struct group *g, const struct caps *c, uint64_t rate, uint64_t now_ms)
 {
 	struct token_bucket b = token_bucket_full(rate, now_ms);
 
@@ -76,9 +76,9 @@ static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps
 
 	caps_lead(n, g);
 	if (!service_group(g)->caps.begun)
-		begin(n, g);
+		first_use(n, g);
 	if (b->rate == 0)
-		*b = first(g, &service_group(g)->caps, rate, now_ms);
+		*b = initial_bucket(g, &service_group(g)->caps, rate, now_ms);
 	else if (b->rate != rate) {
 		token_bucket_change(b, rate, now_ms);
 		service_group(g)->caps.kept[kind] = 0;
@@ -88,7 +88,7 @@ static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps
 }
 
 /* What was saved and is not for now. */
-static int64_t kept(struct node *n, struct group *g, enum caps_kind kind, const struct token_bucket *b)
+static int64_t withheld(struct node *n, struct group *g, enum caps_kind kind, const struct token_bucket *b)
 {
 	int64_t *kept = &service_group(g)->caps.kept[kind], beyond = b->level - (int64_t)(b->rate * BUSY_MS);
 
@@ -103,7 +103,7 @@ bool caps_allow(struct node *n, struct group *g, enum caps_kind kind, uint32_t c
 {
 	const struct token_bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
 
-	if (b == NULL || b->level > kept(n, g, kind, b))
+	if (b == NULL || b->level > withheld(n, g, kind, b))
 		return true;
 	metrics_add(&service_of(n)->metrics.throttled[kind], 1);
 	return false;
@@ -129,7 +129,7 @@ void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t 
 uint64_t caps_wait_ms(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap)
 {
 	const struct token_bucket *b = cap != 0 ? bucket_of(n, g, kind, cap) : NULL;
-	int64_t lacks = b != NULL ? kept(n, g, kind, b) - b->level : -1;
+	int64_t lacks = b != NULL ? withheld(n, g, kind, b) - b->level : -1;
 
 	return lacks < 0 ? 0 : (uint64_t)lacks / b->rate + 1;
 }

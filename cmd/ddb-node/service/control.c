@@ -16,8 +16,8 @@ static void put_done(const struct group *g, enum result r, const char *text, str
 	buf_fini(&partition);
 }
 
-static void done(struct node *n, uint64_t conn, uint64_t rid, const struct group *g, enum result r, const char *text,
-                 uint64_t end)
+static void answer_done(struct node *n, uint64_t conn, uint64_t rid, const struct group *g, enum result r,
+                        const char *text, uint64_t end)
 {
 	struct buf b = { 0 };
 
@@ -30,22 +30,22 @@ static void done(struct node *n, uint64_t conn, uint64_t rid, const struct group
 static bool admit(struct node *n, uint64_t conn, uint64_t rid, bool parsed, const uint64_t *epoch)
 {
 	if (!parsed)
-		done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
+		answer_done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
 	else if (replica_fenced(n, *epoch))
-		done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
+		answer_done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
 	else
 		return true;
 	return false;
 }
 
 /* The group, if we lead it; else the command is refused here. */
-static struct group *led(struct node *n, uint64_t conn, uint64_t rid, uint64_t group)
+static struct group *group_if_leader(struct node *n, uint64_t conn, uint64_t rid, uint64_t group)
 {
 	struct group *g = turn_find(n, group);
 
 	if (g != NULL && group_is_leader(g))
 		return g;
-	done(n, conn, rid, g, g == NULL ? RESULT_NO_GROUP : RESULT_NOT_LEADER, NULL, 0);
+	answer_done(n, conn, rid, g, g == NULL ? RESULT_NO_GROUP : RESULT_NOT_LEADER, NULL, 0);
 	return NULL;
 }
 
@@ -54,13 +54,13 @@ static struct group *led(struct node *n, uint64_t conn, uint64_t rid, uint64_t g
 /*
  * Who is to lead first answers once the group takes requests, for then it is there on a quorum: autoadmin need not ask.
  */
-static void created(struct node *n, uint64_t conn, uint64_t rid, struct group *g, uint64_t first_ballot)
+static void answer_created(struct node *n, uint64_t conn, uint64_t rid, struct group *g, uint64_t first_ballot)
 {
 	bool first = first_ballot != 0 && PX_BALLOT_REPLICA(first_ballot) == turn_self(n);
 	struct buf b = { 0 };
 
 	if (!first || (group_is_ready(g) && !group_is_leader(g))) {
-		done(n, conn, rid, g, RESULT_OK, NULL, group_end(g));
+		answer_done(n, conn, rid, g, RESULT_OK, NULL, group_end(g));
 		return;
 	}
 	put_done(g, RESULT_OK, NULL, &b);
@@ -79,9 +79,9 @@ static void create(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 		return;
 	g = log_only ? create_log_replica(n, &m, &why) : create_group(n, &m, &why);
 	if (g != NULL)
-		created(n, conn, rid, g, m.ballot);
+		answer_created(n, conn, rid, g, m.ballot);
 	else
-		done(n, conn, rid, NULL, RESULT_INVALID, why, 0);
+		answer_done(n, conn, rid, NULL, RESULT_INVALID, why, 0);
 }
 
 /* The messages group_drop and group_leave are alike. */
@@ -93,15 +93,15 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 	if (!admit(n, conn, rid, msg_get_group_drop(body, &m, MSG_VERSION), &m.epoch))
 		return;
 	if (m.incarnation != turn_self(n)) {
-		done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
+		answer_done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (g != NULL && split_needs_checkpoint(n, g)) {
-		done(n, conn, rid, g, RESULT_NOT_READY, "it was split a moment ago", 0);
+		answer_done(n, conn, rid, g, RESULT_NOT_READY, "it was split a moment ago", 0);
 		return;
 	}
-	done(n, conn, rid, NULL, RESULT_OK, NULL, g == NULL ? 0 : leave ? drop_leave(n, g) : drop_group(n, g));
+	answer_done(n, conn, rid, NULL, RESULT_OK, NULL, g == NULL ? 0 : leave ? drop_leave(n, g) : drop_group(n, g));
 }
 
 /* --- membership and leadership ------------------------------------------------------------------------------------ */
@@ -115,11 +115,11 @@ static void configure(struct node *n, uint64_t conn, uint64_t rid, struct bytes 
 
 	if (!admit(n, conn, rid, msg_get_group_config(body, &m, MSG_VERSION), &m.epoch))
 		return;
-	g = led(n, conn, rid, m.group);
+	g = group_if_leader(n, conn, rid, m.group);
 	if (g == NULL)
 		return;
 	r = group_configure(n, g, m.config, m.expect_slot);
-	done(n, conn, rid, g, r, r == RESULT_CONFLICT ? "the configuration has changed since" : NULL, 0);
+	answer_done(n, conn, rid, g, r, r == RESULT_CONFLICT ? "the configuration has changed since" : NULL, 0);
 }
 
 static void hand_over(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
@@ -129,18 +129,18 @@ static void hand_over(struct node *n, uint64_t conn, uint64_t rid, struct bytes 
 
 	if (!admit(n, conn, rid, msg_get_group_lead(body, &m, MSG_VERSION), &m.epoch))
 		return;
-	g = led(n, conn, rid, m.group);
+	g = group_if_leader(n, conn, rid, m.group);
 	if (g == NULL)
 		return;
 	group_hand_over(n, g, m.target);
-	done(n, conn, rid, g, RESULT_OK, NULL, 0);
+	answer_done(n, conn, rid, g, RESULT_OK, NULL, 0);
 }
 
 /*
  * Not in the log: a node that forgets it in a restart is told again, for its status shows what it has.  The worst an
  * outdated one does is to let items live, or not let them live, until the next status is asked for.
  */
-static void expire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+static void set_ttl(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_group_ttl m;
 	struct group *g;
@@ -149,12 +149,12 @@ static void expire(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 		return;
 	g = turn_find(n, m.group);
 	if (m.incarnation != turn_self(n) || g == NULL) {
-		done(n, conn, rid, NULL, g == NULL ? RESULT_NO_GROUP : RESULT_FENCED, NULL, 0);
+		answer_done(n, conn, rid, NULL, g == NULL ? RESULT_NO_GROUP : RESULT_FENCED, NULL, 0);
 		return;
 	}
 	ttl_set(g, m.attribute);
 	awake_add(n, g);
-	done(n, conn, rid, g, RESULT_OK, NULL, 0);
+	answer_done(n, conn, rid, g, RESULT_OK, NULL, 0);
 }
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
@@ -174,7 +174,7 @@ static bool has_indexes(const struct msg_group_indexes *m)
 	return good;
 }
 
-static void indexes(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+static void set_indexes(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_group_indexes m;
 	enum result r = RESULT_OK;
@@ -183,7 +183,7 @@ static void indexes(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 
 	if (!admit(n, conn, rid, msg_get_group_indexes(body, &m, MSG_VERSION) && has_indexes(&m), &m.epoch))
 		return;
-	g = led(n, conn, rid, m.group);
+	g = group_if_leader(n, conn, rid, m.group);
 	if (g == NULL)
 		return;
 	if (m.version > indexes_of(n, g)->version)
@@ -193,7 +193,7 @@ static void indexes(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 		reply_when_chosen(n, g, indexes_slot(n, g), conn, rid, MSG_done, buf_view(&b));
 		buf_fini(&b);
 	} else {
-		done(n, conn, rid, g, r, NULL, 0);
+		answer_done(n, conn, rid, g, r, NULL, 0);
 	}
 }
 
@@ -234,7 +234,7 @@ static void put_state(struct node *n, struct group *g, struct buf *list)
  * Whoever was told what is here need not fear that a former autoadmin changes it: the question's epoch fences as
  * commands' do.
  */
-static void status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
@@ -268,7 +268,7 @@ static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
 	buf_fini(&b);
 }
 
-static void proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+static void answer_proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, members = { 0 };
 	struct msg_group_proposal m;
@@ -276,7 +276,7 @@ static void proposal(struct node *n, uint64_t conn, uint64_t rid, struct bytes b
 	uint64_t slot;
 
 	if (!msg_get_group_proposal(body, &m, MSG_VERSION)) {
-		done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
+		answer_done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
 		return;
 	}
 	g = turn_find(n, m.group);
@@ -302,7 +302,7 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		configure(n, conn, rid, body);
 		break;
 	case MSG_group_proposal:
-		proposal(n, conn, rid, body);
+		answer_proposal(n, conn, rid, body);
 		break;
 	case MSG_group_lead:
 		hand_over(n, conn, rid, body);
@@ -311,18 +311,18 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		split_request_run(n, conn, rid, body);
 		break;
 	case MSG_group_ttl:
-		expire(n, conn, rid, body);
+		set_ttl(n, conn, rid, body);
 		break;
 	case MSG_group_indexes:
-		indexes(n, conn, rid, body);
+		set_indexes(n, conn, rid, body);
 		break;
 	case MSG_node_status:
-		status(n, conn, rid, body);
+		answer_status(n, conn, rid, body);
 		break;
 	case MSG_clock_status:
 		clock_status(n, conn, rid);
 		break;
 	default:
-		done(n, conn, rid, NULL, RESULT_NOT_SUPPORTED, "unknown message", 0);
+		answer_done(n, conn, rid, NULL, RESULT_NOT_SUPPORTED, "unknown message", 0);
 	}
 }

@@ -12,7 +12,7 @@ static const char malformed[] = "malformed request";
 
 /* --- get ---------------------------------------------------------------------------------------------------------- */
 
-static void got(const struct msg_get *m, const struct image *im, struct buf *out)
+static void put_answer(const struct msg_get *m, const struct image *im, struct buf *out)
 {
 	struct msg_got a = { .result = RESULT_OK, .found = im->found };
 	struct buf projected = { 0 };
@@ -59,7 +59,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	} else {
 		caps_charge(n, g, CAPS_READ, m.cap,
 		            capacity_read_halves(im.found ? item_size(im.item) : 0, m.consistent), m.key);
-		got(&m, &im, &out);
+		put_answer(&m, &im, &out);
 		if (m.consistent)
 			reply_when_leased(n, g, 0, conn, rid, MSG_got, buf_view(&out));
 		else
@@ -92,23 +92,23 @@ static bool refuse(struct writing *w, uint32_t i, enum result r, struct bytes te
 	return false;
 }
 
-static void keep(struct writing *w, struct bytes item)
+static void set_attributes(struct writing *w, struct bytes item)
 {
 	buf_clear(&w->attributes);
 	buf_bytes(&w->attributes, item);
 }
 
-static void returns(struct writing *w, const struct msg_op *op, const struct image *old, struct bytes new)
+static void set_return_values(struct writing *w, const struct msg_op *op, const struct image *old, struct bytes new)
 {
 	struct bytes before = old->found ? old->item : BYTES_NONE;
 
 	switch (op->returns) {
 	case MSG_RETURN_ALL_OLD:
 		if (old->found)
-			keep(w, before);
+			set_attributes(w, before);
 		break;
 	case MSG_RETURN_ALL_NEW:
-		keep(w, new);
+		set_attributes(w, new);
 		break;
 	case MSG_RETURN_UPDATED_OLD:
 	case MSG_RETURN_UPDATED_NEW:
@@ -118,7 +118,7 @@ static void returns(struct writing *w, const struct msg_op *op, const struct ima
 	}
 }
 
-static enum result update(const struct msg_op *op, const struct image *old, struct effect *e, struct bytes *text)
+static enum result apply_update(const struct msg_op *op, const struct image *old, struct effect *e, struct bytes *text)
 {
 	const char *message = NULL;
 	enum expr_result r = expr_apply_update(op->update, old->found ? old->item : BYTES_NONE, op->item, &e->made,
@@ -136,7 +136,8 @@ static enum result update(const struct msg_op *op, const struct image *old, stru
 	return RESULT_OK;
 }
 
-static enum result make(const struct msg_op *op, const struct image *old, struct effect *e, struct bytes *text)
+static enum result compute_effect(const struct msg_op *op, const struct image *old, struct effect *e,
+                                  struct bytes *text)
 {
 	*text = BYTES_NONE;
 	if (op->condition.n > 0 && expr_eval_condition(op->condition, old->found ? old->item : BYTES_NONE) != EXPR_TRUE)
@@ -150,7 +151,7 @@ static enum result make(const struct msg_op *op, const struct image *old, struct
 		e->changes = old->found;
 		break;
 	case MSG_OP_UPDATE:
-		return update(op, old, e, text);
+		return apply_update(op, old, e, text);
 	}
 	return RESULT_OK;
 }
@@ -158,7 +159,7 @@ static enum result make(const struct msg_op *op, const struct image *old, struct
 enum result exec_effect(const struct msg_op *op, const struct image *old, const struct index_set *set, struct effect *e,
                         struct bytes *text)
 {
-	enum result r = make(op, old, e, text);
+	enum result r = compute_effect(op, old, e, text);
 
 	if (r != RESULT_OK || set->n == 0 || e->image.n == 0 ||
 	    (op->kind == MSG_OP_UPDATE ? index_check_updated : index_check)(set, e->image, &e->why))
@@ -201,7 +202,7 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 /*
  * Need the old image not be read?  A plain put needs it only if a transaction may have locked the key, or for indexes.
  */
-static bool blind(const struct writing *w, const struct msg_op *op)
+static bool is_blind_put(const struct writing *w, const struct msg_op *op)
 {
 	return op->kind == MSG_OP_PUT && op->condition.n == 0 && op->returns == MSG_RETURN_NONE && !op->measure &&
 	       w->mutation.set->n == 0 && !lock_table_has(group_locks(w->g), op->key);
@@ -234,7 +235,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 	enum result r = RESULT_CONFLICT;
 	bool ok;
 
-	if (!blind(w, op) && !image_get(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
+	if (!is_blind_put(w, op) && !image_get(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
 		buf_fini(&old.row);
 		return refuse(w, i, RESULT_INTERNAL, bytes_str("a stored row is malformed"));
 	}
@@ -247,11 +248,11 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 		r = RESULT_COLLECTION_FULL;
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
 	if (r == RESULT_CONDITION_FAILED && op->return_on_fail && old.found)
-		keep(w, old.item);
+		set_attributes(w, old.item);
 	if (i == 0)
 		measure(w, op, &old, &e, ok);
 	if (ok)
-		returns(w, op, &old, e.image);
+		set_return_values(w, op, &old, e.image);
 	if (ok && e.changes)
 		mutation_item(&w->mutation, &(struct mutation_item){ .key = op->key,
 		                                                     .old = old.found ? old.item : BYTES_NONE,

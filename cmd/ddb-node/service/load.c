@@ -62,7 +62,7 @@ static unsigned percent(const struct load *l, uint64_t now_ms)
 	return read > write ? read : write;
 }
 
-static void pass(struct load *l, uint64_t now_ms)
+static void advance_window(struct load *l, uint64_t now_ms)
 {
 	uint64_t windows = now_ms > l->from_ms ? (now_ms - l->from_ms) / LOAD_WINDOW_MS : 0;
 
@@ -88,7 +88,7 @@ static uint32_t hash_of(struct bytes key)
 	return h;
 }
 
-static void keep(struct load *l, struct bytes key, uint64_t times)
+static void add_sample(struct load *l, struct bytes key, uint64_t times)
 {
 	struct bytes last = buf_view(&l->last);
 	struct sample s = { .item = hash_of(key),
@@ -112,13 +112,13 @@ void load_add(struct load *l, enum load_kind kind, struct bytes key, uint64_t ha
 {
 	uint64_t us = halves * (TOKEN_BUCKET_UNIT / 2) * TOKEN_BUCKET_RATE_UNIT / rate, samples;
 
-	pass(l, now_ms);
+	advance_window(l, now_ms);
 	l->used[kind].now += us;
 	if (key.n < KEY_HASH_N || (l->key == NULL && percent(l, now_ms) < WARM))
 		return;
 	samples = us / LOAD_STEP_US + (prng_below(&l->prng, LOAD_STEP_US) < us % LOAD_STEP_US);
 	if (samples > 0)
-		keep(l, key, samples < SAMPLES_MAX ? samples : SAMPLES_MAX);
+		add_sample(l, key, samples < SAMPLES_MAX ? samples : SAMPLES_MAX);
 }
 
 /* --- looking ------------------------------------------------------------------------------------------------------ */
@@ -151,7 +151,7 @@ static size_t middle(const struct sample *s, size_t n)
 }
 
 /* Why the partition key in the middle cannot be parted from itself. */
-static void blame(const struct sample *s, size_t n, struct load_summary *out)
+static void explain_no_split(const struct sample *s, size_t n, struct load_summary *out)
 {
 	size_t from = n / 2, to = from + 1, most = 0, run = 0, rising = 0;
 
@@ -176,7 +176,7 @@ bool load_summarize(struct load *l, uint64_t now_ms, struct load_summary *out)
 	struct sample sorted[LOAD_KEYS];
 	size_t at;
 
-	pass(l, now_ms);
+	advance_window(l, now_ms);
 	*out = (struct load_summary){ .percent = percent(l, now_ms) };
 	if (out->percent < LOAD_HOT)
 		return false;
@@ -186,7 +186,7 @@ bool load_summarize(struct load *l, uint64_t now_ms, struct load_summary *out)
 	qsort(sorted, l->n, sizeof *sorted, by_key);
 	at = middle(sorted, l->n);
 	if (at < l->n / 4 || l->n - at < l->n / 4) {
-		blame(sorted, l->n, out);
+		explain_no_split(sorted, l->n, out);
 		return true;
 	}
 	out->advice = MSG_HOT_SPLIT;

@@ -138,7 +138,7 @@ static void move_all(struct mutation *c, const struct mutation_item *i)
 }
 
 /* Move the rows that were added last, from these offsets on, into a new entry. */
-static void part_ways(struct mutation *c, size_t rows_n, size_t moves_n, uint32_t nrows)
+static void start_next_entry(struct mutation *c, size_t rows_n, size_t moves_n, uint32_t nrows)
 {
 	struct mutation_entry *p;
 	struct mutation_entry next = { .nrows = c->part.nrows - nrows };
@@ -170,7 +170,7 @@ void mutation_item(struct mutation *c, const struct mutation_item *i)
 	if (c->set->n > 0 && i->lock.n == 0)
 		move_all(c, i);
 	if (c->apart && nrows > 0 && mutation_too_large(c))
-		part_ways(c, rows_n, moves_n, nrows);
+		start_next_entry(c, rows_n, moves_n, nrows);
 	c->over = mutation_too_large(c);
 }
 

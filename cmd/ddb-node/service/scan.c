@@ -63,7 +63,7 @@ static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 }
 
 /* Skip an unwanted row.  False: the page ends here, because no wanted row follows, or too many rows were skipped. */
-static bool pass(struct scanning *s, struct bytes key)
+static bool skip_row(struct scanning *s, struct bytes key)
 {
 	if (++s->passed_all > SCAN_PAUSE && s->m.index > 0) {
 		buf_bytes(&s->paused, key);
@@ -106,7 +106,7 @@ static bool fetch(struct scanning *s, struct bytes key, struct bytes *item)
 	return true;
 }
 
-static bool take(struct scanning *s, struct bytes key, struct bytes item)
+static bool add_item(struct scanning *s, struct bytes key, struct bytes item)
 {
 	const struct msg_scan *m = &s->m;
 
@@ -145,7 +145,7 @@ static void walk(struct scanning *s)
 		if (past_end(&s->m, s->g, k))
 			break;
 		if (system_row_is(k) || local_of(s, k) != s->m.index) {
-			if (!pass(s, k))
+			if (!skip_row(s, k))
 				break;
 			continue;
 		}
@@ -156,7 +156,7 @@ static void walk(struct scanning *s)
 			s->page.more = 1;
 			break;
 		}
-		s->bad = !take(s, k, s->iter.item);
+		s->bad = !add_item(s, k, s->iter.item);
 		if (s->bad)
 			break;
 		buf_clear(&s->last);
@@ -180,7 +180,7 @@ static void scan_rows(struct scanning *s)
 	s->page.items = buf_view(&s->items);
 }
 
-static void answer(struct scanning *s, uint64_t conn, uint64_t rid)
+static void send_page(struct scanning *s, uint64_t conn, uint64_t rid)
 {
 	struct buf out = { 0 };
 
@@ -257,6 +257,6 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	if (s.bad)
 		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
 	else
-		answer(&s, conn, rid);
+		send_page(&s, conn, rid);
 	fini(&s);
 }

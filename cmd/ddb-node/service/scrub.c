@@ -69,7 +69,7 @@ static void end_bucket(struct summing *s)
 	s->bucket = (struct digest_bucket){ 0 };
 }
 
-static void take(struct summing *s, struct bytes key, struct bytes row)
+static void add_row(struct summing *s, struct bytes key, struct bytes row)
 {
 	unsigned number = digest_bucket_of(s->range, key);
 	uint8_t digest[DIGEST_BYTES];
@@ -98,14 +98,14 @@ static bool read_some(struct node *n, struct group *g, struct summing *s)
 			break;
 		}
 		bytes += key.n + row.n;
-		take(s, key, row);
+		add_row(s, key, row);
 	}
 	end_bucket(s);
 	return barrier_end(n, c);
 }
 
-static void answer(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m,
-                   const struct store_meta *meta)
+static void send_digests(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m,
+                         const struct store_meta *meta)
 {
 	struct service *service = service_of(n);
 	struct summing s = { .m = m, .range = digest_range(group_low(g), group_high(g)), .number = DIGEST_BUCKETS };
@@ -153,7 +153,7 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	if (meta == NULL)
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, applied ? RESULT_CONFLICT : RESULT_NOT_READY, NULL);
 	else if (!m.release)
-		answer(n, g, conn, rid, &m, meta);
+		send_digests(n, g, conn, rid, &m, meta);
 	if (meta != NULL && m.release) {
 		barrier_release(n, g);
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_OK, NULL);

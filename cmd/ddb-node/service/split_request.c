@@ -13,8 +13,8 @@
 
 #define PARKED_MAX 4096u /* others are refused */
 #define PATIENCE_US 500000u
-#define CALM_US 200000u   /* for which a split waits for the store */
-#define COUNTED_MAX 2000u /* rows of which the middle one is found by counting */
+#define STORE_WAIT_US 200000u /* for which a split waits for the store */
+#define EXACT_ROWS_MAX 2000u  /* rows of which the middle one is found by counting */
 
 /* --- requests that wait ------------------------------------------------------------------------------------------- */
 
@@ -28,7 +28,7 @@ struct parked {
 };
 
 /* The split waits, and nobody else. */
-static bool is_calming(struct node *n, struct group *g)
+static bool waits_for_store(struct node *n, struct group *g)
 {
 	return turn_now(n) < service_group(g)->store_wait_until && !split_store_is_idle(g);
 }
@@ -43,7 +43,7 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 		const struct group *child = turn_find(n, m.child);
 
 		g = turn_find(n, m.group);
-		return g != NULL && (is_calming(n, g) || split_is_proposed(g) ||
+		return g != NULL && (waits_for_store(n, g) || split_is_proposed(g) ||
 		                     (child != NULL && split_is_waited_for(n, child, false)));
 	}
 	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get))
@@ -125,7 +125,7 @@ static struct bytes view(const struct split_point *p)
 	return (struct bytes){ p->hash, p->n };
 }
 
-static struct split_point place_of(struct bytes key)
+static struct split_point point_of(struct bytes key)
 {
 	struct split_point p = { .n = key.n < KEY_HASH_N ? key.n : KEY_HASH_N };
 
@@ -134,7 +134,7 @@ static struct split_point place_of(struct bytes key)
 }
 
 /* The first hash of an item from `from` on; reverse: the last one.  False: there is none. */
-static bool find(struct node *n, struct group *g, struct bytes from, bool reverse, struct split_point *out)
+static bool find_hash(struct node *n, struct group *g, struct bytes from, bool reverse, struct split_point *out)
 {
 	struct row_iter m;
 	bool found = false;
@@ -144,28 +144,28 @@ static bool find(struct node *n, struct group *g, struct bytes from, bool revers
 	       (reverse || group_high(g).n == 0 || bytes_cmp(m.key, group_high(g)) < 0)) {
 		found = !key_is_system(m.key) && group_in_range(g, m.key);
 		if (found)
-			*out = place_of(m.key);
+			*out = point_of(m.key);
 	}
 	row_iter_close(&m);
 	return found;
 }
 
 /* The next hash there can be; there is one. */
-static void next(struct split_point *p)
+static void next_hash(struct split_point *p)
 {
 	for (size_t i = sizeof p->hash; i-- > 0 && ++p->hash[i] == 0;)
 		continue;
 }
 
 /* The hash of the row in the middle. */
-static void count(struct node *n, struct group *g, uint64_t rows, struct split_point *out)
+static void count_to_middle(struct node *n, struct group *g, uint64_t rows, struct split_point *out)
 {
 	struct row_iter m;
 
 	row_iter_open(&m, n, g, group_low(g), BYTES_NONE, false, group_chosen(g));
 	for (uint64_t i = 0; i <= rows / 2 && row_iter_next(&m);)
 		if (!key_is_system(m.key) && group_in_range(g, m.key)) {
-			*out = place_of(m.key);
+			*out = point_of(m.key);
 			i++;
 		}
 	row_iter_close(&m);
@@ -193,36 +193,36 @@ static void halve(const struct split_point *a, const struct split_point *b, stru
 }
 
 /* NULL: *out is where to split.  Else why it cannot be. */
-static const char *choose(struct node *n, struct group *g, struct bytes wanted, struct split_point *out)
+static const char *choose_point(struct node *n, struct group *g, struct bytes wanted, struct split_point *out)
 {
 	struct split_point first, last, behind;
 	uint64_t rows = group_stored(g)->rows;
 
 	if (wanted.n > 0) { /* there need not be any items */
-		*out = place_of(wanted);
+		*out = point_of(wanted);
 		return out->hash[0] != 0 && group_in_range(g, view(out)) && bytes_cmp(view(out), group_low(g)) > 0
 		               ? NULL
 		               : "the partition cannot be split at this key";
 	}
-	if (!find(n, g, group_low(g), false, &first) || !find(n, g, group_high(g), true, &last) ||
+	if (!find_hash(n, g, group_low(g), false, &first) || !find_hash(n, g, group_high(g), true, &last) ||
 	    bytes_eq(view(&first), view(&last)))
 		return "the partition has no two items with different partition keys";
 	behind = first;
-	next(&behind); /* last is behind first, so there is one */
+	next_hash(&behind); /* last is behind first, so there is one */
 	if (behind.hash[0] == 0)
 		behind = (struct split_point){ { 1 }, KEY_HASH_N };
-	if (rows <= COUNTED_MAX)
-		count(n, g, rows, out);
+	if (rows <= EXACT_ROWS_MAX)
+		count_to_middle(n, g, rows, out);
 	else
 		halve(&first, &last, out);
 	if (bytes_cmp(view(out), view(&behind)) < 0)
 		*out = behind;
-	return find(n, g, view(out), false, out) ? NULL : "the partition has too few keys";
+	return find_hash(n, g, view(out), false, out) ? NULL : "the partition has too few keys";
 }
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
-static void answer(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
+static void refuse(struct node *n, uint64_t conn, uint64_t rid, enum result r, const char *text)
 {
 	struct buf b = { 0 };
 
@@ -232,7 +232,7 @@ static void answer(struct node *n, uint64_t conn, uint64_t rid, enum result r, c
 	buf_fini(&b);
 }
 
-static bool is_filling(const struct index_set *set)
+static bool is_backfilling(const struct index_set *set)
 {
 	for (size_t i = 0; i < set->n; i++)
 		if (!set->v[i].local && set->v[i].status == INDEX_CREATING)
@@ -240,7 +240,7 @@ static bool is_filling(const struct index_set *set)
 	return false;
 }
 
-static void tell(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid)
+static void answer_split(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid)
 {
 	struct msg_group_parted a = { .result = RESULT_OK };
 	struct buf b = { 0 }, partition = { 0 };
@@ -257,12 +257,12 @@ static void tell(struct node *n, struct group *g, const struct msg_group_split *
  * A new group has to wait for what is on its way to the store.  So the split waits for that before it is proposed, when
  * no request has to wait yet; but not for long, because more may come all the time.
  */
-static bool wait_for_calm(struct node *n, struct group *g)
+static bool begin_store_wait(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 
 	if (s->store_wait_until == 0 && !split_store_is_idle(g)) {
-		s->store_wait_until = turn_now(n) + CALM_US;
+		s->store_wait_until = turn_now(n) + STORE_WAIT_US;
 		split_mark_recent(n);
 		return true;
 	}
@@ -270,23 +270,23 @@ static bool wait_for_calm(struct node *n, struct group *g)
 	return false;
 }
 
-static void part(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid,
-                 struct bytes body)
+static void try_split(struct node *n, struct group *g, const struct msg_group_split *m, uint64_t conn, uint64_t rid,
+                      struct bytes body)
 {
 	struct split_point point;
-	const char *why = choose(n, g, m->key, &point);
+	const char *why = choose_point(n, g, m->key, &point);
 	uint64_t slot;
 
 	if (why != NULL)
-		answer(n, conn, rid, RESULT_INVALID, why);
+		refuse(n, conn, rid, RESULT_INVALID, why);
 	else if (group_has_log_replica(g))
-		answer(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is away");
-	else if (is_filling(indexes_of(n, g)))
-		answer(n, conn, rid, RESULT_NOT_READY, "an index is being filled");
-	else if (wait_for_calm(n, g))
+		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is away");
+	else if (is_backfilling(indexes_of(n, g)))
+		refuse(n, conn, rid, RESULT_NOT_READY, "an index is being filled");
+	else if (begin_store_wait(n, g))
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body);
 	else if (split_propose(n, g, m->child, view(&point), &slot) != RESULT_OK)
-		answer(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
+		refuse(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
 	else
 		/* until both groups take requests */
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;
@@ -300,19 +300,19 @@ void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	uint64_t time, slot;
 
 	if (!msg_get_group_split(body, &m, MSG_VERSION) || m.child == 0) {
-		answer(n, conn, rid, RESULT_INTERNAL, "malformed");
+		refuse(n, conn, rid, RESULT_INTERNAL, "malformed");
 		return;
 	}
 	g = turn_find(n, m.group);
 	if (replica_fenced(n, m.epoch))
-		answer(n, conn, rid, RESULT_FENCED, "");
+		refuse(n, conn, rid, RESULT_FENCED, "");
 	else if (g == NULL || !group_is_ready(g))
-		answer(n, conn, rid, RESULT_NO_GROUP, "");
+		refuse(n, conn, rid, RESULT_NO_GROUP, "");
 	else if (!group_leads(g))
-		answer(n, conn, rid, RESULT_NOT_LEADER, "");
+		refuse(n, conn, rid, RESULT_NOT_LEADER, "");
 	else if (split_find(n, g, m.child, &time, &slot, &none))
-		tell(n, g, &m, conn, rid);
+		answer_split(n, g, &m, conn, rid);
 	else
-		part(n, g, &m, conn, rid, body);
+		try_split(n, g, &m, conn, rid, body);
 	buf_fini(&none);
 }

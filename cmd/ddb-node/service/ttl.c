@@ -37,7 +37,7 @@ void ttl_fini(struct ttl *t)
 	buf_fini(&t->from);
 }
 
-static bool is_over(struct bytes attribute, struct bytes item, uint64_t now_s)
+static bool is_past_expiry(struct bytes attribute, struct bytes item, uint64_t now_s)
 {
 	struct num end, now = num_of_u64(now_s), oldest = num_of_u64(now_s > AGE_S_MAX ? now_s - AGE_S_MAX : 0);
 	struct value v;
@@ -49,8 +49,8 @@ static bool is_over(struct bytes attribute, struct bytes item, uint64_t now_s)
 /* An item that a transaction may have locked stays until the next pass. */
 static bool has_expired(struct group *g, struct bytes key, struct bytes item, uint64_t now_s)
 {
-	return !system_row_is(key) && key_local(key) == 0 && is_over(service_group(g)->ttl.attribute, item, now_s) &&
-	       !lock_table_has(group_locks(g), key);
+	return !system_row_is(key) && key_local(key) == 0 &&
+	       is_past_expiry(service_group(g)->ttl.attribute, item, now_s) && !lock_table_has(group_locks(g), key);
 }
 
 struct slice {
@@ -61,7 +61,7 @@ struct slice {
 };
 
 /* The newest proposed images decide, as for any write (DESIGN, D5). */
-static void look(struct node *n, struct group *g, struct slice *s)
+static void scan_slice(struct node *n, struct group *g, struct slice *s)
 {
 	const struct service_options *o = &service_of(n)->opt;
 	const struct ttl *t = &service_group(g)->ttl;
@@ -88,7 +88,7 @@ static void look(struct node *n, struct group *g, struct slice *s)
 }
 
 /* The old image is needed only if there are indexes that must lose their rows. */
-static bool add(struct mutation *c, struct bytes key)
+static bool add_delete(struct mutation *c, struct bytes key)
 {
 	struct mutation_item item = { .key = key, .expired = true };
 	struct image im = { 0 };
@@ -112,7 +112,7 @@ static bool expire(struct node *n, struct group *g, const struct slice *s)
 	mutation_begin(&c, n, g);
 	c.apart = true;
 	for (uint32_t i = 0; i < s->n && ok; i++)
-		ok = add(&c, cur_lenbytes(&keys));
+		ok = add_delete(&c, cur_lenbytes(&keys));
 	ok = ok && !mutation_too_large(&c) && mutation_propose(&c, 0, &slot) == RESULT_OK;
 	mutation_fini(&c);
 	if (ok)
@@ -132,7 +132,7 @@ static bool delete_slice(struct node *n, struct group *g)
 	if (t->from.n == 0)
 		t->began = turn_now(n);
 	t->at = turn_now(n);
-	look(n, g, &s);
+	scan_slice(n, g, &s);
 	if (s.n == 0 || expire(n, g, &s)) {
 		buf_clear(&t->from);
 		if (s.end) {

@@ -120,7 +120,7 @@ static void count_units(struct preparing *p, struct part *t)
 }
 
 /* Have the partitions of global indexes anything left for it? */
-static enum result look_at_indexes(struct preparing *p, struct part *t)
+static enum result check_index_caps(struct preparing *p, struct part *t)
 {
 	struct mutation c;
 	uint32_t index;
@@ -169,7 +169,7 @@ static void prepare_one(struct preparing *p, struct part *t)
 		}
 	}
 	if (r == RESULT_OK && !t->kept)
-		r = look_at_indexes(p, t);
+		r = check_index_caps(p, t);
 	if (r == RESULT_OK)
 		count_units(p, t);
 	a->result = (uint16_t)r;

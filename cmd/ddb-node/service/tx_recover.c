@@ -12,7 +12,7 @@
 
 #define ASKS_MAX 64u /* transactions that a group asks about in one tick */
 
-static void ask(struct node *n, const struct tx_lock *l)
+static void query_ledger(struct node *n, const struct tx_lock *l)
 {
 	struct buf b = { 0 };
 
@@ -47,7 +47,7 @@ void tx_tick(struct node *n, struct group *g)
 		ok = image_get(n, g, key, OVERLAY_NEWEST, &im);
 		if (ok && im.locked) {
 			lock_table_ask(group_locks(g), k, im.lock.txid, turn_now(n));
-			ask(n, &im.lock);
+			query_ledger(n, &im.lock);
 			memcpy(last, im.lock.txid.p, sizeof last);
 		} else {
 			ok = ok && image_get(n, g, key, group_chosen(g), &im) && !im.locked;
@@ -74,7 +74,7 @@ static bool attribute_is(struct bytes item, const char *name, uint8_t tag, struc
  * Cancel a pending transaction.  Either this write comes first, or the coordinator's, which has the condition that the
  * state is P.
  */
-static void give_up(struct node *n, struct group *g, struct bytes key, struct bytes item)
+static void cancel_pending(struct node *n, struct group *g, struct bytes key, struct bytes item)
 {
 	struct item_step step = { .name = BYTES_LIT(LEDGER_STATE) };
 	struct buf state = { 0 }, row = { 0 };
@@ -97,7 +97,7 @@ static void give_up(struct node *n, struct group *g, struct bytes key, struct by
  * What the ledger's row decides; 0: nothing yet.  Without a row the transaction is cancelled, because a commit needs
  * the row.
  */
-static uint8_t fate(const struct image *im, struct bytes txid)
+static uint8_t outcome_of(const struct image *im, struct bytes txid)
 {
 	if (!im->found || !attribute_is(im->item, LEDGER_ID, ITEM_B, txid))
 		return MSG_TX_CANCELLED;
@@ -107,7 +107,7 @@ static uint8_t fate(const struct image *im, struct bytes txid)
 }
 
 /* Below that level the other node may be of a version that knows no commit timestamps. */
-static void tell(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
+static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
 {
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };
 	struct buf b = { 0 };
@@ -137,19 +137,19 @@ void tx_ask(struct node *n, struct bytes body)
 	if (g == NULL)
 		return;
 	if (image_get(n, g, m.ledger_key, OVERLAY_NEWEST, &im)) {
-		state = fate(&im, m.txid);
+		state = outcome_of(&im, m.txid);
 		pending = state == 0 && attribute_is(im.item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_PENDING));
 		if (pending && !im.locked && replica_room(n) == RESULT_OK)
-			give_up(n, g, m.ledger_key, im.item);
+			cancel_pending(n, g, m.ledger_key, im.item);
 		if (im.slot > group_chosen(g) || !group_may_serve(n, g))
 			state = 0;
 		if (state != 0)
-			tell(n, &m, state, im.item);
+			send_outcome(n, &m, state, im.item);
 	}
 	buf_fini(&im.row);
 }
 
-static void told_group(struct node *n, struct group *g, const struct msg_tx_told *m)
+static void finish_in_group(struct node *n, struct group *g, const struct msg_tx_told *m)
 {
 	struct tx_finishing f;
 	struct lock_table_key *k;
@@ -175,5 +175,5 @@ void tx_told(struct node *n, struct bytes body)
 	}
 	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;)
 		if (group_leads(g) && !TAILQ_EMPTY(&group_locks(g)->asked) && replica_room(n) == RESULT_OK)
-			told_group(n, g, &m);
+			finish_in_group(n, g, &m);
 }

@@ -30,7 +30,7 @@ static struct change_log_segment *last(const struct change_log *h)
 }
 
 /* Everything that has changed up to then is in the chapters. */
-static uint64_t reaches(const struct change_log_segment *c)
+static uint64_t covered_until(const struct change_log_segment *c)
 {
 	return c->ended > c->newest ? c->ended : c->newest;
 }
@@ -72,18 +72,19 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 }
 
 /* Give the store what it shall know of the chapter, and rows, which may be none. */
-static void write(struct node *n, const struct group *g, const struct change_log_segment *c, struct store_batch *b)
+static void submit_batch(struct node *n, const struct group *g, const struct change_log_segment *c,
+                         struct store_batch *b)
 {
 	b->group = change_log_id(g->id, c->number);
 	b->meta.applied = g->submitted.slot > 0 ? g->submitted.slot : 1;
-	b->meta.clock = reaches(c);
+	b->meta.clock = covered_until(c);
 	put_segment(c, &b->meta);
 	n->store.ops->apply(n->store.ctx, b);
 }
 
 void change_log_save(struct node *n, const struct group *g, const struct change_log_segment *c)
 {
-	write(n, g, c, mem_new(sizeof(struct store_batch)));
+	submit_batch(n, g, c, mem_new(sizeof(struct store_batch)));
 }
 
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c, struct change_log_rows *rows)
@@ -105,7 +106,7 @@ void change_log_write(struct node *n, const struct group *g, struct change_log_s
 	c->newest = rows->newest;
 	c->bytes += b->memory.n;
 	n->change_log_bytes += b->memory.n;
-	write(n, g, c, b);
+	submit_batch(n, g, c, b);
 	rows->memory = (struct buf){ 0 };
 	rows->n = 0;
 }
@@ -200,14 +201,14 @@ static void drop_broken(struct node *n, struct group *g)
 
 /* --- which stream the group has ----------------------------------------------------------------------------------- */
 
-struct heard {
+struct stream_state {
 	uint64_t stream; /* the newest that the table ever had; 0: none */
 	bool on;
 };
 
-static struct heard hear(struct bytes definition)
+static struct stream_state parse_definition(struct bytes definition)
 {
-	struct heard h = { 0 };
+	struct stream_state h = { 0 };
 	struct value v;
 
 	if (attr_u64(definition, "Stream", UINT64_MAX, &h.stream) && h.stream > 0)
@@ -215,10 +216,10 @@ static struct heard hear(struct bytes definition)
 	return h;
 }
 
-static void know(struct change_log *h, const struct heard *heard)
+static void set_stream(struct change_log *h, const struct stream_state *state)
 {
-	h->on = heard->on ? heard->stream : 0;
-	h->latest = heard->stream;
+	h->on = state->on ? state->stream : 0;
+	h->latest = state->stream;
 }
 
 bool change_log_is_ready(struct node *n, struct group *g)
@@ -233,7 +234,7 @@ void change_log_load(struct node *n, struct group *g)
 {
 	struct system_key key = system_row_indexes();
 	struct change_log *h = &g->change_log;
-	struct heard heard = { 0 };
+	struct stream_state state = { 0 };
 	struct image im = { 0 };
 
 	if (h->known)
@@ -241,16 +242,16 @@ void change_log_load(struct node *n, struct group *g)
 	h->known = true;
 	drop_broken(n, g);
 	if (image_get(n, g, system_row_view(&key), g->submitted.slot, &im) && im.found)
-		heard = hear(im.item);
+		state = parse_definition(im.item);
 	buf_fini(&im.row);
-	if (h->n > 0 && reaches(last(h)) > g->submitted.clock) {
+	if (h->n > 0 && covered_until(last(h)) > g->submitted.clock) {
 		/* The store had got the history of entries that it will now get again. */
-		heard.on = last(h)->ended == 0;
-		heard.stream = last(h)->stream;
+		state.on = last(h)->ended == 0;
+		state.stream = last(h)->stream;
 	}
 	n->change_log_short = true; /* perhaps */
-	know(h, &heard);
-	h->reached = h->n > 0 ? reaches(last(h)) : 0;
+	set_stream(h, &state);
+	h->reached = h->n > 0 ? covered_until(last(h)) : 0;
 	if (h->n > 0 && h->on != last(h)->stream)
 		end_stream(n, g, g->submitted.clock);
 	if (h->n == 0 && h->latest != 0) {
@@ -284,11 +285,11 @@ void change_log_begin(struct node *n, struct group *g)
 
 bool change_log_define(struct group *g, struct bytes definition, uint64_t time)
 {
-	struct heard heard = hear(definition);
+	struct stream_state state = parse_definition(definition);
 	struct change_log *h = &g->change_log;
-	bool switches = (heard.on ? heard.stream : 0) != h->on;
+	bool switches = (state.on ? state.stream : 0) != h->on;
 
-	know(h, &heard); /* a stream may have ended before the group heard of its beginning */
+	set_stream(h, &state); /* a stream may have ended before the group heard of its beginning */
 	if (switches)
 		h->switched = time;
 	return switches;
@@ -348,7 +349,7 @@ void change_log_fini(struct node *n, struct group *g)
 }
 
 /* The first chapter goes.  If it is the one that is being written, another one takes its place. */
-static void trim(struct node *n, struct group *g)
+static void trim_first(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
 
@@ -361,12 +362,12 @@ static void trim_old(struct node *n, struct group *g, uint64_t time)
 {
 	struct change_log *h = &g->change_log;
 
-	while (h->n > 0 && reaches(&h->v[0]) < time && (h->n > 1 || h->v[0].ended != 0 || h->v[0].bytes > 0))
-		trim(n, g);
+	while (h->n > 0 && covered_until(&h->v[0]) < time && (h->n > 1 || h->v[0].ended != 0 || h->v[0].bytes > 0))
+		trim_first(n, g);
 }
 
 /* The group whose history reaches back the furthest. */
-static struct group *oldest(struct node *n)
+static struct group *group_with_oldest(struct node *n)
 {
 	struct group *old = NULL;
 
@@ -393,9 +394,9 @@ void change_log_tick(struct node *n)
 			if (g->change_log.latest != 0 && g->change_log.on == 0)
 				drop_items(n, g);
 		}
-	while (n->change_log_bytes > n->opt.stream_bytes && (g = oldest(n)) != NULL) {
+	while (n->change_log_bytes > n->opt.stream_bytes && (g = group_with_oldest(n)) != NULL) {
 		metrics_add(&n->metrics.change_log_cut, g->change_log.v[0].bytes);
-		trim(n, g);
+		trim_first(n, g);
 	}
 }
 

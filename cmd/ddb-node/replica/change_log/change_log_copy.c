@@ -28,7 +28,7 @@ struct change_log_copy {
 	uint64_t asked;   /* when; 0: the next question is due */
 };
 
-static void drop(struct node *n, const struct group *g, struct change_log_copy *c)
+static void discard_copy(struct node *n, const struct group *g, struct change_log_copy *c)
 {
 	for (size_t i = 0; i < c->n; i++) {
 		n->change_log_bytes -= c->v[i].bytes;
@@ -38,7 +38,7 @@ static void drop(struct node *n, const struct group *g, struct change_log_copy *
 	c->writing = 0;
 }
 
-static void begin(const struct group *g, struct change_log_copy *c)
+static void restart(const struct group *g, struct change_log_copy *c)
 {
 	c->before = g->change_log.v[0].begin;
 	c->segment = c->time = c->asked = 0;
@@ -49,7 +49,7 @@ static void begin(const struct group *g, struct change_log_copy *c)
 void change_log_copy_stop(struct node *n, struct group *g)
 {
 	if (g->change_log.copy != NULL)
-		drop(n, g, g->change_log.copy);
+		discard_copy(n, g, g->change_log.copy);
 	change_log_copy_fini(n, g);
 }
 
@@ -75,7 +75,7 @@ void change_log_copy_applied(struct group *g, uint32_t segment)
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
-static void ask(struct node *n, struct group *g, struct change_log_copy *c)
+static void request_page(struct node *n, struct group *g, struct change_log_copy *c)
 {
 	const struct px_config *members = &g->config;
 	struct buf b = { 0 };
@@ -83,8 +83,8 @@ static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 	if (c->asked > 0 && n->now < c->asked + PATIENCE_US)
 		return;
 	if (c->asked > 0 || (c->n > 0 && !px_is_member(members, c->from))) {
-		drop(n, g, c);
-		begin(g, c);
+		discard_copy(n, g, c);
+		restart(g, c);
 		c->member++;
 	}
 	if (members->n > 0 && members->m[c->member % members->n].replica == n->self)
@@ -101,7 +101,7 @@ static void ask(struct node *n, struct group *g, struct change_log_copy *c)
 	buf_fini(&b);
 }
 
-static void have_all(struct node *n, struct group *g)
+static void mark_complete(struct node *n, struct group *g)
 {
 	g->change_log.v[0].is_short = false;
 	change_log_save(n, g, &g->change_log.v[0]);
@@ -112,14 +112,14 @@ static void have_all(struct node *n, struct group *g)
  * Those that are older come first in the history, and count from the newest to the oldest: a crash meanwhile leaves no
  * gap.
  */
-static void finish(struct node *n, struct group *g, struct change_log_copy *c)
+static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *c)
 {
 	struct change_log *h = &g->change_log;
 
 	c->member++;
 	if (c->n == 0) {
 		c->fruitless++;
-		begin(g, c);
+		restart(g, c);
 		return;
 	}
 	c->v[0].is_short = true; /* a third member may have even more */
@@ -134,25 +134,25 @@ static void finish(struct node *n, struct group *g, struct change_log_copy *c)
 	log_info("group %llu: copied its history from replica %u", (unsigned long long)g->id, c->from);
 	c->n = 0;
 	c->fruitless = 0;
-	begin(g, c);
+	restart(g, c);
 }
 
-static void go_on(struct node *n, struct group *g)
+static void continue_copy(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
 
 	if (h->copy == NULL) {
 		h->copy = mem_new(sizeof *h->copy);
-		begin(g, h->copy);
+		restart(g, h->copy);
 	}
 	if (h->copy->writing > 0)
 		return;
 	if (h->copy->ended)
-		finish(n, g, h->copy);
+		adopt_copy(n, g, h->copy);
 	if (h->copy->fruitless + 1 >= g->config.n || h->v[0].number <= SEGMENTS_MAX)
-		have_all(n, g);
+		mark_complete(n, g);
 	else
-		ask(n, g, h->copy);
+		request_page(n, g, h->copy);
 }
 
 void change_log_copy_tick(struct node *n)
@@ -163,13 +163,13 @@ void change_log_copy_tick(struct node *n)
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (g->change_log.n > 0 && g->change_log.v[0].is_short && change_log_is_ready(n, g)) {
 			n->change_log_short = true;
-			go_on(n, g);
+			continue_copy(n, g);
 		}
 }
 
 /* --- answering ---------------------------------------------------------------------------------------------------- */
 
-static void answer(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
+static void send_page(struct node *n, const struct msg_history_want *m, struct msg_history_part *part)
 {
 	struct buf b = { 0 };
 
@@ -201,19 +201,19 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
 		c++;
 	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
-		answer(n, &m, &(struct msg_history_part){ .nothing = 1 });
+		send_page(n, &m, &(struct msg_history_part){ .nothing = 1 });
 		return;
 	}
 	page.next_time = m.after_time;
 	page.next_n = m.after_n;
 	page.more = !change_log_read_segment(n, g, c, &(struct change_log_query){ .bytes_max = n->opt.snapshot_bytes },
 	                                     &count, &page);
-	answer(n, &m,
-	       &(struct msg_history_part){ .begin = c->begin,
-	                                   .stream = c->stream,
-	                                   .ended = c->ended,
-	                                   .changes = buf_view(&page.changes),
-	                                   .whole = !page.more });
+	send_page(n, &m,
+	          &(struct msg_history_part){ .begin = c->begin,
+	                                      .stream = c->stream,
+	                                      .ended = c->ended,
+	                                      .changes = buf_view(&page.changes),
+	                                      .whole = !page.more });
 	buf_fini(&page.changes);
 }
 
@@ -227,7 +227,7 @@ static void next_segment(struct node *n, const struct group *g, struct change_lo
                          const struct msg_history_part *m)
 {
 	if (c->n > 0 && !c->whole)
-		drop(n, g, c);
+		discard_copy(n, g, c);
 	c->v = mem_resize(c->v, (c->n + 1) * sizeof *c->v);
 	c->v[c->n] = (struct change_log_segment){ .number = g->change_log.v[0].number - SEGMENTS_MAX + (uint32_t)c->n,
 		                                  .stream = m->stream,
@@ -240,7 +240,7 @@ static void next_segment(struct node *n, const struct group *g, struct change_lo
 }
 
 /* False: what follows is our own history. */
-static bool take(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
+static bool store_page(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
 {
 	struct change_log_segment *to = &c->v[c->n - 1];
 	struct change_log_rows rows = { 0 };
@@ -282,10 +282,10 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 		return; /* it has come before, or too late */
 	c->asked = 0;
 	if (m.nothing && !c->whole)
-		drop(n, g, c); /* the member has lost the chapter that we have a part of */
+		discard_copy(n, g, c); /* the member has lost the chapter that we have a part of */
 	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->segment))
 		next_segment(n, g, c, &m);
-	if (m.nothing || c->n == SEGMENTS_MAX || !take(n, g, c, &m)) {
+	if (m.nothing || c->n == SEGMENTS_MAX || !store_page(n, g, c, &m)) {
 		c->ended = true;
 	} else if (m.whole) {
 		c->whole = true;

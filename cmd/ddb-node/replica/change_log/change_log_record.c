@@ -53,8 +53,8 @@ void change_log_rows_clear(struct change_log_rows *r)
  * The image before this entry is the newest one below its slot, which is not in the store yet, or is the store's.
  * Without a lock a row is what clients see; what a transaction has only prepared is in the lock.
  */
-static struct store_was record(struct node *n, struct group *g, const struct change_log_entry *at,
-                               const struct entry_row *row)
+static struct store_was record_change(struct node *n, struct group *g, const struct change_log_entry *at,
+                                      const struct entry_row *row)
 {
 	struct change_log *h = &g->change_log;
 	struct image im = { .row = h->row };
@@ -94,6 +94,6 @@ struct store_was change_log_record_row(struct node *n, struct group *g, struct c
 		h->switches |= change_log_define(g, row->image, h->e->timestamp);
 	else if (g->change_log.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->ordinal > 0 &&
 	         row->lock.n == 0)
-		return record(n, g, h, row);
+		return record_change(n, g, h, row);
 	return (struct store_was){ 0 };
 }

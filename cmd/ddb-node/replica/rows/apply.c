@@ -60,7 +60,7 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 }
 
 /* By key, the newest slot first. */
-static int order(const void *pa, const void *pb, void *arg)
+static int by_key_newest_first(const void *pa, const void *pb, void *arg)
 {
 	const struct row_ref *a = pa, *b = pb;
 	const uint8_t *memory = arg;
@@ -76,7 +76,7 @@ static void finish_rows(struct batch *t)
 	size_t n = 0;
 
 	if (t->n > 0)
-		qsort_r(t->refs, t->n, sizeof *t->refs, order, (void *)m);
+		qsort_r(t->refs, t->n, sizeof *t->refs, by_key_newest_first, (void *)m);
 	for (size_t i = 0; i < t->n; i++) {
 		const struct row_ref *p = &t->refs[i];
 		struct bytes key = { m + p->key, p->key_n };
@@ -132,7 +132,7 @@ static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t 
 	t->ends = h.switches;
 }
 
-static void fill(struct node *n, struct group *g, struct batch *t, uint64_t last)
+static void add_entries(struct node *n, struct group *g, struct batch *t, uint64_t last)
 {
 	struct buf scratch = { 0 };
 
@@ -192,7 +192,7 @@ static uint64_t durable_upto(const struct node *n, const struct group *g, uint64
 	return last;
 }
 
-static struct batch *begin(const struct group *g)
+static struct batch *new_batch(const struct group *g)
 {
 	struct batch *t = mem_new(sizeof *t);
 
@@ -211,7 +211,7 @@ static bool is_full(const struct group *g)
 	       bytes_of(g, g->batch) >= STORE_BATCH_BYTES;
 }
 
-static void gather(struct node *n, struct group *g)
+static void grow_batch(struct node *n, struct group *g)
 {
 	uint64_t last = g->chosen;
 
@@ -223,8 +223,8 @@ static void gather(struct node *n, struct group *g)
 	if (last == g->submitted.slot)
 		return;
 	if (g->batch == NULL)
-		g->batch = begin(g);
-	fill(n, g, g->batch, last);
+		g->batch = new_batch(g);
+	add_entries(n, g, g->batch, last);
 	assert(!g->batch->b->memory.over);
 	g->apply_since = g->submitted.slot < g->chosen ? n->now : 0;
 }
@@ -239,7 +239,7 @@ bool apply_rests(const struct group *g)
  * Is the batch large or old enough?  One row costs less in a large batch, and mostly nobody waits for the store.
  * Groups wait for different times, so that they do not all come at once.
  */
-static bool is_worth_it(const struct node *n, const struct group *g)
+static bool is_due(const struct node *n, const struct group *g)
 {
 	const struct batch *t = g->batch;
 	uint64_t half = n->opt.apply_delay_us / 2;
@@ -271,9 +271,9 @@ void apply_run(struct node *n, struct group *g)
 		log_replica_run(n, g);
 	if (g->install.complete || g->rowless || !g->ready)
 		return;
-	gather(n, g);
+	grow_batch(n, g);
 	t = g->batch;
-	if (t == NULL || g->applying || !is_worth_it(n, g))
+	if (t == NULL || g->applying || !is_due(n, g))
 		return;
 	g->batch = NULL;
 	g->deleted_clock = t->b->meta.deleted_clock;

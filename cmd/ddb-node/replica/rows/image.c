@@ -34,7 +34,7 @@ static bool of_version(const struct overlay_version *v, struct image *im)
 	return !im->locked || tx_lock_get(v->lock, &im->lock);
 }
 
-static void none(const struct group *g, struct image *im)
+static void set_absent(const struct group *g, struct image *im)
 {
 	im->found = im->locked = false;
 	im->slot = 0;
@@ -42,13 +42,13 @@ static void none(const struct group *g, struct image *im)
 	buf_clear(&im->row);
 }
 
-static bool look(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
+static bool read_image(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
 {
 	struct overlay_version v;
 
 	if (overlay_get(g->overlay, key, upto, &v))
 		return of_version(&v, im);
-	none(g, im);
+	set_absent(g, im);
 	return !n->store.ops->get(n->store.ctx, g->id, key, &im->row) || image_of_row(buf_view(&im->row), im);
 }
 
@@ -56,12 +56,12 @@ static bool look(struct node *n, struct group *g, struct bytes key, uint64_t upt
 bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
 {
 	if (system_row_is(key) || group_in_range(g, key))
-		return look(n, g, key, upto, im);
-	none(g, im);
+		return read_image(n, g, key, upto, im);
+	set_absent(g, im);
 	return true;
 }
 
 bool image_before(struct node *n, struct group *g, struct bytes key, uint64_t slot, struct image *im)
 {
-	return look(n, g, key, slot - 1, im);
+	return read_image(n, g, key, slot - 1, im);
 }

@@ -39,14 +39,14 @@ bool lock_table_has(const struct lock_table *h, struct bytes key)
 	return find(h, key) != NULL;
 }
 
-static void leave(struct lock_table *h, struct lock_table_key *k)
+static void unlink_key(struct lock_table *h, struct lock_table_key *k)
 {
 	struct lock_table_keys *list = k->released > 0 ? &h->released : k->asked ? &h->asked : &h->fresh;
 
 	TAILQ_REMOVE(list, k, next);
 }
 
-static void refresh(struct lock_table *h, struct lock_table_key *k, uint64_t now)
+static void link_as_fresh(struct lock_table *h, struct lock_table_key *k, uint64_t now)
 {
 	k->since = now;
 	k->released = 0;
@@ -67,10 +67,10 @@ void lock_table_add(struct lock_table *h, struct bytes key, struct bytes txid, u
 	} else if (k->released == 0 && memcmp(k->txid, txid.p, TX_LOCK_TXID_N) == 0) {
 		return;
 	} else {
-		leave(h, k);
+		unlink_key(h, k);
 	}
 	memcpy(k->txid, txid.p, TX_LOCK_TXID_N);
-	refresh(h, k, now);
+	link_as_fresh(h, k, now);
 }
 
 void lock_table_release(struct lock_table *h, struct bytes key, uint64_t slot)
@@ -79,7 +79,7 @@ void lock_table_release(struct lock_table *h, struct bytes key, uint64_t slot)
 
 	if (k == NULL)
 		return;
-	leave(h, k);
+	unlink_key(h, k);
 	k->released = slot;
 	TAILQ_INSERT_TAIL(&h->released, k, next);
 }
@@ -97,8 +97,8 @@ void lock_table_retract(struct lock_table *h, uint64_t now)
 	struct lock_table_key *k;
 
 	while ((k = TAILQ_FIRST(&h->released)) != NULL) {
-		leave(h, k);
-		refresh(h, k, now);
+		unlink_key(h, k);
+		link_as_fresh(h, k, now);
 	}
 }
 
@@ -115,7 +115,7 @@ struct lock_table_key *lock_table_due(const struct lock_table *h, uint64_t now, 
 void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes txid, uint64_t now)
 {
 	assert(k->released == 0 && txid.n == TX_LOCK_TXID_N);
-	leave(h, k);
+	unlink_key(h, k);
 	memcpy(k->txid, txid.p, TX_LOCK_TXID_N);
 	k->since = now;
 	k->asked = true;
@@ -124,7 +124,7 @@ void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes
 
 void lock_table_free(struct lock_table *h, struct lock_table_key *k)
 {
-	leave(h, k);
+	unlink_key(h, k);
 	HASH_DEL(h->keys, k);
 	free(k);
 }

@@ -5,7 +5,7 @@
 #include "replica/replica_impl.h"
 
 /* An entry at slot locks a key, or frees it. */
-static void note_lock(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row)
+static void update_lock_table(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row)
 {
 	struct tx_lock lock;
 
@@ -31,7 +31,7 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 			v.image = BYTES_NONE;
 		}
 		overlay_put(g->overlay, row.key, &v);
-		note_lock(n, g, slot, &row);
+		update_lock_table(n, g, slot, &row);
 		n->events.row(n, g, slot, &row);
 	}
 }

@@ -17,7 +17,7 @@ struct progress {
 };
 
 /* Read the progress row of an index.  False: it is malformed. */
-static bool look(struct node *n, struct group *g, uint32_t index, uint64_t upto, struct progress *p)
+static bool read_progress(struct node *n, struct group *g, uint32_t index, uint64_t upto, struct progress *p)
 {
 	struct system_key key = system_row_backfill(index);
 	struct cur c;
@@ -35,7 +35,7 @@ static bool look(struct node *n, struct group *g, uint32_t index, uint64_t upto,
 	return cur_done(&c);
 }
 
-static void note(struct mutation *c, uint32_t index, struct bytes last, bool done)
+static void write_progress(struct mutation *c, uint32_t index, struct bytes last, bool done)
 {
 	struct system_key key = system_row_backfill(index);
 	struct buf row = { 0 };
@@ -54,7 +54,7 @@ static bool is_wanted(const struct index_set *set, uint64_t id)
 }
 
 /* Delete the progress rows of indexes that are not being backfilled. */
-static void clean(struct node *n, struct group *g, struct mutation *c)
+static void delete_stale_progress(struct node *n, struct group *g, struct mutation *c)
 {
 	struct system_key from = system_row_backfill(0), to = system_row_backfill(BACKFILL_IDS_MAX);
 	struct row_iter m;
@@ -71,7 +71,8 @@ static void clean(struct node *n, struct group *g, struct mutation *c)
  * Read a slice of the newest proposed images.  A later write then replaces an image that the index has, or gets before
  * it.
  */
-static void slice(struct node *n, struct group *g, struct mutation *c, const struct index *x, const struct progress *p)
+static void copy_slice(struct node *n, struct group *g, struct mutation *c, const struct index *x,
+                       const struct progress *p)
 {
 	struct buf from = { 0 }, last = { 0 }, row = { 0 };
 	uint64_t upto = OVERLAY_NEWEST;
@@ -104,7 +105,7 @@ static void slice(struct node *n, struct group *g, struct mutation *c, const str
 		        (unsigned long long)group_id(g), x->id);
 		service_group(g)->backfill.over = true;
 	} else {
-		note(c, x->id, buf_view(&last), done);
+		write_progress(c, x->id, buf_view(&last), done);
 	}
 	buf_fini(&from);
 	buf_fini(&last);
@@ -112,7 +113,7 @@ static void slice(struct node *n, struct group *g, struct mutation *c, const str
 }
 
 /* The first index whose backfill has not ended; NULL: there is none. */
-static const struct index *next(struct node *n, struct group *g, const struct index_set *set, struct progress *p)
+static const struct index *next_index(struct node *n, struct group *g, const struct index_set *set, struct progress *p)
 {
 	for (size_t i = 0; i < set->n; i++) {
 		const struct index *x = &set->v[i];
@@ -120,7 +121,7 @@ static const struct index *next(struct node *n, struct group *g, const struct in
 
 		if (x->local || x->status != INDEX_CREATING)
 			continue;
-		ok = look(n, g, x->id, OVERLAY_NEWEST, p);
+		ok = read_progress(n, g, x->id, OVERLAY_NEWEST, p);
 		if (!ok)
 			log_err("group %llu: how far index %u is filled is malformed", (unsigned long long)group_id(g),
 			        x->id);
@@ -132,7 +133,7 @@ static const struct index *next(struct node *n, struct group *g, const struct in
 	return NULL;
 }
 
-static void fill(struct node *n, struct group *g)
+static void backfill_group(struct node *n, struct group *g)
 {
 	struct progress p = { .begun = false };
 	const struct index *x;
@@ -141,12 +142,12 @@ static void fill(struct node *n, struct group *g)
 
 	service_group(g)->backfill.at = turn_now(n);
 	mutation_begin(&c, n, g);
-	clean(n, g, &c);
-	x = next(n, g, c.set, &p);
+	delete_stale_progress(n, g, &c);
+	x = next_index(n, g, c.set, &p);
 	if (p.begun && !index_stream_knows(n, g, p.time))
 		service_group(g)->backfill.time = p.time; /* a former leader proposed that slice */
 	else if (x != NULL)
-		slice(n, g, &c, x, &p);
+		copy_slice(n, g, &c, x, &p);
 	if (!service_group(g)->backfill.over && mutation_any(&c)) {
 		assert(!mutation_too_large(&c));
 		if (mutation_propose(&c, 0, &slot) == RESULT_OK && x != NULL)
@@ -188,7 +189,7 @@ void backfill_tick(struct node *n)
 		if (is_due(n, g) && (due == NULL || service_group(g)->backfill.at < service_group(due)->backfill.at))
 			due = g;
 	if (due != NULL)
-		fill(n, due);
+		backfill_group(n, due);
 }
 
 void backfill_done(struct node *n, struct group *g, struct buf *ids)
@@ -202,7 +203,7 @@ void backfill_done(struct node *n, struct group *g, struct buf *ids)
 		if (x->local)
 			continue;
 		if (x->status != INDEX_CREATING ||
-		    (look(n, g, x->id, group_chosen(g), &p) && p.done && index_stream_knows(n, g, p.time)))
+		    (read_progress(n, g, x->id, group_chosen(g), &p) && p.done && index_stream_knows(n, g, p.time)))
 			buf_u32(ids, x->id);
 		buf_fini(&p.im.row);
 	}

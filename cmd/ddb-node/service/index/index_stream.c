@@ -48,7 +48,7 @@ static void drop_batch(struct index_stream *f)
 	f->batch = NULL;
 }
 
-static void forget(struct index_stream *f)
+static void forget_leadership(struct index_stream *f)
 {
 	f->ballot = f->done = f->due = f->looked = f->end_due = f->spent_until = 0;
 	free(f->mark);
@@ -65,7 +65,7 @@ void index_stream_free(struct index_stream *f)
 {
 	if (f == NULL)
 		return;
-	forget(f);
+	forget_leadership(f);
 	free(f);
 }
 
@@ -80,11 +80,11 @@ struct index_stream *index_stream_leading(struct node *n, struct group *g)
 	if (!group_leads(g)) {
 		index_stream_wait_refuse(n, g, f);
 		if (f->ballot != 0)
-			forget(f);
+			forget_leadership(f);
 		return NULL;
 	}
 	if (f->ballot != group_ballot(g)) {
-		forget(f);
+		forget_leadership(f);
 		f->ballot = group_ballot(g);
 		f->some = true;
 		f->led = f->since = turn_now(n);
@@ -92,7 +92,7 @@ struct index_stream *index_stream_leading(struct node *n, struct group *g)
 	return f;
 }
 
-static void mark(struct index_stream *f, uint64_t time, uint64_t now)
+static void add_mark(struct index_stream *f, uint64_t time, uint64_t now)
 {
 	if (f->nmarks == MARKS_MAX ||
 	    (f->nmarks > 0 && now < f->mark[f->nmarks - 1].at + MARK_US + (now - f->mark[0].at) / MARK_PARTS))
@@ -113,7 +113,7 @@ void index_stream_row(struct node *n, struct group *g, uint64_t slot, uint64_t t
 	}
 	f->some = true;
 	if (f->ballot != 0)
-		mark(f, time, turn_now(n));
+		add_mark(f, time, turn_now(n));
 }
 
 bool index_stream_knows(struct node *n, struct group *g, uint64_t time)
@@ -194,7 +194,7 @@ struct target *index_stream_target(struct index_stream *f, uint32_t index, struc
 
 /* --- sending ------------------------------------------------------------------------------------------------------ */
 
-static void add_feed_row(struct index_stream *f, uint64_t time, uint32_t index, struct bytes key, struct bytes item)
+static void add_index_row(struct index_stream *f, uint64_t time, uint32_t index, struct bytes key, struct bytes item)
 {
 	struct target *t = index_stream_target(f, index, key);
 
@@ -220,10 +220,10 @@ static bool add_move(struct index_stream *f, const struct index_set *set, uint64
 	if (x == NULL)
 		return true;
 	if (m.old_key.n > 0)
-		add_feed_row(f, time, m.index, m.old_key, BYTES_NONE);
+		add_index_row(f, time, m.index, m.old_key, BYTES_NONE);
 	if (m.new_key.n > 0) {
 		index_project(x, item, &row);
-		add_feed_row(f, time, m.index, m.new_key, buf_view(&row));
+		add_index_row(f, time, m.index, m.new_key, buf_view(&row));
 	}
 	buf_fini(&row);
 	return true;
@@ -254,7 +254,7 @@ static bool has_room(const struct batch *b, size_t bytes)
 }
 
 /* Fill the batch with the oldest outbox rows that are chosen. */
-static void collect(struct node *n, struct group *g, struct index_stream *f, const struct index_set *set)
+static void read_outbox(struct node *n, struct group *g, struct index_stream *f, const struct index_set *set)
 {
 	struct system_key from = system_row_outbox(f->done + 1), to = system_row_outbox(group_clock(g));
 	uint64_t upto = group_chosen(g), time;
@@ -277,7 +277,7 @@ static void collect(struct node *n, struct group *g, struct index_stream *f, con
 }
 
 /* Send to the replica that acknowledged last.  If it is silent, the leader may have changed, so send to all nodes. */
-static void tell(struct node *n, const struct group *g, const struct batch *b, struct target *t)
+static void send_part(struct node *n, const struct group *g, const struct batch *b, struct target *t)
 {
 	uint64_t before = b->time[0] - 1;
 	struct buf out = { 0 };
@@ -300,7 +300,7 @@ static void tell(struct node *n, const struct group *g, const struct batch *b, s
 }
 
 /* Bytes that were sent recently and are not acknowledged.  Older ones have arrived, or are lost. */
-static size_t on_its_way(const struct node *n, const struct index_stream *f)
+static size_t bytes_in_flight(const struct node *n, const struct index_stream *f)
 {
 	size_t bytes = 0;
 
@@ -315,9 +315,9 @@ static size_t on_its_way(const struct node *n, const struct index_stream *f)
  * A large item may be in twenty indexes, and heartbeats wait behind everything that was sent before.  So some index
  * groups get their part when others have acknowledged.  A silent group gets its part again, in growing intervals.
  */
-static void tell_all(struct node *n, struct group *g, struct index_stream *f)
+static void send_parts(struct node *n, struct group *g, struct index_stream *f)
 {
-	size_t bytes = on_its_way(n, f);
+	size_t bytes = bytes_in_flight(n, f);
 
 	for (size_t i = 0; i < f->ntargets; i++) {
 		struct target *t = &f->target[i];
@@ -330,7 +330,7 @@ static void tell_all(struct node *n, struct group *g, struct index_stream *f)
 			t->replica = 0;
 		}
 		bytes += t->rows.n;
-		tell(n, g, f->batch, t);
+		send_part(n, g, f->batch, t);
 	}
 }
 
@@ -355,7 +355,7 @@ static uint64_t waiting_since(struct index_stream *f, uint64_t time)
  * How long to gather changes.  Many cost less together; with few the batch leaves at once, because users expect fresh
  * indexes.
  */
-static uint64_t gather_us(const struct node *n, const struct batch *b)
+static uint64_t batch_delay_us(const struct node *n, const struct batch *b)
 {
 	size_t many = b->n < service_of(n)->opt.index_batch_rows ? b->n : service_of(n)->opt.index_batch_rows;
 
@@ -365,8 +365,8 @@ static uint64_t gather_us(const struct node *n, const struct batch *b)
 static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 {
 	f->batch = mem_new(sizeof *f->batch);
-	collect(n, g, f, indexes_of(n, g));
-	f->due = turn_now(n) + gather_us(n, f->batch);
+	read_outbox(n, g, f, indexes_of(n, g));
+	f->due = turn_now(n) + batch_delay_us(n, f->batch);
 	if (f->batch->n == 0) {
 		drop_batch(f);
 		f->some = f->written > group_chosen(g);
@@ -375,7 +375,7 @@ static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 		return;
 	}
 	f->since = waiting_since(f, f->batch->time[0]);
-	tell_all(n, g, f);
+	send_parts(n, g, f);
 }
 
 /* Delete the outbox rows of an acknowledged batch.  True: the deletion is proposed, and the next batch may begin. */
@@ -407,22 +407,22 @@ static bool end_batch(struct node *n, struct group *g, struct index_stream *f)
 	return true;
 }
 
-static bool is_known(const struct index_stream *f)
+static bool is_acknowledged(const struct index_stream *f)
 {
 	return f->batch->waiting == 0;
 }
 
-static void give(struct node *n, struct group *g, struct index_stream *f)
+static void send_outbox(struct node *n, struct group *g, struct index_stream *f)
 {
 	index_stream_set_targets(f, indexes_of(n, g));
 	if (f->batch != NULL)
-		tell_all(n, g, f);
-	if (f->batch != NULL && is_known(f))
+		send_parts(n, g, f);
+	if (f->batch != NULL && is_acknowledged(f))
 		end_batch(n, g, f);
 	while (f->batch == NULL && f->some && turn_now(n) >= f->due && group_chosen(g) > f->looked &&
 	       index_stream_parents_done(n, g, f)) {
 		start_batch(n, g, f);
-		if (f->batch == NULL || !is_known(f) || !end_batch(n, g, f))
+		if (f->batch == NULL || !is_acknowledged(f) || !end_batch(n, g, f))
 			break; /* the batch is not finished yet */
 	}
 }
@@ -490,6 +490,6 @@ void index_stream_run(struct node *n, struct group *g)
 		return;
 	index_stream_apply_ack(n, g, f);
 	if (f->some)
-		give(n, g, f);
+		send_outbox(n, g, f);
 	index_stream_wait_answer(n, g, f);
 }

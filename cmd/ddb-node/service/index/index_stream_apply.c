@@ -28,7 +28,7 @@ void index_stream_apply_forget(struct index_stream *f)
 		drop_first(f);
 }
 
-static void say(struct node *n, const struct group *g, uint32_t replica, uint64_t source, uint64_t upto)
+static void send_ack(struct node *n, const struct group *g, uint32_t replica, uint64_t source, uint64_t upto)
 {
 	struct buf out = { 0 };
 
@@ -39,14 +39,14 @@ static void say(struct node *n, const struct group *g, uint32_t replica, uint64_
 }
 
 /* Not before slot is chosen: the source deletes its outbox rows, and this entry could still be lost. */
-static void say_at(struct node *n, struct group *g, struct index_stream *f, uint64_t slot,
-                   const struct msg_index_batch *m)
+static void ack_when_chosen(struct node *n, struct group *g, struct index_stream *f, uint64_t slot,
+                            const struct msg_index_batch *m)
 {
 	struct owed *o;
 	bool now = slot <= group_chosen(g);
 
 	if (now) {
-		say(n, g, m->from, m->source, m->upto);
+		send_ack(n, g, m->from, m->source, m->upto);
 	} else if (f->nowed < INDEX_STREAM_OWED_MAX) {
 		o = mem_new(sizeof *o);
 		*o = (struct owed){ .slot = slot, .source = m->source, .upto = m->upto, .replica = m->from };
@@ -60,13 +60,13 @@ void index_stream_apply_ack(struct node *n, struct group *g, struct index_stream
 	struct owed *o;
 
 	while ((o = STAILQ_FIRST(&f->owed)) != NULL && o->slot <= group_chosen(g)) {
-		say(n, g, o->replica, o->source, o->upto);
+		send_ack(n, g, o->replica, o->source, o->upto);
 		drop_first(f);
 	}
 }
 
 /* Up to what time this group has the changes of source, and the slot that says so.  An unreadable row counts as 0. */
-static void look_source(struct node *n, struct group *g, uint64_t source, uint64_t *upto, uint64_t *slot)
+static void read_source_progress(struct node *n, struct group *g, uint64_t source, uint64_t *upto, uint64_t *slot)
 {
 	struct system_key key = system_row_source(source);
 	struct image im = { 0 };
@@ -107,8 +107,8 @@ static int order(const void *pa, const void *pb)
 	return c != 0 ? c : a->at > b->at ? -1 : a->at < b->at;
 }
 
-static enum result take_rows(struct node *n, struct group *g, const struct msg_index_batch *m, uint64_t upto,
-                             struct taken *v, size_t nrows, uint64_t *slot)
+static enum result propose_rows(struct node *n, struct group *g, const struct msg_index_batch *m, uint64_t upto,
+                                struct taken *v, size_t nrows, uint64_t *slot)
 {
 	struct system_key key = system_row_source(m->source);
 	enum result verdict = RESULT_OVERLOADED;
@@ -152,24 +152,24 @@ static bool redirect(struct node *n, struct group *g, const struct msg_index_bat
 	return true;
 }
 
-static void take(struct node *n, struct group *g, struct index_stream *f, const struct msg_index_batch *m)
+static void apply_batch(struct node *n, struct group *g, struct index_stream *f, const struct msg_index_batch *m)
 {
 	struct taken *v = mem_new(ENTRY_ROWS_MAX * sizeof *v);
 	uint64_t upto, slot;
 	size_t nrows;
 
-	look_source(n, g, m->source, &upto, &slot);
+	read_source_progress(n, g, m->source, &upto, &slot);
 	if (!read_rows(g, m, v, &nrows)) {
 		replica_bad_message(n);
 	} else if (m->upto <= upto) {
-		say_at(n, g, f, slot, m);
+		ack_when_chosen(n, g, f, slot, m);
 	} else if (m->after > upto) {
 		log_err("group %llu: has everything of group %llu up to %llu, and is told what came after %llu",
 		        (unsigned long long)group_id(g), (unsigned long long)m->source, (unsigned long long)upto,
 		        (unsigned long long)m->after);
 		metrics_add(&service_of(n)->metrics.index_gaps, 1);
-	} else if (take_rows(n, g, m, upto, v, nrows, &slot) == RESULT_OK) {
-		say_at(n, g, f, slot, m);
+	} else if (propose_rows(n, g, m, upto, v, nrows, &slot) == RESULT_OK) {
+		ack_when_chosen(n, g, f, slot, m);
 	}
 	free(v);
 }
@@ -188,5 +188,5 @@ void index_stream_on_batch(struct node *n, struct bytes body)
 	g = turn_find(n, m.group);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	if (f != NULL && group_may_serve(n, g) && replica_room(n) == RESULT_OK && !redirect(n, g, &m))
-		take(n, g, f, &m);
+		apply_batch(n, g, f, &m);
 }

@@ -55,7 +55,7 @@ static uint32_t halves_in(struct bytes units, uint32_t index)
 	return 0;
 }
 
-static void owe(struct index_stream *f, uint32_t index, struct bytes key, uint32_t cap, uint32_t halves)
+static void add_cost(struct index_stream *f, uint32_t index, struct bytes key, uint32_t cap, uint32_t halves)
 {
 	struct target *t = key.n > 0 ? index_stream_target(f, index, key) : NULL;
 
@@ -80,8 +80,8 @@ void index_stream_pay(struct node *n, struct group *g, uint32_t cap, struct byte
 	while (next_move(&it, &m)) {
 		uint32_t halves = halves_in(units, m.index) / (m.old_key.n > 0 && m.new_key.n > 0 ? 2 : 1);
 
-		owe(f, m.index, m.old_key, cap, halves);
-		owe(f, m.index, m.new_key, cap, halves);
+		add_cost(f, m.index, m.old_key, cap, halves);
+		add_cost(f, m.index, m.new_key, cap, halves);
 	}
 }
 

@@ -18,7 +18,7 @@ void index_stream_parent_forget(struct index_stream *f)
 	f->parents_asked = 0;
 }
 
-static void know(struct node *n, struct group *g, struct index_stream *f)
+static void load_parents(struct node *n, struct group *g, struct index_stream *f)
 {
 	struct system_key from = system_row_parent(0);
 	struct row_iter m;
@@ -37,7 +37,7 @@ static void know(struct node *n, struct group *g, struct index_stream *f)
 }
 
 /* The next leader need not ask again.  If the entry is lost, it does. */
-static void note(struct node *n, struct group *g, const struct index_stream *f)
+static void save_parents_done(struct node *n, struct group *g, const struct index_stream *f)
 {
 	struct mutation c;
 	uint8_t none[8] = { 0 };
@@ -53,7 +53,7 @@ static void note(struct node *n, struct group *g, const struct index_stream *f)
 	mutation_fini(&c);
 }
 
-static void ask(struct node *n, struct group *g, const struct parent *e)
+static void query_parent(struct node *n, struct group *g, const struct parent *e)
 {
 	struct buf out = { 0 };
 
@@ -65,11 +65,11 @@ static void ask(struct node *n, struct group *g, const struct parent *e)
 bool index_stream_parents_done(struct node *n, struct group *g, struct index_stream *f)
 {
 	if (!f->parents_known)
-		know(n, g, f);
+		load_parents(n, g, f);
 	if (f->nparents == 0)
 		return true;
 	if (f->done_parents == f->nparents) {
-		note(n, g, f);
+		save_parents_done(n, g, f);
 		f->nparents = 0;
 		return true;
 	}
@@ -78,7 +78,7 @@ bool index_stream_parents_done(struct node *n, struct group *g, struct index_str
 	f->parents_asked = turn_now(n);
 	for (size_t i = 0; i < f->nparents; i++)
 		if (!f->parents[i].done)
-			ask(n, g, &f->parents[i]);
+			query_parent(n, g, &f->parents[i]);
 	return false;
 }
 

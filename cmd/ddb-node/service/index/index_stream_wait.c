@@ -26,7 +26,7 @@ void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stre
 			reply_refuse(n, g, a->conn, a->rid, MSG_done, RESULT_NOT_LEADER, NULL);
 }
 
-static void tell(struct node *n, struct group *g, const struct asking *a)
+static void answer_waiter(struct node *n, struct group *g, const struct asking *a)
 {
 	struct buf out = { 0 };
 
@@ -46,12 +46,12 @@ void index_stream_wait_answer(struct node *n, struct group *g, struct index_stre
 	struct asking *a;
 
 	while ((a = STAILQ_FIRST(&f->asking)) != NULL && index_stream_knows(n, g, a->time)) {
-		tell(n, g, a);
+		answer_waiter(n, g, a);
 		drop_first(f);
 	}
 }
 
-static void add(struct index_stream *f, const struct asking *of)
+static void add_waiter(struct index_stream *f, const struct asking *of)
 {
 	struct asking *a = mem_copy(of, sizeof *of);
 
@@ -75,11 +75,11 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 		reply_refuse(n, g, conn, rid, MSG_done, f == NULL ? RESULT_NOT_LEADER : RESULT_OVERLOADED, NULL);
 		return;
 	}
-	add(f, &(struct asking){ .conn = conn, .rid = rid, .time = f->newest });
+	add_waiter(f, &(struct asking){ .conn = conn, .rid = rid, .time = f->newest });
 	index_stream_wait_answer(n, g, f);
 }
 
-static struct asking *find(struct index_stream *f, uint64_t child)
+static struct asking *find_child(struct index_stream *f, uint64_t child)
 {
 	struct asking *a;
 
@@ -103,11 +103,11 @@ void index_stream_on_sent(struct node *n, struct bytes body)
 	}
 	g = turn_find(n, m.group);
 	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
-	a = f != NULL ? find(f, m.heir) : NULL;
+	a = f != NULL ? find_child(f, m.heir) : NULL;
 	if (a != NULL)
 		a->replica = m.from;
 	if (f == NULL || a != NULL || f->nasking == INDEX_STREAM_ASKING_MAX)
 		return;
-	add(f, &(struct asking){ .child = m.heir, .replica = m.from, .time = m.time });
+	add_waiter(f, &(struct asking){ .child = m.heir, .replica = m.from, .time = m.time });
 	turn_changed(n, g);
 }

@@ -6,14 +6,14 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-static bool look(struct node *n, struct group *g, uint64_t upto, struct image *im)
+static bool read_definition(struct node *n, struct group *g, uint64_t upto, struct image *im)
 {
 	struct system_key key = system_row_indexes();
 
 	return image_get(n, g, system_row_view(&key), upto, im) && im->found;
 }
 
-static struct service_group *known(struct node *n, struct group *g)
+static struct service_group *load_indexes(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 	struct image im = { 0 };
@@ -23,7 +23,7 @@ static struct service_group *known(struct node *n, struct group *g)
 		return s;
 	index_set_fini(&s->indexes);
 	s->indexes = (struct index_set){ 0 };
-	if (look(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
+	if (read_definition(n, g, OVERLAY_NEWEST, &im) && !index_set_init(&s->indexes, im.item))
 		log_err("group %llu: the system row with its indexes is malformed", (unsigned long long)group_id(g));
 	s->deleted = im.found && item_get(im.item, BYTES_LIT("Deleted"), &v);
 	s->indexes_slot = im.slot;
@@ -34,17 +34,17 @@ static struct service_group *known(struct node *n, struct group *g)
 
 const struct index_set *indexes_of(struct node *n, struct group *g)
 {
-	return &known(n, g)->indexes;
+	return &load_indexes(n, g)->indexes;
 }
 
 bool indexes_deleted(struct node *n, struct group *g)
 {
-	return known(n, g)->deleted;
+	return load_indexes(n, g)->deleted;
 }
 
 uint64_t indexes_slot(struct node *n, struct group *g)
 {
-	return known(n, g)->indexes_slot;
+	return load_indexes(n, g)->indexes_slot;
 }
 
 uint64_t indexes_version(struct node *n, struct group *g)
@@ -56,7 +56,7 @@ uint64_t indexes_version(struct node *n, struct group *g)
 	if (indexes_slot(n, g) <= group_chosen(g))
 		return version;
 	version = 0;
-	if (look(n, g, group_chosen(g), &im) && index_set_init(&chosen, im.item)) {
+	if (read_definition(n, g, group_chosen(g), &im) && index_set_init(&chosen, im.item)) {
 		version = chosen.version;
 		index_set_fini(&chosen);
 	}
