@@ -1,7 +1,8 @@
 /*
- * batching: under heavy load the node's loop does not take the core from whoever wakes it (SCHED_BATCH in sched(7)).
- * A router on the same host then finishes its turn first, and the node finds more requests in each of its own.  Under
- * light load a request should not wait for another process's time slice, so the loop has the usual policy.
+ * batching: under heavy load the node's event loop runs with SCHED_BATCH (sched(7)), so it does not preempt the process
+ * that wakes it.  A router on the same host then finishes its turn first, and the node gets more requests in each of
+ * its own.  Under light load the loop has the usual policy, so that a request does not wait for another process's time
+ * slice.
  * Does not: change a policy that the node was started with, or that of the threads for log and store.
  */
 #ifndef NODE_BATCHING_H

@@ -20,7 +20,7 @@ struct checking {
 	uint64_t bytes_per_s;
 	struct buf parts, keys;
 	struct json_write part, key;
-	uint64_t from, to; /* the damage in hand; to = 0: none */
+	uint64_t from, to; /* the damaged range being extended; to = 0: none */
 };
 
 static void end_part(struct checking *c)
@@ -34,7 +34,7 @@ static void end_part(struct checking *c)
 	c->to = 0;
 }
 
-/* Damage without a gap is one. */
+/* Adjacent damaged ranges are merged. */
 static void add_part(void *arg, uint64_t from, uint64_t to)
 {
 	struct checking *c = arg;
@@ -67,7 +67,7 @@ static void add_keys(void *arg, struct bytes from, struct bytes until)
 	json_write_array_end(&c->key);
 }
 
-/* Which keys are in what is damaged?  If even that cannot be read, all may be. */
+/* Find the key ranges of the damaged blocks.  If the run cannot even be opened, report all keys. */
 static void find_keys(struct checking *c, uint64_t number, bool old)
 {
 	struct run *r = old ? run_open_old(c->path, 1, true) : run_open(c->path, number, true);

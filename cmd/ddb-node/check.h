@@ -1,6 +1,6 @@
 /*
- * check: is all that a store has on its disk as it was written?  Also of a node that runs: files of a store never
- * change.
+ * check: ddb-node --check, which verifies the checksums of a store's files.  The node may be running, because these
+ * files never change.
  */
 #ifndef NODE_CHECK_H
 #define NODE_CHECK_H
@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 /*
- * Read all files of the store at path, or one, at so many bytes a second (0: as fast as it goes), and print a line of
- * JSON for each, as ddb-store(5) says.  Returns an exit code: 1 if something is damaged.
+ * Read all files of the store at path, or one file, at bytes_per_s (0: no limit), and print a line of JSON for each, as
+ * ddb-node(8) says.  Returns an exit code: 1 if something is damaged.
  */
 int check_files(const char *path, uint64_t bytes_per_s);
 

@@ -22,10 +22,10 @@
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5                        /* per cent of the time; a loop that waits less for something to do is busy */
-#define OWED 3                            /* all three replicas may lie on one disk */
+#define REST_MIN 5                        /* per cent of the time; a loop that is idle for less is busy */
+#define OWED 3                            /* pending writes count thrice: all three replicas may share one disk */
 #define FILES_OURS 64                     /* descriptors for everything but stores */
-#define CHANGED_MAX (2 * NODE_GROUPS_MAX) /* notes; a group may be noted more than once */
+#define CHANGED_MAX (2 * NODE_GROUPS_MAX) /* a group may be in `changed` more than once */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -45,11 +45,11 @@ struct host {
 	struct node_env env;
 	struct wal_disk *disk;
 	struct reserve reserve;
-	uint64_t room_at; /* when to look at it again */
+	uint64_t room_at; /* when to check the free space next */
 	bool disk_full;
-	uint64_t tidy_at, shrinks; /* when to give back space next; log_trim_shrinks, as of the last time */
+	uint64_t tidy_at, shrinks; /* when to reclaim space next; log_trim_shrinks as of the last time */
 	struct {
-		/* when it was looked at last, and for how long the loop had waited until then */
+		/* time of the last check, and the loop's total idle time then */
 		uint64_t from, idle_us;
 	} rest;
 	struct batching batching;
@@ -60,7 +60,7 @@ struct host {
 	size_t nothers;
 	struct memds_link memds[CLUSTER_ADDRS_MAX];
 	size_t nmemds;
-	uint64_t *changed; /* groups the routing map should hear of, as noted */
+	uint64_t *changed; /* groups whose leader or members memds has yet to hear of */
 	size_t nchanged, changed_room;
 	uint32_t incarnation;
 	uint64_t overdue_us;
@@ -86,7 +86,7 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 
 		if (replica != 0 && net_peer_incarnation(p) != replica)
 			continue;
-		/* A node of version 2 would count these questions as bad messages. */
+		/* A node of protocol version 2 would count these messages as bad. */
 		b = (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3 ? net_send(p, type)
 		                                                                                  : NULL;
 		if (b != NULL) {
@@ -182,7 +182,7 @@ static uint64_t wal_random(void *arg)
 	return v;
 }
 
-/* --- the routing map hears of changes ----------------------------------------------------------------------------- */
+/* --- updates for memds -------------------------------------------------------------------------------------------- */
 
 static void push_to_memds(struct host *h, struct net_peer *p, const uint64_t *groups, size_t n)
 {
@@ -264,7 +264,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_owed(h->stores)));
 	metrics_set(&h->metrics.disk_full, h->disk_full);
 	if (h->disk_full)
-		lsm_flush(h->stores); /* then nothing is owed any more */
+		lsm_flush(h->stores); /* write the memtables while there is still room */
 	if (h->disk_full && !was)
 		log_warn("the disk is full, writes are refused: %llu MB are left",
 		         (unsigned long long)(h->reserve.room.free >> 20));
@@ -346,8 +346,8 @@ static void wake_store(void *arg)
 }
 
 /*
- * An error of the disk was logged.  What is in memory must not be answered from any more: a sync that failed is not
- * repaired by another (Rebello et al., "Can Applications Recover from fsync Failures?", ATC'20).
+ * A disk error, already logged.  The node must stop answering at once: a failed sync is not repaired by another one
+ * (Rebello et al., "Can Applications Recover from fsync Failures?", ATC'20).
  */
 static void failed(void *arg)
 {
@@ -388,7 +388,7 @@ static bool is_listed(struct bytes list, const char *addr)
 	return false;
 }
 
-/* autoadmin says which nodes there are: some have come or gone since the cluster file was read. */
+/* autoadmin sends the current list of nodes, which may differ from the cluster file that we read at the start. */
 static void on_map_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_map_nodes m;
@@ -415,8 +415,8 @@ static void on_map_nodes(struct host *h, uint64_t conn, uint64_t rid, struct byt
 }
 
 /*
- * The file keeps earlier versions of ddb from starting here, also while there is nobody to ask.  Another node that has
- * its lock may hang, so this one does not wait; autoadmin tells it again.
+ * Write the format level to the cluster file, which keeps earlier versions of ddb from starting on this host.  Do not
+ * wait for the file's lock: its holder may hang, and autoadmin will send the level again.
  */
 static enum result save_level(struct host *h, uint32_t level)
 {
@@ -476,7 +476,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		node_request(h->node, net_conn_id(c), rid, type, body, clock_us());
 }
 
-/* --- store events, before there is a node to take them ------------------------------------------------------------ */
+/* --- store events: the store is opened before the node exists ----------------------------------------------------- */
 
 static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 {
@@ -509,7 +509,7 @@ static void on_progress(void *arg, uint64_t queued_bytes)
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
-/* Runs that may be open, in the loop and in the thread each. */
+/* How many runs the loop and the store's thread may each have open. */
 static unsigned runs_max(void)
 {
 	struct rlimit files;
@@ -520,8 +520,8 @@ static unsigned runs_max(void)
 }
 
 /*
- * The replicas of a group get the same rows.  If all wrote their runs at the same moment, no quorum would be quick
- * then.
+ * The replicas of a group get the same rows.  Their memtables differ in size, so that they do not all flush at once,
+ * which would leave no fast quorum.
  */
 static uint64_t flush_bytes(uint32_t incarnation)
 {
@@ -673,7 +673,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (h->server == NULL)
 		return DDB_EXIT_USAGE;
 	dial_peers(h, self);
-	/* libuv runs the prepare handles started last first: the core's turn ends before the sockets' does. */
+	/* libuv runs prepare handles in reverse order of their start: the core is flushed before the sockets are. */
 	uv_prepare_start(&h->turn, on_turn);
 	return 0;
 }

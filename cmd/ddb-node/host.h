@@ -16,7 +16,10 @@ struct host_options {
 
 struct host;
 
-/* NULL after saying why, with *code to exit with.  id has an incarnation; where the log was lost it is given up. */
+/*
+ * id must have an incarnation; it is given up if the log has lost records.  Returns NULL after logging why, with an
+ * exit code in *code.
+ */
 struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id,
                       const struct host_options *o, int *code);
 void host_stop(void *host); /* drain, then daemon_end */

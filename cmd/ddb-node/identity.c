@@ -17,7 +17,7 @@
 #define FORMAT 1
 #define FILE_BYTES_MAX 512
 #define LOST_MAX 1000
-#define INCARNATION_MAX 0xffffffu /* of a ballot, 24 bits name its replica */
+#define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
 static bool log_exists(const char *dir)
 {

@@ -22,14 +22,14 @@ struct identity {
  */
 int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16]);
 /*
- * Another node, which was removed, may have had the same name.  Then its files are put aside.  0, or an exit code after
- * saying why.
+ * If the directory belongs to another node number, a removed node had the same name: put its files aside.  Returns 0,
+ * or an exit code after saying why.
  */
 int identity_expect(struct identity *id, uint32_t number);
 int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
 /* The log has lost what the node promised: put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id);
-/* `ddb node add` marks the directory of a node that has never joined.  The mark goes once the node has. */
+/* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */
 bool identity_is_new(const struct identity *id);
 void identity_not_new(const struct identity *id);
 void identity_close(struct identity *id);

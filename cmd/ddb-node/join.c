@@ -20,7 +20,7 @@ struct joining {
 	uint64_t attempt;
 	uv_timer_t again;
 	bool asked, done, closed;
-	uint16_t said; /* the last refusal, said once */
+	uint16_t said; /* the last refusal, so that it is logged only once */
 };
 
 int join_first(struct identity *id, const struct cluster_node *self)

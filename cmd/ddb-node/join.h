@@ -8,8 +8,8 @@
 /* The cluster never started: take the incarnation that the cluster file gives.  0 or an exit code. */
 int join_first(struct identity *id, const struct cluster_node *self);
 /*
- * Ask ddb-autoadmin for a new incarnation, until it answers; a signal to end leaves id without one.  0 or an exit code.
- * Nothing of the old life is used: what is left in wal/ and store/ is put aside first.
+ * Ask ddb-autoadmin for a new incarnation until it gives one.  After a signal to stop, id has none.  Old files in wal/
+ * and store/ are put aside first.  Returns 0 or an exit code.
  */
 int join_run(struct daemon *d, const struct cluster_node *self, struct identity *id);
 

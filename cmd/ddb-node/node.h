@@ -1,11 +1,12 @@
 /*
- * node: the core of ddb-node: the replicas of this node (replica/) and what is asked of them (service/).
- * Source: DESIGN, D1 to D7, D12.
- * Does not: know sockets, threads, files or clocks.  It runs over struct node_env, struct wal_io and struct store; the
- * program (main.c) and the simulator (t/sim) supply them.  Everything happens on one loop; each call says what time it
- * is.
+ * node: the core of ddb-node: this node's replicas (replica/) and the requests that they serve (service/).
+ * Source: cmd/ddb-node/DESIGN.
+ * Does not: know sockets, threads, files or clocks.  It runs over struct node_env, struct wal_io and struct store,
+ * which the program (host.c) or the simulator (t/sim) supplies.  Everything runs on one event loop; each call passes
+ * the time.
  *
- * Order of a turn: any number of node_message, node_request, node_written, store events and node_tick; then node_flush.
+ * A turn is one iteration of that loop: any number of node_message, node_request, node_written, store events and
+ * node_tick; then node_flush.
  */
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
@@ -36,7 +37,10 @@ void node_tick(struct node *n, uint64_t now);    /* does nothing before node_tic
 uint64_t node_tick_at(const struct node *n);     /* any event may make it earlier */
 void node_flush(struct node *n, uint64_t now);   /* end of a turn */
 
-/* SIGTERM: hand leaderships over, release leases, then write the clean mark.  True once node_free may follow. */
+/*
+ * On SIGTERM: transfer leaderships, release leases, write the clean mark.  node_free may follow once node_stopped is
+ * true.
+ */
 void node_stop(struct node *n, uint64_t now);
 bool node_stopped(const struct node *n);
 

@@ -1,6 +1,6 @@
 /*
- * node_metrics: what a node tells of itself to whoever asks for its metrics.
- * Does not: count.  The modules do that, and whoever owns this sets the gauges.
+ * node_metrics: the table of a node's metrics.
+ * Does not: count.  The modules do that, and the host sets the gauges.
  */
 #ifndef NODE_NODE_METRICS_H
 #define NODE_NODE_METRICS_H
@@ -13,7 +13,7 @@ struct node_metrics {
 	struct wal_disk *disk;
 	const struct reserve *reserve;
 	struct metrics_gauge store_queued;    /* bytes given to the stores and not yet applied */
-	struct metrics_gauge merging;         /* 1: runs of the store are being merged */
+	struct metrics_gauge merging;         /* 1: a compaction is running */
 	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 

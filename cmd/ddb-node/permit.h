@@ -1,6 +1,6 @@
 /*
- * permit: which messages a process may send to a node, by its role.  On other hosts its certificate says what its role
- * is (cert.h).
+ * permit: which messages a process may send to a node, by its role.  A process on another host proves its role by its
+ * certificate (tls/cert.h).
  */
 #ifndef NODE_PERMIT_H
 #define NODE_PERMIT_H

@@ -1,7 +1,4 @@
-/*
- * show: prints the rows of a store, of a node that is stopped, or of one of its runs, as JSON, a line a row.  See
- * ddb-node(8).
- */
+/* show: ddb-node --rows, which prints the rows of a stopped node's store, or of one run, as lines of JSON. */
 #ifndef NODE_SHOW_H
 #define NODE_SHOW_H
 

@@ -11,8 +11,8 @@
 #define KEEP_BYTES (1u << 20) /* a batch's memory is kept for the next one up to this size */
 
 /*
- * A batch is a run of positions.  Its place in a file is chosen when it is submitted; so are salt, durable, chain and
- * header checksum of its records, which append leaves out.
+ * Consecutive records that are written with one sync.  Their file offset is chosen at submission; so are salt, durable,
+ * chain and header checksum, which wal_append leaves out.
  */
 struct batch {
 	TAILQ_ENTRY(batch) link;
@@ -21,7 +21,8 @@ struct batch {
 	bool closed; /* padded: nothing can be added */
 };
 
-enum flight { FLIGHT_NONE, FLIGHT_HEADER, FLIGHT_BATCH, FLIGHT_OVER }; /* OVER: written, and the disk rests */
+/* OVER: written, and the disk pauses before the next */
+enum flight { FLIGHT_NONE, FLIGHT_HEADER, FLIGHT_BATCH, FLIGHT_OVER };
 
 struct wal {
 	struct wal_io io;
@@ -29,7 +30,7 @@ struct wal {
 	/* the first is in flight if flight is FLIGHT_BATCH; only the last can be open */
 	TAILQ_HEAD(batches, batch) batches;
 	struct batch *spare;
-	size_t batch_bytes; /* of the last one that was written: so much the next one gets room for at once */
+	size_t batch_bytes; /* size of the previous batch, as a hint for allocation */
 	size_t waiting;     /* bytes of all batches but the one in flight */
 	uint64_t end;       /* where the last batch ends, or the next begins */
 	uint64_t durable;
@@ -38,7 +39,7 @@ struct wal {
 	struct wal_segment *segments;
 	size_t n, room;
 	bool born;
-	uint64_t bytes, used; /* its size; where the next batch goes */
+	uint64_t bytes, used; /* size of that segment; offset of the next batch in it */
 	uint32_t chain;
 	uint8_t *header;
 	enum flight flight;
@@ -268,8 +269,8 @@ static void advance(struct wal *w)
 		start_segment(w, active(w)->seq + 1, w->options.segment_bytes, b->first);
 	if (!w->born) {
 		/*
-		 * The header has a sync of its own.  So if it is bad, and sound records follow, it was not torn when
-		 * the file was made.
+		 * The header gets a sync of its own.  So a bad header that is followed by sound records is corruption,
+		 * not a torn write.
 		 */
 		w->wanted = true;
 		submit_header(w);

@@ -1,12 +1,12 @@
 /*
- * wal: the write-ahead log of a node, shared by all its groups: batching, segments, recovery, collection.
- * Source: DESIGN, D1; ddb-wal(5).  The bytes are common/proto/wal_segment.h's, also used by ddb-wal.
+ * wal: the write-ahead log of a node, shared by all its groups: batching, segments, recovery, trimming.
+ * Source: cmd/ddb-node/DESIGN, The write-ahead log; ddb-wal(5).  proto/wal_segment.h encodes the bytes.
  * Does not: know what a group is, start threads, wait.  It works over struct wal_io: a real directory with a writer
- * thread (wal_disk.c), or the simulator's disk.
+ * thread (disk/wal/), or the simulator's disk.
  *
  * A position is a byte offset in the whole log, never reused; position p is durable once wal_durable() > p.  Batches
  * are padded to WAL_SEGMENT_BLOCK, so that a later write never rewrites an acknowledged block.  One batch is in flight
- * at a time; what is appended meanwhile, and while the disk rests after it, makes up the next one (group commit).
+ * at a time; what is appended meanwhile, and during the pause after it, makes up the next one (group commit).
  */
 #ifndef NODE_LOG_WAL_H
 #define NODE_LOG_WAL_H
@@ -31,26 +31,23 @@ struct wal_io {
 	int (*list)(void *ctx, uint64_t *out, int max);
 	/* Bytes read at off (less than n only at the end of the file). */
 	long (*read)(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n);
-	/*
-	 * Recovery, before it reads: make what can be read of seq survive a power cut, and reads see what the disk has.
-	 */
+	/* Before recovery reads segment seq: sync it, so that reads return only what survives a power cut. */
 	int (*sync)(void *ctx, uint64_t seq);
 	/*
-	 * Make sure segment seq will exist with at least `bytes` bytes, new and zero-filled or a recycled one with its
-	 * old content (nothing of it is valid under a new sequence number), its name synced, before any submit to it
-	 * begins.  In the background.
+	 * In the background, make sure that segment seq exists, with at least `bytes` bytes and its name synced, before
+	 * the first submit to it.  It is zero-filled, or a recycled file whose old records are invalid under the new
+	 * sequence number.
 	 */
 	void (*prepare)(void *ctx, uint64_t seq, uint64_t bytes);
 	/*
-	 * Write p at off of segment seq and sync it; then wal_written() is called, later, on the loop.  p stays valid
-	 * until then.  Only one at a time: once the disk takes the next, after rest_us at the earliest, wal_ready() is
-	 * called.
-	 * The first to a segment is its header, alone.
+	 * Write p at offset off of segment seq, and sync it.  The io later calls wal_written() on the loop; p stays
+	 * valid until then.  After a pause of at least rest_us it calls wal_ready(), and only then comes the next
+	 * submit.
+	 * The first submit to a segment is its header alone.
 	 */
 	void (*submit)(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us);
 	/*
-	 * Segment seq is of no more use: keep it as a spare, or remove it; its name goes durably before that of the
-	 * next.
+	 * Segment seq is no longer needed: keep it as a spare, or remove it.  Segments must disappear durably in order.
 	 */
 	void (*recycle)(void *ctx, uint64_t seq);
 };
@@ -76,9 +73,9 @@ struct wal_record {
 enum wal_verdict {
 	WAL_CLEAN,   /* ends cleanly, or in a torn tail that was never acknowledged */
 	WAL_DAMAGED, /* bodies are bad in the synced part: each was given to the visitor as damaged */
-	WAL_LOST,    /* something is bad there of which not even the group is known: the node must give up its identity;
-	                                only wal_free may follow */
-	WAL_FAILED,  /* the disk refused: already logged */
+	/* a record of an unknown group is lost: the node must give up its identity; only wal_free may follow */
+	WAL_LOST,
+	WAL_FAILED, /* an I/O error, or a foreign log: already logged */
 };
 
 struct wal;
@@ -94,14 +91,14 @@ void wal_free(struct wal *w);
 /* Append a record; returns its position.  Nothing is written before wal_flush.  Bodies up to ENTRY_BYTES_MAX. */
 uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body);
 bool wal_late(const struct wal *w); /* a whole batch waits for the disk: writers should wait, too */
-bool wal_full(const struct wal *w); /* WAL_WAITING_BYTES_MAX wait: refuse new work until wal_written */
+bool wal_full(const struct wal *w); /* WAL_WAITING_BYTES_MAX are waiting: refuse new work */
 void wal_flush(struct wal *w); /* hand all that was appended to the disk, behind the batch in flight if there is one */
 void wal_written(struct wal *w); /* the submitted batch is on disk (called by the io) */
 void wal_ready(struct wal *w);   /* after that: the next one may come (called by the io) */
-/* from now on let the disk rest so long between batches, to slow down all who write */
+/* Backpressure: from now on pause for this long between batches, which slows down all writers. */
 void wal_ease(struct wal *w, uint64_t rest_us);
 uint64_t wal_durable(const struct wal *w);        /* every position below is synced */
-uint64_t wal_end(const struct wal *w);            /* position of the next record; behind it if a flush comes first */
+uint64_t wal_end(const struct wal *w);            /* position of the next record, unless a flush pads first */
 uint64_t wal_segment_begins(const struct wal *w); /* the first position of the segment that is written to */
 uint64_t wal_batch_begins(const struct wal *w);   /* records from this position on share the sync of the newest one */
 bool wal_idle(const struct wal *w);               /* nothing appended that is not durable */

@@ -18,7 +18,7 @@ struct recovery {
 	struct wal_found *out;
 	uint64_t *seqs;
 	struct wal_segment_header *headers; /* of seqs */
-	size_t n, born; /* files; those of them with a header of their own: all, or all but the last */
+	size_t n, born; /* number of files; of those with a valid header: all, or all but the last */
 	uint8_t *image;
 	size_t image_room;
 };

@@ -18,7 +18,7 @@ struct wal_found {
 	uint64_t end;      /* position behind the last sound record */
 	uint32_t chain;    /* its chain value */
 	uint64_t next_seq; /* of the segment to write next */
-	bool next_there;   /* a file of that name exists, never written to under it */
+	bool next_there;   /* that file exists, prepared but unused */
 };
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,

@@ -31,7 +31,7 @@ struct px_msg *px_send(struct px *px, enum px_msg_type type, uint32_t to, uint64
 	return &a->msg;
 }
 
-/* Answers that come late, because thousands of groups elect at once, must count in the end. */
+/* The timeout grows with each failed attempt: when thousands of groups elect at once, answers come late. */
 uint64_t px_jitter(struct px *px)
 {
 	uint64_t election = px->options->election_us * (1 + px_min(px->tries, TRIES_MAX));
@@ -40,7 +40,7 @@ uint64_t px_jitter(struct px *px)
 	return election + (px->random >> 33) % (election + 1);
 }
 
-/* At longer and longer intervals: who is slow must not get more to do by it. */
+/* The interval grows, so that retries do not add to the load of a slow peer. */
 bool px_ask_again(const struct px *px, uint64_t now)
 {
 	uint64_t every = px_max(px->options->retry_us, px->asked - px_min(px->since, px->asked));
@@ -129,7 +129,8 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 	px->random = now ^ (uint64_t)px->self << 32;
 	px->since = now;
 	/*
-	 * The leader of before goes first, so that nobody gets in its way, and leaderships stay spread over the nodes.
+	 * The previous leader campaigns first.  That avoids contested elections, and keeps leaderships spread over the
+	 * nodes.
 	 */
 	px->wait = PX_BALLOT_REPLICA(px->promised) == px->self ? px_jitter(px) / 4
 	                                                       : options->election_us + px_jitter(px);
@@ -263,7 +264,7 @@ void px_message(struct px *px, const struct px_msg *m, uint64_t now, uint64_t ra
 	emit_follow_if_changed(px, out);
 }
 
-/* The leader, if it is still the one, believes that we know what we knew before the restart. */
+/* Tell the leader of our restart: it still believes that we know what we knew before. */
 static void announce_restart(struct px *px, uint64_t now, struct px_actions *out)
 {
 	struct px_msg *m = px_send(px, PX_ACCEPTED, PX_BALLOT_REPLICA(px->promised), px->token, out);

@@ -88,22 +88,31 @@ enum px_msg_type {
 
 struct px_msg {
 	enum px_msg_type type;
-	uint32_t from, to;    /* replicas: a message to another incarnation is never delivered */
-	uint64_t ballot;      /* INQUIRE: the ballot that would be used */
-	bool ok;              /* INQUIRED, PROMISE, ACCEPTED: granted or refused */
-	bool healthy;         /* INQUIRED, PROMISE refused: a lease to a live leader stands in the way */
-	bool gap;             /* ACCEPTED: slots between match and first are missing; send from match + 1 */
-	uint64_t promised;    /* answers: the highest ballot promised by the sender.  PREPARE: a ballot whose leader has
-	                              * released it in the candidate's favour; 0 = none */
-	uint64_t first, last; /* PREPARE: first slot wanted.  PROMISE, ACCEPT: the slots this message covers: for a
-	                              * promise, everything accepted in first..last is in it, and last >= top means complete */
+	uint32_t from, to; /* replicas: a message to another incarnation is never delivered */
+	uint64_t ballot;   /* INQUIRE: the ballot that would be used */
+	bool ok;           /* INQUIRED, PROMISE, ACCEPTED: granted or refused */
+	bool healthy;      /* INQUIRED, PROMISE refused: a lease to a live leader stands in the way */
+	bool gap;          /* ACCEPTED: slots between match and first are missing; send from match + 1 */
+	/*
+	 * answers: the highest ballot promised by the sender.  PREPARE: a ballot whose leader has released it in the
+	 * candidate's favour; 0 = none
+	 */
+	uint64_t promised;
+	/*
+	 * PREPARE: first slot wanted.  PROMISE, ACCEPT: the slots this message covers: for a promise, everything
+	 * accepted in first..last is in it, and last >= top means complete
+	 */
+	uint64_t first, last;
 	uint64_t
 		match; /* ACCEPTED: everything up to here is accepted in ballot, or chosen.  INQUIRE, PREPARE: the slot of
 	                              * the newest configuration that the sender has accepted */
 	uint64_t committed; /* the sender's */
-	uint64_t base;      /* PROMISE: first slot whose entry the sender still has.  ACCEPTED: names this life of the
-	                              * sender, which a restart ends.  ACCEPT: the life of the receiver, as far as known; 0 = not */
-	uint64_t top;       /* PROMISE: highest slot the sender has accepted */
+	/*
+	 * PROMISE: first slot whose entry the sender still has.  ACCEPTED: names this life of the sender, which a
+	 * restart ends.  ACCEPT: the life of the receiver, as far as known; 0 = not
+	 */
+	uint64_t base;
+	uint64_t top;                         /* PROMISE: highest slot the sender has accepted */
 	uint64_t unknown_first, unknown_last; /* PROMISE: slots the sender lost to corruption; none if first > last */
 	uint32_t target;                      /* RELEASE: who should lead next; 0 = anybody */
 
@@ -118,21 +127,35 @@ struct px_msg {
 
 enum px_action_type {
 	PX_DO_PERSIST_PROMISE = 1, /* log "promised ballot"; the token is durable with it */
-	PX_DO_PERSIST_ENTRIES, /* log entries first..last under ballot: those of the ACCEPT being handled, or, on a leader or
-	                              * candidate, what was proposed or staged for these slots.  A record of an entry is also a
-	                              * promise of its ballot */
-	PX_DO_SEND,  /* msg, once token is durable.  For PROMISE and ACCEPT the caller adds the entries first..last
-	                              * from its log as it is now; it may cut a PROMISE short (lower last) and an ACCEPT into several
-	                              * messages, and must do so behind a configuration */
+	/*
+	 * log entries first..last under ballot: those of the ACCEPT being handled, or, on a leader or candidate, what
+	 * was proposed or staged for these slots.  A record of an entry is also a promise of its ballot
+	 */
+	PX_DO_PERSIST_ENTRIES,
+	/*
+	 * msg, once token is durable.  For PROMISE and ACCEPT the caller adds the entries first..last from its log as
+	 * it is now; it may cut a PROMISE short (lower last) and an ACCEPT into several messages, and must do so behind
+	 * a configuration
+	 */
+	PX_DO_SEND,
 	PX_DO_STAGE, /* keep, for slot first, the entry of the PROMISE being handled, in place of anything staged */
 	PX_DO_STAGE_NOOP, /* keep a new no-op for slot first, in place of anything staged */
-	PX_DO_LEARN,      /* entries first..last of the PROMISE being handled are chosen: log them under their ballots
-	                              * (this is a persist, with token); a CHOSEN follows */
-	PX_DO_CHOSEN,     /* slots up to `last` are chosen (their own records need not be durable here) */
-	PX_DO_FOLLOW,     /* this replica follows `replica` (0: nobody) in `ballot`; whatever was proposed or staged for
-	                              * slots above `last` (committed, at this point of the step) is in doubt */
-	PX_DO_LEAD,       /* phase 1 is complete, in `ballot`; new proposals are accepted from now on, behind the
-	                              * inherited slots, which end at `last` and were logged in this or earlier steps */
+	/*
+	 * entries first..last of the PROMISE being handled are chosen: log them under their ballots (this is a persist,
+	 * with token); a CHOSEN follows
+	 */
+	PX_DO_LEARN,
+	PX_DO_CHOSEN, /* slots up to `last` are chosen (their own records need not be durable here) */
+	/*
+	 * this replica follows `replica` (0: nobody) in `ballot`; whatever was proposed or staged for slots above
+	 * `last` (committed, at this point of the step) is in doubt
+	 */
+	PX_DO_FOLLOW,
+	/*
+	 * phase 1 is complete, in `ballot`; new proposals are accepted from now on, behind the inherited slots, which
+	 * end at `last` and were logged in this or earlier steps
+	 */
+	PX_DO_LEAD,
 	/* everything inherited and a no-op of this ballot are chosen: reads may be served (under the lease) */
 	PX_DO_READY,
 	PX_DO_SNAPSHOT, /* leader or candidate: `replica` needs a snapshot from us; follower: we need one from it */
@@ -156,15 +179,15 @@ struct px_actions {
 struct px_progress {
 	uint32_t replica;
 	uint64_t match, next;               /* leader: accepted up to; next slot to send */
-	uint64_t committed, committed_sent; /* as it said last; as it was told last */
+	uint64_t committed, committed_sent; /* as it reported last; as we sent last */
 	/* changes when the member restarts: it has then forgotten what was not synced, and what is chosen */
 	uint64_t life;
 	uint64_t heard, sent; /* times of the last answer and the last message */
-	uint64_t owing;       /* since when an answer of it is due */
+	uint64_t owing;       /* since when we have been waiting for its answer */
 	uint64_t rewound;     /* when a gap last made us go back to match + 1 */
-	bool probing;  /* an answer is overdue: until it comes, the member is only asked up to where it has accepted */
-	bool covers;   /* leader: its grants cover this group */
-	bool snapshot; /* waits for a snapshot to be installed */
+	bool probing;         /* an answer is overdue: until it comes, we only probe for its match */
+	bool covers;          /* leader: its grants cover this group */
+	bool snapshot;        /* waits for a snapshot to be installed */
 	uint64_t snapshot_at; /* when that was last asked for */
 	/* phase 1 (answered and ok: the inquiry too) */
 	bool answered, ok;
@@ -213,11 +236,11 @@ struct px {
 	uint64_t random;        /* as last given by the caller */
 	uint64_t vouched;       /* candidate by hand-over: the ballot whose leader released it */
 	uint64_t promise_token; /* makes the candidate's own promise durable */
-	uint64_t next_slot;     /* leader: next slot to propose (match + 1, but for a configuration that waits) */
+	uint64_t next_slot;     /* leader: next slot to propose (match + 1, unless a configuration waits) */
 	uint64_t ready_slot;    /* leader: the no-op that ends recovery */
 	bool ready, draining;
 	uint32_t handoff;
-	uint64_t quorum_seen; /* when this leadership began: before, it needs no lease to stay */
+	uint64_t quorum_seen; /* when this leadership began; it has lease_us to get its first lease */
 	bool more;            /* a step stopped at PX_ACTIONS_MAX: go on in the next */
 	uint32_t npeers;      /* members of all configurations that matter, self included */
 	struct px_progress peer[2 * PX_MEMBERS_MAX];
@@ -278,22 +301,25 @@ void px_handoff(struct px *px, uint32_t target, uint64_t now, struct px_actions 
 /* Leases: for a leader, and for the replicas that grant them. */
 /* leader, ready, and a quorum's grants stand: check AFTER reading */
 bool px_may_serve(const struct px *px, uint64_t now);
-/* a heartbeat of ballot's leader covers this group: may we grant? */
+/*
+ * May we grant the leader of ballot a lease for this group?  Ask again once `covered` is no longer that ballot: every
+ * change of `promised` clears it.
+ */
 bool px_consents(const struct px *px, uint64_t ballot);
 /*
-                                      * ask again once covered is no longer that ballot: every change of promised clears
-                                      * it
-                                      */
-void px_covered(struct px *px, uint64_t ballot,
-                uint64_t now); /* the leader's list has us (ballot), or no longer (0): what was
-                                     * granted already still stands, so lists may arrive late or out of order */
+ * The leader's heartbeats cover this group in that ballot; 0: no longer.  A lease that was already granted still holds,
+ * so heartbeats may arrive late or out of order.
+ */
+void px_covered(struct px *px, uint64_t ballot, uint64_t now);
 /* leader: do that member's grants cover this group? */
 void px_member_covers(struct px *px, uint32_t replica, bool covers);
 
 /* What happens to the log. */
 void px_collected(struct px *px, uint64_t base); /* entries below base are gone */
+
+/* A snapshot of everything up to slot is durable; its log entries are gone. */
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out);
-/* a snapshot of everything up to slot is durable; its log entries are gone */
+
 /* The slot of the configuration that governs `slot`, and that configuration (valid until the next step). */
 uint64_t px_governing(const struct px *px, uint64_t slot, const struct px_config **config);
 bool px_is_member(const struct px_config *c, uint32_t replica);

@@ -121,9 +121,9 @@ static bool holds_lease(const struct px *px, uint32_t replica)
 }
 
 /*
- * We have joined after the configuration that we know was chosen, and have none of the slots before it; if we were a
- * member earlier, we have forgotten what we accepted then.  A candidate that does not know this configuration might
- * count on just that.
+ * We joined after the last configuration was chosen, and have none of the slots before it.  If we were a member
+ * earlier, we have forgotten what we accepted then.  A candidate that does not know this configuration might rely on
+ * those votes.
  */
 static bool has_forgotten(const struct px *px, const struct px_msg *m)
 {
@@ -141,7 +141,7 @@ void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m);
 }
 
-/* A leader's lease would be worthless if its grantors helped another one to phase 1 (ATC'22, section 3). */
+/* A lease would be worthless if its grantors promised another candidate meanwhile (ATC'22, section 3). */
 static bool lease_in_the_way(const struct px *px, const struct px_msg *m, uint64_t now)
 {
 	if (px->state == PX_LEADER && px_lease_until(px) > now)
@@ -175,7 +175,7 @@ void px_on_prepare(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	px_page(px, m->from, m->first, out);
 }
 
-/* Take entries match + 1 .. m->last.  False if they make no sense. */
+/* Accept entries match + 1 .. m->last.  False if they violate the protocol. */
 static bool accept_entries(struct px *px, const struct px_msg *m, struct px_actions *out)
 {
 	bool config = m->config != NULL && m->config->slot == m->last;
@@ -270,7 +270,7 @@ void px_on_release(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	}
 }
 
-/* --- the lease, as the one who grants it -------------------------------------------------------------------------- */
+/* --- granting leases ---------------------------------------------------------------------------------------------- */
 
 bool px_consents(const struct px *px, uint64_t ballot)
 {

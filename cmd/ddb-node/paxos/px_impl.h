@@ -22,14 +22,14 @@ uint64_t px_jitter(struct px *px); /* election_us to twice that, longer after ea
 bool px_ask_again(const struct px *px, uint64_t now); /* an unanswered question is due again */
 uint32_t px_quorum(const struct px_config *c);
 const struct px_lease *px_lease_of(const struct px *px, uint32_t replica);
-void px_rewritten(struct px *px, uint64_t upto); /* accepted anew up to there: what was lost is no matter */
+void px_rewritten(struct px *px, uint64_t upto); /* slots up to there were accepted again: no longer unknown */
 void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_actions *out); /* become a follower */
 
 /* --- px_accept.c */
 bool px_lease_stands(const struct px *px, uint64_t now); /* this acceptor's grant to its leader has not run out */
-bool px_healthy(const struct px *px, uint64_t now);      /* as far as we know, an election would disturb somebody */
+bool px_healthy(const struct px *px, uint64_t now);      /* as far as we know, there is a live leader or candidate */
 bool px_can_campaign(const struct px *px, uint64_t now);
-bool px_alone(const struct px *px);            /* no other replica has a say */
+bool px_alone(const struct px *px);            /* no other replica has a vote */
 void px_raise(struct px *px, uint64_t ballot); /* promised becomes ballot (to be persisted by the caller) */
 void px_commit(struct px *px, uint64_t upto, struct px_actions *out);             /* upto <= match */
 void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out); /* PROMISE, from first on */
@@ -46,7 +46,8 @@ void px_noop(struct px *px, struct px_actions *out);                   /* propos
 void px_lead(struct px *px, uint64_t now, struct px_actions *out);
 void px_progress(struct px *px, uint64_t now, struct px_actions *out); /* do all that has become possible */
 void px_accepted(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);
-void px_farewell(struct px *px, const struct px_config *next, struct px_actions *out); /* to who is not in next */
+/* tell the members that `next` removes what is chosen */
+void px_farewell(struct px *px, const struct px_config *next, struct px_actions *out);
 void px_release(struct px *px, uint32_t target, uint64_t now, struct px_actions *out);
 void px_lead_tick(struct px *px, uint64_t now, struct px_actions *out);
 void px_retry(struct px *px, uint64_t now, struct px_actions *out);

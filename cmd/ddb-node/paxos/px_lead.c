@@ -185,8 +185,8 @@ void px_progress(struct px *px, uint64_t now, struct px_actions *out)
 }
 
 /*
- * An ACCEPT makes its receiver leave the old leader without asking about leases, so a candidate, which may not have a
- * quorum's promises yet, sends none but to those who gave theirs.
+ * An ACCEPT makes its receiver leave the old leader without regard to leases.  So a candidate, which may not have a
+ * quorum yet, sends it only to members that have promised.
  */
 static bool may_accept(const struct px *px, const struct px_progress *p)
 {
@@ -240,8 +240,8 @@ static void send_accept(struct px *px, struct px_progress *p, uint64_t first, ui
 }
 
 /*
- * Members hear with the next entries what is chosen.  While there are none they are told at once, even if other entries
- * are under way: these may wait for a slow disk, and eventual reads would be late for as long.
+ * The commit index travels with the next entries.  If there are none, it is sent at once, even while other entries are
+ * in flight: these may wait for a slow disk, and eventually consistent reads would be stale for as long.
  */
 static bool has_unsent_commit(const struct px *px, const struct px_progress *p)
 {
@@ -283,7 +283,7 @@ bool px_wants_flush(const struct px *px)
 	return px->more;
 }
 
-/* The member has restarted.  It must hear from us, so that it knows that we noticed. */
+/* The member has restarted or reports a gap: resend from its match.  It gets a message even if it lacks nothing. */
 static void begin_again(struct px_progress *p, const struct px_msg *m)
 {
 	p->match = m->match;
@@ -372,7 +372,7 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 	}
 }
 
-/* --- the lease, as the one who holds it --------------------------------------------------------------------------- */
+/* --- holding a lease ---------------------------------------------------------------------------------------------- */
 
 static bool member_covers(const struct px *px, uint32_t replica)
 {
@@ -430,7 +430,7 @@ void px_member_covers(struct px *px, uint32_t replica, bool covers)
 		p->covers = covers;
 }
 
-/* --- handing over ------------------------------------------------------------------------------------------------- */
+/* --- leadership transfer ------------------------------------------------------------------------------------------ */
 
 static uint32_t best_target(const struct px *px, uint32_t wanted)
 {

@@ -1,6 +1,5 @@
 /*
- * From a silent leader to a new one: inquiry (pre-vote), PREPARE, paged promises, and the inherited slots proposed
- * anew.
+ * Failover: the inquiry (pre-vote), PREPARE, paged promises, and proposing the inherited slots again.
  * Source: "Paxos Made Simple", section 3: a new leader runs phase 1 for all slots at once.  For each slot px checks
  * whether a quorum of the configuration that governs it has reported.  So there may be more slots than the ring holds.
  */
@@ -248,7 +247,7 @@ static void process_page(struct px *px, const struct px_msg *m, uint64_t now, st
 		p->upto = upto;
 		px->since = now;
 	}
-	p->held_back = !reported(px, p); /* px_ask_on, if there is room */
+	p->held_back = !reported(px, p); /* request_next_pages goes on when there is room */
 }
 
 void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
@@ -286,7 +285,10 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 
 /* --- the inherited slots ------------------------------------------------------------------------------------------ */
 
-/* Can no lower ballot choose another value for slot than the one of the highest ballot that was reported? */
+/*
+ * Has a quorum reported on this slot?  Then no lower ballot can choose a value other than that of the highest one
+ * reported.
+ */
 static bool settled(struct px *px, uint64_t slot)
 {
 	const struct px_config *c;

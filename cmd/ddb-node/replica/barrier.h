@@ -1,10 +1,11 @@
 /*
- * barrier: the rows of a group as they were at a barrier in its log, kept for a while, so that somebody can compare
- * them with those of other replicas while writes go on.
+ * barrier: keeps a group's rows as they were at a barrier in its log, so that ddb-scrub can compare the replicas while
+ * writes go on.
  *
- * A barrier is an entry that changes nothing.  The store gets a batch that ends with it, so what is then applied is the
- * state at that slot.  A replica that has got past a barrier in another way, by a snapshot for instance, keeps nothing.
- * Bounds: one barrier a group, the newest; BARRIER_MAX groups; replica_options.barrier_us after it was last used.
+ * A barrier is an entry that changes nothing.  It ends a batch for the store, so a snapshot taken after that batch is
+ * the state at the barrier's slot.  A replica that skips a barrier, by installing a snapshot for instance, keeps
+ * nothing.
+ * Bounds: the newest barrier of each group; BARRIER_MAX groups; until replica_options.barrier_us after the last use.
  */
 #ifndef NODE_REPLICA_BARRIER_H
 #define NODE_REPLICA_BARRIER_H
@@ -17,14 +18,14 @@ struct node;
 struct group;
 
 /*
- * The meta of the state that is kept since the barrier at slot, and keep it longer.  NULL: *applied says whether that
- * slot is yet to come.
+ * Find the state kept for the barrier at slot, and extend its life.  NULL: there is none; *applied then says whether
+ * the store has already passed that slot.
  */
 const struct store_meta *barrier_find(struct node *n, struct group *g, uint64_t slot, bool *applied);
-/* Its rows, from the first key >= from. */
+/* Open a cursor on the kept rows, at the first key >= from. */
 struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes from);
 bool barrier_next(struct node *n, struct store_cursor *c, struct bytes *key, struct bytes *row);
-bool barrier_end(struct node *n, struct store_cursor *c); /* false: next has ended at damaged rows */
+bool barrier_end(struct node *n, struct store_cursor *c); /* closes c.  False: it stopped at damaged rows */
 void barrier_release(struct node *n, struct group *g);
 
 #endif

@@ -4,8 +4,8 @@
 
 #define ROUND_US 1000000u
 #define ROUND_ALONE_US 100000u          /* while no other clock is known */
-#define QUICK_US 20000u                 /* a round trip that may be taken to be as long each way */
-#define STEP_US 1000000                 /* our clock was set if its offset has changed by more */
+#define QUICK_US 20000u                 /* a round trip this short is assumed to be symmetric */
+#define STEP_US 1000000                 /* a larger change of our offset means that our clock was set */
 #define MISSED_MAX 5u                   /* rounds after which a silent peer does not count any more, */
 #define MISSED_ALL_MAX 30u              /* or if all are silent: then it is probably this node that is cut off */
 #define WALL_US_MAX ((uint64_t)1 << 60) /* so that differences of offsets fit their type */
@@ -15,7 +15,7 @@ static uint64_t apart(int64_t a, int64_t b)
 	return a > b ? (uint64_t)(a - b) : (uint64_t)(b - a);
 }
 
-/* c->n if it is not there. */
+/* c->n if the replica is unknown. */
 static unsigned index_of(const struct clocks *c, uint32_t replica)
 {
 	unsigned i = 0;
@@ -25,7 +25,7 @@ static unsigned index_of(const struct clocks *c, uint32_t replica)
 	return i;
 }
 
-/* Where a new peer goes; CLOCKS_PEERS_MAX: nowhere. */
+/* The index for a new peer; CLOCKS_PEERS_MAX: it does not count. */
 static unsigned free_index(const struct clocks *c, uint32_t replica)
 {
 	unsigned highest = 0;
@@ -41,7 +41,8 @@ static unsigned free_index(const struct clocks *c, uint32_t replica)
 /* --- the majority ------------------------------------------------------------------------------------------------- */
 
 /*
- * Our offset, and those of the peers that have answered a question of `since` or later, ascending.  Returns how many.
+ * Put our offset, and those of the peers whose last answer is to a question asked at `since` or later, into v in
+ * ascending order.  Returns how many.
  */
 static unsigned sorted_offsets(const struct clocks *c, uint64_t since, int64_t v[CLOCKS_PEERS_MAX + 1])
 {
@@ -91,7 +92,7 @@ static void update_verdict(struct clocks *c, uint64_t now, uint64_t wall)
 		c->latest = state;
 		c->since = now;
 	}
-	/* What silent peers said earlier accuses nobody: their clocks may have been set, too. */
+	/* Leave GOOD only on the evidence of recent answers: the clocks of silent peers may have been set, too. */
 	if (state != c->state && now >= c->since + CLOCKS_SETTLE_US &&
 	    (state == MSG_CLOCK_GOOD || vote(c, c->since, &unused) != MSG_CLOCK_GOOD))
 		c->state = state;
@@ -123,8 +124,8 @@ bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall)
 }
 
 /*
- * The peer read its clock between question and answer, which proves that its offset lies from low to high.  A slow
- * answer changes what we believed no more than it must.
+ * The peer read its clock between question and answer, so its offset lies between low and high.  A slow answer moves
+ * the estimate only as far as needed to get into that range.
  */
 static int64_t estimate(int64_t believed, int64_t low, int64_t high)
 {

@@ -1,9 +1,9 @@
 /*
- * clocks: what the wall clocks of the other nodes show, and what time it is by the majority.
- * Source: DESIGN, Clocks; Cristian, "Probabilistic clock synchronization", for what one question and its answer prove.
+ * clocks: tracks the wall clocks of the other nodes, and computes the majority's time.
+ * Source: cmd/ddb-node/replica/DESIGN, Clocks; Cristian, "Probabilistic clock synchronization".
  *
- * Every wall clock is kept as an offset: what it shows, less this node's monotonic clock.  So a step of this node's own
- * wall clock changes nothing that is known of the others, and the very next reading shows it.
+ * Each wall clock is kept as an offset from this node's monotonic clock.  So a step of this node's wall clock does not
+ * disturb what is known of the others, and is noticed at the very next reading.
  * Does not: send, read a clock, set one.  All times are microseconds; now is monotonic, wall is this node's wall clock.
  */
 #ifndef NODE_REPLICA_CLOCKS_H
@@ -11,14 +11,14 @@
 
 #include "proto/msg.h"
 
-#define CLOCKS_PEERS_MAX 14       /* of a larger cluster those with the lowest incarnations count */
+#define CLOCKS_PEERS_MAX 14       /* in a larger cluster, those with the lowest incarnations count */
 #define CLOCKS_FAR_US 5000000     /* clocks that are further apart disagree */
-#define CLOCKS_SETTLE_US 2000000u /* clocks that are all being set may disagree for so long */
+#define CLOCKS_SETTLE_US 2000000u /* grace period: clocks that are all being set disagree for a moment */
 
 struct clocks_peer {
 	uint32_t replica;
 	int64_t offset;
-	uint64_t asked;  /* when the question left that it has answered last */
+	uint64_t asked;  /* when we sent the last question that it answered */
 	unsigned missed; /* rounds of questions since */
 };
 
@@ -28,13 +28,13 @@ struct clocks {
 	unsigned n;
 	int64_t own;                   /* offset of this node's clock, as last seen */
 	int64_t agreed;                /* the median of all offsets; without a majority the lowest */
-	enum msg_clock_verdict latest; /* as last seen, */
+	enum msg_clock_verdict latest; /* the most recent verdict, */
 	uint64_t since;                /* and since when */
-	enum msg_clock_verdict state;  /* what has lasted for CLOCKS_SETTLE_US */
+	enum msg_clock_verdict state;  /* the last verdict that held for CLOCKS_SETTLE_US */
 	uint64_t ask_at;               /* when the next round of questions is due */
 };
 
-/* The time to decide by: wall, unless that disagrees with the majority. */
+/* The time to use: wall, unless that disagrees with the majority. */
 static inline uint64_t clocks_time(const struct clocks *c, uint64_t now, uint64_t wall)
 {
 	uint64_t agreed = now + (uint64_t)c->agreed;
@@ -44,13 +44,15 @@ static inline uint64_t clocks_time(const struct clocks *c, uint64_t now, uint64_
 
 /* Call it several times a second.  True: ask the peers now; if there is room for more, ask all nodes. */
 bool clocks_tick(struct clocks *c, uint64_t now, uint64_t wall);
-/* A question left at `asked`, and the answer has come now: replica's clock showed `told`.  Nonsense is ignored. */
+/*
+ * Record an answer: the replica's clock showed `told` for our question sent at `asked`.  Impossible values are ignored.
+ */
 void clocks_told(struct clocks *c, uint32_t replica, uint64_t asked, uint64_t told, uint64_t now, uint64_t wall);
 
-bool clocks_wants(const struct clocks *c, uint32_t replica); /* its clock is not known, and would count */
-/* its clock agrees with the majority's, or is not among those that count */
+bool clocks_wants(const struct clocks *c, uint32_t replica); /* Is that replica's clock unknown, and would it count? */
+/* Does that replica's clock agree with the majority?  Also true if it is not among those that count. */
 bool clocks_trusts(const struct clocks *c, uint32_t replica);
-int64_t clocks_ahead_us(const struct clocks *c);   /* this node's clock, of the agreed time; negative: it is behind */
+int64_t clocks_ahead_us(const struct clocks *c);   /* our clock minus the agreed time */
 uint64_t clocks_spread_us(const struct clocks *c); /* from the earliest clock to the latest */
 
 #endif

@@ -1,4 +1,4 @@
-/* Groups that autoadmin asks for.  Source: DESIGN, D12. */
+/* Creates the replicas that autoadmin asks for.  Source: DESIGN, D12. */
 #include <stdlib.h>
 
 #include "base/log.h"
@@ -26,9 +26,8 @@ static const char *refusal_of(const struct node *n, const struct msg_group_creat
 }
 
 /*
- * Are these keys still those of another group here?  Then that one has not heard yet that it was split.  When it does,
- * it makes the replica, with its rows.  One that was made before would have none, and perhaps only one node would have
- * them.
+ * Does another group on this node still own these keys?  Then it has not learned of its split yet.  When it does, it
+ * creates the child with its rows.  A replica created now would be empty, and would prevent that.
  */
 static bool is_to_be_split(const struct node *n, const struct msg_group_create *m)
 {
@@ -39,8 +38,8 @@ static bool is_to_be_split(const struct node *n, const struct msg_group_create *
 }
 
 /*
- * The record comes first, and nothing is said before it is durable: an appointed leader that forgot its creation after
- * it had sent proposals would, created again, propose other values in the same ballot.
+ * The group sends nothing until its creation record is durable.  An appointed leader that lost the record in a crash,
+ * and was created again, could propose two values in one ballot.
  */
 static struct group *create(struct node *n, const struct msg_group_create *m, const struct px_config *c, bool log_only)
 {
@@ -123,7 +122,7 @@ void create_durable(struct node *n)
 		free(g->start);
 		g->start = NULL;
 		n->env.changed(n->env.ctx, g->id);
-		/* the leader may have spoken before we could listen */
+		/* the leader's first message may have come before we were ready */
 		if (g->split.parent != 0 && g->px.state == PX_FOLLOWER) {
 			px_tick(&g->px, n->now, n->env.random(n->env.ctx), &n->actions);
 			group_act(n, g, NULL);

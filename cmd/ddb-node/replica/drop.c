@@ -1,6 +1,6 @@
 /*
- * A group goes at once, its store only when the log says durably that it went.  A group that came back after a power
- * cut without its store would find a gap before what is left of its log.
+ * Drops replicas.  The group is freed at once, but its store is dropped only when the DROPPED record is durable.
+ * Otherwise a power cut could bring the group back without its store, and recovery would take that for lost data.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 
 struct dropped {
 	STAILQ_ENTRY(dropped) next;
-	uint64_t end, group; /* the log says so once it is durable up to end */
+	uint64_t end, group; /* end: of the DROPPED record */
 };
 
 uint64_t drop_group(struct node *n, struct group *g)
@@ -46,8 +46,8 @@ static bool is_deleted(struct node *n, struct group *g)
 }
 
 /*
- * Each replica does this by itself, without an entry: nobody reads or compares the items any more.  They may come back,
- * by a power cut, a snapshot or a transaction that ends late, and then go again.
+ * Remove the items of a deleted table.  Each replica does this on its own, without an entry, because nobody reads or
+ * compares them any more.  A power cut, a snapshot or a late commit may bring items back; they are then removed again.
  */
 void drop_items(struct node *n, struct group *g)
 {
@@ -62,9 +62,9 @@ void drop_items(struct node *n, struct group *g)
 	group_recount(n, g);
 }
 
-/* --- groups that live on elsewhere -------------------------------------------------------------------------------- */
+/* --- groups that this node has left ------------------------------------------------------------------------------- */
 
-/* Of the groups that were left first, only the highest promise of all is kept, as that of group 0. */
+/* Make room in the list: merge the two oldest promises into one with group 0, which stands for any group. */
 static void fold_oldest_left(struct node *n)
 {
 	if (n->left[1].ballot > n->left[0].ballot)
@@ -111,9 +111,9 @@ void drop_found(struct node *n, struct bytes list)
 
 uint64_t drop_leave(struct node *n, struct group *g)
 {
-	drop_returned(n, g->id); /* a crash may have undone that it was left before */
+	drop_returned(n, g->id); /* an earlier leave may have been cut short by a crash */
 	add_left(n, g->id, g->px.promised);
-	replica_record(n, false); /* it comes before the record that the group went */
+	replica_record(n, false); /* the promise must be in the log before the DROPPED record */
 	return drop_group(n, g);
 }
 

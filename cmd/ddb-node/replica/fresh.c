@@ -2,13 +2,13 @@
 
 #include "replica/replica_impl.h"
 
-#define RENEW_US 250000u     /* between two questions */
-#define NOTE_SOON_US 200000u /* from then on a note joins other records on their way to the disk */
-#define NOTE_US 500000u      /* then it gets a sync of its own; the rest of FRESH_US is for the disk */
+#define RENEW_US 250000u     /* between two questions to the leader */
+#define NOTE_SOON_US 200000u /* after this, CHOSEN records join any batch of the WAL */
+#define NOTE_US 500000u      /* after this, they get a sync of their own, within FRESH_US */
 
 /* --- what a replica can prove ------------------------------------------------------------------------------------- */
 
-/* Until when it is fresh, if it had all that was chosen at `at`. */
+/* Until when a replica is fresh that has everything chosen by the time `at`. */
 static uint64_t good_until(const struct node *n, uint64_t at)
 {
 	return at + FRESH_US - (uint64_t)FRESH_US * n->opt.drift_permille / 1000;
@@ -59,7 +59,7 @@ void fresh_renew(struct node *n, struct group *g)
 	buf_fini(&b);
 }
 
-/* A leader without its lease may have been replaced, and says nothing. */
+/* A leader without a lease may have been replaced, so it does not answer. */
 void fresh_on_ask(struct node *n, struct bytes body)
 {
 	struct msg_chosen_ask m;
@@ -98,7 +98,7 @@ void fresh_on_answer(struct node *n, struct bytes body)
 	fresh_heard(n, g, m.chosen);
 }
 
-/* --- what the log knows to be chosen ------------------------------------------------------------------------------ */
+/* --- CHOSEN records ----------------------------------------------------------------------------------------------- */
 
 void fresh_chosen(struct node *n, struct group *g)
 {

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 
-#define SLOT_BYTES 64 /* about what a message or a store adds to an entry */
+#define SLOT_BYTES 64 /* rough overhead of an entry in a message or in the store */
 
 void glog_init(struct glog *l, uint64_t base)
 {

@@ -80,7 +80,7 @@ void group_describe(const struct group *g, struct buf *out)
 	struct buf config = { 0 };
 
 	wire_config_to_entry(&config, &g->config, 0);
-	/* earlier versions of ddb cannot have log replicas, and must not read their logs */
+	/* Version 2 only for a log replica, so that programs which know no log replicas refuse this log. */
 	msg_put_group_desc(out,
 	                   &(struct msg_group_desc){
 				   .table = g->table,
@@ -115,7 +115,7 @@ uint64_t group_reached(struct node *n, struct group *g)
 
 	if (glog_top(&g->log) <= g->chosen) {
 		if (wall > g->clock)
-			g->clock = wall; /* so it stays true if the wall clock is set back */
+			g->clock = wall; /* keep the promise even if the wall clock is set back */
 		time = g->clock;
 	} else if (group_entry(n, g, g->chosen, &scratch, &raw) && entry_get(raw, &e)) {
 		time = e.timestamp;
@@ -214,10 +214,10 @@ static uint64_t noop_time(struct node *n, struct group *g, uint64_t slot)
 }
 
 /*
- * An inherited write was made for the entry that stood before it then.  If another entry stands there now, a leader in
- * between did not see the write.  So no quorum had accepted it, and it was never chosen.  It must become a no-op: its
- * condition was true of a state that never existed (Junqueira et al., "Zab", call this order primary order).  A
- * configuration is exempt, because everything before it is chosen when it is logged.
+ * An inherited write was computed against the entry that preceded it then.  If another entry precedes it now, an
+ * intermediate leader did not see the write, so it was never chosen.  It must become a no-op, because its condition was
+ * checked against a state that never existed (primary order, in Junqueira et al., "Zab").  A configuration is exempt:
+ * everything before it is chosen when it is logged.
  */
 static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t ballot)
 {
@@ -231,7 +231,7 @@ static void persist_own(struct node *n, struct group *g, uint64_t slot, uint64_t
 	assert(ok);
 	orphan = !s->fresh && e.before != before && e.type != ENTRY_CONFIG;
 	if (orphan || (s->fresh && e.type == ENTRY_NOOP))
-		/* later than that of the slot before, which may be new, too */
+		/* stamp it now, so that it is later than the slot before */
 		stage_noop(g, slot, noop_time(n, g, slot));
 	if (s->fresh)
 		entry_stamp(&(struct buf){ .p = s->entry->bytes, .n = s->entry->n }, ballot, before);
@@ -409,7 +409,7 @@ static enum result propose(struct node *n, struct group *g, struct bytes entry, 
 
 enum result group_propose(struct node *n, struct group *g, struct bytes entry, uint64_t *slot)
 {
-	/* What comes behind a split must know which keys are left. */
+	/* An entry after a split must be checked against the narrowed key range. */
 	return split_is_proposed(g) ? RESULT_NOT_READY : propose(n, g, entry, NULL, slot);
 }
 

@@ -1,4 +1,4 @@
-/* What others may know of a group. */
+/* Accessors: what code outside replica/ may know of a group. */
 #include "replica/replica_impl.h"
 
 uint64_t group_id(const struct group *g)
@@ -66,7 +66,7 @@ bool group_has_rows(const struct group *g)
 	return !g->rowless;
 }
 
-/* A member that answers has accepted everything, or what it lacks was sent a moment ago. */
+/* A member keeps up if it has accepted everything, or if what it lacks was sent only a moment ago. */
 bool group_is_thin(const struct node *n, const struct group *g)
 {
 	const struct px *px = &g->px;

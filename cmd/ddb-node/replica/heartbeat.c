@@ -1,10 +1,10 @@
 /*
- * Heartbeats.  Source: DESIGN, D4: leases are renewed per pair of nodes, however many groups they share.
+ * Heartbeats renew leases per pair of nodes, however many groups the two share.  Source: DESIGN, D4.
  *
- * A node numbers the changes of its list of leaderships: a group comes in, with a ballot, or goes.  A heartbeat brings
- * the changes that the peer has not confirmed.  The answer grants a lease for the whole list as of a change, but for
- * groups that it names: those where the peer has not promised that ballot, or has promised a higher one.  So what
- * happens to one group never costs another its lease.
+ * Each node keeps a list of the groups that it leads, with their ballots, and numbers the changes of that list.  A
+ * heartbeat carries the changes that the peer has not confirmed.  The answer grants a lease that covers the whole list
+ * up to a given change, except for the groups that it names: those in which the peer's promise is another ballot.  So
+ * trouble in one group never costs another group its lease.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -54,8 +54,7 @@ static void free_peer(struct heartbeat_peer *p)
 }
 
 /*
- * A place for one more peer: wiped disks come back as other replicas, so that in time there are more than fit.  -1:
- * none.
+ * The index for a new peer; -1: there is none.  A wiped node returns as a new replica, so old indexes must be reused.
  */
 static int free_index(struct node *n)
 {
@@ -103,7 +102,7 @@ static bool next_cover(struct bytes *rest, struct msg_cover *c, bool *ok)
 static void update_list(struct node *n, struct group *g)
 {
 	uint64_t ballot = g->px.state == PX_LEADER ? g->px.ballot : 0;
-	/* A member that joins must say that it covers the group, too. */
+	/* A new configuration is a change, too: a new member must confirm that it covers the group. */
 	uint64_t config = ballot != 0 ? g->px.config[g->px.nconfig - 1].slot : 0;
 
 	if (ballot == g->listed && config == g->listed_config)
@@ -153,7 +152,7 @@ static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 	buf_fini(&changes);
 }
 
-/* A leader whose disk hangs must not keep its lease by a live network alone. */
+/* A leader whose disk hangs stops its heartbeats, so that its leases run out. */
 static bool may_beat(const struct node *n)
 {
 	return n->list_n > 0 && n->env.disk_healthy(n->env.ctx);
@@ -168,7 +167,10 @@ void heartbeat_tick(struct node *n)
 		send_heartbeat(n, &n->peer[i]);
 }
 
-/* Many changes are told in few heartbeats: the next waits for the answer to the last, or until it is due. */
+/*
+ * Changes are batched: a peer gets new ones only after it has answered the last heartbeat, or with the next regular
+ * one.
+ */
 void heartbeat_flush(struct node *n)
 {
 	for (uint32_t i = 0; i < n->leases.n; i++) {
@@ -189,7 +191,7 @@ static void set_covers(struct node *n, const struct heartbeat_peer *p, uint64_t 
 	awake_add(n, g);
 }
 
-/* The peer covers our list as of change upto, but for what it says. */
+/* The peer covers our list up to change upto, except for the groups in `uncovered`. */
 static bool apply_ack(struct node *n, struct heartbeat_peer *p, uint64_t upto, struct bytes uncovered)
 {
 	struct msg_cover c;
@@ -203,7 +205,7 @@ static bool apply_ack(struct node *n, struct heartbeat_peer *p, uint64_t upto, s
 	p->nuncovered = 0;
 	while (next_cover(&uncovered, &c, &ok)) {
 		set_covers(n, p, c.group, UINT64_MAX, false);
-		if ((p->nuncovered & (p->nuncovered + 1)) == 0) /* it grows at 2^n - 1 */
+		if ((p->nuncovered & (p->nuncovered + 1)) == 0) /* the array doubles at sizes 2^n - 1 */
 			p->uncovered = mem_resize(p->uncovered, 2 * (p->nuncovered + 1) * sizeof *p->uncovered);
 		p->uncovered[p->nuncovered++] = c.group;
 	}
@@ -224,7 +226,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	p->full = m.full != 0;
 	if (m.upto < p->taken || m.upto == 0 || m.upto > n->list_upto) {
 		if (p->taken != 0)
-			p->sent = 0; /* it came back, and gets the whole list at once */
+			p->sent = 0; /* the peer has lost our list: send all of it at once */
 		p->taken = 0;
 		return;
 	}
@@ -301,7 +303,7 @@ static void apply_change(struct node *n, struct heartbeat_peer *p, const struct 
 		claim(p, m->group, m->ballot);
 }
 
-/* False: what we have of the list does not reach up to these changes. */
+/* False: we lack earlier changes of the list, or the message is malformed. */
 static bool apply_list(struct node *n, struct heartbeat_peer *p, const struct msg_heartbeat *m)
 {
 	struct bytes rest = m->list;
@@ -326,7 +328,7 @@ static bool apply_list(struct node *n, struct heartbeat_peer *p, const struct ms
 	return true;
 }
 
-/* A group may have promised the ballot since, or be here now. */
+/* Check each claim again: the group may have been created since, or may have promised the ballot. */
 static void put_uncovered(struct node *n, struct heartbeat_peer *p, struct buf *out)
 {
 	struct claim *c, *next;
@@ -348,7 +350,7 @@ void heartbeat_on_beat(struct node *n, struct bytes body)
 
 	if (!msg_get_heartbeat(body, &m, MSG_VERSION) || m.to != n->self || (p = find_peer(n, m.from)) == NULL)
 		return;
-	/* After a crash we are silent for one of our own leases: a longer one would be forgotten. */
+	/* Grant no lease longer than our own: after a crash we wait out only that length. */
 	if (apply_list(n, p, &m) && m.lease_us <= n->opt.lease_us) {
 		uint64_t until = n->now + m.lease_us + m.lease_us * n->opt.drift_permille / 1000;
 
@@ -425,7 +427,8 @@ void heartbeat_forget(struct node *n, struct group *g)
 		struct heartbeat_peer *p = &n->peer[i];
 
 		if (p->taken != 0 && (g->listed != 0 || p->taken < g->listed_at))
-			p->taken = p->sent = p->nonce = 0; /* a change that nobody can name any more */
+			/* the group is freed, so its removal cannot be sent as a change: send the whole list */
+			p->taken = p->sent = p->nonce = 0;
 	}
 	n->list_n -= g->listed != 0;
 	n->list_upto += g->listed != 0;

@@ -1,13 +1,11 @@
 /*
- * Log replicas: members that have only the recent log.  One takes the place of a storage replica that is away, so that
- * three disks have each new write while the rows need not be copied.  Source: ATC'22 paper, section 5.1.
+ * Log replicas: members that have only the recent log.  One stands in for a storage replica that is away, so that each
+ * new write is on three disks without a copy of the rows.  Source: ATC'22 paper, section 5.1.
  *
- * A log replica is a replica without rows (group.rowless) whose role is PX_LOG: it votes, and neither leads nor
- * answers.  Its log begins behind a slot that the leader names; all storage replicas know that everything up to there
- * is chosen.  From there on it keeps each entry until the stores of all storage replicas have it, because it may be the
- * only one left that has it.
- * If a configuration makes it a storage replica, it gets a snapshot, as after a damage of its store, and votes
- * meanwhile.
+ * A log replica has no rows (group.rowless) and the role PX_LOG: it votes, but neither leads nor answers reads.  Its
+ * log begins after a slot that the leader names, and that all storage replicas know to be chosen.  It keeps each later
+ * entry until all storage replicas have a checkpoint of it, because it may hold the only surviving copy.
+ * If a configuration makes it a storage replica, it fetches a snapshot, and goes on voting meanwhile.
  */
 #include <stdlib.h>
 
@@ -41,7 +39,7 @@ void log_replica_free(struct node *n, struct group *g)
 	g->log_only = NULL;
 }
 
-/* One that was removed stays what it was until it leaves. */
+/* A log replica that was removed from the configuration stays one until it leaves the group. */
 bool log_replica_is(const struct node *n, const struct group *g)
 {
 	const struct px_member *m = member(&g->config, n->self);
@@ -77,8 +75,9 @@ uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t rep
 /* --- the storage replicas' side ----------------------------------------------------------------------------------- */
 
 /*
- * Everything up to there is chosen, and all storage replicas that can be heard know it.  They know it even after a
- * restart, if they have accepted the configuration behind it.  What has gone from our own log is in our store only.
+ * The slot after which a new log replica's log begins.  All reachable storage replicas know that it is chosen, even
+ * after a restart, once they have accepted the configuration.  It cannot lie before our own log: we could not send
+ * those entries.
  */
 static uint64_t begin_slot(const struct group *g, uint32_t replica)
 {
@@ -119,8 +118,9 @@ static void send_log_state(struct node *n, const struct group *g, uint32_t repli
 }
 
 /*
- * The log is short if it begins at the configuration that names the replica, and what the others know is known.  Both
- * takes some milliseconds, unless the configuration cannot be chosen without this very replica.
+ * Wait until the configuration with the log replica is chosen, and all storage replicas have answered: then its log can
+ * begin late, and is short.  That takes milliseconds.  Give up after a lease, because the configuration may need this
+ * very replica's vote.
  */
 static bool is_too_early(const struct node *n, struct group *g, uint32_t replica)
 {
@@ -157,13 +157,13 @@ void log_replica_on_want(struct node *n, struct bytes body)
 	if (g == NULL || !g->ready)
 		return;
 	/*
-	 * It may have become a storage replica before it had begun: then it learns that from the log.  And nobody may
-	 * be ready before the configuration with the log replica is chosen.
+	 * Answer any member: it may have become a storage replica before its log began, and learns that from the log.
+	 * A candidate answers, too: it may need this replica's vote to become the leader.
 	 */
 	leads = (g->px.state == PX_LEADER || g->px.state == PX_PREPARING) &&
 	        px_is_member(&g->px.config[g->px.nconfig - 1], m.from);
 	if (m.begun)
-		log_trim_checkpoint(n, g); /* so that it may delete more the next time */
+		log_trim_checkpoint(n, g); /* so that the log replica can trim more after its next question */
 	if (m.begun)
 		send_log_state(n, g, m.from, false);
 	else if (leads)
@@ -199,7 +199,7 @@ static uint64_t stored_by(const struct log_only *o, uint32_t replica)
 	return 0;
 }
 
-/* What all storage replicas have, also those of a configuration that is not chosen yet. */
+/* Release the slots that all storage replicas have stored, those of a proposed configuration included. */
 static void update_released(const struct node *n, struct group *g)
 {
 	uint64_t slot = g->submitted.slot;
@@ -235,8 +235,8 @@ static void set_stored(struct node *n, struct group *g, uint32_t replica, uint64
 }
 
 /*
- * Entries up to the slot do not count any more, as with a snapshot.  The record says so: without it, recovery would
- * find a gap in the log.
+ * Entries up to the slot no longer count, as after a snapshot.  Without the INSTALLED record, recovery would find a
+ * gap.
  */
 static void log_begin_slot(struct node *n, struct group *g, uint64_t slot, const struct px_config *c)
 {

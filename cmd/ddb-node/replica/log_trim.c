@@ -1,20 +1,22 @@
 /*
- * Deletes old log: what checkpoints of the stores have, and other replicas do not need.  A replica that lags by more
- * than the watermark gets a snapshot, so it does not keep the log from being deleted.  An archive that is away for too
- * long has a gap, and needs a snapshot, too.  Source: DESIGN, invariant 5.
+ * Log trimming: deletes the oldest WAL segments when no group needs their entries.  Source: DESIGN, Log trimming.
+ *
+ * It takes two steps.  log_trim_tick finds the first position that is needed, and appends again the records of state
+ * that lie before it.  When these are durable, log_trim_durable deletes the segments.
+ * To shrink is to trim a log that is below the limit, in order to give back the space of dropped groups.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
 #define TRIM_EVERY_US 500000u
-#define START_US 600000000u       /* in which an archive says what it has yet to read */
-#define START_SHRINK_US 30000000u /* the same after a drop from a full disk: three turns of an archive that runs */
-#define SHRINK_US 120000000u      /* for so long the log tries to shrink; what others need for longer goes later */
-#define SHRINK_BYTES (1u << 20)   /* when groups with so much were dropped, the log keeps only what is needed, once */
+#define START_US 600000000u       /* grace period after a start, for the archive to say what it needs */
+#define START_SHRINK_US 30000000u /* the same before shrinking on a full disk: three of the archive's rounds */
+#define SHRINK_US 120000000u      /* shrinking is tried for this long; what is needed longer waits for the limit */
+#define SHRINK_BYTES (1u << 20)   /* shrink once dropped groups add up to this size */
 
 /*
- * Does the log begin behind the last checkpoint?  Recovery may have left out damaged records of applied entries.  Until
- * the next checkpoint a power cut could take these entries from the store, too.
+ * Is there a gap between the last checkpoint and the group's log?  Damaged records of applied entries are skipped.
+ * Until the next checkpoint, a power cut could take these entries from the store, too.
  */
 bool log_trim_is_ahead(const struct group *g)
 {
@@ -29,7 +31,7 @@ void log_trim_checkpoint(struct node *n, struct group *g)
 	n->store.ops->checkpoint(n->store.ctx, g->id);
 }
 
-/* Slots up to there are safe elsewhere: in the store, or, for a log replica, in the stores of the others. */
+/* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
 static uint64_t safe_upto(const struct node *n, const struct group *g)
 {
 	if (g->log_only == NULL)
@@ -38,8 +40,8 @@ static uint64_t safe_upto(const struct node *n, const struct group *g)
 }
 
 /*
- * The lowest position of an entry that is still needed.  The group's description does not count: it can be written
- * again.
+ * The lowest position of an entry that the group still needs.  peers: lagging members count.  The group's description
+ * holds nothing back, because it can be appended again.
  */
 static uint64_t first_needed(const struct node *n, const struct group *g, bool peers)
 {
@@ -83,8 +85,8 @@ static uint64_t start_grace_us(const struct node *n)
 }
 
 /*
- * After a start nobody knows which log an archive has yet to read.  So it gets time to say so before anything is
- * deleted that was there then, unless the log grows too long meanwhile.
+ * A restart forgets what the archive has yet to read.  So during the grace period the log that was found at the start
+ * does not count towards the limit, unless the log reaches archive_bytes.
  */
 static bool is_below_limit(const struct node *n)
 {
@@ -106,10 +108,7 @@ void log_trim_dropped(struct node *n, const struct group *g)
 	n->shrinks++;
 }
 
-/*
- * After a start the log may have what an archive needs and has not asked for yet.  Only a full disk is worth a gap in
- * the archive.
- */
+/* Shrinking waits for the grace period, too.  Only a full disk shortens it, at the risk of a gap in the archive. */
 static bool is_shrinking(const struct node *n)
 {
 	uint64_t from = n->started_bytes == 0
@@ -144,7 +143,7 @@ void log_trim_tick(struct node *n)
 	if (is_below_limit(n) && !is_shrinking(n))
 		return;
 	keep = keep_position(n);
-	/* Write the descriptions of groups again that are only in the part to be deleted. */
+	/* Append again the descriptions that lie in the part to be deleted. */
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		if (!g->ready || g->state_position >= keep)
 			continue;

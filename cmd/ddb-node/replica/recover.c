@@ -1,6 +1,6 @@
 /*
- * Makes the groups from log and stores, after any kind of stop.  The stores are read first, then the log in order.
- * Source: ddb-wal(5); DESIGN, D1 and D3.
+ * Recovery: rebuilds the groups after any kind of stop.  It reads the stores first, then the log in order.
+ * Source: ddb-wal(5); cmd/ddb-node/replica/DESIGN, Recovery.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,11 +26,11 @@ struct found {
 	uint64_t unknown_first, unknown_last;
 	bool described;
 	bool damaged;   /* the record of its description or promise is damaged */
-	bool installed; /* its last description was made before a snapshot, which may know of splits */
-	bool log_only;  /* it was a log replica last, and needs no store */
+	bool installed; /* its last description precedes a snapshot, which may contain splits */
+	bool log_only;  /* its last description is that of a log replica, which has no store */
 };
 
-struct birth { /* the log has a split that makes this child */
+struct birth { /* a split entry in the log */
 	uint64_t parent, slot, child;
 };
 
@@ -41,7 +41,7 @@ struct recovery {
 	struct applied *applied;
 	struct found *found;
 	bool clean, failed;
-	bool left_lost; /* the last record of the node is damaged, and had promises in groups that it has left */
+	bool left_lost; /* the last NODE record is damaged, and had promises of groups that the node has left */
 	bool foreign;   /* the log has a sound record that this program cannot read */
 	uint64_t granted_until;
 	bool same_boot;
@@ -65,9 +65,7 @@ static struct found *find(struct recovery *r, uint64_t id)
 	return f;
 }
 
-/*
- * Deleting old log writes the description of a group anew, at the end.  So other records of the group may come first.
- */
+/* Log trimming appends a group's description again, so other records of the group may come before it. */
 static struct found *find_or_add(struct recovery *r, uint64_t id)
 {
 	struct found *f = find(r, id);
@@ -103,9 +101,9 @@ static void forget(struct recovery *r, struct found *f)
 }
 
 /*
- * A snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there do not count.  A
- * damaged store may have had it, too; that everything up to there is chosen is true in any case.  For a log replica
- * (log_only) the record is enough.
+ * An INSTALLED record: a snapshot up to `slot` was about to be installed.  If the store has it, the entries up to there
+ * do not count.  A damaged store may have had it; these slots are chosen in any case.  A log replica has no store, so
+ * for it the record alone decides.
  */
 static void skip_snapshot_slots(struct recovery *r, struct found *f, uint64_t slot, bool log_only)
 {
@@ -169,15 +167,15 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 		if (rec->slot == 0 || (a != NULL && rec->slot <= a->meta.applied))
 			return;
 		/*
-		 * The entry was accepted again in a later ballot.  Its first record, before that of the next slot, was
-		 * deleted.
+		 * The entry was accepted again in a later ballot, and its first record was trimmed.  So we have met
+		 * later slots first.
 		 */
 		if (g->log.n > 0)
 			glog_lower(&g->log, rec->slot);
 		else
 			glog_reset(&g->log, rec->slot);
 	}
-	/* If old log was deleted, the first record says where the group's log begins. */
+	/* In a trimmed log, the first record says where the group's log begins. */
 	if (g->log.n == 0 && rec->slot > g->log.base)
 		glog_reset(&g->log, rec->slot);
 	if (rec->damaged || !entry_get(rec->body, &e)) {
@@ -291,8 +289,8 @@ static void adopt_store(struct found *f, const struct store_meta *m)
 }
 
 /*
- * Entries that are applied need no repair if they are damaged or missing.  But the log then begins behind them: a
- * promise that leaves them out would tell a candidate that nothing was accepted there.
+ * Damaged or missing entries need no repair if they are applied.  But the group's log must then begin after them: a
+ * promise that left them out would tell a candidate that nothing was accepted there.
  */
 static void skip_damaged_applied(struct group *g)
 {
@@ -391,9 +389,9 @@ uint8_t recover_role(const struct group *g, uint32_t self)
 }
 
 /*
- * The store is damaged, or there is none (lacks_rows).  If the log of a storage replica reaches back to the first slot,
- * the rows are made again from it.  Otherwise everything before the log is chosen, and the store had applied it, or
- * needs not: the replica has forgotten rows, but no vote.
+ * The store is damaged or missing (lacks_rows).  If a storage replica's log reaches back to the first slot, replay
+ * rebuilds the rows.  Otherwise the replica needs a snapshot.  It may still vote, because all slots before its log are
+ * chosen.
  */
 static void start_without_rows(struct node *n, struct found *f, bool log_only)
 {
@@ -415,8 +413,8 @@ static void start_without_rows(struct node *n, struct found *f, bool log_only)
 }
 
 /*
- * The split that made the group, if its parent's store has not applied it: the group's rows are still there.  Its own
- * log is whole, because nothing is deleted before its first checkpoint.
+ * The split that created this group, if the parent's store has not applied it yet: the group's rows are then still the
+ * parent's.  The group's own log is complete, because nothing is trimmed before its first checkpoint.
  */
 static const struct birth *birth_of(const struct recovery *r, const struct found *f)
 {
@@ -439,9 +437,9 @@ static const struct birth *birth_of(const struct recovery *r, const struct found
 }
 
 /*
- * Is the log all that the replica has?  a: its store, if it has one.  A group that a split made has no store if its
- * parent got a snapshot before it applied the split (split.c, orphan).  Such a group is not the first of its table, and
- * the node has other stores.
+ * Has the replica only its log?  a: its store, or NULL.  The child of a split has no store if its parent installed a
+ * snapshot before it applied the split (orphan in split.c).  Such a group is never the first of its table, and the node
+ * has other stores.
  */
 static bool lacks_rows(const struct recovery *r, const struct found *f, const struct applied *a)
 {
@@ -517,7 +515,7 @@ static void start_group(struct recovery *r, struct found *f)
 	}
 	g->ready = true;
 	if (g->chosen > noted)
-		fresh_chosen(n, g); /* only the store knows it, and a power cut may take that */
+		fresh_chosen(n, g); /* only the store knows this, and a power cut may undo the store's last batches */
 	px_init(&g->px, &n->px_options, &n->leases, &start, n->now, &n->actions);
 	group_act(n, g, NULL);
 	split_chosen(n, g);
@@ -623,8 +621,8 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		for (struct found *f = r.found; f != NULL; f = f->hh.next)
 			start_group(&r, f);
 		/*
-		 * Leases are granted without a record.  So the clean mark must end now: after a crash it would deny
-		 * them.
+		 * Leases are granted without a record.  So void the clean mark now: after a crash it would wrongly say
+		 * that none was granted.
 		 */
 		if (r.clean) {
 			replica_record(n, false);

@@ -1,13 +1,14 @@
 /*
- * Rows that every replica has lost, each other ones.
+ * Rebuilds a partition when every replica has lost different rows.
  *
- * A replica whose store was damaged gets a snapshot from the leader.  If all have lost rows, nobody can lead.  Then a
- * replica puts the rows together again: its own, where they are left, and those of other members where they are not.
- * It takes the result like a snapshot.
+ * A replica with a damaged store normally gets a snapshot from the leader.  If all stores are damaged, nobody can lead.
+ * Then a replica takes its own rows where they are intact, and those of other members elsewhere.  It installs the
+ * result as a snapshot.
  *
- * The rows of another member must be as of the slot of our own, or of a later one.  Our log has what was chosen since
- * then, and entries hold images; so when it is applied, all rows are of one moment.  A leader serves only when it knows
- * all that is chosen, so its clients see nothing else.  Whoever had applied the least can use the rows of all others.
+ * Another member's rows must be as of our own store's slot, or a later one.  Our log has all that was chosen since, and
+ * entries hold images, so replaying it brings all rows to the same slot.  Clients never see the mixture, because a
+ * leader serves only when it has everything that is chosen.  The replica that had applied the least can use the rows of
+ * all others.
  */
 #include <stdlib.h>
 
@@ -15,26 +16,26 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-#define LEADERLESS_US 3000000u /* before that, somebody who has all rows may only be restarting */
-#define LOST_US 5000000u       /* between questions for rows that nobody has: a member may still come back */
+#define LEADERLESS_US 3000000u /* wait first: a replica with all rows may only be restarting */
+#define LOST_US 5000000u       /* between requests for rows that nobody has: a member may still come back */
 
 struct repair {
-	uint64_t since;    /* nobody leads */
+	uint64_t since;    /* since when nobody leads */
 	uint64_t transfer; /* 0: not begun */
 	uint32_t seq;
-	struct store_meta meta; /* as of which our own rows are */
-	struct buf at;          /* keys before it are done */
-	uint64_t asked;         /* when a member was last asked for the rows from there on */
-	uint32_t member;        /* which, by its place in the configuration */
-	uint32_t lost;          /* those that have lost them, too: a bit each */
+	struct store_meta meta; /* of our own surviving rows */
+	struct buf at;          /* the keys before this one are done */
+	uint64_t asked;         /* when a member was last asked for the rows from `at` on */
+	uint32_t member;        /* its index in the configuration */
+	uint32_t lost;          /* a bit for each member that has lost these rows, too */
 	bool told;
 };
 
-/* Rows that are left somewhere. */
+/* The rows of a range of keys, from one replica. */
 struct part {
 	struct buf rows; /* a list of `row` */
-	struct buf next; /* they are all those before this key; nothing: all there are */
-	bool lost;       /* there are none, because they are lost */
+	struct buf next; /* the key at which the range ends; empty: the end of all keys */
+	bool lost;       /* the range is damaged on that replica */
 };
 
 static void part_fini(struct part *p)
@@ -44,8 +45,8 @@ static void part_fini(struct part *p)
 }
 
 /*
- * The rows from `key` on, as far as they are left here, and as one message takes.  False: nothing is known of them, or
- * they are too old.
+ * Read our surviving rows from `key` on, as many as fit into a message.  False: we have none, or they are older than
+ * slot.
  */
 static bool read_left(struct node *n, const struct group *g, uint64_t slot, struct bytes key, struct part *out)
 {
@@ -82,7 +83,7 @@ void repair_free(struct group *g)
 	g->repair = NULL;
 }
 
-/* A leader that has a lease from us has all rows, and sends them. */
+/* If we grant a lease, there is a leader.  It has all rows, and will send a snapshot. */
 static bool is_led(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; g->px.covered != 0 && i < n->leases.n; i++)
@@ -91,7 +92,7 @@ static bool is_led(const struct node *n, const struct group *g)
 	return false;
 }
 
-/* Our own rows are the beginning, if the log goes on behind them. */
+/* A repair can begin only if our log continues where our surviving rows end. */
 static bool begin_repair(struct node *n, struct group *g)
 {
 	struct repair *a = g->repair;
@@ -108,7 +109,7 @@ static bool begin_repair(struct node *n, struct group *g)
 	return true;
 }
 
-/* To ourselves, as if another replica had sent it. */
+/* Install the rows as a chunk of a snapshot that we send to ourselves. */
 static void install_part(struct node *n, struct group *g, const struct part *p)
 {
 	struct repair *a = g->repair;
@@ -183,7 +184,7 @@ bool repair_tick(struct node *n, struct group *g)
 	if (n->now < a->since + LEADERLESS_US || (a->transfer == 0 && !begin_repair(n, g)))
 		return false;
 	if (a->seq > 0 && g->install.transfer != a->transfer) {
-		repair_free(g); /* a snapshot has come in between, or we were too slow */
+		repair_free(g); /* a real snapshot has begun, or the transfer has timed out */
 		return false;
 	}
 	g->install.heard = n->now;
@@ -255,7 +256,7 @@ void repair_on_left(struct node *n, struct bytes body)
 		return;
 	g = turn_find(n, m.group);
 	a = g != NULL ? g->repair : NULL;
-	/* Nothing else may have come in between: the answer is for the rows that are still wanted. */
+	/* Ignore an answer that is not for the rows that we want now. */
 	if (a == NULL || a->transfer == 0 || g->install.complete || !bytes_eq(m.key, buf_view(&a->at)) ||
 	    (a->seq > 0 && g->install.transfer != a->transfer))
 		return;
@@ -265,8 +266,8 @@ void repair_on_left(struct node *n, struct bytes body)
 		struct part p = { .lost = false };
 
 		/*
-		 * The member may have applied deletes that are only in our log.  A missing row does not show when it
-		 * went.
+		 * The member may have applied deletes that we have only in our log, and a missing row has no
+		 * timestamp.
 		 */
 		if (g->clock > a->meta.deleted_clock)
 			a->meta.deleted_clock = g->clock;

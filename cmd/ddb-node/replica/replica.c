@@ -9,8 +9,8 @@
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u
-#define REST_US_MAX 500000u   /* of the log, when the stores are as far behind as they may be */
-#define CAMPAIGNS_MAX 256u    /* groups that look for a leader at the same time, through this node */
+#define REST_US_MAX 500000u   /* the longest pause between syncs of the WAL (update_backpressure) */
+#define CAMPAIGNS_MAX 256u    /* elections that this node runs at the same time */
 #define STOP_GRACE_US 150000u /* peers' releases may still be on their way */
 
 void replica_options_default(struct replica_options *o)
@@ -147,8 +147,8 @@ struct store_events replica_store_events(struct node *n)
 /* --- messages ----------------------------------------------------------------------------------------------------- */
 
 /*
- * It takes memory that is not there.  Whoever leads tries again, and the quorum does without us; what we have is
- * chosen, so the store will have it.
+ * While the overlays are over their limit, drop new entries.  The leader sends them again, and a quorum can do without
+ * us.  Memory is freed as the store applies the chosen entries that we have.
  */
 static bool must_drop_accept(const struct node *n, const struct px_msg *m)
 {
@@ -170,10 +170,10 @@ static void on_px(struct node *n, struct bytes body)
 		if (must_drop_accept(n, &in->m))
 			return;
 		if (in->m.type == PX_RELEASE && n->stopping > 0)
-			in->m.target = 0; /* we are leaving, too: somebody else may lead */
+			in->m.target = 0; /* we are stopping, too: let another member lead */
 		/*
-		 * What a snapshot is about to replace does not vote meanwhile.  Without a beginning no log can be
-		 * continued.
+		 * A replica does not vote while it installs a snapshot.  A log replica accepts nothing before it knows
+		 * where its log begins.
 		 */
 		if (g != NULL && g->ready && !g->install.complete &&
 		    !(in->m.type == PX_ACCEPT && log_replica_waits(g))) {
@@ -260,13 +260,12 @@ void replica_written(struct node *n)
 }
 
 /*
- * Nobody waits for the stores.  So that they are not outrun, the log takes its time as they fall behind, and with it
- * all who write: 2 ms between its syncs at a quarter of what may be behind, 30 ms at half, and REST_US_MAX when writes
- * are about to be refused.
+ * Backpressure.  No request waits for the store, so writers could outrun it.  The WAL therefore pauses between syncs as
+ * the overlays grow: 2 ms at a quarter of their limit, 30 ms at half, and REST_US_MAX just before writes are refused.
  */
 static void update_backpressure(struct node *n)
 {
-	uint64_t u; /* per mille of what may be behind */
+	uint64_t u; /* the overlays, per mille of their limit */
 
 	n->cached = n->behind = 0;
 	for (const struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
@@ -277,7 +276,7 @@ static void update_backpressure(struct node *n)
 	wal_ease(n->wal, u * u * u * u / 1000000 * REST_US_MAX / 1000000);
 }
 
-/* A group that has looked for a leader for long, perhaps because it has no quorum, does not keep others from it. */
+/* An election that has lasted long, perhaps for lack of a quorum, no longer counts against CAMPAIGNS_MAX. */
 static bool is_campaigning(const struct node *n, const struct group *g)
 {
 	const struct px *px = &g->px;
@@ -287,8 +286,8 @@ static bool is_campaigning(const struct node *n, const struct group *g)
 }
 
 /*
- * After a start thousands of groups want a leader.  If all campaigned at once, the loops of the nodes would be busy for
- * so long that heartbeats came too late, and the leaders would lose their leases again.
+ * After a start, thousands of groups need a leader.  If all campaigned at once, the event loops would be so busy that
+ * heartbeats came late, and the new leaders would lose their leases again.
  */
 static bool may_campaign(const struct node *n)
 {
@@ -318,7 +317,10 @@ bool replica_rests(const struct node *n, const struct group *g)
 	       apply_rests(g) && !log_trim_is_ahead(g) && (g->px.state == PX_LEADER || g->px.covered != 0);
 }
 
-/* While no group is awake, ticks are for heartbeats, leases, and what can wait as long as a heartbeat. */
+/*
+ * While no group is awake, ticks are needed only for heartbeats and leases; other work can wait for a heartbeat's
+ * interval.
+ */
 uint64_t replica_tick_at(const struct node *n, bool waits)
 {
 	uint64_t at = n->tick_at + n->opt.heartbeat_us - TICK_US, due = heartbeat_due(n);
@@ -366,7 +368,7 @@ void replica_flush_group(struct node *n, struct group *g)
 {
 	if (px_wants_flush(&g->px)) {
 		px_flush(&g->px, n->now, &n->actions);
-		n->flushing = g; /* what it wants now can wait for its next event */
+		n->flushing = g; /* do not queue the group again in this turn */
 		group_act(n, g, NULL);
 		n->flushing = NULL;
 	}
@@ -383,8 +385,8 @@ void replica_flush(struct node *n)
 /* --- stopping ----------------------------------------------------------------------------------------------------- */
 
 /*
- * Hands over what we lead.  A leadership that is not ready has served nobody: it may just end.  True while some is
- * left.
+ * Transfer our leaderships.  One that is not ready has served nobody, and may just end.  True: we still lead some
+ * group.
  */
 static bool hand_over(struct node *n)
 {
@@ -408,7 +410,7 @@ void replica_stop(struct node *n)
 	hand_over(n);
 }
 
-/* The clean mark is written once nobody relies on us, or when waiting longer would cost more than it saves. */
+/* Write the clean mark once we lead nothing and our grants have expired, or when waiting longer is not worth it. */
 static void stop_tick(struct node *n)
 {
 	if (hand_over(n) && n->now < n->stopping + n->opt.lease_us)
@@ -439,7 +441,7 @@ void replica_record(struct node *n, bool clean)
 
 	for (size_t i = 0; i < n->nleft; i++)
 		MSG_LIST_PUT(&left, cover, &n->left[i], MSG_VERSION);
-	/* Earlier versions of ddb can read a log until the node leaves its first group. */
+	/* Version 1 until the node first leaves a group, so that ddb 0.1.0 can read the record. */
 	msg_put_node_desc(&b,
 	                  &(struct msg_node_desc){
 				  .epoch = n->epoch,

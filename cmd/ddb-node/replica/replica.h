@@ -1,9 +1,9 @@
 /*
- * replica: the replicas on this node, one a replication group: their log, consensus, leases and rows.
- * Source: DESIGN, D1 to D7 and D12.
+ * replica: this node's replicas, one for each replication group: their log, consensus, leases and rows.
+ * Source: cmd/ddb-node/replica/DESIGN.
  *
- * This header, with those that it includes, is all that others may ask of this folder.  struct node is all replicas of
- * the node, struct group is one of them.  Everything happens on one loop; node.h says in which order.
+ * This header and those that it includes are the whole interface of the folder.  struct node holds all replicas of the
+ * node, struct group is one of them.  Everything runs on one event loop; node.h gives the order of calls.
  * Does not: know what a request or a row means, do I/O, read a clock.
  */
 #ifndef NODE_REPLICA_REPLICA_H
@@ -30,20 +30,21 @@
 struct node;
 struct group;
 
-/* What the host of a node does for it. */
+/* What the core needs from its host: the program (host.c) or the simulator. */
 struct node_env {
 	void *ctx;
 	/*
-	 * To another replica's node, unreliable: lost if it is not connected.  0: to all other nodes.  body is copied.
+	 * Send to another replica's node, or with replica 0 to all other nodes.  The message may be lost.  body is
+	 * copied.
 	 */
 	void (*send)(void *ctx, uint32_t replica, unsigned type, struct bytes body);
-	/* To whoever asked; dropped if the connection is gone. */
+	/* Answer a request.  The answer is dropped if the connection is gone. */
 	void (*answer)(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
-	void (*changed)(void *ctx, uint64_t group); /* leadership or membership: tell the routing map */
+	void (*changed)(void *ctx, uint64_t group); /* its leader or members have changed: tell memds */
 	uint64_t (*random)(void *ctx);
-	uint64_t (*wall_us)(void *ctx);  /* may jump, or be wrong: decide by turn_wall_us */
+	uint64_t (*wall_us)(void *ctx);  /* may jump or be wrong: use turn_wall_us */
 	bool (*disk_healthy)(void *ctx); /* no sync is overdue */
-	bool (*disk_full)(void *ctx);    /* what is left is not for clients */
+	bool (*disk_full)(void *ctx);    /* the remaining space is not for clients' writes */
 };
 
 struct replica_options {
@@ -54,17 +55,17 @@ struct replica_options {
 	uint64_t heartbeat_us;            /* 200 ms */
 	uint64_t apply_delay_us;          /* a chosen entry waits at most this long for a fuller batch; 100 ms */
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
-	/* of all groups: over this writes are refused as OVERLOADED; long before, they slow down */
+	/* of all groups: above this, writes are refused as OVERLOADED; they slow down long before */
 	uint64_t overlay_bytes_max;
-	uint64_t collect_bytes;   /* old log is deleted when the log is longer than this */
-	uint64_t watermark_bytes; /* a replica that lags by more log than this gets a snapshot */
-	uint64_t archive_bytes;  /* old log that an archive has yet to read is kept until the log is longer than this */
-	uint64_t archive_us;     /* and for so long after it was last read; 1 h */
-	uint32_t snapshot_bytes; /* rows in one message of a snapshot; 256 KB */
-	uint64_t waiter_us;      /* a request that waits longer is answered UNKNOWN or NOT_READY; 10 s */
-	uint64_t barrier_us;     /* the rows as of a barrier are kept for so long after they were last read; 30 s */
-	uint64_t stream_us;      /* the history of a table with a stream is kept for so long; 24 h */
-	uint64_t stream_bytes;   /* of all groups: the oldest goes when there is more */
+	uint64_t collect_bytes;   /* the log is trimmed when it is longer than this */
+	uint64_t watermark_bytes; /* a leader keeps entries for lagging members until the log is this long */
+	uint64_t archive_bytes;   /* entries that the archive has yet to read are kept until the log is this long, */
+	uint64_t archive_us;      /* and for this long after its last read; 1 h */
+	uint32_t snapshot_bytes;  /* rows in one message of a snapshot; 256 KB */
+	uint64_t waiter_us;       /* a request that waits longer is answered UNKNOWN or NOT_READY; 10 s */
+	uint64_t barrier_us;      /* the rows as of a barrier are kept for so long after they were last read; 30 s */
+	uint64_t stream_us;       /* retention of change logs; 24 h */
+	uint64_t stream_bytes;    /* of all change logs: above this, the oldest segments are dropped early */
 	const char *boot_id;
 };
 void replica_options_default(struct replica_options *o);
@@ -76,21 +77,21 @@ struct replica_metrics {
 	struct metrics_hist apply_lag_us;
 };
 
-/* What the owner of the replicas is told.  It may look at the group, but change nothing, before the call returns. */
+/* Callbacks to the owner of the replicas (service/).  They may read the group, but must not change it. */
 struct replica_events {
-	void (*opened)(struct node *n, struct group *g); /* it holds nothing yet */
+	void (*opened)(struct node *n, struct group *g); /* the group is still empty */
 	/* An entry at `slot` writes this row: the group's leader has proposed it, or it is chosen. */
 	void (*row)(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row);
-	void (*retracted)(struct node *n, struct group *g);     /* what was proposed and is not chosen may never be */
+	void (*retracted)(struct node *n, struct group *g); /* entries that were proposed and not chosen may be lost */
 	void (*store_changed)(struct node *n, struct group *g); /* a snapshot has replaced all rows */
 	void (*closed)(struct node *n, struct group *g);        /* it is about to be freed */
 };
 
-/* --- life of a node; node.h has the whole of it ------------------------------------------------------------------- */
+/* --- lifecycle and event loop; node.h gives the order of calls ---------------------------------------------------- */
 
 /*
- * Recover from the log and the stores.  owner is kept for the owner of the replicas.
- * Returns NULL after saying why; *lost: the log has lost records, and the node must not go on under this incarnation.
+ * Recover from the log and the stores.  owner is what replica_owner returns.
+ * Returns NULL after logging why.  *lost: the log has lost records, and the node must not go on under this incarnation.
  */
 struct node *replica_new(const struct node_env *env, const struct replica_options *options,
                          const struct replica_events *events, void *owner, const struct wal_io *io,
@@ -101,62 +102,63 @@ struct replica_metrics *replica_metrics(struct node *n);
 struct store_events replica_store_events(struct node *n);
 struct wal *replica_wal(struct node *n);
 
-/* from another node.  False: it is not for replicas */
+/* Handle a message from another node.  False: its type is not for replica/. */
 bool replica_message(struct node *n, unsigned type, struct bytes body);
 bool replica_is_over(const struct node *n); /* the clean mark is written: nothing may be promised or granted any more */
 void replica_written(struct node *n);       /* more of the log is durable */
-/* When the next tick is due, if nothing happens before.  waits: some request waits for time to pass. */
+/* When the next tick is due, unless an event comes first.  waits: a request of the owner waits for a timeout. */
 uint64_t replica_tick_at(const struct node *n, bool waits);
-void replica_ticked(struct node *n);           /* one begins */
-void replica_tick(struct node *n, bool round); /* everything but the groups; after them.  round: of awake_end */
+void replica_ticked(struct node *n); /* call at the beginning of a tick */
+/* the node's part of a tick, after the groups.  round: what awake_end returned */
+void replica_tick(struct node *n, bool round);
 void replica_tick_group(struct node *n, struct group *g);
-/* nothing happens to it before an event or the end of a lease */
+/* May the group sleep?  True if it has nothing to do until an event comes or a lease expires. */
 bool replica_rests(const struct node *n, const struct group *g);
 void replica_flush_group(struct node *n, struct group *g); /* at the end of a turn that has changed it */
 void replica_flush(struct node *n);                        /* at the end of a turn */
-void replica_stop(struct node *n); /* hand leaderships over, release leases, write the clean mark */
+void replica_stop(struct node *n); /* transfer leaderships, release leases, write the clean mark */
 bool replica_stopped(const struct node *n);
 void replica_check(const struct node *n); /* asserts the invariants */
 
-/* --- what holds for all groups ------------------------------------------------------------------------------------ */
+/* --- the node as a whole ------------------------------------------------------------------------------------------ */
 
 /* OK: a leader may propose.  Else the node is stopping, or its log or its stores are too far behind. */
 enum result replica_room(const struct node *n);
 /*
- * Commands carry a fencing epoch.  True if it is lower than one that was ever seen; a higher one is noted in the log.
+ * Check the fencing epoch of a command.  True: it is lower than the highest one seen.  A higher one is written to the
+ * log.
  */
 bool replica_fenced(struct node *n, uint64_t epoch);
 void replica_bad_message(struct node *n); /* count a message that cannot be read */
 uint64_t replica_retry_us(const struct node *n);
 bool replica_disk_healthy(const struct node *n);
 bool replica_disk_full(const struct node *n);
-bool replica_disk_slow(const struct node *n);              /* others should lead */
+bool replica_disk_slow(const struct node *n);              /* much slower than the other replicas' disks */
 const struct clocks *replica_clocks(const struct node *n); /* how its wall clock compares with those of the others */
-size_t replica_leads(const struct node *n);                /* groups */
-size_t replica_thin(const struct node *n);                 /* groups for which group_is_thin */
+size_t replica_leads(const struct node *n);                /* how many groups it leads */
+size_t replica_thin(const struct node *n);                 /* for how many group_is_thin is true */
 uint64_t replica_log_bytes(const struct node *n);
-/* grows when groups were dropped, and their log: the disk should get its space back */
+/* A counter that grows when the log shrinks after a drop.  The host should then delete its spare WAL segments. */
 uint64_t log_trim_shrinks(const struct node *n);
 bool replica_log_full(const struct node *n); /* nothing may be appended for now */
-/* all groups in turn: g = NULL for the first */
+/* Iterates over all groups; g = NULL gives the first. */
 struct group *replica_next(const struct node *n, const struct group *g);
 size_t replica_count(const struct node *n);
-uint64_t replica_change_log_bytes(const struct node *n); /* of the histories of all groups */
-uint64_t replica_behind(const struct node *n);           /* bytes that the stores have yet to take */
+uint64_t replica_change_log_bytes(const struct node *n); /* of all groups */
+uint64_t replica_behind(const struct node *n);           /* bytes in the overlays: not applied yet */
 uint64_t replica_unapplied(const struct node *n);        /* entries that are chosen and not yet in the stores */
 
 /* --- create.c and drop.c ------------------------------------------------------------------------------------------ */
 
 struct msg_group_create;
-/* Make a group, or find it as it was made before.  NULL: *why says what is wrong.  It is durable at group_end. */
+/* Create a replica, or return the one that exists.  It is durable once the log is, up to group_end.  NULL: see *why. */
 struct group *create_group(struct node *n, const struct msg_group_create *m, const char **why);
-/* the same, but it gets only the log */
+/* The same for a log replica. */
 struct group *create_log_replica(struct node *n, const struct msg_group_create *m, const char **why);
-/* The group goes at once, its store once the log says so durably.  Returns the end of that record. */
+/* Free the group now, and drop its store when the DROPPED record is durable.  Returns the end of that record. */
 uint64_t drop_group(struct node *n, struct group *g);
 /*
- * The same, for a group that lives on elsewhere.  The node may become a member again, so it keeps in mind what it has
- * promised.
+ * The same for a group that lives on elsewhere.  The node may become a member again, so it remembers its last promise.
  */
 uint64_t drop_leave(struct node *n, struct group *g);
 
@@ -169,60 +171,57 @@ struct bytes group_low(const struct group *g);  /* its range of keys: from low o
 struct bytes group_high(const struct group *g); /* and below high; n = 0: to the end */
 bool group_in_range(const struct group *g, struct bytes key);
 void *group_owner(const struct group *g);
-void group_own(struct group *g, void *owner); /* keep this for the owner of the replicas */
+void group_own(struct group *g, void *owner); /* set what group_owner returns */
 
-/* by the newest configuration that is known to be chosen */
+/* By the newest configuration that is known to be chosen. */
 bool group_is_member(const struct group *g, uint32_t replica);
-/* a configuration behind that one: its slot, or 0; appends a list */
+/* The slot of a configuration that is accepted but not chosen, or 0.  Appends its members, as a list. */
 uint64_t group_proposed(const struct group *g, struct buf *members);
 bool group_has_log_replica(const struct group *g); /* in place of a member that is away */
 bool group_is_ready(const struct group *g);        /* its creation is durable: it takes part */
-/* false: its store was damaged, and another replica's rows are on their way */
+/* False for a log replica, and while a replica that has lost its rows waits for a snapshot. */
 bool group_has_rows(const struct group *g);
-/* on the disks of most of its members.  For leaders */
+/* For a leader: do most members have free disk space? */
 bool group_has_room(const struct node *n, const struct group *g);
-/* we lead, and some member does not acknowledge what is written */
+/* True if we lead and some member does not acknowledge writes, so that they are on fewer disks than they should be. */
 bool group_is_thin(const struct node *n, const struct group *g);
-bool group_is_leader(const struct group *g); /* perhaps still finding out what was chosen before */
-bool group_leads(const struct group *g);     /* a leader that knows all that was chosen before */
-/* it leads, under the lease.  Ask AFTER reading (D4) */
+bool group_is_leader(const struct group *g); /* it may still be recovering earlier leaders' entries */
+bool group_leads(const struct group *g);     /* it is the leader, and has recovered them */
+/* Does it lead, and hold a lease?  Check this AFTER reading (DESIGN, D4). */
 bool group_may_serve(const struct node *n, const struct group *g);
 uint64_t group_ballot(const struct group *g); /* of its leadership */
 uint64_t group_chosen(const struct group *g); /* slots up to here are chosen */
 uint64_t group_clock(const struct group *g);  /* the highest timestamp seen in its log */
-uint64_t group_end(const struct group *g);    /* where the log has the group's last record */
-/* give the store what is chosen now, without waiting for a fuller batch */
+uint64_t group_end(const struct group *g);    /* the WAL position after the group's last record */
+/* Apply the chosen entries now, without waiting for a fuller batch. */
 void group_hurry(struct node *n, struct group *g);
-const struct store_meta *group_stored(const struct group *g); /* what its store has, and how much */
+const struct store_meta *group_stored(const struct group *g); /* the store's applied slot and row counts */
 struct lock_table *group_locks(struct group *g);              /* keys that transactions may have locked */
 void group_partition(const struct group *g, struct buf *out); /* append it as a `partition` message */
 struct msg_group_state;
-/* ask the store how many rows there are: after a split it finds out later */
+/* Refresh the counts of rows from the store, which counts in the background after a split. */
 void group_recount(struct node *n, struct group *g);
-/* All of *out that is known here; its members lie in *members, which the caller frees. */
+/* Set the fields of *out that replica/ knows.  out->members points into *members, which the caller frees. */
 void group_state(const struct node *n, const struct group *g, struct msg_group_state *out, struct buf *members);
 
 /* A chosen entry; *raw lies in the node's memory or in scratch.  False: this replica's log does not have it. */
 bool group_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *raw);
 uint64_t group_log_begins(const struct group *g); /* the first slot that its log has */
 /*
- * For the leader: whatever comes after the chosen entries will have a later timestamp than this.  0: it cannot tell,
- * for a moment, because writes are under way, and the last chosen entry is no longer in the log.
+ * For a leader: a time such that all entries that are not chosen yet will be later.  0: unknown for the moment, because
+ * writes are in flight and the last chosen entry has been trimmed.
  */
 uint64_t group_reached(struct node *n, struct group *g);
-/* from slot on, for a while: an archive needs it */
+/* The archive needs the log from slot on: keep it, within archive_bytes and archive_us. */
 void group_keep_log(struct node *n, struct group *g, uint64_t slot);
-uint64_t group_timestamp(struct node *n, struct group *g); /* next of the group's hybrid clock */
-/*
- * Propose an entry.  OK: it will be chosen or retracted, at *slot.  Else it was not proposed, and a client may be told
- * this.
- */
+uint64_t group_timestamp(struct node *n, struct group *g); /* the next time of the group's hybrid logical clock */
+/* Propose an entry.  OK: it has *slot, and will be chosen or retracted.  Otherwise it was certainly not proposed. */
 enum result group_propose(struct node *n, struct group *g, struct bytes entry, uint64_t *slot);
-/* the same for a no-op, at `time` or later */
+/* The same for a no-op whose timestamp is `time` or later. */
 enum result group_advance(struct node *n, struct group *g, uint64_t time, uint64_t *slot);
-/* Propose the configuration that this entry holds, if that of expect_slot still governs. */
+/* Propose the configuration in the entry `config`, if the current configuration is that of expect_slot. */
 enum result group_configure(struct node *n, struct group *g, struct bytes config, uint64_t expect_slot);
-/* lead no more, in favour of target; 0: of anybody */
+/* Transfer the leadership to target; 0: to the member that is most up to date. */
 void group_hand_over(struct node *n, struct group *g, uint32_t target);
 
 #endif

@@ -1,4 +1,4 @@
-/* replica_impl: what the files of this folder share; nobody else includes it but tests, which look inside. */
+/* replica_impl: the state and functions that the files of replica/ share.  Outside, only tests include it. */
 #ifndef NODE_REPLICA_REPLICA_IMPL_H
 #define NODE_REPLICA_REPLICA_IMPL_H
 
@@ -13,9 +13,9 @@
 #include "replica/rows/overlay.h"
 
 #define REPLICA_PEERS_MAX 64          /* other nodes a node holds leases with */
-#define REPLICA_LEFT_MAX 4096         /* left groups that are told apart */
+#define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
-#define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message, the first one excepted */
+#define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
 
 /* --- a group ------------------------------------------------------------------------------------------------------ */
 
@@ -23,17 +23,17 @@
 struct staged {
 	uint64_t slot;
 	struct refbuf *entry; /* the only reference */
-	bool fresh;           /* ours: not inherited from another leader */
+	bool fresh;           /* our own proposal, not inherited from another leader */
 };
 
 struct waiter;
 STAILQ_HEAD(waiters, waiter);
 
-/* How far entries have gone on their way to the store (apply.c). */
+/* The last entry that was put into a batch for the store (rows/apply.c). */
 struct submitted {
 	uint64_t slot;           /* slots up to here are in the batch, or were given to the store */
 	uint64_t clock, origin;  /* timestamp and origin of the entry there */
-	struct entry_hash hash;  /* after it */
+	struct entry_hash hash;  /* the state hash after it */
 	struct px_config config; /* the newest one at or below it */
 };
 
@@ -42,76 +42,76 @@ struct install {
 	uint64_t transfer; /* 0 = none */
 	uint32_t from, seq;
 	uint64_t heard;
-	struct buf last; /* key: rows come in order */
-	/* time of a row; after damages everywhere (gather.c) it may be later than that of meta's slot */
+	struct buf last; /* the last key received: rows must come in order */
+	/* the newest row's time; after a repair it may be later than meta.clock */
 	uint64_t newest;
-	bool complete; /* and not yet durable in the store; meanwhile the replica does not vote */
-	uint64_t end;  /* the store may change over once the log is durable up to here; 0: it was told */
+	bool complete; /* received, but not durable in the store yet; the replica does not vote meanwhile */
+	uint64_t end;  /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
 	struct store_meta meta;
 };
 
-/* The state at a barrier (hold.c). */
+/* The rows as of a barrier (barrier.c). */
 struct barrier {
 	struct store_cursor *rows; /* NULL: none is kept */
 	struct store_meta meta;
 	uint64_t until;
 };
 
-/* A group that has got a part of another one's keys. */
+/* A group that took over a part of this group's keys in a split. */
 struct split_child {
 	uint64_t slot, time; /* of the split */
 	uint64_t group;
-	struct bytes low, high; /* owned, as is */
-	struct bytes partition; /* what all is known of it: a message */
+	struct bytes low, high; /* owned */
+	struct bytes partition; /* owned; a `partition` message */
 };
 
 struct split {
 	struct split_child *children; /* by slot */
 	size_t n;
-	bool known;        /* the store was asked for them */
-	uint64_t *parents; /* groups that had some of its keys once, and this one; if parents_known */
+	bool known;        /* children were loaded from the store */
+	uint64_t *parents; /* if parents_known: groups that once had some of its keys, and itself if it was split */
 	size_t nparents;
 	bool parents_known;
-	uint64_t next;      /* the first slot behind the chosen ones whose entry is a split; 0: none is */
-	uint64_t ours;      /* the slot of the one that we have proposed */
-	uint64_t last;      /* of the last one that was chosen in this life of the node */
-	uint64_t from, end; /* the store may have slots from `from` on once the log is durable up to `end` */
-	/* Of a group that came of a split in this life of the node: */
-	uint64_t parent; /* 0: it did not */
+	uint64_t next;      /* slot of the first split entry that is not carried out yet; 0: none */
+	uint64_t ours;      /* slot of the split that we have proposed */
+	uint64_t last;      /* slot of the last split chosen since the node started */
+	uint64_t from, end; /* slots from `from` on may be applied once the log is durable up to `end` */
+	/* Only for the child of a split that was carried out since the node started: */
+	uint64_t parent; /* 0: it is none */
 	bool unborn;     /* its rows are still the parent's */
-	uint64_t born;   /* since when they are its own */
+	uint64_t born;   /* when the rows became its own */
 };
 
-/* What a replica without rows knows if it has been a log replica (log_replica.c). */
+/* The state of a log replica (log_replica.c). */
 struct log_only {
-	bool begun;     /* it knows where its log begins; before that it does not take part */
+	bool begun;     /* it knows where its log begins; until then it accepts nothing */
 	uint64_t asked; /* when it last asked the others */
-	/* its log begins behind slot `begin` once that is durable, at `end`; end 0: nothing is under way */
+	/* its log will begin after slot `begin` when the WAL is durable up to `end`; end 0: nothing is pending */
 	uint64_t begin, end;
-	struct px_config config; /* as of then */
-	uint64_t released;       /* the stores of all storage replicas have what comes up to this slot */
+	struct px_config config; /* as of slot `begin` */
+	uint64_t released;       /* all storage replicas have checkpoints up to this slot */
 	struct {
 		uint32_t replica;
 		uint64_t slot;
-	} stored[PX_MEMBERS_MAX]; /* as the others have told */
+	} stored[PX_MEMBERS_MAX]; /* the checkpoints that they have reported */
 };
 
-/* Our own disk, compared with those of others (slow.c). */
+/* Our disk's latency, compared with that of the other replicas (slow_disk.c). */
 struct slow_disk {
-	uint64_t group, slot;   /* an entry that we have proposed */
-	uint64_t end;           /* of its record; 0: none is watched */
+	uint64_t group, slot;   /* the entry that is being timed */
+	uint64_t end;           /* of its record; 0: none is being timed */
 	uint64_t at, chosen_at; /* when it was proposed, and chosen; 0: not yet */
-	unsigned times;         /* in a row that the others were much quicker */
-	uint64_t until;         /* we should not lead before */
+	unsigned times;         /* consecutive entries for which the others were much faster */
+	uint64_t until;         /* the node should not lead before this time */
 };
 
-/* How much of what is chosen a replica is known to have (fresh.c). */
+/* Until when a replica may answer eventually consistent reads (fresh.c). */
 struct fresh {
 	uint64_t until;              /* it is fresh until then, */
-	uint64_t wanted, then_until; /* and once it has this slot, until then */
-	uint64_t ask_at;             /* no question to the leader before */
-	uint64_t told, told_at;      /* the highest slot that a leader has called chosen, and when it did so last */
-	bool unnoted;                /* the log does not say yet how far the group has chosen: it is in node->unnoted */
+	uint64_t wanted, then_until; /* and once it has slot `wanted`, until then_until */
+	uint64_t ask_at;             /* earliest time for the next question to the leader */
+	uint64_t told, told_at;      /* the highest slot that a leader has reported as chosen, and when */
+	bool unnoted;                /* a CHOSEN record is due: the group is in node->unnoted */
 	LIST_ENTRY(group) next;
 };
 
@@ -125,19 +125,19 @@ struct group {
 	/* consensus and log */
 	struct px px;
 	struct px_start *start;  /* owned; what px starts with once the group's creation is durable */
-	bool ready;              /* that is so; until then it neither speaks nor listens */
+	bool ready;              /* px is started; until then the group ignores messages */
 	struct px_config config; /* as chosen; for descriptions in the log */
 	struct glog log;
 	struct staged *staged;          /* PX_WINDOW of them, by slot % PX_WINDOW; NULL until needed */
 	uint64_t logged, logged_origin; /* the slot logged last, and its entry's origin */
 	uint64_t last_end;              /* end of the last record this group appended */
-	uint64_t state_position;        /* of the record that holds description and promise */
+	uint64_t state_position;        /* WAL position of its newest description, which has its promise */
 
 	/* leases (heartbeat.c) */
 	uint32_t covered_by;    /* the leader whose list covers this group; 0 = none */
-	uint64_t listed;        /* the ballot in which our own list says that we lead it; 0: we do not */
+	uint64_t listed;        /* the ballot with which it is in our list of leaderships; 0: it is not */
 	uint64_t listed_config; /* the slot of its newest configuration then */
-	uint64_t listed_at;     /* the change of the list that said so; 0: it was never in it */
+	uint64_t listed_at;     /* number of its last change in that list; 0: it was never there */
 	TAILQ_ENTRY(group) listed_next;
 
 	/* rows */
@@ -147,80 +147,80 @@ struct group {
 	uint64_t chosen;         /* px's committed, as far as its actions were carried out */
 	struct fresh fresh;
 	uint64_t clock;         /* highest timestamp seen in this log */
-	uint64_t deleted_clock; /* and of a delete that the store has */
+	uint64_t deleted_clock; /* timestamp of the newest delete that the store has */
 
 	/* the store */
 	/*
-	 * The store was damaged, and the log reaches back only to log.base.  Until a snapshot of another replica is
-	 * installed, this one votes, but neither leads nor has rows: nothing is in the overlay, and nothing is applied.
+	 * The replica has no rows, and its log reaches back only to log.base: its store was damaged, or it is a log
+	 * replica.  It votes, but does not lead.  Nothing goes into the overlay or is applied until a snapshot is
+	 * installed.
 	 */
 	bool rowless;
-	/* owned; not NULL: it has no rows because it is, or was until lately, a log replica */
+	/* owned; not NULL: it is a log replica, or was one and awaits its rows */
 	struct log_only *log_only;
-	uint64_t log_wanted;    /* since when a log replica has asked us where its log begins */
+	uint64_t log_wanted;    /* when a log replica first asked us where its log begins */
 	uint64_t asked;         /* when a snapshot was last asked for */
-	uint32_t asks;          /* and how often, of one member after the other */
+	uint32_t asks;          /* how often; selects the member to ask next */
 	struct store_meta meta; /* as last reported by the store */
-	struct batch *batch;    /* what the store gets next (apply.c); NULL: nothing */
-	size_t batch_bytes;     /* of the last one: the next may have as much */
+	struct batch *batch;    /* the next batch for the store (rows/apply.c); NULL: none */
+	size_t batch_bytes;     /* size of the previous batch, as a hint for allocation */
 	struct submitted submitted;
 	bool applying;             /* a batch is in flight, */
 	uint64_t applying_barrier; /* which ends with a barrier at this slot; 0: it does not */
 	bool applying_split;       /* or with a split, */
-	uint64_t applying_child;   /* which gives rows to this group; 0: to none here */
+	uint64_t applying_child;   /* which gives rows to this child; 0: it is not on this node */
 	struct barrier barrier;
-	TAILQ_ENTRY(group) barrier_link; /* if it keeps one */
-	uint64_t apply_since;            /* when the oldest entry behind `submitted` was chosen; 0 = none */
+	TAILQ_ENTRY(group) barrier_link; /* in node->barriers */
+	uint64_t apply_since;            /* when the oldest entry after `submitted` was chosen; 0 = none */
 	uint64_t hurried;                /* a reader waits for the store to have this slot */
-	uint64_t applying_since;         /* the same, of the batch in flight */
-	uint64_t checkpointed;           /* survives a power cut up to here */
+	uint64_t applying_since;         /* as apply_since, for the batch in flight */
+	uint64_t checkpointed;           /* the store survives a power cut up to this slot */
 	bool checkpointing;
 	struct change_log change_log;
-	uint64_t archive_from, archive_until; /* an archive needs the log from that slot on; until then it is kept */
+	uint64_t archive_from, archive_until; /* the archive needs the log from that slot on, until that time */
 	struct install install;
-	struct repair *repair; /* owned; NULL: no rows are being put together (gather.c) */
+	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;
 
-	struct waiters writes, checks; /* requests: for their slot to be chosen; for a slot and then the lease */
+	struct waiters writes, checks; /* waiting answers: reply_when_chosen; reply_when_leased */
 	bool awake;                    /* in node->awake */
 	TAILQ_ENTRY(group) awake_next;
 	bool changed; /* in node->changed */
 	STAILQ_ENTRY(group) changed_next;
 };
 
-/* --- all of them -------------------------------------------------------------------------------------------------- */
+/* --- the node ----------------------------------------------------------------------------------------------------- */
 
 struct pending;
 STAILQ_HEAD(pendings, pending);
 
-/* A group wants to hear of `token` once the log is durable up to `end`. */
+/* px of this group gets `token` once the log is durable up to `end`. */
 struct sync_wait {
 	uint64_t end, group, token;
 };
 
-/* A leadership in a peer's list that we do not cover. */
+/* A leadership in a peer's list for which we grant no lease. */
 struct claim {
 	UT_hash_handle hh;
 	uint64_t group, ballot; /* ballot 0: we have promised a higher one */
 };
 
 /*
- * The other side of a pair of nodes (heartbeat.c).  Changes of a node's list of leaderships are numbered, and a peer is
- * told those that it has not confirmed.
+ * What this node knows of another node (heartbeat.c).  Each has a list of its leaderships, whose changes are numbered.
  */
 struct heartbeat_peer {
 	uint32_t replica;
 	/* our list */
 	uint64_t nonce, nonce_at; /* our last heartbeat; nonce 0: answered */
-	uint64_t sent, taken;     /* changes up to there were sent, and confirmed; taken 0: it needs the whole list */
+	uint64_t sent, taken;     /* last change sent to it, and confirmed by it; taken 0: it needs the whole list */
 	uint64_t *uncovered;      /* groups for which its last answer granted nothing */
 	size_t nuncovered;
-	bool full; /* its disk was, when it answered last */
+	bool full; /* its disk was full at its last answer */
 	/* its list */
-	uint64_t life, upto;  /* we have it as of change upto of that life; 0: not at all */
+	uint64_t life, upto;  /* we have it up to change upto of the peer's process `life`; 0: not at all */
 	struct claim *claims; /* uthash by group */
 	/* as of the last tick */
-	bool holds, grants; /* its lease to us, and ours to it, had not run out */
+	bool holds, grants; /* its lease to us, and ours to it, had not expired */
 };
 
 /* A px message with its entries, as received. */
@@ -251,57 +251,58 @@ struct node {
 
 	struct group *groups; /* uthash by id */
 	TAILQ_HEAD(, group) awake;
-	size_t awake_n, awake_left, awake_taken; /* of them; without a turn in this round; with one in this tick */
-	unsigned campaigns;      /* groups that are looking for a leader through this node, as of the last round */
-	unsigned campaigns_seen; /* and as far as this round has counted them */
+	size_t awake_n, awake_left, awake_taken; /* groups awake; still to visit in this round; visited in this tick */
+	unsigned campaigns;                      /* elections that this node runs, as of the last round */
+	unsigned campaigns_seen;                 /* the same, counted so far in this round */
 	STAILQ_HEAD(, group) changed;
-	const struct group *flushing; /* not to be put there */
+	const struct group *flushing; /* the group being flushed; it is not added to `changed` again */
 	uint64_t nwaiters;
 	LIST_HEAD(, group) unnoted;
-	uint64_t unnoted_since; /* when the first of them came */
+	uint64_t unnoted_since; /* when the oldest of these CHOSEN records became due */
 
 	struct pendings pending;
 	struct pendings loopback;     /* messages to ourselves, until the turn ends */
-	struct sync_wait *sync_waits; /* circular */
+	struct sync_wait *sync_waits; /* a circular array */
 	size_t sync_waits_n, sync_waits_head, sync_waits_cap;
 
 	struct px_leases leases;
 	struct px_lease lease[REPLICA_PEERS_MAX];
 	struct heartbeat_peer peer[REPLICA_PEERS_MAX];
 	TAILQ_HEAD(listed, group) listed; /* groups that are or were in our list of leaderships, by their last change */
-	uint64_t list_life, list_upto;    /* the number of the newest change */
+	uint64_t list_life, list_upto;    /* a random number for this process; the newest change of the list */
 	size_t list_n;                    /* groups we lead */
 	uint64_t heartbeat_at;
 
 	size_t cached;            /* bytes of entries that all groups had in memory at the last tick */
-	size_t behind;            /* bytes of their overlays then: what the stores were behind */
+	size_t behind;            /* bytes in their overlays then: how far the stores were behind */
 	size_t creating;          /* groups that are not ready yet */
-	uint64_t splitting_until; /* until then some group may be waited for */
+	uint64_t splitting_until; /* until then requests may have to wait for a split */
 	size_t log_only;          /* groups with a log_only */
 	size_t beginning;         /* groups with a log_only.end */
 	size_t installs;          /* groups with an install.end */
-	struct droppeds dropped;  /* groups whose stores are still there */
-	struct msg_cover *left;   /* groups that live on without us, and what we had promised there; the oldest first */
+	struct droppeds dropped;  /* dropped groups whose stores still exist */
+	struct msg_cover *left;   /* groups that this node has left, with its last promises; the oldest first */
 	size_t nleft;
-	uint64_t tick_at, trim_at;       /* tick_at: no tick before */
-	uint64_t started, started_bytes; /* when the log had been read, and how long it was */
-	uint64_t trim_keep, trim_after;  /* collection waits for state records; 0 = none */
-	uint64_t dropped_bytes;          /* of groups, since the log was last made to shrink */
-	uint64_t shrink_at;              /* when that was */
-	uint64_t shrink_upto, shrinks;   /* the log before this position goes, however short it is; log_trim_shrinks */
+	uint64_t tick_at, trim_at;       /* earliest times for the next tick, and the next attempt to trim */
+	uint64_t started, started_bytes; /* when recovery ended, and how long the log was then */
+	/* trim up to trim_keep once the log is durable up to trim_after; 0: no trim is pending */
+	uint64_t trim_keep, trim_after;
+	uint64_t dropped_bytes;        /* of groups dropped since the last shrinking began */
+	uint64_t shrink_at;            /* when that was */
+	uint64_t shrink_upto, shrinks; /* shrink the log up to this position; see log_trim_shrinks */
 	struct snap_outs snaps;
-	TAILQ_HEAD(, group) barriers; /* groups that keep the state at a barrier, the newest last */
+	TAILQ_HEAD(, group) barriers; /* groups that keep the rows of a barrier, the newest last */
 	size_t nbarriers;
-	uint64_t change_log_bytes, change_log_trim_at; /* of all groups; when old chapters were looked for */
-	bool change_log_short;                         /* some may have to be copied */
+	uint64_t change_log_bytes, change_log_trim_at; /* of all groups; when to search for expired segments next */
+	bool change_log_short;                         /* some group may have to copy older changes */
 
 	struct slow_disk slow_disk;
 	struct clocks clocks;
 	struct {
 		enum msg_clock_verdict logged;
-		uint64_t hand_over_at; /* not before */
+		uint64_t hand_over_at; /* earliest time for the next leadership transfers */
 	} skew;
-	uint64_t stopping;  /* since; 0 = no */
+	uint64_t stopping;  /* when replica_stop was called; 0 = it was not */
 	uint64_t clean_end; /* end of the clean mark; 0 = not written */
 	uint64_t alive_end; /* end of the record that voids the last clean mark; no grant leaves before it is durable */
 
@@ -311,16 +312,16 @@ struct node {
 };
 
 /* --- replica.c */
-void replica_record(struct node *n, bool clean); /* what the log should know of the node */
+void replica_record(struct node *n, bool clean); /* append a NODE record; clean: it is the mark of a clean stop */
 
 /* --- turn.c */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);
-/* tell px of the group once that is durable */
+/* Call px_persisted with the token once the log is durable up to end. */
 void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end);
-void turn_durable(struct node *n);               /* the log moved: tell px what it waits for */
-void turn_release(struct node *n);               /* and send what waits */
-static inline unsigned turn_hash(uint64_t group) /* every message looks its group up */
+void turn_durable(struct node *n);               /* more of the log is durable: make those calls */
+void turn_release(struct node *n);               /* send the messages and answers that waited for that */
+static inline unsigned turn_hash(uint64_t group) /* cheap, because every message looks up its group */
 {
 	return (unsigned)(group * 0x9e3779b97f4a7c15u >> 32);
 }
@@ -328,7 +329,7 @@ static inline unsigned turn_hash(uint64_t group) /* every message looks its grou
 /* --- wire.c */
 bool wire_get(struct bytes body, uint64_t *group, struct inbound *in);
 void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t end);
-/* The bytes of an accepted slot: cached, or read back into scratch.  False if they are not to be had. */
+/* Get an accepted entry, from the cache or from the WAL into scratch.  False: it is missing or damaged. */
 bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *out);
 void wire_config_to_entry(struct buf *b, const struct px_config *c, uint64_t timestamp);
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out);
@@ -339,12 +340,12 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
                         struct bytes high);
 void group_free(struct node *n, struct group *g);
 void group_act(struct node *n, struct group *g, const struct inbound *in); /* carries out n->actions */
-/* group_desc, for WAL_SEGMENT_GROUP and WAL_SEGMENT_STATE */
+/* Append a group_desc message: the body of a GROUP, STATE or INSTALLED record. */
 void group_describe(const struct group *g, struct buf *out);
 uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ballot, uint64_t slot, struct bytes body);
 /* The lowest slot that some member, as far as this leader knows, lacks; UINT64_MAX if we do not lead. */
 uint64_t group_lagging(const struct group *g);
-/* For a leader: that member is another one, can lead, and misses nothing. */
+/* For a leader: could that member take over at once?  It must be a storage replica that has all chosen entries. */
 bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p);
 
 /* --- recover.c */
@@ -352,59 +353,59 @@ uint8_t recover_role(const struct group *g, uint32_t self); /* of this replica, 
 bool recover_run(struct node *n, const struct wal_io *io, const struct wal_options *options, bool *lost);
 
 /* --- create.c and drop.c */
-void create_durable(struct node *n);                        /* the log moved: groups may be ready */
-bool drop_is_pending(const struct node *n, uint64_t group); /* its store is still there */
-void drop_items(struct node *n, struct group *g);         /* if its table is deleted, and only the history is wanted */
-void drop_durable(struct node *n);                        /* the log moved: stores go */
-uint64_t drop_left(const struct node *n, uint64_t group); /* what was promised before the group was left; 0: nothing */
-void drop_returned(struct node *n, uint64_t group);       /* the group's own record in the log has that now */
-void drop_found(struct node *n, struct bytes list);       /* of a node_desc */
+void create_durable(struct node *n);                        /* more of the log is durable: start new groups */
+bool drop_is_pending(const struct node *n, uint64_t group); /* it is dropped, but its store still exists */
+void drop_items(struct node *n, struct group *g);           /* if the table is deleted: keep only the change log */
+void drop_durable(struct node *n);                          /* more of the log is durable: drop stores */
+uint64_t drop_left(const struct node *n, uint64_t group);   /* our last promise in a group that we have left; 0: none */
+void drop_returned(struct node *n, uint64_t group); /* forget that promise: the group's own records have it now */
+void drop_found(struct node *n, struct bytes list); /* recovery: restore these promises from a node_desc */
 void drop_fini(struct node *n);
 
 /* --- split.c */
-void split_logged(struct group *g, uint64_t slot);                    /* there is a split */
-void split_find_next(struct node *n, struct group *g, uint64_t from); /* is there one from that slot on? */
-void split_chosen(struct node *n, struct group *g);                   /* carry out those that are chosen */
+void split_logged(struct group *g, uint64_t slot);                    /* the entry at slot is a split */
+void split_find_next(struct node *n, struct group *g, uint64_t from); /* set split.next, searching from that slot */
+void split_chosen(struct node *n, struct group *g);                   /* carry out the splits that are chosen */
 bool split_may_apply(const struct node *n, const struct group *g, uint64_t slot);
-bool split_is_near(const struct group *g); /* others wait until the store has what comes before it */
-/* The store is about to get the entry.  Returns what the system row of the split has to say. */
+bool split_is_near(const struct group *g); /* a split is pending, so batches for the store are urgent */
+/* The split entry goes into the batch b.  Returns the content of the system row that describes the child. */
 struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b);
-/* the store has given the child its rows; 0: nobody */
+/* The store has applied the split.  child: the group that got rows; 0: it is not on this node. */
 void split_applied(struct node *n, struct group *g, uint64_t child);
 void split_installed(struct node *n, struct group *g);            /* a snapshot has replaced all rows */
 void split_heard(struct node *n, struct group *g, uint32_t from); /* a member has accepted something */
 void split_fini(struct group *g);
 
-/* --- wait.c */
-void reply_release(struct node *n, struct group *g);  /* answer what can be answered */
-void reply_fail_all(struct node *n, struct group *g); /* leadership is gone */
+/* --- reply.c */
+void reply_release(struct node *n, struct group *g);  /* send the answers that are due */
+void reply_fail_all(struct node *n, struct group *g); /* the leadership has ended */
 void reply_expire(struct node *n, struct group *g);
 
 /* --- log_replica.c */
-void log_replica_new(struct node *n, struct group *g, bool begun); /* g has no rows, and is to have only a log */
-void log_replica_free(struct node *n, struct group *g);            /* it has rows now, or goes */
-bool log_replica_is(const struct node *n, const struct group *g);  /* by the newest configuration that is chosen */
-bool log_replica_waits(const struct group *g);                     /* it does not take part yet */
-bool log_replica_named(const struct group *g, uint32_t replica);   /* is that one a log replica? */
-/* who has rows: replica, or another one */
+void log_replica_new(struct node *n, struct group *g, bool begun); /* make g a log replica */
+void log_replica_free(struct node *n, struct group *g);            /* g has rows now, or is being freed */
+bool log_replica_is(const struct node *n, const struct group *g);  /* by the newest chosen configuration */
+bool log_replica_waits(const struct group *g);                     /* it does not know yet where its log begins */
+bool log_replica_named(const struct group *g, uint32_t replica);   /* is that member a log replica? */
+/* Whom to ask for a snapshot: replica, or a storage replica if that one is a log replica. */
 uint32_t log_replica_instead(const struct node *n, struct group *g, uint32_t replica);
-/* the leader tells that one where its log is to begin */
+/* For a leader: tell that log replica where its log begins. */
 void log_replica_begin(struct node *n, struct group *g, uint32_t replica);
 void log_replica_on_want(struct node *n, struct bytes body);
 void log_replica_on_told(struct node *n, struct bytes body);
-void log_replica_durable(struct node *n); /* the log moved */
+void log_replica_durable(struct node *n); /* more of the log is durable */
 void log_replica_tick(struct node *n);
-void log_replica_ask(struct node *n, struct group *g); /* what may be deleted? */
-void log_replica_run(struct node *n, struct group *g); /* it needs no chosen entries in memory */
+void log_replica_ask(struct node *n, struct group *g); /* ask the storage replicas for their checkpoints */
+void log_replica_run(struct node *n, struct group *g); /* drop chosen entries from memory */
 
-/* --- slow.c */
+/* --- slow_disk.c */
 void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot);
 void slow_disk_chosen(struct node *n, const struct group *g);
 void slow_disk_written(struct node *n);
 
-/* --- compare.c */
+/* --- skew.c */
 void skew_tick(struct node *n);
-/* Ask for its clock, if that is not known.  The answer comes before that to what is sent next with the same `end`. */
+/* Ask for that replica's clock, if it is unknown.  It answers this before a later message sent with the same `end`. */
 void skew_ask_first(struct node *n, uint32_t replica, uint64_t end);
 void skew_on_ask(struct node *n, struct bytes body);
 void skew_on_answer(struct node *n, struct bytes body);
@@ -413,39 +414,41 @@ void skew_on_answer(struct node *n, struct bytes body);
 void fresh_heard(struct node *n, struct group *g, uint64_t chosen); /* a leader says that this slot is chosen */
 void fresh_on_ask(struct node *n, struct bytes body);
 void fresh_on_answer(struct node *n, struct bytes body);
-void fresh_chosen(struct node *n, struct group *g); /* more is chosen: the log must say so within FRESH_US */
-void fresh_log_chosen(struct node *n);              /* append that now, for all groups */
-void fresh_flush(struct node *n);                   /* the same if it is due, at the end of a turn */
-uint64_t fresh_due(const struct node *n);           /* when a turn has to end for that */
-void fresh_forget(struct group *g);                 /* it goes */
+/* more is chosen: a CHOSEN record must be durable within FRESH_US */
+void fresh_chosen(struct node *n, struct group *g);
+void fresh_log_chosen(struct node *n);    /* append the CHOSEN records of all groups now */
+void fresh_flush(struct node *n);         /* the same if they are due; at the end of a turn */
+uint64_t fresh_due(const struct node *n); /* when they are due at the latest */
+void fresh_forget(struct group *g);       /* g is being freed */
 
-/* --- hold.c */
+/* --- barrier.c */
 void barrier_take(struct node *n, struct group *g, uint64_t slot); /* the store has just applied the barrier there */
 void barrier_tick(struct node *n);
 
-/* --- collect.c */
+/* --- log_trim.c */
 void log_trim_tick(struct node *n);
-bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and is awake until it has one */
-void log_trim_checkpoint(struct node *n, struct group *g);    /* ask the store for one, if it lacks something */
-void log_trim_dropped(struct node *n, const struct group *g); /* its entries are of no use any more */
+bool log_trim_is_ahead(const struct group *g); /* it needs a checkpoint soon, and stays awake until then */
+/* ask the store for one, if more was applied since the last */
+void log_trim_checkpoint(struct node *n, struct group *g);
+void log_trim_dropped(struct node *n, const struct group *g); /* g or its items are dropped: the log may shrink */
 void log_trim_durable(struct node *n);
 
 /* --- heartbeat.c */
 bool heartbeat_lapsed(struct node *n);        /* a lease has run out since the last tick */
 uint64_t heartbeat_due(const struct node *n); /* when a heartbeat has to leave, or a lease runs out */
 void heartbeat_tick(struct node *n);
-void heartbeat_flush(struct node *n);                      /* tell news to whoever has answered the last */
-void heartbeat_on_beat(struct node *n, struct bytes body); /* a heartbeat */
+void heartbeat_flush(struct node *n); /* send changes of our list to the peers that have answered */
+void heartbeat_on_beat(struct node *n, struct bytes body);
 void heartbeat_on_ack(struct node *n, struct bytes body);
 void heartbeat_moved(struct node *n, struct group *g);      /* leadership or promise may have changed */
-void heartbeat_list_again(struct node *n, struct group *g); /* tell at once that we lead it, once more */
-void heartbeat_forget(struct node *n, struct group *g);     /* it goes */
+void heartbeat_list_again(struct node *n, struct group *g); /* announce our leadership again, at once */
+void heartbeat_forget(struct node *n, struct group *g);     /* g is being freed */
 void heartbeat_fini(struct node *n);
-void heartbeat_members(struct node *n, const struct px_config *c); /* make sure pairs exist */
+void heartbeat_members(struct node *n, const struct px_config *c); /* add the members as peers */
 uint64_t heartbeat_granted_until(const struct node *n);
 
-/* --- gather.c */
-bool repair_tick(struct node *n, struct group *g); /* true: it has read rows */
+/* --- repair.c */
+bool repair_tick(struct node *n, struct group *g); /* true: it has read rows from the store */
 void repair_on_want(struct node *n, struct bytes body);
 void repair_on_left(struct node *n, struct bytes body);
 void repair_free(struct group *g);
@@ -458,8 +461,8 @@ void snap_on_want(struct node *n, struct bytes body);
 void snap_on_rows(struct node *n, struct bytes body);
 void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
-void snap_durable(struct node *n); /* the log moved */
+void snap_durable(struct node *n); /* more of the log is durable */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
-void snap_fini(struct node *n, const struct group *only); /* only: NULL = all */
+void snap_fini(struct node *n, const struct group *only); /* end the transfers of one group; NULL: of all */
 
 #endif

@@ -5,13 +5,13 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
-enum waiter_kind { WAIT_WRITE, WAIT_CHECK }; /* for its slot to be chosen; for a slot and then the lease */
+enum waiter_kind { WAIT_WRITE, WAIT_CHECK }; /* waits for its slot to be chosen; for that and a lease */
 
 struct waiter {
 	STAILQ_ENTRY(waiter) next;
 	enum waiter_kind kind;
 	uint64_t slot;
-	uint64_t end; /* WAIT_WRITE: where the log had the group's last entry */
+	uint64_t end; /* WAIT_WRITE: the WAL position after the entry */
 	uint64_t conn, rid, since;
 	unsigned type;     /* of the answer */
 	struct bytes body; /* owned */
@@ -83,8 +83,8 @@ static void refuse(struct node *n, struct bytes where, uint64_t conn, uint64_t r
 }
 
 /*
- * Routers of version 2 try another replica after both results.  If none answers, they give a stream's reader an empty
- * page after NOT_READY.
+ * Routers of protocol version 2 try another replica after either result.  If no replica answers, NOT_READY makes them
+ * give a stream's reader an empty page.
  */
 void reply_pass_on(struct node *n, const struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
@@ -174,14 +174,14 @@ void reply_release(struct node *n, struct group *g)
 	struct waiter *w;
 
 	/*
-	 * The other two make a quorum without our log.  When that is late, who writes waits for it all the same, or
-	 * would outrun it.
+	 * The other two members are a quorum without us.  But if our own log lags by a whole batch, the answer waits
+	 * for it all the same.  Otherwise writers would outrun our disk.
 	 */
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && w->slot <= g->chosen) {
 		turn_answer(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
 		remove_first(n, &g->writes, w);
 	}
-	/* What was read stands only if the lease still does (DESIGN, D4: first read, then check it, then answer). */
+	/* A read is valid only if the lease still holds afterwards (DESIGN, D4). */
 	while ((w = STAILQ_FIRST(&g->checks)) != NULL && w->slot <= g->chosen && px_may_serve(&g->px, n->now)) {
 		n->env.answer(n->env.ctx, w->conn, w->rid, w->type, w->body);
 		remove_first(n, &g->checks, w);

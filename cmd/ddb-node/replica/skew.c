@@ -1,6 +1,7 @@
 /*
- * Nodes compare their wall clocks, and one whose clock is far from the majority's hands over what it leads.  Source:
- * DESIGN, Clocks. clocks.h decides; this file asks, answers and acts.
+ * Clock skew: nodes compare their wall clocks, and a node whose clock is far from the majority's transfers its
+ * leaderships. clocks.h decides; this file exchanges the messages and acts.  Source: cmd/ddb-node/replica/DESIGN,
+ * Clocks.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
@@ -60,7 +61,7 @@ void skew_on_answer(struct node *n, struct bytes body)
 		clocks_told(&n->clocks, m.from, m.asked, m.wall, n->now, own_wall_us(n));
 }
 
-/* A member that could lead at once, and has a good clock; 0: there is none.  Groups differ in whom they prefer. */
+/* A member with a good clock that could lead at once; 0: there is none.  Different groups prefer different members. */
 static uint32_t pick_successor(const struct node *n, const struct group *g)
 {
 	for (uint32_t i = 0; i < g->px.npeers; i++) {
@@ -72,7 +73,7 @@ static uint32_t pick_successor(const struct node *n, const struct group *g)
 	return 0;
 }
 
-/* A group without an heir keeps its leader, which goes by the majority's time. */
+/* A group without a successor keeps its leader, which uses the majority's time. */
 static void hand_over(struct node *n)
 {
 	n->skew.hand_over_at = n->now + HAND_OVER_EVERY_US;

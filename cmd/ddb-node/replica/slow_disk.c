@@ -1,20 +1,20 @@
 /*
- * A leader whose disk has become slow hands over what it leads.  While the other two members of a group are quick,
- * writes need not wait for it: these two are a quorum.  But as soon as one of them is away, every write would.  Source:
- * ATC'22 paper, section 3 (gray failures).
+ * A leader whose disk has become slow transfers its leaderships.  While the other two members of a group are fast, they
+ * are a quorum, and writes do not wait.  But as soon as one of them is away, every write would.
+ * Source: ATC'22 paper, section 3 (gray failures).
  *
- * How fast a disk should be, nobody knows; it may be one that all nodes share.  So the disk counts as slow only while
- * entries that the node proposes are chosen without it, long before it has them, several times in a row.
+ * There is no absolute limit, because all nodes may share one slow disk.  The disk counts as slow if several entries in
+ * a row are chosen by the other members long before our own sync ends.
  */
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
-#define SLOW_US 100000u /* from an entry's proposal until it is in our own log */
-#define QUICKER 4       /* the others took at most this part of that */
+#define SLOW_US 100000u /* least time from a proposal to our own sync that counts as slow */
+#define QUICKER 4       /* the others must be this many times faster */
 #define IN_A_ROW 5
-#define REST_US 30000000u /* afterwards nobody should have the node lead again for so long */
+#define REST_US 30000000u /* afterwards the node reports its disk as slow for this long */
 
-/* One entry after the other is watched. */
+/* One entry is timed at a time. */
 void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot)
 {
 	if (n->slow_disk.end == 0 && g->px.state == PX_LEADER && g->px.ready)
@@ -46,7 +46,7 @@ static void hand_over(struct node *n)
 			group_hand_over(n, g, 0);
 }
 
-/* The log moved.  Call it before px hears of that: it must have had the entry chosen without us. */
+/* Call this before px hears of the sync, so that chosen_at is set only if the others chose the entry without us. */
 void slow_disk_written(struct node *n)
 {
 	struct slow_disk *s = &n->slow_disk;

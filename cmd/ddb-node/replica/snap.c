@@ -1,4 +1,4 @@
-/* Snapshots: the rows of a store go from one replica to another, in chunks, a few at a time. */
+/* Snapshots: copies a group's rows from one replica to another, in chunks, with a small window. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,9 +10,9 @@
 
 #define SNAP_WINDOW 4u  /* chunks sent and not acknowledged */
 #define SNAP_OUT_MAX 4u /* transfers at once */
-#define GENTLE 4u       /* a chunk for which nobody waits is that many times smaller */
+#define GENTLE 4u       /* a throttled transfer has chunks this many times smaller */
 #define SNAP_PATIENCE_US 3000000u
-#define REPAIR_PARTS 4u /* in a tick */
+#define REPAIR_PARTS 4u /* parts that repairs read in one tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -22,7 +22,7 @@ struct snap_out {
 	struct store_meta meta;
 	uint32_t sent, acked; /* chunks */
 	bool done;
-	bool gentle; /* nobody waits for it: a small chunk a tick at most, 3 MB/s */
+	bool gentle; /* throttled, for a replica that is no member yet: one small chunk a tick, 3 MB/s */
 	uint64_t heard;
 };
 
@@ -278,7 +278,7 @@ void snap_durable(struct node *n)
 			continue;
 		g->install.end = 0;
 		n->installs--;
-		/* before: what is left out between the old rows and the new ones must not be hidden */
+		/* first: the change log would otherwise hide the gap up to the snapshot */
 		change_log_drop(n, g);
 		n->store.ops->install_end(n->store.ctx, g->id, &g->install.meta);
 	}
@@ -293,7 +293,7 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 		                   .config_bytes = (uint32_t)m->config.n };
 	struct px_config c;
 
-	/* Without rows, any snapshot will do that our log continues. */
+	/* A replica without rows takes any snapshot that its log continues. */
 	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config ||
 	    (g->rowless ? m->slot + 1 < g->log.base : m->slot <= g->chosen) ||
 	    !wire_config_of_entry(m->config, m->config_slot, &c))
@@ -326,7 +326,7 @@ void snap_on_rows(struct node *n, struct bytes body)
 	ack_chunk(n, &m, true);
 }
 
-/* A damaged store is replaced.  The log still has what was chosen since the snapshot. */
+/* A replica without rows has got them.  Its log still has what was chosen since the snapshot. */
 static void regain_rows(struct node *n, struct group *g)
 {
 	g->rowless = false;
@@ -349,7 +349,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->install.transfer = 0;
 	buf_fini(&g->install.last);
 	if (!wire_config_of_entry((struct bytes){ meta->config, meta->config_bytes }, meta->config_slot, &c))
-		return; /* checked by finish() */
+		return; /* checked by finish_transfer */
 	metrics_add(&n->metrics.snapshots_got, 1);
 	log_info("group %llu: installed a snapshot of slot %llu", (unsigned long long)g->id,
 	         (unsigned long long)meta->applied);
@@ -383,7 +383,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	g->config = g->px.config[0];
 	if (g->rowless)
 		regain_rows(n, g);
-	change_log_is_ready(n, g); /* copying begins now, also if no item is ever written again */
+	change_log_is_ready(n, g); /* starts copying the change log, even if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);
 	g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
@@ -391,7 +391,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	turn_changed(n, g);
 }
 
-/* Whoever is to become a member has a snapshot first.  No leader knows of it, so it asks one member after the other. */
+/* A future member fetches a snapshot before it joins.  No leader knows of it yet, so it asks the members one by one. */
 static bool is_joining(const struct node *n, const struct group *g)
 {
 	return g->ready && g->meta.applied == 0 && g->px.nconfig == 1 && !px_is_member(&g->px.config[0], n->self);

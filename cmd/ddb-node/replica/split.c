@@ -1,10 +1,10 @@
 /*
- * Splits: an entry of a group's log gives a part of its keys to a new group.  Source: DESIGN, Splits.
+ * Splits: an entry in the parent's log gives a part of its keys to a new group, the child.
+ * Source: cmd/ddb-node/replica/DESIGN, Splits.
  *
- * Every replica that learns that the entry is chosen logs the new group's creation, then that its own group is smaller.
- * The second record says that the first one was made: whatever is replayed later, the new group is not made again.  Its
- * rows stay where they are, and are its own once the store has applied the entry.  Until then it neither speaks nor
- * listens.
+ * When a replica learns that the entry is chosen, it logs the child's creation, and then the parent's narrower range.
+ * The second record proves the first, so a replay never creates the child again.  No row moves: the rows become the
+ * child's when the store applies the entry.  Until then the child is unborn, and ignores messages.
  */
 #include "replica/split.h"
 
@@ -17,10 +17,10 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
-#define LOOKUPS_MAX 20u    /* groups whose parents are looked up for one question */
-#define RECENT_US 1000000u /* requests wait for so long at most until a new group serves */
+#define LOOKUPS_MAX 20u    /* groups whose parents one call may load from the store */
+#define RECENT_US 1000000u /* a split counts as recent for this long */
 
-/* --- who has the keys now ----------------------------------------------------------------------------------------- */
+/* --- children ----------------------------------------------------------------------------------------------------- */
 
 static void child_fini(struct split_child *h)
 {
@@ -54,7 +54,7 @@ static void add_child(struct group *g, uint64_t slot, uint64_t time, struct byte
 	                               bytes_copy(partition) });
 }
 
-/* Those of the store; what is chosen and not applied is added when it is chosen (part). */
+/* Load the children that the store knows.  execute_split adds those that are chosen but not applied. */
 static void load_children(struct node *n, struct group *g)
 {
 	struct system_key from = system_row_split(0);
@@ -122,7 +122,7 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 	return false;
 }
 
-/* --- who had them ------------------------------------------------------------------------------------------------- */
+/* --- parents ------------------------------------------------------------------------------------------------------ */
 
 static void load_parents(struct node *n, struct group *g)
 {
@@ -187,8 +187,8 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	if (!group_leads(g))
 		return RESULT_NOT_LEADER;
 	/*
-	 * One after the other: the store has the last one, and a checkpoint of it.  The new group begins with the rows
-	 * of the old one, so all members must be storage replicas.
+	 * One split at a time: the previous one must be in a checkpoint.  All members must be storage replicas, because
+	 * the child starts with the parent's rows.
 	 */
 	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 ||
 	    split_needs_checkpoint(n, g) || turn_find(n, child) != NULL || group_has_log_replica(g))
@@ -228,10 +228,7 @@ void split_find_next(struct node *n, struct group *g, uint64_t from)
 	buf_fini(&scratch);
 }
 
-/*
- * The new group starts as if it had a snapshot of that slot.  So who has no replica of it gets its rows by a snapshot,
- * not by its log.
- */
+/* The child starts as if it had a snapshot of that slot.  So a replica that joins it later needs a snapshot. */
 static void make_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct group *c = group_new(n, e->child, g->table, g->schema, e->low, e->high);
@@ -272,8 +269,8 @@ static void make_child(struct node *n, struct group *g, uint64_t slot, const str
 }
 
 /*
- * Is a replica of the new group to be made here?  One that has left this node comes back only with what it has
- * promised.
+ * Should this node create a replica of the child?  Not if it has left that group: it may return only with its old
+ * promise.
  */
 static bool is_ours(const struct node *n, const struct entry *e)
 {
@@ -442,7 +439,7 @@ static void start_child(struct node *n, struct group *g, struct group *c)
 	create_durable(n);
 }
 
-/* A new group that was dropped meanwhile gets nothing. */
+/* A child that was dropped meanwhile gets nothing. */
 void split_applied(struct node *n, struct group *g, uint64_t child)
 {
 	struct group *c = unborn_child(n, g, child);
@@ -454,11 +451,11 @@ void split_applied(struct node *n, struct group *g, uint64_t child)
 	drop_moved_locks(g, &g->locks.released);
 }
 
-/* --- what else happens -------------------------------------------------------------------------------------------- */
+/* --- snapshots, and waiting requests ------------------------------------------------------------------------------ */
 
 /*
- * A snapshot has taken the place of the rows in which a new group was waiting for its own.  It votes, and gets a
- * snapshot itself, as if its store had been damaged.
+ * The parent has installed a snapshot, so its unborn child can no longer get rows from it.  The child votes, and
+ * fetches a snapshot of its own, as if its store were damaged.
  */
 static void orphan(struct group *c)
 {
@@ -482,8 +479,8 @@ void split_installed(struct node *n, struct group *g)
 			orphan(c);
 	}
 	/*
-	 * A replica that had lost its rows may have seen a split behind the snapshot.  That is carried out again, as
-	 * after a start.
+	 * A replica without rows may have seen a split that is later than the snapshot.  Carry it out again, as after a
+	 * restart.
 	 */
 	if ((g->split.next != 0 && g->split.next <= g->meta.applied) || g->split.last > g->meta.applied)
 		split_find_next(n, g, g->meta.applied + 1);
@@ -522,7 +519,7 @@ bool split_is_recent(const struct node *n)
 	return n->now < n->splitting_until;
 }
 
-/* The first answers of members that do not cover the new group yet are outdated as soon as they have it. */
+/* A member refuses the child a lease until it has created it.  Once it accepts an entry, ask it again at once. */
 void split_heard(struct node *n, struct group *g, uint32_t from)
 {
 	if (g->split.parent == 0 || g->px.state != PX_LEADER || n->now > g->split.born + RECENT_US)

@@ -1,6 +1,6 @@
 /*
- * split: a group gives its keys from some key on to a new group on the same nodes.
- * Source: DESIGN, Splits.
+ * split: a group, the parent, gives its keys from some key on to a new group on the same nodes, the child.
+ * Source: cmd/ddb-node/replica/DESIGN, Splits.
  */
 #ifndef NODE_REPLICA_SPLIT_H
 #define NODE_REPLICA_SPLIT_H
@@ -13,43 +13,41 @@ struct group;
 
 /*
  * Propose to split a group that we lead.  key lies inside its range, and is the beginning of an item collection.
- * Nothing else can be proposed until it is chosen.  NOT_READY: not now.
+ * Nothing else can be proposed until the split is chosen.  NOT_READY: try again later.
  */
 enum result split_propose(struct node *n, struct group *g, uint64_t child, struct bytes key, uint64_t *slot);
 bool split_is_proposed(const struct group *g); /* and not chosen yet */
 
-/* Has g got rid of this key by a split?  key.n = 0: of the end of all keys. */
+/* Has a split moved this key out of g?  key.n = 0 stands for the end of all keys. */
 bool split_has_left(struct node *n, struct group *g, struct bytes key);
-/*
- * Append the partition that has the key, as far as g knows: its own, or one that came of it.  As a `partition` message.
- */
+/* Append a `partition` message for the group that has the key, as far as g knows: g itself or a descendant. */
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out);
-/* Did `child` come of g?  Then append its partition, and say where in the log of g. */
+/* Is `child` a child of g?  Then append its partition, and return the time and slot of the split. */
 bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time, uint64_t *slot, struct buf *partition);
 
-/* the group of which it came; 0: it was made with its table, or joined later */
+/* The group from which g was split; 0: none, or the split was complete before the node started. */
 uint64_t split_parent(const struct group *g);
 
 /*
- * The group that has a key that was in group `id` once, if this node leads it; NULL also if that is not known yet: then
- * ask again.
+ * The group that now has a key that was once in group `id`, if this node leads it.  NULL also if that is not known yet:
+ * the caller must try again later.
  */
 struct group *split_successor(struct node *n, uint64_t id, struct bytes key);
 
 /*
- * Only the log of g can make the rows of a new group again: g must stay until the store has a checkpoint, which comes
- * soon.
+ * Is g's last split not in a checkpoint yet?  Then g must not be dropped, because only its log can restore the child's
+ * rows.  Asks the store for that checkpoint.
  */
 bool split_needs_checkpoint(struct node *n, struct group *g);
 
 /*
- * Will the group take a request in a moment, because a split is under way?  First ask whether there was one at all
- * lately.
+ * Should a request wait, because a split is under way and the group will serve in a moment?  split_is_recent is a
+ * cheaper test to make first.
  */
 bool split_is_waited_for(const struct node *n, const struct group *g, bool write);
-/* nothing is on its way to the store: the new group would have to wait for it */
+/* True if no batch is in flight to the store.  A child would have to wait for such a batch. */
 bool split_store_is_idle(const struct group *g);
 bool split_is_recent(const struct node *n);
-void split_mark_recent(struct node *n); /* there will be one in a moment */
+void split_mark_recent(struct node *n); /* a split is under way, or about to be */
 
 #endif

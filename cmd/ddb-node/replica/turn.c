@@ -90,7 +90,7 @@ struct group *turn_next_changed(struct node *n)
 	return g;
 }
 
-/* --- what leaves -------------------------------------------------------------------------------------------------- */
+/* --- outgoing messages -------------------------------------------------------------------------------------------- */
 
 static struct pending *append(struct pendings *q, unsigned type, struct bytes body, uint64_t end)
 {
@@ -105,7 +105,9 @@ static struct pending *append(struct pendings *q, unsigned type, struct bytes bo
 	return p;
 }
 
-/* A candidate's own acceptor answers it like any other; not from inside a step, but when the turn ends. */
+/*
+ * A message to ourselves, such as a candidate's own promise, is delivered when the turn ends, not inside a step of px.
+ */
 static void send_now(struct node *n, uint32_t replica, unsigned type, struct bytes body)
 {
 	if (replica != n->self)
@@ -142,7 +144,7 @@ void turn_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, str
 	p->rid = rid;
 }
 
-/* In the order made.  An end may be lower than the one before it; it then waits longer than it must, never shorter. */
+/* First in, first out.  A message may thus wait longer than its own `end` demands, but never less. */
 void turn_release(struct node *n)
 {
 	uint64_t durable = wal_durable(n->wal);
@@ -183,8 +185,8 @@ void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end)
 	if (n->sync_waits_n > 0) {
 		last = &n->sync_waits[(n->sync_waits_head + n->sync_waits_n - 1) & (n->sync_waits_cap - 1)];
 		/*
-		 * Within one batch of the log the later token stands for both.  Across batches a busy group would never
-		 * hear of a sync.
+		 * Within one batch of the WAL, the later token stands for both.  Merging across batches would keep a
+		 * busy group from ever hearing of a sync.
 		 */
 		if (last->group == group && last->end > wal_batch_begins(n->wal)) {
 			last->token = token;

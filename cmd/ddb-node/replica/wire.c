@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
-#define HEAD_BYTES 256 /* of a message, about, without its entries */
+#define HEAD_BYTES 256 /* rough size of a message without its entries */
 
 enum { FLAG_OK = 1, FLAG_HEALTHY = 2, FLAG_GAP = 4 };
 
@@ -156,8 +156,8 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 }
 
 /*
- * The entry of a slot cannot be read from the disk.  It is applied, because entries that are not applied are in memory,
- * or known to be damaged.  From now on the log begins behind it, and a replica that lacks it gets a snapshot.
+ * The entry of a slot cannot be read from the disk.  It must be applied already, because other entries are in memory or
+ * known to be damaged.  The group's log now begins after it, and a replica that lacks it gets a snapshot.
  */
 static void trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 {
@@ -167,7 +167,7 @@ static void trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 	        (unsigned long long)slot);
 	glog_trim(&g->log, slot + 1);
 	px_collected(&g->px, slot + 1);
-	awake_add(n, g); /* it may need a checkpoint (collect.c) */
+	awake_add(n, g); /* it may need a checkpoint (log_trim_is_ahead) */
 }
 
 /*
@@ -214,7 +214,7 @@ void wire_send(struct node *n, struct group *g, const struct px_msg *m, uint64_t
 	struct px_msg part = *m;
 	struct buf list = { 0 };
 
-	/* So a new leader knows the clocks of its quorum before it gives an entry a time. */
+	/* A new leader must know the clocks of its quorum before it gives an entry a timestamp. */
 	if (!g->px.ready && (m->type == PX_PREPARE || m->type == PX_ACCEPT))
 		skew_ask_first(n, m->to, end);
 	if ((m->type != PX_ACCEPT && m->type != PX_PROMISE) || m->last < m->first ||

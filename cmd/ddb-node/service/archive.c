@@ -1,4 +1,4 @@
-/* Gives a group's log to an archive (ddb-archive(8)). */
+/* Serves a group's log to ddb-archive(8). */
 #include "service/service_impl.h"
 
 #define BYTES_MAX (4u << 20) /* of one answer: other requests wait meanwhile */
@@ -17,8 +17,8 @@ static void read_entries(struct node *n, struct group *g, uint32_t bytes_max, st
 }
 
 /*
- * A transaction's commit timestamp is later than its locks, and may be only a little later.  So no time is complete
- * behind a lock.
+ * The time up to which the group's log is complete.  A transaction may commit just after the time of its lock, so this
+ * time cannot pass a lock.
  */
 static uint64_t complete_until(struct node *n, struct group *g)
 {

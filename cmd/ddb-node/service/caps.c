@@ -4,8 +4,8 @@
 #include "proto/paxos.h"
 #include "service/service_impl.h"
 
-#define BUSY_MS 1000       /* of its cap, saved up: all that a partition has for bursts while the node is busy */
-#define TAKEN_OVER_MS 1000 /* the same, when another replica has become the leader */
+#define BUSY_MS 1000       /* the burst that a partition may use while the node is busy, in ms of its cap */
+#define TAKEN_OVER_MS 1000 /* the burst with which a new leader starts */
 #define REPLICAS 3         /* that answer eventually consistent reads */
 
 static void forget_load(struct caps *c)
@@ -22,7 +22,7 @@ void caps_fini(struct caps *c)
 	forget_load(c);
 }
 
-/* The group came of a split of `from` a moment ago. */
+/* `to` was split from `from` a moment ago: each gets half of the tokens. */
 static void share_with_child(struct caps *from, struct caps *to)
 {
 	for (size_t i = 0; i < ARRAY_LEN(from->bucket); i++) {
@@ -87,7 +87,7 @@ static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps
 	return b;
 }
 
-/* What was saved and is not for now. */
+/* The saved tokens that must not be used now, because the node is busy. */
 static int64_t withheld(struct node *n, struct group *g, enum caps_kind kind, const struct token_bucket *b)
 {
 	int64_t *kept = &service_group(g)->caps.kept[kind], beyond = b->level - (int64_t)(b->rate * BUSY_MS);
@@ -160,7 +160,7 @@ static void put_hot(const struct group *g, const struct load_summary *summary, s
 		                   .share = (uint8_t)summary->share,
 		                   .key = { summary->key, sizeof summary->key } };
 
-	/* A replica that does not lead learns late of a split, and may know keys that have left. */
+	/* A follower learns late of a split, and may have samples of keys that have moved. */
 	if (m.advice == MSG_HOT_SPLIT && (!group_in_range(g, m.key) || bytes_cmp(m.key, group_low(g)) <= 0))
 		m.advice = MSG_HOT_UNKNOWN;
 	if (m.advice != MSG_HOT_SPLIT)

@@ -1,16 +1,16 @@
 /*
- * caps: holds a partition to the capacity units a second that one partition may use.
+ * caps: throttles a partition at its cap, the capacity units per second that one partition may use.
+ * Source: cmd/ddb-node/service/DESIGN, Partition caps.
  *
- * Clients' requests say how many these are (messages.def, write.cap), because the router knows tables and their
- * settings.  What the cluster does for itself has no cap.  The leader keeps a token bucket for reads and one for
- * writes.  So unused capacity of 300 s serves bursts.  On a busy node they wait: it has no time for more than the caps,
- * and its other partitions need theirs.
- * The first leader of a table's partition has all of that at once.  One that takes over does not know how much is left,
- * and begins with a second of the cap; otherwise a partition would get a burst by each change of its leader.
- * When a partition is split, both parts go on with half of what was left.
- * Partitions of global indexes have the same cap for writes, but others refuse them (index_stream.h).
- * Replicas that do not lead see only eventually consistent reads, a third of them each, and allow a third.
- * Where caps are used, it is noted for which keys (load.h), so that ddb-autoadmin can split hot partitions.
+ * Each request of a client carries the cap (messages.def, write.cap), because only the router knows the table's
+ * settings.  The cluster's own requests have none.  The leader keeps one token bucket for reads and one for writes,
+ * each with a burst of 300 s.  A busy node allows a burst of only one second, so that its other partitions get their
+ * share.
+ * A partition's first leader starts with full token buckets.  A later leader does not know how much is left, and starts
+ * with one second's worth; otherwise every failover would grant a burst.  In a split, parent and child each get half of
+ * the tokens.  Followers see only eventually consistent reads, a third of them each, and allow a third of the cap.
+ * Partitions of global indexes have the same cap for writes, which the table's groups enforce (index/index_stream.h).
+ * The keys of requests are sampled (load.h), so that ddb-autoadmin can split hot partitions.
  */
 #ifndef NODE_SERVICE_CAPS_H
 #define NODE_SERVICE_CAPS_H
@@ -31,21 +31,22 @@ LIST_HEAD(caps_list, caps);
 
 struct caps {
 	bool begun;
-	uint64_t ballot, led_ms;       /* the leadership that the buckets are of, and when it began */
+	uint64_t ballot, led_ms;       /* the leadership to which the token buckets belong, and when it began */
 	struct token_bucket bucket[2]; /* by caps_kind; rate 0: not used yet */
-	int64_t kept[2];               /* the same: so much of the level is not for a busy node */
-	struct load *load;             /* owned; NULL: nothing was used of late */
-	LIST_ENTRY(caps) loaded;       /* if it has one */
-	struct group *group;           /* the same */
+	int64_t kept[2];               /* by caps_kind: tokens withheld while the node is busy */
+	struct load *load;             /* owned; NULL: no recent requests */
+	LIST_ENTRY(caps) loaded;       /* in service.loaded, if load is set */
+	struct group *group;           /* if load is set */
 };
 
 void caps_fini(struct caps *c);
-void caps_lead(struct node *n, struct group *g); /* whenever g has changed: is this a new leader? */
-/* Is anything left?  If not, the request is to be refused with RESULT_THROTTLED.  cap 0: it has no cap. */
+/* call after each change of g: resets the token buckets of a new leader */
+void caps_lead(struct node *n, struct group *g);
+/* Are tokens left?  If not, the caller refuses the request with RESULT_THROTTLED.  cap 0: the request has no cap. */
 bool caps_allow(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap);
-/* It has cost so much (capacity.h), for this key, or for a range that begins or ends there. */
+/* Charge a request's cost, in halves of a capacity unit.  key: its item, or one end of its range. */
 void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap, uint64_t halves, struct bytes key);
-/* How long it will take until something is left; 0: there is. */
+/* How long it will take until there are tokens again; 0: there are. */
 uint64_t caps_wait_ms(struct node *n, struct group *g, enum caps_kind kind, uint32_t cap);
 /* What a write has cost in local indexes, which share the partition; list is of index_units. */
 uint64_t caps_local_halves(const struct index_set *set, struct bytes list);

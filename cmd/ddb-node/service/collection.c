@@ -1,8 +1,8 @@
 /*
- * The limit for the items of one partition key and their rows in local indexes
- * (ItemCollectionSizeLimitExceededException).  Nobody counts the bytes of each partition key.  A partition that is
- * larger than the limit splits until it has one partition key alone; then the size of the partition is that of the item
- * collection.  After a split nothing is refused until the store has counted what is left.
+ * The size limit of an item collection: the items of one partition key and their rows in local indexes
+ * (ItemCollectionSizeLimitExceededException).  Sizes are not tracked per partition key.  A partition that exceeds the
+ * limit is split until it has a single partition key; then its size is that of the item collection.  After a split
+ * nothing is refused until the store has counted the remaining rows.
  */
 #include "service/service_impl.h"
 

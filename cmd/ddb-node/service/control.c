@@ -1,4 +1,4 @@
-/* What ddb-autoadmin asks of a node.  Its commands carry a fencing epoch: an older one than ever seen is refused. */
+/* The commands of ddb-autoadmin.  Each carries a fencing epoch; one lower than the highest seen is refused. */
 #include "data/table.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
@@ -26,7 +26,7 @@ static void answer_done(struct node *n, uint64_t conn, uint64_t rid, const struc
 	buf_fini(&b);
 }
 
-/* A command is well-formed and not from a former autoadmin; else it is refused here. */
+/* True if the command is well-formed and not from a former autoadmin.  Otherwise this refuses it. */
 static bool admit(struct node *n, uint64_t conn, uint64_t rid, bool parsed, const uint64_t *epoch)
 {
 	if (!parsed)
@@ -52,7 +52,7 @@ static struct group *group_if_leader(struct node *n, uint64_t conn, uint64_t rid
 /* --- create and drop ---------------------------------------------------------------------------------------------- */
 
 /*
- * Who is to lead first answers once the group takes requests, for then it is there on a quorum: autoadmin need not ask.
+ * The appointed leader answers only when the group serves requests.  That tells autoadmin that a quorum has the group.
  */
 static void answer_created(struct node *n, uint64_t conn, uint64_t rid, struct group *g, uint64_t first_ballot)
 {
@@ -106,7 +106,7 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 
 /* --- membership and leadership ------------------------------------------------------------------------------------ */
 
-/* It is asked again until the status shows the new configuration, so the answer need not wait for the slot. */
+/* autoadmin repeats this until our status shows the new configuration, so the answer need not wait for the slot. */
 static void configure(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_group_config m;
@@ -137,8 +137,8 @@ static void hand_over(struct node *n, uint64_t conn, uint64_t rid, struct bytes 
 }
 
 /*
- * Not in the log: a node that forgets it in a restart is told again, for its status shows what it has.  The worst an
- * outdated one does is to let items live, or not let them live, until the next status is asked for.
+ * The setting is not logged.  Our status shows it, so autoadmin sends it again after a restart.  Until then items live
+ * or expire by the old setting.
  */
 static void set_ttl(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
@@ -159,7 +159,7 @@ static void set_ttl(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-/* Changes for an index whose groups nobody knows would be forgotten, not kept. */
+/* Refuse a global index without partitions: its changes would be dropped from the outbox, not kept. */
 static bool has_indexes(const struct msg_group_indexes *m)
 {
 	struct index_set set;
@@ -230,10 +230,7 @@ static void put_state(struct node *n, struct group *g, struct buf *list)
 	buf_fini(&filled);
 }
 
-/*
- * Whoever was told what is here need not fear that a former autoadmin changes it: the question's epoch fences as
- * commands' do.
- */
+/* A status request fences as a command does.  So a former autoadmin cannot change what the new one has been told. */
 static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct buf b = { 0 }, groups = { 0 };

@@ -76,9 +76,9 @@ struct writing {
 	struct group *g;
 	struct mutation mutation;
 	struct bytes *key;      /* the key of each op */
-	struct bytes elsewhere; /* the key that is not here, if one is not */
+	struct bytes elsewhere; /* on NO_GROUP: the key that is outside the group's range */
 	uint32_t nops, nops_max, cap;
-	uint64_t depends; /* the newest slot that a decision rests on */
+	uint64_t depends; /* the newest slot that a decision depends on */
 	enum result result;
 	struct msg_written answer;
 	struct buf attributes, units, why;
@@ -199,16 +199,14 @@ bool exec_check_op(const struct msg_op *op, const struct index_set *set)
 	return false;
 }
 
-/*
- * Need the old image not be read?  A plain put needs it only if a transaction may have locked the key, or for indexes.
- */
+/* A plain put need not read the old image, unless the table has indexes or a transaction may have locked the key. */
 static bool is_blind_put(const struct writing *w, const struct msg_op *op)
 {
 	return op->kind == MSG_OP_PUT && op->condition.n == 0 && op->returns == MSG_RETURN_NONE && !op->measure &&
 	       w->mutation.set->n == 0 && !lock_table_has(group_locks(w->g), op->key);
 }
 
-/* Sizes and index units, which the answer tells of the first op. */
+/* Put the sizes and index units of the first op into the answer. */
 static void measure(struct writing *w, const struct msg_op *op, const struct image *old, const struct effect *e,
                     bool ok)
 {
@@ -305,7 +303,7 @@ uint64_t exec_group_bytes(const struct group *g, const struct index_set *set)
 	return bytes;
 }
 
-/* slot: the newest that the answer rests on.  written: this write has proposed it. */
+/* slot: the newest that the answer depends on.  written: this write has proposed it. */
 static void answer_write(struct writing *w, uint64_t conn, uint64_t rid, bool written, uint64_t slot)
 {
 	struct buf out = { 0 };
@@ -323,7 +321,7 @@ static void answer_write(struct writing *w, uint64_t conn, uint64_t rid, bool wr
 	buf_fini(&out);
 }
 
-/* Have the partitions of global indexes anything left for this write?  If not, the answer names the index. */
+/* Do the partitions of global indexes have capacity for this write?  If not, the answer names the index. */
 static bool indexes_allow(struct writing *w)
 {
 	uint32_t index = w->cap > 0 ? index_stream_throttled(w->n, w->g, buf_view(&w->mutation.part.moves)) : 0;
@@ -341,8 +339,8 @@ static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct byt
 	enum result r;
 
 	/*
-	 * A refusal, or a write without effect, may rest on an entry that is not chosen yet.  The answer waits until it
-	 * is.
+	 * A refusal, or a write without effect, may depend on an entry that is not chosen yet.  The answer waits for
+	 * it.
 	 */
 	if (!decide(w, ops) || !mutation_any(&w->mutation) || !indexes_allow(w)) {
 		answer_write(w, conn, rid, false, w->depends);
@@ -363,7 +361,7 @@ static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct byt
 		reply_refuse(w->n, w->g, conn, rid, MSG_written, r, NULL);
 }
 
-/* Clients' writes have one op each, but for those of transactions. */
+/* Only the first op is charged: a client's write has one op, unless it belongs to a transaction. */
 static uint64_t cost_of(const struct writing *w)
 {
 	const struct msg_written *a = &w->answer;

@@ -7,8 +7,9 @@
 #include "base/prng.h"
 #include "data/token_bucket.h"
 
-#define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN) /* of a request, so that a few large ones are not all that is known */
-/* per cent of the cap, from which on keys are kept: most partitions never need the memory */
+/* from one request, so that a few large ones do not displace all others */
+#define SAMPLES_MAX (LOAD_KEYS / LOAD_KEYS_MIN)
+/* per cent of the cap from which keys are sampled; most partitions never need the memory */
 #define WARM (LOAD_HOT / 2)
 #define RISING 80 /* per cent of the samples */
 
@@ -18,13 +19,13 @@ struct sample {
 	bool rises;               /* the sample before had the same partition key and a lower sort key */
 };
 
-struct windows { /* the present one, and the one before; in us of the cap */
+struct windows { /* use in the current window and the previous one, in microseconds of the cap */
 	uint64_t now, before;
 };
 
 struct load {
 	uint64_t prng;
-	uint64_t from_ms;       /* the present window */
+	uint64_t from_ms;       /* start of the current window */
 	struct windows used[2]; /* by load_kind */
 	struct sample *key;     /* a ring of LOAD_KEYS, owned; NULL: the partition is cool */
 	size_t n, next;
@@ -121,7 +122,7 @@ void load_add(struct load *l, enum load_kind kind, struct bytes key, uint64_t ha
 		add_sample(l, key, samples < SAMPLES_MAX ? samples : SAMPLES_MAX);
 }
 
-/* --- looking ------------------------------------------------------------------------------------------------------ */
+/* --- where to split ----------------------------------------------------------------------------------------------- */
 
 static int by_key(const void *a, const void *b)
 {
@@ -136,7 +137,9 @@ static bool same_key(const struct sample *a, const struct sample *b)
 	return memcmp(a->hash, b->hash, sizeof a->hash) == 0;
 }
 
-/* Where the samples fall into two parts that are as equal as may be; 0: there is one partition key. */
+/*
+ * The boundary between partition keys that is nearest to the middle of the samples; 0: there is only one partition key.
+ */
 static size_t middle(const struct sample *s, size_t n)
 {
 	for (size_t off = 0; off < n / 2; off++) {
@@ -150,7 +153,10 @@ static size_t middle(const struct sample *s, size_t n)
 	return 0;
 }
 
-/* Why the partition key in the middle cannot be parted from itself. */
+/*
+ * The partition key in the middle has too much of the load.  Say whether that is one item, rising sort keys, or
+ * neither.
+ */
 static void explain_no_split(const struct sample *s, size_t n, struct load_summary *out)
 {
 	size_t from = n / 2, to = from + 1, most = 0, run = 0, rising = 0;

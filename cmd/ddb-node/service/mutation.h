@@ -1,6 +1,6 @@
 /*
- * change: builds entries with rows: rows of items, the rows that follow from them in indexes, and system rows.
- * No other module makes such entries.  Source: DESIGN, Indexes.
+ * mutation: builds and proposes the entries that write rows: items, their rows in indexes, and system rows.
+ * No other module makes such entries.  Source: cmd/ddb-node/service/DESIGN, Indexes.
  *
  *   mutation_begin(&c, n, g);
  *   mutation_item(&c, &(struct mutation_item){ .key = key, .old = old, .new = new });
@@ -10,7 +10,7 @@
  *
  * All arguments are copied.  mutation_begin takes the indexes from the newest proposed state of the group, so nothing
  * else may be proposed for the group until mutation_propose.
- * Does not: read rows, evaluate conditions, know whether there is room (replica_room).
+ * Does not: read rows, evaluate conditions, check for overload (replica_room).
  */
 #ifndef NODE_SERVICE_MUTATION_H
 #define NODE_SERVICE_MUTATION_H
@@ -40,10 +40,11 @@ struct mutation {
 
 struct mutation_item {
 	struct bytes key;
-	struct bytes old;  /* the old image; n = 0: no item.  Only indexes need it */
-	struct bytes new;  /* n = 0: the item is deleted */
-	struct bytes lock; /* the row's new lock (lock.h).  Indexes then do not change: new is old, or ITEM_EMPTY */
-	bool expired;      /* the item is deleted because its time to live is over */
+	struct bytes old; /* the old image; n = 0: no item.  Only indexes need it */
+	struct bytes new; /* n = 0: the item is deleted */
+	/* the row's new lock (data/tx_lock.h).  Indexes then do not change: new is old, or ITEM_EMPTY */
+	struct bytes lock;
+	bool expired; /* the item is deleted because its time to live is over */
 };
 
 void mutation_begin(struct mutation *c, struct node *n, struct group *g);
@@ -66,7 +67,7 @@ bool mutation_too_large(const struct mutation *c); /* an entry is too large to b
 /*
  * Propose the entries, each with an outbox row if global indexes change.  Their timestamps are later than `after`;
  * *slot is that of the last one.  If the result is not OK, some of several entries may be proposed all the same.  The
- * change cannot be used again.
+ * mutation cannot be used again.
  */
 enum result mutation_propose(struct mutation *c, uint64_t after, uint64_t *slot);
 

@@ -1,4 +1,4 @@
-/* Pages of items, or of rows of a local index.  They show what is chosen (DESIGN, D5 and Indexes). */
+/* Reads a page of items, or of rows of a local index, for Query and Scan.  It sees chosen entries only (DESIGN, D5). */
 #include "data/capacity.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
@@ -204,8 +204,8 @@ static void fini(struct scanning *s)
 }
 
 /*
- * Does the asker take the group's range for larger than it is, since a split?  It would go on behind the old end, and
- * miss what is elsewhere.  *key: one that has left.
+ * Does the request reach beyond the group's range, because the router has not heard of a split?  It would continue
+ * after the old end, and miss the child's items.  *key: a key that has moved.
  */
 static bool is_outdated(const struct scanning *s, struct bytes *key)
 {

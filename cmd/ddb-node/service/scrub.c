@@ -1,6 +1,6 @@
 /*
- * What ddb-scrub(8) asks: a barrier in a group's log, and sums of the rows that each replica keeps since then.  Every
- * answer is about a few rows only, because other requests wait meanwhile.
+ * Serves ddb-scrub(8): puts a barrier into a group's log, and computes digests of the rows as of that barrier.  Each
+ * answer covers only a few rows, because other requests wait meanwhile.
  */
 #include "service/index/indexes.h"
 #include "service/service_impl.h"
@@ -46,13 +46,13 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 	buf_fini(&partition);
 }
 
-/* --- sums --------------------------------------------------------------------------------------------------------- */
+/* --- digests ------------------------------------------------------------------------------------------------------ */
 
 struct summing {
 	struct digest_hasher *hasher;
 	const struct msg_sums_read *m;
 	struct digest_range range;
-	unsigned number; /* of the bucket in hand; DIGEST_BUCKETS: none yet */
+	unsigned number; /* of the current hash bucket; DIGEST_BUCKETS: none yet */
 	struct digest_bucket bucket;
 	struct buf buckets, rows, next;
 };

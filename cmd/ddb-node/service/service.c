@@ -62,7 +62,7 @@ void service_set_busy(struct node *n, bool busy)
 	service_of(n)->busy = busy;
 }
 
-/* --- what replicas tell ------------------------------------------------------------------------------------------- */
+/* --- events of replicas ------------------------------------------------------------------------------------------- */
 
 static void opened(struct node *n, struct group *g)
 {
@@ -142,7 +142,7 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 	return g;
 }
 
-/* What a transaction has prepared may always be finished: others wait for its locks. */
+/* A prepared transaction may always finish, because other writes wait for its locks. */
 bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
 	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;

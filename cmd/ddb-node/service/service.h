@@ -1,6 +1,6 @@
 /*
- * service: what clients and ddb-autoadmin ask of a node: reads, writes, transactions, indexes, time to live, groups.
- * Source: DESIGN, Transactions, Indexes and D14.
+ * service: the requests that a node serves: reads, writes, transactions, indexes, streams, time to live, and the
+ * commands of ddb-autoadmin.  Source: cmd/ddb-node/service/DESIGN.
  * Does not: replicate or store anything (replica/), do I/O, read a clock.
  */
 #ifndef NODE_SERVICE_SERVICE_H
@@ -11,20 +11,20 @@
 #include "replica/replica.h"
 
 struct service_options {
-	uint32_t level;   /* of the cluster (level.h) */
-	uint64_t lock_us; /* what a transaction has held for longer is asked about; 2 s */
-	/* a pass over a group's items in search of expired ones begins at most that often; 10 s */
+	uint32_t level;   /* the cluster's format level (proto/format_level.h) */
+	uint64_t lock_us; /* the ledger is queried about locks older than this; 2 s */
+	/* least interval between two passes over a group for expired items; 10 s */
 	uint64_t ttl_pass_us;
-	uint32_t ttl_rows;  /* looked at in one slice of a pass; 64 */
-	uint32_t ttl_bytes; /* and no more than these and one row; 256 KB */
-	/* between two batches of changes for global indexes, if the first has index_batch_rows; 10 ms */
+	uint32_t ttl_rows;  /* rows read in one slice of a pass; 64 */
+	uint32_t ttl_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
+	/* pause after a batch for global indexes that has index_batch_rows or more; 10 ms */
 	uint64_t index_batch_us;
-	uint32_t index_batch_rows; /* with fewer the next one waits less; 16 */
-	uint64_t index_lag_max_us; /* a change that some index has not known for longer keeps new writes out; 10 s */
-	/* most that the items of one partition key may have, if the table has local indexes; 10 GB */
+	uint32_t index_batch_rows; /* a smaller batch is followed by a shorter pause; 16 */
+	uint64_t index_lag_max_us; /* a group refuses writes while an index lags by more; 10 s */
+	/* size limit of an item collection, in a table with local indexes; 10 GB */
 	uint64_t collection_bytes;
-	uint32_t backfill_rows;  /* of a group, looked at in one slice for a new global index; 200 */
-	uint32_t backfill_bytes; /* and no more than these and one row; 256 KB */
+	uint32_t backfill_rows;  /* rows read in one slice of a backfill; 200 */
+	uint32_t backfill_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
 };
 void service_options_default(struct service_options *o);
 
@@ -32,26 +32,26 @@ struct service_metrics {
 	struct metrics_count gets, writes, scans, expired, tx_prepared, tx_committed, tx_cancelled, tx_conflicts,
 		tx_recovered, index_changes, index_gaps;
 	struct metrics_count throttled[2];    /* reads, writes */
-	struct metrics_count index_throttled; /* writes, because of a partition of an index */
+	struct metrics_count index_throttled; /* writes refused at the cap of an index partition */
 	struct metrics_hist index_lag_us, split_pause_us;
 };
 
 struct service *service_new(const struct service_options *o);
 void service_free(struct service *s);
-/* With these, and the service as their owner, replicas are made (replica_new). */
+/* Pass these to replica_new, with the service as the owner. */
 extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
 void service_raise_level(struct node *n, uint32_t level);
-/* The node has hardly any time left, so partitions get no more than their caps (caps.h). */
+/* While the event loop is saturated, partitions get no bursts beyond their caps (caps.h). */
 void service_set_busy(struct node *n, bool busy);
 
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
-/* from another node.  False: it is not for the service */
+/* Handle a message from another node.  False: its type is not for service/. */
 bool service_message(struct node *n, unsigned type, struct bytes body);
-void service_tick(struct node *n); /* everything but the groups */
+void service_tick(struct node *n); /* the node's part of a tick, once a round */
 void service_tick_group(struct node *n, struct group *g);
-bool service_rests(struct node *n, struct group *g);       /* nothing happens to it before an event */
-bool service_waits(const struct node *n);                  /* some request waits for time to pass */
+bool service_rests(struct node *n, struct group *g);       /* it may sleep until an event comes */
+bool service_waits(const struct node *n);                  /* some request waits for a timeout */
 void service_flush_group(struct node *n, struct group *g); /* at the end of a turn that has changed it */
 void service_flush(struct node *n);                        /* at the end of a turn, before the groups */
 

@@ -1,4 +1,4 @@
-/* service_impl: what the files of this folder share; nobody else includes it but tests, which look inside. */
+/* service_impl: the state and functions that the files of service/ share.  Outside, only tests include it. */
 #ifndef NODE_SERVICE_SERVICE_IMPL_H
 #define NODE_SERVICE_SERVICE_IMPL_H
 
@@ -19,12 +19,12 @@ STAILQ_HEAD(parked_list, parked);
 struct service { /* of a node */
 	struct parked_list parked;
 	size_t nparked;
-	struct caps_list loaded; /* of groups that clients use */
+	struct caps_list loaded; /* the caps of groups with recent requests */
 	bool busy;               /* service_set_busy */
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;
-	struct digest_hasher *sums; /* NULL: nobody has asked for sums yet */
+	struct digest_hasher *sums; /* NULL until the first request for digests */
 };
 
 struct service_group {            /* what the service keeps of a group */
@@ -49,19 +49,21 @@ static inline struct service_group *service_group(const struct group *g)
 	return group_owner(g);
 }
 
-/* The year 10000.  No message may have a later time, for that moves the clock of a group, which never goes back. */
+/*
+ * The year 10000.  A message with a later time is refused: it would advance the group's clock, which never goes back.
+ */
 #define SERVICE_TIME_US_MAX 253402300800000000u
 
-/* Read a request with all fields, or one of a process of an earlier version, which lacks the last ones. */
+/* Decode a request of the current protocol version, or of an earlier one, which lacks the last fields. */
 #define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
 
 /* --- service.c */
-/* without waiting for a split */
+/* Carry out a request now, without waiting for a split. */
 void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
-/* The group, if a request for it belongs here; else it is refused and NULL returned. */
+/* The group that a request is for.  NULL: it cannot serve the request, and this has refused it. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);
-/* else it is refused */
+/* May the group take a write now?  If not, this refuses it. */
 bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);
 /*
  * The same for a get or a scan.  *consistent: an enum msg_read; afterwards 1 for a strongly consistent read, and 0 for
@@ -70,25 +72,25 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent);
 
 /* --- exec.c */
-struct effect { /* of one op on one image */
+struct effect { /* the result of one op on one image */
 	bool changes;
 	struct bytes image;   /* n = 0: delete */
-	struct buf made, why; /* an update's new image; why it cannot be */
+	struct buf made, why; /* memory for an update's new image, and for an error text */
 };
-/* is it well-formed, for a table with these? */
+/* Is op well-formed, for a table with these indexes? */
 bool exec_check_op(const struct msg_op *op, const struct index_set *set);
-/* What op makes of old, in a table with these indexes, into e; *text says why if it is INVALID, and may lie in e. */
+/* Apply op to old, in a table with these indexes.  If the result is INVALID, *text says why; it may point into e. */
 enum result exec_effect(const struct msg_op *op, const struct image *old, const struct index_set *set, struct effect *e,
                         struct bytes *text);
 bool exec_grows(const struct effect *e, const struct image *old); /* the item is new, or larger */
 void exec_effect_fini(struct effect *e);
-/* as in messages.def; without local indexes 0 */
+/* The group's size, for item collection metrics (messages.def, group_bytes); 0 without local indexes. */
 uint64_t exec_group_bytes(const struct group *g, const struct index_set *set);
 void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- collection.c */
-/* Nothing may be added to the items with this partition key.  Only where the table has local indexes. */
+/* Has the item collection of this key reached its size limit?  Only in a table with local indexes. */
 bool collection_is_full(struct node *n, struct group *g, const struct index_set *set, struct bytes key);
 
 /* --- scan.c */
@@ -98,7 +100,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
-/* --- changes.c */
+/* --- stream.c */
 void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- scrub.c */
@@ -109,14 +111,14 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
-uint64_t tx_oldest_lock(struct node *n, struct group *g); /* its time, as of what is chosen; UINT64_MAX: none */
+uint64_t tx_oldest_lock(struct node *n, struct group *g); /* time of the oldest chosen lock; UINT64_MAX: none */
 void tx_ask(struct node *n, struct bytes body);
 void tx_told(struct node *n, struct bytes body);
-void tx_tick(struct node *n, struct group *g); /* ask about what has been held for too long */
+void tx_tick(struct node *n, struct group *g); /* query the ledger about old locks */
 
-/* --- parting.c */
+/* --- split_request.c */
 void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_group_split */
-/* Does the request wait until the split is over?  Then it is carried out by split_request_flush. */
+/* Park the request if it should wait for a split.  True: split_request_flush will carry it out. */
 bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void split_request_flush(struct node *n);
 void split_request_fini(struct service *s);

@@ -1,7 +1,7 @@
 /*
- * autoadmin asks the leader of a group to split it.  Source: DESIGN, Splits.
- * Requests that come while the split is under way wait here for some milliseconds, so that their askers need not try
- * again.
+ * Handles autoadmin's request to split a group, and chooses the split point.  Source: cmd/ddb-node/replica/DESIGN,
+ * Splits.  Requests that arrive during the split are parked here for some milliseconds, so that routers need not retry
+ * them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +13,8 @@
 
 #define PARKED_MAX 4096u /* others are refused */
 #define PATIENCE_US 500000u
-#define STORE_WAIT_US 200000u /* for which a split waits for the store */
-#define EXACT_ROWS_MAX 2000u  /* rows of which the middle one is found by counting */
+#define STORE_WAIT_US 200000u /* longest wait of a split for the store */
+#define EXACT_ROWS_MAX 2000u  /* up to this many rows, the middle one is found by counting */
 
 /* --- requests that wait ------------------------------------------------------------------------------------------- */
 
@@ -27,7 +27,7 @@ struct parked {
 	uint8_t body[];
 };
 
-/* The split waits, and nobody else. */
+/* Only the split request waits for the store; other requests go on. */
 static bool waits_for_store(struct node *n, struct group *g)
 {
 	return turn_now(n) < service_group(g)->store_wait_until && !split_store_is_idle(g);
@@ -74,7 +74,7 @@ bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned t
 	return true;
 }
 
-/* In the order in which they came.  Who waits again comes behind the others. */
+/* In order of arrival.  A request that must wait longer is parked again. */
 void split_request_flush(struct node *n)
 {
 	struct service *s = service_of(n);
@@ -112,8 +112,8 @@ void split_request_fini(struct service *s)
 /* --- where to split ----------------------------------------------------------------------------------------------- */
 
 /*
- * A new group begins with a hash, so that all items with the same partition key stay together.  System rows lie before
- * a hash that begins with 1.
+ * A split point is a hash, so that the items of a partition key stay together.  Its first byte is at least 1, because
+ * system rows begin with 0.
  */
 struct split_point {
 	uint8_t hash[KEY_HASH_N];
@@ -150,7 +150,7 @@ static bool find_hash(struct node *n, struct group *g, struct bytes from, bool r
 	return found;
 }
 
-/* The next hash there can be; there is one. */
+/* Increment the hash, which must not be the highest one. */
 static void next_hash(struct split_point *p)
 {
 	for (size_t i = sizeof p->hash; i-- > 0 && ++p->hash[i] == 0;)
@@ -192,7 +192,7 @@ static void halve(const struct split_point *a, const struct split_point *b, stru
 	}
 }
 
-/* NULL: *out is where to split.  Else why it cannot be. */
+/* Returns NULL with the split point in *out, or why there is none. */
 static const char *choose_point(struct node *n, struct group *g, struct bytes wanted, struct split_point *out)
 {
 	struct split_point first, last, behind;
@@ -208,7 +208,7 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 	    bytes_eq(view(&first), view(&last)))
 		return "the partition has no two items with different partition keys";
 	behind = first;
-	next_hash(&behind); /* last is behind first, so there is one */
+	next_hash(&behind); /* cannot overflow: last is greater than first */
 	if (behind.hash[0] == 0)
 		behind = (struct split_point){ { 1 }, KEY_HASH_N };
 	if (rows <= EXACT_ROWS_MAX)
@@ -254,8 +254,8 @@ static void answer_split(struct node *n, struct group *g, const struct msg_group
 }
 
 /*
- * A new group has to wait for what is on its way to the store.  So the split waits for that before it is proposed, when
- * no request has to wait yet; but not for long, because more may come all the time.
+ * The child would have to wait for a batch that is in flight to the store.  So wait for that batch before proposing the
+ * split, while requests are still served.  The wait is bounded, because new batches may follow all the time.
  */
 static bool begin_store_wait(struct node *n, struct group *g)
 {

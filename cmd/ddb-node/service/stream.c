@@ -1,4 +1,4 @@
-/* Gives the changes of a table's items to those who read its stream. */
+/* Serves the readers of a table's stream from the group's change log. */
 #include "service/service_impl.h"
 
 #define BYTES_MAX (1u << 20) /* of one answer: other requests wait meanwhile */
@@ -28,7 +28,8 @@ static void send_page(struct node *n, const struct group *g, uint64_t conn, uint
 }
 
 /*
- * Whoever asks for the newest position must not get that of a former leader.  It may want the changes up to there next.
+ * Only a leader with a lease may name the newest position.  The reader will probably want the changes up to there next,
+ * so they are applied at once.
  */
 static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t rid)
 {
@@ -56,7 +57,8 @@ static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t
 }
 
 /*
- * What a replica has of a stream is right, however old it is.  Only "there is nothing new" must come from a fresh one.
+ * Any replica may return the changes that it has, however stale it is.  Only "there is nothing new" needs a fresh
+ * replica.
  */
 static bool is_news(const struct msg_changes *m, const struct change_log_page *p)
 {

@@ -15,8 +15,8 @@
 
 #define ENTRY_KEYS_MAX 25 /* in one entry: a slice stops there */
 #define AGE_S_MAX (5 * 365 * 86400ull)
-#define SLICES_MAX 4u /* in a tick, of one group, while much of what is looked at has expired */
-#define MUCH 8u       /* one row of so many */
+#define SLICES_MAX 4u /* in one tick, while many of the rows read have expired */
+#define MUCH 8u       /* many: at least one row in this many */
 
 void ttl_set(struct group *g, struct bytes attribute)
 {
@@ -56,7 +56,7 @@ static bool has_expired(struct group *g, struct bytes key, struct bytes item, ui
 struct slice {
 	struct buf keys, last; /* of the expired items; the last key looked at */
 	uint32_t n;            /* expired items */
-	size_t rows;           /* looked at */
+	size_t rows;           /* rows read */
 	bool end;              /* of the pass */
 };
 
@@ -121,7 +121,8 @@ static bool expire(struct node *n, struct group *g, const struct slice *s)
 }
 
 /*
- * A slice whose deletes could not be proposed is looked at again.  True if the next slice will probably find much, too.
+ * A slice whose deletes could not be proposed is read again.  True: the next slice probably has many expired items,
+ * too.
  */
 static bool delete_slice(struct node *n, struct group *g)
 {
@@ -139,7 +140,7 @@ static bool delete_slice(struct node *n, struct group *g)
 			t->at = t->began + service_of(n)->opt.ttl_pass_us;
 		} else {
 			buf_bytes(&t->from, buf_view(&s.last));
-			buf_u8(&t->from, 0); /* the next key there can be */
+			buf_u8(&t->from, 0); /* the smallest key after it */
 			more = s.n * MUCH >= s.rows;
 		}
 	}
@@ -155,9 +156,8 @@ static bool may_delete(struct node *n, struct group *g)
 }
 
 /*
- * A slice costs little, and about the same whatever is in it.  But items may expire as fast as they can be written, as
- * those of the ledger do after every transaction.  So while much of what is looked at has expired, several slices
- * follow at once.
+ * One slice a tick keeps the cost low and even.  But items may expire as fast as they are written, as the ledger's do.
+ * So while many of the rows read have expired, several slices follow at once.
  */
 void ttl_tick(struct node *n)
 {

@@ -1,4 +1,4 @@
-/* ttl: deletes items whose time to live is over.  Source: DESIGN, D14. */
+/* ttl: deletes items whose time to live is over.  Source: cmd/ddb-node/service/DESIGN, Time to live. */
 #ifndef NODE_SERVICE_TTL_H
 #define NODE_SERVICE_TTL_H
 

@@ -1,6 +1,7 @@
 /*
- * Source: DESIGN, Transactions; Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23,
- * section 4.  A prepared item is a row with a lock.  Preparing, committing and cancelling are ordinary writes.
+ * A group's part in transactions: commits, cancels and reads.  A prepared item is a row with a lock; preparing,
+ * committing and cancelling are ordinary writes.  Source: cmd/ddb-node/service/DESIGN, Transactions; Idziorek et al.,
+ * "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23, section 4.
  */
 #include <stdlib.h>
 
@@ -64,7 +65,7 @@ void tx_finishing_fini(struct tx_finishing *f)
 	mutation_fini(&f->mutation);
 }
 
-/* RESULT_OK: all keys are added to the change.  NO_GROUP: this one is not here. */
+/* OK: all keys are added to the mutation.  NO_GROUP: *elsewhere is outside the group's range. */
 static enum result finish_keys(struct tx_finishing *f, struct bytes keys, struct bytes *elsewhere)
 {
 	struct bytes key;

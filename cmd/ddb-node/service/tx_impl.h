@@ -12,7 +12,7 @@ struct tx_finishing { /* the commit or cancellation of a transaction in one grou
 	uint64_t time; /* the commit timestamp; 0: there is none */
 	uint32_t keys; /* number of keys so far */
 	struct mutation mutation;
-	uint64_t depends; /* the newest slot that the answer rests on */
+	uint64_t depends; /* the newest slot that the answer depends on */
 };
 
 /* --- tx.c */

@@ -32,11 +32,11 @@ struct preparing {
 	struct part *part;
 	uint32_t nparts;
 	struct mutation mutation;
-	uint64_t depends;         /* the newest slot that a decision rests on */
+	uint64_t depends;         /* the newest slot that a decision depends on */
 	size_t bytes, attributes; /* of all items, each old or new, whichever is larger; of the items in the answer */
 	enum result result;
 	struct bytes text;
-	struct bytes elsewhere; /* the key that is not here, if one is not */
+	struct bytes elsewhere; /* on NO_GROUP: the key that is outside the group's range */
 };
 
 static bool refuse(struct preparing *p, enum result r, struct bytes text)
@@ -119,7 +119,7 @@ static void count_units(struct preparing *p, struct part *t)
 	t->result.indexes = buf_view(&t->units);
 }
 
-/* Have the partitions of global indexes anything left for it? */
+/* Do the partitions of global indexes have capacity for this op? */
 static enum result check_index_caps(struct preparing *p, struct part *t)
 {
 	struct mutation c;

@@ -39,7 +39,7 @@ void tx_tick(struct node *n, struct group *g)
 			lock_table_ask(group_locks(g), k, (struct bytes){ last, sizeof last }, turn_now(n));
 			continue;
 		}
-		if (!group_in_range(g, key)) { /* until a split is applied; then another group has it */
+		if (!group_in_range(g, key)) { /* the key has moved in a split that is not applied yet */
 			lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N }, turn_now(n));
 			continue;
 		}
@@ -106,7 +106,7 @@ static uint8_t outcome_of(const struct image *im, struct bytes txid)
 	return attribute_is(im->item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_CANCELLED)) ? MSG_TX_CANCELLED : 0;
 }
 
-/* Below that level the other node may be of a version that knows no commit timestamps. */
+/* Below FORMAT_LEVEL_COMMIT_TIMES the other node may be of a version that knows no commit timestamps. */
 static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t state, struct bytes row)
 {
 	struct msg_tx_told told = { .txid = m->txid, .ledger_key = m->ledger_key, .state = state };

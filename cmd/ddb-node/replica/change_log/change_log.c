@@ -1,7 +1,4 @@
-/*
- * The chapters of a group's history: opened, written, read and dropped.  What goes into them comes from
- * change_log_record.c.
- */
+/* Opens, writes, reads and drops the segments of a group's change log.  change_log_record.c makes their records. */
 #include "replica/change_log/change_log.h"
 
 #include <assert.h>
@@ -16,20 +13,20 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define TRIM_US 10000000u  /* how often old chapters are looked for */
-#define ENDED_US 1000000u  /* and so soon after a stream has ended: its table may be deleted */
-#define SEGMENTS 12        /* into which the time that is kept is divided, */
-#define SEGMENTS_OF_ALL 16 /* and the space that all histories may take */
-#define FIRST 4096         /* number of a group's first chapter; those that are copied come before it */
+#define TRIM_US 10000000u  /* interval between searches for expired segments */
+#define ENDED_US 1000000u  /* the same after a stream has ended: its table may be deleted */
+#define SEGMENTS 12        /* a segment covers at most this fraction of the retention time, */
+#define SEGMENTS_OF_ALL 16 /* and of the space for all change logs */
+#define FIRST 4096         /* number of a group's first segment; copied ones get lower numbers */
 #define FORMAT 1
-enum { SHORT = 1, COMING = 2 }; /* flags in the store */
+enum { SHORT = 1, COMING = 2 }; /* a segment's flags, as stored */
 
 static struct change_log_segment *last(const struct change_log *h)
 {
 	return h->n > 0 ? &h->v[h->n - 1] : NULL;
 }
 
-/* Everything that has changed up to then is in the chapters. */
+/* The change log has all changes up to this time, if c is its last segment. */
 static uint64_t covered_until(const struct change_log_segment *c)
 {
 	return c->ended > c->newest ? c->ended : c->newest;
@@ -71,7 +68,7 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 	return cur_done(&in);
 }
 
-/* Give the store what it shall know of the chapter, and rows, which may be none. */
+/* Give the store b, which may have no rows, together with the segment's description. */
 static void submit_batch(struct node *n, const struct group *g, const struct change_log_segment *c,
                          struct store_batch *b)
 {
@@ -117,13 +114,13 @@ bool change_log_is_full(const struct node *n, const struct change_log_segment *c
 	       (time > c->begin + n->opt.stream_us / SEGMENTS || c->bytes >= n->opt.stream_bytes / SEGMENTS_OF_ALL);
 }
 
-/* --- chapters ----------------------------------------------------------------------------------------------------- */
+/* --- segments ----------------------------------------------------------------------------------------------------- */
 
 static void drop_first(struct node *n, struct group *g, size_t count)
 {
 	struct change_log *h = &g->change_log;
 
-	change_log_copy_stop(n, g); /* it would have to fit to what goes */
+	change_log_copy_stop(n, g); /* the copy would no longer adjoin our first segment */
 	for (size_t i = 0; i < count; i++) {
 		n->change_log_bytes -= h->v[i].bytes;
 		n->store.ops->drop(n->store.ctx, change_log_id(g->id, h->v[i].number));
@@ -133,7 +130,7 @@ static void drop_first(struct node *n, struct group *g, size_t count)
 		memmove(h->v, h->v + count, h->n * sizeof *h->v);
 }
 
-/* All changes behind `begin` will be in the new chapter, or in later ones. */
+/* All changes after `begin` will be in the new segment or in later ones. */
 static struct change_log_segment *open_segment(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
 {
 	struct change_log *h = &g->change_log;
@@ -163,7 +160,7 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 	struct change_log_segment c = { .number = change_log_id_segment(id) };
 	size_t at = h->n;
 
-	if (!m->damaged && m->applied == 0) { /* a power cut has left only its name */
+	if (!m->damaged && m->applied == 0) { /* a power cut lost its first batch */
 		n->store.ops->drop(n->store.ctx, id);
 		return;
 	}
@@ -181,8 +178,8 @@ void change_log_found(struct node *n, struct group *g, uint64_t id, const struct
 }
 
 /*
- * What was before a damaged chapter is of no use: its readers would miss what was in that one.  The same is true if one
- * was being copied, and copying begins anew.
+ * Drop a damaged segment and all before it: their readers would skip its changes without noticing.  The same goes for a
+ * segment whose copy was interrupted.  They are then copied from other replicas.
  */
 static void drop_broken(struct node *n, struct group *g)
 {
@@ -202,7 +199,7 @@ static void drop_broken(struct node *n, struct group *g)
 /* --- which stream the group has ----------------------------------------------------------------------------------- */
 
 struct stream_state {
-	uint64_t stream; /* the newest that the table ever had; 0: none */
+	uint64_t stream; /* label of the table's newest stream; 0: it never had one */
 	bool on;
 };
 
@@ -245,19 +242,19 @@ void change_log_load(struct node *n, struct group *g)
 		state = parse_definition(im.item);
 	buf_fini(&im.row);
 	if (h->n > 0 && covered_until(last(h)) > g->submitted.clock) {
-		/* The store had got the history of entries that it will now get again. */
+		/* The change log is ahead of the rows: its last entries will be applied again. */
 		state.on = last(h)->ended == 0;
 		state.stream = last(h)->stream;
 	}
-	n->change_log_short = true; /* perhaps */
+	n->change_log_short = true; /* have change_log_copy_tick check */
 	set_stream(h, &state);
 	h->reached = h->n > 0 ? covered_until(last(h)) : 0;
 	if (h->n > 0 && h->on != last(h)->stream)
 		end_stream(n, g, g->submitted.clock);
 	if (h->n == 0 && h->latest != 0) {
 		/*
-		 * If rows or deletes are newer than their slot, the entries that made them change nothing any more, and
-		 * would be missing.
+		 * After a repair, some rows and deletes are newer than the snapshot's slot.  Replaying their entries
+		 * yields no change records, so the change log can only begin after them.
 		 */
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
 		if (g->deleted_clock > h->reached)
@@ -289,7 +286,7 @@ bool change_log_define(struct group *g, struct bytes definition, uint64_t time)
 	struct change_log *h = &g->change_log;
 	bool switches = (state.on ? state.stream : 0) != h->on;
 
-	set_stream(h, &state); /* a stream may have ended before the group heard of its beginning */
+	set_stream(h, &state); /* the first definition that we see may be of a stream that has ended */
 	if (switches)
 		h->switched = time;
 	return switches;
@@ -318,7 +315,7 @@ void change_log_submit(struct node *n, struct group *g)
 	h->switched = 0;
 }
 
-/* --- forgetting --------------------------------------------------------------------------------------------------- */
+/* --- retention ---------------------------------------------------------------------------------------------------- */
 
 void change_log_forget(struct group *g)
 {
@@ -348,7 +345,7 @@ void change_log_fini(struct node *n, struct group *g)
 	free(h->v);
 }
 
-/* The first chapter goes.  If it is the one that is being written, another one takes its place. */
+/* Drop the oldest segment.  If it is the one being written, open a new one first. */
 static void trim_first(struct node *n, struct group *g)
 {
 	struct change_log *h = &g->change_log;
@@ -366,7 +363,7 @@ static void trim_old(struct node *n, struct group *g, uint64_t time)
 		trim_first(n, g);
 }
 
-/* The group whose history reaches back the furthest. */
+/* The group whose change log reaches back the furthest. */
 static struct group *group_with_oldest(struct node *n)
 {
 	struct group *old = NULL;
@@ -416,7 +413,7 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 		struct item_head head;
 
 		if (bytes_eq(key, system_row_view(&from)) || !item_head_get(&in, &head))
-			continue; /* the reader has it */
+			continue; /* the reader has this one already */
 		if ((q->limit > 0 && *count == q->limit) ||
 		    (q->bytes_max > 0 && *count > 0 && out->changes.n + cur_rest(&in).n > q->bytes_max)) {
 			more = false;
@@ -450,7 +447,7 @@ bool change_log_read(struct node *n, struct group *g, const struct change_log_qu
 	}
 	if (out->more)
 		return true;
-	/* All that is applied was looked at. */
+	/* The page covers everything that is applied. */
 	if (out->next_time < g->meta.clock) {
 		out->next_time = g->meta.clock;
 		out->next_n = UINT16_MAX;

@@ -1,13 +1,14 @@
 /*
- * change_log: what has changed in the items of a group whose table has a stream, for as long as readers may ask.
- * Source: DESIGN, Streams.
+ * change_log: the changes of a group's items, kept for the readers of the table's stream.
+ * Source: cmd/ddb-node/service/DESIGN, Streams.
  *
- * Every storage replica makes the same records when it applies the same entries, and keeps them beside its rows, in
- * chapters: each has the changes of some time, and goes as a whole when it is old.
+ * All storage replicas make the same change records when they apply the same entries.  They keep them in the store, in
+ * segments.  A segment holds the changes of a period of time, and is dropped as a whole when it expires.
+ * A position is the timestamp of an entry and the ordinal of an item within that entry.
  *
- * Invariants: the store has a record before it has the entry that made it.  So after a crash, entries that are applied
- * again make no record that is missing or stands twice.
- * Does not: know views, shards or who reads.
+ * Invariant: the store gets a change record before the entry that caused it.  So replaying entries after a crash
+ * neither loses nor repeats a record.
+ * Does not: know stream view types, shards or readers.
  */
 #ifndef NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_H
 #define NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_H
@@ -18,21 +19,21 @@ struct node;
 struct group;
 
 struct change_log_query {
-	uint64_t stream;     /* its label */
-	uint64_t after_time; /* changes up to this time and place are not wanted */
+	uint64_t stream;     /* the stream's label */
+	uint64_t after_time; /* with after_n: return the changes after this position */
 	uint16_t after_n;
-	uint32_t limit, bytes_max; /* 0: as many as there are.  The first change may be larger */
+	uint32_t limit, bytes_max; /* 0: no limit.  The first change may exceed bytes_max */
 };
 
 struct change_log_page {
 	struct buf changes; /* list of change; the caller frees it */
 	uint64_t next_time;
 	uint16_t next_n;
-	uint64_t oldest; /* everything behind that time is here */
+	uint64_t oldest; /* this replica has all changes after this time */
 	bool more, ended;
 };
 
-/* False: the stream has not begun here. */
+/* Read a page of changes.  False: the stream has not begun on this replica. */
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * A replica whose rows came from a snapshot has no history before that.  It copies that from other members, a page at a
- * time, into chapters that count when all have come.  So histories survive when replicas move from node to node.
+ * A replica that got its rows from a snapshot has no older changes.  It copies them from other members, a page at a
+ * time.  The copied segments become readable when the copy is complete.  So streams survive when replicas move between
+ * nodes.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,22 +11,22 @@
 #include "replica/replica_impl.h"
 #include "store/change_log_id.h"
 
-#define SEGMENTS_MAX 256u    /* of one copy; others have some 30 */
+#define SEGMENTS_MAX 256u    /* in one copy; a change log has about 30 */
 #define PATIENCE_US 3000000u /* then another member is asked */
 
 struct change_log_copy {
-	struct change_log_segment *v; /* what has come, the oldest first */
+	struct change_log_segment *v; /* the segments received so far, the oldest first */
 	size_t n;
-	uint32_t fruitless;    /* members that had nothing, one after the other */
-	uint32_t member, from; /* which member is asked */
-	uint64_t before;       /* where our own history begins */
-	uint64_t segment;      /* the next change is in one that begins then or later, */
-	uint64_t time;         /* and behind that position */
+	uint32_t fruitless;    /* consecutive members that had nothing to give */
+	uint32_t member, from; /* whom we ask: a counter over the members, and that replica */
+	uint64_t before;       /* where our own change log begins */
+	uint64_t segment;      /* the next change is in a segment that begins then or later, */
+	uint64_t time;         /* and after this position */
 	uint16_t ordinal;
-	bool whole;       /* the last chapter is */
-	bool ended;       /* that was the last one */
+	bool whole;       /* the last segment of v is complete */
+	bool ended;       /* the member has nothing more */
 	unsigned writing; /* batches that the store has not applied yet */
-	uint64_t asked;   /* when; 0: the next question is due */
+	uint64_t asked;   /* when we asked; 0: the next request is due */
 };
 
 static void discard_copy(struct node *n, const struct group *g, struct change_log_copy *c)
@@ -92,7 +93,7 @@ static void request_page(struct node *n, struct group *g, struct change_log_copy
 	c->asked = n->now;
 	if (members->n == 0)
 		return;
-	if (c->n == 0) /* others divide their history otherwise */
+	if (c->n == 0) /* a copy stays with one member: segment boundaries differ */
 		c->from = members->m[c->member % members->n].replica;
 	msg_put_history_want(
 		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->segment, c->time, c->ordinal },
@@ -109,8 +110,8 @@ static void mark_complete(struct node *n, struct group *g)
 }
 
 /*
- * Those that are older come first in the history, and count from the newest to the oldest: a crash meanwhile leaves no
- * gap.
+ * Put the copied segments before our own.  They are marked complete from the newest to the oldest, so that a crash in
+ * between leaves no gap.
  */
 static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *c)
 {
@@ -197,7 +198,7 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 		return;
 	g = turn_find(n, m.group);
 	if (g == NULL || !change_log_is_ready(n, g) || g->meta.clock < m.before)
-		return; /* it asks again */
+		return; /* the other replica will ask again */
 	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
 		c++;
 	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
@@ -217,11 +218,11 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 	buf_fini(&page.changes);
 }
 
-/* --- taking ------------------------------------------------------------------------------------------------------- */
+/* --- receiving ---------------------------------------------------------------------------------------------------- */
 
 /*
- * The member reads the next of its chapters.  If it has dropped the one before meanwhile, what we have of that is of no
- * use.
+ * The member has moved on to its next segment.  If the previous one is incomplete, the member has dropped it meanwhile,
+ * and the copy so far would leave a gap.
  */
 static void next_segment(struct node *n, const struct group *g, struct change_log_copy *c,
                          const struct msg_history_part *m)
@@ -239,7 +240,7 @@ static void next_segment(struct node *n, const struct group *g, struct change_lo
 	c->whole = false;
 }
 
-/* False: what follows is our own history. */
+/* False: the page has reached the beginning of our own change log. */
 static bool store_page(struct node *n, struct group *g, struct change_log_copy *c, const struct msg_history_part *m)
 {
 	struct change_log_segment *to = &c->v[c->n - 1];
@@ -279,10 +280,10 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 	c = g != NULL ? g->change_log.copy : NULL;
 	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->segment != m.chapter ||
 	    c->time != m.after_time || c->ordinal != m.after_n || !change_log_is_ready(n, g))
-		return; /* it has come before, or too late */
+		return; /* a duplicate, or a late answer */
 	c->asked = 0;
 	if (m.nothing && !c->whole)
-		discard_copy(n, g, c); /* the member has lost the chapter that we have a part of */
+		discard_copy(n, g, c); /* the member has dropped the segment that we were copying */
 	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->segment))
 		next_segment(n, g, c, &m);
 	if (m.nothing || c->n == SEGMENTS_MAX || !store_page(n, g, c, &m)) {

@@ -1,4 +1,4 @@
-/* change_log_impl: what the files of history share, and what the other files of this folder ask of them. */
+/* change_log_impl: what the files of change_log share, and what the rest of replica/ calls. */
 #ifndef NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_IMPL_H
 #define NODE_REPLICA_CHANGE_LOG_CHANGE_LOG_IMPL_H
 
@@ -10,19 +10,19 @@
 
 struct change_log_segment {
 	uint32_t number;
-	bool damaged;    /* only until the history is settled */
-	uint64_t stream; /* its label */
-	uint64_t begin;  /* all changes behind that time are here or in later chapters */
-	uint64_t newest; /* the time of the last one here, or begin */
-	uint64_t ended;  /* the stream ended then; 0: it goes on */
+	bool damaged;    /* found damaged at the start; change_log_load drops it */
+	uint64_t stream; /* the stream's label */
+	uint64_t begin;  /* all changes after this time are here or in later segments */
+	uint64_t newest; /* time of the last change here, or begin */
+	uint64_t ended;  /* when the stream ended; 0: it has not */
 	uint64_t bytes;
-	bool is_short; /* other replicas may have what came before */
-	bool coming;   /* it is being copied from one, and does not count yet */
+	bool is_short; /* other replicas may have older changes */
+	bool coming;   /* it is being copied, and is not readable yet */
 };
 
 struct change_log_copy; /* change_log_copy.c */
 
-struct change_log_record { /* in the memory of change_log_rows: the key, then the row */
+struct change_log_record { /* offsets into change_log_rows.memory: the key, then the row */
 	size_t at, key_n, row_n;
 };
 
@@ -30,34 +30,34 @@ struct change_log_rows { /* changes on their way to the store */
 	struct buf memory;
 	struct change_log_record *v;
 	size_t n, cap;
-	size_t bytes;    /* of the last that the store got: the next may have as much */
-	uint64_t newest; /* time of the last one */
+	size_t bytes;    /* size of the previous batch, as a hint for allocation */
+	uint64_t newest; /* time of the last change */
 };
 
 struct change_log_entry { /* an entry on its way to the store */
 	uint64_t slot;
 	const struct entry *e;
-	bool had;         /* the history has its changes since before the node started */
-	uint16_t ordinal; /* of the last row that counts */
-	bool switches;    /* it turns the stream on or off, and the batch must end with it */
+	bool had;         /* a replay: its changes were recorded before the restart */
+	uint16_t ordinal; /* of the item recorded last */
+	bool switches;    /* it turns the stream on or off, so it must end its batch */
 };
 
 struct change_log {
 	struct change_log_segment *v; /* by number; only the last one is written */
 	size_t n;
-	uint32_t next; /* the number of the next one */
+	uint32_t next; /* number of the next segment */
 
 	/* as of the newest entry that is on its way to the store (submitted.slot) */
-	bool known;       /* else look it up (change_log_load) */
-	uint64_t on;      /* the label of the stream that the group has; 0: none */
-	uint64_t latest;  /* of the last one that it had */
-	uint64_t reached; /* the chapters had all changes up to then when the node started */
+	bool known;       /* the next three are loaded (change_log_load) */
+	uint64_t on;      /* label of the enabled stream; 0: none */
+	uint64_t latest;  /* label of the newest stream, enabled or not */
+	uint64_t reached; /* all changes up to this time were there at loading */
 
 	bool emptied; /* the table is deleted, and the store was told to remove the items */
 
 	/* for the next batch */
 	struct change_log_rows rows;
-	uint64_t switched;            /* the last entry has turned the stream on or off; 0: it has not */
+	uint64_t switched;            /* when the last entry turned the stream on or off; 0: it did not */
 	struct buf row;               /* scratch memory */
 	struct change_log_copy *copy; /* owned; NULL: none is under way */
 };
@@ -68,45 +68,46 @@ void change_log_position(struct bytes key, uint64_t *time, uint16_t *ordinal);
 void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m);
 void change_log_rows_clear(struct change_log_rows *r);
 /*
- * Note what the next entry for the store changes, row by row.  Each call says what the store knows of the key by then,
- * if that was looked up.
+ * Record the changes of the next entry for the store: call the first function once, then the second for each row.  That
+ * returns the key's old state if it looked it up, which saves the store a lookup.
  */
 struct change_log_entry change_log_record_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
 struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,
                                        const struct entry_row *row);
 
-/* --- history.c */
-/* At the start: the store has this chapter. */
+/* --- change_log.c */
+/* Recovery has found this segment in the store. */
 void change_log_found(struct node *n, struct group *g, uint64_t id, const struct store_meta *m);
-void change_log_load(struct node *n, struct group *g);  /* know which stream the group has */
-void change_log_begin(struct node *n, struct group *g); /* the group is new, by a split: nobody has what came before */
-/* the system row with the indexes; true: another stream */
+void change_log_load(struct node *n, struct group *g);  /* find out which stream the group has, unless known */
+void change_log_begin(struct node *n, struct group *g); /* g is the child of a split: no older changes exist */
+/* An entry writes the system row that defines indexes and stream.  True: it turns a stream on or off. */
 bool change_log_define(struct group *g, struct bytes definition, uint64_t time);
-void change_log_submit(struct node *n, struct group *g); /* the store is about to get the entries that were noted */
-void change_log_forget(struct group *g);                 /* it will not get them */
-/* all of it: a snapshot takes the place of the rows, or the group goes */
+/* give the store the recorded changes; call it before their entries are submitted */
+void change_log_submit(struct node *n, struct group *g);
+void change_log_forget(struct group *g); /* discard them instead */
+/* Drop all segments, because a snapshot replaces the rows or the group is dropped. */
 void change_log_drop(struct node *n, struct group *g);
 void change_log_fini(struct node *n, struct group *g);
 void change_log_tick(struct node *n);
-/* what comes then begins a new one */
+/* Must a change at this time go into a new segment? */
 bool change_log_is_full(const struct node *n, const struct change_log_segment *c, uint64_t time);
-/* give the store what is known of it, */
+/* Store the segment's description. */
 void change_log_save(struct node *n, const struct group *g, const struct change_log_segment *c);
-/* and its next rows, which it takes */
+/* Store its description and more rows.  Takes ownership of rows->memory. */
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c,
                       struct change_log_rows *rows);
-/* Adds the changes of a chapter behind the position of out.  False: out is full. */
+/* Append the segment's changes after the position in *out.  False: the page is full. */
 bool change_log_read_segment(struct node *n, const struct group *g, const struct change_log_segment *c,
                              const struct change_log_query *q, uint32_t *count, struct change_log_page *out);
-/* the rows are there, and no snapshot is about to replace them */
+/* Does the group have its rows, with no snapshot about to replace them?  If so, this loads the change log. */
 bool change_log_is_ready(struct node *n, struct group *g);
 
 /* --- change_log_copy.c */
 void change_log_copy_tick(struct node *n);
 void change_log_copy_on_want(struct node *n, struct bytes body);
 void change_log_copy_on_part(struct node *n, struct bytes body);
-void change_log_copy_applied(struct group *g, uint32_t segment); /* the store has applied a batch of it */
+void change_log_copy_applied(struct group *g, uint32_t segment); /* the store has applied a batch of that segment */
 void change_log_copy_stop(struct node *n, struct group *g);
-void change_log_copy_fini(struct node *n, struct group *g); /* only memory */
+void change_log_copy_fini(struct node *n, struct group *g); /* frees memory; drops nothing from the store */
 
 #endif

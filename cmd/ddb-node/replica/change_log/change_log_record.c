@@ -1,4 +1,4 @@
-/* Makes the records of a group's history from the entries that are about to be applied. */
+/* Makes change records from the entries that are about to be applied. */
 #include "base/mem.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
@@ -35,7 +35,7 @@ void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m)
 	at = &r->v[r->n++];
 	*at = (struct change_log_record){ .at = r->memory.n, .key_n = key.n };
 	if (r->memory.n == 0)
-		buf_room(&r->memory, r->bytes); /* memory that grows is copied again and again */
+		buf_room(&r->memory, r->bytes); /* avoid repeated reallocation */
 	buf_bytes(&r->memory, system_row_view(&key));
 	item_head_put(&r->memory, &head);
 	msg_put_change(&r->memory, m, 1);
@@ -50,8 +50,8 @@ void change_log_rows_clear(struct change_log_rows *r)
 }
 
 /*
- * The image before this entry is the newest one below its slot, which is not in the store yet, or is the store's.
- * Without a lock a row is what clients see; what a transaction has only prepared is in the lock.
+ * The old image is the newest one below the entry's slot, from the overlay or the store.  The row has no lock, so its
+ * image is what clients see.
  */
 static struct store_was record_change(struct node *n, struct group *g, const struct change_log_entry *at,
                                       const struct entry_row *row)

@@ -20,7 +20,7 @@ struct row_ref { /* offsets of a row in the batch's memory, which moves while it
 };
 
 /*
- * The next batch for the store.  It grows as entries are chosen, because making it at once would stop the loop for
+ * The next batch for the store.  It grows as entries are chosen: building it at once would block the loop for
  * milliseconds.
  */
 struct batch {
@@ -30,8 +30,8 @@ struct batch {
 	uint64_t before;  /* the slot before its first one */
 	uint64_t since;   /* when its first slot was chosen */
 	uint64_t barrier; /* the slot of the barrier that ends it; 0: none does */
-	bool ends;        /* another entry has to */
-	/* of a split, the only slot of its batch: where the new group's first key is in the memory */
+	bool ends;        /* a split, or a stream turned on or off, ends it */
+	/* for a split, which is alone in its batch: offset and length of the child's first key */
 	size_t low, low_n;
 };
 
@@ -82,7 +82,7 @@ static void finish_rows(struct batch *t)
 		struct bytes key = { m + p->key, p->key_n };
 
 		if (n > 0 && bytes_eq(rows[n - 1].key, key))
-			/* an older version of the same key: the store never had the one that replaced it */
+			/* an older version in this batch: the store must hear what preceded that one */
 			rows[n - 1].was = p->was;
 		else
 			rows[n++] = (struct store_row){ key, { m + p->row, p->row_n }, p->was };
@@ -91,13 +91,13 @@ static void finish_rows(struct batch *t)
 	t->b->n = n;
 }
 
-/* Histories have old images, too, which may be much larger than what replaces them. */
+/* Change records count, too: their old images may be much larger than the new ones. */
 static size_t bytes_of(const struct group *g, const struct batch *t)
 {
 	return t->b->memory.n + g->change_log.rows.memory.n;
 }
 
-/* The rows that say where the keys are now, and, in both groups, where they were. */
+/* Add two system rows: one names the parent and goes to both groups, the other describes the child. */
 static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
 	struct system_key key = system_row_split(slot), parent = system_row_parent(g->id);
@@ -171,7 +171,7 @@ static void finish_meta(struct group *g, struct store_meta *m)
 	m->hash = g->submitted.hash;
 	m->config_slot = g->submitted.config.slot;
 	wire_config_to_entry(&config, &g->submitted.config, 0);
-	entry_stamp(&config, g->submitted.origin, 0); /* needed when the log begins behind this slot */
+	entry_stamp(&config, g->submitted.origin, 0); /* needed if the log is trimmed up to this slot */
 	assert(config.n <= sizeof m->config);
 	memcpy(m->config, config.p, config.n);
 	m->config_bytes = (uint32_t)config.n;
@@ -199,7 +199,7 @@ static struct batch *new_batch(const struct group *g)
 	t->b = mem_new(sizeof *t->b);
 	t->b->group = g->id;
 	t->b->meta.deleted_clock = g->deleted_clock;
-	buf_room(&t->b->memory, g->batch_bytes); /* memory that grows is copied again and again */
+	buf_room(&t->b->memory, g->batch_bytes); /* avoid repeated reallocation */
 	t->before = g->submitted.slot;
 	t->since = g->apply_since;
 	return t;
@@ -236,8 +236,8 @@ bool apply_rests(const struct group *g)
 }
 
 /*
- * Is the batch large or old enough?  One row costs less in a large batch, and mostly nobody waits for the store.
- * Groups wait for different times, so that they do not all come at once.
+ * Is the batch large or old enough?  A row costs less in a large batch, and requests rarely wait for the store.  The
+ * delay has jitter, so that the groups do not all submit at once.
  */
 static bool is_due(const struct node *n, const struct group *g)
 {
@@ -288,7 +288,7 @@ void apply_run(struct node *n, struct group *g)
 	g->applying = true;
 	g->applying_barrier = t->barrier;
 	g->applying_since = t->since;
-	change_log_submit(n, g); /* first: the store must have it before the entries */
+	change_log_submit(n, g); /* the store must have the changes before their entries */
 	n->store.ops->apply(n->store.ctx, t->b);
 	free(t->refs);
 	free(t);

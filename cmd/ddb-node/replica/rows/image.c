@@ -1,4 +1,3 @@
-/* Source: DESIGN, D5.  What a key holds, as proposed or as chosen: from the overlay, else from the store. */
 #include "item/item.h"
 #include "replica/replica_impl.h"
 #include "store/system_row.h"

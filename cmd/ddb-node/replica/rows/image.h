@@ -1,4 +1,4 @@
-/* image: what a key holds, as proposed or as chosen: from the overlay, else from the store.  Source: DESIGN, D5. */
+/* image: reads a key as of a slot, proposed or chosen: from the overlay, else from the store.  Source: DESIGN, D5. */
 #ifndef NODE_REPLICA_ROWS_IMAGE_H
 #define NODE_REPLICA_ROWS_IMAGE_H
 
@@ -11,20 +11,19 @@ struct image {
 	bool found;
 	bool locked;
 	uint64_t slot;     /* the entry that wrote it, if that is in the overlay; 0: it is in the store */
-	uint64_t version;  /* found and this are the same again if nothing has touched the key meanwhile */
-	uint64_t time;     /* of the entry that wrote or deleted it, or a later one if nothing is there */
-	struct bytes item; /* points into the overlay or into row, as does: */
+	uint64_t version;  /* equal version and found in two reads: the key was not written in between */
+	uint64_t time;     /* of the entry that wrote or deleted it; for a missing key it may be later */
+	struct bytes item; /* points into the overlay or into row, as lock does */
 	struct tx_lock lock;
 	struct buf row; /* the caller frees it */
 };
 
-/* The image of key as of slot `upto`.  False if the store holds something it should not. */
+/* The image of key as of slot `upto`.  False: the stored row is malformed. */
 bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im);
 /*
- * The same as it was before the entry at `slot`, which is not applied yet.  A split behind it may have given the key to
- * another group.
+ * The image before the entry at `slot`, which is not applied yet.  Works also if a later split has given the key away.
  */
 bool image_before(struct node *n, struct group *g, struct bytes key, uint64_t slot, struct image *im);
-bool image_of_row(struct bytes row, struct image *im); /* all but slot */
+bool image_of_row(struct bytes row, struct image *im); /* decode a stored row; sets all fields but slot */
 
 #endif

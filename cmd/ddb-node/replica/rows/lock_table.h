@@ -1,11 +1,12 @@
 /*
- * lock_table: the keys of a group that transactions may have locked, and which of them to ask about.
- * Source: DESIGN, Transactions.  Every key whose newest or chosen row is locked is here.  A key here may be free all
- * the same: its row tells.  So a write needs to read the row only if its key is here, and a leader finds old locks
- * without reading all rows.
+ * lock_table: the keys of a group that transactions may have locked, and when to query the ledger about them.
+ * Source: cmd/ddb-node/service/DESIGN, Transactions.
  *
- * States of a key: fresh, until its ledger is asked about it; asked; released, once an entry has freed it, until that
- * is chosen.
+ * Every key whose newest or chosen row is locked is in the table.  The reverse does not hold: only the row can tell.
+ * So a write must read the row only if its key is here, and a leader finds old locks without scanning all rows.
+ *
+ * States of a key: fresh; asked, once the ledger has been queried about its transaction; released, once an entry has
+ * unlocked it.  It is removed when that entry is chosen.
  * Does not: read rows, send anything.
  */
 #ifndef NODE_REPLICA_ROWS_LOCK_TABLE_H
@@ -54,6 +55,6 @@ void lock_table_retract(struct lock_table *h, uint64_t now);
 struct lock_table_key *lock_table_due(const struct lock_table *h, uint64_t now, uint64_t fresh_us, uint64_t asked_us);
 /* its ledger was asked about txid */
 void lock_table_ask(struct lock_table *h, struct lock_table_key *k, struct bytes txid, uint64_t now);
-void lock_table_free(struct lock_table *h, struct lock_table_key *k); /* its row is not locked */
+void lock_table_free(struct lock_table *h, struct lock_table_key *k); /* remove a key whose row is not locked */
 
 #endif

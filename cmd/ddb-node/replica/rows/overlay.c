@@ -7,12 +7,11 @@
 #include "base/mem.h"
 
 /*
- * A treap of keys; each key has its versions in a list by slot, and all versions are in one list by slot too, so that
- * what the store has taken over is dropped from that list's head without a search.
+ * A treap of keys.  Each key has a list of its versions, by slot.  All versions are also in one list by slot, so that
+ * applied ones are dropped from its head without a search.
  *
- * Priorities come from a counter: the shape depends on the calls alone, and nobody who picks keys can make it a list.
- * Invariants: a parent's priority is not below its children's; every key in the tree has a version; both lists
- * ascend.
+ * Priorities are hashes of a counter: the shape is deterministic, and no choice of keys can degenerate the tree.
+ * Invariants: a parent's priority is not below its children's; every key in the tree has a version; both lists ascend.
  */
 
 struct key_node;
@@ -84,7 +83,7 @@ static struct key_node *find(const struct overlay *o, struct bytes key)
 	return NULL;
 }
 
-/* The place that points to k. */
+/* The pointer that points to k. */
 static struct key_node **link_of(struct overlay *o, struct key_node *k)
 {
 	if (k->up == NULL)

@@ -17,8 +17,8 @@ struct overlay;
 struct overlay_version {
 	uint64_t slot, timestamp;
 	bool deleted;          /* the item is missing */
-	struct bytes image;    /* binary item; valid until the version is dropped, as is: */
-	struct bytes lock;     /* the lock on the item, there or not (common/data/tx_lock.h); empty for none */
+	struct bytes image;    /* binary item; it and lock are valid until the version is dropped */
+	struct bytes lock;     /* a transaction's lock, also on a missing item (data/tx_lock.h); empty: none */
 	struct refbuf *within; /* what image and lock point into; NULL: they outlive the overlay */
 };
 

@@ -13,7 +13,7 @@ struct refbuf {
 };
 
 struct refbuf *refbuf_new(struct bytes v);    /* a copy of v, with one reference */
-struct refbuf *refbuf_hold(struct refbuf *c); /* returns c; NULL is harmless, as in: */
+struct refbuf *refbuf_hold(struct refbuf *c); /* returns c.  Both accept NULL */
 void refbuf_drop(struct refbuf *c);
 struct bytes refbuf_view(const struct refbuf *c);
 

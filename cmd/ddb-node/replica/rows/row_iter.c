@@ -18,7 +18,7 @@ void row_iter_close(struct row_iter *m)
 		m->ops->close(m->stored);
 }
 
-/* Move on only now: the result of the last call pointed to these rows. */
+/* Advance only now: the previous result pointed into the current rows. */
 static void step(struct row_iter *m)
 {
 	int c;

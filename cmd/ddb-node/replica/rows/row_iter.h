@@ -1,5 +1,5 @@
 /*
- * merge: the rows of a group in key order as of one slot: those of its store, and over them what its overlay has.
+ * row_iter: iterates over a group's rows in key order as of one slot: the overlay on top of the store.
  * Source: DESIGN, D5.
  *
  *   row_iter_open(&m, n, g, from, until, false, g->chosen);
@@ -8,7 +8,7 @@
  *   row_iter_close(&m);
  *
  * Rows without an item are skipped.  Neither overlay nor store may change while it is open.
- * Does not: know where the group's range ends, tell items from other rows.
+ * Does not: stop at the end of the group's range, tell items from other rows.
  */
 #ifndef NODE_REPLICA_ROWS_ROW_ITER_H
 #define NODE_REPLICA_ROWS_ROW_ITER_H
@@ -26,7 +26,7 @@ struct row_iter {
 	bool reverse, have_recent, have_stored, use_recent, use_stored;
 	struct bytes recent_key, stored_key, row;
 	struct overlay_version version;
-	bool bad;               /* it ended at a row that the store should not have */
+	bool bad;               /* it stopped at a malformed row */
 	struct bytes key, item; /* valid until the next call */
 };
 

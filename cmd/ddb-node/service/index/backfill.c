@@ -68,8 +68,8 @@ static void delete_stale_progress(struct node *n, struct group *g, struct mutati
 }
 
 /*
- * Read a slice of the newest proposed images.  A later write then replaces an image that the index has, or gets before
- * it.
+ * Copy a slice of the newest proposed images.  So the slice has every earlier write, and later writes follow it in the
+ * outbox.
  */
 static void copy_slice(struct node *n, struct group *g, struct mutation *c, const struct index *x,
                        const struct progress *p)
@@ -82,7 +82,7 @@ static void copy_slice(struct node *n, struct group *g, struct mutation *c, cons
 
 	buf_bytes(&from, p->begun ? p->last : group_low(g));
 	if (p->begun)
-		buf_u8(&from, 0); /* the next key there can be */
+		buf_u8(&from, 0); /* the smallest key after it */
 	buf_bytes(&last, p->last);
 	row_iter_open(&m, n, g, buf_view(&from), BYTES_NONE, false, upto);
 	while (!done && rows < service_of(n)->opt.backfill_rows && bytes < service_of(n)->opt.backfill_bytes) {

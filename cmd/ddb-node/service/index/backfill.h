@@ -1,9 +1,10 @@
 /*
- * backfill: brings the items that existed before a global index into it.  Source: DESIGN, Indexes.
+ * backfill: copies the existing items of a table into a new global index.  Source: cmd/ddb-node/service/DESIGN,
+ * Indexes.
  *
  * The leader of each group of the table reads its items, a slice at a time.  It puts each slice into the outbox as if
- * the items had just been written.  The same entry stores the progress, so slices and writes reach the index in one
- * order (index_stream.h).  The next slice waits until the index has this one.
+ * the items had just been written, so slices and writes reach the index in one order (index_stream.h).  The same entry
+ * stores the progress.  The next slice waits until the index has this one.
  * Backfill progress is a system row, 00 'f' index: the last key read (varint length + bytes), then u8 1 at the end,
  * else 0.  The row is deleted when the index is ACTIVE.
  * Does not: decide when an index becomes ACTIVE.  autoadmin does, once every group reports the end.

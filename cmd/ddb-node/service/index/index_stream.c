@@ -10,7 +10,7 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-#define TRIES_MAX 3    /* the time between two tries doubles so often */
+#define TRIES_MAX 3    /* the interval between retries doubles this many times */
 #define MARK_US 1000u  /* an outbox row's age is known to within that, */
 #define MARK_PARTS 32u /* or to within this part of the oldest row's */
 #define MARKS_MAX 1024u
@@ -70,8 +70,8 @@ void index_stream_free(struct index_stream *f)
 }
 
 /*
- * The stream of a group that we lead.  The state of a former leadership is dropped: its slots may hold other entries by
- * now, and another leader may have sent its batches.
+ * The state of a former leadership is dropped: its slots may hold other entries by now, and another leader may have
+ * sent its batches.
  */
 struct index_stream *index_stream_leading(struct node *n, struct group *g)
 {
@@ -100,7 +100,7 @@ static void add_mark(struct index_stream *f, uint64_t time, uint64_t now)
 	MEM_PUSH(f->mark, f->nmarks, (struct mark){ time, now });
 }
 
-/* A new leader reads the outbox once.  Of later outbox rows it hears here. */
+/* A new leader scans the outbox once.  It learns of later outbox rows from this call. */
 void index_stream_row(struct node *n, struct group *g, uint64_t slot, uint64_t time)
 {
 	struct index_stream *f = service_group(g)->stream;
@@ -312,8 +312,8 @@ static size_t bytes_in_flight(const struct node *n, const struct index_stream *f
 }
 
 /*
- * A large item may be in twenty indexes, and heartbeats wait behind everything that was sent before.  So some index
- * groups get their part when others have acknowledged.  A silent group gets its part again, in growing intervals.
+ * Limit the bytes in flight: a large item may be in twenty indexes, and heartbeats queue behind everything sent before.
+ * So some index groups get their part only when others have acknowledged.  A silent group is retried with backoff.
  */
 static void send_parts(struct node *n, struct group *g, struct index_stream *f)
 {
@@ -335,8 +335,8 @@ static void send_parts(struct node *n, struct group *g, struct index_stream *f)
 }
 
 /*
- * When the wait of the oldest outbox row began; older marks go.  Time without a leader does not count, because nobody
- * could send.
+ * Since when the outbox row of this time has been waiting.  Removes older marks.  Time without a leader does not count,
+ * because nobody could send.
  */
 static uint64_t waiting_since(struct index_stream *f, uint64_t time)
 {
@@ -352,8 +352,8 @@ static uint64_t waiting_since(struct index_stream *f, uint64_t time)
 }
 
 /*
- * How long to gather changes.  Many cost less together; with few the batch leaves at once, because users expect fresh
- * indexes.
+ * How long to wait before the next batch.  Large batches are cheaper, but under light load users expect an up-to-date
+ * index.
  */
 static uint64_t batch_delay_us(const struct node *n, const struct batch *b)
 {
@@ -456,7 +456,7 @@ void index_stream_on_batch_ack(struct node *n, struct bytes body)
 }
 
 /*
- * The group of an index has been split.  The batch is made again; whoever has its part already acknowledges it at once.
+ * An index group has been split.  The batch is made again; groups that have their part already acknowledge it at once.
  */
 void index_stream_on_moved(struct node *n, struct bytes body)
 {

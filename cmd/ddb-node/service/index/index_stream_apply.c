@@ -9,7 +9,7 @@
 
 struct taken {
 	struct msg_index_row row;
-	size_t at; /* its place in the message */
+	size_t at; /* its index in the message */
 };
 
 static void drop_first(struct index_stream *f)
@@ -38,7 +38,7 @@ static void send_ack(struct node *n, const struct group *g, uint32_t replica, ui
 	buf_fini(&out);
 }
 
-/* Not before slot is chosen: the source deletes its outbox rows, and this entry could still be lost. */
+/* Acknowledge only when slot is chosen: the source then deletes its outbox rows. */
 static void ack_when_chosen(struct node *n, struct group *g, struct index_stream *f, uint64_t slot,
                             const struct msg_index_batch *m)
 {

@@ -1,10 +1,10 @@
-/* What clients may write to the partitions of global indexes. */
+/* Throttles clients' writes at the caps of the partitions of global indexes. */
 #include "service/index/index_stream_impl.h"
 #include "service/index/indexes.h"
 
 /* --- the source --------------------------------------------------------------------------------------------------- */
 
-struct moves { /* what is left of a list of index_change, and of the moves of one */
+struct moves { /* an iterator over the moves in a list of index_change */
 	struct bytes changes, moves;
 };
 
@@ -85,7 +85,7 @@ void index_stream_pay(struct node *n, struct group *g, uint32_t cap, struct byte
 	}
 }
 
-/* Once: if the message is lost, the index's group has let in a little more. */
+/* Sent only once: if the message is lost, the index group admits a little more than its cap. */
 void index_stream_send_cost(struct node *n, const struct group *g, struct target *t)
 {
 	struct buf out = { 0 };

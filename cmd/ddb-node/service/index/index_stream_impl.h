@@ -14,7 +14,7 @@ struct target { /* an index group, as the source sees it */
 	uint64_t sent;    /* when the rows were sent last; 0 = not yet */
 	unsigned tries;   /* how often they were sent again */
 	bool waiting;     /* it has not acknowledged the batch */
-	uint32_t cost;    /* of clients' writes, in halves of a unit, which it was not told yet, with: */
+	uint32_t cost;    /* of clients' writes not reported to it yet, in halves of a unit */
 	uint32_t cap;
 	struct buf cost_key;
 	uint64_t spent_until; /* clients' writes that concern it are refused until then */
@@ -32,20 +32,20 @@ struct owed { /* an acknowledgement to be sent when slot is chosen */
 	uint32_t replica;
 };
 
-struct asking { /* somebody who waits until all global indexes have the changes up to time */
+struct asking { /* a request that waits until all global indexes have the changes up to time */
 	STAILQ_ENTRY(asking) next;
 	uint64_t time;
-	uint64_t conn, rid; /* a router, */
-	uint64_t child;     /* or, if not 0, a group that came of a split, */
-	uint32_t replica;   /* led by this one */
+	uint64_t conn, rid; /* from a router, */
+	uint64_t child;     /* or, if not 0, from this child of a split, */
+	uint32_t replica;   /* whose leader is this replica */
 };
 
 struct parent {               /* a group that had some of our keys before a split */
-	uint64_t group, time; /* of its last change of them */
-	bool done;            /* all global indexes have that */
+	uint64_t group, time; /* time: of its last change of these keys */
+	bool done;            /* all global indexes have its changes up to then */
 };
 
-struct mark {          /* entries' times say nothing of an age, because wall clocks step */
+struct mark { /* Maps timestamps to monotonic time.  A timestamp alone gives no age, because wall clocks step. */
 	uint64_t time; /* outbox rows from this time on */
 	uint64_t at;   /* were written then or later, by the monotonic clock */
 };
@@ -71,17 +71,17 @@ struct index_stream {
 	size_t nowed;
 	STAILQ_HEAD(, asking) asking; /* by time */
 	size_t nasking;
-	struct parent *parents; /* those that may not be done */
+	struct parent *parents; /* parents whose changes may not have reached the indexes */
 	size_t nparents, done_parents;
 	bool parents_known;
-	uint64_t parents_asked; /* when; 0: not yet */
+	uint64_t parents_asked; /* when they were last queried; 0: not yet */
 };
 
 /* --- index_stream.c */
-/* NULL: this replica does not lead the group */
+/* The index stream of a group that we lead; NULL if we do not. */
 struct index_stream *index_stream_leading(struct node *n, struct group *g);
 
-/* have the targets be those of set */
+/* make the targets match set */
 void index_stream_set_targets(struct index_stream *f, const struct index_set *set);
 /* The group of this index that has key in its range; NULL: the index was deleted. */
 struct target *index_stream_target(struct index_stream *f, uint32_t index, struct bytes key);
@@ -89,20 +89,20 @@ struct target *index_stream_target(struct index_stream *f, uint32_t index, struc
 /* --- index_stream_caps.c */
 void index_stream_send_cost(struct node *n, const struct group *g, struct target *t);
 
-/* --- index_stream_on_batch.c */
+/* --- index_stream_apply.c */
 /* send the acknowledgements whose slot is chosen */
 void index_stream_apply_ack(struct node *n, struct group *g, struct index_stream *f);
 void index_stream_apply_forget(struct index_stream *f); /* drop the others */
 
 /* --- index_stream_wait.c */
-/* whoever waits for nothing more */
+/* Answer the requests whose changes have reached all indexes. */
 void index_stream_wait_answer(struct node *n, struct group *g, struct index_stream *f);
-/* routers are to ask the next leader */
+/* We no longer lead: tell waiting routers to ask the next leader. */
 void index_stream_wait_refuse(struct node *n, struct group *g, struct index_stream *f);
-void index_stream_wait_forget(struct index_stream *f); /* the others hear nothing */
+void index_stream_wait_forget(struct index_stream *f); /* drop the waiting requests without an answer */
 
-/* --- index_stream_elder.c */
-/* may it send?  If not, it asks those who are to be first */
+/* --- index_stream_parent.c */
+/* Have all parents sent their changes, so that this group may send its own?  If not, this queries them. */
 bool index_stream_parents_done(struct node *n, struct group *g, struct index_stream *f);
 void index_stream_parent_forget(struct index_stream *f);
 

@@ -1,6 +1,7 @@
 /*
- * A group that came of a split sends its changes when the groups that had its keys before have sent theirs: those of an
- * item must arrive in order.  A system row names each such group, and the time of its last change (DESIGN, Splits).
+ * The child of a split sends its changes only after its ancestors have sent theirs, because the changes of an item must
+ * arrive in order.  A system row names each ancestor, and the time of its last change.
+ * Source: cmd/ddb-node/replica/DESIGN, Splits.
  */
 #include <stdlib.h>
 
@@ -36,7 +37,7 @@ static void load_parents(struct node *n, struct group *g, struct index_stream *f
 	row_iter_close(&m);
 }
 
-/* The next leader need not ask again.  If the entry is lost, it does. */
+/* Spare the next leader the queries.  If this entry is lost, it just makes them again. */
 static void save_parents_done(struct node *n, struct group *g, const struct index_stream *f)
 {
 	struct mutation c;

@@ -1,4 +1,4 @@
-/* Routers, and groups that came of a split, wait until the global indexes have what this group has written. */
+/* Routers, and children of splits, wait here until the global indexes have what this group has written. */
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -89,7 +89,7 @@ static struct asking *find_child(struct index_stream *f, uint64_t child)
 	return NULL;
 }
 
-/* Who gets no answer asks again, and another replica may lead the new group then. */
+/* A child repeats its query until it is answered, and may have another leader by then. */
 void index_stream_on_sent(struct node *n, struct bytes body)
 {
 	struct msg_index_sent m;
