@@ -5,12 +5,11 @@
 #ifndef DDB_ADMIN_NODE_SAFE_H
 #define DDB_ADMIN_NODE_SAFE_H
 
-#include "base/bytes.h"
+#include "admin/cluster_state.h"
 
 /*
- * report: what autoadmin says of the cluster, as JSON.  Counts the partitions that would not serve without the node,
- * and says in why, a line, which node they wait for, if it is one.
+ * The number of partitions that would lose their quorum without the node.  If there are any, why says who is missing.
  */
-unsigned node_safe(struct bytes report, const char *node, struct buf *why);
+unsigned node_safe(const struct cluster_state *s, const char *node, struct buf *why);
 
 #endif

@@ -15,7 +15,6 @@
 #include "admin/children.h"
 #include "admin/node_safe.h"
 #include "admin/programs.h"
-#include "admin/report.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -32,7 +31,7 @@
 #include "status/events.h"
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
-#define AGAIN_MS 100
+#define POLL_MS 100
 
 struct job {
 	char *home, *dir;
@@ -111,21 +110,18 @@ static bool can_run(const struct job *j)
 /* May the node stop?  If not at once, then perhaps when others have caught up. */
 static int wait_safe(struct job *j, const char *node)
 {
-	uint64_t end = clock_ms() + j->wait_ms;
+	struct wait w = wait_begin(j->wait_ms, WAIT_EVERY(POLL_MS));
+	struct cluster_state s = { 0 };
 	struct buf why = { 0 };
 	unsigned unsafe;
 	int code;
 
 	do {
-		struct buf report = { 0 };
-
 		buf_clear(&why);
-		code = report_ask(j->link, &j->cluster, &report);
-		unsafe = code == 0 ? node_safe(buf_view(&report), node, &why) : 0;
-		buf_fini(&report);
-		if (unsafe > 0)
-			rpc_rest(j->link, AGAIN_MS);
-	} while (unsafe > 0 && clock_ms() < end);
+		code = cluster_state_fetch(&s, j->link, &j->cluster);
+		unsafe = node_safe(&s, node, &why);
+	} while (unsafe > 0 && rpc_retry(j->link, &w));
+	cluster_state_fini(&s);
 	if (unsafe > 0) {
 		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s",
 		        BYTES_ARG(why));
@@ -177,7 +173,7 @@ static pid_t wait_up(struct job *j, const char *name)
 	pid_t pid;
 
 	while (((pid = pid_there(j, name)) == 0 || (addr != NULL && !rpc_reaches(j->link, addr))) && clock_ms() < end)
-		rpc_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, POLL_MS);
 	return clock_ms() < end ? pid : 0;
 }
 

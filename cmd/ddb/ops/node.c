@@ -13,21 +13,18 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
-#include "base/out.h"
 #include "cli/report.h"
 #include "cluster/home.h"
-#include "cluster/rpc.h"
+#include "cluster/rpc_admin.h"
 #include "item/item_build.h"
-#include "json/json.h"
 #include "ops/commands.h"
 #include "proto/msg.h"
 #include "proto/result.h"
 
 #define ASK_MS_MAX 10000 /* for an active autoadmin */
-#define AGAIN_MS 100
+#define POLL_MS 100
 #define START_MS_MAX 30000 /* of a new process */
 #define STOP_MS_MAX 15000
-#define DEPTH_MAX 64
 
 struct job {
 	char *home;
@@ -35,50 +32,19 @@ struct job {
 	struct rpc *link;
 	const char *name, *zone, *addr; /* of the node */
 	bool cancel, lost, no_wait, json;
-	size_t turn; /* the autoadmin that is asked */
 };
 
-/* What autoadmin reports of a node.  Strings are owned. */
-struct node_row {
-	char *name, *zone, *wanted;
-	bool up;
-	uint64_t groups, leading, to_move;
-};
+/* --- requests to autoadmin */
 
-/* --- questions to autoadmin */
-
-/* One request to the active autoadmin; text and body are appended to *text and *body. */
-static enum result ask(struct job *j, const char *verb, struct bytes body, struct buf *text, struct buf *out)
+/* Send a request about the node.  *m points into *answer. */
+static enum result call_autoadmin(struct job *j, const char *verb, struct bytes body, struct buf *answer,
+                                  struct msg_admin_done *m)
 {
-	uint64_t end = clock_ms() + ASK_MS_MAX;
-	struct buf question = { 0 };
-	enum result r;
+	const struct rpc_admin q = {
+		.verb = verb, .name = bytes_str(j->name), .body = body, .patience_ms = ASK_MS_MAX
+	};
 
-	msg_put_admin(&question,
-	              &(struct msg_admin){ .verb = bytes_str(verb),
-	                                   .name = j->name != NULL ? bytes_str(j->name) : BYTES_NONE,
-	                                   .body = body },
-	              MSG_VERSION);
-	for (;; j->turn++) {
-		struct buf answer = { 0 };
-		struct msg_admin_done m;
-		bool good = j->cluster.autoadmin.n > 0 &&
-		            rpc_ask(j->link, j->cluster.autoadmin.v[j->turn % j->cluster.autoadmin.n], MSG_admin,
-		                    buf_view(&question), &answer) &&
-		            msg_get_admin_done(buf_view(&answer), &m, MSG_VERSION);
-
-		r = good ? (enum result)m.result : RESULT_UNAVAILABLE;
-		if (good && (r != RESULT_NOT_READY || clock_ms() >= end)) {
-			buf_bytes(text, m.text);
-			buf_bytes(out, m.body);
-		}
-		buf_fini(&answer);
-		if ((good && r != RESULT_NOT_READY) || clock_ms() >= end)
-			break;
-		rpc_rest(j->link, AGAIN_MS);
-	}
-	buf_fini(&question);
-	return r;
+	return rpc_admin_call(j->link, &j->cluster, &q, answer, m);
 }
 
 static int code_of(enum result r)
@@ -98,132 +64,26 @@ static int code_of(enum result r)
 	}
 }
 
-/* The same, and says what is wrong. */
-static int tell(struct job *j, const char *verb, struct bytes body, struct buf *out)
+/* The exit code for an answer; logs why if that is not 0. */
+static int check_answer(const struct job *j, const struct msg_admin_done *m)
 {
-	struct buf text = { 0 };
-	enum result r = ask(j, verb, body, &text, out);
-
-	if (r != RESULT_OK && text.n == 0)
-		buf_fmt(&text, "no active autoadmin answers (%s)", result_info(r)->name);
-	if (r != RESULT_OK)
-		log_err("%s: %.*s", j->name, BYTES_ARG(text));
-	buf_fini(&text);
-	return code_of(r);
+	if (m->result != RESULT_OK && m->text.n > 0)
+		log_err("%s: %.*s", j->name, BYTES_ARG(m->text));
+	else if (m->result != RESULT_OK)
+		log_err("%s: no active autoadmin answers (%s)", j->name, result_info(m->result)->name);
+	return code_of((enum result)m->result);
 }
 
-static void read_node(struct json_read *r, struct node_row *n)
+/* *left: replicas that must still leave the node.  A node that autoadmin does not know is down and has none. */
+static int poll_node(struct job *j, bool *up, uint64_t *left)
 {
-	while (json_read_next(r) == JSON_KEY) {
-		struct {
-			const char *name;
-			char **text;
-			uint64_t *number;
-		} members[] = {
-			{ "name", &n->name, NULL },       { "zone", &n->zone, NULL },
-			{ "wanted", &n->wanted, NULL },   { "groups", NULL, &n->groups },
-			{ "leading", NULL, &n->leading }, { "to_move", NULL, &n->to_move },
-		};
-		size_t i = 0;
-		bool up = bytes_is(r->str, "up");
+	struct cluster_state s = { 0 };
+	int code = cluster_state_fetch(&s, j->link, &j->cluster);
+	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
 
-		while (i < ARRAY_LEN(members) && !bytes_is(r->str, members[i].name))
-			i++;
-		json_read_next(r);
-		n->up |= up && r->token == JSON_TRUE;
-		if (i < ARRAY_LEN(members) && members[i].text != NULL && r->token == JSON_STRING &&
-		    *members[i].text == NULL) {
-			*members[i].text = mem_copy(r->str.p, r->str.n);
-		} else if (i < ARRAY_LEN(members) && members[i].number != NULL && r->token == JSON_NUMBER) {
-			char *text = mem_copy(r->str.p, r->str.n);
-
-			*members[i].number = strtoull(text, NULL, 10);
-			free(text);
-		}
-		json_read_skip(r);
-	}
-	for (size_t i = 0; i < 3; i++) {
-		char **text = i == 0 ? &n->name : i == 1 ? &n->zone : &n->wanted;
-
-		*text = *text != NULL ? *text : mem_str("-");
-	}
-}
-
-static void free_reports(struct node_row *v, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		free(v[i].name);
-		free(v[i].zone);
-		free(v[i].wanted);
-	}
-	free(v);
-}
-
-/* *active: the report is from an active autoadmin.  Another one knows only what the cluster file says. */
-static int read_nodes(struct job *j, struct node_row **v, size_t *n, bool *active)
-{
-	struct buf report = { 0 };
-	struct json_read r;
-	int code = tell(j, "status", BYTES_NONE, &report);
-
-	*v = NULL;
-	*n = 0;
-	*active = false;
-	json_read_init(&r, buf_view(&report), DEPTH_MAX);
-	if (code == 0 && json_read_next(&r) == JSON_OBJECT)
-		while (json_read_next(&r) == JSON_KEY) {
-			bool nodes = bytes_is(r.str, "nodes"), is_active = bytes_is(r.str, "active");
-
-			json_read_next(&r);
-			*active |= is_active && r.token == JSON_TRUE;
-			if (!nodes || r.token != JSON_ARRAY) {
-				json_read_skip(&r);
-				continue;
-			}
-			while (json_read_next(&r) == JSON_OBJECT) {
-				*v = mem_resize(*v, (*n + 1) * sizeof **v);
-				(*v)[*n] = (struct node_row){ NULL };
-				read_node(&r, &(*v)[(*n)++]);
-			}
-		}
-	json_read_fini(&r);
-	buf_fini(&report);
-	return code;
-}
-
-static int look(struct job *j, struct node_row **v, size_t *n)
-{
-	uint64_t end = clock_ms() + ASK_MS_MAX;
-	bool active;
-	int code;
-
-	while ((code = read_nodes(j, v, n, &active)) == 0 && !active && clock_ms() < end) {
-		free_reports(*v, *n);
-		j->turn++;
-		rpc_rest(j->link, AGAIN_MS);
-	}
-	if (code == 0 && !active) {
-		log_err("no autoadmin is active");
-		code = DDB_EXIT_UNAVAILABLE;
-	}
-	return code;
-}
-
-/* The node that is meant; all is 0 if autoadmin does not know it.  *left: replicas that it has to lose. */
-static int look_at(struct job *j, bool *up, uint64_t *left)
-{
-	struct node_row *v;
-	size_t n;
-	int code = look(j, &v, &n);
-
-	*up = false;
-	*left = 0;
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(v[i].name, j->name) == 0) {
-			*up = v[i].up;
-			*left = v[i].to_move;
-		}
-	free_reports(v, n);
+	*up = n != NULL && n->up;
+	*left = n != NULL ? n->to_move : 0;
+	cluster_state_fini(&s);
 	return code;
 }
 
@@ -282,51 +142,43 @@ static int take_from_file(struct job *j)
 
 static int list(struct job *j)
 {
-	struct node_row *v;
+	struct cluster_state s = { 0 };
+	int code = cluster_state_fetch(&s, j->link, &j->cluster);
 	struct report r;
-	size_t n;
-	int code = look(j, &v, &n);
 
+	if (code != 0)
+		return code;
 	report_begin(&r, j->json);
-	for (const struct node_row *x = v; x < v + n; x++)
-		REPORT_ROW(&r, { "name", .text = x->name, .title = "NODE" }, { "zone", .text = x->zone },
-		           { "up", REPORT_BOOL, .number = x->up, .title = "STATE", .shown = x->up ? "up" : "down" },
-		           { "wanted", .text = x->wanted }, { "replicas", REPORT_NUMBER, .number = x->groups },
-		           { "leads", REPORT_NUMBER, .number = x->leading },
-		           { "to_move", REPORT_NUMBER, .number = x->to_move });
-	if (code == 0)
-		code = report_end(&r);
-	report_fini(&r);
-	free_reports(v, n);
-	return code;
+	for (size_t i = 0; i < s.nodes_n; i++) {
+		const struct cluster_state_node *n = &s.nodes[i];
+
+		REPORT_ROW(&r, { "name", .text = n->name, .title = "NODE" }, { "zone", .text = n->zone },
+		           { "up", REPORT_BOOL, .number = n->up, .title = "STATE", .shown = n->up ? "up" : "down" },
+		           { "wanted", .text = n->wanted }, { "replicas", REPORT_NUMBER, .number = n->replicas },
+		           { "leads", REPORT_NUMBER, .number = n->leaders },
+		           { "to_move", REPORT_NUMBER, .number = n->to_move });
+	}
+	cluster_state_fini(&s);
+	return report_end(&r);
 }
 
-/* May it stop?  Then everything serves without it. */
-static int safe(struct job *j)
+/* Succeeds if every partition keeps its quorum without the node. */
+static int check_safe(struct job *j)
 {
-	struct buf report = { 0 }, why = { 0 };
-	struct node_row *v;
-	bool known = false;
-	unsigned unsafe;
-	size_t n;
-	int code = look(j, &v, &n);
+	struct cluster_state s = { 0 };
+	struct buf why = { 0 };
+	int code = cluster_state_fetch(&s, j->link, &j->cluster);
+	unsigned unsafe = node_safe(&s, j->name, &why);
 
-	for (size_t i = 0; i < n; i++)
-		known |= strcmp(v[i].name, j->name) == 0;
-	free_reports(v, n);
-	if (code == 0 && !known) {
+	if (code == 0 && cluster_state_node(&s, j->name) == NULL) {
 		log_err("%s: there is no such node", j->name);
 		code = DDB_EXIT_NEGATIVE;
-	}
-	if (code == 0)
-		code = tell(j, "status", BYTES_NONE, &report);
-	unsafe = code == 0 ? node_safe(buf_view(&report), j->name, &why) : 0;
-	if (unsafe > 0) {
+	} else if (unsafe > 0) {
 		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
 		        BYTES_ARG(why));
 		code = DDB_EXIT_NEGATIVE;
 	}
-	buf_fini(&report);
+	cluster_state_fini(&s);
 	buf_fini(&why);
 	return code;
 }
@@ -339,6 +191,7 @@ static int add(struct job *j)
 	struct item_build b;
 	bool up = false;
 	uint64_t left;
+	struct msg_admin_done done;
 	struct msg_node m;
 	int code;
 
@@ -349,16 +202,17 @@ static int add(struct job *j)
 	item_build_name(&b, BYTES_LIT("zone")), item_build_s(&b, bytes_str(j->zone));
 	item_build_name(&b, BYTES_LIT("addr")), item_build_s(&b, bytes_str(j->addr));
 	item_build_close(&b);
-	code = tell(j, "node-add", item_build_view(&b), &answer);
+	call_autoadmin(j, "node-add", item_build_view(&b), &answer, &done);
+	code = check_answer(j, &done);
 	if (code == 0)
-		code = msg_get_node(buf_view(&answer), &m, MSG_VERSION) ? put_in_file(j, &m) : DDB_EXIT_UNAVAILABLE;
-	while (code == 0 && !j->no_wait && (code = look_at(j, &up, &left)) == 0 && !up) {
+		code = msg_get_node(done.body, &m, MSG_VERSION) ? put_in_file(j, &m) : DDB_EXIT_UNAVAILABLE;
+	while (code == 0 && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && !up) {
 		if (clock_ms() >= end) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
 			        j->home, j->name);
 			code = DDB_EXIT_INCOMPLETE;
 		}
-		rpc_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, POLL_MS);
 	}
 	item_build_fini(&b);
 	buf_fini(&answer);
@@ -372,12 +226,15 @@ static int drain(struct job *j)
 	struct buf answer = { 0 };
 	uint64_t left;
 	bool up;
-	int code = tell(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer);
+	struct msg_admin_done done;
+	int code;
 
-	while (code == 0 && !j->cancel && !j->no_wait && (code = look_at(j, &up, &left)) == 0 && left > 0) {
+	call_autoadmin(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer, &done);
+	code = check_answer(j, &done);
+	while (code == 0 && !j->cancel && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && left > 0) {
 		if (terminal)
 			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)left);
-		rpc_rest(j->link, AGAIN_MS);
+		rpc_rest(j->link, POLL_MS);
 	}
 	buf_fini(&answer);
 	return code;
@@ -397,33 +254,20 @@ static int remove_node(struct job *j)
 {
 	const struct cluster_node *n = cluster_node(&j->cluster, j->name);
 	char *addr = n != NULL ? mem_str(n->addr) : NULL;
-	uint64_t end = clock_ms() + STOP_MS_MAX;
-	struct buf text = { 0 }, answer = { 0 };
-	enum result r = ask(j, j->lost ? "node-remove-lost" : "node-remove", BYTES_NONE, &text, &answer);
-	int code = code_of(r);
+	struct wait w = wait_begin(STOP_MS_MAX, WAIT_EVERY(POLL_MS));
+	struct buf answer = { 0 };
+	struct msg_admin_done done;
+	enum result r = call_autoadmin(j, j->lost ? "node-remove-lost" : "node-remove", BYTES_NONE, &answer, &done);
+	/* An earlier `ddb node remove` may have died before it took the node out of the cluster file. */
+	int code = r == RESULT_NO_GROUP && n != NULL ? 0 : check_answer(j, &done);
 
-	/* Whoever removed it before may have died before the line was out of the file. */
-	if (r == RESULT_NO_GROUP && n != NULL)
-		code = 0;
-	if (code != 0)
-		log_err("%s: %.*s", j->name, (int)text.n, text.n > 0 ? (const char *)text.p : "");
-	else
+	if (code == 0)
 		code = take_from_file(j);
-	while (code == 0 && addr != NULL && !j->no_wait && is_there(j, addr) && clock_ms() < end)
-		rpc_rest(j->link, AGAIN_MS);
-	buf_fini(&text);
+	while (code == 0 && addr != NULL && !j->no_wait && is_there(j, addr) && rpc_retry(j->link, &w))
+		;
 	buf_fini(&answer);
 	free(addr);
 	return code;
-}
-
-/* Is there an autoadmin to ask?  On several hosts the first one may have died. */
-static bool is_reached(struct job *j)
-{
-	for (j->turn = 0; j->turn < j->cluster.autoadmin.n; j->turn++)
-		if (rpc_reaches(j->link, j->cluster.autoadmin.v[j->turn]))
-			return true;
-	return false;
 }
 
 static int run(struct job *j, const char *what)
@@ -431,12 +275,12 @@ static int run(struct job *j, const char *what)
 	int code;
 
 	j->link = rpc_open(j->home, &j->cluster);
-	if (!is_reached(j))
+	if (!rpc_admin_is_reached(j->link, &j->cluster))
 		code = home_say_away(j->home);
 	else if (strcmp(what, "list") == 0)
 		code = list(j);
 	else if (strcmp(what, "safe") == 0)
-		code = safe(j);
+		code = check_safe(j);
 	else if (strcmp(what, "add") == 0)
 		code = add(j);
 	else

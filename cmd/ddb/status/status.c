@@ -15,7 +15,6 @@
 #include "base/out.h"
 #include "cluster/home.h"
 #include "cluster/rpc_fanout.h"
-#include "json/json.h"
 #include "net/net_addr.h"
 #include "proto/result.h"
 #include "status/commands.h"
@@ -35,7 +34,7 @@ static char *version_of(struct bytes metrics)
 	return NULL;
 }
 
-void status_read_process(struct status_process *p, struct bytes metrics)
+static void read_process(struct status_process *p, struct bytes metrics)
 {
 	p->cpu_s = metrics_parse_value(metrics, "process_cpu_seconds_total");
 	p->rss_bytes = metrics_parse_value(metrics, "process_resident_memory_bytes");
@@ -49,49 +48,7 @@ void status_read_process(struct status_process *p, struct bytes metrics)
 	p->version = version_of(metrics);
 }
 
-/* Is no object of the list marked as not up?  r->token is the list. */
-static bool is_all_up(struct json_read *r)
-{
-	bool all = true;
-
-	if (r->token != JSON_ARRAY)
-		return json_read_skip(r);
-	while (json_read_next(r) == JSON_OBJECT) {
-		while (json_read_next(r) == JSON_KEY) {
-			bool up = bytes_is(r->str, "up");
-
-			json_read_next(r);
-			all &= !(up && r->token == JSON_FALSE);
-			json_read_skip(r);
-		}
-	}
-	return all && r->token == JSON_ARRAY_END;
-}
-
-static bool read_report(struct status *s, struct bytes report)
-{
-	struct json_read r;
-	bool good;
-
-	json_read_init(&r, report, STATUS_DEPTH_MAX);
-	good = json_read_next(&r) == JSON_OBJECT;
-	while (good && json_read_next(&r) == JSON_KEY) {
-		bool nodes = bytes_is(r.str, "nodes"), active = bytes_is(r.str, "active");
-
-		json_read_next(&r);
-		if (active)
-			s->active = r.token == JSON_TRUE;
-		if (nodes)
-			s->all_up = is_all_up(&r);
-		else
-			json_read_skip(&r);
-	}
-	good = good && json_read_finish(&r);
-	json_read_fini(&r);
-	return good;
-}
-
-void status_read_answer(struct status *s, bool answered, struct bytes answer)
+static void read_answer(struct status *s, bool answered, struct bytes answer)
 {
 	struct msg_admin_done m;
 
@@ -104,9 +61,7 @@ void status_read_answer(struct status *s, bool answered, struct bytes answer)
 		        BYTES_ARG(m.text));
 		return;
 	}
-	if (read_report(s, m.body))
-		buf_bytes(&s->report, m.body);
-	else
+	if (!cluster_state_parse(&s->state, m.body))
 		buf_str(&s->why, "the control plane's report is not JSON");
 }
 
@@ -133,14 +88,13 @@ static pid_t listener(const char *text)
 static void read_reports(struct status *s, const struct rpc_fanout *asks, size_t n)
 {
 	if (n == 0)
-		status_read_answer(s, false, BYTES_NONE);
-	for (size_t i = 0; i < n && !s->active; i++) {
+		read_answer(s, false, BYTES_NONE);
+	for (size_t i = 0; i < n && !s->state.active; i++) {
 		if (i > 0 && !asks[i].answered)
 			continue;
-		buf_clear(&s->report);
+		cluster_state_fini(&s->state);
 		buf_clear(&s->why);
-		status_read_answer(s, asks[i].answered && asks[i].answer_type == MSG_admin_done,
-		                   buf_view(&asks[i].answer));
+		read_answer(s, asks[i].answered && asks[i].answer_type == MSG_admin_done, buf_view(&asks[i].answer));
 	}
 }
 
@@ -170,7 +124,7 @@ static void gather(struct status *s)
 		}
 		s->processes[i].up = true;
 		s->up++;
-		status_read_process(&s->processes[i], m.text);
+		read_process(&s->processes[i], m.text);
 	}
 	read_reports(s, asks + n, admins);
 	rpc_fanout_free(asks, n + admins);
@@ -179,7 +133,10 @@ static void gather(struct status *s)
 
 static bool all_answer(const struct status *s)
 {
-	return s->up == s->processes_n && s->all_up;
+	for (size_t i = 0; i < s->state.nodes_n; i++)
+		if (!s->state.nodes[i].up)
+			return false;
+	return s->up == s->processes_n && s->state.json.n > 0;
 }
 
 static void say_troubles(const struct status *s)
@@ -287,7 +244,7 @@ int status_run(int argc, char **argv)
 	free(s.processes);
 	status_free_troubles(&s);
 	free(s.endpoint);
-	buf_fini(&s.report);
+	cluster_state_fini(&s.state);
 	buf_fini(&s.why);
 	cluster_fini(&s.cluster);
 	free(s.home);

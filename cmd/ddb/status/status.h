@@ -8,11 +8,9 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#include "admin/cluster_state.h"
 #include "base/bytes.h"
 #include "cluster/cluster.h"
-#include "cluster/rpc_fanout.h"
-
-#define STATUS_DEPTH_MAX 64 /* of autoadmin's JSON */
 
 struct status_process {
 	char *name; /* "node-a" */
@@ -39,10 +37,8 @@ struct status {
 	char *endpoint;   /* "http://127.0.0.1:8000"; NULL: not ready */
 	struct status_process *processes;
 	size_t processes_n, up;
-	bool all_up;                     /* the report says that all nodes are up */
-	bool active;                     /* the report says that an autoadmin is active */
-	struct buf report;               /* from autoadmin, a JSON object; empty: there is none */
-	struct buf why;                  /* why there is no report */
+	struct cluster_state state;      /* from autoadmin; empty if none has answered */
+	struct buf why;                  /* why state is empty */
 	struct status_trouble *troubles; /* what is wrong, apart from processes that do not answer */
 	size_t troubles_n;
 };
@@ -54,9 +50,6 @@ struct status {
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void status_find_troubles(struct status *s); /* in the processes' metrics, the report and the home */
 void status_free_troubles(struct status *s);
-
-void status_read_process(struct status_process *p, struct bytes metrics);
-void status_read_answer(struct status *s, bool answered, struct bytes answer); /* of autoadmin: admin_done */
 
 void status_show_json(const struct status *s, struct buf *out);
 /* Tables for people: processes, then every list of objects in the report, a column a member, lists in it counted. */

@@ -74,8 +74,8 @@ void status_show_json(const struct status *s, struct buf *out)
 	}
 	json_write_array_end(&w);
 	json_write_name(&w, "cluster");
-	if (s->report.n > 0)
-		json_write_raw(&w, buf_view(&s->report));
+	if (s->state.json.n > 0)
+		json_write_raw(&w, buf_view(&s->state.json));
 	else
 		json_write_null(&w);
 	json_write_object_end(&w);
@@ -167,7 +167,7 @@ static struct counts count_list(struct bytes raw)
 	struct counts c = { 0 };
 	struct json_read r;
 
-	json_read_init(&r, raw, STATUS_DEPTH_MAX);
+	json_read_init(&r, raw, CLUSTER_STATE_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (json_read_next(&r) != JSON_ARRAY_END && r.token != JSON_ERROR) {
 			c.items++;
@@ -298,7 +298,7 @@ static void show_report(struct bytes report, struct buf *out)
 {
 	struct json_read r;
 
-	json_read_init(&r, report, STATUS_DEPTH_MAX);
+	json_read_init(&r, report, CLUSTER_STATE_DEPTH_MAX);
 	buf_str(out, "\n");
 	if (json_read_next(&r) == JSON_OBJECT)
 		show_object(&r, "", out);
@@ -314,6 +314,6 @@ void status_show_text(const struct status *s, double now_s, struct buf *out)
 		say(out, "not ready, home %s", s->home);
 	buf_str(out, "\n");
 	show_processes(s, now_s, out);
-	if (s->report.n > 0)
-		show_report(buf_view(&s->report), out);
+	if (s->state.json.n > 0)
+		show_report(buf_view(&s->state.json), out);
 }

@@ -6,7 +6,6 @@
 
 #include "base/mem.h"
 #include "cluster/trouble.h"
-#include "json/json.h"
 #include "status/status.h"
 
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
@@ -20,46 +19,19 @@ void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
 	MEM_PUSH(s->troubles, s->troubles_n, (struct status_trouble){ mem_str(kind), text });
 }
 
-/* r->token is an object of the report's list. */
-static void read_one(struct status *s, struct json_read *r, const char *here)
-{
-	char *kind = NULL, *source = NULL, *text = NULL;
-
-	while (json_read_next(r) == JSON_KEY) {
-		char **to = bytes_is(r->str, "kind")     ? &kind
-		            : bytes_is(r->str, "source") ? &source
-		            : bytes_is(r->str, "text")   ? &text
-		                                         : NULL;
-
-		if (json_read_next(r) == JSON_STRING && to != NULL && *to == NULL)
-			*to = mem_copy(r->str.p, r->str.n);
-		json_read_skip(r);
-	}
-	/* The findings of this home are counted anew, because the report lags behind a run that has just ended. */
-	if (kind != NULL && source != NULL && text != NULL && (strcmp(kind, "scrub") != 0 || strcmp(source, here) != 0))
-		status_trouble(s, kind, "%s", text);
-	free(kind);
-	free(source);
-	free(text);
-}
-
-static void read_report(struct status *s)
+static void copy_troubles(struct status *s)
 {
 	char *here = trouble_source(s->home);
-	struct json_read r;
 
-	json_read_init(&r, buf_view(&s->report), STATUS_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_KEY) {
-		bool wanted = bytes_is(r.str, "troubles");
+	for (size_t i = 0; i < s->state.troubles_n; i++) {
+		const struct cluster_state_trouble *t = &s->state.troubles[i];
 
-		if (json_read_next(&r) != JSON_ARRAY || !wanted)
-			json_read_skip(&r);
-		else
-			while (json_read_next(&r) == JSON_OBJECT)
-				read_one(s, &r, here);
+		/*
+		 * This home's scrub findings are read from its files: autoadmin lags behind a run that has just ended.
+		 */
+		if (strcmp(t->kind, "scrub") != 0 || strcmp(t->source, here) != 0)
+			status_trouble(s, t->kind, "%s", t->text);
 	}
-	json_read_fini(&r);
 	free(here);
 }
 
@@ -78,7 +50,7 @@ void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
 
-	if (s->report.n > 0 && !s->active)
+	if (s->state.json.n > 0 && !s->state.active)
 		status_trouble(
 			s, "control",
 			"no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
@@ -89,8 +61,7 @@ void status_find_troubles(struct status *s)
 			               "tables go on",
 			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
 	find_clocks(s);
-	if (s->report.n > 0)
-		read_report(s);
+	copy_troubles(s);
 	if (findings != NULL)
 		status_trouble(s, "scrub", "%s", findings);
 	free(findings);

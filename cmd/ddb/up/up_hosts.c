@@ -3,8 +3,8 @@
 #include "base/mem.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "cluster/rpc_admin.h"
 #include "cluster/rpc_fanout.h"
-#include "status/status.h"
 #include "up/up.h"
 
 #define ASK_MS 3000
@@ -46,17 +46,16 @@ static bool is_active(const struct up *u)
 {
 	size_t n = u->cluster.autoadmin.n;
 	struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
-	struct status s = { 0 };
+	struct msg_admin_done m;
+	bool active = false;
 
 	rpc_fanout_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
 	rpc_fanout_all(u->home, &u->cluster, asks, n, ASK_MS);
-	for (size_t i = 0; i < n && !s.active; i++)
-		status_read_answer(&s, asks[i].answered && asks[i].answer_type == MSG_admin_done,
-		                   buf_view(&asks[i].answer));
+	for (size_t i = 0; i < n && !active; i++)
+		active = asks[i].answered && asks[i].answer_type == MSG_admin_done &&
+		         rpc_admin_decode("status", buf_view(&asks[i].answer), &m) && m.result == RESULT_OK;
 	rpc_fanout_free(asks, n);
-	buf_fini(&s.report);
-	buf_fini(&s.why);
-	return s.active;
+	return active;
 }
 
 int up_hosts_first_life(struct up *u, bool new_cluster)

@@ -10,8 +10,12 @@ static const char *ask(const char *report, const char *node)
 {
 	static char out[128];
 	struct buf why = { 0 };
-	unsigned n = node_safe(bytes_str(report), node, &why);
+	struct cluster_state s = { 0 };
+	unsigned n;
 
+	CHECK(cluster_state_parse(&s, bytes_str(report)));
+	n = node_safe(&s, node, &why);
+	cluster_state_fini(&s);
 	snprintf(out, sizeof out, "%u %.*s", n, (int)why.n, (const char *)why.p);
 	buf_fini(&why);
 	return out;
@@ -31,14 +35,4 @@ TEST(a_node_may_stop_while_the_others_are_a_quorum)
 	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "false", "1") "," REPLICA("c", "false", "1")), "a"), "1 several nodes are down or behind");
 }
 
-TEST(a_report_that_is_cut_is_no_trouble)
-{
-	const char *whole = REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "true", "1"));
-	struct buf why = { 0 };
-
-	for (size_t n = 0; whole[n] != '\0'; n++)
-		node_safe((struct bytes){ (const uint8_t *)whole, n }, "a", &why);
-	buf_fini(&why);
-}
-
-CHECK_MAIN(X(a_node_may_stop_while_the_others_are_a_quorum) X(a_report_that_is_cut_is_no_trouble))
+CHECK_MAIN(X(a_node_may_stop_while_the_others_are_a_quorum))

@@ -1,0 +1,206 @@
+#include "admin/cluster_state.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/rpc_admin.h"
+#include "json/json.h"
+
+#define PATIENCE_MS 10000
+
+/* --- members.  r->token is the first token of a value; a value of another type is ignored. */
+
+struct member { /* exactly one of the pointers is set */
+	const char *name;
+	char **text;
+	uint64_t *number;
+	bool *flag;
+};
+
+static void read_member(const struct json_read *r, const struct member *m)
+{
+	if (m->text != NULL && r->token == JSON_STRING) {
+		*m->text = mem_copy(r->str.p, r->str.n); /* the reader refuses duplicate keys */
+	} else if (m->number != NULL && r->token == JSON_NUMBER) {
+		char *digits = mem_copy(r->str.p, r->str.n);
+
+		*m->number = strtoull(digits, NULL, 10);
+		free(digits);
+	} else if (m->flag != NULL) {
+		*m->flag = r->token == JSON_TRUE;
+	}
+}
+
+static void read_object(struct json_read *r, const struct member *m, size_t n)
+{
+	while (json_read_next(r) == JSON_KEY) {
+		struct bytes name = r->str;
+
+		json_read_next(r);
+		for (size_t i = 0; i < n; i++)
+			if (bytes_is(name, m[i].name))
+				read_member(r, &m[i]);
+		json_read_skip(r);
+	}
+	for (size_t i = 0; i < n; i++)
+		if (m[i].text != NULL && *m[i].text == NULL)
+			*m[i].text = mem_str("-");
+}
+
+/* Call add at each object of a list. */
+static void read_list(struct json_read *r, struct cluster_state *s,
+                      void (*add)(struct json_read *r, struct cluster_state *s))
+{
+	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR)
+		if (r->token == JSON_OBJECT)
+			add(r, s);
+		else
+			json_read_skip(r);
+}
+
+/* --- the objects */
+
+static void add_node(struct json_read *r, struct cluster_state *s)
+{
+	struct cluster_state_node n = { 0 };
+	/* clang-format off */
+	const struct member m[] = {
+		{ "name", .text = &n.name },         { "zone", .text = &n.zone },
+		{ "wanted", .text = &n.wanted },     { "up", .flag = &n.up },
+		{ "groups", .number = &n.replicas }, { "leading", .number = &n.leaders },
+		{ "to_move", .number = &n.to_move }, { "level", .number = &n.level },
+	};
+	/* clang-format on */
+
+	read_object(r, m, ARRAY_LEN(m));
+	MEM_PUSH(s->nodes, s->nodes_n, n);
+}
+
+static void add_trouble(struct json_read *r, struct cluster_state *s)
+{
+	struct cluster_state_trouble t = { 0 };
+	const struct member m[] = { { "kind", .text = &t.kind },
+		                    { "source", .text = &t.source },
+		                    { "text", .text = &t.text } };
+
+	read_object(r, m, ARRAY_LEN(m));
+	MEM_PUSH(s->troubles, s->troubles_n, t);
+}
+
+static void add_replica(struct json_read *r, struct cluster_state *s)
+{
+	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
+	struct cluster_state_replica x = { 0 };
+	const struct member m[] = { { "node", .text = &x.node },
+		                    { "up", .flag = &x.up },
+		                    { "committed", .number = &x.committed } };
+
+	read_object(r, m, ARRAY_LEN(m));
+	MEM_PUSH(p->replicas, p->replicas_n, x);
+}
+
+/* Any object with a list of replicas is a partition, so none is missed when a later autoadmin nests them elsewhere. */
+static void find_partitions(struct json_read *r, struct cluster_state *s)
+{
+	if (r->token == JSON_ARRAY) {
+		read_list(r, s, find_partitions);
+	} else if (r->token == JSON_OBJECT) {
+		while (json_read_next(r) == JSON_KEY) {
+			bool replicas = bytes_is(r->str, "replicas");
+
+			if (json_read_next(r) == JSON_ARRAY && replicas) {
+				MEM_PUSH(s->partitions, s->partitions_n, (struct cluster_state_partition){ 0 });
+				read_list(r, s, add_replica);
+			} else {
+				find_partitions(r, s);
+			}
+		}
+	}
+}
+
+static void read_cluster(struct json_read *r, struct cluster_state *s)
+{
+	while (json_read_next(r) == JSON_KEY) {
+		struct bytes name = r->str;
+		bool list = json_read_next(r) == JSON_ARRAY;
+
+		if (bytes_is(name, "active"))
+			read_member(r, &(struct member){ .flag = &s->active });
+		else if (bytes_is(name, "level"))
+			read_member(r, &(struct member){ .number = &s->level });
+		if (list && bytes_is(name, "nodes"))
+			read_list(r, s, add_node);
+		else if (list && bytes_is(name, "troubles"))
+			read_list(r, s, add_trouble);
+		else
+			find_partitions(r, s);
+	}
+}
+
+bool cluster_state_parse(struct cluster_state *s, struct bytes json)
+{
+	struct json_read r;
+	bool good;
+
+	cluster_state_fini(s);
+	json_read_init(&r, json, CLUSTER_STATE_DEPTH_MAX);
+	good = json_read_next(&r) == JSON_OBJECT;
+	if (good)
+		read_cluster(&r, s);
+	good = good && json_read_finish(&r);
+	json_read_fini(&r);
+	if (good)
+		buf_bytes(&s->json, json);
+	else
+		cluster_state_fini(s);
+	return good;
+}
+
+int cluster_state_fetch(struct cluster_state *s, struct rpc *l, const struct cluster *c)
+{
+	const struct rpc_admin q = { .verb = "status", .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	bool good = cluster_state_parse(s, rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? m.body : BYTES_LIT(""));
+
+	buf_fini(&answer);
+	if (good)
+		return 0;
+	log_err("no autoadmin is active: try again when `ddb status` shows that the cluster is healthy");
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+void cluster_state_fini(struct cluster_state *s)
+{
+	for (size_t i = 0; i < s->nodes_n; i++) {
+		free(s->nodes[i].name);
+		free(s->nodes[i].zone);
+		free(s->nodes[i].wanted);
+	}
+	for (size_t i = 0; i < s->partitions_n; i++) {
+		for (size_t k = 0; k < s->partitions[i].replicas_n; k++)
+			free(s->partitions[i].replicas[k].node);
+		free(s->partitions[i].replicas);
+	}
+	for (size_t i = 0; i < s->troubles_n; i++) {
+		free(s->troubles[i].kind);
+		free(s->troubles[i].source);
+		free(s->troubles[i].text);
+	}
+	free(s->nodes);
+	free(s->partitions);
+	free(s->troubles);
+	buf_fini(&s->json);
+	*s = (struct cluster_state){ 0 };
+}
+
+const struct cluster_state_node *cluster_state_node(const struct cluster_state *s, const char *name)
+{
+	for (size_t i = 0; i < s->nodes_n; i++)
+		if (strcmp(s->nodes[i].name, name) == 0)
+			return &s->nodes[i];
+	return NULL;
+}
