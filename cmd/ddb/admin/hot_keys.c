@@ -22,10 +22,8 @@ static void add(struct spot **all, size_t *n, struct bytes list)
 
 		while (i < *n && !(m.key.n > 0 ? bytes_eq((*all)[i].key, m.key) : (*all)[i].group == m.group))
 			i++;
-		if (i == *n) {
-			*all = mem_resize(*all, (*n + 1) * sizeof **all);
-			(*all)[(*n)++] = (struct spot){ .key = m.key, .group = m.group };
-		}
+		if (i == *n)
+			MEM_PUSH(*all, *n, (struct spot){ .key = m.key, .group = m.group });
 		(*all)[i].reads += m.reads;
 		(*all)[i].writes += m.writes;
 	}
@@ -65,5 +63,5 @@ void hot_keys_fini(struct hot_keys *s)
 	rpc_fanout_free(s->ask, s->asks);
 	free(s->key);
 	free(s->group);
-	*s = (struct hot_keys){ NULL };
+	*s = (struct hot_keys){ 0 };
 }

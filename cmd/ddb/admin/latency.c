@@ -65,9 +65,8 @@ static void add_times(struct latency_look *l, size_t router, const struct sample
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(op));
 	a = find(l, router, name);
 	if (a == NULL) {
-		l->v = mem_resize(l->v, (l->n + 1) * sizeof *l->v);
-		a = &l->v[l->n++];
-		*a = (struct answers){ .router = router };
+		MEM_PUSH(l->v, l->n, (struct answers){ .router = router });
+		a = &l->v[l->n - 1];
 		memcpy(a->op, name, sizeof name);
 	}
 	metrics_parse_times_add(&a->times, s);

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 
 #define READ_BYTES ((size_t)16 << 10)
 #define EVENTS_MAX 128
@@ -164,7 +165,7 @@ static void hang_up(struct engine *e, struct conn *c, uint64_t pause_us)
 /* This connection has failed or was closed.  If it had a request, count an error; connect again later. */
 static void lose(struct engine *e, struct conn *c, const char *type)
 {
-	uint64_t pause_us = c->fails < 7 ? (uint64_t)AGAIN_US << c->fails : AGAIN_US_MAX;
+	uint64_t pause_us = wait_backoff(AGAIN_US, AGAIN_US_MAX, c->fails);
 
 	if (c->state == BUSY)
 		bad(e, c, type);

@@ -2,12 +2,11 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "json/json.h"
 
 #define DEPTH_MAX 32
@@ -196,7 +195,7 @@ static int look(struct client *c, const char *table, struct bytes name, unsigned
 
 int bench_table_ready(struct client *c, const char *table, unsigned indexes, uint64_t timeout_ms, char **key_name)
 {
-	uint64_t end = clock_ms() + timeout_ms;
+	struct wait poll = wait_begin(timeout_ms, WAIT_EVERY(POLL_MS));
 	struct client_answer a = { 0 };
 	struct buf name = { 0 };
 	struct json_write w = { .b = &name };
@@ -209,12 +208,11 @@ int bench_table_ready(struct client *c, const char *table, unsigned indexes, uin
 		code = look(c, table, buf_view(&name), indexes, &a, key_name, &active);
 		if (code != 0 || active)
 			break;
-		if (clock_ms() > end) {
+		if (!wait_more(&poll)) {
 			log_err("%s: the table does not become active", table);
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
 		}
-		nanosleep(&(struct timespec){ 0, POLL_MS * 1000000 }, NULL);
 	}
 	client_answer_fini(&a);
 	buf_fini(&name);

@@ -3,8 +3,6 @@
  * serves, and back again if clients notice.  Which of them have done so can be seen in /proc, `ddb up` finds in
  * HOME/programs what to start, and deploy_note has the rest.  So whoever is killed here can be called again.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -15,12 +13,12 @@
 #include "admin/children.h"
 #include "admin/node_safe.h"
 #include "admin/programs.h"
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/spawn.h"
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
@@ -82,19 +80,14 @@ static char *find_programs(const char *wanted)
 static bool can_run(const struct job *j)
 {
 	char *program = mem_fmt("%s/ddb", j->dir);
-	int status = -1;
-	pid_t pid = fork();
+	const struct spawn_opts o = { .program = program,
+		                      .args = (const char *const[]){ "ddb", "status", "--home", j->home, NULL },
+		                      .out = SPAWN_NULL,
+		                      .err = SPAWN_NULL };
+	int status;
 
-	if (pid == 0) {
-		int null = open("/dev/null", O_WRONLY);
-
-		dup2(null, STDOUT_FILENO);
-		dup2(null, STDERR_FILENO);
-		execl(program, "ddb", "status", "--home", j->home, (char *)NULL);
-		_exit(DDB_EXIT_USAGE);
-	}
-	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
+	if (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0)
+		status = -1;
 	/* It may say that something is down: that is what an earlier call has left. */
 	if (!WIFEXITED(status) || (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != DDB_EXIT_NEGATIVE &&
 	                           WEXITSTATUS(status) != DDB_EXIT_UNAVAILABLE)) {
@@ -166,15 +159,19 @@ static pid_t pid_there(const struct job *j, const char *name)
 	return pid;
 }
 
+/* Its pid once it runs from the wanted directory and answers; 0 if the time is over first. */
 static pid_t wait_up(struct job *j, const char *name)
 {
+	struct wait w = wait_begin(j->wait_ms, WAIT_EVERY(POLL_MS));
 	const char *addr = address_of(j, name);
-	uint64_t end = clock_ms() + j->wait_ms;
-	pid_t pid;
 
-	while (((pid = pid_there(j, name)) == 0 || (addr != NULL && !rpc_reaches(j->link, addr))) && clock_ms() < end)
-		rpc_rest(j->link, POLL_MS);
-	return clock_ms() < end ? pid : 0;
+	do {
+		pid_t pid = pid_there(j, name);
+
+		if (pid != 0 && (addr == NULL || rpc_reaches(j->link, addr)))
+			return pid;
+	} while (rpc_retry(j->link, &w));
+	return 0;
 }
 
 struct living {

@@ -24,7 +24,7 @@ void deploy_note_fini(struct deploy_note *n)
 	free(n->from);
 	free(n->watching);
 	latency_fini(&n->before);
-	*n = (struct deploy_note){ NULL };
+	*n = (struct deploy_note){ 0 };
 }
 
 /* What stands behind the first word, if that is `word`; else NULL. */
@@ -52,10 +52,9 @@ static void read_line(struct deploy_note *n, const char *line)
 		set(&n->from, rest);
 	else if ((rest = rest_of(line, "watching")) != NULL)
 		set(&n->watching, rest);
-	else if (sscanf(line, "speed %63s %lf %lf", s.op, &s.requests, &s.ms) == 3) {
-		n->before.v = mem_resize(n->before.v, (n->before.n + 1) * sizeof s);
-		n->before.v[n->before.n++] = s;
-	} else
+	else if (sscanf(line, "speed %63s %lf %lf", s.op, &s.requests, &s.ms) == 3)
+		MEM_PUSH(n->before.v, n->before.n, s);
+	else
 		sscanf(line, "requests %lf %lf", &n->before.requests, &n->before.failed);
 }
 
@@ -66,7 +65,7 @@ bool deploy_note_read(const char *home, const char *to, struct deploy_note *out)
 	struct stat st;
 	bool good;
 
-	*out = (struct deploy_note){ NULL };
+	*out = (struct deploy_note){ 0 };
 	buf_init(&text, FILE_BYTES_MAX);
 	good = stat(path, &st) == 0 && st.st_mtime + FRESH_S > time(NULL) && file_read(path, &text) == 0;
 	buf_u8(&text, 0);

@@ -145,14 +145,11 @@ static bool is_well(struct watching *g)
 
 static bool stays_well(struct watching *g, uint64_t ms)
 {
-	uint64_t end = clock_ms() + ms, now;
+	struct wait w = wait_begin(ms, WAIT_EVERY(LOOK_MS));
 
-	while (is_well(g)) {
-		now = clock_ms();
-		if (now >= end)
+	while (is_well(g))
+		if (!rpc_retry(g->w->link, &w))
 			return true;
-		rpc_rest(g->w->link, end - now < LOOK_MS ? end - now : LOOK_MS);
-	}
 	return false;
 }
 
@@ -208,7 +205,12 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
                       bool (*lives)(void *arg), void *arg)
 {
 	struct watching g = {
-		.w = w, .process = process, .before = before, .lives = lives, .arg = arg, .begin = look(w)
+		.w = w,
+		.process = process,
+		.before = before,
+		.lives = lives,
+		.arg = arg,
+		.begin = look(w),
 	};
 	enum half half = stays_well(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
 	struct buf why = { 0 };

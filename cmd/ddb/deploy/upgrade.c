@@ -163,7 +163,7 @@ static int run(struct job *j, bool finishes)
 
 int upgrade_run(int argc, char **argv)
 {
-	struct job j = { NULL };
+	struct job j = { 0 };
 	const char *home = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "admin/node_safe.h"
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -41,7 +40,10 @@ static enum result call_autoadmin(struct job *j, const char *verb, struct bytes 
                                   struct msg_admin_done *m)
 {
 	const struct rpc_admin q = {
-		.verb = verb, .name = bytes_str(j->name), .body = body, .patience_ms = ASK_MS_MAX
+		.verb = verb,
+		.name = bytes_str(j->name),
+		.body = body,
+		.patience_ms = ASK_MS_MAX,
 	};
 
 	return rpc_admin_call(j->link, &j->cluster, &q, answer, m);
@@ -186,7 +188,7 @@ static int check_safe(struct job *j)
 static int add(struct job *j)
 {
 	struct buf answer = { 0 };
-	uint64_t end = clock_ms() + START_MS_MAX;
+	struct wait w = wait_begin(START_MS_MAX, WAIT_EVERY(POLL_MS));
 	char *addr = j->addr == NULL ? mem_fmt("unix:run/node-%s.sock", j->name) : NULL;
 	struct item_build b;
 	bool up = false;
@@ -207,12 +209,11 @@ static int add(struct job *j)
 	if (code == 0)
 		code = msg_get_node(done.body, &m, MSG_VERSION) ? put_in_file(j, &m) : DDB_EXIT_UNAVAILABLE;
 	while (code == 0 && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && !up) {
-		if (clock_ms() >= end) {
+		if (!rpc_retry(j->link, &w)) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
 			        j->home, j->name);
 			code = DDB_EXIT_INCOMPLETE;
 		}
-		rpc_rest(j->link, POLL_MS);
 	}
 	item_build_fini(&b);
 	buf_fini(&answer);
@@ -291,7 +292,7 @@ static int run(struct job *j, const char *what)
 
 int node_run(int argc, char **argv)
 {
-	struct job j = { NULL };
+	struct job j = { 0 };
 	const char *home = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),

@@ -136,7 +136,7 @@ static int run(struct job *j)
 
 int split_run(int argc, char **argv)
 {
-	struct job j = { NULL };
+	struct job j = { 0 };
 	const char *home = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "at", "KEY",

@@ -15,6 +15,7 @@
 #include "base/signals.h"
 #include "base/timestamp.h"
 #include "cluster/home.h"
+#include "cluster/rpc_admin.h"
 #include "json/json.h"
 #include "status/commands.h"
 
@@ -45,8 +46,7 @@ enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_ad
 
 	for (size_t i = 0; i < n && r != RESULT_OK; i++)
 		if (asks[i].answered && asks[i].answer_type == MSG_admin_done &&
-		    msg_get_admin_done(buf_view(&asks[i].answer), m, MSG_VERSION) && m->result < RESULT_COUNT &&
-		    m->result != RESULT_NOT_READY)
+		    rpc_admin_decode("events", buf_view(&asks[i].answer), m) && m->result != RESULT_NOT_READY)
 			r = (enum result)m->result;
 	return r;
 }

@@ -166,7 +166,7 @@ static int run(struct job *j, const char *table, bool json)
 
 int limits_run(int argc, char **argv)
 {
-	struct job j = { NULL };
+	struct job j = { 0 };
 	const char *home = NULL;
 	bool json = false;
 	const struct opt opts[] = {

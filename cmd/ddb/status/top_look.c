@@ -269,7 +269,7 @@ static void ask_parts(struct looking *k, const struct top_table *x, unsigned wai
 {
 	struct top *t = k->out;
 	struct location place = { 0 };
-	struct hot_keys s = { NULL };
+	struct hot_keys s = { 0 };
 
 	if (locate_table(k->l->link, k->l->cluster, x->name, &place) != RESULT_OK)
 		return;

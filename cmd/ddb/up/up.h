@@ -144,6 +144,12 @@ void up_child_guard(struct up_child *c, const struct origin_check *g);
 void up_child_time(struct up_child *c, const char *option, uint64_t ms);     /* does nothing if ms is UP_UNSAID */
 void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes); /* the same */
 void up_child_figures(struct up_child *c, const struct throughput_limits *f);
+/*
+ * fork(), for every process of the supervisor.  The new one dies with the supervisor, and has all signals at their
+ * defaults.  It has its own process group, so ^C reaches only the supervisor, which stops its children in order.
+ * base/spawn.h cannot do this: posix_spawn has no PR_SET_PDEATHSIG.
+ */
+pid_t up_child_fork(void);
 void up_child_start(struct up_child *c);
 void up_child_ended(struct up_child *c, int status);     /* status: from waitpid */
 void up_child_signal(struct up_child *c, int number);    /* does nothing if it does not run */

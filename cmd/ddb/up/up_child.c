@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/wait.h"
 #include "cluster/home.h"
 #include "up/up.h"
 
@@ -151,18 +152,34 @@ void up_child_log(const struct up *u, const char *name)
 	free(path);
 }
 
-/* In the new process; does not return. */
-static void become(struct up_child *c, int ready_fd, pid_t parent)
+pid_t up_child_fork(void)
 {
-	sigset_t none;
+	pid_t parent = getpid(), pid;
+	sigset_t all, mask;
+
+	/* A signal to the new process would otherwise end up in the pipe that libuv's handler writes to. */
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &mask);
+	pid = fork();
+	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		if (getppid() != parent)
+			_exit(DDB_EXIT_UNAVAILABLE); /* the supervisor died before the prctl */
+		setpgid(0, 0);
+		for (int i = 1; i < NSIG; i++)
+			signal(i, SIG_DFL);
+		sigemptyset(&mask);
+	}
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+	return pid;
+}
+
+/* In the new process; does not return. */
+static void become(struct up_child *c, int ready_fd)
+{
 	int ready, life, null;
 	char *program;
 
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		_exit(DDB_EXIT_UNAVAILABLE); /* the supervisor died before this process could ask to die with it */
-	/* An own process group: ^C at the terminal reaches only the supervisor, which stops its children in order. */
-	setpgid(0, 0);
 	null = open("/dev/null", O_RDONLY);
 	dup2(null, STDIN_FILENO);
 	if (c->up->detach)
@@ -174,10 +191,6 @@ static void become(struct up_child *c, int ready_fd, pid_t parent)
 	dup2(ready, READY_FD);
 	dup2(life, LIFE_FD);
 	close_range(LIFE_FD + 1, ~0u, 0);
-	for (int i = 1; i < NSIG; i++)
-		signal(i, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (c->phase == UP_NODE && c->up->first_life)
 		up_child_arg(c, "--first-life");
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;
@@ -239,13 +252,11 @@ static void again_later(struct up_child *c)
 {
 	c->again_at = clock_ms() + c->again_ms;
 	uv_timer_start(&c->again, on_again, c->again_ms < LOOK_MS ? c->again_ms : LOOK_MS, LOOK_MS);
-	c->again_ms = c->again_ms * 2 < UP_AGAIN_MS_MAX ? c->again_ms * 2 : UP_AGAIN_MS_MAX;
+	c->again_ms = wait_backoff(c->again_ms, UP_AGAIN_MS_MAX, 1);
 }
 
 void up_child_start(struct up_child *c)
 {
-	sigset_t all, before;
-	pid_t parent = getpid();
 	int fds[2];
 
 	if (c->phase == UP_NODE && home_say_lost(c->up->home, &c->up->cluster)) {
@@ -263,13 +274,9 @@ void up_child_start(struct up_child *c)
 	}
 	free(c->dir);
 	c->dir = programs_dir(c->up->home, c->name);
-	/* A signal that came between fork and exec would end up in the pipe that libuv's handler writes to. */
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before);
-	c->pid = fork();
+	c->pid = up_child_fork();
 	if (c->pid == 0)
-		become(c, fds[1], parent);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+		become(c, fds[1]);
 	close(fds[1]);
 	if (c->pid < 0) {
 		log_err("%s: fork: %m", c->name);

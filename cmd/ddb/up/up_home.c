@@ -11,6 +11,7 @@
 
 #include "aws/cred.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
@@ -233,19 +234,16 @@ int up_home_prepare(struct up *u)
 int up_home_started(struct up *u)
 {
 	char *path = mem_fmt("%s/started", u->home);
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600),
-	    dir = open(u->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	int code = 0;
 
 	/* From now on a wiped node must never be mistaken for a new one. */
-	if (fd < 0 || dir < 0 || fsync(fd) != 0 || fsync(dir) != 0) {
+	if (fd < 0 || fsync(fd) != 0 || file_sync(u->home) != 0) {
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	}
 	if (fd >= 0)
 		close(fd);
-	if (dir >= 0)
-		close(dir);
 	free(path);
 	u->first_life = code != 0;
 	return code;

@@ -4,15 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "client/client.h"
 #include "client/client_http.h"
 #include "cluster/daemon.h"
@@ -45,13 +44,12 @@ static void probe(const struct up *u)
 	char *at = endpoint_text(host, u->at.port), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", u->at.port);
 	struct client_opts o = { .home = u->home, .endpoint = url, .timeout_ms = PROBE_ANSWER_MS };
 	struct client_http *h = client_http_new(host, port);
-	struct timespec instant = { 0, PROBE_MS * 1000000 };
 	struct client_answer a = { 0 };
 	struct client *c;
 	int code;
 
 	while (!u->guard.like_local && !is_healthy(h)) /* DynamoDB Local has no such answer */
-		nanosleep(&instant, NULL);
+		wait_sleep_ms(PROBE_MS);
 	code = client_open(&o, &c);
 	if (code != 0)
 		_exit(code);
@@ -60,30 +58,18 @@ static void probe(const struct up *u)
 	while (client_call(c, "ListTables", BYTES_LIT("{\"Limit\":1}"), &a) != 200) {
 		if (client_exit(&a) != DDB_EXIT_UNAVAILABLE)
 			_exit(client_fail(c, &a));
-		nanosleep(&instant, NULL);
+		wait_sleep_ms(PROBE_MS);
 	}
 	_exit(0);
 }
 
 static void start_probe(struct up *u)
 {
-	sigset_t all, before;
-	pid_t parent = getpid();
-
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before);
-	u->probe = fork();
+	u->probe = up_child_fork();
 	if (u->probe == 0) {
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		if (getppid() != parent)
-			_exit(DDB_EXIT_UNAVAILABLE);
-		for (int i = 1; i < NSIG; i++)
-			signal(i, i == SIGPIPE ? SIG_IGN : SIG_DFL);
-		setpgid(0, 0);
-		sigprocmask(SIG_SETMASK, &before, NULL);
+		signal(SIGPIPE, SIG_IGN);
 		probe(u);
 	}
-	sigprocmask(SIG_SETMASK, &before, NULL);
 	if (u->probe < 0) {
 		log_err("fork: %m");
 		up_run_give_up(u, DDB_EXIT_IO);

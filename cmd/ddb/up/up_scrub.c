@@ -1,7 +1,6 @@
 /* Has ddb-scrub verify a little of the data, again and again, so that all of it is verified once in scrub_ms. */
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,7 +16,7 @@
 #define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
 
 /* In the new process; does not return. */
-static void become(const struct up *u, pid_t parent)
+static void become(const struct up *u)
 {
 	char *program = mem_fmt("%s/ddb-scrub", u->bin),
 	     *interval = mem_fmt("%llums",
@@ -30,19 +29,10 @@ static void become(const struct up *u, pid_t parent)
 		         (char *)"--target-interval",
 		         interval,
 		         NULL };
-	sigset_t none;
 
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		_exit(DDB_EXIT_UNAVAILABLE);
-	setpgid(0, 0);
 	if (u->detach)
 		up_child_log(u, "scrub");
 	close_range(STDERR_FILENO + 1, ~0u, 0);
-	for (int i = 1; i < NSIG; i++)
-		signal(i, SIG_DFL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	execv(program, args);
 	log_err("%s: %m", program);
 	_exit(DDB_EXIT_USAGE);
@@ -51,17 +41,12 @@ static void become(const struct up *u, pid_t parent)
 static void on_turn(uv_timer_t *t)
 {
 	struct up *u = t->data;
-	sigset_t all, before;
-	pid_t parent = getpid();
 
 	if (u->scrub > 0 || !u->ready || u->stopping)
 		return;
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &before); /* as in up_child_start */
-	u->scrub = fork();
+	u->scrub = up_child_fork();
 	if (u->scrub == 0)
-		become(u, parent);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+		become(u);
 	if (u->scrub < 0) {
 		log_err("fork: %m");
 		u->scrub = 0;

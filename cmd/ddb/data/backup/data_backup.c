@@ -7,18 +7,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
+#include "base/wait.h"
 #include "cli/report.h"
 #include "data/backup/commands.h"
 
-#define LOOK_MS 200 /* at a backup that is being made */
+#define POLL_MS 200 /* at a backup that is being made */
 
 bool data_backup_is_arn(const char *text)
 {
@@ -62,8 +61,7 @@ static int call_for(struct data *d, const char *op, const char *arn)
 
 static int wait_for(struct data *d, const char *arn)
 {
-	uint64_t end = clock_ms() + d->where.timeout_ms;
-	struct timespec rest = { 0, LOOK_MS * 1000000 };
+	struct wait w = wait_begin(d->where.timeout_ms, WAIT_EVERY(POLL_MS));
 	bool made = false;
 	int code = 0;
 
@@ -84,12 +82,10 @@ static int wait_for(struct data *d, const char *arn)
 			code = DDB_EXIT_NEGATIVE;
 		}
 		free(status);
-		if (code == 0 && !made && clock_ms() >= end) {
+		if (code == 0 && !made && !wait_more(&w)) {
 			log_err("%s: still CREATING", arn);
 			code = DDB_EXIT_INCOMPLETE;
 		}
-		if (code == 0 && !made)
-			nanosleep(&rest, NULL);
 	}
 	return code;
 }

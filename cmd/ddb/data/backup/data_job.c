@@ -11,10 +11,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/wait.h"
 #include "cli/report.h"
 
-#define LOOK_MS 50 /* the first pause; each next one is longer by half */
-#define LOOK_MS_MAX 2000
+#define POLL_PACE WAIT_PACE(50, 2000)
 
 bool data_job_is_meant(int argc, char **argv)
 {
@@ -159,7 +159,8 @@ static bool has_status(const struct data *d, const struct data_job_kind *k, cons
 
 static int wait_for(struct data *d, const struct data_job_kind *k, const char *arn)
 {
-	uint64_t start_ms = clock_ms(), ms = LOOK_MS;
+	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
+	uint64_t start_ms = clock_ms();
 	int code = 0;
 
 	while (code == 0 && (has_status(d, k, "IN_PROGRESS") || has_status(d, k, "CANCELLING"))) {
@@ -168,7 +169,7 @@ static int wait_for(struct data *d, const struct data_job_kind *k, const char *a
 		log_progress("%s in progress: %" PRIu64 " s%s%s%s", k->name, (clock_ms() - start_ms) / 1000,
 		             items[0] != '\0' ? ", " : "", items, items[0] != '\0' ? " items" : "");
 		free(items);
-		ms = data_pause(ms, LOOK_MS_MAX);
+		wait_more(&w);
 		code = data_job_describe(d, k, arn);
 	}
 	log_progress("%s", "");

@@ -1,15 +1,17 @@
 /* ddb restore: makes a table as another one was, from a backup or as of some time. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/timestamp.h"
+#include "base/wait.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_backup.h"
 
+#define POLL_MS 50
+#define POLL_MS_MAX 1600
 #define STALLED_MS 30000 /* a restore that adds no items for so long is worth a word */
 
 static int from_backup(struct data *d, const char *arn, const char *as)
@@ -114,7 +116,7 @@ static int wait_until_filled(struct data *d)
 {
 	uint64_t stalled_at = clock_ms() + STALLED_MS, before = BYTES_FNV;
 
-	for (uint64_t ms = 50;; ms = ms < 1000 ? 2 * ms : ms) {
+	for (uint64_t polls = 0;; polls++) {
 		struct bytes table = BYTES_NONE, items = BYTES_NONE;
 		bool active;
 
@@ -139,7 +141,7 @@ static int wait_until_filled(struct data *d)
 			         d->table, STALLED_MS / 1000, d->table);
 			stalled_at = UINT64_MAX;
 		}
-		nanosleep(&(struct timespec){ (time_t)(ms / 1000), (long)(ms % 1000) * 1000000 }, NULL);
+		wait_sleep_ms(wait_backoff(POLL_MS, POLL_MS_MAX, polls));
 	}
 }
 

@@ -1,5 +1,6 @@
 #include "data/bulk/data_batch.h"
 
+#include "base/wait.h"
 #include "data/core/data.h"
 
 void data_batch_fini(struct data_batch *b)
@@ -157,7 +158,5 @@ struct bytes data_batch_text(const struct data_batch *b, const struct data_batch
 
 uint64_t data_batch_pause_ms(const struct data_batch *b)
 {
-	uint64_t ms = b->tries < 10 ? (uint64_t)DATA_BATCH_PAUSE_MS << b->tries : DATA_BATCH_PAUSE_MS_MAX;
-
-	return ms < DATA_BATCH_PAUSE_MS_MAX ? ms : DATA_BATCH_PAUSE_MS_MAX;
+	return wait_backoff(DATA_BATCH_PAUSE_MS, DATA_BATCH_PAUSE_MS_MAX, b->tries);
 }

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -74,12 +73,6 @@ int data_try(struct data *d, const char *op)
 	status = client_call(d->client, op, buf_view(&d->body), &d->answer);
 	drop_count(d->answer.message);
 	return status;
-}
-
-uint64_t data_pause(uint64_t ms, uint64_t ms_max)
-{
-	nanosleep(&(struct timespec){ (time_t)(ms / 1000), (long)(ms % 1000) * 1000000 }, NULL);
-	return ms + ms / 2 < ms_max ? ms + ms / 2 : ms_max;
 }
 
 int data_call(struct data *d, const char *op)

@@ -60,8 +60,6 @@ void data_begin(struct data *d);
 /* End it and send it.  data_try returns the HTTP status instead and says nothing. */
 int data_call(struct data *d, const char *op);
 int data_try(struct data *d, const char *op);
-/* Sleep before the next poll.  Returns the next pause: longer by half, up to ms_max. */
-uint64_t data_pause(uint64_t ms, uint64_t ms_max);
 /* Says why the answer in d is none, and which table is meant where that is what is wrong; the code to exit with. */
 int data_fail(const struct data *d);
 

@@ -2,10 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,7 +35,10 @@ static bool ends(const char *s, const char *end)
 static int refuse_name(const char *path)
 {
 	static const char *const others[][2] = {
-		{ ".zst", "zstd" }, { ".xz", "xz" }, { ".bz2", "bzip2" }, { ".lz4", "lz4" }
+		{ ".zst", "zstd" },
+		{ ".xz", "xz" },
+		{ ".bz2", "bzip2" },
+		{ ".lz4", "lz4" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
@@ -88,48 +89,25 @@ void data_file_fini(struct data_file *f)
 	*f = (struct data_file){ .fd = -1 };
 }
 
-/* --- beside its name */
+/* --- NAME.new */
 
-/* Does the name still belong to the file that fd has open? */
-static bool is_there(int fd, const char *name)
+static int begin_temp(struct data_file *f)
 {
-	struct stat a, b;
+	int rc = file_begin(&f->writer, f->path, FILE_OUTPUT | FILE_DURABLE);
 
-	return fstat(fd, &a) == 0 && stat(name, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
-/* Lock the file, so that no two processes write it and mix their lines. */
-static int open_beside(struct data_file *f)
-{
-	struct stat old;
-
-	do {
-		if (f->fd >= 0)
-			close(f->fd);
-		f->fd = open(f->beside, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-		if (f->fd < 0)
-			return say(f->beside);
-		if (flock(f->fd, LOCK_EX | LOCK_NB) != 0) {
-			log_err("%s: another process writes it", f->beside);
-			close(f->fd);
-			f->fd = -1;
-			return DDB_EXIT_BUSY;
-		}
-	} while (!is_there(f->fd, f->beside)); /* the other process has renamed it before we got the lock */
-	if (ftruncate(f->fd, 0) != 0 || (stat(f->path, &old) == 0 && fchmod(f->fd, old.st_mode & 0777) != 0))
+	f->fd = f->writer.fd;
+	if (rc == 0)
+		return 0;
+	if (errno != EWOULDBLOCK)
 		return say(f->beside);
-	return 0;
+	log_err("%s: another process writes it", f->beside);
+	return DDB_EXIT_BUSY;
 }
 
 void data_file_clean(const struct data_file *f)
 {
-	int fd = f->beside != NULL ? open(f->beside, O_WRONLY | O_CLOEXEC) : -1;
-
-	if (fd < 0)
-		return;
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_there(fd, f->beside))
-		unlink(f->beside);
-	close(fd);
+	if (f->beside != NULL)
+		file_remove_stale(f->path);
 }
 
 /* --- writing */
@@ -141,7 +119,7 @@ int data_file_open(struct data_file *f)
 	if (f->path == NULL) {
 		f->fd = STDOUT_FILENO;
 	} else if (f->beside != NULL) {
-		code = open_beside(f);
+		code = begin_temp(f);
 	} else {
 		f->fd = open(f->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
 		if (f->fd < 0)
@@ -194,11 +172,9 @@ int data_file_close(struct data_file *f, int code)
 	}
 	if (f->path == NULL || f->fd < 0)
 		return code;
-	if (code == 0 && f->beside != NULL && (fsync(f->fd) != 0 || rename(f->beside, f->path) != 0))
-		code = say(f->name);
-	if (code != 0 && f->beside != NULL)
-		unlink(f->beside);
-	if (close(f->fd) != 0 && code == 0)
+	if (f->beside != NULL && code != 0)
+		file_abort(&f->writer);
+	else if ((f->beside != NULL ? file_commit(&f->writer) : close(f->fd)) != 0 && code == 0)
 		code = say(f->name);
 	f->fd = -1;
 	return code;

@@ -1,7 +1,7 @@
 /*
  * data_file: writes a file that is there whole or not at all.
- * The text goes to NAME.new, which is renamed to NAME when it is complete.  If NAME existed, it is replaced, and the
- * new file gets its permissions.  Pipes and devices are written directly.
+ * The text goes to NAME.new, which is renamed to NAME when it is complete and synced.  If NAME existed, it is replaced,
+ * and the new file gets its permissions.  Pipes and devices are written directly.
  * If the name ends in .gz, the text is compressed.
  *
  *	code = data_file_name(&f, path, false);
@@ -20,11 +20,13 @@
 #include <zlib.h>
 
 #include "base/bytes.h"
+#include "base/file.h"
 
 struct data_file {
-	const char *name;    /* for messages */
-	int fd;              /* -1: not open */
-	char *path, *beside; /* beside: NAME.new, or NULL if the text goes to path directly.  Owned */
+	const char *name;          /* for messages */
+	int fd;                    /* -1: not open */
+	char *path, *beside;       /* beside: NAME.new, or NULL if the text goes to path directly.  Owned */
+	struct file_writer writer; /* of NAME.new, while fd is open */
 	bool gzip;
 	bool packing; /* z and packed are in use */
 	z_stream z;

@@ -8,11 +8,11 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 
 #define OP_MAX 32
 #define WAIT_MS_MAX 60000
@@ -201,22 +201,16 @@ dead:
 	return -2;
 }
 
-static int nap(uint64_t ms)
-{
-	struct timespec t = { (time_t)(ms / 1000), (long)(ms % 1000) * 1000000 };
-
-	nanosleep(&t, NULL);
-	return -1;
-}
-
 int data_pool_wait(struct data_pool *p, uint64_t wait_ms, struct client_answer *a)
 {
 	struct pollfd fds[DATA_POOL_MAX];
 	int ms = wait_ms < WAIT_MS_MAX ? (int)wait_ms : WAIT_MS_MAX, n;
 
 	if (p->n == 1) {
-		if (!p->busy)
-			return nap((uint64_t)ms);
+		if (!p->busy) {
+			wait_sleep_ms((uint64_t)ms);
+			return -1;
+		}
 		p->busy = false;
 		client_call(p->client, p->op, buf_view(&p->body), a);
 		return 0;

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "data/core/data_settings.h"
 #include "data/core/data_source.h"
 #include "data/core/data_spec.h"
@@ -15,8 +15,6 @@
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
-#define POLL_MS 20 /* the first pause; each next one is longer by half */
-#define POLL_MS_MAX 1000
 #define UNITS_MAX ((uint64_t)1 << 40)
 
 static bool is_missing(const struct data *d)
@@ -35,7 +33,7 @@ static bool is_usable(struct data *d)
 
 int data_create_wait(struct data *d, bool gone)
 {
-	uint64_t end = clock_ms() + WAIT_MS_MAX, pause = POLL_MS;
+	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
 
 	for (;;) {
 		data_begin(d);
@@ -43,11 +41,10 @@ int data_create_wait(struct data *d, bool gone)
 			return gone && is_missing(d) ? 0 : data_fail(d);
 		if (!gone && is_usable(d))
 			return 0;
-		if (clock_ms() >= end) {
+		if (!wait_more(&w)) {
 			log_err("%s: still not %s after %d s", d->table, gone ? "gone" : "active", WAIT_MS_MAX / 1000);
 			return DDB_EXIT_UNAVAILABLE;
 		}
-		pause = data_pause(pause, POLL_MS_MAX);
 	}
 }
 
@@ -182,15 +179,15 @@ static bool wants_recovery(struct bytes line, struct bytes *specification)
 /* AWS refuses this for some seconds after a table has become ACTIVE. */
 static int set_recovery(struct data *d, struct bytes specification)
 {
-	uint64_t end = clock_ms() + RECOVERY_MS_MAX;
+	struct wait w = wait_begin(RECOVERY_MS_MAX, WAIT_API);
 
-	for (uint64_t pause = POLL_MS;; pause = data_pause(pause, POLL_MS_MAX)) {
+	for (;;) {
 		data_begin(d);
 		json_write_name(&d->w, DATA_SCHEMA_RECOVERY);
 		json_write_raw(&d->w, specification);
 		if (data_try(d, "UpdateContinuousBackups") == 200)
 			return 0;
-		if (strstr(d->answer.message, "retry later") == NULL || clock_ms() >= end)
+		if (strstr(d->answer.message, "retry later") == NULL || !wait_more(&w))
 			return data_fail(d);
 	}
 }

@@ -9,6 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "cli/report.h"
 #include "data/core/data.h"
 #include "data/core/data_spec.h"
@@ -18,8 +19,7 @@
 
 #define WAIT_MS_MAX 86400000 /* a large table takes long */
 #define BEGIN_MS_MAX 30000   /* some servers take such requests and do nothing */
-#define POLL_MS 50           /* the first pause; each next one is longer by half */
-#define POLL_MS_MAX 2000
+#define POLL_PACE WAIT_PACE(50, 2000)
 
 /* --- the list */
 
@@ -111,7 +111,8 @@ static bool is_active(struct bytes index)
 /* Until the index is ACTIVE, or, if gone, there is none of that name. */
 static int wait_for(struct data *d, const char *name, bool gone)
 {
-	uint64_t start = clock_ms(), pause = POLL_MS;
+	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
+	uint64_t start = clock_ms();
 	bool terminal = isatty(STDERR_FILENO), begun = false, global;
 	struct bytes index;
 	int code;
@@ -139,7 +140,7 @@ static int wait_for(struct data *d, const char *name, bool gone)
 		}
 		if (terminal && there)
 			show_progress(name, index);
-		pause = data_pause(pause, POLL_MS_MAX);
+		wait_more(&w);
 	}
 	if (terminal)
 		log_progress("%s", "");
