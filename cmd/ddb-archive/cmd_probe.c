@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/health.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "cmd.h"
 #include "format/archive.h"
+#include "format/health_pipe.h"
 
 #define RETRY_MS 2000 /* whoever asks wants to know soon */
 
@@ -25,7 +25,8 @@ static int probe_for_agent(const struct archive_options *o)
 
 	if (archive_open(&a, o) == 0) {
 		written = repo_put(a.repo, name, BYTES_LIT("probe")) == REPO_OK;
-		health_note(written ? HEALTH_WRITABLE : HEALTH_UNWRITABLE, written ? "" : repo_why(a.repo));
+		health_pipe_send(written ? HEALTH_PIPE_WRITABLE : HEALTH_PIPE_UNWRITABLE,
+		                 written ? "" : repo_why(a.repo));
 		if (written)
 			repo_delete(a.repo, name);
 	}

@@ -1,74 +1,56 @@
 #include "agent/health.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/diskfree.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "cluster/trouble.h"
+#include "format/health_pipe.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
 
-#define PIPE "DDB_ARCHIVE_HEALTH" /* its descriptor, in the environment */
-#define PROBE_MS 3000             /* between probes */
+#define PROBE_MS 3000 /* between probes */
 #define ROOM_BYTES_MIN (1u << 20)
-
-struct note { /* less than PIPE_BUF, so those of several processes do not mix */
-	char news;
-	char why[511];
-};
 
 struct health {
 	const struct archive *a;
 	struct jobs *jobs;
 	struct net_peer *autoadmin;
 	uv_timer_t timer;
-	int pipe[2];
+	struct health_pipe pipe;
 	struct trouble trouble;
-	struct note last;         /* the newest failure: the probe's, if that has failed */
-	struct note round;        /* the last one of push --follow */
-	bool doubted, unwritable; /* doubted: no probe has ended since a failure */
+	struct health_pipe_message last;  /* the newest failure: the probe's, if that has failed */
+	struct health_pipe_message round; /* the last one of push --follow */
+	bool doubted, unwritable;         /* doubted: no probe has ended since a failure */
 	uint64_t probe_at, failing_until;
 	struct trouble loss; /* has another source, so that both make events */
 	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* of mark.h */
 };
 
-void health_note(enum health_news news, const char *why)
+static void take(struct health *h, const struct health_pipe_message *n, uint64_t now)
 {
-	const char *fd = getenv(PIPE);
-	struct note n = { .news = (char)news };
-
-	snprintf(n.why, sizeof n.why, "%s", why);
-	if (fd != NULL && write(atoi(fd), &n, sizeof n) < 0)
-		log_debug("the agent is not told: %m");
-}
-
-static void take(struct health *h, const struct note *n, uint64_t now)
-{
-	if (n->news == HEALTH_STALLED || n->news == HEALTH_FOLLOWS) {
+	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
 		h->round = *n;
 		return;
 	}
-	if (n->news == HEALTH_FAILED) {
+	if (n->event == HEALTH_PIPE_FAILED) {
 		h->doubted = true;
 		if (!h->unwritable)
 			h->last = *n;
 		return;
 	}
-	if (n->news == HEALTH_UNWRITABLE) {
+	if (n->event == HEALTH_PIPE_UNWRITABLE) {
 		h->last = *n;
 		h->failing_until = 0;
 	} else if (h->doubted && !h->unwritable) {
 		h->failing_until = now + HEALTH_QUIET_MS;
 	}
-	h->unwritable = n->news == HEALTH_UNWRITABLE;
+	h->unwritable = n->event == HEALTH_PIPE_UNWRITABLE;
 	h->doubted = false;
 }
 
@@ -85,9 +67,9 @@ static bool looks_unwritable(const char *dir)
 
 static void tell(struct health *h, uint64_t now)
 {
-	const struct note *n = h->unwritable || now < h->failing_until ? &h->last
-	                       : h->round.news == HEALTH_STALLED       ? &h->round
-	                                                               : NULL;
+	const struct health_pipe_message *n = h->unwritable || now < h->failing_until ? &h->last
+	                                      : h->round.event == HEALTH_PIPE_STALLED ? &h->round
+	                                                                              : NULL;
 	char *source, *text = NULL;
 
 	if (n != NULL) {
@@ -125,9 +107,9 @@ static void on_tick(uv_timer_t *t)
 {
 	struct health *h = t->data;
 	uint64_t now = clock_ms();
-	struct note n;
+	struct health_pipe_message n;
 
-	while (read(h->pipe[0], &n, sizeof n) == sizeof n)
+	while (health_pipe_receive(&h->pipe, &n))
 		take(h, &n, now);
 	if (now >= h->probe_at && (h->doubted || h->unwritable || (h->a->dir != NULL && looks_unwritable(h->a->dir)))) {
 		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
@@ -140,7 +122,6 @@ static void on_tick(uv_timer_t *t)
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)
 {
 	struct health *h = mem_new(sizeof *h);
-	char fd[16];
 
 	*h = (struct health){
 		.a = a,
@@ -148,16 +129,12 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 		.autoadmin = autoadmin,
 		.trouble = { .kind = "archive", .home = a->home },
 	};
-	if (pipe2(h->pipe, O_NONBLOCK | O_CLOEXEC) != 0) {
-		log_err("pipe: %m");
+	if (!health_pipe_open(&h->pipe)) {
 		free(h);
 		return NULL;
 	}
 	h->state = mem_fmt("%s/" CRON_DIR, a->home);
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
-	fcntl(h->pipe[1], F_SETFD, 0); /* jobs inherit it */
-	snprintf(fd, sizeof fd, "%d", h->pipe[1]);
-	setenv(PIPE, fd, 1);
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
@@ -174,9 +151,7 @@ void health_free(struct health *h)
 {
 	if (h == NULL)
 		return;
-	unsetenv(PIPE);
-	close(h->pipe[0]);
-	close(h->pipe[1]);
+	health_pipe_close(&h->pipe);
 	free(h->state);
 	free(h);
 }

@@ -17,18 +17,6 @@
 
 #define HEALTH_QUIET_MS 25000 /* more than two rounds of push --follow */
 
-enum health_news {
-	HEALTH_FAILED,
-	HEALTH_UNWRITABLE,
-	HEALTH_WRITABLE, /* of the probe */
-	/* of each round of push --follow: some table fails again and again, for whatever reason, or none */
-	HEALTH_STALLED,
-	HEALTH_FOLLOWS,
-};
-
-/* From any process; does nothing unless it is the agent, or was started by it.  Never blocks. */
-void health_note(enum health_news news, const char *why);
-
 /* In the agent, before it starts a job.  NULL after saying why. */
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
 void health_close(struct health *h); /* closes its handle.  NULL is harmless, as for: */

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/health.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
+#include "format/health_pipe.h"
 #include "format/object.h"
 
 #define LOCK_NAME_MAX 200 /* of a table in a file's name; a longer one is cut, and its hash follows */
@@ -72,7 +72,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	if (a->repo == NULL) {
 		buf_u8(&why, 0);
 		log_err("%s", (const char *)why.p);
-		health_note(HEALTH_UNWRITABLE, (const char *)why.p);
+		health_pipe_send(HEALTH_PIPE_UNWRITABLE, (const char *)why.p);
 	}
 	buf_fini(&why);
 	free(here);
@@ -179,7 +179,7 @@ int archive_failed(const struct archive *a, const char *name, enum repo_result r
 {
 	log_err("%s: %s", name, repo_why(a->repo));
 	if (r != REPO_ABSENT && r != REPO_EXISTS && r != REPO_DAMAGED)
-		health_note(HEALTH_FAILED, repo_why(a->repo));
+		health_pipe_send(HEALTH_PIPE_FAILED, repo_why(a->repo));
 	switch (r) {
 	case REPO_ABSENT:
 	case REPO_EXISTS:

@@ -10,13 +10,13 @@
 #include <unistd.h>
 #include <uthash.h>
 
-#include "agent/health.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
 #include "cluster/rpc_admin.h"
+#include "format/health_pipe.h"
 #include "format/watermark.h"
 #include "push/push.h"
 #include "run/job.h"
@@ -249,7 +249,7 @@ static void tell_agent(const struct followed *f)
 	why = f != NULL ? mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why",
 	                          f->name, f->failures)
 	                : NULL;
-	health_note(why != NULL ? HEALTH_STALLED : HEALTH_FOLLOWS, why != NULL ? why : "");
+	health_pipe_send(why != NULL ? HEALTH_PIPE_STALLED : HEALTH_PIPE_FOLLOWS, why != NULL ? why : "");
 	free(why);
 }
 
