@@ -1,201 +1,33 @@
-/* agent: see agent.h.  Its life, and what it does without being asked. */
-#include <inttypes.h>
-#include <stdlib.h>
-
-#include "agent/agent_impl.h"
-#include "agent/health.h"
-#include "base/clock.h"
-#include "base/exit.h"
+/* ddb-archive agent: the daemon (agent/agent.h). */
+#include "agent/agent.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "cmd.h"
 
-#define LOOK_MS 2000          /* how often it looks which tables are archived or restored */
-#define PRUNE_MS 3600000      /* how often it deletes what no restore needs any more */
-#define MEND_MS (6 * 3600000) /* how often it reads what a restore to the latest time needs */
-#define AT_ONCE 2             /* jobs of each kind */
-#define AT_ONCE_MAX 500
-#define AGAIN_MS 1000 /* after a job's first failure */
-#define RETRY_MS 2000 /* who asks waits for the repository for no longer */
-
-/* --- what there is to do ------------------------------------------------------------------------------------------ */
-
-static void looked(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
-{
-	static const char *const follow[] = { "push", "--follow", NULL };
-	struct agent *g = arg;
-	struct msg_admin_done m;
-	bool recovery = g->a.archives_all;
-	struct agent_closed *closed = NULL;
-	size_t n = 0;
-	struct cur c;
-
-	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION))
-		return;
-	if (m.result == RESULT_NOT_READY)
-		net_elsewhere(g->autoadmin);
-	if (m.result != RESULT_OK)
-		return;
-	agent_forget_tables(g);
-	for (c = cur_of(m.body); !c.bad && !cur_done(&c);) {
-		bool restoring = cur_u8(&c) != 0;
-		uint64_t id = cur_u64(&c);
-		struct bytes name = cur_lenbytes(&c);
-
-		if (restoring) {
-			MEM_PUSH(closed, n, (struct agent_closed){ id, name });
-		} else {
-			agent_remember_table(g, id, name);
-		}
-		recovery |= !restoring;
-	}
-	agent_queue_restores(g, closed, n);
-	free(closed);
-	if (recovery)
-		job_start(g->jobs, follow);
-	else
-		job_end(g->jobs, follow);
-}
-
-static void on_prune(uv_timer_t *t)
-{
-	struct agent *g = t->data;
-	char *most = mem_fmt("%" PRIu64, g->max_bytes);
-
-	if (g->max_bytes > 0)
-		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", "--max-bytes", most, NULL });
-	else
-		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", NULL });
-	free(most);
-}
-
-static void on_mend(uv_timer_t *t)
-{
-	struct agent *g = t->data;
-
-	job_start(g->jobs, (const char *const[]){ "mend", NULL });
-}
-
-static void on_look(uv_timer_t *t)
-{
-	struct agent *g = t->data;
-	struct buf *b = net_request(g->autoadmin, MSG_admin, clock_ms() + 5000, looked, g);
-
-	if (b == NULL)
-		return;
-	msg_put_admin(b, &(struct msg_admin){ BYTES_LIT("archived"), BYTES_NONE, BYTES_NONE, 0 }, MSG_VERSION);
-	net_requested(g->autoadmin);
-}
-
-/* --- life --------------------------------------------------------------------------------------------------------- */
-
-static void on_end(uv_prepare_t *p)
-{
-	struct agent *g = p->data;
-
-	if (job_all_ended(g->jobs)) {
-		uv_prepare_stop(p);
-		daemon_end(&g->d, DDB_EXIT_DONE);
-	}
-}
-
-static void drain(void *arg)
-{
-	struct agent *g = arg;
-
-	uv_timer_stop(&g->look);
-	uv_timer_stop(&g->prune);
-	uv_timer_stop(&g->mend);
-	job_stop_all(g->jobs);
-	uv_prepare_start(&g->end, on_end);
-}
-
-static int serve(struct agent *g, const struct archive_options *o)
-{
-	char *addr = daemon_addr(&g->d, CLUSTER_ARCHIVE);
-	struct net_server *s = net_listen(g->d.net, addr, agent_handle, g);
-
-	g->autoadmin = daemon_dial(&g->d, &g->d.cluster.autoadmin, NET_AUTOADMIN);
-	free(addr);
-	if (s == NULL || g->autoadmin == NULL)
-		return DDB_EXIT_USAGE;
-	archive_args(&g->a, o, g->options);
-	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ "/proc/self/exe", g->options, g->at_once, AGAIN_MS });
-	uv_timer_init(&g->d.loop, &g->look);
-	uv_timer_init(&g->d.loop, &g->prune);
-	uv_timer_init(&g->d.loop, &g->mend);
-	uv_prepare_init(&g->d.loop, &g->end);
-	g->look.data = g->prune.data = g->mend.data = g->end.data = g;
-	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
-	uv_timer_start(&g->mend, on_mend, g->mend_ms, g->mend_ms);
-	uv_timer_start(&g->look, on_look, 200, LOOK_MS);
-	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
-	if (g->health == NULL)
-		return DDB_EXIT_IO;
-	agent_resume_jobs(g);
-	daemon_ready(&g->d);
-	return daemon_run(&g->d, drain, g);
-}
+#define REPAIR_MS (6 * 3600000)
+#define JOBS 2
+#define JOBS_MAX 500
 
 int cmd_agent(int argc, char **argv)
 {
-	static const struct daemon unopened = DAEMON_INIT;
-	struct agent *g = mem_new(sizeof *g);
-	struct archive_options o = { .retry_ms = RETRY_MS };
+	struct agent_options o = { .daemon = DAEMON_INIT, .repair_ms = REPAIR_MS, .jobs = JOBS };
 	const struct opt opts[] = {
-		DAEMON_OPTS(g->d),
-		OPT_STR(0, "repo", "URL", "dir:PATH or s3://BUCKET[/PREFIX] (as the cluster file says)", &o.repo),
-		OPT_STR(0, "endpoint", "URL", "of an S3 server that is not AWS's", &o.endpoint),
-		OPT_STR(0, "region", "NAME", "of the bucket", &o.region),
-		OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials for the bucket", &o.profile),
-		OPT_STR(0, "cacert", "FILE", "certificates to trust, in PEM", &o.cacert),
-		OPT_SIZE(0, "archive-bytes", "BYTES",
-		         "keep no more than this: the window to restore from becomes shorter", &g->max_bytes, 1u << 20,
-		         1ull << 50),
-		OPT_U64(0, "jobs", "N", "run so many backups, restores, exports and imports of each kind at once (2)",
-		        &g->at_once, 1, AT_ONCE_MAX),
-		OPT_MS(0, "mend-every", "TIME", "look for damage, and mend it, so often (6h)", &g->mend_ms, 100,
+		DAEMON_OPTS(o.daemon),
+		ARCHIVE_REPO_OPTS(o.archive),
+		OPT_SIZE(0, "archive-bytes", "BYTES", "size limit of the archive; shortens the retention period",
+		         &o.max_bytes, 1u << 20, 1ull << 50),
+		OPT_U64(0, "jobs", "N", "concurrent jobs of each kind: backup, restore, export, import (2)", &o.jobs, 1,
+		        JOBS_MAX),
+		OPT_MS(0, "mend-every", "TIME", "interval between runs of `ddb-archive mend` (6h)", &o.repair_ms, 100,
 		       UINT64_MAX / 1000000),
-		OPT_FLAG(0, "path-style", "the bucket is a part of the path, not of the host", &o.path_style),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive agent",
-		.what = "answer for backups and restores, and archive all the time",
+		.what = "archive continuously, and serve backups, restores, exports and imports",
 		.opts = opts,
 	};
-	int code;
 
-	g->d = unopened;
-	g->mend_ms = MEND_MS;
-	g->at_once = AT_ONCE;
 	log_open("ddb-archive");
 	opt_parse(&usage, argc, argv);
-	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);
-	if (code == 0) {
-		o.home = g->d.home;
-		item_build_init(&g->build);
-		code = archive_open(&g->a, &o);
-		log_limit((enum log_level[]){ LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO,
-		                              LOG_LEVEL_DEBUG }[g->d.log_level]);
-		if (code == 0)
-			code = serve(g, &o);
-		if (g->jobs != NULL) {
-			uv_close((uv_handle_t *)&g->look, NULL);
-			uv_close((uv_handle_t *)&g->prune, NULL);
-			uv_close((uv_handle_t *)&g->mend, NULL);
-			uv_close((uv_handle_t *)&g->end, NULL);
-		}
-		health_close(g->health);
-		archive_close(&g->a);
-		item_build_fini(&g->build);
-	}
-	daemon_close(&g->d);
-	health_free(g->health);
-	job_list_free(g->jobs);
-	agent_forget_tables(g);
-	for (size_t i = 0; g->options[i] != NULL; i++)
-		free(g->options[i]);
-	free(g);
-	return code;
+	return agent_run(&o);
 }

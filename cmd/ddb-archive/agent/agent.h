@@ -79,8 +79,18 @@
 #ifndef ARCHIVE_AGENT_AGENT_H
 #define ARCHIVE_AGENT_AGENT_H
 
-#include "cluster/cluster.h"
+#include "cluster/daemon.h"
+#include "format/archive.h"
 
-#define AGENT_ADDR CLUSTER_ARCHIVE
+struct agent_options {
+	struct daemon daemon; /* not yet opened */
+	struct archive_options archive;
+	uint64_t max_bytes; /* size limit of the archive; 0: none */
+	uint64_t jobs;      /* how many jobs of each queue run at once */
+	uint64_t repair_ms; /* interval between runs of `ddb-archive mend` */
+};
+
+/* Serve until the daemon is told to stop.  Returns an exit code. */
+int agent_run(const struct agent_options *o);
 
 #endif

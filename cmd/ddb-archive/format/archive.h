@@ -33,20 +33,23 @@ struct archive_options {
 #define ARCHIVE_KEY "archive.key"          /* in the home */
 #define ARCHIVE_WRITE_LOCK "archive.turns" /* there, too; for repo/turns.h */
 
-#define ARCHIVE_OPTS(o)                                                                                                \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                           \
-		OPT_STR(0, "repo", "URL", "dir:PATH or s3://BUCKET[/PREFIX] (as the cluster file says)", &(o).repo),   \
-		OPT_STR(0, "endpoint", "URL", "of an S3 server that is not AWS's", &(o).endpoint),                     \
-		OPT_STR(0, "region", "NAME", "of the bucket", &(o).region),                                            \
-		OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials for the bucket", &(o).profile),               \
-		OPT_STR(0, "cacert", "FILE", "certificates to trust, in PEM", &(o).cacert),                            \
-		OPT_STR(0, "key-file", "FILE",                                                                         \
-	                "keys with which the archive is encrypted (HOME/archive.key, if it is there)", &(o).key_file), \
-		OPT_FLAG(0, "path-style", "the bucket is a part of the path, not of the host", &(o).path_style),       \
-		OPT_SIZE(0, "limit-rate", "BYTES", "send and receive no more than this a second", &(o).bytes_per_s,    \
-	                 1024, 1ull << 40),                                                                            \
-		OPT_FLAG('q', "quiet", "only errors", &(o).quiet),                                                     \
-		OPT_FLAG('v', "verbose", "say what is done", &(o).verbose)
+/* clang-format off */
+#define ARCHIVE_REPO_OPTS(o) \
+	OPT_STR(0, "repo", "URL", "dir:PATH or s3://BUCKET[/PREFIX] (from the cluster file)", &(o).repo), \
+	OPT_STR(0, "endpoint", "URL", "endpoint of an S3 server other than AWS's", &(o).endpoint), \
+	OPT_STR(0, "region", "NAME", "region of the bucket", &(o).region), \
+	OPT_STR(0, "profile", "NAME", "AWS profile with the credentials for the bucket", &(o).profile), \
+	OPT_STR(0, "cacert", "FILE", "certificates to trust, in PEM", &(o).cacert), \
+	OPT_FLAG(0, "path-style", "put the bucket in the URL's path, not in the host name", &(o).path_style)
+
+#define ARCHIVE_OPTS(o) \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
+	ARCHIVE_REPO_OPTS(o), \
+	OPT_STR(0, "key-file", "FILE", "encryption keys (HOME/archive.key, if it exists)", &(o).key_file), \
+	OPT_SIZE(0, "limit-rate", "BYTES", "transfer at most BYTES per second", &(o).bytes_per_s, 1024, 1ull << 40), \
+	OPT_FLAG('q', "quiet", "print only errors", &(o).quiet), \
+	OPT_FLAG('v', "verbose", "log each step", &(o).verbose)
+/* clang-format on */
 
 struct archive {
 	char *home;

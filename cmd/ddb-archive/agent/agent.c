@@ -1,0 +1,181 @@
+/* agent: see agent.h.  Its life, and what it does without being asked. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "agent/agent_impl.h"
+#include "agent/health.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+
+#define LOOK_MS 2000     /* how often it looks which tables are archived or restored */
+#define PRUNE_MS 3600000 /* how often it deletes what no restore needs any more */
+#define AGAIN_MS 1000    /* after a job's first failure */
+#define RETRY_MS 2000    /* who asks waits for the repository for no longer */
+
+/* --- what there is to do ------------------------------------------------------------------------------------------ */
+
+static void looked(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	static const char *const follow[] = { "push", "--follow", NULL };
+	struct agent *g = arg;
+	struct msg_admin_done m;
+	bool recovery = g->a.archives_all;
+	struct agent_closed *closed = NULL;
+	size_t n = 0;
+	struct cur c;
+
+	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION))
+		return;
+	if (m.result == RESULT_NOT_READY)
+		net_elsewhere(g->autoadmin);
+	if (m.result != RESULT_OK)
+		return;
+	agent_forget_tables(g);
+	for (c = cur_of(m.body); !c.bad && !cur_done(&c);) {
+		bool restoring = cur_u8(&c) != 0;
+		uint64_t id = cur_u64(&c);
+		struct bytes name = cur_lenbytes(&c);
+
+		if (restoring) {
+			MEM_PUSH(closed, n, (struct agent_closed){ id, name });
+		} else {
+			agent_remember_table(g, id, name);
+		}
+		recovery |= !restoring;
+	}
+	agent_queue_restores(g, closed, n);
+	free(closed);
+	if (recovery)
+		job_start(g->jobs, follow);
+	else
+		job_end(g->jobs, follow);
+}
+
+static void on_prune(uv_timer_t *t)
+{
+	struct agent *g = t->data;
+	char *most = mem_fmt("%" PRIu64, g->max_bytes);
+
+	if (g->max_bytes > 0)
+		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", "--max-bytes", most, NULL });
+	else
+		job_start(g->jobs, (const char *const[]){ "prune", "--quiet", NULL });
+	free(most);
+}
+
+static void on_mend(uv_timer_t *t)
+{
+	struct agent *g = t->data;
+
+	job_start(g->jobs, (const char *const[]){ "mend", NULL });
+}
+
+static void on_look(uv_timer_t *t)
+{
+	struct agent *g = t->data;
+	struct buf *b = net_request(g->autoadmin, MSG_admin, clock_ms() + 5000, looked, g);
+
+	if (b == NULL)
+		return;
+	msg_put_admin(b, &(struct msg_admin){ BYTES_LIT("archived"), BYTES_NONE, BYTES_NONE, 0 }, MSG_VERSION);
+	net_requested(g->autoadmin);
+}
+
+/* --- life --------------------------------------------------------------------------------------------------------- */
+
+static void on_end(uv_prepare_t *p)
+{
+	struct agent *g = p->data;
+
+	if (job_all_ended(g->jobs)) {
+		uv_prepare_stop(p);
+		daemon_end(&g->d, DDB_EXIT_DONE);
+	}
+}
+
+static void drain(void *arg)
+{
+	struct agent *g = arg;
+
+	uv_timer_stop(&g->look);
+	uv_timer_stop(&g->prune);
+	uv_timer_stop(&g->mend);
+	job_stop_all(g->jobs);
+	uv_prepare_start(&g->end, on_end);
+}
+
+static int serve(struct agent *g, const struct archive_options *o)
+{
+	char *addr = daemon_addr(&g->d, CLUSTER_ARCHIVE);
+	struct net_server *s = net_listen(g->d.net, addr, agent_handle, g);
+
+	g->autoadmin = daemon_dial(&g->d, &g->d.cluster.autoadmin, NET_AUTOADMIN);
+	free(addr);
+	if (s == NULL || g->autoadmin == NULL)
+		return DDB_EXIT_USAGE;
+	archive_args(&g->a, o, g->options);
+	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ "/proc/self/exe", g->options, g->at_once, AGAIN_MS });
+	uv_timer_init(&g->d.loop, &g->look);
+	uv_timer_init(&g->d.loop, &g->prune);
+	uv_timer_init(&g->d.loop, &g->mend);
+	uv_prepare_init(&g->d.loop, &g->end);
+	g->look.data = g->prune.data = g->mend.data = g->end.data = g;
+	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
+	uv_timer_start(&g->mend, on_mend, g->mend_ms, g->mend_ms);
+	uv_timer_start(&g->look, on_look, 200, LOOK_MS);
+	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
+	if (g->health == NULL)
+		return DDB_EXIT_IO;
+	agent_resume_jobs(g);
+	daemon_ready(&g->d);
+	return daemon_run(&g->d, drain, g);
+}
+
+static int open_and_serve(struct agent *g, const struct archive_options *wanted)
+{
+	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
+	struct archive_options o = *wanted;
+	int code;
+
+	o.home = g->d.home;
+	o.retry_ms = RETRY_MS;
+	item_build_init(&g->build);
+	code = archive_open(&g->a, &o);
+	log_limit(levels[g->d.log_level]); /* archive_open has set the level of a command */
+	if (code == 0)
+		code = serve(g, &o);
+	if (g->jobs != NULL) {
+		uv_close((uv_handle_t *)&g->look, NULL);
+		uv_close((uv_handle_t *)&g->prune, NULL);
+		uv_close((uv_handle_t *)&g->mend, NULL);
+		uv_close((uv_handle_t *)&g->end, NULL);
+	}
+	health_close(g->health);
+	archive_close(&g->a);
+	item_build_fini(&g->build);
+	return code;
+}
+
+int agent_run(const struct agent_options *o)
+{
+	struct agent *g = mem_new(sizeof *g);
+	int code;
+
+	g->d = o->daemon;
+	g->mend_ms = o->repair_ms;
+	g->at_once = o->jobs;
+	g->max_bytes = o->max_bytes;
+	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);
+	if (code == 0)
+		code = open_and_serve(g, &o->archive);
+	daemon_close(&g->d);
+	health_free(g->health);
+	job_list_free(g->jobs);
+	agent_forget_tables(g);
+	for (size_t i = 0; g->options[i] != NULL; i++)
+		free(g->options[i]);
+	free(g);
+	return code;
+}
