@@ -3,13 +3,13 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "format/chain.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
 #include "format/lost_range.h"
 #include "format/object.h"
-#include "run/report.h"
 
 #define GAP_BYTES_MAX 1024
 
@@ -26,33 +26,21 @@ static int show_table(struct list *l, const struct inventory *i)
 	for (size_t g = 0; g < i->groups; g++)
 		for (size_t s = 0; s < i->group[g].snapshots; s++)
 			snapshots += i->group[g].snapshot[s].whole;
-	return report_row(&l->report,
-	                  (const struct report_value[]){
-				  { .name = "table", .text = i->name },
-				  { .name = "from", REPORT_TIME, .number = i->floor },
-				  { .name = "to", REPORT_TIME, .number = i->floor > 0 ? i->watermark : 0 },
-				  { .name = "size", REPORT_BYTES, .number = i->bytes },
-				  { .name = "partitions", REPORT_NUMBER, .number = i->groups },
-				  { .name = "snapshots", REPORT_NUMBER, .number = snapshots },
-				  { .name = "objects", REPORT_NUMBER, .number = i->objects },
-			  },
-	                  7);
+	REPORT_ROW(&l->report, { "table", .text = i->name }, { "from", REPORT_TIME, .number = i->floor },
+	           { "to", REPORT_TIME, .number = i->floor > 0 ? i->watermark : 0 },
+	           { "size", REPORT_BYTES, .number = i->bytes }, { "partitions", REPORT_NUMBER, .number = i->groups },
+	           { "snapshots", REPORT_NUMBER, .number = snapshots },
+	           { "objects", REPORT_NUMBER, .number = i->objects });
+	return report_flush(&l->report);
 }
 
 static int show_segments(struct list *l, const struct inventory *i, const struct inventory_group *g)
 {
-	int code = 0;
-
-	for (size_t s = 0; s < g->segments && code == 0; s++)
-		code = report_row(&l->report,
-		                  (const struct report_value[]){
-					  { .name = "table", .text = i->name },
-					  { .name = "partition", REPORT_NUMBER, .number = g->group },
-					  { .name = "slot", REPORT_NUMBER, .number = g->segment[s].first },
-					  { .name = "size", REPORT_BYTES, .number = g->segment[s].bytes },
-				  },
-		                  4);
-	return code;
+	for (size_t s = 0; s < g->segments; s++)
+		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
+		           { "slot", REPORT_NUMBER, .number = g->segment[s].first },
+		           { "size", REPORT_BYTES, .number = g->segment[s].bytes });
+	return report_flush(&l->report);
 }
 
 static int show_snapshots(struct list *l, const struct inventory *i, const struct inventory_group *g)
@@ -62,21 +50,15 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 	for (size_t s = 0; s < g->snapshots && code == 0; s++) {
 		const struct inventory_snapshot *snap = &g->snapshot[s];
 
-		code = report_row(
-			&l->report,
-			(const struct report_value[]){
-				{ .name = "table", .text = i->name },
-				{ .name = "partition", REPORT_NUMBER, .number = g->group },
-				{ .name = "slot", REPORT_NUMBER, .number = snap->slot },
-				{ .name = "time", REPORT_TIME, .number = snap->time },
-				{ .name = "items", REPORT_NUMBER, .number = snap->items, .none = !snap->read },
-				{ .name = "size", REPORT_BYTES, .number = snap->bytes },
-				{ .name = "state",
-		                  .text = snap->read    ? "whole"
-		                          : snap->whole ? "damaged"
-		                                        : "unfinished" },
-			},
-			7);
+		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
+		           { "slot", REPORT_NUMBER, .number = snap->slot },
+		           { "time", REPORT_TIME, .number = snap->time },
+		           { "items", REPORT_NUMBER, .number = snap->items, .none = !snap->read },
+		           { "size", REPORT_BYTES, .number = snap->bytes },
+		           { "state", .text = snap->read    ? "whole"
+		                              : snap->whole ? "damaged"
+		                                            : "unfinished" });
+		code = report_flush(&l->report);
 	}
 	return code;
 }
@@ -117,16 +99,11 @@ static int show_gaps(struct list *l, const struct inventory *i, const struct inv
 		for (size_t k = g->snapshots; k > 0; k--)
 			if (g->snapshot[k - 1].read && g->snapshot[k - 1].slot > last)
 				end = g->snapshot[k - 1].time;
-		code = report_row(&l->report,
-		                  (const struct report_value[]){
-					  { .name = "table", .text = i->name },
-					  { .name = "partition", REPORT_NUMBER, .number = g->group },
-					  { .name = "from", REPORT_TIME, .number = time },
-					  { .name = "to", REPORT_TIME, .number = end },
-					  { .name = "from_slot", REPORT_NUMBER, .number = g->segment[s].first },
-					  { .name = "to_slot", REPORT_NUMBER, .number = last },
-				  },
-		                  6);
+		REPORT_ROW(&l->report, { "table", .text = i->name }, { "partition", REPORT_NUMBER, .number = g->group },
+		           { "from", REPORT_TIME, .number = time }, { "to", REPORT_TIME, .number = end },
+		           { "from_slot", REPORT_NUMBER, .number = g->segment[s].first },
+		           { "to_slot", REPORT_NUMBER, .number = last });
+		code = report_flush(&l->report);
 	}
 	return code;
 }
@@ -140,16 +117,11 @@ static int show_loss(void *arg, const struct lost_range *loss)
 {
 	const struct losses *of = arg;
 
-	return report_row(&of->l->report,
-	                  (const struct report_value[]){
-				  { .name = "table", .text = of->table },
-				  { .name = "partition", REPORT_NUMBER, .number = loss->group },
-				  { .name = "from", REPORT_TIME, .number = loss->from },
-				  { .name = "to", REPORT_TIME, .number = loss->to },
-				  { .name = "from_slot", REPORT_NUMBER, .none = true },
-				  { .name = "to_slot", REPORT_NUMBER, .none = true },
-			  },
-	                  6);
+	REPORT_ROW(&of->l->report, { "table", .text = of->table },
+	           { "partition", REPORT_NUMBER, .number = loss->group }, { "from", REPORT_TIME, .number = loss->from },
+	           { "to", REPORT_TIME, .number = loss->to }, { "from_slot", REPORT_NUMBER, .none = true },
+	           { "to_slot", REPORT_NUMBER, .none = true });
+	return report_flush(&of->l->report);
 }
 
 static int show(void *arg, struct inventory *i)
@@ -197,6 +169,7 @@ int cmd_list(int argc, char **argv)
 		code = clusters_need_own(&l.a, &o);
 	if (code == 0)
 		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), show, &l);
+	report_sort(&l.report);
 	ended = report_end(&l.report);
 	archive_close(&l.a);
 	return code != 0 ? code : ended;

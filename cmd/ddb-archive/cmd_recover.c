@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "format/backup.h"
 #include "format/clusters.h"
@@ -18,7 +19,6 @@
 #include "restore/recover_plan.h"
 #include "restore/restore.h"
 #include "run/control_plane.h"
-#include "run/report.h"
 #include "verify/verify.h"
 
 struct recover {
@@ -226,22 +226,15 @@ static int show(struct report *report, const struct recover_plan *s, const char 
 	                     : s->how == RECOVER_PLAN_OWN_TIME    ? "own time"
 	                                                          : "backup";
 
-	return report_row(report,
-	                  (const struct report_value[]){
-				  { .name = "table", .text = s->name != NULL ? s->name : "?" },
-				  { .name = "state",
-	                            .text = s->dropped || s->earlier ? "dropped"
-	                                    : s->followed            ? "followed"
-	                                                             : "not followed" },
-				  { .name = "from", REPORT_TIME, .number = s->watermark > 0 ? s->floor : 0 },
-				  { .name = "to", REPORT_TIME, .number = s->watermark },
-				  { .name = "backups", REPORT_NUMBER, .number = s->backups },
-				  { .name = "as", .text = s->time > 0 ? s->as : "-" },
-				  { .name = "time", REPORT_TIME, .number = s->time },
-				  { .name = "source", .text = source },
-				  { .name = "result", .text = result },
-			  },
-	                  9);
+	REPORT_ROW(report, { "table", .text = s->name != NULL ? s->name : "?" },
+	           { "state", .text = s->dropped || s->earlier ? "dropped"
+	                              : s->followed            ? "followed"
+	                                                       : "not followed" },
+	           { "from", REPORT_TIME, .number = s->watermark > 0 ? s->floor : 0 },
+	           { "to", REPORT_TIME, .number = s->watermark }, { "backups", REPORT_NUMBER, .number = s->backups },
+	           { "as", .text = s->time > 0 ? s->as : "-" }, { "time", REPORT_TIME, .number = s->time },
+	           { "source", .text = source }, { "result", .text = result });
+	return report_flush(report);
 }
 
 static int run(struct recover *r, const struct recover_plan_options *wish, bool json)
@@ -273,6 +266,7 @@ static int run(struct recover *r, const struct recover_plan_options *wish, bool 
 		later += s->how == RECOVER_PLAN_CREATED_LATER;
 		code = show(&report, s, result);
 	}
+	report_sort(&report);
 	ended = report_end(&report);
 	if (code == 0 && later == r->tables) {
 		log_err("--to-time: all tables were made later");

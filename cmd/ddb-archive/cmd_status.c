@@ -8,12 +8,12 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "data/table.h"
 #include "format/inventory.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
-#include "run/report.h"
 
 struct row {
 	char *name;
@@ -91,28 +91,18 @@ static uint64_t lag_us(const struct status *s, const struct row *r)
 static int show(struct status *s, bool json)
 {
 	struct report report;
-	int code = 0, ended;
 
 	report_begin(&report, json);
-	for (size_t k = 0; k < s->rows && code == 0; k++) {
+	for (size_t k = 0; k < s->rows; k++) {
 		const struct row *r = &s->row[k];
 
-		code = report_row(&report,
-		                  (const struct report_value[]){
-					  { .name = "table", .text = r->name },
-					  { .name = "recovery", .text = r->recovery ? "on" : "off" },
-					  { .name = "lag",
-		                            REPORT_SECONDS,
-		                            .number = lag_us(s, r) / 1000000,
-		                            .none = r->watermark == 0 },
-					  { .name = "from", REPORT_TIME, .number = r->floor },
-					  { .name = "to", REPORT_TIME, .number = r->watermark },
-					  { .name = "size", REPORT_BYTES, .number = r->bytes },
-				  },
-		                  6);
+		REPORT_ROW(&report, { "table", .text = r->name }, { "recovery", .text = r->recovery ? "on" : "off" },
+		           { "lag", REPORT_SECONDS, .number = lag_us(s, r) / 1000000, .none = r->watermark == 0 },
+		           { "from", REPORT_TIME, .number = r->floor }, { "to", REPORT_TIME, .number = r->watermark },
+		           { "size", REPORT_BYTES, .number = r->bytes });
 	}
-	ended = report_end(&report);
-	return code != 0 ? code : ended;
+	report_sort(&report);
+	return report_end(&report);
 }
 
 static int judge(const struct status *s)

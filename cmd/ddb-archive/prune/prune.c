@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "cli/report.h"
 #include "data/table.h"
 #include "format/backup.h"
 #include "format/inventory.h"
@@ -19,7 +20,6 @@
 #include "prune/purge.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
-#include "run/report.h"
 
 #define HOUR_MS 3600000u
 #define RETENTION_DAYS 35 /* of system backups, and of tables that set no period */
