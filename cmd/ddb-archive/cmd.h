@@ -4,6 +4,8 @@
 #ifndef ARCHIVE_CMD_H
 #define ARCHIVE_CMD_H
 
+#include "base/opt.h"
+
 int cmd_agent(int argc, char **argv);
 int cmd_backup(int argc, char **argv);
 int cmd_cat(int argc, char **argv);
@@ -22,5 +24,8 @@ int cmd_snapshot(int argc, char **argv);
 int cmd_status(int argc, char **argv);
 int cmd_sums(int argc, char **argv);
 int cmd_verify(int argc, char **argv);
+
+/* The time that `text` of this option names, in microseconds since 1970.  Exits with a usage error if it names none. */
+uint64_t cmd_time(const struct opt_usage *usage, const char *option, const char *text, uint64_t now);
 
 #endif

@@ -141,13 +141,6 @@ static int one(void *arg, struct inventory *i)
 	return code != 0 ? code : flush(c, 1);
 }
 
-static void read_when(const struct opt_usage *usage, const char *option, const char *text, uint64_t now, uint64_t *out)
-{
-	if (text != NULL && !timestamp_parse(text, now, out))
-		opt_fail(usage, "%s %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", option,
-		         text);
-}
-
 int cmd_cat(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
@@ -171,8 +164,10 @@ int cmd_cat(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 	uint64_t now = clock_wall_us();
 
-	read_when(&usage, "--from-time", from, now, &c.from);
-	read_when(&usage, "--to-time", to, now, &c.to);
+	if (from != NULL)
+		c.from = cmd_time(&usage, "--from-time", from, now);
+	if (to != NULL)
+		c.to = cmd_time(&usage, "--to-time", to, now);
 	item_build_init(&c.key);
 	code = archive_open(&c.a, &o);
 	if (code == 0)

@@ -21,11 +21,6 @@ struct asked {
 	int format, view;
 };
 
-static void put_s(struct item_build *b, const char *name, const char *value)
-{
-	item_build_name(b, bytes_str(name)), item_build_s(b, bytes_str(value));
-}
-
 static bool put_time(struct item_build *b, const char *name, const char *text, uint64_t now)
 {
 	uint64_t time;
@@ -53,14 +48,13 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("ExportArn")), item_build_s(&b, buf_view(&arn));
-	put_s(&b, "TableName", q->table);
-	put_s(&b, "Type", q->from != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
-	put_s(&b, "Format", formats[q->format]);
-	put_s(&b, "Bucket", q->bucket);
-	if (q->prefix != NULL)
-		put_s(&b, "Prefix", q->prefix);
+	object_put_str(&b, "TableName", q->table);
+	object_put_str(&b, "Type", q->from != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
+	object_put_str(&b, "Format", formats[q->format]);
+	object_put_str(&b, "Bucket", q->bucket);
+	object_put_str(&b, "Prefix", q->prefix);
 	if (q->from != NULL)
-		put_s(&b, "View", views[q->view]);
+		object_put_str(&b, "View", views[q->view]);
 	object_put_u64(&b, "Started", now / 1000);
 	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
 		code = DDB_EXIT_USAGE;

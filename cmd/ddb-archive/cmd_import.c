@@ -54,12 +54,6 @@ static bool read_definition(const char *path, struct item_build *b)
 	return fine;
 }
 
-static void put_s(struct item_build *b, const char *name, const char *value)
-{
-	if (value != NULL)
-		item_build_name(b, bytes_str(name)), item_build_s(b, bytes_str(value));
-}
-
 /* a,b,c */
 static void put_headers(struct item_build *b, const char *headers)
 {
@@ -87,12 +81,12 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 		item_build_item(&b);
 		item_build_name(&b, BYTES_LIT("ImportArn")), item_build_s(&b, buf_view(&arn));
 		item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&definition));
-		put_s(&b, "Format", formats[q->format]);
-		put_s(&b, "Compression", compressions[q->compression]);
-		put_s(&b, "Bucket", q->bucket);
-		put_s(&b, "Prefix", q->prefix);
-		put_s(&b, "Delimiter", q->delimiter);
-		put_s(&b, "Encoding", q->encoding);
+		object_put_str(&b, "Format", formats[q->format]);
+		object_put_str(&b, "Compression", compressions[q->compression]);
+		object_put_str(&b, "Bucket", q->bucket);
+		object_put_str(&b, "Prefix", q->prefix);
+		object_put_str(&b, "Delimiter", q->delimiter);
+		object_put_str(&b, "Encoding", q->encoding);
 		if (q->headers != NULL)
 			put_headers(&b, q->headers);
 		item_build_name(&b, BYTES_LIT("FilesNeeded")), item_build_bool(&b, true);

@@ -33,13 +33,6 @@ struct recover {
 
 /* --- what the archive has ----------------------------------------------------------------------------------------- */
 
-static bool take_first(void *arg, const char *name, uint64_t bytes)
-{
-	(void)bytes;
-	*(char **)arg = mem_str(name);
-	return false;
-}
-
 static struct recover_plan *find(struct recover *r, uint64_t id)
 {
 	for (size_t i = 0; i < r->tables; i++)
@@ -149,8 +142,7 @@ static int read_followed(struct recover *r)
 			r->incomplete = true;
 		}
 	}
-	if (code == 0 && n == 0 && repo_list(r->old.repo, prefix, NULL, take_first, &there) == REPO_OK &&
-	    there != NULL) {
+	if (code == 0 && n == 0 && repo_first(r->old.repo, prefix, NULL, &there) == REPO_OK && there != NULL) {
 		log_err("%s is damaged: tables may come back as of earlier times than the archive has, and not as of "
 		        "one time",
 		        there);
@@ -309,9 +301,8 @@ int cmd_recover(int argc, char **argv)
 	if (cluster != NULL &&
 	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
-	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &wish.time))
-		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
-		         when);
+	if (when != NULL)
+		wish.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
 	if (when != NULL && wish.time == 0)
 		wish.time = 1; /* 0 would be the latest */
 	r.names = argv + i;

@@ -164,9 +164,8 @@ int cmd_restore(int argc, char **argv)
 		opt_fail(&usage, "give either --as or --print");
 	if (as != NULL && !table_name_ok(bytes_str(as)))
 		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
-	if (text != NULL && !timestamp_parse(text, clock_wall_us(), &r.time))
-		opt_fail(&usage, "--to-time %s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
-		         text);
+	if (text != NULL)
+		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());
 	if (text != NULL && r.time == 0)
 		r.time = 1; /* 0 would be the latest */
 	code = archive_open(&r.a, &o);

@@ -31,23 +31,20 @@ struct status {
 
 static struct row *add(struct status *s, const char *name)
 {
-	s->row = mem_resize(s->row, (s->rows + 1) * sizeof *s->row);
-	s->row[s->rows] = (struct row){ .name = mem_str(name) };
-	return &s->row[s->rows++];
+	for (size_t k = 0; k < s->rows; k++)
+		if (strcmp(s->row[k].name, name) == 0)
+			return &s->row[k];
+	MEM_PUSH(s->row, s->rows, (struct row){ .name = mem_str(name) });
+	return &s->row[s->rows - 1];
 }
 
 /* Of tables with one name the last one counts, as for restore. */
 static int take_archived(void *arg, struct inventory *i)
 {
 	struct status *s = arg;
-	struct row *r = NULL;
+	struct row *r = add(s, i->name);
 	struct table t;
 
-	for (size_t k = 0; k < s->rows; k++)
-		if (strcmp(s->row[k].name, i->name) == 0)
-			r = &s->row[k];
-	if (r == NULL)
-		r = add(s, i->name);
 	r->table = i->table;
 	r->floor = i->floor;
 	r->watermark = i->watermark;
@@ -61,13 +58,8 @@ static int take_archived(void *arg, struct inventory *i)
 static int take_live(void *arg, const char *name, uint64_t id)
 {
 	struct status *s = arg;
-	struct row *r = NULL;
+	struct row *r = add(s, name);
 
-	for (size_t k = 0; k < s->rows; k++)
-		if (strcmp(s->row[k].name, name) == 0)
-			r = &s->row[k];
-	if (r == NULL)
-		r = add(s, name);
 	if (r->table != id)
 		r->floor = r->watermark = r->bytes = 0; /* of an earlier table of that name */
 	r->recovery = true;

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "run/control_plane.h"
 
 #define LOOK_MS 2000     /* how often it looks which tables are archived or restored */
 #define PRUNE_MS 3600000 /* how often it deletes what no restore needs any more */
@@ -24,7 +25,7 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 	bool recovery = g->a.archives_all;
 	struct agent_closed *closed = NULL;
 	size_t n = 0;
-	struct cur c;
+	struct control_plane_listed t;
 
 	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION))
 		return;
@@ -33,17 +34,12 @@ static void looked(void *arg, enum net_outcome outcome, unsigned type, struct by
 	if (m.result != RESULT_OK)
 		return;
 	agent_forget_tables(g);
-	for (c = cur_of(m.body); !c.bad && !cur_done(&c);) {
-		bool restoring = cur_u8(&c) != 0;
-		uint64_t id = cur_u64(&c);
-		struct bytes name = cur_lenbytes(&c);
-
-		if (restoring) {
-			MEM_PUSH(closed, n, (struct agent_closed){ id, name });
-		} else {
-			agent_remember_table(g, id, name);
-		}
-		recovery |= !restoring;
+	for (struct cur c = cur_of(m.body); control_plane_next_listed(&c, &t);) {
+		if (t.restoring)
+			MEM_PUSH(closed, n, (struct agent_closed){ t.id, t.name });
+		else
+			agent_remember_table(g, t.id, t.name);
+		recovery |= !t.restoring;
 	}
 	agent_queue_restores(g, closed, n);
 	free(closed);

@@ -14,20 +14,13 @@ struct clusters {
 	struct buf ids; /* of the others, with commas between them */
 };
 
-static bool take_first(void *arg, const char *name, uint64_t bytes)
-{
-	(void)bytes;
-	*(char **)arg = mem_str(name);
-	return false;
-}
-
 /* The objects of a cluster are many, so the list is asked for one name at a time. */
 static int list(struct archive *a, struct clusters *c)
 {
 	char *after = NULL, *first = NULL;
 	enum repo_result r;
 
-	while ((r = repo_list(a->repo, "", after, take_first, &first)) == REPO_OK && first != NULL) {
+	while ((r = repo_first(a->repo, "", after, &first)) == REPO_OK && first != NULL) {
 		bool is_one = strspn(first, "0123456789abcdef") == CLUSTERS_ID_DIGITS &&
 		              first[CLUSTERS_ID_DIGITS] == '/';
 

@@ -13,6 +13,7 @@
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
+#define GROUP_DIR "%s/t/%016" PRIx64 "/g/%016" PRIx64
 
 /* Room for one more in a list that doubles at each power of two. */
 static void *grow(void *v, size_t n, size_t each)
@@ -22,22 +23,20 @@ static void *grow(void *v, size_t n, size_t each)
 
 char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t first)
 {
-	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64 "/log/%016" PRIx64, a->id, table, group, first);
+	return mem_fmt(GROUP_DIR "/log/%016" PRIx64, a->id, table, group, first);
 }
 
-char *inventory_snapshot_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, const char *last)
+char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number)
 {
-	return mem_fmt("%s/t/%016" PRIx64 "/g/%016" PRIx64 "/snap/%016" PRIx64 "/%s", a->id, table, group, slot, last);
+	return mem_fmt(GROUP_DIR "/snap/%016" PRIx64 "/%08" PRIx64, a->id, table, group, slot, number);
+}
+
+char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot)
+{
+	return mem_fmt(GROUP_DIR "/snap/%016" PRIx64 "/end", a->id, table, group, slot);
 }
 
 /* --- tables ------------------------------------------------------------------------------------------------------- */
-
-static bool take_first(void *arg, const char *name, uint64_t bytes)
-{
-	(void)bytes;
-	*(char **)arg = mem_str(name);
-	return false;
-}
 
 /* The objects of a table are many, so the list is asked for one name at a time. */
 int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
@@ -49,7 +48,7 @@ int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
 
 	*table = NULL;
 	*n = 0;
-	while ((r = repo_list(a->repo, prefix, after, take_first, &first)) == REPO_OK && first != NULL) {
+	while ((r = repo_first(a->repo, prefix, after, &first)) == REPO_OK && first != NULL) {
 		uint64_t id;
 
 		first[strlen(first) > whole ? whole : strlen(first)] = '\0';
@@ -254,7 +253,7 @@ void inventory_fini(struct inventory *i)
 
 static int read_end(struct archive *a, const struct inventory *i, uint64_t group, struct inventory_snapshot *s)
 {
-	char *name = inventory_snapshot_name(a, i->table, group, s->slot, "end");
+	char *name = inventory_end_name(a, i->table, group, s->slot);
 	struct buf raw = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
 	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);

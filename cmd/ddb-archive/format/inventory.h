@@ -87,8 +87,9 @@ int inventory_segment_after(struct archive *a, const struct inventory *i, const 
 int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
                    void *arg);
 
+/* Names of objects; the caller frees them. */
 char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t first);
-/* "end", "00000000" */
-char *inventory_snapshot_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, const char *last);
+char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number);
+char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
 
 #endif

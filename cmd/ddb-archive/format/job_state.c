@@ -123,16 +123,6 @@ static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 	item_build_close(out);
 }
 
-static bool take_last(void *arg, const char *name, uint64_t bytes)
-{
-	char **last = arg;
-
-	(void)bytes;
-	free(*last);
-	*last = mem_str(name);
-	return true;
-}
-
 /* How far an import is, by its last step: into b, an open item.  Those of an export tell nothing to others. */
 static void read_progress(struct archive *a, const char *dir, struct item_build *b)
 {
@@ -142,7 +132,7 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 	struct bytes head;
 	struct value v;
 
-	if (repo_list(a->repo, prefix, NULL, take_last, &last) == REPO_OK && last != NULL &&
+	if (repo_last(a->repo, prefix, &last) == REPO_OK && last != NULL &&
 	    get(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
 		for (size_t i = 0; i < ARRAY_LEN(told); i++)
 			object_put_u64(b, told[i], object_u64(head, told[i]));

@@ -133,6 +133,12 @@ void object_put_u64(struct item_build *head, const char *name, uint64_t v)
 	item_build_u64(head, v);
 }
 
+void object_put_str(struct item_build *head, const char *name, const char *s)
+{
+	if (s != NULL)
+		item_build_name(head, bytes_str(name)), item_build_s(head, bytes_str(s));
+}
+
 uint64_t object_u64(struct bytes head, const char *name)
 {
 	struct value v;

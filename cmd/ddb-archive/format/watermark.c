@@ -66,20 +66,10 @@ int watermark_put(struct archive *a, const struct watermark *r, size_t n, uint64
 	return code;
 }
 
-static bool take_last(void *arg, const char *name, uint64_t bytes)
-{
-	char **last = arg;
-
-	(void)bytes;
-	free(*last);
-	*last = mem_str(name);
-	return true;
-}
-
 int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 {
 	char *prefix = mem_fmt("%s/reach/", a->id), *last = NULL;
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take_last, &last);
+	enum repo_result r = repo_last(a->repo, prefix, &last);
 	struct buf raw = { 0 };
 	struct item_iter it;
 	struct value list, v;

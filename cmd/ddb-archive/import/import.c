@@ -86,9 +86,8 @@ static bool add_source(void *arg, const char *name, uint64_t bytes)
 {
 	struct import *m = arg;
 
-	if (bytes > 0 && !is_manifest(name) && !export_target_is_in_archive(&m->bucket, name)) {
+	if (bytes > 0 && !is_manifest(name) && !export_target_is_in_archive(&m->bucket, name))
 		MEM_PUSH(m->source, m->sources, (struct source){ mem_str(name), bytes });
-	}
 	return true;
 }
 

@@ -18,11 +18,6 @@ static bool is_kept(struct bytes name)
 	return false;
 }
 
-static void put_units(struct item_build *b, const char *name, uint64_t units)
-{
-	item_build_name(b, bytes_str(name)), item_build_u64(b, units);
-}
-
 /* A table without units is on demand. */
 static void put_throughput(struct item_build *b, struct bytes asked)
 {
@@ -36,9 +31,9 @@ static void put_throughput(struct item_build *b, struct bytes asked)
 	item_build_name(b, BYTES_LIT("BillingMode"));
 	item_build_s(b, bytes_str(read > 0 && write > 0 ? "PROVISIONED" : "PAY_PER_REQUEST"));
 	item_build_name(b, BYTES_LIT("ProvisionedThroughput")), item_build_open(b, ITEM_M);
-	put_units(b, "ReadCapacityUnits", read);
-	put_units(b, "WriteCapacityUnits", write);
-	put_units(b, "NumberOfDecreasesToday", 0);
+	object_put_u64(b, "ReadCapacityUnits", read);
+	object_put_u64(b, "WriteCapacityUnits", write);
+	object_put_u64(b, "NumberOfDecreasesToday", 0);
 	item_build_close(b);
 }
 
@@ -57,7 +52,7 @@ static void build(struct item_build *b, struct bytes asked, bool known)
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, object_bytes(asked, "TableName"));
 	put_throughput(b, asked);
 	if (known) {
-		put_units(b, "Id", 1), put_units(b, "Version", 1), put_units(b, "Schema", 1);
+		object_put_u64(b, "Id", 1), object_put_u64(b, "Version", 1), object_put_u64(b, "Schema", 1);
 		item_build_name(b, BYTES_LIT("TableStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
 	}
 	item_build_close(b);

@@ -12,6 +12,7 @@
 #include "data/lineage.h"
 #include "data/tx_lock.h"
 #include "format/chain.h"
+#include "format/inventory.h"
 #include "format/watermark.h"
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
@@ -20,23 +21,6 @@
 #define LOCKED_US 5000000u /* few locks are older */
 
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
-
-static bool take_first(void *arg, const char *name, uint64_t bytes)
-{
-	(void)bytes;
-	*(char **)arg = mem_str(name);
-	return false;
-}
-
-static bool take_last(void *arg, const char *name, uint64_t bytes)
-{
-	char **last = arg;
-
-	(void)bytes;
-	free(*last);
-	*last = mem_str(name);
-	return true;
-}
 
 /* The table, and its partitions, as the object with this head has them.  False: it makes no sense. */
 static bool take_definition(struct pitr *out, struct bytes head)
@@ -64,7 +48,7 @@ static bool take_definition(struct pitr *out, struct bytes head)
 static int read_definition(struct archive *a, const char *dir, const char *name, bool *same, struct pitr *out)
 {
 	char *prefix = mem_fmt("%s/def/", dir), *last = NULL;
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take_last, &last);
+	enum repo_result r = repo_last(a->repo, prefix, &last);
 	struct buf raw = { 0 };
 	struct bytes head;
 	int code = 0;
@@ -93,34 +77,21 @@ static int read_reach(struct archive *a, struct pitr *p)
 	return watermark_of(a, p->table.id, &p->watermark);
 }
 
-/* From one table to the next: the objects of a table are many, so the list is asked for one name at a time. */
 int pitr_find(struct archive *a, const char *name, struct pitr *out)
 {
-	char *tables = mem_fmt("%s/t/", a->id), *after = NULL;
-	size_t n = strlen(tables) + 16;
-	int code = 0;
+	uint64_t *table;
+	size_t tables;
+	int code = inventory_tables(a, &table, &tables);
 
 	*out = (struct pitr){ .groups = 0 };
-	while (code == 0) {
-		char *first = NULL;
-		enum repo_result r = repo_list(a->repo, tables, after, take_first, &first);
+	for (size_t i = 0; i < tables && code == 0; i++) {
+		char *dir = archive_table(a, table[i]);
 		bool same;
 
-		if (r != REPO_OK)
-			code = archive_failed(a, tables, r);
-		if (first == NULL || strlen(first) < n) {
-			free(first);
-			break;
-		}
-		first[n] = '\0';
-		if (code == 0)
-			code = read_definition(a, first, name, &same, out);
-		free(after);
-		after = mem_fmt("%s/z", first);
-		free(first);
+		code = read_definition(a, dir, name, &same, out);
+		free(dir);
 	}
-	free(after);
-	free(tables);
+	free(table);
 	if (code == 0 && out->groups == 0)
 		return DDB_EXIT_NEGATIVE;
 	return code == 0 ? read_reach(a, out) : code;
@@ -419,11 +390,10 @@ static int take_items(struct items *i, struct bytes items)
 
 static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 {
-	char *group = archive_group(i->a, i->log.table, i->log.group);
 	int code = 0;
 
 	for (uint64_t n = 0; n < parts && code == 0; n++) {
-		char *name = mem_fmt("%s/snap/%016" PRIx64 "/%08" PRIx64, group, slot, n);
+		char *name = inventory_part_name(i->a, i->log.table, i->log.group, slot, n);
 		struct buf raw = { 0 }, items = { 0 };
 		enum repo_result got = repo_get(i->a->repo, name, &raw);
 		struct bytes head;
@@ -440,7 +410,6 @@ static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 		buf_fini(&items);
 		free(name);
 	}
-	free(group);
 	return code;
 }
 

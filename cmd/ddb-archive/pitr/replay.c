@@ -234,24 +234,18 @@ static void take_earlier(struct replay *r, const char *group, uint64_t slot, uin
 	free(after);
 }
 
-static bool take_any(void *arg, const char *name, uint64_t bytes)
-{
-	(void)name, (void)bytes;
-	*(bool *)arg = true;
-	return false;
-}
-
 /* The log ends.  If a snapshot begins later than that, the entries between them were pruned. */
 static void look_behind(struct replay *r, uint64_t of, const char *group)
 {
 	char *prefix = mem_fmt("%s/snap/", group), *after = mem_fmt("%s/snap/%016" PRIx64 "/z", group, r->next);
-	bool later = false;
-	enum repo_result got = repo_list(r->a->repo, prefix, after, take_any, &later);
+	char *later;
+	enum repo_result got = repo_first(r->a->repo, prefix, after, &later);
 
 	if (got != REPO_OK)
 		r->code = archive_failed(r->a, prefix, got);
-	else if (later)
+	else if (later != NULL)
 		gap(r, of, 0);
+	free(later);
 	free(prefix);
 	free(after);
 }

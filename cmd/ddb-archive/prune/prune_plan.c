@@ -115,13 +115,9 @@ static int keep_group(struct prune_plan *p, const struct inventory_group *g, con
 static void drop_snapshot(struct prune_plan *p, const struct inventory_group *g, const struct inventory_snapshot *s)
 {
 	if (s->whole)
-		drop(p, inventory_snapshot_name(p->a, p->i->table, g->group, s->slot, "end"), 0);
-	for (size_t k = 0; k < s->parts; k++) {
-		char last[20];
-
-		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		drop(p, inventory_snapshot_name(p->a, p->i->table, g->group, s->slot, last), s->part[k].bytes);
-	}
+		drop(p, inventory_end_name(p->a, p->i->table, g->group, s->slot), 0);
+	for (size_t k = 0; k < s->parts; k++)
+		drop(p, inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number), s->part[k].bytes);
 }
 
 /* Nobody works on a snapshot any more if a later one has been whole for a day. */
@@ -165,12 +161,11 @@ static int check_first(struct prune_plan *p, const struct inventory_group *g)
 	int code = 0;
 
 	for (size_t k = 0; s != NULL && k < s->parts && code == 0; k++) {
-		char last[20], *name;
+		char *name;
 		enum repo_result r;
 		struct bytes head;
 
-		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		name = inventory_snapshot_name(p->a, p->i->table, g->group, s->slot, last);
+		name = inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number);
 		buf_clear(&raw);
 		r = repo_get(p->a->repo, name, &raw);
 		if (r != REPO_OK) {

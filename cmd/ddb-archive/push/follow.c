@@ -19,6 +19,7 @@
 #include "format/health_pipe.h"
 #include "format/watermark.h"
 #include "push/push.h"
+#include "run/control_plane.h"
 #include "run/job.h"
 #include "run/sentinel.h"
 
@@ -71,27 +72,24 @@ static void forget(struct followed **all, struct followed *f)
 static bool read_list(struct archive *a, struct followed **all)
 {
 	struct buf answer = { 0 };
-	struct msg_admin_done m;
+	struct msg_admin_done m = { 0 };
+	struct control_plane_listed t;
 	struct followed *f, *next;
 	bool ok = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE,
 	                        a->archives_all ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;
-	for (struct cur c = cur_of(m.body); ok && !c.bad && !cur_done(&c);) {
-		bool restoring = cur_u8(&c) != 0;
-		uint64_t table = cur_u64(&c);
-		struct bytes name = cur_lenbytes(&c);
-
-		if (restoring)
+	for (struct cur c = cur_of(m.body); ok && control_plane_next_listed(&c, &t);) {
+		if (t.restoring)
 			continue;
-		f = find_or_add(all, name);
+		f = find_or_add(all, t.name);
 		f->wanted = true;
-		if (f->table != table) { /* it was deleted, and made anew */
+		if (f->table != t.id) { /* it was deleted, and made anew */
 			end_push(f);
 			f->watermark = 0;
 		}
-		f->table = table;
+		f->table = t.id;
 	}
 	HASH_ITER(hh, *all, f, next)
 		if (!f->wanted && f->snapshot == 0)
@@ -115,10 +113,8 @@ static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t sl
 
 	while (i < all->n && all->v[i].table != table)
 		i++;
-	if (i == all->n) {
-		all->v = mem_resize(all->v, ++all->n * sizeof *all->v);
-		all->v[i] = (struct watermark){ .table = table };
-	}
+	if (i == all->n)
+		MEM_PUSH(all->v, all->n, (struct watermark){ .table = table });
 	if (time >= all->v[i].time) {
 		all->v[i].time = time;
 		all->v[i].slots = slots;

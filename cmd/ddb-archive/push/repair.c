@@ -101,24 +101,16 @@ static int read_head(struct archive *a, char *name, struct buf *raw, struct byte
 	return code;
 }
 
-static char *part_name(const struct archive *a, const struct chain *c, uint64_t number)
-{
-	char last[20];
-
-	snprintf(last, sizeof last, "%08" PRIx64, number);
-	return inventory_snapshot_name(a, c->table, c->group, c->snapshot, last);
-}
-
 /* Are the newest snapshot's end and all its parts sound? */
 static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 {
 	struct buf raw = { 0 };
 	struct bytes head;
-	int code = read_head(a, inventory_snapshot_name(a, c->table, c->group, c->snapshot, "end"), &raw, &head);
+	int code = read_head(a, inventory_end_name(a, c->table, c->group, c->snapshot), &raw, &head);
 	uint64_t parts = head.n > 0 ? object_u64(head, "Parts") : 0;
 
 	for (uint64_t k = 0; k < parts && head.n > 0; k++)
-		code = read_head(a, part_name(a, c, k), &raw, &head);
+		code = read_head(a, inventory_part_name(a, c->table, c->group, c->snapshot, k), &raw, &head);
 	*sound = head.n > 0;
 	buf_fini(&raw);
 	return code;

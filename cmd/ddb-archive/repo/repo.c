@@ -242,19 +242,14 @@ const char *repo_key(const struct repo *r)
 	return r->keys.encryption != NULL ? encrypt_id(r->keys.encryption) : NULL;
 }
 
-static bool take_any(void *arg, const char *name, uint64_t bytes)
-{
-	(void)name, (void)bytes;
-	*(bool *)arg = true;
-	return false;
-}
-
 /* Before the first object is written. */
 static enum repo_result look_for_keys(struct repo *r)
 {
-	bool encrypted = false;
-	enum repo_result result = r->kind->list(r, KEYS, "", take_any, &encrypted);
+	char *key;
+	enum repo_result result = repo_first(r, KEYS, NULL, &key);
+	bool encrypted = key != NULL;
 
+	free(key);
 	r->keys.check_encryption = result != REPO_OK || encrypted;
 	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
 }
@@ -341,6 +336,41 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
 	if (!fine)
 		return bad_name(r, prefix);
 	return r->kind->list(r, prefix, after != NULL ? after : "", each, arg);
+}
+
+static bool keep_last(void *arg, const char *name, uint64_t bytes)
+{
+	char **last = arg;
+
+	(void)bytes;
+	free(*last);
+	*last = mem_str(name);
+	return true;
+}
+
+static bool keep_first(void *arg, const char *name, uint64_t bytes)
+{
+	keep_last(arg, name, bytes);
+	return false;
+}
+
+enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name)
+{
+	*name = NULL;
+	return repo_list(r, prefix, after, keep_first, name);
+}
+
+enum repo_result repo_last(struct repo *r, const char *prefix, char **name)
+{
+	enum repo_result result;
+
+	*name = NULL;
+	result = repo_list(r, prefix, NULL, keep_last, name);
+	if (result != REPO_OK) {
+		free(*name);
+		*name = NULL;
+	}
+	return result;
 }
 
 /* --- versions */

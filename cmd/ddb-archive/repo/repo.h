@@ -117,6 +117,13 @@ enum repo_result repo_list(struct repo *r, const char *prefix, const char *after
                            bool (*each)(void *arg, const char *name, uint64_t bytes), void *arg);
 
 /*
+ * The first name that repo_list would give, and the last name with this prefix.  The caller frees *name, which is NULL
+ * if there is no such object or the result is not REPO_OK.
+ */
+enum repo_result repo_first(struct repo *r, const char *prefix, const char *after, char **name);
+enum repo_result repo_last(struct repo *r, const char *prefix, char **name);
+
+/*
  * Does the other side keep to the rules above?  Writes and deletes an object under "probe/".  REPO_FAILED: it
  * overwrites what exists.
  */

@@ -21,10 +21,21 @@ bool control_plane_is_up(struct archive *a)
 	return up;
 }
 
+bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out)
+{
+	if (cur_done(list))
+		return false;
+	out->restoring = cur_u8(list) != 0;
+	out->id = cur_u64(list);
+	out->name = cur_lenbytes(list);
+	return !list->bad;
+}
+
 int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
+	struct control_plane_listed t;
 	enum result r = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
 	int code = 0;
 
@@ -32,14 +43,11 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 		log_err("the cluster does not say which tables have point-in-time recovery: %s", result_info(r)->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
-	for (struct cur c = cur_of(m.body); code == 0 && !c.bad && !cur_done(&c);) {
-		bool restoring = cur_u8(&c) != 0;
-		uint64_t id = cur_u64(&c);
-		struct bytes is = cur_lenbytes(&c);
-		char *name = mem_copy(is.p, is.n);
+	for (struct cur c = cur_of(m.body); code == 0 && control_plane_next_listed(&c, &t);) {
+		char *name = mem_copy(t.name.p, t.name.n);
 
-		if (!restoring && is.n > 0)
-			code = each(arg, name, id);
+		if (!t.restoring)
+			code = each(arg, name, t.id);
 		free(name);
 	}
 	buf_fini(&answer);

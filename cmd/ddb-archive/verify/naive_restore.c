@@ -296,13 +296,9 @@ static int replay(struct replay *r)
 
 	if (code == 0 && s == NULL)
 		code = replay_parent(r);
-	for (size_t k = 0; code == 0 && s != NULL && k < s->parts; k++) {
-		char last[20];
-
-		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		code = read_object(r, inventory_snapshot_name(r->a, r->i->table, r->g->group, s->slot, last), true,
-		                   take_items);
-	}
+	for (size_t k = 0; code == 0 && s != NULL && k < s->parts; k++)
+		code = read_object(r, inventory_part_name(r->a, r->i->table, r->g->group, s->slot, s->part[k].number),
+		                   true, take_items);
 	r->next = slot;
 	r->over = false;
 	for (size_t k = begin_of(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
@@ -315,7 +311,12 @@ int naive_restore_tally(struct archive *a, const struct inventory *i, const stru
                         struct naive_restore_tally *out)
 {
 	struct replay r = {
-		.a = a, .i = i, .p = p, .time = time, .split_time = UINT64_MAX, .hasher = key_hasher_new()
+		.a = a,
+		.i = i,
+		.p = p,
+		.time = time,
+		.split_time = UINT64_MAX,
+		.hasher = key_hasher_new(),
 	};
 	int code = open_tables(&r);
 

@@ -100,8 +100,26 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 struct link { /* a segment, and what the next one must fit; not known if it overlaps the one before */
 	uint64_t last;
 	uint8_t sum[OBJECT_SUM_BYTES];
-	bool known;
+	bool known, gap;
 };
+
+/* Read segment s without reporting damage.  Returns out->known. */
+static bool read_link(const struct group *g, size_t s, struct link *out)
+{
+	char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[s].first);
+	struct buf raw = { 0 };
+	struct bytes head;
+
+	out->known = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL);
+	if (out->known) {
+		out->last = object_u64(head, "Last");
+		out->gap = chain_is_gap(head);
+		memcpy(out->sum, object_sum(buf_view(&raw)).p, sizeof out->sum);
+	}
+	buf_fini(&raw);
+	free(name);
+	return out->known;
+}
 
 static bool is_whole(struct bytes head, struct bytes entries)
 {
@@ -141,19 +159,12 @@ static bool begins_at(const struct inventory_group *g, uint64_t slot)
  */
 static bool is_covered(const struct group *g, size_t s, uint64_t next)
 {
-	bool covered = false;
+	struct link earlier;
 
-	for (size_t k = s; k-- > 0 && s - k <= CHAIN_WRITERS_MAX && !covered;) {
-		char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[k].first);
-		struct buf raw = { 0 };
-		struct bytes head;
-
-		covered = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
-		          !chain_is_gap(head) && object_u64(head, "Last") + 1 >= next;
-		buf_fini(&raw);
-		free(name);
-	}
-	return covered;
+	for (size_t k = s; k-- > 0 && s - k <= CHAIN_WRITERS_MAX;)
+		if (read_link(g, k, &earlier) && !earlier.gap && earlier.last + 1 >= next)
+			return true;
+	return false;
 }
 
 /*
@@ -182,20 +193,13 @@ static bool continues(struct bytes head, const struct link *before)
 /* Segments of two such processes may end at the same slot.  The next one continues only one of them. */
 static bool continues_earlier(const struct group *g, size_t s, struct bytes head)
 {
-	bool is = false;
+	struct link earlier;
 
-	for (size_t k = s; k-- > 0 && s - k <= CHAIN_WRITERS_MAX && !is;) {
-		char *name = inventory_segment_name(g->c->a, g->i->table, g->g->group, g->g->segment[k].first);
-		struct buf raw = { 0 };
-		struct bytes its;
-
-		is = repo_get(g->c->a->repo, name, &raw) == REPO_OK && object_open(buf_view(&raw), &its, NULL) &&
-		     object_u64(its, "Last") + 1 == g->g->segment[s].first &&
-		     bytes_eq(object_sum(buf_view(&raw)), object_bytes(head, "Before"));
-		buf_fini(&raw);
-		free(name);
-	}
-	return is;
+	for (size_t k = s; k-- > 0 && s - k <= CHAIN_WRITERS_MAX;)
+		if (read_link(g, k, &earlier) && earlier.last + 1 == g->g->segment[s].first &&
+		    bytes_eq((struct bytes){ earlier.sum, sizeof earlier.sum }, object_bytes(head, "Before")))
+			return true;
+	return false;
 }
 
 static int check_segment(struct group *g, size_t s, const char *name, struct link *before)
@@ -307,12 +311,11 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 	int code = 0;
 
 	for (size_t k = 0; k < s->parts && code == 0; k++) {
-		char last[20], *name;
+		char *name;
 		struct bytes head;
 		uint64_t n;
 
-		snprintf(last, sizeof last, "%08" PRIx64, s->part[k].number);
-		name = inventory_snapshot_name(g->c->a, g->i->table, g->g->group, s->slot, last);
+		name = inventory_part_name(g->c->a, g->i->table, g->g->group, s->slot, s->part[k].number);
 		if (!is_chosen(g->c, name) || (g->c->from != NULL && strcmp(name, g->c->from) < 0)) {
 			*all = false;
 		} else if (is_over(g->c)) {
@@ -339,7 +342,7 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 
 static int check_snapshot(const struct group *g, const struct inventory_snapshot *s)
 {
-	char *name = inventory_snapshot_name(g->c->a, g->i->table, g->g->group, s->slot, "end");
+	char *name = inventory_end_name(g->c->a, g->i->table, g->g->group, s->slot);
 	struct buf raw = { 0 };
 	uint64_t items = 0;
 	struct bytes head;
@@ -534,14 +537,9 @@ static int read_keep(struct verify *c, const struct inventory *i, struct retenti
 {
 	int code = i->pruned > 0 ? retention_load(c->a, i->table, i->pruned, keep) : 0;
 
-	for (size_t g = 0; g < i->groups; g++) {
-		bool known = false;
-
-		for (size_t k = 0; k < keep->n; k++)
-			known |= keep->v[k].group == i->group[g].group;
-		if (!known)
+	for (size_t g = 0; g < i->groups; g++)
+		if (!retention_any(keep, i->group[g].group))
 			retention_add(keep, i->group[g].group, 0, 0);
-	}
 	return code;
 }
 
