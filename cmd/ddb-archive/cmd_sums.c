@@ -14,8 +14,6 @@
 #include "push/push.h"
 
 #define OUT_BYTES (256u << 10)
-#define PUSHES_MAX 100
-#define AGAIN_MS 100
 
 struct summing {
 	struct archive a;
@@ -74,13 +72,7 @@ static int print(struct summing *s)
 /* What was written just now may not be archived yet. */
 static int bring_up_to(struct archive *a, const char *table, uint64_t time)
 {
-	uint64_t watermark = push_now(a, table);
-
-	for (int i = 1; i < PUSHES_MAX && watermark < time; i++) {
-		rpc_rest(a->link, AGAIN_MS);
-		watermark = push_now(a, table);
-	}
-	if (watermark >= time)
+	if (push_now(a, table) >= time)
 		return 0;
 	log_err("table %s: the archive does not get up to that time", table);
 	return DDB_EXIT_UNAVAILABLE;
