@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -88,16 +89,6 @@ static int load(struct identity *id, const uint8_t cluster[16])
 	return code;
 }
 
-static int sync_dir(const char *dir)
-{
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd < 0 ? -1 : fsync(fd);
-
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
 static int put_aside(const struct identity *id, const char *what)
 {
 	char *from = mem_fmt("%s/%s", id->dir, what), *to = mem_fmt("%s/lost-%u-%s", id->dir, id->incarnation, what);
@@ -125,8 +116,8 @@ static int put_aside(const struct identity *id, const char *what)
 static int put_all_aside(struct identity *id)
 {
 	/* Remove the identity first: without it the node cannot vote. */
-	if (put_aside(id, "identity") < 0 || sync_dir(id->dir) < 0 || put_aside(id, "wal") < 0 ||
-	    put_aside(id, "store") < 0 || sync_dir(id->dir) < 0)
+	if (put_aside(id, "identity") < 0 || file_sync(id->dir) < 0 || put_aside(id, "wal") < 0 ||
+	    put_aside(id, "store") < 0 || file_sync(id->dir) < 0)
 		return DDB_EXIT_IO;
 	id->incarnation = 0;
 	id->used = false;
@@ -169,26 +160,17 @@ int identity_expect(struct identity *id, uint32_t number)
 
 int identity_save(const struct identity *id)
 {
-	char *path = mem_fmt("%s/identity", id->dir), *tmp = mem_fmt("%s/identity.tmp", id->dir);
-	FILE *f = fopen(tmp, "we");
-	struct buf hex = { 0 };
-	int code = 0;
+	char *path = mem_fmt("%s/identity", id->dir);
+	struct buf text = { 0 };
+	int rc;
 
-	buf_hex(&hex, (struct bytes){ id->cluster, 16 });
-	buf_u8(&hex, 0);
-	if (f == NULL ||
-	    fprintf(f, "format %d\ncluster %s\nnode %u\nincarnation %u\nused %s\n", FORMAT, (char *)hex.p, id->number,
-	            id->incarnation, id->used ? "yes" : "no") < 0 ||
-	    fflush(f) != 0 || fsync(fileno(f)) < 0 || rename(tmp, path) < 0 || sync_dir(id->dir) < 0) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
-	}
-	if (f != NULL)
-		fclose(f);
-	buf_fini(&hex);
-	free(tmp);
+	buf_fmt(&text, "format %d\ncluster ", FORMAT);
+	buf_hex(&text, (struct bytes){ id->cluster, sizeof id->cluster });
+	buf_fmt(&text, "\nnode %u\nincarnation %u\nused %s\n", id->number, id->incarnation, id->used ? "yes" : "no");
+	rc = file_replace(path, buf_view(&text), FILE_DURABLE);
+	buf_fini(&text);
 	free(path);
-	return code;
+	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
 int identity_give_up(struct identity *id)

@@ -168,7 +168,7 @@ TEST(the_directory_is_locked)
 TEST(a_torn_temporary_file_is_nothing)
 {
 	make_node("h", true, true);
-	write_file("node-h/identity.tmp", "format 1\nclus");
+	write_file("node-h/identity.new", "format 1\nclus");
 	CHECK_INT(incarnation_of("h"), 7);
 }
 
