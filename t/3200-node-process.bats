@@ -42,6 +42,13 @@ make_newer() { # SEGMENT
 	assert_output --partial "another process uses this directory"
 }
 
+@test "node: a size of segments that the log cannot have is refused" {
+	for size in 65M 10000000; do
+		run -2 ddb-node --home "$TEMP" --node a --segment "$size"
+		assert_output --partial "--segment"
+	done
+}
+
 @test "node: a log of a newer version is refused, and nothing is touched" {
 	cluster_start
 	ddb down

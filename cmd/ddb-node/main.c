@@ -31,7 +31,7 @@ static const struct opt opts[] = {
 	OPT_SIZE(0, "stream-bytes", "BYTES", "changes kept for readers of streams, on the whole node",
 	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
 	OPT_MS(0, "lock", "TIME", "what a transaction holds for longer is asked about", &lock_ms, 10, 600000),
-	OPT_SIZE(0, "segment", "BYTES", "size of a log segment", &segment_bytes, 8u << 20, 1u << 30),
+	OPT_SIZE(0, "segment", "BYTES", "size of a log segment", &segment_bytes, 8u << 20, WAL_SEGMENT_BYTES_MAX),
 	OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often", &ttl_pass_ms, 10,
 	       86400000),
 	OPT_SIZE(0, "collection-size", "BYTES",
@@ -97,6 +97,8 @@ int main(int argc, char **argv)
 		return check_files(check, check_rate);
 	if (name == NULL)
 		opt_fail(&usage, "--node is missing");
+	if (segment_bytes % WAL_SEGMENT_BLOCK != 0)
+		opt_fail(&usage, "--segment must be a multiple of 4K");
 	snprintf(process, sizeof process, "node-%s", name);
 	code = daemon_open(&d, "ddb-node", NET_NODE, process);
 	self = code == 0 ? cluster_node(&d.cluster, name) : NULL;
