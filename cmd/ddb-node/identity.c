@@ -176,9 +176,8 @@ int identity_save(const struct identity *id)
 int identity_give_up(struct identity *id)
 {
 	if (id->incarnation != 0)
-		log_err("%s: the log has lost records that this node may have promised; it leaves as incarnation %u "
-		        "and will join "
-		        "anew (the old files stay in lost-%u-*)",
+		log_err("%s: the log has lost records, so the node may have forgotten votes; it gives up incarnation "
+		        "%u and will join as a new one (the old files stay in lost-%u-*)",
 		        id->dir, id->incarnation, id->incarnation);
 	return put_all_aside(id);
 }

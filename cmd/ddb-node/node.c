@@ -121,6 +121,6 @@ int node_bootstrap(struct node *n, const struct msg_group_create *m, uint64_t no
 	turn_begin(n, now);
 	if (create_group(n, m, &why) != NULL)
 		return 0;
-	log_err("first group: %s", why);
+	log_err("cannot create the catalogue's group: %s", why);
 	return -1;
 }

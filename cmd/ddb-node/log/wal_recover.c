@@ -30,8 +30,7 @@ static void give_up(struct recovery *r, enum wal_verdict verdict)
 
 static bool lost(struct recovery *r, uint64_t seq, uint64_t position, const char *what)
 {
-	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; what stood there is not known", seq, position,
-	        what);
+	log_err("log segment %" PRIu64 ": position %" PRIu64 ": %s; records are lost", seq, position, what);
 	give_up(r, WAL_LOST);
 	return false;
 }
@@ -148,8 +147,8 @@ static void log_torn_tail(const struct wal_segment_walk *at, enum wal_segment_ve
 	struct wal_segment_walk w = *at;
 
 	if (v == WAL_SEGMENT_BAD_BODY || w.off % WAL_SEGMENT_BLOCK != 0 || wal_segment_walk_skip(&w))
-		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged: left behind",
-		         seq, wal_segment_walk_position(at));
+		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged; ignored", seq,
+		         wal_segment_walk_position(at));
 }
 
 static bool read_segment(struct recovery *r, size_t i)

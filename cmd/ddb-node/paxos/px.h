@@ -103,9 +103,11 @@ struct px_msg {
 	 * accepted in first..last is in it, and last >= top means complete
 	 */
 	uint64_t first, last;
-	uint64_t
-		match; /* ACCEPTED: everything up to here is accepted in ballot, or chosen.  INQUIRE, PREPARE: the slot of
-	                              * the newest configuration that the sender has accepted */
+	/*
+	 * ACCEPTED: everything up to here is accepted in ballot, or chosen.  INQUIRE, PREPARE: the slot of the newest
+	 * configuration that the sender has accepted
+	 */
+	uint64_t match;
 	uint64_t committed; /* the sender's */
 	/*
 	 * PROMISE: first slot whose entry the sender still has.  ACCEPTED: names this life of the sender, which a

@@ -8,20 +8,20 @@
 static const char *refusal_of(const struct node *n, const struct msg_group_create *m, struct px_config *c)
 {
 	if (m->incarnation != n->self)
-		return "another incarnation is meant";
+		return "the request is for another incarnation of this node";
 	if (m->group == 0 || m->low.n > ENTRY_KEY_BYTES_MAX || m->high.n > ENTRY_KEY_BYTES_MAX ||
 	    !wire_config_of_entry(m->config, m->config_slot, c))
 		return "malformed";
 	if (m->ballot != 0 && !px_is_member(c, n->self))
 		return "this replica is not in the configuration";
 	if (m->ballot != 0 && drop_left(n, m->group) != 0)
-		return "it is not new: this node has left it before";
+		return "the group is not new: this node has left it before";
 	if (m->ballot != 0 && (m->config_slot != 0 || !px_is_member(c, PX_BALLOT_REPLICA(m->ballot))))
 		return "the first leader is not in the configuration";
 	if (replica_count(n) >= NODE_GROUPS_MAX)
 		return "too many groups";
 	if (drop_is_pending(n, m->group))
-		return "it is being dropped";
+		return "the group is being dropped";
 	return NULL;
 }
 
@@ -85,11 +85,11 @@ static struct group *create_or_find(struct node *n, const struct msg_group_creat
 		return g;
 	*why = refusal_of(n, m, &c);
 	if (*why == NULL && !log_only && m->ballot == 0 && is_to_be_split(n, m))
-		*why = "the group that has these keys here will make it, when it is split";
+		*why = "its parent on this node has not applied the split yet, and will create it then";
 	if (*why != NULL)
 		return NULL;
 	log_info("group %llu: created for table %llu%s", (unsigned long long)m->group, (unsigned long long)m->table,
-	         log_only ? ", for its log" : "");
+	         log_only ? ", as a log replica" : "");
 	return create(n, m, &c, log_only);
 }
 
@@ -100,7 +100,7 @@ struct group *create_group(struct node *n, const struct msg_group_create *m, con
 
 struct group *create_log_replica(struct node *n, const struct msg_group_create *m, const char **why)
 {
-	*why = "only an old group can have a log replica";
+	*why = "a new group cannot have a log replica";
 	return m->ballot == 0 ? create_or_find(n, m, true, why) : NULL;
 }
 

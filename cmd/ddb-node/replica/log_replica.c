@@ -291,7 +291,8 @@ static void on_begin_durable(struct node *n, struct group *g)
 		g->chosen = o->begin;
 	px_installed(&g->px, o->begin, &o->config, n->now, &n->actions);
 	group_act(n, g, NULL);
-	log_info("group %llu: has the log behind slot %llu", (unsigned long long)g->id, (unsigned long long)o->begin);
+	log_info("group %llu: the log replica begins after slot %llu", (unsigned long long)g->id,
+	         (unsigned long long)o->begin);
 }
 
 void log_replica_durable(struct node *n)

@@ -608,7 +608,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 	*lost = n->wal != NULL && (verdict == WAL_LOST || r.failed || r.left_lost);
 	for (struct found *f = n->wal != NULL ? r.found : NULL; f != NULL; f = f->hh.next) {
 		if (has_gap(&r, f)) {
-			log_err("group %llu: its store does not reach what is left of its log",
+			log_err("group %llu: entries are missing between its store and its log",
 			        (unsigned long long)f->id);
 			*lost = true;
 		}

@@ -104,7 +104,8 @@ static bool begin_repair(struct node *n, struct group *g)
 		return false;
 	a->meta = left.meta;
 	a->transfer = n->env.random(n->env.ctx) | 1;
-	log_warn("group %llu: every replica has lost rows; putting together what is left of them, as of slot %llu",
+	log_warn("group %llu: every replica has lost rows; rebuilding the partition from the surviving rows, as of "
+	         "slot %llu",
 	         (unsigned long long)g->id, (unsigned long long)a->meta.applied);
 	return true;
 }
@@ -240,8 +241,7 @@ static void on_rows_lost(const struct node *n, struct group *g, uint32_t from)
 	buf_hex(&key, buf_view(&a->at));
 	buf_u8(&key, 0);
 	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so nobody can lead; "
-	        "what to do says ddb-node(8), "
-	        "DAMAGED EVERYWHERE",
+	        "see DAMAGED EVERYWHERE in ddb-node(8)",
 	        (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
 	buf_fini(&key);
 }

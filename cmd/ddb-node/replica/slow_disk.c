@@ -39,7 +39,7 @@ static bool has_successor(const struct node *n, const struct group *g)
 
 static void hand_over(struct node *n)
 {
-	log_warn("the disk is slow: the other nodes had the last entries long before; they are to lead");
+	log_warn("the disk is slow compared with those of the other replicas; transferring leadership");
 	n->slow_disk.until = n->now + REST_US;
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (px_may_serve(&g->px, n->now) && !g->px.draining && has_successor(n, g))

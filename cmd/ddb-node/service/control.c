@@ -98,7 +98,8 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 	}
 	g = turn_find(n, m.group);
 	if (g != NULL && split_needs_checkpoint(n, g)) {
-		answer_done(n, conn, rid, g, RESULT_NOT_READY, "it was split a moment ago", 0);
+		answer_done(n, conn, rid, g, RESULT_NOT_READY,
+		            "the group was just split, and has no checkpoint of that yet", 0);
 		return;
 	}
 	answer_done(n, conn, rid, NULL, RESULT_OK, NULL, g == NULL ? 0 : leave ? drop_leave(n, g) : drop_group(n, g));

@@ -282,11 +282,11 @@ static void try_split(struct node *n, struct group *g, const struct msg_group_sp
 	else if (group_has_log_replica(g))
 		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is away");
 	else if (is_backfilling(indexes_of(n, g)))
-		refuse(n, conn, rid, RESULT_NOT_READY, "an index is being filled");
+		refuse(n, conn, rid, RESULT_NOT_READY, "an index is being backfilled");
 	else if (begin_store_wait(n, g))
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body);
 	else if (split_propose(n, g, m->child, view(&point), &slot) != RESULT_OK)
-		refuse(n, conn, rid, RESULT_NOT_READY, "the partition is changing otherwise");
+		refuse(n, conn, rid, RESULT_NOT_READY, "another split or a change of its replicas is under way");
 	else
 		/* until both groups take requests */
 		park(service_of(n), conn, rid, turn_now(n), MSG_group_split, body)->splits = true;

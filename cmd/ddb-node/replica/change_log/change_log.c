@@ -188,7 +188,9 @@ static void drop_broken(struct node *n, struct group *g)
 	for (size_t i = h->n; i > 0; i--)
 		if (h->v[i - 1].damaged || h->v[i - 1].coming) {
 			if (h->v[i - 1].damaged)
-				log_warn("group %llu: a part of its history is damaged", (unsigned long long)g->id);
+				log_warn("group %llu: a segment of its change log is damaged; copying it from another "
+				         "replica",
+				         (unsigned long long)g->id);
 			drop_first(n, g, i);
 			if (h->n > 0)
 				h->v[0].is_short = true;

@@ -132,7 +132,7 @@ static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *
 	memmove(h->v + c->n, h->v, h->n * sizeof *h->v);
 	memcpy(h->v, c->v, c->n * sizeof *h->v);
 	h->n += c->n;
-	log_info("group %llu: copied its history from replica %u", (unsigned long long)g->id, c->from);
+	log_info("group %llu: copied its change log from replica %u", (unsigned long long)g->id, c->from);
 	c->n = 0;
 	c->fruitless = 0;
 	restart(g, c);

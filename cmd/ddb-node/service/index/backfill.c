@@ -101,7 +101,7 @@ static void copy_slice(struct node *n, struct group *g, struct mutation *c, cons
 	}
 	row_iter_close(&m);
 	if (m.bad) {
-		log_err("group %llu: a stored row is malformed; index %u is not filled",
+		log_err("group %llu: a stored row is malformed; the backfill of index %u has stopped",
 		        (unsigned long long)group_id(g), x->id);
 		service_group(g)->backfill.over = true;
 	} else {
@@ -123,8 +123,8 @@ static const struct index *next_index(struct node *n, struct group *g, const str
 			continue;
 		ok = read_progress(n, g, x->id, OVERLAY_NEWEST, p);
 		if (!ok)
-			log_err("group %llu: how far index %u is filled is malformed", (unsigned long long)group_id(g),
-			        x->id);
+			log_err("group %llu: the progress row of the backfill of index %u is malformed",
+			        (unsigned long long)group_id(g), x->id);
 		else if (!p->done)
 			return x;
 		buf_fini(&p->im.row);

@@ -164,7 +164,8 @@ static void apply_batch(struct node *n, struct group *g, struct index_stream *f,
 	} else if (m->upto <= upto) {
 		ack_when_chosen(n, g, f, slot, m);
 	} else if (m->after > upto) {
-		log_err("group %llu: has everything of group %llu up to %llu, and is told what came after %llu",
+		log_err("group %llu: gap in the changes from group %llu: the index has them up to %llu, but the batch "
+		        "begins after %llu",
 		        (unsigned long long)group_id(g), (unsigned long long)m->source, (unsigned long long)upto,
 		        (unsigned long long)m->after);
 		metrics_add(&service_of(n)->metrics.index_gaps, 1);
