@@ -142,7 +142,7 @@ in_shell() { # SHELL TEXT
 	help=$output
 	assert_line --regexp '^  up +run a cluster'
 	assert_equal "$(ddb --help)" "$help"
-	for c in $(awk '/^Commands/ { on = 1; next } on { print $1 }' <<<"$help"); do
+	for c in $(awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' <<<"$help"); do
 		run -0 ddb help "$c"
 		assert_line --index 0 --partial "usage: ddb $c"
 		assert_equal "$(ddb "$c" --help)" "$output"
@@ -150,9 +150,23 @@ in_shell() { # SHELL TEXT
 	done
 }
 
+@test "ddb: help groups the commands by task, in DynamoDB's words" {
+	group_of() { ddb help | awk -v c="$1" '/^[A-Z].*:$/ { title = $0 } /^  [a-z]/ && $1 == c { print title }'; }
+	assert_equal "$(group_of up)" 'Run a cluster:'
+	assert_equal "$(group_of index)" 'Tables:'
+	assert_equal "$(group_of query)" 'Items:'
+	assert_equal "$(group_of restore)" 'Backups and bulk data:'
+	assert_equal "$(group_of status)" 'Monitor a cluster:'
+	assert_equal "$(group_of upgrade)" 'Change a cluster:'
+	run -0 ddb help
+	assert_line --regexp '^  tail .*stream'
+	assert_line --regexp '^  restore .*backup'
+	assert_line --regexp '^  limits .*capacity'
+}
+
 # bats test_tags=long
 @test "ddb: every command has a manual page, with its options and no others" {
-	ddb help | awk '/^Commands/ { on = 1; next } on { print $1 }' | while read -r c; do
+	ddb help | awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' | while read -r c; do
 		[ "$c" != node ] || c=nodes              # ddb-node(8) is the program
 		assert_file_exists "$DDB_ROOT/man/ddb-$c.1"
 	done
@@ -164,7 +178,7 @@ in_shell() { # SHELL TEXT
 			continue
 		fi
 		# Examples may have other commands behind or before a pipe.
-		others=$(comm -23 <(ddb help | awk '/^Commands/ { on = 1; next } on { print $1 }' | sort) \
+		others=$(comm -23 <(ddb help | awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' | sort) \
 			<(grep -oE '\bCm [a-z][a-z0-9-]*' "$page" | cut -c 4- | sort -u) | paste -sd '|')
 		mandoc -T ascii "$page" | sed -E "s/.\x08//g; s/\bddb ($others) [^|]*//g" >"$TEMP/text"
 		grep -oE '\bCm [a-z][a-z0-9-]*' "$page" | sort -u | while read -r _ c; do

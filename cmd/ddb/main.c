@@ -1,4 +1,5 @@
 /* ddb: client and porcelain of a cluster.  See ddb(1).  main: finds the command. */
+#include <assert.h>
 #include <errno.h>
 #include <libgen.h>
 #include <locale.h>
@@ -24,48 +25,60 @@
 #include "up/commands.h"
 
 static const struct opt_command commands[] = {
-	{ "availability", "show what canaries saw of the cluster", availability_run },
-	{ "backup", "keep a table as it is now, or show the backups", data_backup_run },
-	{ "bench", "put load on a server and measure it", bench_run },
-	{ "call", "send one request of the API as it is", call_run },
-	{ "cert", "make certificates for a cluster on several hosts", certs_run },
-	{ "create", "make a table, or those of a template", data_create_run },
+	{ "availability", "show the availability that canaries have measured", availability_run },
+	{ "backup", "create, list or delete on-demand backups", data_backup_run },
+	{ "bench", "put load on a server, and measure throughput and latency", bench_run },
+	{ "call", "send one raw request of the DynamoDB API", call_run },
+	{ "cert", "create TLS certificates for a cluster on several hosts", certs_run },
+	{ "create", "create a table, or the tables of a template", data_create_run },
 	{ "del", "delete an item", data_del_run },
-	{ "deploy", "replace the programs of a running cluster, one process after the other", deploy_run },
+	{ "deploy", "replace the programs of a running cluster, one process at a time", deploy_run },
 	{ "desc", "describe a table", data_desc_run },
-	{ "down", "stop the cluster of a home", down_run },
+	{ "down", "stop the cluster", down_run },
 	{ "drop", "delete a table", data_drop_run },
-	{ "dump", "write a whole table, for ddb load", data_dump_run },
-	{ "env", "print the settings that clients need, for eval in a shell", env_run },
-	{ "events", "show what has happened in a cluster, and when", events_run },
-	{ "export", "write a table to a bucket", data_export_run },
+	{ "dump", "write a whole table to a file, for ddb load", data_dump_run },
+	{ "env", "print the settings that AWS tools and SDKs need, for eval in a shell", env_run },
+	{ "events", "show the cluster's event log: leader changes, splits, full disks", events_run },
+	{ "export", "export a table to an S3 bucket", data_export_run },
 	{ "get", "print an item", data_get_run },
-	{ "hot", "show the keys and partitions of a table that get the most requests", hot_run },
-	{ "import", "make a table from files in a bucket", data_import_run },
-	{ "index", "list, add or drop indexes of a table", data_index_run },
-	{ "limits", "show the provisioned throughput of tables, and how much of it is used", limits_run },
-	{ "load", "write many items, from a dump or any lines of JSON", data_load_run },
-	{ "local", "stand in for DynamoDB Local, with its arguments", up_local_run },
-	{ "metrics", "print what every process counts, as Prometheus reads it", metrics_run },
+	{ "hot", "show the hot keys and hot partitions of a table", hot_run },
+	{ "import", "create a table from files in an S3 bucket", data_import_run },
+	{ "index", "list, add or drop secondary indexes", data_index_run },
+	{ "limits", "show the provisioned capacity units of tables, and how many are consumed", limits_run },
+	{ "load", "bulk load items from a dump, JSON lines or CSV", data_load_run },
+	{ "local", "run in place of DynamoDB Local, with its arguments", up_local_run },
+	{ "metrics", "print the metrics of all processes in Prometheus' format", metrics_run },
 	{ "node", "list, add, drain or remove storage nodes", node_run },
 	{ "put", "write items", data_put_run },
 	{ "query", "print the items of a partition key", data_query_run },
-	{ "recovery", "let a table be restored to any second of the last days", data_recovery_run },
-	{ "restore", "make a table as another one was, or as a backup has it", data_restore_run },
-	{ "scan", "print the items of a table", data_scan_run },
-	{ "split", "make two partitions of one", split_run },
-	{ "sql", "carry out a statement of PartiQL", data_sql_run },
-	{ "status", "show the processes and tables of a cluster", status_run },
+	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
+	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
+	{ "scan", "print all items of a table", data_scan_run },
+	{ "split", "split a partition in two", split_run },
+	{ "sql", "run a PartiQL statement", data_sql_run },
+	{ "status", "say whether the cluster is healthy, and show its processes, nodes and tables", status_run },
 	{ "tables", "list the tables", data_tables_run },
 	{ "tag", "set, remove or list the tags of a table", data_tag_run },
-	{ "tail", "print the changes of a table's items as they happen", data_tail_run },
-	{ "top", "show what a cluster does at this moment: busy tables, partitions and nodes", top_run },
-	{ "transact", "write or read several items at one moment, all or none", data_transact_run },
-	{ "ttl", "let items of a table expire", data_ttl_run },
+	{ "tail", "follow a table's stream: print the changes of its items as they happen", data_tail_run },
+	{ "top", "show the busiest tables, partitions and nodes, live", top_run },
+	{ "transact", "write or read several items in one transaction", data_transact_run },
+	{ "ttl", "set the time to live (TTL), so that items expire", data_ttl_run },
 	{ "up", "run a cluster of three zones on this machine", up_run },
-	{ "update", "change an item", data_update_run },
-	{ "upgrade", "say whether all processes are upgraded, and finish the upgrade", upgrade_run },
+	{ "update", "update an item", data_update_run },
+	{ "upgrade", "check that all processes are upgraded, and finish the upgrade", upgrade_run },
 	{ NULL, NULL, NULL },
+};
+
+/* For --help.  Each command is in exactly one group. */
+static const struct {
+	const char *title, *names[12];
+} groups[] = {
+	{ "Run a cluster", { "up", "down", "env", "local" } },
+	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag" } },
+	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
+	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
+	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
+	{ "Change a cluster", { "node", "split", "deploy", "upgrade", "cert" } },
 };
 
 static const char *home, *endpoint, *region, *profile;
@@ -90,9 +103,16 @@ static const struct opt_usage usage = {
 
 static void put_help(struct buf *out)
 {
+	size_t listed = 0;
+
 	opt_help(&usage, out);
-	buf_str(out, "\nCommands, each with a --help of its own; an unknown one runs the program ddb-COMMAND:\n");
-	opt_commands(commands, out);
+	buf_str(out, "\nCommands, each with its own --help.  Any other COMMAND runs the program ddb-COMMAND.\n");
+	for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
+		buf_fmt(out, "\n%s:\n", groups[i].title);
+		for (const char *const *name = groups[i].names; *name != NULL; name++, listed++)
+			buf_fmt(out, "  %-12s  %s\n", *name, opt_command(commands, *name)->what);
+	}
+	assert(listed == ARRAY_LEN(commands) - 1);
 }
 
 /*
