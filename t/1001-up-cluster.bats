@@ -170,7 +170,8 @@ led_without() { # NODE
 	kill -STOP "$pid"
 	run -1 ddb status
 	assert_line --regexp '^node-c +hangs'
-	assert_line "ddb: node-c does not answer; \`kill -9 $pid\` has it started anew"
+	assert_line "ddb: node-c does not answer; \`kill -9 $pid\` restarts it"
+	assert_line --index 0 --partial "unhealthy: node-c does not answer; \`kill -9 $pid\` restarts it"
 	# What it said of itself before does not count: others lead now.
 	wait_for led_without c
 	kill -CONT "$pid"
@@ -180,6 +181,21 @@ led_without() { # NODE
 	assert_output --partial "is not running"
 	run -4 --separate-stderr ddb status --json
 	assert_equal "$(jq -c '[.supervisor, .endpoint, .cluster]' <<<"$output")" '[null,null,null]'
+}
+
+@test "cluster: status begins with its verdict, which in a pipe goes to standard error" {
+	local verdict='healthy: all 7 processes answer, and no trouble is reported'
+	need script bsdutils
+	cluster_start
+	wait_for ddb status -q
+	run -0 script -qefc 'ddb status 2>/dev/null' /dev/null </dev/null
+	assert_line --index 0 "$verdict"$'\r'
+	run -0 --separate-stderr ddb status
+	# shellcheck disable=SC2154
+	assert_equal "$stderr" "$verdict"
+	assert_line --index 0 "http://127.0.0.1:$DDB_PORT, home $DDB_HOME"
+	assert_line --index 1 --regexp '^PROCESS +STATE +CPU +MEMORY +AGE +VERSION'
+	assert_equal "$(ddb status -q 2>&1 && ddb status --json 2>&1 >/dev/null)" ''
 }
 
 @test "cluster: metrics are of every process, each family once" {

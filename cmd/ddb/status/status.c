@@ -131,14 +131,6 @@ static void gather(struct status *s)
 	status_find_troubles(s);
 }
 
-static bool all_answer(const struct status *s)
-{
-	for (size_t i = 0; i < s->state.nodes_n; i++)
-		if (!s->state.nodes[i].up)
-			return false;
-	return s->up == s->processes_n && s->state.json.n > 0;
-}
-
 static void say_troubles(const struct status *s)
 {
 	for (size_t i = 0; i < s->troubles_n; i++)
@@ -151,29 +143,42 @@ static void explain(const struct status *s)
 	struct diskfree room;
 
 	for (size_t i = 0; i < s->processes_n; i++) {
-		const struct status_process *p = &s->processes[i];
+		char *advice = status_verdict_of_process(s, &s->processes[i]);
 
-		if (p->hangs != 0)
-			log_warn("%s does not answer; `kill -9 %d` has it started anew", p->name, (int)p->hangs);
-		else if (!p->up && p->host != NULL)
-			log_warn("%s does not answer at %s", p->name, p->host);
-		else if (!p->up)
-			log_warn("%s is down; why is in %s/log, or on the terminal of `ddb up`", p->name, s->home);
+		if (advice != NULL)
+			log_warn("%s", advice);
+		free(advice);
 	}
 	home_say_lost(s->home, &s->cluster);
 	say_troubles(s);
-	if (!all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
+	if (!status_verdict_all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 		         (unsigned long long)(room.free >> 20), s->home);
 	if (s->why.n > 0)
 		log_warn("%.*s", BYTES_ARG(s->why));
 }
 
-static int verdict(const struct status *s)
+static int exit_code(const struct status *s)
 {
 	if (s->up == 0)
 		return DDB_EXIT_UNAVAILABLE;
-	return all_answer(s) && s->troubles_n == 0 ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+	return status_verdict_is_healthy(s) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+}
+
+/* In a pipe the verdict goes to standard error, so that the lines that scripts read stay where they are. */
+static void print_verdict(const struct status *s, struct buf *out)
+{
+	struct buf line = { 0 };
+
+	status_verdict(s, &line);
+	if (isatty(STDOUT_FILENO)) {
+		out_text(out, buf_view(&line));
+		buf_str(out, "\n");
+	} else {
+		buf_str(&line, "\n");
+		out_to(STDERR_FILENO, "standard error", buf_view(&line));
+	}
+	buf_fini(&line);
 }
 
 static int show(struct status *s, bool json)
@@ -190,13 +195,14 @@ static int show(struct status *s, bool json)
 	} else if (s->up == 0 && s->supervisor == 0) {
 		home_say_away(s->home);
 	} else {
+		print_verdict(s, &out);
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	if (!json && out.n > 0)
 		explain(s);
 	buf_fini(&out);
-	return code != 0 ? code : verdict(s);
+	return code != 0 ? code : exit_code(s);
 }
 
 int status_run(int argc, char **argv)
@@ -211,7 +217,7 @@ int status_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb status",
-		.what = "show the processes and tables of a cluster",
+		.what = "say whether the cluster is healthy, and show its processes, nodes and tables",
 		.opts = opts,
 	};
 	struct status s = { 0 };
@@ -226,9 +232,9 @@ int status_run(int argc, char **argv)
 	code = cluster_load(s.home, &s.cluster);
 	if (code == 0 && quiet) {
 		gather(&s);
-		if (all_answer(&s))
+		if (status_verdict_all_answer(&s))
 			say_troubles(&s);
-		code = verdict(&s);
+		code = exit_code(&s);
 	} else if (code == 0) {
 		code = show(&s, json);
 	} else if (code == 1 && quiet) {

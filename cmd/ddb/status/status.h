@@ -1,6 +1,6 @@
 /*
  * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong;
- * status_show.c prints.
+ * status_verdict.c sums it up; status_show.c prints.
  */
 #ifndef DDB_STATUS_STATUS_H
 #define DDB_STATUS_STATUS_H
@@ -50,6 +50,13 @@ struct status {
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void status_find_troubles(struct status *s); /* in the processes' metrics, the report and the home */
 void status_free_troubles(struct status *s);
+
+bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
+bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */
+/* What is wrong with the process and what to do, to be freed; NULL if it is up. */
+char *status_verdict_of_process(const struct status *s, const struct status_process *p);
+/* Append "healthy: ..." or "unhealthy: ..." with the first problem, without a newline. */
+void status_verdict(const struct status *s, struct buf *out);
 
 void status_show_json(const struct status *s, struct buf *out);
 /* Tables for people: processes, then every list of objects in the report, a column a member, lists in it counted. */
