@@ -105,6 +105,7 @@ level() { # JQ-FILTER
 	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 4'
 	run -0 ddb upgrade check
 	assert_output --partial 'The cluster is at level 4'
+	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0
 	assert_output --partial 'made by a newer version of ddb'
@@ -169,6 +170,7 @@ commit_timestamps() {
 	kill -STOP "$PAUSED"
 	run -1 ddb upgrade check
 	assert_line --regexp '^node b +away$'
+	assert_output --partial 'no way back to version 0.1.0'
 	run -1 ddb upgrade finish
 	assert_output --partial 'node b does not answer'
 	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 1'

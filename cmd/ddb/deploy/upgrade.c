@@ -76,12 +76,20 @@ static int show(const struct job *j)
 		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
 	else if (levels_can(&j->levels, FORMAT_LEVEL_LAST))
 		buf_fmt(&out,
-		        "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then there is no way "
-		        "back.\n",
+		        "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then earlier versions "
+		        "refuse it.\n",
 		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	else
 		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster,
 		        FORMAT_LEVEL_LAST);
+	/*
+	 * Stores are converted whatever the level is (ddb-store(5)), so level 1 does not mean that 0.1.0 could return.
+	 */
+	if (j->levels.cluster == FORMAT_LEVEL_FIRST)
+		buf_str(&out,
+		        "Even at level 1 there is no way back to version 0.1.0: it cannot open the store of a node on "
+		        "which this version has run.\nTo go back to it, use a copy of the home from before the "
+		        "upgrade.\n");
 	code = out_coloured(buf_view(&out));
 	buf_fini(&out);
 	return code;
