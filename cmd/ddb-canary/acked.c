@@ -79,7 +79,7 @@ int acked_read(const char *path, struct acked *out)
 	return good ? 0 : -1;
 }
 
-/* Is there a file of this table?  Its numbers still count: nobody has written smaller ones since. */
+/* Does the file exist, and is it for this table?  Then its numbers still hold, because numbers only grow. */
 static bool is_of_table(const char *path, const char *table)
 {
 	struct acked old;

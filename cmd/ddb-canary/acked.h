@@ -1,12 +1,12 @@
 /*
- * acked: the numbers whose writes were acknowledged, on disk, so that they can be looked for after a power cut
- * (ddb-canary check).  HOME/acknowledged/ZONE begins with
+ * acked: a file with the last acknowledged number of each key, so that `ddb-canary check` can look for lost writes
+ * after a power cut.  HOME/acknowledged/ZONE begins with
  *
- *	ddb-canary acknowledged 1 table ddb-canary zone paris
+ * 	ddb-canary acknowledged 1 table ddb-canary zone paris
  *
- * padded with blanks to ACKED_HEAD bytes.  Behind it each key has a line of ACKED_LINE bytes, which never crosses a
- * sector: its number, padded in the same way.  The keys are those of probe.h, and then the pair.
- * Does not: lock; two threads may note numbers of different keys at once.
+ * padded with blanks to ACKED_HEAD bytes.  Then each key has a line of ACKED_LINE bytes, which never crosses a sector:
+ * its number, padded in the same way.  The keys are those of probe.h, and then the pair.
+ * Does not: lock; two threads may write the numbers of different keys at once.
  */
 #ifndef CANARY_ACKED_H
 #define CANARY_ACKED_H
@@ -25,9 +25,8 @@ struct acked { /* of a zone */
 };
 
 /*
- * Open the file of a zone for writing, and make it if it is not there, or of another table.  Returns a descriptor, or
- * -1 after saying why. acked_write returns when the number is on the disk; false after saying why, if the disk does not
- * take it.
+ * acked_open opens the file of a zone for writing, and creates it if it is missing or for another table.  It returns a
+ * descriptor, or -1 after logging why.  acked_write returns when the number is synced; false after logging why not.
  */
 int acked_open(const char *home, const char *table, const char *zone);
 bool acked_write(int fd, unsigned key, uint64_t number);

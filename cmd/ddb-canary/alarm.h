@@ -1,6 +1,6 @@
 /*
- * alarm: tells people when a canary's state changes: in the log, and by a command that gets a subject as its first line
- * and JSON behind it.  The command runs in a thread of its own, so that nobody waits for a mail server.
+ * alarm: announces a change of the canary's state, in the log and to a command.  The command gets a subject line and
+ * then JSON on its standard input.  It runs in a thread of its own, so that the canary never waits for a mail server.
  */
 #ifndef CANARY_ALARM_H
 #define CANARY_ALARM_H

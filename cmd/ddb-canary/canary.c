@@ -17,8 +17,8 @@
 #include "cluster/home.h"
 
 #define BEAT_US 1000000u
-#define DEADLINE_MS 900 /* an answer that comes later is none, and the next beat comes in time */
-#define LATE_US 500000u /* a beat that begins so late was held up here */
+#define DEADLINE_MS 900 /* a later answer counts as a failure, so the next probe is on time */
+#define LATE_US 500000u /* a probe that starts so late was delayed by this machine */
 #define CLIENT_USES 60  /* then a new connection is made */
 #define KEPT_DAYS 400
 
@@ -105,7 +105,7 @@ static void probe_once(struct canary *c, enum tally_op op, struct client *client
 	else
 		record_result(c, op, v, took, buf_view(&why));
 	buf_fini(&why);
-	/* Behind the note, for the disk's time is none of the cluster's. */
+	/* After the result is recorded, so that this sync does not count as the cluster's latency. */
 	if (v == TALLY_OK && c->acked >= 0 && (op == TALLY_PUT || op == TALLY_TRANSACT)) {
 		unsigned key = op == TALLY_PUT ? (unsigned)(sequence % PROBE_KEYS) : ACKED_PAIR;
 		uint64_t n = probe_acked(&c->probe, key);
@@ -143,7 +143,7 @@ static void *probe_loop(void *arg)
 
 /* --- all of them -------------------------------------------------------------------------------------------------- */
 
-/* A cluster that is down must not keep its canary from saying so, if it is known where it was. */
+/* If the cluster is down, the canary must start all the same and report that.  It needs only an endpoint. */
 static int make_table(struct canary *c)
 {
 	struct canary_thread t = { .canary = c };
@@ -206,7 +206,7 @@ static bool roll_tally(struct canary *c, uint64_t now)
 	return rolled;
 }
 
-/* For `ddb deploy`, which asks whether a new program makes trouble. */
+/* `ddb deploy` reads these totals to see whether a new version causes failures. */
 static void publish_totals(const struct canary *c, uint64_t now, const uint64_t n[TALLY_VERDICTS], struct bytes why)
 {
 	struct canaries_one one = { .at = now, .failed = n[TALLY_FAILED], .wrong = n[TALLY_WRONG] };

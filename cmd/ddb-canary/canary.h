@@ -1,7 +1,7 @@
 /*
- * canary: asks one request of each kind a second, at even times, whether or not others have been answered, and counts
- * what comes.  A request that this machine kept from being sent or answered in time is not counted: it says nothing
- * about the cluster.  Six threads ask.  canary_tick, from the loop, writes the file of availability and raises alarms.
+ * canary: sends one request of each kind a second, evenly spaced, whether or not the others have been answered, and
+ * counts the results.  A request that this machine delayed is not counted, because it says nothing about the cluster.
+ * Each kind has a thread.  canary_tick, on the loop, writes the availability file and raises alarms.
  */
 #ifndef CANARY_CANARY_H
 #define CANARY_CANARY_H
@@ -17,17 +17,17 @@
 
 struct canary_options {
 	const char *home, *zone, *table, *region, *profile;
-	const char *const *endpoint; /* asked in turns; none: that of the home */
+	const char *const *endpoint; /* used round-robin; none: that of the home */
 	size_t nendpoints;
 	const char *alarm; /* a command of the shell, or NULL */
 	double objective;  /* percent of requests */
-	bool ledger;       /* note on disk what was acknowledged (acked.h) */
+	bool ledger;       /* record acknowledged writes on disk (acked.h) */
 };
 
 struct canary_thread {
 	struct canary *canary;
 	enum tally_op op;
-	char *found; /* the home's endpoint, as it was last; a cluster that is down has none */
+	char *found; /* the home's last known endpoint; a cluster that is down has none */
 	pthread_t id;
 	bool started;
 };
@@ -36,22 +36,22 @@ struct canary {
 	struct canary_options o;
 	struct probe probe;
 	struct canary_thread thread[TALLY_OPS];
-	uint64_t begun; /* clock_us: the first beat */
+	uint64_t begun; /* clock_us of the first probe */
 	struct alarm alarm;
-	int acked; /* descriptor; -1: nothing is noted */
-	/* Of all threads: */
+	int acked; /* descriptor; -1: no --ledger */
+	/* Shared by all threads, under the lock. */
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	bool stop;
 	struct tally tally;
-	struct buf why; /* what was wrong last */
+	struct buf why; /* the last failure */
 };
 
 int canary_start(struct canary *c, const struct canary_options *o); /* 0, or an exit code after saying why */
-bool canary_tick(struct canary *c); /* once a second; true: the file of availability has new lines */
-/* for any thread, until that time of clock_us.  False: the canary stops */
+bool canary_tick(struct canary *c); /* once a second; true: the availability file has new lines */
+/* Sleeps until that time of clock_us; for any thread.  False: the canary is stopping. */
 bool canary_wait(struct canary *c, uint64_t until);
 void canary_stop(struct canary *c); /* waits for answers, a second at most */
-void canary_fini(struct canary *c); /* nobody waits any more */
+void canary_fini(struct canary *c); /* when no thread is in canary_wait any more */
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * check: ddb-canary check: has the cluster still got what it acknowledged to canaries?
- */
+/* check: `ddb-canary check`: does the cluster still have every write that it acknowledged to a canary? */
 #ifndef CANARY_CHECK_H
 #define CANARY_CHECK_H
 

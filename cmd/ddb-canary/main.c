@@ -1,4 +1,4 @@
-/* ddb-canary: a client that asks all the time, and says what it saw.  See ddb-canary(8). */
+/* ddb-canary: a client that probes the cluster all the time, and records its availability.  See ddb-canary(8). */
 #include <stdlib.h>
 #include <string.h>
 

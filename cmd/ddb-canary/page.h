@@ -1,7 +1,7 @@
 /*
- * page: what a canary shows over HTTP: / for people, /status.json, and /metrics for Prometheus.
- * The page is one file without scripts.  It has what is in the home's files of availability, of all zones, and what
- * this canary has seen since.
+ * page: what a canary serves over HTTP: / for people, /status.json, and /metrics for Prometheus.
+ * The page is one file without scripts.  It shows the home's availability files, which cover all zones, and this
+ * canary's results that are in no file yet.
  */
 #ifndef CANARY_PAGE_H
 #define CANARY_PAGE_H
@@ -21,7 +21,10 @@ struct page {
 	uint64_t read_at;       /* seconds since 1970 */
 };
 
-/* Once a second.  Reads the files if this canary has written to them, and now and then for what others have. */
+/*
+ * Call it once a second.  It reads the files when this canary has written to them, and every 30 s for the other
+ * canaries.
+ */
 void page_refresh(struct page *p, uint64_t now, bool written);
 void page_answer(struct http_req *req, void *page); /* a handler for http_listen */
 
@@ -33,7 +36,7 @@ struct page_view {
 	uint64_t now, succeeded_at; /* seconds since 1970 */
 	enum tally_state state;
 	struct tally_sum seconds, minutes, hour; /* the last PAGE_NOW_SECONDS, five minutes, and hour */
-	struct buf why;                          /* what was wrong last */
+	struct buf why;                          /* the last failure */
 	struct summary summary;
 };
 

@@ -1,6 +1,7 @@
 /*
- * The status page for people.  A chart is an SVG without a viewBox, so that its labels keep their size on any screen,
- * around one that is stretched: there x counts slots, and y runs from 0 at the top to 100.
+ * The status page for people.  A chart is two nested SVGs.  The outer one has no viewBox, so that its labels keep their
+ * size on any screen.  The inner one is stretched: its x counts five-minute slots, and its y runs from 0 at the top to
+ * 100.
  */
 #include <inttypes.h>
 #include <math.h>
@@ -84,7 +85,10 @@ struct headline {
 	bool alarming;
 };
 
-/* The state of alarms is slow on purpose, and knows nothing of requests that are refused or never sent. */
+/*
+ * The alarm state changes slowly on purpose, and ignores refused and unsent requests.  So the headline also uses the
+ * last seconds.
+ */
 static struct headline headline_of(const struct page_view *v)
 {
 	if (v->state == TALLY_ERRONEOUS)

@@ -1,9 +1,9 @@
 /*
- * probe: one request of a kind, and whether its answer is right.
+ * probe: sends one request of a kind, and checks its answer.
  * Writers put ever larger numbers under a few keys.  So an answer is right if its number is no less than the last one
  * that was acknowledged before the request began, and no more than the last one that was sent.
- * Six threads, one a kind, share a struct probe.
- * Does not: decide when to ask, count.
+ * Six threads, one for each kind, share a struct probe.
+ * Does not: decide when to send, count results.
  */
 #ifndef CANARY_PROBE_H
 #define CANARY_PROBE_H
@@ -24,7 +24,7 @@ struct probe_key {
 struct probe {
 	const char *table, *zone;
 	pthread_mutex_t lock;
-	uint64_t number;                        /* the last one that was given out: microseconds since 1970, about */
+	uint64_t number;                        /* the last one used; starts at the microseconds since 1970 */
 	struct probe_key key[PROBE_KEYS], pair; /* pair: two items that only transactions write */
 	unsigned newest, before;                /* keys whose writes were acknowledged last */
 };
@@ -40,7 +40,7 @@ uint64_t probe_number(struct bytes json, size_t *at);
 /* The last number of this key that was acknowledged; i = PROBE_KEYS: of the pair. */
 uint64_t probe_acked(struct probe *p, unsigned i);
 
-/* turn: counts the requests of this kind.  why: what was wrong, a line, unless all is right. */
+/* sequence: counts the requests of this kind.  why: gets a line that says what was wrong, if anything was. */
 enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * scrape: the metrics of all processes of the cluster and of the canary, for as many as want to read them.
- * A thread asks every few seconds, so what it costs the cluster does not depend on who looks.
+ * scrape: collects the metrics of all processes of the cluster, and the canary's own, for /metrics.
+ * A thread scrapes every few seconds, so the cost to the cluster does not depend on the number of readers.
  */
 #ifndef CANARY_SCRAPE_H
 #define CANARY_SCRAPE_H

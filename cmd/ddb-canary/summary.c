@@ -41,7 +41,7 @@ static void add_slot(struct summary_slot *s, const struct availability *a)
 	}
 }
 
-/* A time before the first day or slot wraps around, and is left out like one behind the last. */
+/* The index of a time before the first day or slot wraps around, so it is ignored like one after the last. */
 void summary_add(void *summary, const struct availability *a)
 {
 	struct summary *p = summary;

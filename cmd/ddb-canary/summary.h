@@ -1,5 +1,6 @@
 /*
- * past: what the canaries of a home have seen, summed for the status page: 90 days, and the last day by five minutes.
+ * summary: the results of all canaries of a home, summed for the status page: 90 days, and the last day in five-minute
+ * slots.
  */
 #ifndef CANARY_SUMMARY_H
 #define CANARY_SUMMARY_H
@@ -27,7 +28,7 @@ struct summary {
 	struct summary_slot slot[SUMMARY_SLOTS];
 };
 
-/* the files of today and yesterday, and after midnight all */
+/* Reads the files of today and yesterday; at the first call of a day, those of all days. */
 void summary_read(struct summary *p, const char *home, uint64_t now);
 void summary_add(void *summary, const struct availability *a); /* a line that is in no file yet */
 

@@ -1,7 +1,7 @@
 /*
- * tally: what a canary saw: for the file of availability by five minutes, and for alarms by seconds of the last hour.
- * An alarm rises if, in the last five minutes and in the last hour, so many requests failed that the month's share of
- * failures would be used up in two days (a burn rate of 14.4).  A wrong answer is an alarm at once, and until five
+ * tally: counts a canary's results: per five minutes for the availability file, and per second of the last hour for
+ * alarms.  The state is UNAVAILABLE if the burn rate exceeds 14.4 over the last five minutes and over the last hour.
+ * At that rate a month's error budget lasts two days.  A wrong answer makes the state ERRONEOUS at once, and until five
  * minutes have passed without another.
  * Does not: read clocks, write files, lock.
  */
@@ -22,7 +22,7 @@ enum tally_state { TALLY_FINE, TALLY_UNAVAILABLE, TALLY_ERRONEOUS };
 
 struct tally_cell {
 	uint64_t n[TALLY_VERDICTS];
-	uint32_t us[AVAILABILITY_SECONDS]; /* of the answers */
+	uint32_t us[AVAILABILITY_SECONDS]; /* latencies of the right answers */
 	unsigned answers;
 };
 
@@ -44,8 +44,8 @@ struct tally {
 extern const char *const tally_names[TALLY_OPS];
 
 /*
- * Five minutes are over: append their lines to out, and begin the next.  Call it before each tally_add, and at the end
- * with UINT64_MAX.
+ * If the five minutes are over, appends their lines to out, begins the next five, and returns true.  Call it often, and
+ * at the end with UINT64_MAX.
  */
 bool tally_roll(struct tally *t, uint64_t now, struct buf *out);
 void tally_add(struct tally *t, uint64_t now, enum tally_op op, enum tally_verdict v, uint64_t us);

@@ -77,7 +77,7 @@ static char *hex_of(struct bytes key)
 	return text;
 }
 
-/* bucket < 0: the sums of all. */
+/* Runs `ddb-archive sums` for the items of one hash bucket; bucket < 0: for the digests of all. */
 static int run_archive(struct reading *r, int bucket)
 {
 	struct replicas *c = r->c;

@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define POLL_MS 100 /* whether the run is over */
+#define POLL_MS 100 /* how often to check whether the run must stop */
 #define IDLE_MS 5000
 #define READ_BYTES 65536
 
@@ -49,7 +49,7 @@ static int start(struct scrub *s, const char *const *args, pid_t *pid, int *out)
 	return err == 0 ? 0 : DDB_EXIT_IO;
 }
 
-/* Hand over the whole lines in b.  False: no more is wanted. */
+/* Passes the complete lines in b to the callback.  False: it wants no more. */
 static bool deliver_lines(struct buf *b, const struct child *c)
 {
 	size_t at = 0;
@@ -64,7 +64,7 @@ static bool deliver_lines(struct buf *b, const struct child *c)
 	return more;
 }
 
-/* True: the child has said everything. */
+/* True: the child's output was read to its end. */
 static bool read_all(struct scrub *s, int fd, const struct child *c)
 {
 	uint64_t heard = clock_ms();

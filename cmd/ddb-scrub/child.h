@@ -1,4 +1,4 @@
-/* child: what another program of ddb prints, line by line. */
+/* child: runs another program of ddb, and reads its output line by line. */
 #ifndef SCRUB_CHILD_H
 #define SCRUB_CHILD_H
 
@@ -12,8 +12,9 @@ struct child {
 };
 
 /*
- * Run BIN/args[0] (NULL ends) to its end; its messages go to standard error.  Returns its exit code;
- * DDB_EXIT_INCOMPLETE: it was ended, because s is over or line said so; DDB_EXIT_IO: it cannot be run, or died.
+ * Runs BIN/args[0] and waits for it; args ends with NULL.  Its messages go to standard error.  Returns its exit code.
+ * DDB_EXIT_INCOMPLETE: it was terminated, because the run must stop or `line` returned false.  DDB_EXIT_IO: it could
+ * not be started, or died of a signal.
  */
 int child_run(struct scrub *s, const char *const *args, const struct child *c);
 

@@ -1,4 +1,4 @@
-/* findings, explain. */
+/* The sub-commands findings and explain. */
 #include <inttypes.h>
 
 #include "base/exit.h"

@@ -1,4 +1,4 @@
-/* run: verifies what is due, the longest unverified first. */
+/* The sub-command run: verifies what is due, least recently verified first. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ struct run {
 	enum scrub_level level;
 	uint64_t saved_ms;
 	size_t found;
-	int code; /* the worst of those that do not end the run */
+	int code; /* an error that did not stop the run */
 };
 
 static uint64_t now(void)
@@ -59,7 +59,7 @@ static int check(struct run *r, struct unit *u)
 	else
 		code = partition_check(&r->s, u, r->level == SCRUB_REFERENCE, r->level >= SCRUB_DISK, &found, &bytes);
 	r->found += found;
-	/* A part that cannot be verified now does not keep the others from it. */
+	/* A part that cannot be verified now must not block the others. */
 	r->pace.done += before;
 	if (code == DDB_EXIT_UNAVAILABLE) {
 		r->code = code;
@@ -140,7 +140,7 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	log_progress("%s", "");
 	saved = scrub_save(&r->s);
 	if (r->found > 0)
-		return DDB_EXIT_NEGATIVE; /* whatever else there is */
+		return DDB_EXIT_NEGATIVE; /* findings take precedence over errors */
 	return code != 0 ? code : r->code != 0 ? r->code : saved;
 }
 

@@ -1,4 +1,4 @@
-/* status, pause, resume. */
+/* The sub-commands status, pause and resume. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -134,7 +134,7 @@ int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(vo
 
 static void hash_more(uint64_t *h, struct bytes v)
 {
-	*h = bytes_fnv(bytes_fnv(*h, v), BYTES_LIT("\xff")); /* no two lists of parts run together */
+	*h = bytes_fnv(bytes_fnv(*h, v), BYTES_LIT("\xff")); /* a separator, so that "ab","c" differs from "a","bc" */
 }
 
 static void make_id(const struct finding *f, char id[FINDING_ID_MAX])
@@ -247,7 +247,7 @@ int finding_put(struct scrub *s, const struct finding *f)
 
 struct resolving {
 	struct scrub *s;
-	const char *scope; /* NULL: those that are not there */
+	const char *scope; /* NULL: all scopes that no longer exist */
 	uint64_t since;
 	bool (*there)(void *arg, struct bytes scope);
 	void *arg;

@@ -1,6 +1,6 @@
 /*
- * finding: what a run has proven to be wrong.  Each is a file of JSON, HOME/scrub/findings/ID.json; what a later run
- * finds to be right again moves to HOME/scrub/resolved.  The same damage has the same id in every run.
+ * finding: damage or divergence that a run has proven.  Each finding is a JSON file, HOME/scrub/findings/ID.json.  When
+ * a later run finds it repaired, the file moves to HOME/scrub/resolved.  The same damage has the same id in every run.
  */
 #ifndef SCRUB_FINDING_H
 #define SCRUB_FINDING_H
@@ -13,10 +13,10 @@
 struct finding {
 	enum judge_verdict verdict;
 	const char *scope; /* what was verified: "items/5" or "store/a" */
-	const char *table; /* NULL: of a file */
+	const char *table; /* NULL: the finding is about a file */
 	uint64_t partition, slot;
-	const char *node;    /* which is wrong; NULL: none alone */
-	struct bytes key;    /* as the store has it; empty: not of one row */
+	const char *node;    /* the node that is wrong; NULL: no single one is */
+	struct bytes key;    /* as the store has it; empty: not about one row */
 	struct bytes shown;  /* the key as JSON, for people; may be empty */
 	struct bytes values; /* a JSON list: what each copy has */
 	const char *file;
@@ -24,16 +24,19 @@ struct finding {
 	struct bytes keys; /* a JSON list: ranges of keys whose rows are lost in it */
 };
 
-/* Save it, and say it.  0, or DDB_EXIT_IO. */
+/* Saves and logs the finding.  0, or DDB_EXIT_IO. */
 int finding_put(struct scrub *s, const struct finding *f);
-/* The scope was verified from that time on (microseconds since 1970): findings that were not made again are over. */
+/*
+ * The scope has been verified again from `since` on (microseconds since 1970).  Resolves its findings that did not
+ * recur.
+ */
 void finding_resolve(struct scrub *s, const char *scope, uint64_t since);
-/* The same for all scopes of which there says that they are gone. */
+/* Resolves the findings of every scope for which `there` returns false. */
 void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope), void *arg);
 
 /*
- * Call each with the findings, oldest first: an item with the members of the file.  resolved: those that are over, too.
- * id: only that one; NULL: all.  Returns how many there were; -1 after saying why.
+ * Calls each with every finding, oldest first, as an item with the members of its file.  resolved: include the resolved
+ * ones.  id: only that one; NULL: all.  Returns their number, or -1 after logging why.
  */
 int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(void *arg, struct bytes item, bool open),
                  void *arg);

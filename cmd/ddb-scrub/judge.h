@@ -1,7 +1,7 @@
 /*
- * judge: which copy of a partition is wrong, from the sums of all of them (common/data/digest.h).
+ * judge: decides which copy of a partition is wrong, from the digests of all of them (common/data/digest.h).
  * Source: ddb-scrub(8), VERDICTS.
- * Does not: ask anybody.
+ * Does not: send or read anything.
  */
 #ifndef SCRUB_JUDGE_H
 #define SCRUB_JUDGE_H
@@ -21,9 +21,9 @@ const char *judge_name(enum judge_verdict v); /* "media" */
 #define JUDGE_COPIES_MAX 8
 
 struct judge_copy { /* of one replica */
-	bool read;  /* all of it; else it has no part in this */
+	bool read;  /* completely; otherwise it is not compared */
 	struct digest_bucket bucket[DIGEST_BUCKETS];
-	uint64_t items, bytes; /* as it has counted while it wrote them */
+	uint64_t items, bytes; /* the counters that the replica maintains */
 };
 
 struct judge_finding {
@@ -34,11 +34,11 @@ struct judge_finding {
 
 #define JUDGE_FINDINGS_MAX 64 /* of one partition; more would say nothing new */
 
-/* reference: the items as the archive has them, or NULL.  Returns how many findings there are. */
+/* archived: the digests of the archive's items, or NULL.  Returns the number of findings. */
 size_t judge(const struct judge_copy *copy, size_t copies, const struct digest_bucket *archived,
              struct judge_finding out[JUDGE_FINDINGS_MAX]);
 
-/* Leave only those that are in both lists; returns how many. */
+/* Keeps in `now` only the findings that are also in `before`; returns their number. */
 size_t judge_confirm(struct judge_finding *now, size_t n, const struct judge_finding *before, size_t nbefore);
 
 #endif

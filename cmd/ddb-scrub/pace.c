@@ -4,10 +4,10 @@ bool pace_begin(struct pace *p, uint64_t now)
 {
 	bool over = p->began == 0 || ((p->done >= p->total || p->ended) && now >= p->began + p->interval);
 
-	/* A clock that was set back does not stop everything. */
+	/* If the clock was set back, a new pass begins. */
 	if (!over && p->began <= now)
 		return false;
-	/* Passes follow each other at the interval, unless one has taken longer or nobody was there. */
+	/* Passes begin one interval apart, unless a whole interval was missed. */
 	if (p->began > 0 && p->interval > 0 && now < p->began + 2 * p->interval && p->began <= now)
 		p->began += p->interval;
 	else

@@ -11,18 +11,16 @@
 /* A pass verifies everything once. */
 struct pace {
 	uint64_t interval;    /* 0: as fast as it goes */
-	uint64_t began;       /* the pass; 0: there was none yet */
-	uint64_t total, done; /* what there is to verify, in any unit, and how much of it this pass has */
-	bool ended;           /* the pass had verified everything; what has come since then may be left */
+	uint64_t began;       /* when the pass began; 0: there was none yet */
+	uint64_t total, done; /* in any unit: what there is to verify, and what this pass has verified */
+	bool ended;           /* the pass was completed; newer data may wait for the next one */
 };
 
-/*
- * Call it first: if the pass is over, and the next one is due, that one begins.  True: it did, and nothing is done yet.
- */
+/* Call it first.  Begins a new pass if the last one is complete and the next is due, and then returns true. */
 bool pace_begin(struct pace *p, uint64_t now);
-/* Is something due now?  Of a new pass a little is due at once. */
+/* Is something due now?  The first part of a new pass is due at once. */
 bool pace_due(const struct pace *p, uint64_t now);
-/* When the pass will have ended, if it goes on as until now.  0: nobody can say. */
+/* When the pass will end at its speed so far.  0: unknown. */
 uint64_t pace_finish(const struct pace *p, uint64_t now);
 
 #endif

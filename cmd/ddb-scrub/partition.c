@@ -14,7 +14,7 @@
 #include "row_diff.h"
 #include "store_check.h"
 
-#define BARRIERS_MAX 4 /* barriers, if replicas cannot be compared because they move or restart */
+#define BARRIERS_MAX 4 /* attempts, while replicas cannot be compared because they move or restart */
 
 struct checking {
 	struct scrub *s;
@@ -36,7 +36,7 @@ static size_t count_away(const struct replicas *c)
 	return there < c->members ? c->members - there : 0;
 }
 
-/* All replicas as of one barrier, and what is wrong with them. */
+/* Compares the replicas at one barrier. */
 static int compare_once(struct checking *k)
 {
 	struct replicas *c = &k->c;
@@ -62,7 +62,7 @@ static int open_again(struct checking *k)
 	return replicas_open(&k->c, k->s, k->u->table, k->u->is.low);
 }
 
-/* Until all replicas can be compared, or it is clear that one will not come. */
+/* Tries new barriers until all replicas take part, BARRIERS_MAX at most. */
 static int compare_all(struct checking *k)
 {
 	int code = compare_once(k);
@@ -101,7 +101,7 @@ static int put_count(struct checking *k, size_t copy)
 	return code;
 }
 
-/* Down to the keys. */
+/* Turns differences between digests into findings about keys. */
 static int explain(struct checking *k)
 {
 	int code = 0;
@@ -121,7 +121,7 @@ static int explain(struct checking *k)
 	return code;
 }
 
-/* A replica that cannot read its rows: its files say more. */
+/* If a replica cannot read its rows, a check of its files shows where the damage is. */
 static int explain_damage(struct checking *k)
 {
 	int code = 0;

@@ -6,10 +6,12 @@
 #include "units.h"
 
 /*
- * What is wrong at two barriers becomes findings; *found: how many.  *bytes: of the rows, over all replicas.
- *   archive  compare them with the archive, too
- *   files    the files of all nodes are checked anyway.  Else those of a replica that cannot read its rows are
- * DDB_EXIT_UNAVAILABLE: some replica could not be compared, and the others agree.
+ * A difference becomes a finding if it shows at two barriers.
+ *   archive  compare with the archive, too
+ *   files    this run checks the files of all nodes anyway; if false, those of a damaged replica are checked here
+ *   found    out: the number of findings
+ *   bytes    out: the size of the rows, over all replicas
+ * DDB_EXIT_UNAVAILABLE: some replica could not be compared.
  */
 int partition_check(struct scrub *s, const struct unit *u, bool archive, bool files, size_t *found, uint64_t *bytes);
 

@@ -11,12 +11,12 @@
 #include "data/catalogue.h"
 #include "proto/msg.h"
 
-#define BARRIER_WAIT_MS 20000 /* so long a replica may take to get to the barrier */
+#define BARRIER_WAIT_MS 20000 /* how long a replica may take to reach the barrier */
 #define AGAIN_MS 20
-#define PAUSE_FACTOR 9     /* without a limit, nodes rest so many times as long as they have worked, */
-#define PAUSE_US_MAX 20000 /* but no longer than that: what is slow may be slow for other reasons */
+#define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
+#define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
 
-/* The catalogue is in no map.  Its replicas are on some nodes of the cluster file. */
+/* The catalogue is not in the routing map, so the nodes of the cluster file are tried. */
 static void locate_catalogue(struct replicas *c)
 {
 	const struct cluster *l = &c->s->cluster;
@@ -97,7 +97,7 @@ static bool parse_barrier(struct replicas *c, struct bytes answer)
 	return true;
 }
 
-/* In an order that stays the same, whoever leads. */
+/* Sorted by address, so the order does not depend on who leads. */
 static void list_copies(struct replicas *c)
 {
 	for (size_t i = 0; i < c->n; i++)
@@ -119,7 +119,7 @@ int replicas_barrier(struct replicas *c)
 	enum result r = RESULT_UNKNOWN;
 
 	msg_put_barrier(&q, &(struct msg_barrier){ c->part->group, c->location.table.id }, MSG_VERSION);
-	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++) /* a barrier too many does no harm */
+	for (int tries = 0; tries < 3 && r == RESULT_UNKNOWN; tries++) /* an extra barrier does no harm */
 		r = locate_ask(c->s->link, c->part, MSG_barrier, buf_view(&q), &answer);
 	if (r == RESULT_OK && !parse_barrier(c, buf_view(&answer)))
 		r = RESULT_INTERNAL;
@@ -200,7 +200,7 @@ static void send_read(struct read_call *a, struct bytes to, enum digest_rows row
 	buf_fini(&q);
 }
 
-/* What an answer means for the copy.  False: it is not to be asked again. */
+/* Updates the copy from its answer.  False: it gets no further request. */
 static bool judge_answer(struct replicas *c, const struct read_call *a)
 {
 	struct copy *copy = &c->copy[a->i];
@@ -223,7 +223,7 @@ static bool judge_answer(struct replicas *c, const struct read_call *a)
 	}
 }
 
-/* Nodes have other things to do, and disks, too. */
+/* Leaves most of the nodes' time to clients. */
 static void throttle(struct replicas *c, uint64_t began_us, uint64_t bytes)
 {
 	uint64_t took = clock_us() - began_us,
@@ -279,7 +279,7 @@ void replicas_keep(struct replicas *c)
 {
 	struct buf q = { 0 }, answer = { 0 };
 
-	/* There is no key before this one. */
+	/* An empty range: no key is below this one. */
 	msg_put_sums_read(&q,
 	                  &(struct msg_sums_read){ .group = c->part->group,
 	                                           .table = c->location.table.id,

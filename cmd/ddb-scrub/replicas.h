@@ -1,10 +1,10 @@
 /*
- * copies: the replicas of one partition as of the same slot, while writes go on.
+ * replicas: reads the replicas of one partition as of the same slot, while writes go on.
  *
- *	code = replicas_open(&c, s, "items", low);
- *	if (code == 0) code = replicas_barrier(&c);
- *	if (code == 0) code = replicas_sum(&c);    -- c.sum, for judge
- *	replicas_close(&c);
+ * 	code = replicas_open(&c, s, "items", low);
+ * 	if (code == 0) code = replicas_barrier(&c);
+ * 	if (code == 0) code = replicas_sum(&c);    -- c.sum, for judge
+ * 	replicas_close(&c);
  */
 #ifndef SCRUB_REPLICAS_H
 #define SCRUB_REPLICAS_H
@@ -13,7 +13,7 @@
 #include "judge.h"
 #include "scrub.h"
 
-#define REPLICAS_CATALOGUE "#catalogue" /* the name of the table of all tables here */
+#define REPLICAS_CATALOGUE "#catalogue" /* the catalogue's name in findings */
 
 struct copy {
 	const char *addr, *node;
@@ -21,13 +21,13 @@ struct copy {
 	bool damaged; /* it cannot read its rows */
 	bool done;
 	struct buf next;
-	uint64_t since_ms; /* that it is waited for */
+	uint64_t since_ms; /* since when it has not been ready; 0: it is ready */
 };
 
 struct replicas {
 	struct scrub *s;
 	struct location location;
-	struct location_part *part; /* in place */
+	struct location_part *part; /* points into location */
 	struct bytes low, high;     /* as of the barrier; owned */
 	struct digest_range range;
 	uint64_t slot, time; /* of the barrier */
@@ -38,19 +38,19 @@ struct replicas {
 };
 
 /*
- * The partition of that table that has the key `low`.  Each 0, or an exit code; replicas_close is to be called in
- * either case.
+ * Finds the partition of the table that has the key `low`.  These functions return 0 or an exit code; call
+ * replicas_close in either case.
  */
 int replicas_open(struct replicas *c, struct scrub *s, const char *table, struct bytes low);
 void replicas_close(struct replicas *c);
 
-int replicas_barrier(struct replicas *c); /* have all replicas keep their rows as of now; says why it fails */
-int replicas_sum(struct replicas *c);     /* DDB_EXIT_INCOMPLETE: the run is over */
-void replicas_keep(struct replicas *c);   /* they forget them after 30 s, if nobody asks */
+int replicas_barrier(struct replicas *c); /* makes all replicas keep their current rows; logs a failure */
+int replicas_sum(struct replicas *c);     /* reads the digests.  DDB_EXIT_INCOMPLETE: the run must stop */
+void replicas_keep(struct replicas *c);   /* a keep-alive: replicas release the rows after 30 s without a request */
 
 /*
- * Rows of one replica with from <= key < to: each is called with the key and what sums.h says of `rows`.  False: not
- * all could be read.
+ * Calls each with every row of one replica in from <= key < to.  `rows` selects the form of the value (data/digest.h).
+ * False: not all rows could be read.
  */
 bool replicas_rows(struct replicas *c, size_t copy, struct bytes from, struct bytes to, enum digest_rows rows,
                    void (*each)(void *arg, struct bytes key, struct bytes value), void *arg);

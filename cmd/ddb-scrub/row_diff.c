@@ -178,7 +178,7 @@ static struct bytes lowest(const struct rows *r, const size_t *at, size_t n)
 	return key;
 }
 
-/* Is copy `of` alone with what it has, or, if nobody is to blame, is there a difference at all? */
+/* Does copy `of` differ from the majority of the others?  With `any`: does it differ from any of them? */
 static bool differs(const struct replicas *c, const struct bytes *value, size_t of, bool any)
 {
 	size_t same = 0, others = 0;

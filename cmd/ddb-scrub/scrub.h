@@ -1,4 +1,4 @@
-/* scrub: a cluster, what all commands need, and what ends a run before its time. */
+/* scrub: what all sub-commands share: the cluster, the saved state, the lock, and the reasons to stop a run early. */
 #ifndef SCRUB_SCRUB_H
 #define SCRUB_SCRUB_H
 
@@ -28,7 +28,7 @@ struct scrub {
 	struct cluster cluster;
 	struct rpc *link;
 	struct state state;
-	const char *state_name; /* of its file: what was compared with the archive has one of its own */
+	const char *state_name; /* of the state's file; --level reference has its own */
 	struct signals stop;
 	int lock;             /* -1: not taken */
 	uint64_t end_ms;      /* 0: no limit */
@@ -39,12 +39,12 @@ struct scrub {
 int scrub_open(struct scrub *s, const struct scrub_options *o);
 void scrub_close(struct scrub *s);
 
-/* Before anything is verified: nobody else does, and signals are watched.  DDB_EXIT_BUSY: somebody does. */
+/* Takes the lock for a run, and begins to watch for signals.  DDB_EXIT_BUSY: another run has the lock. */
 int scrub_lock(struct scrub *s);
-bool scrub_must_stop(struct scrub *s); /* told to end, or out of time */
+bool scrub_must_stop(struct scrub *s); /* a signal came, or --max-time has passed */
 
 int scrub_save(const struct scrub *s); /* the state */
-/* milliseconds since 1970; until: 0 = for good */
+/* Times are milliseconds since 1970.  *until = 0: until `ddb-scrub resume`. */
 bool scrub_paused(const struct scrub *s, uint64_t now, uint64_t *until);
 
 /* The name of the node that has this address, or the address. */

@@ -140,13 +140,13 @@ static bool is_of(const struct state_part *p, const struct state_part *of)
 	return p->table == of->table;
 }
 
-/* high.n = 0 is behind all keys. */
+/* high.n = 0 sorts after all keys. */
 static bool ends_before(struct bytes high, struct bytes key)
 {
 	return high.n > 0 && bytes_cmp(high, key) <= 0;
 }
 
-/* The first part that may have something of `of`. */
+/* The first part that may overlap `of`. */
 static size_t first_of(const struct state *s, const struct state_part *of)
 {
 	size_t low = 0, high = s->parts;

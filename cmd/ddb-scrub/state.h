@@ -29,13 +29,13 @@ void state_print(const struct state *s, struct buf *out);
 void state_fini(struct state *s);
 
 /*
- * When all of that was verified: the earliest time of what it consists of; 0: not all ever was.  *bytes: how much it
- * was, if not NULL.
+ * When `of` was verified: the earliest time of the parts that cover it; 0: they do not cover all of it.  If bytes is
+ * not NULL, it gets their size.
  */
 uint64_t state_time(const struct state *s, const struct state_part *of, uint64_t *bytes);
-/* It is verified now (of->time).  What lies inside it is forgotten, and what reaches into it is cut. */
+/* Records that `of` was verified at of->time.  Parts inside it are removed, and overlapping parts are cut. */
 void state_note(struct state *s, const struct state_part *of);
-/* Forget the tables and nodes that none of these is of.  all is sorted: */
+/* Forgets the tables and nodes that do not occur in `all`, which state_sort has sorted. */
 void state_keep(struct state *s, const struct state_part *all, size_t n);
 void state_sort(struct state_part *all, size_t n);
 

@@ -14,7 +14,7 @@
 #include "item/item.h"
 #include "json/pjson.h"
 
-#define BYTES_PER_S (32u << 20) /* if nothing else is said: the node needs its disk, too */
+#define BYTES_PER_S (32u << 20) /* without --limit-rate: the node needs its disk, too */
 
 struct checking {
 	struct scrub *s;

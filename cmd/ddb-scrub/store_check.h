@@ -1,10 +1,10 @@
-/* disks: the files of a node's store, as they are on its disk. */
+/* store_check: checks the files of a node's store against their checksums, with `ddb-node --check`. */
 #ifndef SCRUB_STORE_CHECK_H
 #define SCRUB_STORE_CHECK_H
 
 #include "scrub.h"
 
-/* Read all of them; what is damaged becomes findings.  *found: how many.  *bytes: that were read. */
+/* Damage becomes findings.  *found: their number.  *bytes: how much was read. */
 int store_check(struct scrub *s, const char *node, size_t *found, uint64_t *bytes);
 
 #endif

@@ -47,7 +47,7 @@ static int add_indexes(struct scrub *s, struct units *u, struct bytes definition
 	return code;
 }
 
-/* A table that is gone meanwhile is no mistake. */
+/* A table that was dropped meanwhile is not an error. */
 static int add_table(struct scrub *s, struct units *u, const char *name)
 {
 	struct location p;
@@ -103,10 +103,10 @@ static int by_time(const void *pa, const void *pb)
 
 	if (a->is.time != b->is.time)
 		return a->is.time < b->is.time ? -1 : 1;
-	return (a->table != NULL) - (b->table != NULL); /* damage of a disk explains much of the rest */
+	return (a->table != NULL) - (b->table != NULL); /* stores first: a damaged disk explains other findings */
 }
 
-/* The state forgets what is gone, and says when the others were verified. */
+/* Removes dropped tables and nodes from the state, and gives each unit the time of its last verification. */
 static void match(struct scrub *s, struct units *u)
 {
 	struct state_part *all = mem_new((u->n + s->cluster.nodes_n) * sizeof *all + 1);

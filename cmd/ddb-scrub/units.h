@@ -1,4 +1,4 @@
-/* units: everything there is to verify, a partition or a node's files at a time. */
+/* units: the list of what there is to verify.  A unit is a partition, or the files of one node. */
 #ifndef SCRUB_UNITS_H
 #define SCRUB_UNITS_H
 
@@ -11,7 +11,7 @@ struct unit {
 };
 
 struct units {
-	struct unit *v; /* the longest unverified first */
+	struct unit *v; /* least recently verified first */
 	size_t n;
 };
 

@@ -16,7 +16,7 @@ struct file {
 	char *path;
 	uint64_t bytes;
 	bool there, good; /* header read; header sound, with the number in the file's name */
-	bool recycled;    /* header sound, but of an older use of the file */
+	bool recycled;    /* header sound, but from an earlier use of the file */
 	struct wal_segment_header header;
 };
 
@@ -26,7 +26,7 @@ struct scanner {
 	size_t n, room;
 	uint64_t done, all;
 	uint8_t *image;
-	/* How the segment before ended; known is false at the start and behind damage. */
+	/* How the previous segment ended; known is false at the start and after damage. */
 	bool known;
 	uint64_t end, sequence;
 	uint32_t chain;
@@ -122,7 +122,7 @@ static void add_finding(struct scanner *s, const struct file *f, uint64_t positi
 	s->ev->finding(s->ev->arg, &finding);
 }
 
-/* The first n bytes of f (fewer at its end) into p.  0 read, 1 gone (collected meanwhile), -1 failed. */
+/* Reads the first n bytes of f (fewer at its end) into p.  0: read.  1: log trimming has removed it.  -1: an error. */
 static int read_file(const struct file *f, uint8_t *p, size_t n, size_t *got)
 {
 	struct stat at, now;
@@ -257,7 +257,7 @@ static enum scan_verdict scan_file(struct scanner *s, size_t i)
 		return SCAN_DONE;
 	}
 	if (!f->good) {
-		/* The last one may be prepared and never used: then no record stands in it, or only old ones. */
+		/* The last segment may be prepared and never used: then it has no records, or only stale ones. */
 		if (!last || (s->known || !f->recycled ? wal_segment_any(image, s->known ? &s->end : NULL) : false))
 			add_finding(s, f, 0, "the segment's header is bad", NULL);
 		s->known = false;

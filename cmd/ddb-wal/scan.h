@@ -1,7 +1,7 @@
 /*
- * scan: reads log segments, oldest first, and reports their records and all damage.
- * The rules are those of ddb-wal(5), RECOVERY; unlike a node's recovery it goes on behind damage as far as it can.
- * Does not: write, repair, need the node to be stopped: segments that are collected meanwhile are left out.
+ * scan: reads WAL segments, oldest first, and reports their records and all damage.
+ * The rules are those of ddb-wal(5), RECOVERY; unlike a node's recovery it continues after damage as far as it can.
+ * Does not: write, repair, need the node to be stopped: segments that are trimmed meanwhile are skipped.
  */
 #ifndef WAL_SCAN_H
 #define WAL_SCAN_H

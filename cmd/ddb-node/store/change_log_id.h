@@ -12,10 +12,10 @@
 #define CHANGE_LOG_GROUP_MAX (((uint64_t)1 << 40) - 1)
 #define CHANGE_LOG_CHAPTER_MAX (((uint32_t)1 << 22) - 1)
 
-static inline uint64_t change_log_id(uint64_t group, uint32_t chapter)
+static inline uint64_t change_log_id(uint64_t group, uint32_t segment)
 {
-	assert(group <= CHANGE_LOG_GROUP_MAX && chapter <= CHANGE_LOG_CHAPTER_MAX);
-	return CHANGE_LOG_ID | (uint64_t)chapter << 40 | group;
+	assert(group <= CHANGE_LOG_GROUP_MAX && segment <= CHANGE_LOG_CHAPTER_MAX);
+	return CHANGE_LOG_ID | (uint64_t)segment << 40 | group;
 }
 
 /* The group whose change log has this id; 0: id is not that of a change log. */
