@@ -111,7 +111,7 @@ status_is() { # JQ-CONDITION
 @test "canary: mistakes are named" {
 	temp_dir
 	run -2 ddb-canary --zone 'a b'
-	assert_output --partial '--zone: "a b" is no name of letters, digits, -, _ and .'
+	assert_output --partial '--zone: "a b" must have 1 to 63 letters, digits, -, _ or .'
 	run -2 ddb-canary --objective 100
 	assert_output --partial '--objective: "100" is not between 0 and 100'
 	run -2 ddb-canary --listen nowhere --home "$TEMP"

@@ -159,7 +159,7 @@ mended() { # NODE
 	assert_equal "$(findings 'select(.file) | .file')" "$file"
 	assert_equal "$(findings 'select(.table) | "\(.verdict) \(.node)"' | sort -u)" 'media a'
 	run -0 ddb-scrub explain "$(findings 'select(.file) | .id')"
-	assert_output --partial 'rename the file to FILE.damaged, and end the node'
+	assert_output --partial 'rename the file to FILE.damaged and end the node'
 	mv "$file" "$file.damaged"
 	pid=$(pid_of ddb-node a)
 	kill "$pid"
@@ -190,7 +190,7 @@ mended() { # NODE
 	id=$(findings 'select(.verdict == "diverged") | .id')
 	assert_equal "$(findings 'select(.id == "'"$id"'") | .values[] | "\(.node) \(.item.v.S)"')" "$(printf '%s\n' 'a GOODVALUE' 'b BAD_VALUE' 'c GOODVALUE')"
 	run -0 ddb-scrub explain "$id"
-	assert_output --partial 'node b has something else than the others'
+	assert_output --partial 'node b differs from the other replicas'
 	assert_output --partial BAD_VALUE
 	run -1 ddb-scrub explain 12345678
 

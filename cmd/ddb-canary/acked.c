@@ -111,6 +111,6 @@ bool acked_write(int fd, unsigned key, uint64_t number)
 	snprintf(line, sizeof line, "%-*" PRIu64 "\n", ACKED_LINE - 1, number);
 	if (pwrite(fd, line, ACKED_LINE, ACKED_HEAD + (off_t)key * ACKED_LINE) == ACKED_LINE && fdatasync(fd) == 0)
 		return true;
-	log_err("what was acknowledged cannot be noted: %m");
+	log_err("cannot record an acknowledged write: %m");
 	return false;
 }

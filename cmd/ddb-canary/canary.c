@@ -151,7 +151,7 @@ static int make_table(struct canary *c)
 	int code = open_client(&t, 0, &client);
 
 	if (code == 0 && probe_table(&c->probe, client) != 0)
-		log_warn("goes on without the table %s, and makes it when it can", c->o.table);
+		log_warn("cannot create the table %s yet; the probes will try again", c->o.table);
 	client_close(client);
 	free(t.found);
 	return code;

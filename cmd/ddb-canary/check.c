@@ -169,7 +169,7 @@ int check_run(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (zone != NULL && (zone[0] == '\0' || zone[0] == '.' || strchr(zone, '/') != NULL))
-		opt_fail(&usage, "--zone: \"%s\" is no name of a zone", zone);
+		opt_fail(&usage, "--zone: \"%s\" is not the name of a zone", zone);
 	home = home_find(o.home);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;

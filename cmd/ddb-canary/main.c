@@ -25,13 +25,13 @@ static const char *listen_at = "127.0.0.1:8001", *objective;
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('z', "zone", "NAME", "where this canary is (zone)", &o.zone),
-	OPT_LIST('e', "endpoint", "URL", "ask this router; with several, each in its turn (that of the home)",
+	OPT_LIST('e', "endpoint", "URL", "ask this router; several are used round-robin (that of the home)",
 	         &endpoints),
 	OPT_STR(0, "region", "NAME", "region to sign for", &o.region),
 	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &o.profile),
 	OPT_STR('t', "table", "NAME", "table to use; made if there is none (ddb-canary)", &o.table),
-	OPT_STR('a', "alarm", "COMMAND", "run this when requests begin to fail, or end to", &o.alarm),
-	OPT_FLAG(0, "ledger", "note on disk what was acknowledged, for `ddb-canary check`", &o.ledger),
+	OPT_STR('a', "alarm", "COMMAND", "run this when an alarm begins or ends", &o.alarm),
+	OPT_FLAG(0, "ledger", "record acknowledged writes on disk, for `ddb-canary check`", &o.ledger),
 	OPT_STR(0, "objective", "PERCENT", "of requests that should succeed (99.99)", &objective),
 	OPT_STR('l', "listen", "HOST:PORT", "serve the status page there; \"\": nowhere (127.0.0.1:8001)", &listen_at),
 	OPT_END,
@@ -79,9 +79,9 @@ static void read_options(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (!is_name(o.zone))
-		opt_fail(&usage, "--zone: \"%s\" is no name of letters, digits, -, _ and .", o.zone);
+		opt_fail(&usage, "--zone: \"%s\" must have 1 to 63 letters, digits, -, _ or .", o.zone);
 	if (!is_name(o.table))
-		opt_fail(&usage, "--table: \"%s\" is no name of letters, digits, -, _ and .", o.table);
+		opt_fail(&usage, "--table: \"%s\" must have 1 to 63 letters, digits, -, _ or .", o.table);
 	if (objective != NULL)
 		o.objective = strtod(objective, &end);
 	if (objective != NULL && (end == objective || *end != '\0' || !(o.objective > 0 && o.objective < 100)))

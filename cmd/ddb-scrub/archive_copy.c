@@ -98,7 +98,7 @@ static int run_archive(struct reading *r, int bucket)
 	int code = child_run(c->s, args, &child);
 
 	if (r->bad) {
-		log_err("ddb-archive sums: a line that cannot be read");
+		log_err("cannot parse the output of ddb-archive sums");
 		code = DDB_EXIT_IO;
 	}
 	for (size_t i = 0; i < ARRAY_LEN(value); i++)

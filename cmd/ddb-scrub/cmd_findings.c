@@ -39,13 +39,13 @@ int cmd_findings(int argc, char **argv)
 	bool all = false;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_FLAG('a', "all", "those that are over, too", &all),
+		OPT_FLAG('a', "all", "include resolved findings", &all),
 		OPT_FLAG('j', "json", "one JSON object a line", &l.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub findings",
-		.what = "list what is wrong",
+		.what = "list the open findings",
 		.opts = opts,
 	};
 	struct scrub s;
@@ -67,22 +67,21 @@ static const struct {
 	const char *text;
 } meanings[] = {
 	{ JUDGE_MEDIA,
-	  "A disk gives back something else than was written to it.  The other replicas have the data.\n"
-	  "Let the node get it from them: rename the file to FILE.damaged, and end the node's process; ddb up starts "
-	  "it again.\n"
-	  "If several nodes are concerned, do so with one after the other, when a run finds the first one sound.\n"
+	  "A disk returns other data than was written to it.  The other replicas have the data.\n"
+	  "To repair the node, rename the file to FILE.damaged and end the node's process; ddb up restarts it.\n"
+	  "If several nodes are damaged, repair one at a time, and let a run verify it before the next.\n"
 	  "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
-	  "One replica has written something else than the others, or has lost a write, though its disk is sound.\n"
-	  "This is a bug of ddb, or memory that is damaged.  Keep this text and the node's directory, and report it.\n"
-	  "To let the node get everything from the others: stop it, move its directory away, and start it.\n" },
+	  "One replica has stored other rows than the others, or has lost a write, though its disk is sound.\n"
+	  "The cause is a bug in ddb or faulty memory.  Keep this text and the node's directory, and report it.\n"
+	  "To rebuild the node from the others: stop it, move its directory away, and start it.\n" },
 	{ JUDGE_UNCLEAR, "The replicas differ, and neither a majority nor the archive says which is right.\n"
 	                 "Compare the values below with what you know, and write the right one.\n" },
-	{ JUDGE_ARCHIVE, "All replicas agree, and the archive has something else: a restore would be wrong.\n"
-	                 "Find damaged objects with `ddb-archive verify`, and take a new snapshot with `ddb-archive "
-	                 "snapshot TABLE`.\n" },
-	{ JUDGE_COUNT, "All items are right, but a replica has counted them wrongly.  Only DescribeTable and `ddb "
-	               "status` show that.\n" },
+	{ JUDGE_ARCHIVE, "All replicas agree, but the archive differs: a restore would be wrong.\n"
+	                 "Find damaged objects with `ddb-archive verify`.\n"
+	                 "Then take a new snapshot with `ddb-archive snapshot TABLE`.\n" },
+	{ JUDGE_COUNT, "All items are right, but a replica has counted them wrongly.\n"
+	               "Only DescribeTable and `ddb status` show that.\n" },
 };
 
 static void explain_one(void *arg, struct bytes item, bool open)
@@ -93,7 +92,7 @@ static void explain_one(void *arg, struct bytes item, bool open)
 	struct item_iter it;
 
 	finding_line(out, item);
-	buf_str(out, open ? ".\n\nfound  " : ".\nA later run found it to be right again.\n\nfound  ");
+	buf_str(out, open ? ".\n\nfound  " : ".\nIt is resolved: a later run no longer found it.\n\nfound  ");
 	timestamp_print(out, finding_number(item, "first_us"));
 	buf_str(out, "\nagain  ");
 	timestamp_print(out, finding_number(item, "last_us"));

@@ -158,11 +158,12 @@ int cmd_run(int argc, char **argv)
 		           scrub_levels),
 		OPT_MS(0, "target-interval", "TIME", "verify only what is due, to verify everything once in that time",
 		       &interval_ms, 1000, UINT64_MAX / 4),
-		OPT_MS(0, "max-time", "TIME", "end after that, and go on at the next run", &max_ms, 1, UINT64_MAX / 4),
+		OPT_MS(0, "max-time", "TIME", "stop after this time; the next run continues", &max_ms, 1,
+		       UINT64_MAX / 4),
 		OPT_SIZE(0, "limit-rate", "BYTES", "read no more than this a second", &rate, 4096, 1ull << 40),
-		OPT_MS(0, "jitter", "TIME", "begin later by up to this, always the same on one machine", &jitter_ms, 0,
+		OPT_MS(0, "jitter", "TIME", "delay the start by up to this time, fixed for each machine", &jitter_ms, 0,
 		       86400000),
-		OPT_STR(0, "metrics", "FILE", "write the figures there, as Prometheus text", &metrics),
+		OPT_STR(0, "metrics", "FILE", "write metrics to this file, for Prometheus", &metrics),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

@@ -74,16 +74,16 @@ int cmd_status(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_CHOICE(0, "level", "LEVEL", "that of the runs: reference has passes of its own", &o.level,
+		OPT_CHOICE(0, "level", "LEVEL", "as given to run; reference has its own passes", &o.level,
 		           scrub_levels),
-		OPT_MS(0, "target-interval", "TIME", "that of the runs, to say when this pass ends", &interval_ms, 1000,
-		       UINT64_MAX / 4),
+		OPT_MS(0, "target-interval", "TIME", "as given to run, to predict the end of the pass", &interval_ms,
+		       1000, UINT64_MAX / 4),
 		OPT_FLAG('j', "json", "as JSON", &json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub status",
-		.what = "show how much is verified, and when all will be",
+		.what = "show the progress of the current pass",
 		.opts = opts,
 	};
 	int code;
@@ -110,12 +110,12 @@ int cmd_pause(int argc, char **argv)
 	uint64_t ms = 0;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_MS(0, "time", "TIME", "for so long (until ddb-scrub resume)", &ms, 1000, UINT64_MAX / 4),
+		OPT_MS(0, "time", "TIME", "how long (until ddb-scrub resume)", &ms, 1000, UINT64_MAX / 4),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-scrub pause",
-		.what = "let runs do nothing for a while",
+		.what = "skip runs for a while",
 		.opts = opts,
 	};
 	struct buf text = { 0 };

@@ -275,7 +275,7 @@ static void resolve_one(void *arg, struct bytes item, bool open)
 	if (rename(from, to) != 0)
 		log_err("%s: %m", from);
 	else
-		log_info("finding %s is over", name);
+		log_info("finding %s is resolved", name);
 	free(from);
 	free(to);
 }
@@ -325,13 +325,13 @@ void finding_line(struct buf *out, struct bytes item)
 		put_name(out, item, "node");
 	}
 	if (bytes_is(verdict, judge_name(JUDGE_DIVERGED)))
-		buf_str(out, " has something else than the others");
+		buf_str(out, " differs from the other replicas");
 	else if (bytes_is(verdict, judge_name(JUDGE_COUNT)))
-		buf_str(out, " has the right items, and has counted them wrongly");
+		buf_str(out, " has the right items, but a wrong count of them");
 	else if (bytes_is(verdict, judge_name(JUDGE_MEDIA)))
 		buf_str(out, " cannot read its rows");
 	else if (bytes_is(verdict, judge_name(JUDGE_ARCHIVE)))
-		buf_str(out, "the archive has something else than all nodes");
+		buf_str(out, "the archive differs from all replicas");
 	else
-		buf_str(out, "the nodes differ, and nothing says which is right");
+		buf_str(out, "the replicas differ, and there is no majority");
 }

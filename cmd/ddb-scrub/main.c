@@ -8,11 +8,11 @@
 
 static const struct opt_command commands[] = {
 	{ "explain", "say what a finding means, and what to do", cmd_explain },
-	{ "findings", "list what is wrong", cmd_findings },
-	{ "pause", "let runs do nothing for a while", cmd_pause },
+	{ "findings", "list the open findings", cmd_findings },
+	{ "pause", "skip runs for a while", cmd_pause },
 	{ "resume", "end a pause", cmd_resume },
 	{ "run", "verify data", cmd_run },
-	{ "status", "show how much is verified, and when all will be", cmd_status },
+	{ "status", "show the progress of the current pass", cmd_status },
 	{ NULL, NULL, NULL },
 };
 

@@ -156,7 +156,7 @@ static int check(struct checking *k)
 	if (code == 0 && nbefore > 0) {
 		for (size_t i = 0; i < nbefore; i++)
 			before[i] = k->finding[i];
-		log_info("%s: copies differ; looking again", k->scope);
+		log_info("%s: copies differ; checking at a second barrier", k->scope);
 		code = compare_once(k);
 		k->n = judge_confirm(k->finding, k->n, before, nbefore);
 		if (code == 0 && k->n == 0)

@@ -84,12 +84,11 @@ int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int co
 		gauge(&text, "ddb_scrub_last_exit_code", "how the last run ended", code);
 		gauge(&text, "ddb_scrub_verified_ratio", "share of all data that this pass has verified",
 		      r.pace.total > 0 ? (double)r.pace.done / (double)r.pace.total : 0);
-		gauge(&text, "ddb_scrub_oldest_seconds",
-		      "when the data was verified that was not for the longest, since 1970; 0: never",
+		gauge(&text, "ddb_scrub_oldest_seconds", "time of the oldest verification, since 1970; 0: never",
 		      (double)r.oldest / 1000);
 		gauge(&text, "ddb_scrub_finish_seconds", "when this pass will have ended, since 1970; 0: unknown",
 		      (double)pace_finish(&r.pace, now) / 1000);
-		gauge(&text, "ddb_scrub_open_findings", "what is wrong", r.findings);
+		gauge(&text, "ddb_scrub_open_findings", "findings that are not resolved", r.findings);
 		ok |= file_replace(metrics, buf_view(&text), 0);
 	}
 	buf_fini(&text);

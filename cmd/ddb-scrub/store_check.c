@@ -71,7 +71,7 @@ static bool parse_file_line(void *arg, char *line)
 			c->code = add_finding(c, file, range.body, keys.raw);
 		free(file);
 	} else {
-		log_err("ddb-node --check: a line that cannot be read");
+		log_err("cannot parse the output of ddb-node --check");
 		c->code = DDB_EXIT_IO;
 	}
 	json_read_fini(&r);

@@ -30,7 +30,7 @@ groups:
         expr: (ddb:failed:ratio5m > 14.4 * 0.0001 and ddb:failed:ratio1h > 14.4 * 0.0001) or (ddb:failed:ratio30m > 6 * 0.0001 and ddb:failed:ratio6h > 6 * 0.0001)
         labels: { severity: page }
         annotations:
-          summary: "requests fail, so often that a month's share is used up within days"
+          summary: "requests fail so often that a month's error budget lasts only days"
           action: "`ddb status` says what is down."
 
       - alert: DdbUnavailableSlowly
@@ -63,7 +63,7 @@ groups:
         expr: ((ddb:table_failed:ratio5m > 14.4 * 0.0001 and ddb:table_failed:ratio1h > 14.4 * 0.0001) or (ddb:table_failed:ratio30m > 6 * 0.0001 and ddb:table_failed:ratio6h > 6 * 0.0001)) and sum by (table) (increase(ddb_table_requests_total[5m])) >= 1000
         labels: { severity: page }
         annotations:
-          summary: "requests for table {{ $labels.table }} fail, so often that a month's share is used up within days"
+          summary: "requests for table {{ $labels.table }} fail so often that a month's error budget lasts only days"
           action: "`ddb status` says whether its partitions have leaders."
 
   - name: ddb-cluster
@@ -180,7 +180,7 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.instance }} is seconds behind with what was written"
+          summary: "{{ $labels.instance }} is seconds behind in applying writes"
           action: "Its disk or its cores are too slow for this load."
 
       - alert: DdbElections

@@ -256,7 +256,7 @@ static int find_lost(struct load *l)
 
 		if (access(path, F_OK) != 0) {
 			if (l->s->o.look)
-				log_warn("%s is missing, and with it some rows", path);
+				log_warn("%s is missing; its rows are left out", path);
 			else if (r == 0)
 				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->info) == 0
 				            ? manifest_commit(l->m)

@@ -127,7 +127,7 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 		r = -1;
 	/* Not fatal: a snapshot from another replica repairs most damage. */
 	if (r != 0) {
-		log_warn("%s: what is left of the damaged rows cannot be kept: %m", dir);
+		log_warn("%s: cannot save the remains of the damaged store: %m", dir);
 		remove_dir(new);
 	}
 	free(dir);
@@ -182,7 +182,7 @@ static int rewrite_run(struct rewrite *m, const char *path)
 	char *new = mem_fmt("%s-new", path), *gaps = mem_fmt("%s/" GAPS, m->saved->dir);
 	int r;
 
-	log_warn("%s is damaged; keeping what is whole of it", path);
+	log_warn("%s is damaged; keeping its sound blocks", path);
 	unlink(new);
 	r = run_salvage(path, new, m->run, add_gap, m);
 	if (r == 0)
