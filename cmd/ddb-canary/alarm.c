@@ -1,12 +1,12 @@
 #include "alarm.h"
 
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/spawn.h"
 #include "json/json.h"
 
 const char *const alarm_states[] = { "ok", "unavailable", "wrong" };
@@ -19,14 +19,10 @@ struct notification {
 static void *run_command(void *arg)
 {
 	struct notification *t = arg;
-	FILE *f = popen(t->command, "we");
-	int status = -1;
+	const struct spawn_opts o = { .args = SPAWN_SHELL(t->command), .input = buf_view(&t->text) };
+	int status;
 
-	if (f != NULL) {
-		fwrite(t->text.p, 1, t->text.n, f);
-		status = pclose(f);
-	}
-	if (status != 0)
+	if (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0 || status != 0)
 		log_err("the command of --alarm failed: %s", t->command);
 	buf_fini(&t->text);
 	free(t->command);

@@ -151,7 +151,7 @@ static int print_result(struct check *c, int code)
 int check_run(int argc, char **argv)
 {
 	struct client_opts o = CLIENT_OPTS_INIT;
-	struct check c = { NULL };
+	struct check c = { 0 };
 	const char *zone = NULL;
 	const struct opt opts[] = {
 		OPT_STR('z', "zone", "NAME", "only what the canary of this zone noted (all)", &zone),

@@ -8,11 +8,12 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "data/catalogue.h"
 #include "proto/msg.h"
 
 #define BARRIER_WAIT_MS 20000 /* how long a replica may take to reach the barrier */
-#define AGAIN_MS 20
+#define BARRIER_POLL_MS 20
 #define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
 #define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
 
@@ -240,6 +241,7 @@ static void throttle(struct replicas *c, uint64_t began_us, uint64_t bytes)
 
 int replicas_sum(struct replicas *c)
 {
+	struct wait poll = wait_begin(WAIT_FOREVER, WAIT_EVERY(BARRIER_POLL_MS)); /* each copy has its own deadline */
 	struct read_call read_call[JUDGE_COPIES_MAX];
 	bool more = true;
 
@@ -266,7 +268,7 @@ int replicas_sum(struct replicas *c)
 		}
 		c->bytes += bytes;
 		if (more && wait)
-			rpc_rest(c->s->link, AGAIN_MS);
+			rpc_retry(c->s->link, &poll);
 		else
 			throttle(c, began_us, bytes);
 	}

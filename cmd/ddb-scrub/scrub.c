@@ -16,17 +16,9 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/home.h"
 
 const char *const scrub_levels[] = { "sums", "disk", "reference", NULL };
-
-static char *find_home(const char *wanted)
-{
-	const char *home = wanted != NULL ? wanted : getenv("DDB_HOME"), *user = getenv("HOME");
-
-	if (home != NULL && home[0] != '\0')
-		return mem_str(home);
-	return user != NULL ? mem_fmt("%s/.ddb", user) : NULL;
-}
 
 static char *find_bin(void)
 {
@@ -57,15 +49,13 @@ static int load_state(struct scrub *s)
 
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
-	*s = (struct scrub){ .home = find_home(o->home),
+	*s = (struct scrub){ .home = home_find(o->home),
 		             .bin = find_bin(),
 		             .lock = -1,
 		             .stop = { .fd = -1 },
 		             .state_name = o->level == SCRUB_REFERENCE ? "state-reference" : "state" };
-	if (s->home == NULL) {
-		log_err("no home: give --home, or set DDB_HOME");
+	if (s->home == NULL)
 		return DDB_EXIT_USAGE;
-	}
 	log_limit(o->quiet ? LOG_LEVEL_ERR : o->verbose ? LOG_LEVEL_INFO : LOG_LEVEL_WARN);
 	s->dir = mem_fmt("%s/scrub", s->home);
 	switch (cluster_load(s->home, &s->cluster)) {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
@@ -66,17 +67,13 @@ static bool is_ours(const char *name)
 static int make_dir(const char *dir)
 {
 	char *parent = mem_fmt("%s/..", dir);
-	int fd = -1, r = mkdir(dir, 0700) == 0 || errno == EEXIST ? 0 : -1;
+	int r = mkdir(dir, 0700) == 0 || errno == EEXIST ? 0 : -1;
 
 	/* WAL is deleted because the store has its entries.  So the store's directory must survive a power cut, too. */
 	if (r == 0)
-		fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) != 0) {
+		r = file_sync(parent);
+	if (r != 0)
 		log_err("%s: %m", dir);
-		r = -1;
-	}
-	if (fd >= 0)
-		close(fd);
 	free(parent);
 	return r;
 }

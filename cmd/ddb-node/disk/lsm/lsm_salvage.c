@@ -75,15 +75,6 @@ static void remove_dir(const char *dir)
 		log_warn("%s: %m", dir);
 }
 
-static int sync_path(const char *path, int flags)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | flags), r = fd >= 0 ? fsync(fd) : -1;
-
-	if (fd >= 0)
-		close(fd);
-	return r;
-}
-
 /* --- saving ------------------------------------------------------------------------------------------------------- */
 
 /* run_damaged has renamed a damaged run; its link gets the original name. */
@@ -122,8 +113,8 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 	r = mkdir(new, 0700);
 	for (size_t i = 0; i < n && r == 0; i++)
 		r = link_run(s->dir, new, run[i]->info.file);
-	if (r == 0 && (manifest_copy(m, copy) != 0 || sync_path(copy, 0) != 0 || sync_path(new, O_DIRECTORY) != 0 ||
-	               rename(new, dir) != 0 || sync_path(s->dir, O_DIRECTORY) != 0))
+	if (r == 0 && (manifest_copy(m, copy) != 0 || file_sync(copy) != 0 || file_sync(new) != 0 ||
+	               rename(new, dir) != 0 || file_sync(s->dir) != 0))
 		r = -1;
 	/* Not fatal: a snapshot from another replica repairs most damage. */
 	if (r != 0) {
@@ -186,7 +177,7 @@ static int rewrite_run(struct rewrite *m, const char *path)
 	unlink(new);
 	r = run_salvage(path, new, m->run, add_gap, m);
 	if (r == 0)
-		r = sync_path(new, 0);
+		r = file_sync(new);
 	/* The gaps are saved first, because the new run does not show that rows are missing. */
 	if (r == 0)
 		r = file_replace(gaps, buf_view(&m->saved->gaps), FILE_DURABLE);

@@ -2,12 +2,12 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/crc.h"
@@ -97,17 +97,6 @@ static int open_db(struct old_store *s, enum sql_use use)
 	return -1;
 }
 
-static int sync_file(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC), r = fd >= 0 && fsync(fd) == 0 ? 0 : -1;
-
-	if (r != 0)
-		log_err("%s: sync: %m", path);
-	if (fd >= 0)
-		close(fd);
-	return r;
-}
-
 int old_store_settle(const char *path)
 {
 	struct old_store *s = mem_new(sizeof *s);
@@ -127,7 +116,11 @@ int old_store_settle(const char *path)
 	}
 	free(wal);
 	old_store_close(s);
-	return r == 0 ? sync_file(path) : -1;
+	if (r == 0 && file_sync(path) != 0) {
+		log_err("%s: sync: %m", path);
+		r = -1;
+	}
+	return r;
 }
 
 struct old_store *old_store_open(const char *path, bool read_only)

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "disk/run/crc.h"
 
 /*
@@ -95,13 +95,9 @@ static bool open_reader(struct reader *r, const char *path)
 static void keep_pace(const struct reader *r)
 {
 	uint64_t due = r->bytes_per_s > 0 ? r->read * 1000000 / r->bytes_per_s : 0, took = clock_us() - r->began_us;
-	struct timespec rest = { 0 };
 
-	if (due <= took)
-		return;
-	rest.tv_sec = (time_t)((due - took) / 1000000);
-	rest.tv_nsec = (long)((due - took) % 1000000) * 1000;
-	nanosleep(&rest, NULL);
+	if (due > took)
+		wait_sleep_us(due - took);
 }
 
 /*

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/condvar.h"
 #include "base/fault.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/wal/wal_disk_impl.h"
@@ -272,14 +273,10 @@ struct wal_disk_metrics *wal_disk_metrics(struct wal_disk *d)
 /* A log whose directory vanished in a power cut would look like a new one. */
 static int sync_parent(struct wal_disk *d)
 {
-	int fd = openat(d->dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC), r;
+	char *parent = mem_fmt("%s/..", d->dir);
+	int r = file_sync(parent) == 0 ? 0 : wal_disk_fail(d, "..", "fsync");
 
-	if (fd < 0)
-		return wal_disk_fail(d, "..", "open");
-	r = fsync(fd);
-	if (r != 0)
-		wal_disk_fail(d, "..", "fsync");
-	close(fd);
+	free(parent);
 	return r;
 }
 
