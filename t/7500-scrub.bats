@@ -262,3 +262,16 @@ began() {
 	assert_output --partial 'cannot be compared now'
 	quiet ddb-scrub findings
 }
+
+@test "scrub: a finding about the files of a node is resolved when the node has left the cluster" {
+	local node
+	cluster_start
+	mkdir -p "$DDB_HOME/scrub/findings"
+	for node in a f; do
+		jq -nc --arg node "$node" '{id: "0000000\($node)", verdict: "media", scope: "store/\($node)", first_us: 1, last_us: 1,
+			node: $node, file: "x.run", from: 0, to: 65536}' >"$DDB_HOME/scrub/findings/0000000$node.json"
+	done
+	quiet ddb-scrub run --level sums --limit-rate 1G
+	assert_equal "$(findings .node)" a
+	assert [ -f "$DDB_HOME/scrub/resolved/0000000f.json" ]
+}

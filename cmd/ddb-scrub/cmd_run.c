@@ -100,22 +100,26 @@ static int check_all(struct run *r)
 	return code;
 }
 
-/* Tables come and go.  Nodes do not. */
-static bool is_there(void *arg, struct bytes scope)
+/* Does the cluster still have this partition or node?  The units lack the nodes if this run checks no files. */
+static bool scope_exists(void *arg, struct bytes scope)
 {
-	const struct units *u = arg;
+	const struct run *r = arg;
+	bool found = false;
 
-	if (bytes_starts(scope, BYTES_LIT("store/")))
-		return true;
-	for (size_t i = 0; i < u->n; i++) {
-		char *one = u->v[i].table != NULL ? mem_fmt("%s/%" PRIu64, u->v[i].table, u->v[i].group) : NULL;
-		bool same = one != NULL && bytes_is(scope, one);
+	for (size_t i = 0; i < r->s.cluster.nodes_n && !found; i++) {
+		char *one = mem_fmt("store/%s", r->s.cluster.nodes[i].name);
 
+		found = bytes_is(scope, one);
 		free(one);
-		if (same)
-			return true;
 	}
-	return false;
+	for (size_t i = 0; i < r->units.n && !found; i++) {
+		const struct unit *u = &r->units.v[i];
+		char *one = u->table != NULL ? mem_fmt("%s/%" PRIu64, u->table, u->group) : NULL;
+
+		found = one != NULL && bytes_is(scope, one);
+		free(one);
+	}
+	return found;
 }
 
 static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
@@ -134,7 +138,7 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	code = units_find(&r->s, r->level >= SCRUB_DISK, &r->units);
 	if (code != 0)
 		return code;
-	finding_forget(&r->s, is_there, &r->units);
+	finding_forget(&r->s, scope_exists, r);
 	begin_pass(r);
 	code = check_all(r);
 	log_progress("%s", "");
