@@ -30,8 +30,6 @@ struct verb {
 };
 
 /* clang-format off */
-/* clang-format off */
-/* clang-format off */
 static const struct verb verbs[] = {
 	{ "archived",         tables_archived_request,      OF_TABLES },
 	{ "create",           tables_create_request,        OF_TABLES },
@@ -56,8 +54,6 @@ static const struct verb verbs[] = {
 	{ "trouble",          troubles_request,             0 },
 	{ "update",           tables_update_request,        OF_TABLES },
 };
-/* clang-format on */
-/* clang-format on */
 /* clang-format on */
 
 static const struct verb *find_verb(struct bytes name)

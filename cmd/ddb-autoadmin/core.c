@@ -60,8 +60,6 @@ struct core {
 };
 
 /* clang-format off */
-/* clang-format off */
-/* clang-format off */
 static const struct row_kind row_kinds[] = {
 	/* pk      load              clear               first */
 	{ "drop",  state_load_drop,  state_clear_drops,  NULL },
@@ -73,8 +71,6 @@ static const struct row_kind row_kinds[] = {
 	{ "table", state_load_table, state_clear_tables, NULL },
 	{ NULL,    NULL,             NULL,               NULL },
 };
-/* clang-format on */
-/* clang-format on */
 /* clang-format on */
 
 static struct core *core_of(struct aa *a)

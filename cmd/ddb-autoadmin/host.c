@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "cluster/trouble.h"
 #include "net/net_core.h"
-#include "node_file.h"
+#include "host_nodes.h"
 
 struct host_peer {
 	UT_hash_handle hh;
@@ -141,7 +141,7 @@ static void env_nodes_discovered(void *ctx, struct bytes nodes)
 {
 	const struct host *h = ctx;
 
-	node_file_update(h->d->home, nodes);
+	host_nodes_update(h->d->home, nodes);
 }
 
 /* --- what the loop brings ----------------------------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-#include "node_file.h"
+#include "host_nodes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,7 +62,7 @@ static bool add_new(struct cluster *c, struct bytes list)
 	return added;
 }
 
-void node_file_update(const char *home, struct bytes nodes)
+void host_nodes_update(const char *home, struct bytes nodes)
 {
 	struct cluster c = { 0 };
 	int lock = cluster_lock(home, &c);
