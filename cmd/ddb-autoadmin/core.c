@@ -60,6 +60,7 @@ struct core {
 };
 
 /* clang-format off */
+/* clang-format off */
 static const struct row_kind row_kinds[] = {
 	/* pk      load              clear               first */
 	{ "drop",  state_load_drop,  state_clear_drops,  NULL },
@@ -71,6 +72,7 @@ static const struct row_kind row_kinds[] = {
 	{ "table", state_load_table, state_clear_tables, NULL },
 	{ NULL,    NULL,             NULL,               NULL },
 };
+/* clang-format on */
 /* clang-format on */
 
 static struct core *core_of(struct aa *a)
@@ -246,6 +248,11 @@ void core_peer_down(struct aa *a, uint32_t peer, uint64_t now)
 	peer_changed(a, peer, false, 0, 0);
 }
 
+static bool awaits_reports(const struct aa *a)
+{
+	return a->reconcile->indexes_changing || a->rebalance->under_way > 0 || a->log_replicas->changing > 0;
+}
+
 void core_tick(struct aa *a, uint64_t now)
 {
 	a->now = now;
@@ -254,8 +261,7 @@ void core_tick(struct aa *a, uint64_t now)
 		return;
 	core_of(a)->tick_at = now + CORE_TICK_MS;
 	lease_tick(a);
-	node_poll_tick(a,
-	               a->reconcile->indexes_changing || a->rebalance->under_way > 0 || a->log_replicas->changing > 0);
+	node_poll_tick(a, awaits_reports(a));
 	log_replicas_tick(a);
 	node_admin_tick(a);
 	rebalance_tick(a);

@@ -29,7 +29,7 @@ static void free_node_change(struct node_change *w)
 }
 
 /* Returns false, for build functions. */
-static bool refuse_node_change(struct aa *a, struct node_change *w, enum result r, const char *text)
+static bool refuse_change(struct aa *a, struct node_change *w, enum result r, const char *text)
 {
 	struct aa_node *n = w->verb == MARK ? nodes_by_name(a, bytes_str(w->like.name)) : NULL;
 
@@ -67,12 +67,12 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 		return false;
 	}
 	if (old != NULL)
-		return refuse_node_change(a, w, RESULT_IN_USE, "there is a node of this name");
+		return refuse_change(a, w, RESULT_IN_USE, "there is a node of this name");
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (strcmp(a->nodes->v[i]->addr, w->like.addr) == 0)
-			return refuse_node_change(a, w, RESULT_IN_USE, "another node has this address");
+			return refuse_change(a, w, RESULT_IN_USE, "another node has this address");
 	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
-		return refuse_node_change(a, w, RESULT_LIMIT, "the cluster takes no more nodes");
+		return refuse_change(a, w, RESULT_LIMIT, "the cluster takes no more nodes");
 	w->like.attempt = NODE_NEVER_JOINED;
 	w->like.number = a->nodes->highest_number + 1;
 	w->like.incarnation = (uint32_t)++a->changes->next.incarnation;
@@ -98,14 +98,14 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 	char *text;
 
 	if (w->verb == REMOVE_LOST && node_is_up(n))
-		return refuse_node_change(a, w, RESULT_IN_USE, "it is up: drain it");
+		return refuse_change(a, w, RESULT_IN_USE, "it is up: drain it");
 	if (w->verb == REMOVE && !never && (!node_is_up(n) || !n->known))
-		return refuse_node_change(
+		return refuse_change(
 			a, w, RESULT_IN_USE,
 			"it is down, and nobody knows whether it is empty; if its disk is gone for good, say --lost");
 	if (w->verb == REMOVE && rebalance_count_replicas(a, n) > 0) {
 		text = mem_fmt("it has %zu replicas: drain it first", rebalance_count_replicas(a, n));
-		refuse_node_change(a, w, RESULT_IN_USE, text);
+		refuse_change(a, w, RESULT_IN_USE, text);
 		free(text);
 		return false;
 	}
@@ -124,11 +124,11 @@ static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_no
 		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) && o->known))
 			continue;
 		text = mem_fmt("no other node of its zone has room, and node %s is not up", o->name);
-		refuse_node_change(a, w, RESULT_NOT_READY, text);
+		refuse_change(a, w, RESULT_NOT_READY, text);
 		free(text);
 		return false;
 	}
-	return refuse_node_change(
+	return refuse_change(
 		a, w, RESULT_UNAVAILABLE,
 		"no other node of its zone has room, and another zone would have two replicas of a partition: "
 		"add a node first");
@@ -142,7 +142,7 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	if (w->verb == ADD)
 		return build_add(a, w, write);
 	if (n == NULL)
-		return refuse_node_change(a, w, RESULT_NO_GROUP, "there is no node of this name");
+		return refuse_change(a, w, RESULT_NO_GROUP, "there is no node of this name");
 	w->like.number = n->number;
 	w->like.incarnation = n->incarnation;
 	switch (w->verb) {
@@ -158,7 +158,7 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 		break;
 	}
 	if (n->wanted == w->like.wanted)
-		return refuse_node_change(a, w, RESULT_OK, NULL); /* nothing changes */
+		return refuse_change(a, w, RESULT_OK, NULL); /* nothing changes */
 	return put_node_row(a, write, n, w->like.wanted, false);
 }
 
@@ -166,25 +166,21 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 {
 	struct node_change *w = arg;
 	struct aa_node *n = nodes_by_name(a, bytes_str(w->like.name));
+	bool removes = w->verb == REMOVE || w->verb == REMOVE_LOST;
+	const char *news = w->verb == ADD ? "added" : removes ? "removed" : nodes_wanted_name(w->like.wanted);
 
 	if (r == RESULT_OK && w->verb == ADD)
 		n = nodes_add(a, &w->like);
 	if (r != RESULT_OK || n == NULL || n->incarnation != w->like.incarnation) {
-		refuse_node_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN, "the catalogue did not take it");
+		refuse_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN, "the catalogue did not take it");
 		return;
 	}
 	n->marking = false;
 	n->wanted = w->like.wanted;
-	if (w->verb == REMOVE || w->verb == REMOVE_LOST)
+	if (removes)
 		nodes_remove(a, n);
-	log_info("node %s: %s", w->like.name,
-	         w->verb == ADD                                ? "added"
-	         : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed"
-	                                                       : nodes_wanted_name(w->like.wanted));
-	events_say(a, "node", w->like.name, "node %s: %s", w->like.name,
-	           w->verb == ADD                                ? "added"
-	           : w->verb == REMOVE || w->verb == REMOVE_LOST ? "removed"
-	                                                         : nodes_wanted_name(w->like.wanted));
+	log_info("node %s: %s", w->like.name, news);
+	events_say(a, "node", w->like.name, "node %s: %s", w->like.name, news);
 	push_nodes(a);
 	a->rebalance->next_at = 0;
 	answer_node(a, w, n);
@@ -196,7 +192,7 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 static void queue_node_change(struct aa *a, struct node_change *w)
 {
 	if (!changes_queue(a, &(struct change){ .build = build_node_change, .done = on_node_changed, .arg = w }))
-		refuse_node_change(a, w, RESULT_OVERLOADED, "too many changes wait");
+		refuse_change(a, w, RESULT_OVERLOADED, "too many changes wait");
 }
 
 static void mark_node(struct aa *a, struct aa_node *n, enum node_wanted wanted)
@@ -234,7 +230,7 @@ static void request_change(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	if (m->name.n == 0 || m->name.n > CLUSTER_NAME_MAX ||
 	    (w->verb == ADD && (!item_check(m->body) || !get_text(m->body, "zone", CLUSTER_NAME_MAX, &w->like.zone) ||
 	                        !get_text(m->body, "addr", CLUSTER_ADDR_MAX, &w->like.addr))))
-		refuse_node_change(a, w, RESULT_INVALID, "malformed");
+		refuse_change(a, w, RESULT_INVALID, "malformed");
 	else
 		queue_node_change(a, w);
 }

@@ -129,9 +129,11 @@ static void count_surplus(struct aa *a)
 					n->load.emptiest = a->nodes->v[j];
 			}
 		sum = nodes > 0 ? (sum + nodes - 1) / nodes : 0;
-		n->load.surplus = n->wanted != NODE_ACTIVE                             ? n->load.replicas
-		                  : node_can_take_replica(n) && n->load.replicas > sum ? n->load.replicas - sum
-		                                                                       : 0;
+		if (n->wanted != NODE_ACTIVE)
+			n->load.surplus = n->load.replicas;
+		else
+			n->load.surplus = node_can_take_replica(n) && n->load.replicas > sum ? n->load.replicas - sum
+			                                                                     : 0;
 	}
 }
 
@@ -412,8 +414,10 @@ void rebalance_tick(struct aa *a)
 	}
 	a->rebalance->under_way = pass.moves + pass.leads;
 	took = aa_cpu_ms(a) - began;
-	a->rebalance->next_at = a->now + (a->rebalance->under_way > 0 ? PASS_MS + aa_rest_ms(took, PASS_REST)
-	                                                              : IDLE_MS + aa_rest_ms(took, IDLE_REST));
+	if (a->rebalance->under_way > 0)
+		a->rebalance->next_at = a->now + PASS_MS + aa_rest_ms(took, PASS_REST);
+	else
+		a->rebalance->next_at = a->now + IDLE_MS + aa_rest_ms(took, IDLE_REST);
 }
 
 /* --- for node_admin.c --------------------------------------------------------------------------------------------- */

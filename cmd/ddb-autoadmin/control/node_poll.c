@@ -79,32 +79,33 @@ static void send_node_list(struct aa *a, struct aa_node *n)
 		n->poll.list_version = a->nodes->list_version;
 }
 
+static bool is_status_due(const struct aa_node *n, bool fast)
+{
+	uint64_t rest_ms = aa_rest_ms(n->poll.took_ms, fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST);
+
+	if (n->poll.asking || n->a->now < n->poll.answered_at + rest_ms)
+		return false;
+	return !n->known || n->a->now >= n->poll.done_at + (fast || n->sick ? POLL_FAST_MS : POLL_MS);
+}
+
 void node_poll_tick(struct aa *a, bool busy)
 {
-	/*
-	 * The nodes' answers tell when a new table's groups are up.  If no table has come up for a while, an answer may
-	 * be lost.
-	 */
+	/* Answers to commands tell when a new table is up.  If none has come up for a while, an answer may be lost. */
 	bool late = a->state->creating > 0 && a->now >= a->state->created_at + POLL_FAST_MS;
-	bool fast = late || busy;
-	uint64_t every = fast ? POLL_FAST_MS : POLL_MS;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		struct aa_node *n = a->nodes->v[i];
 
-		if (n->poll.list_version != a->nodes->list_version && lease_active(a) && n->known &&
-		    node_is_connected(n))
-			send_node_list(a, n);
-		if (lease_active(a) && n->known && node_is_connected(n))
-			level_tell(a, n);
-		if (n->known && node_is_connected(n))
-			node_clocks_ask(n);
-		if (a->now <
-		    n->poll.answered_at +
-		            aa_rest_ms(n->poll.took_ms, fast || n->poll.done_at == 0 ? POLL_REST_FAST : POLL_REST))
+		if (!node_is_connected(n))
 			continue;
-		if (node_is_connected(n) && !n->poll.asking &&
-		    (!n->known || a->now >= n->poll.done_at + (n->sick ? POLL_FAST_MS : every)))
+		if (n->known && lease_active(a)) {
+			if (n->poll.list_version != a->nodes->list_version)
+				send_node_list(a, n);
+			level_tell(a, n);
+		}
+		if (n->known)
+			node_clocks_ask(n);
+		if (is_status_due(n, late || busy))
 			request_status(n);
 	}
 }

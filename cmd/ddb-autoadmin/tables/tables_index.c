@@ -114,8 +114,9 @@ static void put_list(struct numbering *x, int which)
 	struct item_iter it;
 	struct value v;
 	size_t n, ignored;
+	bool has = list_of(x->t->definition, which, &list), had = list_of(x->old, which, &before);
 
-	if (!list_of(x->t->definition, which, &list) & !list_of(x->old, which, &before))
+	if (!has && !had)
 		return;
 	it = item_iter(list);
 	item_build_name(x->b, bytes_str(lists[which]));

@@ -195,9 +195,10 @@ void tables_stream_describe(const struct aa_table *t, struct item_build *b)
 	if (s.label == 0)
 		return;
 	item_build_name(b, BYTES_LIT("StreamStatus"));
-	item_build_s(b, bytes_str(s.ended == 0 ? t->told ? "ENABLED" : "ENABLING"
-	                          : t->told    ? "DISABLED"
-	                                       : "DISABLING"));
+	if (s.ended == 0)
+		item_build_s(b, bytes_str(t->told ? "ENABLED" : "ENABLING"));
+	else
+		item_build_s(b, bytes_str(t->told ? "DISABLED" : "DISABLING"));
 }
 
 /* --- those of all tables ------------------------------------------------------------------------------------------ */
@@ -229,10 +230,8 @@ static struct found *collect_streams(const struct aa *a, struct bytes name, size
 		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
 
 		while (!state_is_hidden(its) && (name.n == 0 || bytes_eq(its, name)) && next_stream(&it, &s))
-			if (readable_until(a, t, &s) > ms) {
-				v = mem_resize(v, (*n + 1) * sizeof *v);
-				v[(*n)++] = (struct found){ s.label, its };
-			}
+			if (readable_until(a, t, &s) > ms)
+				MEM_PUSH(v, *n, (struct found){ s.label, its });
 	}
 	if (*n > 0)
 		qsort(v, *n, sizeof *v, newest_first);

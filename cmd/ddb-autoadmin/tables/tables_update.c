@@ -223,6 +223,7 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes change)
 {
 	struct updating *u;
+	struct change job;
 
 	if (change.n > TABLE_DEFINITION_MAX || !item_check(change)) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed change");
@@ -230,9 +231,8 @@ static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 	}
 	u = mem_new(sizeof *u);
 	*u = (struct updating){ .conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change) };
-	if (!changes_queue(
-		    a, &(struct change){
-			       .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u }))
+	job = (struct change){ .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u };
+	if (!changes_queue(a, &job))
 		refuse_update(a, u, RESULT_OVERLOADED, NULL);
 }
 

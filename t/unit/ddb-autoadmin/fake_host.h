@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
 #include "cmd/ddb-autoadmin/catalog/lease.h"
@@ -30,8 +31,8 @@ struct fake_host {
 	char region[8];
 	struct fake_call *calls; /* outstanding, oldest first */
 	size_t ncalls;
-	size_t sent;          /* calls and replies so far */
-	enum result result;   /* of the last reply */
+	size_t sent;        /* calls and replies so far */
+	enum result result; /* of the last reply */
 };
 
 static inline bool fake_dial(void *ctx, uint32_t peer, enum core_peer_kind kind, char *const *addrs, size_t n)
@@ -81,6 +82,7 @@ static inline struct aa *fake_start(struct fake_host *h, const char *zones)
 	uint32_t n = (uint32_t)strlen(zones);
 	struct core_options o;
 
+	log_limit(LOG_LEVEL_ERR);
 	*h = (struct fake_host){ .now = FAKE_START_MS, .region = "here" };
 	h->cluster = (struct cluster){ .region = h->region, .nodes = h->nodes, .nodes_n = n };
 	for (uint32_t i = 0; i < n; i++) {

@@ -20,7 +20,7 @@ static void put_s(const char *name, const char *value)
 /* A table with this version.  label NULL: it has no stream.  more: attributes that it has beside them, or NULL. */
 static struct table table(uint64_t version, const char *label, struct bytes streams, uint64_t index_version)
 {
-	struct table t;
+	struct table t = { 0 };
 
 	item_build_reset(&made);
 	item_build_item(&made);
