@@ -1,7 +1,7 @@
 /*
  * lease_reconf: the leader has a lease, and its group gets another member.
  *
- * Describes: cmd/ddb-node/paxos/px_lead.c (lease_from, px_lease_until) and cmd/ddb-node/replica/heartbeat.c (list, put_uncovered).
+ * Describes: cmd/ddb-node/paxos/px_lead.c (lease_from, px_lease_until) and cmd/ddb-node/replica/heartbeat.c (update_list, put_uncovered).
  * Shown: when another replica leads, the former leader has no lease any more.  So one replica at most answers reads.
  * Left out: clocks that drift (lease.pml), and what is written (reconf.pml).
  *

@@ -1,7 +1,7 @@
 /*
  * split: a partition is cut at a key.  What lies behind it goes to a new group, the child, on the same nodes.
  *
- * Describes: the entry "cut" in a group's log, and what each replica does when it comes to it (DESIGN, Splits; cmd/ddb-node/replica).
+ * Describes: the split entry, here "cut", and what each replica does with it (cmd/ddb-node/replica/DESIGN, Splits).
  * Shown: there is always one group that has an item, and it has every write that some client was told of.
  * Left out: how entries are chosen (paxos.pml), and why one replica at most serves a group (lease.pml): here a group has a log, of
  * which a part is chosen, and one leader.

@@ -1,6 +1,6 @@
 /*
- * Handles autoadmin's request to split a group, and chooses the split point.  Source: cmd/ddb-node/replica/DESIGN,
- * Splits.  Requests that arrive during the split are parked here for some milliseconds, so that routers need not retry
+ * Handles autoadmin's request to split a group, and chooses the split point.
+ * Source: cmd/ddb-node/replica/DESIGN, Splits.  Requests that arrive during the split are parked here for some milliseconds, so that routers need not retry
  * them.
  */
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* compare: nodes with wall clocks of their own: who leads, and what times entries get. */
+/* skew: nodes with wall clocks of their own: who leads, and what times entries get. */
 #include "cmd/ddb-node/service/ttl.h"
 #include "t/unit/ddb-node/node_world.h"
 

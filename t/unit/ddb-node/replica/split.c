@@ -1,4 +1,4 @@
-/* split: a group of three replicas gives a part of its keys to a new one.  DESIGN, Splits. */
+/* split: a group of three replicas gives a part of its keys to a new one.  cmd/ddb-node/replica/DESIGN, Splits. */
 #include "t/unit/ddb-node/service/index/index_world.h"
 
 #define CHILD 40u
