@@ -1,4 +1,4 @@
-/* backup: sees to it that a table can be restored as it is now, for as long as the backup is there. */
+/* ddb-archive backup: keeps a table restorable as of now, until the backup is deleted. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,10 +13,10 @@
 #include "push/repair.h"
 #include "run/sentinel.h"
 
-#define SYSTEM_READ_MS 10000 /* DeleteTable waits for such a backup, and has half a minute */
+#define SYSTEM_READ_MS 10000 /* DeleteTable waits for a system backup, for 30 s at most */
 
-/* Archive what the table was given until it was asked for, and note the time that was reached. */
-static int fulfil(struct archive *a, struct job_state *r)
+/* Archive all writes up to the request, check that they are readable, and record the backup's time. */
+static int make_backup(struct archive *a, struct job_state *r)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
 	char name[TABLE_NAME_MAX + 1];
@@ -41,21 +41,21 @@ static int fulfil(struct archive *a, struct job_state *r)
 	return code;
 }
 
-/* A backup that cannot be made is not CREATING for ever. */
-static int conclude(struct archive *a, const char *id, struct job_state *r)
+/* Mark a backup that cannot be made as lost, so that it does not stay CREATING. */
+static int run_backup(struct archive *a, const char *id, struct job_state *r)
 {
-	int code = fulfil(a, r);
+	int code = make_backup(a, r);
 
 	for (unsigned i = 1; i < REPAIR_TRIES && code == DDB_EXIT_IO; i++) {
 		rpc_rest(a->link, i * REPAIR_RETRY_MS);
-		code = fulfil(a, r);
+		code = make_backup(a, r);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)
 		backup_mark_lost(a, id, log_last_error());
 	return code == 0 ? backup_unmark_lost(a, id) : code;
 }
 
-static int ask(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
+static int request_backup(struct archive *a, const char *table, const char *name, char id[JOB_STATE_ID_MAX])
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
@@ -92,7 +92,7 @@ int cmd_backup(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 	struct job_state r = { .lock = -1 };
-	char id[JOB_STATE_ID_MAX + 1], mark[JOB_STATE_ID_MAX] = "";
+	char id[JOB_STATE_ID_MAX + 1], sentinel[JOB_STATE_ID_MAX] = "";
 	struct archive a;
 
 	if ((wanted != NULL) == (i < argc) || (wanted != NULL && !job_state_is_id(wanted)))
@@ -100,13 +100,13 @@ int cmd_backup(int argc, char **argv)
 	snprintf(id, sizeof id, "%s", wanted != NULL ? wanted : "");
 	code = archive_open(&a, &o);
 	if (code == 0)
-		sentinel_ensure(&a, mark);
+		sentinel_ensure(&a, sentinel);
 	if (code == 0 && wanted == NULL)
-		code = ask(&a, argv[i], name != NULL ? name : argv[i], id);
+		code = request_backup(&a, argv[i], name != NULL ? name : argv[i], id);
 	if (code == 0)
 		code = job_state_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)
-		code = give_up != NULL ? backup_mark_lost(&a, id, give_up) : conclude(&a, id, &r);
+		code = give_up != NULL ? backup_mark_lost(&a, id, give_up) : run_backup(&a, id, &r);
 	if (code == 0 && wanted == NULL)
 		code = out_write(bytes_str(strcat(id, "\n")));
 	job_state_close(&r);

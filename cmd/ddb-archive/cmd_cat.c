@@ -1,4 +1,4 @@
-/* cat: what was written to a table, as its log has it. */
+/* ddb-archive cat: prints the archived log of a table. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,7 @@ static int flush(struct cat *c, size_t least)
 	return code;
 }
 
-/* The key's attributes, if the item is gone. */
+/* For a deleted item, print its key attributes. */
 static void put_row(struct cat *c, const struct entry *e, uint64_t group, uint64_t slot, const struct entry_row *row)
 {
 	bool put = (row->flags & ENTRY_ROW_PUT) != 0;
@@ -60,7 +60,7 @@ static void put_row(struct cat *c, const struct entry *e, uint64_t group, uint64
 	buf_str(&c->out, "\n");
 }
 
-/* Only rows of items; a lock changes nothing that anybody can read. */
+/* Print only the rows of items.  A lock changes nothing that clients can read. */
 static void put_rows(struct cat *c, const struct entry *e, uint64_t group, uint64_t slot)
 {
 	struct bytes rest = e->rows;
@@ -126,7 +126,7 @@ static int cat_group(struct cat *c, const struct inventory *i, const struct inve
 	return code;
 }
 
-static int one(void *arg, struct inventory *i)
+static int cat_table(void *arg, struct inventory *i)
 {
 	struct cat *c = arg;
 	int code = 0;
@@ -171,7 +171,7 @@ int cmd_cat(int argc, char **argv)
 	item_build_init(&c.key);
 	code = archive_open(&c.a, &o);
 	if (code == 0)
-		code = inventory_each(&c.a, argv + i, 1, one, &c);
+		code = inventory_each(&c.a, argv + i, 1, cat_table, &c);
 	item_build_fini(&c.key);
 	buf_fini(&c.out);
 	archive_close(&c.a);

@@ -1,4 +1,4 @@
-/* drill: does a restore work?  Nothing is written to the cluster. */
+/* ddb-archive drill: tests a restore against a second implementation.  It writes nothing to the cluster. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,8 +27,8 @@ struct drill {
 	struct naive_restore_tally restored;
 };
 
-/* Each table is as likely as any other, though their number is known only at the end. */
-static int take(void *arg, struct inventory *i)
+/* Reservoir sampling: each restorable table is equally likely. */
+static int sample_table(void *arg, struct inventory *i)
 {
 	struct drill *d = arg;
 
@@ -42,7 +42,7 @@ static int take(void *arg, struct inventory *i)
 	return 0;
 }
 
-static int add(void *arg, struct bytes item)
+static int tally_item(void *arg, struct bytes item)
 {
 	struct drill *d = arg;
 
@@ -58,7 +58,7 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 	int code = 0;
 
 	for (size_t g = 0; g < p->groups && code == 0; g++)
-		code = pitr_items(&d->a, p, g, d->time, add, d);
+		code = pitr_items(&d->a, p, g, d->time, tally_item, d);
 	if (code == 0)
 		code = naive_restore_tally(&d->a, i, p, d->time, &wanted);
 	timestamp_print(&when, d->time);
@@ -78,9 +78,9 @@ static int compare(struct drill *d, const struct inventory *i, const struct pitr
 	return code;
 }
 
-static int run(struct drill *d, char *const *tables, size_t n)
+static int run_drill(struct drill *d, char *const *tables, size_t n)
 {
-	int code = inventory_each(&d->a, tables, n, take, d);
+	int code = inventory_each(&d->a, tables, n, sample_table, d);
 	struct pitr p = { .groups = 0 };
 	struct inventory i = { .table = 0 };
 
@@ -130,7 +130,7 @@ int cmd_drill(int argc, char **argv)
 	if (code == 0)
 		code = clusters_need_own(&d.a, &o);
 	if (code == 0)
-		code = run(&d, argv + i, (size_t)(argc - i));
+		code = run_drill(&d, argv + i, (size_t)(argc - i));
 	code = cron_end(&d.cron, code);
 	free(d.table);
 	archive_close(&d.a);

@@ -1,4 +1,4 @@
-/* export: writes a table to a bucket, in the files that DynamoDB writes. */
+/* ddb-archive export: writes a table to a bucket, in DynamoDB's export format. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,8 +35,8 @@ static bool put_time(struct item_build *b, const char *name, const char *text, u
 	return true;
 }
 
-/* What the cluster's agent writes down for clients of the API. */
-static int ask(struct archive *a, const struct asked *q, const char *id)
+/* Create the same record that the agent creates for a client of the API. */
+static int create_record(struct archive *a, const struct asked *q, const char *id)
 {
 	uint64_t now = clock_wall_us();
 	struct buf arn = { 0 };
@@ -66,8 +66,8 @@ static int ask(struct archive *a, const struct asked *q, const char *id)
 	return code;
 }
 
-/* The name of the summary, which a reader begins with. */
-static int tell(struct archive *a, const char *id)
+/* Print the name of the summary manifest, where a reader starts. */
+static int print_manifest(struct archive *a, const char *id)
 {
 	struct item_build b;
 	struct buf line = { 0 };
@@ -127,15 +127,15 @@ int cmd_export(int argc, char **argv)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
 	if (code == 0 && i < argc && q.bucket != NULL && !job_state_exists(&a, EXPORT_KIND, id))
-		code = ask(&a, &q, id);
+		code = create_record(&a, &q, id);
 	if (code == 0)
 		code = job_state_open(&a, EXPORT_KIND, id, &r);
 	if (code == 0)
 		code = r.is_done         ? job_state_result(&r)
 		       : give_up != NULL ? job_state_give_up(&r, give_up)
 		                         : export_run(&r, &o);
-	if (code == 0 && i < argc) /* not for the agent, which has no use for it */
-		code = tell(&a, id);
+	if (code == 0 && i < argc) /* the agent has no use for it */
+		code = print_manifest(&a, id);
 	job_state_close(&r);
 	archive_close(&a);
 	return code;

@@ -1,4 +1,4 @@
-/* import: makes a table from files in a bucket. */
+/* ddb-archive import: creates a table from files in a bucket. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct asked {
 	int format, compression;
 };
 
-/* A file, or standard input. */
+/* path: a file, or "-" for standard input. */
 static bool read_definition(const char *path, struct item_build *b)
 {
 	bool standard = strcmp(path, "-") == 0, fine = false;
@@ -63,8 +63,8 @@ static void put_headers(struct item_build *b, const char *headers)
 	item_build_close(b);
 }
 
-/* What the cluster's agent writes down for clients of the API. */
-static int ask(struct archive *a, const struct asked *q, const char *id)
+/* Create the same record that the agent creates for a client of the API. */
+static int create_record(struct archive *a, const struct asked *q, const char *id)
 {
 	struct item_build definition, b;
 	struct buf arn = { 0 };
@@ -152,7 +152,7 @@ int cmd_import(int argc, char **argv)
 		snprintf(id, sizeof id, "%s", wanted);
 	code = archive_open(&a, &o);
 	if (code == 0 && whole && !job_state_exists(&a, IMPORT_KIND, id))
-		code = ask(&a, &q, id);
+		code = create_record(&a, &q, id);
 	if (code == 0)
 		code = job_state_open(&a, IMPORT_KIND, id, &r);
 	if (code == 0)

@@ -1,4 +1,4 @@
-/* key: makes a new key.  What is archived from now on is encrypted with it. */
+/* ddb-archive key: generates a key that encrypts all objects from now on. */
 #include <stdlib.h>
 
 #include "base/exit.h"
@@ -9,7 +9,7 @@
 #include "format/archive.h"
 #include "repo/encrypt.h"
 
-/* The repository must be one that can be used before there is a key. */
+/* Open the archive first, so that no key is generated for a repository that cannot be used. */
 static int make_key(const struct archive_options *o, char **path)
 {
 	struct archive_options without = *o;
@@ -32,8 +32,8 @@ static int make_key(const struct archive_options *o, char **path)
 	return code;
 }
 
-/* Others that have no key must not go on without. */
-static int tell(const struct archive_options *o, const char *path)
+/* Announce the key in the repository, so that processes without it stop writing plaintext. */
+static int announce_key(const struct archive_options *o, const char *path)
 {
 	struct archive_options with = *o;
 	struct buf line = { 0 };
@@ -72,7 +72,7 @@ int cmd_key(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	code = make_key(&o, &path);
 	if (code == 0)
-		code = tell(&o, path);
+		code = announce_key(&o, path);
 	free(path);
 	return code;
 }

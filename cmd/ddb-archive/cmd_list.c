@@ -1,4 +1,4 @@
-/* list: what the archive has. */
+/* ddb-archive list: shows the contents of the archive. */
 #include <stdlib.h>
 
 #include "base/exit.h"
@@ -63,7 +63,7 @@ static int show_snapshots(struct list *l, const struct inventory *i, const struc
 	return code;
 }
 
-/* Sets *gap if segment s is one, and when it begins. */
+/* If segment s is a gap, set *gap, its last slot and the time at which it begins. */
 static int read_gap(struct list *l, const struct inventory *i, const struct inventory_group *g, size_t s, bool *gap,
                     uint64_t *last, uint64_t *time)
 {
@@ -83,7 +83,7 @@ static int read_gap(struct list *l, const struct inventory *i, const struct inve
 	return code;
 }
 
-/* A gap has no entries, so it is small.  The first snapshot behind it ends it. */
+/* A gap has no entries, so only small segments are read.  It ends with the first snapshot after it. */
 static int show_gaps(struct list *l, const struct inventory *i, const struct inventory_group *g)
 {
 	int code = 0;
@@ -124,7 +124,7 @@ static int show_loss(void *arg, const struct lost_range *loss)
 	return report_flush(&of->l->report);
 }
 
-static int show(void *arg, struct inventory *i)
+static int list_table(void *arg, struct inventory *i)
 {
 	struct list *l = arg;
 	int code = l->snapshots || l->gaps ? inventory_times(&l->a, i) : 0;
@@ -168,7 +168,7 @@ int cmd_list(int argc, char **argv)
 	if (code == 0)
 		code = clusters_need_own(&l.a, &o);
 	if (code == 0)
-		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), show, &l);
+		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), list_table, &l);
 	report_sort(&l.report);
 	ended = report_end(&l.report);
 	archive_close(&l.a);

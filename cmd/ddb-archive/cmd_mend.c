@@ -1,4 +1,4 @@
-/* mend: sees to it that tables can be restored as they are now, and finds the backups that cannot be restored. */
+/* ddb-archive mend: repairs damaged archives of tables, and finds backups that cannot be restored. */
 #include "base/exit.h"
 #include "base/log.h"
 #include "cmd.h"
@@ -6,15 +6,15 @@
 #include "push/repair.h"
 #include "run/control_plane.h"
 
-struct mending {
+struct repairing {
 	struct archive a;
 	bool backups;
-	int code; /* of the first table that failed; the others are mended all the same */
+	int code; /* of the first table that failed; the others are still repaired */
 };
 
-static int mend_one(void *arg, struct inventory *i)
+static int repair_one(void *arg, struct inventory *i)
 {
-	struct mending *m = arg;
+	struct repairing *m = arg;
 	enum control_plane_presence there = control_plane_table(&m->a, i->name, i->table);
 	int code = there == CONTROL_PLANE_PRESENT ? repair_by_name(&m->a, i->name) : 0;
 	size_t lost = 0;
@@ -30,9 +30,9 @@ static int mend_one(void *arg, struct inventory *i)
 	return 0;
 }
 
-static int mend_followed(void *arg, const char *name, uint64_t id)
+static int repair_followed(void *arg, const char *name, uint64_t id)
 {
-	struct mending *m = arg;
+	struct repairing *m = arg;
 	int code = repair_by_name(&m->a, name);
 
 	(void)id;
@@ -43,7 +43,7 @@ static int mend_followed(void *arg, const char *name, uint64_t id)
 int cmd_mend(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct mending m = { .backups = false };
+	struct repairing m = { .backups = false };
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_FLAG(0, "backups", "also read every backup, and mark those that cannot be restored", &m.backups),
@@ -59,9 +59,9 @@ int cmd_mend(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code = archive_open(&m.a, &o);
 
 	if (code == 0 && i == argc && !m.backups && !m.a.archives_all)
-		code = control_plane_pitr_tables(&m.a, mend_followed, &m);
+		code = control_plane_pitr_tables(&m.a, repair_followed, &m);
 	else if (code == 0)
-		code = inventory_each(&m.a, argv + i, (size_t)(argc - i), mend_one, &m);
+		code = inventory_each(&m.a, argv + i, (size_t)(argc - i), repair_one, &m);
 	archive_close(&m.a);
 	return code != 0 ? code : m.code;
 }

@@ -1,4 +1,4 @@
-/* probe: can the repository be used? */
+/* ddb-archive probe: tests whether the repository is usable. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,11 +11,11 @@
 #include "format/archive.h"
 #include "format/health_pipe.h"
 
-#define RETRY_MS 2000 /* whoever asks wants to know soon */
+#define RETRY_MS 2000 /* the user wants a quick answer */
 
 /*
- * Only whether an object can be written: the archive works with a server that overwrites, too.  The agent decides when
- * to try again.
+ * Test only that an object can be written, because the archive also works without conditional PUT.  The agent decides
+ * when to try again.
  */
 static int probe_for_agent(const struct archive_options *o)
 {

@@ -1,3 +1,4 @@
+/* ddb-archive push: brings the archive of tables up to date, once or continuously. */
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -9,7 +10,7 @@
 #include "run/cron.h"
 #include "run/job.h"
 
-#define NICE 15 /* clients wait for the nodes, nobody for this */
+#define NICE 15 /* clients wait for the nodes, but nobody waits for a push */
 
 static int push_one(struct archive *a, const char *table)
 {
@@ -23,7 +24,7 @@ static int push_one(struct archive *a, const char *table)
 	return code;
 }
 
-static int push_always(struct archive *a, const struct archive_options *o)
+static int push_continuously(struct archive *a, const struct archive_options *o)
 {
 	char *args[ARCHIVE_ARGS_MAX];
 	int code;
@@ -38,7 +39,7 @@ static int push_always(struct archive *a, const struct archive_options *o)
 struct all {
 	struct archive *a;
 	struct cron cron;
-	int code; /* of the first table that failed; the others are archived all the same */
+	int code; /* of the first table that failed; the others are still archived */
 };
 
 static int push_next(void *arg, const char *name, uint64_t id)
@@ -54,7 +55,7 @@ static int push_next(void *arg, const char *name, uint64_t id)
 	return 0;
 }
 
-/* Tables with point-in-time recovery, once: for cron, where no agent runs. */
+/* Push each table with point-in-time recovery once.  This is for cron, where no agent runs. */
 static int push_all(struct archive *a, const struct cron_options *when)
 {
 	struct all all = { .a = a };
@@ -88,10 +89,10 @@ int cmd_push(int argc, char **argv)
 
 	if (follow && i < argc)
 		opt_fail(&usage, "give either tables or --follow");
-	setpriority(PRIO_PROCESS, 0, NICE); /* if it fails, nothing breaks */
+	setpriority(PRIO_PROCESS, 0, NICE); /* a failure is harmless */
 	code = archive_open(&a, &o);
 	if (code == 0 && follow)
-		code = push_always(&a, &o);
+		code = push_continuously(&a, &o);
 	else if (code == 0 && i == argc)
 		code = push_all(&a, &when);
 	for (; i < argc && code == 0; i++)

@@ -1,4 +1,4 @@
-/* recover: makes all tables of a lost cluster anew, in another cluster. */
+/* ddb-archive recover: restores all tables of a lost cluster into this one. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ struct recover {
 	struct archive old;         /* this cluster, with the lost one's id */
 	struct recover_plan *table; /* ascending by id */
 	size_t tables;
-	char **names; /* of the tables that are wanted; none: all */
+	char **names; /* of the tables to recover; none: all */
 	size_t names_n;
 	struct item_build build;
 	bool dry, incomplete;
@@ -33,7 +33,7 @@ struct recover {
 
 /* --- what the archive has ----------------------------------------------------------------------------------------- */
 
-static struct recover_plan *find(struct recover *r, uint64_t id)
+static struct recover_plan *find_table(struct recover *r, uint64_t id)
 {
 	for (size_t i = 0; i < r->tables; i++)
 		if (r->table[i].id == id)
@@ -41,7 +41,7 @@ static struct recover_plan *find(struct recover *r, uint64_t id)
 	return NULL;
 }
 
-/* Of a table that was dropped long ago, prune has left only what its backups need. */
+/* Of a table that was dropped long ago, prune has kept only what its backups need. */
 static bool has_only_backups(struct archive *a, const struct inventory *i)
 {
 	struct retention keep = { .n = 0 };
@@ -96,7 +96,7 @@ static bool is_wanted(const struct recover *r, struct bytes name)
 	return r->names_n == 0;
 }
 
-/* A backup that is marked as lost counts, too: this repository may be a sound copy. */
+/* Include backups that are marked as lost, because this repository may be an intact copy. */
 static bool add_backup(void *arg, const char *id)
 {
 	struct recover *r = arg;
@@ -109,7 +109,7 @@ static bool add_backup(void *arg, const char *id)
 	}
 	is = item_build_view(&r->build);
 	name = object_bytes(is, "TableName");
-	s = find(r, object_u64(is, "Table"));
+	s = find_table(r, object_u64(is, "Table"));
 	if (object_u64(is, "Time") == 0 || !is_wanted(r, name))
 		return true;
 	if (s == NULL || s->name == NULL) {
@@ -131,10 +131,10 @@ static int read_followed(struct recover *r)
 	int code = watermark_get(&r->old, &watermark, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct recover_plan *s = find(r, watermark[i].table);
+		struct recover_plan *s = find_table(r, watermark[i].table);
 
 		if (s != NULL) {
-			/* The list is not written again when recovery is turned off for the last table. */
+			/* The watermarks are not rewritten when recovery is turned off for the last table. */
 			s->followed = watermark[i].followed && !s->dropped && (s->recovery || r->old.archives_all);
 		} else if (watermark[i].followed && r->names_n == 0) {
 			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing",
@@ -169,9 +169,9 @@ static int read_archive(struct recover *r)
 	return code;
 }
 
-/* --- bringing it back --------------------------------------------------------------------------------------------- */
+/* --- restoring ---------------------------------------------------------------------------------------------------- */
 
-static int remake(struct recover *r, const struct recover_plan *s)
+static int restore_one(struct recover *r, const struct recover_plan *s)
 {
 	struct pitr p;
 	int code = pitr_table(&r->old, s->id, &p);
@@ -182,8 +182,8 @@ static int remake(struct recover *r, const struct recover_plan *s)
 	return code;
 }
 
-/* Returns the word for the list.  If the archive is damaged, an earlier backup is better than nothing. */
-static const char *bring_back(struct recover *r, struct recover_plan *s)
+/* Returns the text for the column `result`.  If the archive is damaged, fall back to an earlier backup. */
+static const char *recover_table(struct recover *r, struct recover_plan *s)
 {
 	bool first = true;
 	int code;
@@ -199,7 +199,7 @@ static const char *bring_back(struct recover *r, struct recover_plan *s)
 	} else if (r->dry) {
 		return "planned";
 	} else {
-		while (((code = remake(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) &&
+		while (((code = restore_one(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) &&
 		       recover_plan_fall_back(s))
 			first = false;
 		r->incomplete |= !first;
@@ -211,7 +211,7 @@ static const char *bring_back(struct recover *r, struct recover_plan *s)
 	return "left out";
 }
 
-static int show(struct report *report, const struct recover_plan *s, const char *result)
+static int show_table(struct report *report, const struct recover_plan *s, const char *result)
 {
 	const char *source = s->time == 0                         ? "-"
 	                     : s->how == RECOVER_PLAN_COMMON_TIME ? "common time"
@@ -229,7 +229,7 @@ static int show(struct report *report, const struct recover_plan *s, const char 
 	return report_flush(report);
 }
 
-static int run(struct recover *r, const struct recover_plan_options *wish, bool json)
+static int recover_all(struct recover *r, const struct recover_plan_options *options, bool json)
 {
 	uint64_t common = recover_plan_common_time(r->table, r->tables);
 	struct buf end = { 0 };
@@ -237,7 +237,7 @@ static int run(struct recover *r, const struct recover_plan_options *wish, bool 
 	int code = 0, ended;
 	size_t later = 0;
 
-	if (wish->time > common && !wish->apart) {
+	if (options->time > common && !options->apart) {
 		timestamp_print(&end, common);
 		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it "
 		        "can be had",
@@ -245,18 +245,18 @@ static int run(struct recover *r, const struct recover_plan_options *wish, bool 
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
 	}
-	recover_plan_make(r->table, r->tables, wish);
+	recover_plan_make(r->table, r->tables, options);
 	report_begin(&report, json);
 	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {
-		const char *result = bring_back(r, s);
+		const char *result = recover_table(r, s);
 
 		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX &&
-		    s->how != RECOVER_PLAN_COMMON_TIME && !wish->apart)
+		    s->how != RECOVER_PLAN_COMMON_TIME && !options->apart)
 			log_warn("table %s does not have the common time, so its transactions with other tables may be "
 			         "torn",
 			         s->name);
 		later += s->how == RECOVER_PLAN_CREATED_LATER;
-		code = show(&report, s, result);
+		code = show_table(&report, s, result);
 	}
 	report_sort(&report);
 	ended = report_end(&report);
@@ -270,7 +270,7 @@ static int run(struct recover *r, const struct recover_plan_options *wish, bool 
 int cmd_recover(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	struct recover_plan_options wish = { .time = 0 };
+	struct recover_plan_options options = { .time = 0 };
 	struct recover r = { .tables = 0 };
 	const char *cluster = NULL, *when = NULL;
 	bool json = false;
@@ -282,7 +282,7 @@ int cmd_recover(int argc, char **argv)
 		        "as the tables were then (the latest time that those with recovery have in common)", &when),
 		OPT_FLAG(0, "apart",
 		         "each table as late as its own archive goes; transactions across tables may be torn",
-		         &wish.apart),
+		         &options.apart),
 		OPT_FLAG('n', "dry-run", "only list what the archive has, and what would be made", &r.dry),
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
 		OPT_END,
@@ -302,9 +302,9 @@ int cmd_recover(int argc, char **argv)
 	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
 	if (when != NULL)
-		wish.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
-	if (when != NULL && wish.time == 0)
-		wish.time = 1; /* 0 would be the latest */
+		options.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
+	if (when != NULL && options.time == 0)
+		options.time = 1; /* 0 would mean the latest */
 	r.names = argv + i;
 	r.names_n = (size_t)(argc - i);
 	item_build_init(&r.build);
@@ -320,7 +320,7 @@ int cmd_recover(int argc, char **argv)
 	if (code == 0)
 		code = read_archive(&r);
 	if (code == 0)
-		code = run(&r, &wish, json);
+		code = recover_all(&r, &options, json);
 	recover_plan_free(r.table, r.tables);
 	item_build_fini(&r.build);
 	archive_close(&a);

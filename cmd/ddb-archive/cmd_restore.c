@@ -1,4 +1,4 @@
-/* restore: makes a table as another one was at some time, or prints the items that it had. */
+/* ddb-archive restore: restores a table to a point in time, or prints the items that it had then. */
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -51,8 +51,8 @@ static int print_items(struct restore *r)
 	return code;
 }
 
-/* What keeps clients out of a table: a restore, or an import.  give_up: NULL, or why it is to fail. */
-static int go_on(struct archive *a, const struct archive_options *o, const char *table, const char *give_up)
+/* Resume the restore or import that keeps a table closed.  give_up: NULL, or the reason to fail it. */
+static int resume(struct archive *a, const struct archive_options *o, const char *table, const char *give_up)
 {
 	char id[JOB_STATE_ID_MAX];
 	struct job_state r;
@@ -69,15 +69,15 @@ static int go_on(struct archive *a, const struct archive_options *o, const char 
 	return code;
 }
 
-/* --- when --------------------------------------------------------------------------------------------------------- */
+/* --- choosing the table and the time ------------------------------------------------------------------------------ */
 
 struct choice {        /* among the tables that have had one name, oldest first */
 	uint64_t time; /* 0: the latest */
 	uint64_t table, last;
 };
 
-/* The last one whose archive had begun by that time, or else the first. */
-static int choose(void *arg, struct inventory *i)
+/* Choose the last table that existed at that time, or else the first. */
+static int choose_table(void *arg, struct inventory *i)
 {
 	struct choice *c = arg;
 
@@ -87,11 +87,11 @@ static int choose(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* reach: of the table that has the name now; 0: unknown. */
+/* watermark: of the table that has the name now; 0: unknown. */
 static int find_table(struct restore *r, char *name, uint64_t watermark)
 {
 	struct choice c = { .time = r->time };
-	int code = inventory_each(&r->a, &name, 1, choose, &c);
+	int code = inventory_each(&r->a, &name, 1, choose_table, &c);
 
 	if (code != 0)
 		return code;
@@ -103,7 +103,7 @@ static int find_table(struct restore *r, char *name, uint64_t watermark)
 	return code;
 }
 
-/* r->time: 0, or what text means. */
+/* r->time is 0, or the time that text names. */
 static int choose_time(struct restore *r, const char *text)
 {
 	struct buf end = { 0 };
@@ -167,11 +167,11 @@ int cmd_restore(int argc, char **argv)
 	if (text != NULL)
 		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());
 	if (text != NULL && r.time == 0)
-		r.time = 1; /* 0 would be the latest */
+		r.time = 1; /* 0 would mean the latest */
 	code = archive_open(&r.a, &o);
 	if (fill) {
 		if (code == 0)
-			code = go_on(&r.a, &o, argv[i], give_up);
+			code = resume(&r.a, &o, argv[i], give_up);
 		pitr_fini(&r.pitr);
 		archive_close(&r.a);
 		return code;

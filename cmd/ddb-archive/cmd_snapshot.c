@@ -1,4 +1,4 @@
-/* snapshot: copies all items of a table into the archive now. */
+/* ddb-archive snapshot: copies all items of a table into the archive now. */
 #include "cmd.h"
 #include "push/push.h"
 

@@ -1,4 +1,4 @@
-/* status: is the archive up to date?  For people, for cron, and as metrics. */
+/* ddb-archive status: shows how far the archive lags, as a table, as an exit code and as metrics. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ struct status {
 	bool quiet;
 };
 
-static struct row *add(struct status *s, const char *name)
+static struct row *row_for(struct status *s, const char *name)
 {
 	for (size_t k = 0; k < s->rows; k++)
 		if (strcmp(s->row[k].name, name) == 0)
@@ -38,11 +38,11 @@ static struct row *add(struct status *s, const char *name)
 	return &s->row[s->rows - 1];
 }
 
-/* Of tables with one name the last one counts, as for restore. */
-static int take_archived(void *arg, struct inventory *i)
+/* If a name was reused, the newest table counts, as in restore. */
+static int add_archived(void *arg, struct inventory *i)
 {
 	struct status *s = arg;
-	struct row *r = add(s, i->name);
+	struct row *r = row_for(s, i->name);
 	struct table t;
 
 	r->table = i->table;
@@ -54,14 +54,14 @@ static int take_archived(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* What the cluster says counts more than the definition that was archived last. */
-static int take_live(void *arg, const char *name, uint64_t id)
+/* The cluster's answer overrides the archived definition. */
+static int add_live(void *arg, const char *name, uint64_t id)
 {
 	struct status *s = arg;
-	struct row *r = add(s, name);
+	struct row *r = row_for(s, name);
 
 	if (r->table != id)
-		r->floor = r->watermark = r->bytes = 0; /* of an earlier table of that name */
+		r->floor = r->watermark = r->bytes = 0; /* these belonged to an older table of that name */
 	r->recovery = true;
 	return 0;
 }
@@ -72,7 +72,7 @@ static int ask_cluster(struct status *s)
 		return 0;
 	for (size_t k = 0; k < s->rows; k++)
 		s->row[k].recovery = false;
-	return control_plane_pitr_tables(&s->a, take_live, s);
+	return control_plane_pitr_tables(&s->a, add_live, s);
 }
 
 static uint64_t lag_us(const struct status *s, const struct row *r)
@@ -80,7 +80,7 @@ static uint64_t lag_us(const struct status *s, const struct row *r)
 	return s->now > r->watermark ? s->now - r->watermark : 0;
 }
 
-static int show(struct status *s, bool json)
+static int show_rows(struct status *s, bool json)
 {
 	struct report report;
 
@@ -97,7 +97,7 @@ static int show(struct status *s, bool json)
 	return report_end(&report);
 }
 
-static int judge(const struct status *s)
+static int check_lag(const struct status *s)
 {
 	int code = 0;
 
@@ -118,17 +118,17 @@ static int judge(const struct status *s)
 
 /* --- metrics ------------------------------------------------------------------------------------------------------ */
 
-static void metric(struct buf *out, const char *name, const char *help)
+static void put_help(struct buf *out, const char *name, const char *help)
 {
 	buf_fmt(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
 }
 
 enum of { LAG, OLDEST, NEWEST, SIZE };
 
-/* Names of tables need no escapes. */
-static void of_tables(const struct status *s, struct buf *out, const char *name, const char *help, enum of what)
+/* Table names need no escaping. */
+static void put_table_metric(const struct status *s, struct buf *out, const char *name, const char *help, enum of what)
 {
-	metric(out, name, help);
+	put_help(out, name, help);
 	for (size_t k = 0; k < s->rows; k++) {
 		const struct row *r = &s->row[k];
 		uint64_t v = what == LAG      ? lag_us(s, r)
@@ -143,12 +143,12 @@ static void of_tables(const struct status *s, struct buf *out, const char *name,
 	}
 }
 
-static void of_commands(const struct archive *a, struct buf *out, const char *name, const char *help, bool done)
+static void put_command_metric(const struct archive *a, struct buf *out, const char *name, const char *help, bool done)
 {
 	static const char *const commands[] = { "push", "verify", "prune", "drill" };
 	struct cron_result last;
 
-	metric(out, name, help);
+	put_help(out, name, help);
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		if (cron_last(a, commands[i], &last))
 			buf_fmt(out, "%s{command=\"%s\"} %" PRIu64 "\n", name, commands[i],
@@ -160,16 +160,16 @@ static int write_metrics(const struct status *s, const char *path)
 	struct buf out = { 0 };
 	int code;
 
-	of_tables(s, &out, "ddb_archive_lag_seconds",
-	          "time since when writes are not archived, of tables with point-in-time recovery", LAG);
-	of_tables(s, &out, "ddb_archive_oldest_seconds", "earliest time to which the table can be restored, since 1970",
-	          OLDEST);
-	of_tables(s, &out, "ddb_archive_newest_seconds", "latest time to which the table can be restored, since 1970",
-	          NEWEST);
-	of_tables(s, &out, "ddb_archive_bytes", "size of all objects", SIZE);
-	of_commands(&s->a, &out, "ddb_archive_last_success_seconds", "when the command last ended with 0, since 1970",
-	            true);
-	of_commands(&s->a, &out, "ddb_archive_last_exit_code", "how the command last ended", false);
+	put_table_metric(s, &out, "ddb_archive_lag_seconds",
+	                 "time since when writes are not archived, of tables with point-in-time recovery", LAG);
+	put_table_metric(s, &out, "ddb_archive_oldest_seconds",
+	                 "earliest time to which the table can be restored, since 1970", OLDEST);
+	put_table_metric(s, &out, "ddb_archive_newest_seconds",
+	                 "latest time to which the table can be restored, since 1970", NEWEST);
+	put_table_metric(s, &out, "ddb_archive_bytes", "size of all objects", SIZE);
+	put_command_metric(&s->a, &out, "ddb_archive_last_success_seconds",
+	                   "when the command last ended with 0, since 1970", true);
+	put_command_metric(&s->a, &out, "ddb_archive_last_exit_code", "how the command last ended", false);
 	code = file_replace(path, buf_view(&out), 0) == 0 ? 0 : DDB_EXIT_IO;
 	buf_fini(&out);
 	return code;
@@ -199,15 +199,15 @@ int cmd_status(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	code = archive_open(&s.a, &o);
 	if (code == 0)
-		code = inventory_each(&s.a, NULL, 0, take_archived, &s);
+		code = inventory_each(&s.a, NULL, 0, add_archived, &s);
 	if (code == 0)
 		code = ask_cluster(&s);
 	if (code == 0 && !o.quiet)
-		code = show(&s, json);
+		code = show_rows(&s, json);
 	if (code == 0 && metrics != NULL)
 		code = write_metrics(&s, metrics);
 	if (code == 0)
-		code = judge(&s);
+		code = check_lag(&s);
 	for (size_t k = 0; k < s.rows; k++)
 		free(s.row[k].name);
 	free(s.row);

@@ -1,4 +1,4 @@
-/* sums: what the items of a partition add up to, for ddb-scrub(8), which compares that with the nodes. */
+/* ddb-archive sums: prints the digest of an archived partition, which ddb-scrub(8) compares with the replicas. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,7 @@ struct summing {
 	struct digest_hasher *sums;
 	struct digest_range range;
 	struct digest_bucket bucket[DIGEST_BUCKETS];
-	uint64_t wanted; /* the bucket whose items are printed; DIGEST_BUCKETS: none */
+	uint64_t wanted; /* the hash bucket whose items to print; DIGEST_BUCKETS: none */
 	struct buf key, out;
 };
 
@@ -35,7 +35,7 @@ static int flush(struct summing *s, size_t least)
 	return code;
 }
 
-static int take(void *arg, struct bytes item)
+static int add_item(void *arg, struct bytes item)
 {
 	struct summing *s = arg;
 	unsigned number;
@@ -57,7 +57,7 @@ static int take(void *arg, struct bytes item)
 	return flush(s, OUT_BYTES);
 }
 
-static int print(struct summing *s)
+static int print_digest(struct summing *s)
 {
 	for (unsigned i = 0; i < DIGEST_BUCKETS && s->wanted == DIGEST_BUCKETS; i++) {
 		const struct digest_bucket *b = &s->bucket[i];
@@ -69,8 +69,8 @@ static int print(struct summing *s)
 	return flush(s, 0);
 }
 
-/* What was written just now may not be archived yet. */
-static int bring_up_to(struct archive *a, const char *table, uint64_t time)
+/* The latest writes may not be archived yet. */
+static int push_up_to(struct archive *a, const char *table, uint64_t time)
 {
 	if (push_now(a, table) >= time)
 		return 0;
@@ -78,32 +78,32 @@ static int bring_up_to(struct archive *a, const char *table, uint64_t time)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int sum(struct summing *s, const char *table, uint64_t partition, uint64_t time)
+static int digest_partition(struct summing *s, const char *table, uint64_t partition, uint64_t time)
 {
 	uint64_t begins;
 	size_t i = 0;
 	int code = pitr_find(&s->a, table, &s->pitr);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		return DDB_EXIT_WINDOW; /* nobody has asked for an archive of this table */
+		return DDB_EXIT_WINDOW; /* the table is not archived */
 	pitr_fini(&s->pitr);
 	if (code == 0)
-		code = bring_up_to(&s->a, table, time);
+		code = push_up_to(&s->a, table, time);
 	if (code == 0)
-		code = pitr_find(&s->a, table, &s->pitr); /* its partitions may have been split since */
+		code = pitr_find(&s->a, table, &s->pitr); /* its partitions may have split since */
 	if (code == 0)
 		code = pitr_earliest(&s->a, &s->pitr, &begins);
 	if (code == 0 && begins > time)
-		return DDB_EXIT_WINDOW; /* the table is so new that its first snapshot came later */
+		return DDB_EXIT_WINDOW; /* the table's first snapshot is later */
 	s->pitr.alone = true;
 	while (code == 0 && i < s->pitr.groups && s->pitr.group[i] != partition)
 		i++;
 	if (code == 0 && i == s->pitr.groups)
 		return DDB_EXIT_WINDOW;
-	return code == 0 ? pitr_items(&s->a, &s->pitr, i, time, take, s) : code;
+	return code == 0 ? pitr_items(&s->a, &s->pitr, i, time, add_item, s) : code;
 }
 
-static bool get_key(const char *hex, uint8_t out[8], struct bytes *key)
+static bool parse_key(const char *hex, uint8_t out[8], struct bytes *key)
 {
 	size_t n = strlen(hex) / 2;
 
@@ -144,16 +144,16 @@ int cmd_sums(int argc, char **argv)
 	i = opt_parse(&usage, argc, argv);
 	if (partition == 0 || time == 0)
 		opt_fail(&usage, "give --partition and --time");
-	if (!get_key(low, first, &from) || !get_key(high, last, &until))
+	if (!parse_key(low, first, &from) || !parse_key(high, last, &until))
 		opt_fail(&usage, "--low and --high are hexadecimal");
 	s->range = digest_range(from, until);
 	s->keys = key_hasher_new();
 	s->sums = digest_hasher_new();
 	code = archive_open(&s->a, &o);
 	if (code == 0)
-		code = sum(s, argv[i], partition, time);
+		code = digest_partition(s, argv[i], partition, time);
 	if (code == 0)
-		code = print(s);
+		code = print_digest(s);
 	key_hasher_free(s->keys);
 	digest_hasher_free(s->sums);
 	pitr_fini(&s->pitr);

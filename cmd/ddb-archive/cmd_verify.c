@@ -1,4 +1,4 @@
-/* verify: is the archive as it was written? */
+/* ddb-archive verify: checks the integrity of the archive. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,15 +17,15 @@
 #define STATE "verify-state"
 
 /*
- * What the next run needs, in a file: "turn N" counts the samples that are complete, and "from NAME" is where a run
- * ended that had no time left.
+ * The state file for the next run.  "turn N" counts the completed samples, and "from NAME" is where a run stopped at
+ * its time limit.
  */
 struct state {
 	char *path, from[REPO_NAME_BYTES_MAX + 1];
 	uint64_t turn;
 };
 
-static void load(struct state *s)
+static void load_state(struct state *s)
 {
 	struct buf text = { 0 };
 
@@ -37,7 +37,7 @@ static void load(struct state *s)
 	buf_fini(&text);
 }
 
-static int save(const struct state *s)
+static int save_state(const struct state *s)
 {
 	struct buf text = { 0 };
 	int rc;
@@ -48,7 +48,7 @@ static int save(const struct state *s)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-static int one(void *arg, struct inventory *i)
+static int verify_unless_done(void *arg, struct inventory *i)
 {
 	struct verify *c = arg;
 	char *dir = archive_table(c->a, i->table);
@@ -58,13 +58,13 @@ static int one(void *arg, struct inventory *i)
 	return done ? 0 : verify_table(c, i);
 }
 
-static int run(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
+static int run_verify(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
 {
 	int code;
 
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
-	code = sums ? verify_checksums(c) : inventory_each(c->a, tables, n, one, c);
+	code = sums ? verify_checksums(c) : inventory_each(c->a, tables, n, verify_unless_done, c);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
@@ -77,14 +77,14 @@ static int run(struct verify *c, struct state *s, bool sums, char *const *tables
 	return code;
 }
 
-/* What is not there at all leaves no other trace. */
+/* An archive that has vanished completely leaves no other finding. */
 static bool has_vanished(const struct archive *a)
 {
 	char id[JOB_STATE_ID_MAX], *text;
 	uint64_t lost_at = sentinel_lost_at(a);
 
 	if (lost_at == 0)
-		return sentinel_check(a, id) && sentinel_lost_at(a) > 0; /* which says so */
+		return sentinel_check(a, id) && sentinel_lost_at(a) > 0; /* sentinel_check has logged it */
 	text = sentinel_notice(a, lost_at);
 	log_err("%s", text);
 	free(text);
@@ -149,9 +149,9 @@ int cmd_verify(int argc, char **argv)
 	if (code == 0) {
 		c.findings += has_vanished(&a);
 		state.path = path != NULL ? mem_str(path) : cron_file(&a, STATE);
-		load(&state);
-		code = run(&c, &state, sums, argv + i, (size_t)(argc - i));
-		if ((code == 0 || code == DDB_EXIT_INCOMPLETE) && save(&state) != 0)
+		load_state(&state);
+		code = run_verify(&c, &state, sums, argv + i, (size_t)(argc - i));
+		if ((code == 0 || code == DDB_EXIT_INCOMPLETE) && save_state(&state) != 0)
 			code = DDB_EXIT_IO;
 	}
 	if (c.findings > 0)

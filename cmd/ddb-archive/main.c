@@ -1,6 +1,6 @@
 /*
- * ddb-archive: keeps tables, and all that was ever written to them, in a directory or an object store.  See
- * ddb-archive(8). main: finds the sub-command.
+ * ddb-archive: archives the logs and snapshots of tables in a directory or an S3 bucket, and restores from them.  See
+ * ddb-archive(8), and DESIGN in this folder.
  */
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* agent: see agent.h.  Its life, and what it does without being asked. */
+/* The agent's startup, shutdown and timers. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -10,14 +10,14 @@
 #include "base/mem.h"
 #include "run/control_plane.h"
 
-#define LOOK_MS 2000     /* how often it looks which tables are archived or restored */
-#define PRUNE_MS 3600000 /* how often it deletes what no restore needs any more */
-#define AGAIN_MS 1000    /* after a job's first failure */
-#define RETRY_MS 2000    /* who asks waits for the repository for no longer */
+#define POLL_MS 2000       /* between polls for the tables to archive or to fill */
+#define PRUNE_MS 3600000   /* between runs of prune */
+#define JOB_RETRY_MS 1000  /* after a job's first failure */
+#define REPO_RETRY_MS 2000 /* short, because a client is waiting */
 
-/* --- what there is to do ------------------------------------------------------------------------------------------ */
+/* --- timers ------------------------------------------------------------------------------------------------------- */
 
-static void looked(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_table_list(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	static const char *const follow[] = { "push", "--follow", NULL };
 	struct agent *g = arg;
@@ -61,17 +61,17 @@ static void on_prune(uv_timer_t *t)
 	free(most);
 }
 
-static void on_mend(uv_timer_t *t)
+static void on_repair(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
 	job_start(g->jobs, (const char *const[]){ "mend", NULL });
 }
 
-static void on_look(uv_timer_t *t)
+static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
-	struct buf *b = net_request(g->autoadmin, MSG_admin, clock_ms() + 5000, looked, g);
+	struct buf *b = net_request(g->autoadmin, MSG_admin, clock_ms() + 5000, on_table_list, g);
 
 	if (b == NULL)
 		return;
@@ -79,7 +79,7 @@ static void on_look(uv_timer_t *t)
 	net_requested(g->autoadmin);
 }
 
-/* --- life --------------------------------------------------------------------------------------------------------- */
+/* --- startup and shutdown ----------------------------------------------------------------------------------------- */
 
 static void on_end(uv_prepare_t *p)
 {
@@ -95,9 +95,9 @@ static void drain(void *arg)
 {
 	struct agent *g = arg;
 
-	uv_timer_stop(&g->look);
+	uv_timer_stop(&g->poll);
 	uv_timer_stop(&g->prune);
-	uv_timer_stop(&g->mend);
+	uv_timer_stop(&g->repair);
 	job_stop_all(g->jobs);
 	uv_prepare_start(&g->end, on_end);
 }
@@ -112,15 +112,16 @@ static int serve(struct agent *g, const struct archive_options *o)
 	if (s == NULL || g->autoadmin == NULL)
 		return DDB_EXIT_USAGE;
 	archive_args(&g->a, o, g->options);
-	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ "/proc/self/exe", g->options, g->at_once, AGAIN_MS });
-	uv_timer_init(&g->d.loop, &g->look);
+	g->jobs = job_list_new(&g->d.loop,
+	                       &(struct job_options){ "/proc/self/exe", g->options, g->at_once, JOB_RETRY_MS });
+	uv_timer_init(&g->d.loop, &g->poll);
 	uv_timer_init(&g->d.loop, &g->prune);
-	uv_timer_init(&g->d.loop, &g->mend);
+	uv_timer_init(&g->d.loop, &g->repair);
 	uv_prepare_init(&g->d.loop, &g->end);
-	g->look.data = g->prune.data = g->mend.data = g->end.data = g;
+	g->poll.data = g->prune.data = g->repair.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
-	uv_timer_start(&g->mend, on_mend, g->mend_ms, g->mend_ms);
-	uv_timer_start(&g->look, on_look, 200, LOOK_MS);
+	uv_timer_start(&g->repair, on_repair, g->repair_ms, g->repair_ms);
+	uv_timer_start(&g->poll, on_poll, 200, POLL_MS);
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
@@ -136,16 +137,16 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	int code;
 
 	o.home = g->d.home;
-	o.retry_ms = RETRY_MS;
+	o.retry_ms = REPO_RETRY_MS;
 	item_build_init(&g->build);
 	code = archive_open(&g->a, &o);
 	log_limit(levels[g->d.log_level]); /* archive_open has set the level of a command */
 	if (code == 0)
 		code = serve(g, &o);
 	if (g->jobs != NULL) {
-		uv_close((uv_handle_t *)&g->look, NULL);
+		uv_close((uv_handle_t *)&g->poll, NULL);
 		uv_close((uv_handle_t *)&g->prune, NULL);
-		uv_close((uv_handle_t *)&g->mend, NULL);
+		uv_close((uv_handle_t *)&g->repair, NULL);
 		uv_close((uv_handle_t *)&g->end, NULL);
 	}
 	health_close(g->health);
@@ -160,7 +161,7 @@ int agent_run(const struct agent_options *o)
 	int code;
 
 	g->d = o->daemon;
-	g->mend_ms = o->repair_ms;
+	g->repair_ms = o->repair_ms;
 	g->at_once = o->jobs;
 	g->max_bytes = o->max_bytes;
 	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);

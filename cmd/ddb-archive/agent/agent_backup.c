@@ -1,4 +1,4 @@
-/* What the agent answers about backups, restores, and the times to which tables can be restored. */
+/* agent_backup: requests about backups, restores and the restorable window of a table. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "format/object.h"
 #include "restore/restore_schema.h"
 
-/* --- tables that are archived all the time ------------------------------------------------------------------------ */
+/* --- tables with point-in-time recovery --------------------------------------------------------------------------- */
 
 void agent_forget_tables(struct agent *g)
 {
@@ -30,10 +30,7 @@ void agent_remember_table(struct agent *g, uint64_t table, struct bytes name)
 	HASH_ADD_KEYPTR(hh, g->tables, k->name, name.n, k);
 }
 
-/*
- * By its id, which routers of earlier versions do not tell: else the archive is searched for the name, which an earlier
- * table may have had.
- */
+/* Find a table by id.  Routers of earlier versions send only the name, which an older table may have had too. */
 static int find_table(struct agent *g, struct bytes name, uint64_t id, struct pitr *out)
 {
 	struct agent_table *k;
@@ -99,7 +96,7 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 
 /* --- backups ------------------------------------------------------------------------------------------------------ */
 
-static void create(const struct agent_caller *q, struct bytes body)
+static void create_backup(const struct agent_caller *q, struct bytes body)
 {
 	struct bytes definition = object_bytes(body, "Definition"), name = object_bytes(body, "BackupName");
 	bool last = bytes_is(object_bytes(body, "Type"), "SYSTEM");
@@ -123,7 +120,7 @@ static void create(const struct agent_caller *q, struct bytes body)
 	agent_start(q->g, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
 }
 
-/* Builds the backup with this ARN.  False: it is refused. */
+/* Build the backup with this ARN in g->build.  Returns false after refusing the request. */
 static bool find_backup(const struct agent_caller *q, struct bytes arn, bool deleted)
 {
 	struct agent *g = q->g;
@@ -140,7 +137,7 @@ static bool find_backup(const struct agent_caller *q, struct bytes arn, bool del
 	return false;
 }
 
-static void delete (const struct agent_caller *q, struct bytes arn)
+static void delete_backup(const struct agent_caller *q, struct bytes arn)
 {
 	char id[JOB_STATE_ID_MAX];
 	int code;
@@ -160,15 +157,15 @@ static bool is_wanted(struct agent *g, const char *id, void *arg)
 {
 	struct bytes wanted = *(struct bytes *)arg, table = object_bytes(wanted, "TableName"),
 		     type = object_bytes(wanted, "Type"), is;
-	uint64_t until = object_u64(wanted, "Until"), created;
+	uint64_t until = object_u64(wanted, "Until"), on_table_created;
 
 	if (backup_get(&g->a, id, false, &g->build) != 0)
 		return false;
 	is = item_build_view(&g->build);
-	created = object_u64(is, "Created");
+	on_table_created = object_u64(is, "Created");
 	return (table.n == 0 || bytes_eq(object_bytes(is, "TableName"), table)) &&
 	       (type.n == 0 || bytes_is(type, "ALL") || bytes_eq(object_bytes(is, "Type"), type)) &&
-	       created >= object_u64(wanted, "From") && (until == 0 || created < until);
+	       on_table_created >= object_u64(wanted, "From") && (until == 0 || on_table_created < until);
 }
 
 void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
@@ -176,9 +173,9 @@ void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 	struct bytes wanted = item_check(m->body) ? m->body : ITEM_EMPTY;
 
 	if (bytes_is(m->verb, "backup-create"))
-		create(q, wanted);
+		create_backup(q, wanted);
 	else if (bytes_is(m->verb, "backup-delete"))
-		delete (q, m->name);
+		delete_backup(q, m->name);
 	else if (bytes_is(m->verb, "backup-pending"))
 		agent_answer(q, job_works_on(q->g->jobs, JOB_BACKUP, m->name) ? RESULT_BACKUP_IN_USE : RESULT_OK,
 		             BYTES_NONE, BYTES_NONE, false);
@@ -194,15 +191,16 @@ void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 
 /* --- restores ----------------------------------------------------------------------------------------------------- */
 
-/* The next look at autoadmin's list of restores starts a job that fills the table. */
-static void created(const struct agent_caller *q, const struct msg_admin_done *m, const char *id, struct bytes table)
+/* The next poll of autoadmin starts the job that fills the table. */
+static void on_table_created(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
+                             struct bytes table)
 {
 	(void)id, (void)table;
 	agent_answer(q, m->result == RESULT_IN_USE ? RESULT_TABLE_EXISTS : (enum result)m->result, m->text, m->body,
 	             false);
 }
 
-/* Where a restore takes the table from: a backup, or a table as of some time.  False: it is refused. */
+/* Find the source table and the time of a restore.  Returns false after refusing the request. */
 static bool find_source(const struct agent_caller *q, struct bytes body, struct pitr *p, uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
@@ -239,7 +237,7 @@ static bool find_source(const struct agent_caller *q, struct bytes body, struct 
 	if (code != 0)
 		return false;
 	if (backup.n > 0)
-		return true; /* what it needs is kept, however old it is */
+		return true; /* prune keeps a backup, however old it is */
 	if (*time == 0)
 		*time = p->watermark;
 	if (pitr_earliest(&g->a, p, &begins) != 0 || *time < begins || *time > p->watermark) {
@@ -266,7 +264,7 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 		restore_schema_for_restore(&g->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
 		                                                            time, NULL });
-		agent_create(q, JOB_RESTORE, item_build_view(&g->build), created, "");
+		agent_create(q, JOB_RESTORE, item_build_view(&g->build), on_table_created, "");
 	}
 	pitr_fini(&p);
 }

@@ -1,10 +1,10 @@
 /*
  * agent_impl: what the files of the agent share.
- *   cmd_agent.c     its life, and what it does without being asked
- *   agent.c         questions and answers
- *   agent_queue.c   which jobs wait, and how many may
- *   agent_backup.c  backups, restores and their window of time
- *   agent_file.c    exports and imports
+ *	agent.c           startup, shutdown and timers
+ *	agent_request.c   dispatches requests, and sends answers
+ *	agent_queue.c     queues jobs, and limits their number
+ *	agent_backup.c    backups, restores and the restorable window
+ *	agent_transfer.c  exports and imports
  */
 #ifndef ARCHIVE_AGENT_AGENT_IMPL_H
 #define ARCHIVE_AGENT_AGENT_IMPL_H
@@ -31,13 +31,13 @@ struct agent {
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
 	struct health *health;
-	char *options[ARCHIVE_ARGS_MAX]; /* of every job; owned */
-	uv_timer_t look, prune, mend;
-	uint64_t mend_ms;
-	uv_prepare_t end;            /* while stopping: is everything over? */
+	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
+	uv_timer_t poll, prune, repair;
+	uint64_t repair_ms;
+	uv_prepare_t end;            /* while stopping: waits for the last job */
 	uint64_t at_once;            /* jobs of each queue */
-	size_t creating[JOB_QUEUES]; /* jobs whose table autoadmin is making: they are in no queue yet */
-	size_t unseen;               /* restores that have begun since the last look */
+	size_t creating[JOB_QUEUES]; /* jobs that are not queued yet, because their table is being created */
+	size_t unseen;               /* restores that have begun since the last poll */
 	uint64_t max_bytes;          /* of the archive; 0: no limit */
 	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
 	struct item_build build;     /* scratch */
@@ -48,21 +48,21 @@ struct agent_caller {
 	uint64_t conn, rid;
 };
 
-/* --- agent.c */
+/* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 void agent_answer(const struct agent_caller *q, enum result r, struct bytes text, struct bytes body, bool more);
 void agent_refuse(const struct agent_caller *q, enum result r, const char *what, struct bytes name); /* "WHAT: NAME" */
-void agent_answer_built(const struct agent_caller *q); /* what is in g->build */
-/* an exit code of the archive's functions, which have said why */
+void agent_answer_built(const struct agent_caller *q); /* with the item in g->build */
+/* code: an exit code, already logged */
 void agent_fail(const struct agent_caller *q, int code);
 
-/* ARN is that of a record if it ends with /KIND/ID. */
-const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: it is none */
+/* Extract the id from an ARN that ends with /KIND/ID. */
+const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: no such ARN */
 
 /*
  * Answer with a list of records.
- *   get     builds the record in g->build; false: it does not belong here
- *   newest  the newest first
+ *   get     builds a record in g->build; returns false to leave it out
+ *   newest  list the newest first
  */
 struct agent_list {
 	const char *kind;
@@ -75,13 +75,13 @@ struct agent_list {
 void agent_list(const struct agent_caller *q, const struct agent_list *l);
 
 /* --- agent_queue.c */
-bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, q has been refused */
-/* queue the job of a record */
+bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, it refuses the request */
+/* Queue the job of a record. */
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
-void agent_resume_jobs(struct agent *g); /* with what was asked for before the agent ended */
+void agent_resume_jobs(struct agent *g); /* those that were unfinished when the last agent stopped */
 /*
- * Have autoadmin make the table that a job of this queue will fill.  id: of the job's record, or empty.
- * done is called once; m's result is UNAVAILABLE if nobody has answered.
+ * Ask autoadmin to create the table that a job of this queue will fill.  id: of the job's record, or empty.  done is
+ * called once; m's result is UNAVAILABLE if autoadmin did not answer.
  */
 void agent_create(const struct agent_caller *q, enum job_queue queue, struct bytes definition,
                   void (*done)(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
@@ -92,7 +92,7 @@ struct agent_closed { /* a table that waits to be filled */
 	uint64_t id;
 	struct bytes name;
 };
-/* These are all: queue their restores.  Sorts them. */
+/* Queue a restore for each of these, which are all tables that wait to be filled.  Sorts the array. */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n);
 
 /* --- agent_backup.c */
@@ -102,7 +102,7 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m);
 void agent_backup(const struct agent_caller *q, const struct msg_admin *m); /* verbs backup-* */
 void agent_restore(const struct agent_caller *q, const struct msg_admin *m);
 
-/* --- agent_file.c */
+/* --- agent_transfer.c --------------------------------------------------------------------------------------------- */
 void agent_export(const struct agent_caller *q, const struct msg_admin *m); /* verbs export-* */
 void agent_import(const struct agent_caller *q, const struct msg_admin *m); /* verbs import-* */
 

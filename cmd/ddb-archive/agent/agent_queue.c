@@ -1,7 +1,7 @@
 /*
- * Which jobs wait, and how many may.  Records sort by age, and so do the ids of tables: the queues have the same order
- * after a restart.
- * Source of the limits: the service's quotas.  It has none for backups; theirs is that of operations on tables.
+ * agent_queue: queues jobs, and limits their number.  Records and table ids sort by age, so the queues have the same
+ * order after a restart.
+ * The limits are DynamoDB's quotas.  It has none for backups, so they get that of concurrent operations on tables.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,7 +55,7 @@ void agent_start(struct agent *g, enum job_queue queue, const char *id, struct b
 	job_enqueue(g->jobs, queue, table, (const char *const[]){ kind, "--record", id, NULL });
 }
 
-static bool go_on_backup(void *arg, const char *id)
+static bool resume_backup(void *arg, const char *id)
 {
 	struct agent *g = arg;
 	struct bytes is = backup_get(&g->a, id, false, &g->build) == 0 ? item_build_view(&g->build) : ITEM_EMPTY;
@@ -66,14 +66,14 @@ static bool go_on_backup(void *arg, const char *id)
 	return true;
 }
 
-/* Builds the record. */
+/* Leaves the record in g->build. */
 static bool is_in_progress(struct agent *g, const char *kind, const char *id)
 {
 	return job_state_get(&g->a, kind, id, &g->build) == 0 &&
 	       bytes_is(object_bytes(item_build_view(&g->build), "Status"), "IN_PROGRESS");
 }
 
-static bool go_on_export(void *arg, const char *id)
+static bool resume_export(void *arg, const char *id)
 {
 	struct agent *g = arg;
 
@@ -82,7 +82,7 @@ static bool go_on_export(void *arg, const char *id)
 	return true;
 }
 
-static bool go_on_import(void *arg, const char *id)
+static bool resume_import(void *arg, const char *id)
 {
 	struct agent *g = arg;
 
@@ -94,9 +94,9 @@ static bool go_on_import(void *arg, const char *id)
 
 void agent_resume_jobs(struct agent *g)
 {
-	job_state_list(&g->a, BACKUP_KIND, go_on_backup, g);
-	job_state_list(&g->a, EXPORT_KIND, go_on_export, g);
-	job_state_list(&g->a, IMPORT_KIND, go_on_import, g);
+	job_state_list(&g->a, BACKUP_KIND, resume_backup, g);
+	job_state_list(&g->a, EXPORT_KIND, resume_export, g);
+	job_state_list(&g->a, IMPORT_KIND, resume_import, g);
 }
 
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */
@@ -120,8 +120,8 @@ static void created(void *arg, enum net_outcome outcome, unsigned type, struct b
 	g->creating[c->queue]--;
 	g->unseen += c->queue == JOB_RESTORE && m.result == RESULT_OK;
 	c->done(&c->q, &m, c->id, c->table);
-	if (uv_is_active((uv_handle_t *)&g->look))
-		uv_timer_start(&g->look, g->look.timer_cb, 0, uv_timer_get_repeat(&g->look));
+	if (uv_is_active((uv_handle_t *)&g->poll))
+		uv_timer_start(&g->poll, g->poll.timer_cb, 0, uv_timer_get_repeat(&g->poll));
 	free((void *)c->table.p);
 	free(c);
 }
@@ -160,8 +160,8 @@ static int by_id(const void *a, const void *b)
 }
 
 /*
- * Autoadmin does not say which tables are those of imports, so nothing is queued while one may lack its job.  An import
- * that this agent has not queued, as a killed `ddb-archive import`, goes on as a restore.
+ * autoadmin does not say which closed tables belong to imports, so queue nothing while an import may lack its job.  An
+ * import that this agent has not queued, such as a killed `ddb-archive import`, resumes through the restore queue.
  */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 {

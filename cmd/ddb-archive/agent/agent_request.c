@@ -35,7 +35,7 @@ void agent_answer_built(const struct agent_caller *q)
 	agent_answer(q, RESULT_OK, BYTES_NONE, item_build_view(&q->g->build), false);
 }
 
-/* Asking again helps only if the repository did not answer, so anything else is an error that clients do not repeat. */
+/* A retry helps only if the repository did not answer.  For any other failure, send an error that SDKs do not retry. */
 void agent_fail(const struct agent_caller *q, int code)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;

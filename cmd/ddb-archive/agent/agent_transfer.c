@@ -1,4 +1,6 @@
-/* What the agent answers about exports and imports.  Each is a record, and a job that does what the record says. */
+/*
+ * agent_transfer: requests about exports and imports.  Each has a record (job_state.h), and a job that carries it out.
+ */
 #include <string.h>
 
 #include "agent/agent_impl.h"
@@ -9,11 +11,11 @@
 #include "format/object.h"
 #include "restore/restore_schema.h"
 
-#define TOKEN_MS (8 * 3600000u) /* for so long a client token names what was asked for with it */
+#define TOKEN_MS (8 * 3600000u) /* how long a client token makes a request idempotent */
 
 struct kind {
 	const char *name; /* of records, verbs and the sub-command */
-	const char *arn;  /* attribute */
+	const char *arn;  /* name of the attribute */
 	enum job_queue queue;
 	enum result none, conflict;
 	const char *not_found;
@@ -24,23 +26,23 @@ static const struct kind exports = { "export",
 	                             JOB_EXPORT,
 	                             RESULT_NO_EXPORT,
 	                             RESULT_EXPORT_CONFLICT,
-	                             "Export not found: Export not found" }; /* twice, as the service says it */
+	                             "Export not found: Export not found" }; /* DynamoDB says it twice */
 static const struct kind imports = {
 	"import", "ImportArn", JOB_IMPORT, RESULT_NO_IMPORT, RESULT_IMPORT_CONFLICT, "Import not found",
 };
 
-/* --- asked for before? -------------------------------------------------------------------------------------------- */
+/* --- idempotency -------------------------------------------------------------------------------------------------- */
 
-struct twin {
+struct token_match {
 	struct agent *g;
 	const struct kind *kind;
-	struct bytes asked;        /* with a ClientToken */
-	char id[JOB_STATE_ID_MAX]; /* of the one that was asked for with the same token */
-	bool same;                 /* and in the same words */
+	struct bytes asked;        /* the request, with a ClientToken */
+	char id[JOB_STATE_ID_MAX]; /* of an earlier request with the same token */
+	bool same;                 /* it had the same parameters */
 };
 
-/* Whatever is asked for now was asked for then. */
-static bool says(struct bytes before, struct bytes now)
+/* Does the earlier request have every attribute of the new one, with the same value? */
+static bool has_same_parameters(struct bytes before, struct bytes now)
 {
 	struct item_iter it = item_iter(now);
 	struct bytes name;
@@ -52,9 +54,9 @@ static bool says(struct bytes before, struct bytes now)
 	return true;
 }
 
-static bool look(void *arg, const char *id)
+static bool match_token(void *arg, const char *id)
 {
-	struct twin *t = arg;
+	struct token_match *t = arg;
 	struct bytes is;
 
 	if (job_state_get(&t->g->a, t->kind->name, id, &t->g->build) != 0)
@@ -64,13 +66,14 @@ static bool look(void *arg, const char *id)
 	    object_u64(is, "Started") + TOKEN_MS < clock_wall_us() / 1000)
 		return true;
 	strcpy(t->id, id);
-	t->same = says(is, t->asked);
+	t->same = has_same_parameters(is, t->asked);
 	return false;
 }
 
 /* --- creating ----------------------------------------------------------------------------------------------------- */
 
-static int ask(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked, char id[JOB_STATE_ID_MAX])
+static int create_record(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked,
+                         char id[JOB_STATE_ID_MAX])
 {
 	struct item_iter it = item_iter(asked);
 	struct item_build b;
@@ -96,7 +99,7 @@ static int ask(struct agent *g, const struct kind *k, struct bytes table, struct
 	return code;
 }
 
-static void show(const struct agent_caller *q, const struct kind *k, const char *id)
+static void answer_record(const struct agent_caller *q, const struct kind *k, const char *id)
 {
 	int code = job_state_get(&q->g->a, k->name, id, &q->g->build);
 
@@ -106,47 +109,46 @@ static void show(const struct agent_caller *q, const struct kind *k, const char 
 		agent_fail(q, code);
 }
 
-/* The answer comes first, so it says IN_PROGRESS however fast the job is. */
-static void start(const struct agent_caller *q, const struct kind *k, const char *id, struct bytes table)
+/* Answer before starting the job, so the status is IN_PROGRESS however fast the job is. */
+static void answer_and_queue(const struct agent_caller *q, const struct kind *k, const char *id, struct bytes table)
 {
-	show(q, k, id);
+	answer_record(q, k, id);
 	agent_start(q->g, k->queue, id, table);
 }
 
-/* If nobody knows whether there is a table, the job sees to it. */
-static void table_made(const struct agent_caller *q, const struct msg_admin_done *m, const char *id, struct bytes table)
+/* If it is unknown whether the table was created, the job will create it. */
+static void on_table_created(const struct agent_caller *q, const struct msg_admin_done *m, const char *id,
+                             struct bytes table)
 {
 	if (m->result != RESULT_IN_USE && m->result != RESULT_LIMIT && m->result != RESULT_INVALID) {
-		start(q, &imports, id, table);
+		answer_and_queue(q, &imports, id, table);
 		return;
 	}
 	job_state_delete(&q->g->a, imports.name, id);
 	agent_answer(q, (enum result)m->result, m->text, BYTES_NONE, false);
 }
 
-/*
- * The table of an import is made at once, so it is CREATING and its name is taken while the import waits for its turn.
- */
-static void begin(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
+/* Create an import's table at once, so that it is CREATING and its name is reserved while the import is queued. */
+static void accept_request(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = ask(g, k, table, asked, id);
+	int code = create_record(g, k, table, asked, id);
 
 	if (code != 0) {
 		agent_fail(q, code);
 	} else if (k == &imports && item_check(object_bytes(asked, "Definition"))) {
 		restore_schema_for_import(&g->build, object_bytes(asked, "Definition"), id);
-		agent_create(q, JOB_IMPORT, item_build_view(&g->build), table_made, id);
+		agent_create(q, JOB_IMPORT, item_build_view(&g->build), on_table_created, id);
 	} else {
-		start(q, k, id, table);
+		answer_and_queue(q, k, id, table);
 	}
 }
 
-static void create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
+static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
 {
-	struct twin t = { .g = q->g, .kind = k, .asked = asked };
-	int code = object_bytes(asked, "ClientToken").n > 0 ? job_state_list(&q->g->a, k->name, look, &t) : 0;
+	struct token_match t = { .g = q->g, .kind = k, .asked = asked };
+	int code = object_bytes(asked, "ClientToken").n > 0 ? job_state_list(&q->g->a, k->name, match_token, &t) : 0;
 
 	if (code != 0)
 		agent_fail(q, code);
@@ -158,14 +160,14 @@ static void create(const struct agent_caller *q, const struct kind *k, struct by
 				: BYTES_LIT("Import conflict: Duplicate request detected with conflicting parameters"),
 			BYTES_NONE, false);
 	else if (t.id[0] != '\0')
-		show(q, k, t.id);
+		answer_record(q, k, t.id);
 	else if (agent_has_room(q, k->queue))
-		begin(q, k, table, asked);
+		accept_request(q, k, table, asked);
 }
 
-/* --- the others --------------------------------------------------------------------------------------------------- */
+/* --- describing and listing --------------------------------------------------------------------------------------- */
 
-static void get(const struct agent_caller *q, const struct kind *k, struct bytes arn)
+static void handle_get(const struct agent_caller *q, const struct kind *k, struct bytes arn)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
@@ -199,7 +201,7 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 	struct wanted w = { k, object_bytes(body, "TableName") };
 
 	if (bytes_is(verb, "create"))
-		create(q, k, m->name, body);
+		handle_create(q, k, m->name, body);
 	else if (bytes_is(verb, "list"))
 		agent_list(q, &(struct agent_list){ .kind = k->name,
 		                                    .after = m->name,
@@ -208,7 +210,7 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 		                                    .get = is_wanted,
 		                                    .arg = &w });
 	else
-		get(q, k, m->name);
+		handle_get(q, k, m->name);
 }
 
 void agent_export(const struct agent_caller *q, const struct msg_admin *m)

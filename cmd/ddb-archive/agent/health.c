@@ -23,16 +23,16 @@ struct health {
 	uv_timer_t timer;
 	struct health_pipe pipe;
 	struct trouble trouble;
-	struct health_pipe_message last;  /* the newest failure: the probe's, if that has failed */
-	struct health_pipe_message round; /* the last one of push --follow */
-	bool doubted, unwritable;         /* doubted: no probe has ended since a failure */
+	struct health_pipe_message last;  /* the newest failure; that of the probe takes precedence */
+	struct health_pipe_message round; /* the last message of push --follow */
+	bool doubted, unwritable;         /* doubted: no probe has ended since the last failure */
 	uint64_t probe_at, failing_until;
-	struct trouble loss; /* has another source, so that both make events */
+	struct trouble loss; /* has its own source, so that each trouble makes an event */
 	char *state;         /* that source: the directory of the notice */
-	uint64_t lost_at;    /* of mark.h */
+	uint64_t lost_at;    /* from sentinel_lost_at */
 };
 
-static void take(struct health *h, const struct health_pipe_message *n, uint64_t now)
+static void apply_message(struct health *h, const struct health_pipe_message *n, uint64_t now)
 {
 	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
 		h->round = *n;
@@ -54,7 +54,7 @@ static void take(struct health *h, const struct health_pipe_message *n, uint64_t
 	h->doubted = false;
 }
 
-/* A directory that is missing is made by the first write. */
+/* A missing directory is fine: the first write creates it. */
 static bool looks_unwritable(const char *dir)
 {
 	char *inside = mem_fmt("%s/.", dir);
@@ -65,7 +65,7 @@ static bool looks_unwritable(const char *dir)
 	return bad;
 }
 
-static void tell(struct health *h, uint64_t now)
+static void report_trouble(struct health *h, uint64_t now)
 {
 	const struct health_pipe_message *n = h->unwritable || now < h->failing_until ? &h->last
 	                                      : h->round.event == HEALTH_PIPE_STALLED ? &h->round
@@ -85,10 +85,10 @@ static void tell(struct health *h, uint64_t now)
 }
 
 /*
- * A bucket is always followed, and the follower looks.  A snapshot that was under way may lack its first parts, so the
- * tables are mended.
+ * For a bucket, push --follow always runs and checks the sentinel.  After a loss the tables are repaired, because a
+ * snapshot that was in progress may lack its first parts.
  */
-static void look_for_loss(struct health *h)
+static void check_sentinel(struct health *h)
 {
 	char id[JOB_STATE_ID_MAX], *text;
 	uint64_t before = h->lost_at;
@@ -110,13 +110,13 @@ static void on_tick(uv_timer_t *t)
 	struct health_pipe_message n;
 
 	while (health_pipe_receive(&h->pipe, &n))
-		take(h, &n, now);
+		apply_message(h, &n, now);
 	if (now >= h->probe_at && (h->doubted || h->unwritable || (h->a->dir != NULL && looks_unwritable(h->a->dir)))) {
 		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
 		h->probe_at = now + PROBE_MS;
 	}
-	look_for_loss(h);
-	tell(h, now);
+	check_sentinel(h);
+	report_trouble(h, now);
 }
 
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)

@@ -1,10 +1,10 @@
 /*
- * health: does the archive work?  The agent finds that out, and tells autoadmin (trouble.h).
- * The agent and all its jobs write each failure of the repository into a pipe, which works on a full disk, too.  After
- * a failure, or if a directory is not writable or full, the agent has `ddb-archive probe --for-agent` write an object,
- * again and again until that works.  So an archive that works gets no additional requests.
- * If the probe works at once, the failure concerns only some objects.  It then counts until none has come for
- * HEALTH_QUIET_MS.  An archive that has vanished is a trouble for as long as its notice is there (mark.h).
+ * health: the agent's check of the repository.  It reports trouble to autoadmin (trouble.h).
+ * The agent and its jobs report each failure of the repository through health_pipe.h.  After a failure, or if a
+ * directory is full or not writable, the agent runs `ddb-archive probe --for-agent` repeatedly until that can write an
+ * object.  So a healthy archive gets no extra requests.  If the first probe succeeds, the failure affects only some
+ * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
+ * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
 #define ARCHIVE_AGENT_HEALTH_H
@@ -17,9 +17,9 @@
 
 #define HEALTH_QUIET_MS 25000 /* more than two rounds of push --follow */
 
-/* In the agent, before it starts a job.  NULL after saying why. */
+/* Call this before the agent starts any job.  Returns NULL after logging why. */
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
-void health_close(struct health *h); /* closes its handle.  NULL is harmless, as for: */
+void health_close(struct health *h); /* closes the timer; NULL is fine here and below */
 void health_free(struct health *h);  /* after net_free, and after the loop has run */
 
 #endif

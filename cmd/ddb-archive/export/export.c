@@ -25,7 +25,7 @@ struct export
 	struct job_state *r;
 	struct export_target bucket;
 	struct pitr pitr;
-	char *root, *dir; /* PREFIX/AWSDynamoDB, and that of this export in it */
+	char *root, *dir; /* PREFIX/AWSDynamoDB, and this export's folder in it */
 	const char *id;
 	bool ion, changes, old_images;
 	uint64_t from, time; /* from: of an incremental export */
@@ -38,14 +38,14 @@ struct export
 	struct buf files; /* manifest-files.json */
 };
 
-static bool asks(const struct export *e, const char *name, const char *value)
+static bool request_has(const struct export *e, const char *name, const char *value)
 {
 	return bytes_is(object_bytes(e->r->asked, name), value);
 }
 
-/* --- when --------------------------------------------------------------------------------------------------------- */
+/* --- times -------------------------------------------------------------------------------------------------------- */
 
-static int take_times(void *arg, struct bytes head)
+static int load_times(void *arg, struct bytes head)
 {
 	struct export *e = arg;
 
@@ -57,14 +57,14 @@ static int take_times(void *arg, struct bytes head)
 	return 0;
 }
 
-/* The first step fixes the times and the partitions, so that a process that goes on exports the same. */
+/* The first step records the times and the partitions, so that a resumed export writes the same data. */
 static int fix_times(struct export *e, const char *table)
 {
 	struct item_build b;
 	int code;
 
 	if (e->r->steps > 0) {
-		code = job_state_steps(e->r, take_times, e);
+		code = job_state_steps(e->r, load_times, e);
 		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
 	}
 	e->from = object_u64(e->r->asked, "From");
@@ -108,7 +108,7 @@ static int end_line(struct export *e, uint64_t bytes)
 	return export_file_line(&e->file);
 }
 
-/* Items that another key condition leaves out are not billed; those that a filter leaves out are read. */
+/* Items outside the key condition are not billed.  Items that the filter drops were read, so they are. */
 static bool is_wanted(struct export *e, struct bytes item)
 {
 	if (e->key.n > 0 && expr_eval_condition(e->key, item) != EXPR_TRUE)
@@ -174,7 +174,7 @@ static int add_change(void *arg, const struct export_change *c)
 	return end_line(e, item_size(some));
 }
 
-/* A partition is a step. */
+/* Each partition is one step. */
 static int export_part(struct export *e, size_t i)
 {
 	uint64_t group = e->pitr.group[i];
@@ -249,7 +249,7 @@ static void put_time(struct json_write *w, const char *name, uint64_t us)
 	struct buf text = { 0 };
 
 	timestamp_print(&text, us);
-	text.n -= 4; /* microseconds, and the Z */
+	text.n -= 4; /* drop the microseconds and the Z */
 	buf_u8(&text, 'Z');
 	json_write_name(w, name), json_write_string(w, buf_view(&text));
 	buf_fini(&text);
@@ -307,7 +307,7 @@ static int put_file(struct export *e, const char *stem, const char *suffix, stru
 	return code;
 }
 
-/* The file, and its MD5 in base64 under two names: the one that the service writes, and the one in its guide. */
+/* Write a manifest, and its MD5 in base64 under two names: the one that DynamoDB writes, and the one in its guide. */
 static int put_manifest(struct export *e, const char *stem, struct bytes text)
 {
 	static const char *const suffixes[] = { "md5", "checksum" };
@@ -343,7 +343,7 @@ static int put_manifests(struct export *e)
 	return code;
 }
 
-/* --- all of it ---------------------------------------------------------------------------------------------------- */
+/* --- the whole export --------------------------------------------------------------------------------------------- */
 
 static int open_bucket(struct export *e, const struct archive_options *o)
 {
@@ -374,11 +374,11 @@ static bool read_filter(struct export *e)
 }
 
 struct source {
-	struct bytes uuid; /* the TableId that was asked for */
+	struct bytes uuid; /* the TableId of the request */
 	uint64_t table;
 };
 
-static int take_source(void *arg, struct inventory *i)
+static int match_source(void *arg, struct inventory *i)
 {
 	struct source *s = arg;
 
@@ -387,7 +387,7 @@ static int take_source(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* While the export waited for its turn, its table may have been dropped, and another one may have got the name. */
+/* While the export was queued, its table may have been dropped and the name reused. */
 static int find_source(struct export *e, char *table, uint64_t *watermark)
 {
 	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
@@ -398,11 +398,11 @@ static int find_source(struct export *e, char *table, uint64_t *watermark)
 	pitr_fini(&e->pitr);
 	e->pitr = (struct pitr){ .groups = 0 };
 	*watermark = 0;
-	code = inventory_each(e->r->a, &table, 1, take_source, &s);
+	code = inventory_each(e->r->a, &table, 1, match_source, &s);
 	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->pitr);
 }
 
-static int run(struct export *e, const struct archive_options *o, char *table)
+static int run_export(struct export *e, const struct archive_options *o, char *table)
 {
 	uint64_t watermark = e->r->steps == 0 ? push_now(e->r->a, table) : 0;
 	int code = find_source(e, table, &watermark);
@@ -433,11 +433,11 @@ int export_run(struct job_state *r, const struct archive_options *o)
 	struct item_build end;
 	int code;
 
-	e.ion = asks(&e, "Format", "ION");
-	e.changes = asks(&e, "Type", "INCREMENTAL_EXPORT");
-	e.old_images = !asks(&e, "View", "NEW_IMAGE");
+	e.ion = request_has(&e, "Format", "ION");
+	e.changes = request_has(&e, "Type", "INCREMENTAL_EXPORT");
+	e.old_images = !request_has(&e, "View", "NEW_IMAGE");
 	item_build_init(&e.build);
-	code = run(&e, o, table);
+	code = run_export(&e, o, table);
 	item_build_init(&end);
 	item_build_item(&end);
 	if (code == 0) {

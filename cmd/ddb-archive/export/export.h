@@ -1,13 +1,12 @@
 /*
- * export: writes a table as it was at some time, or what has changed between two times, to a bucket, in the files that
- * DynamoDB writes.
+ * export: writes a table as of a given time, or its changes between two times, to a bucket in DynamoDB's format.
  * Source: Amazon DynamoDB Developer Guide, "DynamoDB table export output format".
  *
- *	PREFIX/AWSDynamoDB/ID/_started, manifest-summary.json, manifest-files.json, a .md5 and a .checksum of each,
- *      data/...
- * The data files of incremental exports are in PREFIX/AWSDynamoDB/data.
- * All comes from the archive; the cluster is asked for nothing but the log that is not archived yet.
- * Fault point: export.part.
+ *	PREFIX/AWSDynamoDB/ID/  _started, manifest-summary.json, manifest-files.json, a .md5 and a .checksum of
+ *	                        each manifest, data/...
+ *
+ * Incremental exports put their data files in PREFIX/AWSDynamoDB/data.  All items come from the archive; the cluster
+ * only supplies the log that is not archived yet.  Fault point: export.part.
  */
 #ifndef ARCHIVE_EXPORT_EXPORT_H
 #define ARCHIVE_EXPORT_EXPORT_H
@@ -16,7 +15,7 @@
 
 #define EXPORT_KIND "export"
 
-/* Do what the record asks for, or the rest of it.  0, or an exit code after saying why. */
+/* Run or resume the export that the record describes.  Returns 0, or an exit code after logging why. */
 int export_run(struct job_state *r, const struct archive_options *o);
 
 #endif

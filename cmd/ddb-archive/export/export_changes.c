@@ -10,11 +10,11 @@
 #include "base/out.h"
 
 #define PARTS 256                      /* with 24 GB of changes a part has 100 MB */
-#define PART_BYTES ((size_t)128 << 10) /* of a part in memory, before it goes to its file */
+#define PART_BYTES ((size_t)128 << 10) /* a part spills to its file at this size */
 #define PART_BYTES_MAX ((size_t)4 << 30)
 
 struct part {
-	struct buf rest; /* what is not in the file */
+	struct buf rest; /* not yet spilled */
 	int fd;          /* -1: there is none yet */
 	size_t bytes;    /* in the file */
 };
@@ -22,10 +22,10 @@ struct part {
 struct changes {
 	const struct pitr *p;
 	struct key_hasher *hasher;
-	struct last_version *changed; /* when each was last written */
+	struct last_version *changed; /* time of each key's last write */
 	struct buf key;
-	const char *dir; /* for temporary files, which have no name */
-	bool later;      /* the items that come now are as of the later time */
+	const char *dir; /* for the temporary files, which are unlinked */
+	bool later;      /* we are reading the items as of the later time */
 	struct part part[PARTS];
 };
 
@@ -35,7 +35,7 @@ struct version {
 	bool later;
 };
 
-/* The hash in a key is not enough: all items with the same partition key have the same one. */
+/* The hash inside a key would not do: all items with the same partition key share it. */
 static struct part *part_of(struct changes *c, struct bytes key)
 {
 	uint64_t h = bytes_fnv(BYTES_FNV, key);
@@ -86,7 +86,7 @@ static int add_item(void *arg, struct bytes item)
 	return p->rest.n >= PART_BYTES ? spill(c, p) : 0;
 }
 
-/* The file in front of what is in memory. */
+/* Read the part's file, and append what is still in memory. */
 static int load(struct part *p, struct buf *all)
 {
 	size_t left = p->bytes;
@@ -140,7 +140,7 @@ static size_t read_versions(struct bytes all, struct version **out)
 	return n;
 }
 
-/* Sorted versions: one or two of each key. */
+/* v is sorted, and has one or two versions of each key. */
 static int compare(const struct version *v, size_t n, int (*each)(void *arg, const struct export_change *change),
                    void *arg)
 {

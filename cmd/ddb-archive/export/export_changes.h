@@ -1,8 +1,8 @@
 /*
- * export_changes: what has changed in a partition between two times, in bounded memory, whatever the number of changes.
- * The items that were written meanwhile are read as they were at either time, and divided by their keys into many
- * parts.  A part that grows goes to a temporary file.  In the end each part is sorted in memory, which brings the two
- * versions of an item together.
+ * export_changes: computes the changes of a partition between two times, in bounded memory.
+ * It reads each item that was written in between as of both times, and hash-partitions these versions by key.  A part
+ * that grows large spills to a temporary file.  Each part is then sorted in memory, which pairs the two versions of an
+ * item.
  */
 #ifndef ARCHIVE_EXPORT_EXPORT_CHANGES_H
 #define ARCHIVE_EXPORT_EXPORT_CHANGES_H
@@ -10,13 +10,13 @@
 #include "pitr/pitr.h"
 
 struct export_change {
-	struct bytes old, new; /* no bytes: there was no item */
+	struct bytes old, new; /* empty: the item did not exist */
 	uint64_t time;         /* of the last write */
 };
 
 /*
- * Each item that differs, once, in no order.  each returns 0, or an exit code that ends this; so does this, after
- * saying why.
+ * Call each once for every item that differs, in no order.  each returns 0, or an exit code that ends the loop.
+ * Returns 0, or an exit code after logging why.
  */
 int export_changes_read(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
                         int (*each)(void *arg, const struct export_change *change), void *arg);

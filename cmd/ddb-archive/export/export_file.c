@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "format/object.h"
 
-#define TEXT_BYTES (24u << 20) /* a file is full then; one line more is at most 3 MB */
+#define TEXT_BYTES (24u << 20) /* start a new file at this size; one more line adds at most 3 MB */
 #define LEVEL 6
 
 void export_file_md5(struct bytes data, uint8_t out[16])
@@ -35,7 +35,7 @@ struct leftover {
 	enum repo_result result;
 };
 
-static bool delete (void *arg, const char *name, uint64_t bytes)
+static bool delete_leftover(void *arg, const char *name, uint64_t bytes)
 {
 	struct leftover *l = arg;
 
@@ -55,13 +55,13 @@ int export_file_begin(struct export_file *f, struct job_state *r, struct repo *b
 		                   .list = list,
 		                   .stem = mem_fmt("%s-", stem),
 		                   .suffix = ion ? "ion.gz" : "json.gz" };
-	result = repo_list(bucket, f->stem, NULL, delete, &l);
+	result = repo_list(bucket, f->stem, NULL, delete_leftover, &l);
 	if (result == REPO_OK)
 		result = l.result;
 	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
 }
 
-static void zip(struct bytes text, struct buf *out)
+static void gzip_text(struct bytes text, struct buf *out)
 {
 	struct libdeflate_compressor *c = libdeflate_alloc_compressor(LEVEL);
 	size_t max = libdeflate_gzip_compress_bound(c, text.n);
@@ -81,7 +81,7 @@ static int write_file(struct export_file *f)
 	uint8_t md5[16];
 	int code;
 
-	zip(buf_view(&f->text), &zipped);
+	gzip_text(buf_view(&f->text), &zipped);
 	export_file_md5(buf_view(&zipped), md5);
 	code = export_file_put(f->record, f->bucket, name, buf_view(&zipped));
 	item_build_open(b, ITEM_M);

@@ -1,11 +1,8 @@
 /*
- * export_file: the data files of an export: lines, compressed by gzip.
- *
- *	struct export_file f;
- *	export_file_begin(&f, ...);
- *	append lines to f.text, and call export_file_line after each;
- *	export_file_end(&f)
- * There is at least one file, be it without a line.
+ * export_file: writes the data files of an export: lines, compressed with gzip.
+ * Call export_file_begin.  Append each line to f.text, and call export_file_line after it.  Then call export_file_end.
+ * At least one file is written, even without lines.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_EXPORT_EXPORT_FILE_H
 #define ARCHIVE_EXPORT_EXPORT_FILE_H
@@ -22,10 +19,7 @@ struct export_file {
 	uint64_t items, files;
 };
 
-/*
- * list: an open L.  What a process that was killed has left under these names is deleted.  0, or an exit code after
- * saying why, as all are.
- */
+/* list: an open list.  Deletes the files that a killed process has left under these names. */
 int export_file_begin(struct export_file *f, struct job_state *r, struct repo *bucket, const char *stem, bool ion,
                       struct item_build *list);
 int export_file_line(struct export_file *f);

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 
-/* Text between quotes.  Ion's escapes are those of JSON, and some more. */
+/* Write quoted text.  Ion's escapes are a superset of JSON's. */
 static void put_text(struct buf *out, struct bytes s, uint8_t quote)
 {
 	buf_u8(out, quote);
@@ -25,7 +25,8 @@ static void put_text(struct buf *out, struct bytes s, uint8_t quote)
 }
 
 /*
- * A name without quotes: letters, digits, _ and $; no word of Ion's own, and no $10, which is the number of a symbol.
+ * Can the name go without quotes?  It may have letters, digits, _ and $, but must not be an Ion keyword or a symbol id
+ * such as $10.
  */
 static bool is_plain(struct bytes name)
 {
@@ -51,7 +52,7 @@ static void put_name(struct buf *out, struct bytes name)
 		put_text(out, name, '\'');
 }
 
-/* A decimal, also if it is whole: 103. and 6d2 and 0.5 */
+/* Always write a decimal, even for an integer: 103.  or 6d2 or 0.5 */
 static void put_number(struct buf *out, struct num n)
 {
 	int exponent = n.exponent;

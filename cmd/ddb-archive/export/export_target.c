@@ -35,10 +35,10 @@ int export_target_failed(struct job_state *r, struct repo *bucket, enum repo_res
 /* --- the archive's prefix */
 
 /*
- * The path without empty parts, "." and "..".  A last part without a slash stays: it may be the beginning of a longer
- * one.
+ * Remove empty components, "." and "..".  A last component without a slash stays, because it may be the prefix of a
+ * longer one.
  */
-static char *resolve(const char *path)
+static char *normalize_path(const char *path)
 {
 	char *out = mem_str(path);
 	size_t n = 0;
@@ -58,15 +58,15 @@ static char *resolve(const char *path)
 	return out;
 }
 
-/* A ".." leads out of the bucket if that is a part of the URL's path, and not if it is in the host name. */
+/* A ".." can leave the bucket with path-style URLs, but not with virtual-hosted ones.  Check both. */
 bool export_target_is_in_archive(const struct export_target *b, const char *name)
 {
-	char *inner = resolve(name), *archive = resolve(b->archive);
+	char *inner = normalize_path(name), *archive = normalize_path(b->archive);
 	char *paths[] = { mem_fmt("%s%s", b->path, name), mem_fmt("%s%s", b->path, inner) };
 	bool is = bytes_starts(bytes_str(paths[0]), bytes_str(archive));
 
 	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-		char *resolved = resolve(paths[i]);
+		char *resolved = normalize_path(paths[i]);
 
 		is |= bytes_starts(bytes_str(resolved), bytes_str(archive));
 		free(resolved);
@@ -107,8 +107,8 @@ static int find_directory(struct job_state *r, const char *archive, const char *
 	return code;
 }
 
-/* NULL: the record has none. */
-static char *asked(const struct job_state *r, const char *name)
+/* A copy of an attribute of the request, or NULL. */
+static char *request_attribute(const struct job_state *r, const char *name)
 {
 	struct bytes v = object_bytes(r->asked, name);
 
@@ -117,8 +117,8 @@ static char *asked(const struct job_state *r, const char *name)
 
 static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct export_target *b)
 {
-	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = asked(r, "BucketOwner"),
-	     *key = asked(r, "SseKey");
+	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = request_attribute(r, "BucketOwner"),
+	     *key = request_attribute(r, "SseKey");
 	struct bytes algorithm = object_bytes(r->asked, "SseAlgorithm");
 	struct buf why = { 0 };
 	int code = 0;
@@ -145,7 +145,7 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 {
 	struct repo_options archive = archive_repo_options(r->a, o);
 	bool s3 = archive.url != NULL && bytes_starts(bytes_str(archive.url), BYTES_LIT(S3));
-	char *name = asked(r, "Bucket");
+	char *name = request_attribute(r, "Bucket");
 	int code = 0;
 
 	*out = (struct export_target){ .repo = NULL };

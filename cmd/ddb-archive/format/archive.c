@@ -12,7 +12,7 @@
 #include "format/health_pipe.h"
 #include "format/object.h"
 
-#define LOCK_NAME_MAX 200 /* of a table in a file's name; a longer one is cut, and its hash follows */
+#define LOCK_NAME_MAX 200 /* a longer table name is truncated in a file name, and its hash appended */
 
 static char *find_home(const char *wanted)
 {
@@ -42,7 +42,7 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 	};
 }
 
-/* Then all that write to its archive have the home, where they can take turns. */
+/* On one host all writers of the archive share the home, and with it the write lock. */
 static bool is_on_one_host(const struct cluster *c)
 {
 	for (size_t i = 0; i < c->nodes_n; i++) {

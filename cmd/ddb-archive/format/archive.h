@@ -1,19 +1,18 @@
 /*
- * archive: a cluster and the repository of its archive, and the names of the objects there (ddb-archive(5)).
+ * archive: opens a cluster's home and its repository, and names the objects there (ddb-archive(5)).
  *
- *	CLUSTER/reach/TIME                          up to which time each followed table is complete
- *	CLUSTER/t/TABLE/def/VERSION                 a table's definition, and its partitions
- *	CLUSTER/t/TABLE/reach/TIME                  the same of one table that is not followed
- *	CLUSTER/t/TABLE/floor/TIME                  the table can be restored to that time and to all later ones, up to
- *                                                  reach
- *	CLUSTER/t/TABLE/g/GROUP/log/SLOT            entries from that slot on
- *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER    items; with the entries from that slot on they are as of any later
- *                                                  time
- *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end       the snapshot is whole
- *	CLUSTER/t/TABLE/pruned/TIME                 what prune has left by its last run (keep.h)
- *	CLUSTER/mark/ID/asked                       a home has written here (mark.h)
- *	key/KEY                                     what is written is encrypted with that key
- * CLUSTER has 32 hexadecimal digits, the others 16, but for NUMBER.
+ *	CLUSTER/reach/TIME                        watermarks of the continuously archived tables (watermark.h)
+ *	CLUSTER/t/TABLE/def/VERSION               a table's definition and partitions
+ *	CLUSTER/t/TABLE/reach/TIME                the table's own watermark: its latest restorable time
+ *	CLUSTER/t/TABLE/floor/TIME                its floor: it is restorable from then up to the watermark
+ *	CLUSTER/t/TABLE/g/GROUP/log/SLOT          a segment: the log entries from that slot on
+ *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER  a part of a snapshot; replay starts at that slot
+ *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete
+ *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)
+ *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
+ *	key/KEY                                   new objects are encrypted with that key
+ *
+ * CLUSTER has 32 hexadecimal digits, NUMBER has 8, and the other numbers have 16.
  */
 #ifndef ARCHIVE_FORMAT_ARCHIVE_H
 #define ARCHIVE_FORMAT_ARCHIVE_H
@@ -31,7 +30,7 @@ struct archive_options {
 };
 
 #define ARCHIVE_KEY "archive.key"          /* in the home */
-#define ARCHIVE_WRITE_LOCK "archive.turns" /* there, too; for repo/turns.h */
+#define ARCHIVE_WRITE_LOCK "archive.turns" /* in the home; see repo/write_lock.h */
 
 /* clang-format off */
 #define ARCHIVE_REPO_OPTS(o) \
@@ -57,44 +56,42 @@ struct archive {
 	struct cluster cluster;
 	struct rpc *link;
 	struct repo *repo;
-	char *dir;          /* the repository, if that is a directory; else NULL */
-	uint64_t repo_hash; /* of its URL; tells what the home keeps about several repositories apart */
-	bool archives_all;  /* all tables are archived all the time, not only those with point-in-time recovery */
-	char id[33];        /* of the cluster, as in names */
+	char *dir;          /* path of the repository; NULL: it is a bucket */
+	uint64_t repo_hash; /* of its URL; distinguishes the home's state files for several repositories */
+	bool archives_all;  /* archive every table continuously, not only those with PITR */
+	char id[33];        /* of the cluster, as in object names */
 	bool verbose;
 };
 
-/* 0, or an exit code after saying why.  archive_close is to be called in either case. */
+/* Returns 0, or an exit code after logging why.  Call archive_close in either case. */
 int archive_open(struct archive *a, const struct archive_options *o);
 void archive_close(struct archive *a);
 
 /*
- * Where the archive is, and how it is reached; url is NULL if it is in the home.  What the options do not say stands in
- * the cluster file; a repository that an option names has its own options.
+ * The repository's options; url is NULL for the default directory in the home.  The cluster file supplies what the
+ * command line leaves open, unless the command line names another repository.
  */
 struct repo_options archive_repo_options(const struct archive *a, const struct archive_options *o);
 
 /*
- * The options again, for another process of ddb-archive; args has room for ARCHIVE_ARGS_MAX, of which the last is NULL.
- * To be freed each.
+ * Turn the options back into arguments for a child process.  args has room for ARCHIVE_ARGS_MAX, and ends with NULL.
+ * The caller frees each argument.
  */
 #define ARCHIVE_ARGS_MAX 20
 void archive_args(const struct archive *a, const struct archive_options *o, char **args);
 
-char *archive_table(const struct archive *a, uint64_t table);                 /* CLUSTER/t/TABLE; to be freed, as is */
-char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /* CLUSTER/t/TABLE/g/GROUP */
+char *archive_table(const struct archive *a, uint64_t table);                 /* CLUSTER/t/TABLE; the caller frees it */
+char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /* CLUSTER/t/TABLE/g/GROUP; likewise */
 
-/* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  -1: errno says why. */
+/* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
 
-/* Say what went wrong with an object, and return the exit code for that. */
+/* Log a failed request for an object, report it to the agent, and return its exit code. */
 int archive_failed(const struct archive *a, const char *name, enum repo_result r);
-/*
- * The head of an object of so many bytes, without reading all of it; it lies in raw.  head->n = 0: it makes no sense.
- */
+/* Read only the head of an object whose size is `bytes`.  *head points into raw, and is empty if it is malformed. */
 enum repo_result archive_peek(const struct archive *a, const char *name, uint64_t bytes, struct buf *raw,
                               struct bytes *head);
-/* The last part of an object's name as a number; false: it is none. */
+/* Parse the last component of an object's name as a number.  Returns false if it is not one. */
 bool archive_number(const char *name, uint64_t *out);
 
 #endif

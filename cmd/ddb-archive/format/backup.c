@@ -6,7 +6,7 @@
 
 #define LOST_KIND "lost"
 
-static void copy(struct item_build *b, struct bytes from, const char *name, const char *as)
+static void copy_attribute(struct item_build *b, struct bytes from, const char *name, const char *as)
 {
 	struct value v;
 
@@ -32,10 +32,10 @@ int backup_create(struct archive *a, struct bytes name, struct bytes definition,
 	item_build_name(&b, BYTES_LIT("BackupName")), item_build_s(&b, name);
 	item_build_name(&b, BYTES_LIT("Type")), item_build_s(&b, bytes_str(type));
 	object_put_u64(&b, "Created", clock_wall_us() / 1000);
-	copy(&b, definition, "Id", "Table");
-	copy(&b, definition, "TableName", "TableName");
-	copy(&b, definition, "ItemCount", "Items");
-	copy(&b, definition, "TableSizeBytes", "Bytes");
+	copy_attribute(&b, definition, "Id", "Table");
+	copy_attribute(&b, definition, "TableName", "TableName");
+	copy_attribute(&b, definition, "ItemCount", "Items");
+	copy_attribute(&b, definition, "TableSizeBytes", "Bytes");
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, definition);
 	item_build_close(&b);
 	code = job_state_create(a, BACKUP_KIND, id, &b);

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "proto/entry.h"
 
-/* --- what is there ------------------------------------------------------------------------------------------------ */
+/* --- loading ------------------------------------------------------------------------------------------------------ */
 
 struct names { /* numbers at the end of names, ascending */
 	uint64_t *v;
@@ -25,8 +25,8 @@ static void add_number(struct names *l, uint64_t v)
 	l->v[l->n++] = v;
 }
 
-/* snap/SLOT/end */
-static bool take_end(void *arg, const char *name, uint64_t bytes)
+/* Collect the slots of the objects snap/SLOT/end. */
+static bool collect_end(void *arg, const char *name, uint64_t bytes)
 {
 	size_t n = strlen(name);
 	uint64_t slot;
@@ -46,7 +46,7 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 {
 	char *prefix = mem_fmt("%s/snap/", group);
 	struct names ends = { 0 };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take_end, &ends);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, collect_end, &ends);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 
 	*slot = 0;
@@ -70,8 +70,8 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 	return code;
 }
 
-/* Go on behind the segment raw. */
-static bool follow(struct chain *c, struct bytes raw)
+/* Advance the chain past this segment.  Returns false if it is damaged. */
+static bool advance_past(struct chain *c, struct bytes raw)
 {
 	struct bytes head;
 
@@ -86,12 +86,12 @@ static bool follow(struct chain *c, struct bytes raw)
 	return true;
 }
 
-struct segments { /* those since a snapshot */
+struct segments { /* those after a snapshot */
 	struct names slots;
 	uint64_t bytes;
 };
 
-static bool take_segment(void *arg, const char *name, uint64_t bytes)
+static bool collect_segment(void *arg, const char *name, uint64_t bytes)
 {
 	struct segments *s = arg;
 	uint64_t slot;
@@ -102,12 +102,12 @@ static bool take_segment(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-/* Go on behind the last segment from that slot on.  If it is damaged, it is the next to be written. */
+/* Advance the chain past the last intact segment from that slot on.  A damaged last segment will be written again. */
 static int load_last(struct archive *a, const char *group, uint64_t from, struct chain *c)
 {
 	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, from - 1);
 	struct segments s = { .bytes = 0 };
-	enum repo_result r = repo_list(a->repo, prefix, after, take_segment, &s);
+	enum repo_result r = repo_list(a->repo, prefix, after, collect_segment, &s);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 	bool found = false;
 
@@ -119,13 +119,13 @@ static int load_last(struct archive *a, const char *group, uint64_t from, struct
 		r = repo_get(a->repo, name, &raw);
 		if (r != REPO_OK && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
-		else if (!(found = follow(c, buf_view(&raw))))
+		else if (!(found = advance_past(c, buf_view(&raw))))
 			log_warn("%s is damaged", name);
 		buf_fini(&raw);
 		free(name);
 	}
 	if (s.slots.n > 0 && s.slots.v[0] != from && c->whole <= from)
-		c->whole = s.slots.v[0]; /* the snapshot is of a process that has archived nothing behind it */
+		c->whole = s.slots.v[0]; /* the snapshot's process archived no log after it */
 	free(s.slots.v);
 	free(prefix);
 	free(after);
@@ -188,8 +188,8 @@ bool chain_is_gap(struct bytes head)
 	return object_u64(head, "Whole") > object_u64(head, "Last");
 }
 
-/* How many entries there are, and the times of the first and the last.  False: they are malformed. */
-static bool measure(struct segment *s, uint64_t first)
+/* Set the segment's last slot, times and quiet count from its entries.  Returns false if they are malformed. */
+static bool scan_entries(struct segment *s, uint64_t first)
 {
 	struct cur c = cur_of(s->entries);
 	struct entry e;
@@ -207,7 +207,7 @@ static bool measure(struct segment *s, uint64_t first)
 	return !c.bad && n > 0;
 }
 
-static void make(const struct chain *c, const struct segment *s, struct buf *out)
+static void encode_segment(const struct chain *c, const struct segment *s, struct buf *out)
 {
 	struct item_build head;
 
@@ -229,8 +229,8 @@ static void make(const struct chain *c, const struct segment *s, struct buf *out
 	item_build_fini(&head);
 }
 
-/* Somebody has archived from this slot on.  What is in both must be the same. */
-static int adopt(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *damaged)
+/* Another process has written this segment.  The entries that both have must be equal. */
+static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *damaged)
 {
 	struct buf raw = { 0 }, theirs = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
@@ -245,7 +245,7 @@ static int adopt(struct archive *a, struct chain *c, const char *name, struct by
 			log_err("%s has other entries than the log of the partition", name);
 			code = DDB_EXIT_NEGATIVE;
 		} else {
-			*damaged = !follow(c, buf_view(&raw));
+			*damaged = !advance_past(c, buf_view(&raw));
 			c->bytes += raw.n;
 		}
 	}
@@ -254,7 +254,7 @@ static int adopt(struct archive *a, struct chain *c, const char *name, struct by
 	return code;
 }
 
-static int put(struct archive *a, struct chain *c, const struct segment *s)
+static int put_segment(struct archive *a, struct chain *c, const struct segment *s)
 {
 	char *group = archive_group(a, c->table, c->group), *name = mem_fmt("%s/log/%016" PRIx64, group, c->next);
 	struct buf raw = { 0 };
@@ -262,15 +262,15 @@ static int put(struct archive *a, struct chain *c, const struct segment *s)
 	bool again = false;
 	int code = 0;
 
-	make(c, s, &raw);
+	encode_segment(c, s, &raw);
 	do {
 		r = repo_put(a->repo, name, buf_view(&raw));
 		if (r == REPO_OK) {
-			follow(c, buf_view(&raw));
+			advance_past(c, buf_view(&raw));
 			c->bytes += raw.n;
 			break;
 		}
-		code = r == REPO_EXISTS ? adopt(a, c, name, s->entries, &again) : archive_failed(a, name, r);
+		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, &again) : archive_failed(a, name, r);
 		if (code == 0 && again) {
 			log_warn("%s is damaged, and written again", name);
 			r = repo_discard(a->repo, name);
@@ -287,12 +287,12 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 {
 	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
-	if (!measure(&s, c->next)) {
+	if (!scan_entries(&s, c->next)) {
 		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group,
 		        c->next);
 		return DDB_EXIT_NEGATIVE;
 	}
-	return put(a, c, &s);
+	return put_segment(a, c, &s);
 }
 
 int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after)
@@ -302,5 +302,6 @@ int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t
 	log_warn("partition %" PRIu64 ": no log has the slots from %" PRIu64 " to %" PRIu64
 	         " any more; a new snapshot follows",
 	         c->group, c->next, slot - 1);
-	return put(a, c, &(struct segment){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
+	return put_segment(a, c,
+	                   &(struct segment){ .last = slot - 1, .whole = slot, .first_time = time, .last_time = time });
 }

@@ -11,11 +11,11 @@
 struct clusters {
 	bool own;
 	unsigned others;
-	struct buf ids; /* of the others, with commas between them */
+	struct buf ids; /* of the others, separated by commas */
 };
 
-/* The objects of a cluster are many, so the list is asked for one name at a time. */
-static int list(struct archive *a, struct clusters *c)
+/* A cluster has many objects, so fetch one name and then skip past its cluster. */
+static int list_clusters(struct archive *a, struct clusters *c)
 {
 	char *after = NULL, *first = NULL;
 	enum repo_result r;
@@ -56,7 +56,7 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 	int code = clusters_need_repo(a, o);
 
 	if (code == 0 && o->repo != NULL)
-		code = list(a, &c);
+		code = list_clusters(a, &c);
 	if (code == 0 && !c.own && c.others > 0) {
 		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
 		        "what it has with "
@@ -71,7 +71,7 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 int clusters_find_other(struct archive *a, const struct archive_options *o, char id[CLUSTERS_ID_DIGITS + 1])
 {
 	struct clusters c = { .own = false };
-	int code = list(a, &c);
+	int code = list_clusters(a, &c);
 
 	if (code == 0 && c.others == 0) {
 		if (o->repo != NULL)

@@ -15,7 +15,7 @@
 #define PART_DIGITS 8
 #define GROUP_DIR "%s/t/%016" PRIx64 "/g/%016" PRIx64
 
-/* Room for one more in a list that doubles at each power of two. */
+/* Make room for one more element.  The capacity doubles whenever n reaches a power of two. */
 static void *grow(void *v, size_t n, size_t each)
 {
 	return (n & (n - 1)) == 0 ? mem_resize(v, (n > 0 ? 2 * n : 1) * each) : v;
@@ -38,7 +38,7 @@ char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group
 
 /* --- tables ------------------------------------------------------------------------------------------------------- */
 
-/* The objects of a table are many, so the list is asked for one name at a time. */
+/* A table has many objects, so fetch one name and then skip past its table. */
 int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
 {
 	char *prefix = mem_fmt("%s/t/", a->id), *after = NULL, *first = NULL;
@@ -71,8 +71,8 @@ int inventory_tables(struct archive *a, uint64_t **table, size_t *n)
 
 /* --- names -------------------------------------------------------------------------------------------------------- */
 
-/* Digits at *s, and what follows them; moves *s behind both. */
-static bool number(const char **s, size_t digits, const char *then, uint64_t *out)
+/* Parse so many hexadecimal digits followed by `then`, and advance *s past both. */
+static bool parse_number(const char **s, size_t digits, const char *then, uint64_t *out)
 {
 	uint8_t raw[8] = { 0 };
 
@@ -103,19 +103,19 @@ static struct inventory_snapshot *snapshot_of(struct inventory_group *g, uint64_
 	return &g->snapshot[g->snapshots - 1];
 }
 
-/* What follows g/ */
-static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
+/* s: the name after "g/". */
+static bool add_group_object(struct inventory *i, const char *s, uint64_t bytes)
 {
 	struct inventory_snapshot *snap;
 	uint64_t group, at, part;
 
-	if (!number(&s, NUMBER_DIGITS, "/", &group))
+	if (!parse_number(&s, NUMBER_DIGITS, "/", &group))
 		return false;
 	if (strncmp(s, "log/", 4) == 0) {
 		struct inventory_group *g;
 
 		s += 4;
-		if (!number(&s, NUMBER_DIGITS, "", &at) || *s != '\0')
+		if (!parse_number(&s, NUMBER_DIGITS, "", &at) || *s != '\0')
 			return false;
 		g = group_of(i, group);
 		g->segment = grow(g->segment, g->segments, sizeof *g->segment);
@@ -125,8 +125,8 @@ static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
 	if (strncmp(s, "snap/", 5) != 0)
 		return false;
 	s += 5;
-	if (!number(&s, NUMBER_DIGITS, "/", &at) ||
-	    (strcmp(s, "end") != 0 && (!number(&s, PART_DIGITS, "", &part) || *s != '\0')))
+	if (!parse_number(&s, NUMBER_DIGITS, "/", &at) ||
+	    (strcmp(s, "end") != 0 && (!parse_number(&s, PART_DIGITS, "", &part) || *s != '\0')))
 		return false;
 	snap = snapshot_of(group_of(i, group), at);
 	if (*s != '\0') {
@@ -139,7 +139,7 @@ static bool take_group(struct inventory *i, const char *s, uint64_t bytes)
 	return true;
 }
 
-static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
+static bool add_table_object(struct inventory *i, const char *s, uint64_t bytes)
 {
 	const struct {
 		const char *dir;
@@ -148,10 +148,10 @@ static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 	uint64_t v;
 
 	if (strncmp(s, "g/", 2) == 0)
-		return take_group(i, s + 2, bytes);
+		return add_group_object(i, s + 2, bytes);
 	if (strncmp(s, "def/", 4) == 0) {
 		s += 4;
-		if (!number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
+		if (!parse_number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
 			return false;
 		i->version = grow(i->version, i->versions, sizeof *i->version);
 		i->version[i->versions++] = v;
@@ -161,7 +161,7 @@ static bool take_one(struct inventory *i, const char *s, uint64_t bytes)
 		if (strncmp(s, times[t].dir, strlen(times[t].dir)) != 0)
 			continue;
 		s += strlen(times[t].dir);
-		if (!number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
+		if (!parse_number(&s, NUMBER_DIGITS, "", &v) || *s != '\0')
 			return false;
 		*times[t].to = v;
 		return true;
@@ -174,21 +174,21 @@ struct reading {
 	size_t skip; /* CLUSTER/t/TABLE/ */
 };
 
-static bool take(void *arg, const char *name, uint64_t bytes)
+static bool on_object(void *arg, const char *name, uint64_t bytes)
 {
 	struct reading *r = arg;
 	struct inventory *i = r->i;
 
 	i->objects++;
 	i->bytes += bytes;
-	if (!take_one(i, name + r->skip, bytes)) {
+	if (!add_table_object(i, name + r->skip, bytes)) {
 		i->unknown = grow(i->unknown, i->unknowns, sizeof *i->unknown);
 		i->unknown[i->unknowns++] = mem_str(name);
 	}
 	return true;
 }
 
-/* The newest that can be read. */
+/* Use the newest definition that is readable. */
 static int read_definition(struct archive *a, struct inventory *i)
 {
 	int code = 0;
@@ -200,7 +200,7 @@ static int read_definition(struct archive *a, struct inventory *i)
 		struct bytes head, is;
 
 		if (r == REPO_FAILED)
-			archive_failed(a, name, r); /* it says why; an earlier definition still has the name */
+			archive_failed(a, name, r); /* only log it: an earlier definition has the name too */
 		else if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
@@ -224,7 +224,7 @@ int inventory_read(struct archive *a, uint64_t table, struct inventory *out)
 	int code;
 
 	*out = (struct inventory){ .table = table };
-	r = repo_list(a->repo, prefix, NULL, take, &(struct reading){ out, strlen(prefix) });
+	r = repo_list(a->repo, prefix, NULL, on_object, &(struct reading){ out, strlen(prefix) });
 	code = r == REPO_OK ? read_definition(a, out) : archive_failed(a, prefix, r);
 	free(prefix);
 	free(dir);

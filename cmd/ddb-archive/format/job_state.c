@@ -40,7 +40,7 @@ bool job_state_is_id(const char *id)
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-static int put(struct archive *a, const char *dir, const char *which, const struct item_build *head)
+static int put_head(struct archive *a, const char *dir, const char *which, const struct item_build *head)
 {
 	char *name = mem_fmt("%s/%s", dir, which);
 	struct buf raw = { 0 };
@@ -56,8 +56,8 @@ static int put(struct archive *a, const char *dir, const char *which, const stru
 	return code;
 }
 
-/* 0 and the object's head; DDB_EXIT_NEGATIVE, without a message: there is none. */
-static int get(struct archive *a, const char *dir, const char *which, struct buf *raw, struct bytes *head)
+/* Read an object's head.  Returns DDB_EXIT_NEGATIVE, without logging, if it does not exist. */
+static int get_head(struct archive *a, const char *dir, const char *which, struct buf *raw, struct bytes *head)
 {
 	char *name = mem_fmt("%s/%s", dir, which);
 	enum repo_result r = repo_get(a->repo, name, raw);
@@ -81,7 +81,7 @@ static char *dir_of(const struct archive *a, const char *kind, const char *id)
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
 {
 	char *dir = dir_of(a, kind, id);
-	int code = put(a, dir, ASKED, asked);
+	int code = put_head(a, dir, ASKED, asked);
 
 	free(dir);
 	return code;
@@ -104,7 +104,7 @@ bool job_state_exists(struct archive *a, const char *kind, const char *id)
 	return job_state_lookup(a, kind, id) == REPO_OK;
 }
 
-/* Attributes of `end` stand for those of `asked` that have the same name. */
+/* Attributes of `end` override those of `asked`. */
 static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 {
 	struct item_iter it;
@@ -123,7 +123,7 @@ static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 	item_build_close(out);
 }
 
-/* How far an import is, by its last step: into b, an open item.  Those of an export tell nothing to others. */
+/* Add an import's progress from its last step to the open item b.  The steps of an export have no such counters. */
 static void read_progress(struct archive *a, const char *dir, struct item_build *b)
 {
 	static const char *const told[] = { "Read", "Items", "Errors", "Bytes" };
@@ -133,7 +133,7 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 	struct value v;
 
 	if (repo_last(a->repo, prefix, &last) == REPO_OK && last != NULL &&
-	    get(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
+	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
 		for (size_t i = 0; i < ARRAY_LEN(told); i++)
 			object_put_u64(b, told[i], object_u64(head, told[i]));
 	buf_fini(&raw);
@@ -147,7 +147,7 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 	struct buf asked = { 0 }, done = { 0 };
 	struct bytes head, end = ITEM_EMPTY;
 	struct item_build progress;
-	int code = get(a, dir, ASKED, &asked, &head), ended = code == 0 ? get(a, dir, DONE, &done, &end) : 0;
+	int code = get_head(a, dir, ASKED, &asked, &head), ended = code == 0 ? get_head(a, dir, DONE, &done, &end) : 0;
 
 	item_build_init(&progress);
 	if (ended == DDB_EXIT_NEGATIVE) {
@@ -173,7 +173,7 @@ struct listing {
 	void *arg;
 };
 
-static bool take(void *arg, const char *name, uint64_t bytes)
+static bool on_request(void *arg, const char *name, uint64_t bytes)
 {
 	const struct listing *l = arg;
 	char id[JOB_STATE_ID_MAX];
@@ -190,7 +190,7 @@ int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, 
 {
 	char *prefix = mem_fmt("%s/%s/", a->id, kind);
 	struct listing l = { strlen(prefix), each, arg };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take, &l);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, on_request, &l);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 
 	free(prefix);
@@ -199,7 +199,7 @@ int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, 
 
 int job_state_delete(struct archive *a, const char *kind, const char *id)
 {
-	static const char *const parts[] = { ASKED, DONE }; /* without the first there is no record */
+	static const char *const parts[] = { ASKED, DONE }; /* deleting the first removes the record */
 	char *dir = dir_of(a, kind, id);
 	int code = 0;
 
@@ -214,7 +214,7 @@ int job_state_delete(struct archive *a, const char *kind, const char *id)
 	return code;
 }
 
-/* --- doing it ----------------------------------------------------------------------------------------------------- */
+/* --- running a job ------------------------------------------------------------------------------------------------ */
 
 static int lock(struct job_state *r, const char *kind, const char *id)
 {
@@ -232,7 +232,7 @@ static int lock(struct job_state *r, const char *kind, const char *id)
 	return DDB_EXIT_BUSY;
 }
 
-static bool count(void *arg, const char *name, uint64_t bytes)
+static bool count_object(void *arg, const char *name, uint64_t bytes)
 {
 	(void)name, (void)bytes;
 	++*(uint64_t *)arg;
@@ -251,12 +251,12 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	code = lock(r, kind, id);
 	if (code != 0)
 		return code;
-	code = get(a, r->dir, ASKED, &r->raw, &r->asked);
+	code = get_head(a, r->dir, ASKED, &r->raw, &r->asked);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("there is no %s %s", kind, id);
 	if (code != 0)
 		return code;
-	code = get(a, r->dir, DONE, &done, &head);
+	code = get_head(a, r->dir, DONE, &done, &head);
 	r->is_done = code == 0;
 	if (code == 0)
 		buf_bytes(&r->why, object_bytes(head, "FailureMessage"));
@@ -264,7 +264,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	if (code != 0 && code != DDB_EXIT_NEGATIVE)
 		return code;
 	steps = mem_fmt("%s/step/", r->dir);
-	listed = repo_list(a->repo, steps, NULL, count, &r->steps);
+	listed = repo_list(a->repo, steps, NULL, count_object, &r->steps);
 	code = listed == REPO_OK ? 0 : archive_failed(a, steps, listed);
 	free(steps);
 	return code;
@@ -273,7 +273,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 void job_state_close(struct job_state *r)
 {
 	if (r->lock >= 0) {
-		unlink(r->lock_path); /* who has opened it before finds that all is done */
+		unlink(r->lock_path); /* a process that opened it earlier will find the job done */
 		close(r->lock);
 	}
 	free(r->lock_path);
@@ -298,7 +298,7 @@ static char *step_name(uint64_t i)
 int job_state_step(struct job_state *r, const struct item_build *head)
 {
 	char *name = step_name(r->steps);
-	int code = put(r->a, r->dir, name, head);
+	int code = put_head(r->a, r->dir, name, head);
 
 	r->steps += code == 0;
 	free(name);
@@ -308,7 +308,7 @@ int job_state_step(struct job_state *r, const struct item_build *head)
 int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head)
 {
 	char *name = step_name(r->steps - 1);
-	int code = r->steps > 0 ? get(r->a, r->dir, name, raw, head) : DDB_EXIT_NEGATIVE;
+	int code = r->steps > 0 ? get_head(r->a, r->dir, name, raw, head) : DDB_EXIT_NEGATIVE;
 
 	free(name);
 	return code;
@@ -323,7 +323,7 @@ int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes hea
 		struct buf raw = { 0 };
 		struct bytes head;
 
-		code = get(r->a, r->dir, name, &raw, &head);
+		code = get_head(r->a, r->dir, name, &raw, &head);
 		if (code == 0)
 			code = each(arg, head);
 		else
@@ -334,7 +334,7 @@ int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes hea
 	return code;
 }
 
-/* Between two characters of a text that fills all its room. */
+/* End a truncated text with "...", at a character boundary. */
 static void end_in_dots(char *text, size_t room)
 {
 	size_t n = room - sizeof "...";
@@ -382,7 +382,7 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 		                                                              : "unknown"));
 	}
 	item_build_close(more);
-	code = put(r->a, r->dir, DONE, more);
+	code = put_head(r->a, r->dir, DONE, more);
 	return code != 0 ? code : exit;
 }
 

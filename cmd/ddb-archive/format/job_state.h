@@ -1,12 +1,14 @@
 /*
- * job_state: what is written down of an export or an import, as objects of the archive.
+ * job_state: the persistent record of a backup, an export or an import, stored as objects of the archive.
  *
- *	CLUSTER/KIND/ID/asked           the item that agent.h describes, as far as it is known when somebody asks
- *	CLUSTER/KIND/ID/step/NUMBER     how far it is: a process that goes on after a crash begins there
- *	CLUSTER/KIND/ID/done            what the end adds to the item
- * KIND is export or import.  ID is the last part of the ARN: milliseconds since 1970, and something random.  So records
- * sort by age.
- * Does not: know what a step has.
+ *	CLUSTER/KIND/ID/asked          the request: the item that agent.h describes, as far as it is known then
+ *	CLUSTER/KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
+ *	CLUSTER/KIND/ID/done           the attributes that the result adds to the item
+ *
+ * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.  Other
+ * modules store small facts as records that have only a request (lost_range.h, sentinel.h).
+ * Functions that return int return 0, or an exit code after logging why.
+ * Does not: interpret steps.
  */
 #ifndef ARCHIVE_FORMAT_JOB_STATE_H
 #define ARCHIVE_FORMAT_JOB_STATE_H
@@ -16,26 +18,26 @@
 
 #define JOB_STATE_ID_MAX 32
 
-/* For whoever asks, and wants to know.  Functions that return int return 0, or an exit code after saying why. */
+/* --- creating and reading records --------------------------------------------------------------------------------- */
 
-void job_state_id(char id[JOB_STATE_ID_MAX]); /* a new one */
+void job_state_id(char id[JOB_STATE_ID_MAX]); /* generate a new id */
 bool job_state_is_id(const char *id);
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
-/* REPO_OK, REPO_ABSENT, or why nobody can tell.  Says nothing, and needs no key. */
+/* Returns REPO_OK, REPO_ABSENT, or the failure of the repository.  Logs nothing, and needs no encryption key. */
 enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id);
-/* False also if nobody can tell. */
+/* Also false if the repository fails. */
 bool job_state_exists(struct archive *a, const char *kind, const char *id);
 /*
- * The whole item, with its Status and how far it is, whole and closed.  DDB_EXIT_NEGATIVE, without a message: there is
- * none.
+ * Build the whole item, with its Status and progress.  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such
+ * record.
  */
 int job_state_get(struct archive *a, const char *kind, const char *id, struct item_build *out);
-/* All ids, oldest first, until each returns false. */
+/* Call each for all ids, oldest first, until it returns false. */
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg);
 
-int job_state_delete(struct archive *a, const char *kind, const char *id); /* what it says; what was done stays */
+int job_state_delete(struct archive *a, const char *kind, const char *id); /* keeps the steps and the job's output */
 
-/* For the process that does it. */
+/* A record that is locked by the process that runs its job. */
 
 struct job_state {
 	struct archive *a;
@@ -46,31 +48,35 @@ struct job_state {
 	uint64_t steps;
 	struct buf raw;
 	struct bytes asked; /* points into raw */
-	char code[64];      /* of a failure, as FailureCode has it; empty: none so far */
+	char code[64];      /* FailureCode; empty: no failure so far */
 	struct buf why;
 };
 
-/* DDB_EXIT_BUSY: another process does it.  job_state_close in any case. */
+/* Returns DDB_EXIT_BUSY if another process runs the job.  Call job_state_close in any case. */
 int job_state_open(struct archive *a, const char *kind, const char *id, struct job_state *r);
 void job_state_close(struct job_state *r);
-/* Of a record that is done: 0, or DDB_EXIT_NEGATIVE after saying why it failed. */
+/* For a finished job: returns 0, or DDB_EXIT_NEGATIVE after logging why it failed. */
 int job_state_result(const struct job_state *r);
 
-/* Heads of steps: an item each, whole and closed.  each returns 0, or an exit code that ends this. */
+/* Append a step.  head: a closed item. */
 int job_state_step(struct job_state *r, const struct item_build *head);
-/* The last one.  DDB_EXIT_NEGATIVE, without a message: there is none. */
+/* Read the last step.  Returns DDB_EXIT_NEGATIVE, without logging, if there is none. */
 int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head);
+/* Call each for all steps, in order.  each returns 0, or an exit code that ends the loop. */
 int job_state_steps(struct job_state *r, int (*each)(void *arg, struct bytes head), void *arg);
 
-/* Say why it cannot be done, and keep that for `done`.  Returns exit. */
+/* Log why the job fails, and keep the reason for job_state_done.  Returns exit. */
 int job_state_fail(struct job_state *r, int exit, const char *code, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /*
- * The end, by exit code.  more has the attributes that the end adds: an open item, which this closes.  Nothing is
- * written for a failure that may pass, as when nobody answers.  Returns why the end could not be written, or else exit.
+ * Record the result of the job, given as an exit code.  more: an open item with the result's attributes, which this
+ * closes.  A transient failure, such as a timeout, is not recorded.  Returns exit, or the exit code of a failed write.
  */
 int job_state_done(struct job_state *r, int exit, struct item_build *more);
-/* End it as FAILED, as far as its last step has come.  Returns DDB_EXIT_NEGATIVE, or why that could not be written. */
+/*
+ * Record the job as FAILED, with the progress of its last step.  Returns DDB_EXIT_NEGATIVE, or the exit code of a
+ * failed write.
+ */
 int job_state_give_up(struct job_state *r, const char *why);
 
 #endif

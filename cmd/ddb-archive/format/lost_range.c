@@ -11,8 +11,8 @@
 
 #define KIND "loss"
 
-/* An autoadmin of an earlier version does not know the verb; the record and the log have it all the same. */
-static void tell(struct archive *a, struct bytes name, const struct lost_range *l)
+/* An autoadmin of an earlier version does not know this verb.  The record and the log still show the loss. */
+static void report_event(struct archive *a, struct bytes name, const struct lost_range *l)
 {
 	struct buf text = { 0 }, answer = { 0 };
 	struct msg_admin_done m;
@@ -46,7 +46,7 @@ int lost_range_record(struct archive *a, struct bytes table_name, const struct l
 	item_build_close(&b);
 	code = job_state_create(a, KIND, id, &b);
 	item_build_fini(&b);
-	tell(a, table_name, l);
+	report_event(a, table_name, l);
 	return code;
 }
 
@@ -59,7 +59,7 @@ struct listing {
 	int code;
 };
 
-static bool take(void *arg, const char *id)
+static bool on_record(void *arg, const char *id)
 {
 	struct listing *l = arg;
 	struct bytes is;
@@ -81,7 +81,7 @@ int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, co
 	int code;
 
 	item_build_init(&l.one);
-	code = job_state_list(a, KIND, take, &l);
+	code = job_state_list(a, KIND, on_record, &l);
 	item_build_fini(&l.one);
 	return code != 0 ? code : l.code;
 }

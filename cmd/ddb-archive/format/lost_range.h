@@ -1,6 +1,6 @@
 /*
- * loss: records (record.h) of the times to which a partition cannot be restored, because an object was damaged or
- * missing.
+ * lost_range: records (job_state.h) of the time ranges to which a partition cannot be restored, because an object was
+ * damaged or missing.
  */
 #ifndef ARCHIVE_FORMAT_LOST_RANGE_H
 #define ARCHIVE_FORMAT_LOST_RANGE_H
@@ -13,11 +13,11 @@ struct lost_range {
 	struct bytes why;
 };
 
-/* Each 0, or an exit code after saying why. */
+/* Each function returns 0, or an exit code after logging why. */
 
-/* Write it down, and tell it to the log and to the cluster's events. */
+/* Store the record, and report the loss in the log and as an event of the cluster. */
 int lost_range_record(struct archive *a, struct bytes table_name, const struct lost_range *l);
-/* Those of a table, oldest first.  each returns 0, or an exit code that ends this. */
+/* Call each for the lost ranges of a table, oldest first.  each returns 0, or an exit code that ends the loop. */
 int lost_range_each(struct archive *a, uint64_t table, int (*each)(void *arg, const struct lost_range *l), void *arg);
 
 #endif

@@ -49,7 +49,7 @@ static bool inflate_all(struct bytes from, uint64_t n, struct buf *out)
 	return ok;
 }
 
-/* The head and what follows it, if the checksum holds. */
+/* Verify the checksum, and split the object into its head and the rest. */
 static bool unwrap(struct bytes raw, struct bytes *head, struct cur *rest)
 {
 	uint8_t sum[OBJECT_SUM_BYTES];
@@ -85,7 +85,7 @@ bool object_open(struct bytes raw, struct bytes *head, struct buf *data)
 	return data == NULL || inflate_all(cur_rest(&c), n, data);
 }
 
-static void mend_text(uint8_t *text, size_t n)
+static void sanitize_text(uint8_t *text, size_t n)
 {
 	for (size_t i = 0; i < n;) {
 		size_t step = bytes_char((struct bytes){ text + i, n - i });
@@ -106,7 +106,7 @@ void object_sanitize_text(struct buf *raw)
 		return;
 	for (struct item_iter it = item_iter(head); item_next_pair(&it, &name, &v);)
 		if (v.tag == ITEM_S)
-			mend_text(raw->p + (v.body.p - raw->p), v.body.n);
+			sanitize_text(raw->p + (v.body.p - raw->p), v.body.n);
 	raw->n -= OBJECT_SUM_BYTES;
 	put_sum(raw, 0);
 }

@@ -1,7 +1,7 @@
 /*
- * object: what an archive stores: a head, which is an item (item.h), and data, compressed, under one checksum.
- * Format: ddb-archive(5).
- * Does not: know what heads and data say.
+ * object: the format of the archive's objects: a head, which is an item (item.h), and compressed data, under one
+ * checksum.  See ddb-archive(5).
+ * Does not: interpret heads or data.
  */
 #ifndef ARCHIVE_FORMAT_OBJECT_H
 #define ARCHIVE_FORMAT_OBJECT_H
@@ -9,22 +9,25 @@
 #include "item/item_build.h"
 
 #define OBJECT_SUM_BYTES 32
-#define OBJECT_DATA_BYTES (16u << 20)     /* writers begin another object then */
-#define OBJECT_DATA_BYTES_MAX (48u << 20) /* and no object has more */
+#define OBJECT_DATA_BYTES (16u << 20)     /* writers start a new object at this size */
+#define OBJECT_DATA_BYTES_MAX (48u << 20) /* hard limit */
 
-/* head: whole and closed.  Appends the object to out. */
+/* Append the encoded object to out.  head: a closed item. */
 void object_make(const struct item_build *head, struct bytes data, struct buf *out);
-/* False: it is damaged, or of a later version.  head points into raw; data may be NULL, if only the head is wanted. */
-bool object_open(struct bytes raw, struct bytes *head, struct buf *data);
-bool object_is_whole(struct bytes raw); /* its checksum holds, whatever its head says */
 /*
- * Put "?" for each byte of the head's strings that is not UTF-8, so that the object in raw opens.  One that is not
- * whole stays as it is.
+ * Returns false if the object is damaged or of a later format.  *head points into raw.  data may be NULL to read only
+ * the head.
+ */
+bool object_open(struct bytes raw, struct bytes *head, struct buf *data);
+bool object_is_whole(struct bytes raw); /* checks only the checksum */
+/*
+ * Replace each byte of the head's strings that is not UTF-8 by "?", so that the object opens.  An object with a wrong
+ * checksum is left alone.
  */
 void object_sanitize_text(struct buf *raw);
 /*
- * The head of the object that begins with these bytes, OBJECT_PEEK_BYTES or all that it has.  Nothing says whether it
- * is damaged.
+ * Find the head in the first OBJECT_PEEK_BYTES of an object, or in all of a shorter one.  This does not verify the
+ * checksum.
  */
 #define OBJECT_PEEK_BYTES 1024
 bool object_peek(struct bytes begin, struct bytes *head);
@@ -32,7 +35,7 @@ struct bytes object_sum(struct bytes raw); /* the checksum of an object, OBJECT_
 
 void object_put_u64(struct item_build *head, const char *name, uint64_t v);
 void object_put_str(struct item_build *head, const char *name, const char *s); /* NULL: leave the attribute out */
-uint64_t object_u64(struct bytes head, const char *name);                      /* 0 if it is not there */
-struct bytes object_bytes(struct bytes head, const char *name); /* of an S or a B; empty if it is not there */
+uint64_t object_u64(struct bytes head, const char *name);                      /* 0 if it is missing */
+struct bytes object_bytes(struct bytes head, const char *name); /* of an S or a B; empty if it is missing */
 
 #endif

@@ -17,7 +17,7 @@ void retention_fini(struct retention *k)
 	*k = (struct retention){ .n = 0 };
 }
 
-static int order(const void *pa, const void *pb)
+static int by_group_and_slot(const void *pa, const void *pb)
 {
 	const struct retention_range *a = pa, *b = pb;
 
@@ -31,7 +31,7 @@ void retention_add(struct retention *k, uint64_t group, uint64_t from, uint64_t 
 	size_t n = 0;
 
 	MEM_PUSH(k->v, k->n, (struct retention_range){ group, from, next });
-	qsort(k->v, k->n, sizeof *k->v, order);
+	qsort(k->v, k->n, sizeof *k->v, by_group_and_slot);
 	for (size_t i = 1; i < k->n; i++) {
 		struct retention_range *last = &k->v[n], *r = &k->v[i];
 
@@ -69,7 +69,7 @@ struct times {
 	int code;
 };
 
-static bool take_backup(void *arg, const char *id)
+static bool collect_backup(void *arg, const char *id)
 {
 	struct times *t = arg;
 	int code = backup_get(t->a, id, false, &t->one);
@@ -85,7 +85,7 @@ static bool take_backup(void *arg, const char *id)
 	return t->code == 0;
 }
 
-static int time_order(const void *pa, const void *pb)
+static int by_time(const void *pa, const void *pb)
 {
 	const struct retention_backup *a = pa, *b = pb;
 
@@ -98,10 +98,10 @@ int retention_backups(struct archive *a, uint64_t table, struct retention_backup
 	int code;
 
 	item_build_init(&t.one);
-	code = job_state_list(a, BACKUP_KIND, take_backup, &t);
+	code = job_state_list(a, BACKUP_KIND, collect_backup, &t);
 	item_build_fini(&t.one);
 	if (t.n > 1)
-		qsort(t.v, t.n, sizeof *t.v, time_order);
+		qsort(t.v, t.n, sizeof *t.v, by_time);
 	*out = t.v;
 	*n = t.n;
 	return code != 0 ? code : t.code;
@@ -145,7 +145,7 @@ bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint
 	              retention_any(&k, group);
 
 	range = retention_of(&k, group, slot);
-	pruned &= range == NULL || range->next == slot; /* a range may be a snapshot alone */
+	pruned &= range == NULL || range->next == slot; /* a range may hold only a snapshot */
 	retention_fini(&k);
 	return pruned;
 }

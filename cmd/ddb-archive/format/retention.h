@@ -1,6 +1,7 @@
 /*
- * retention: which slots of each partition are to stay in the archive.  `prune` writes that down before it deletes the
- * others, so that `verify` can tell what is missing from what was deleted on purpose.
+ * retention: the slot ranges of each partition that stay in the archive.  prune stores them before it deletes the rest,
+ * so that verify can tell lost objects from pruned ones.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_RETENTION_H
 #define ARCHIVE_FORMAT_RETENTION_H
@@ -8,34 +9,34 @@
 #include "format/archive.h"
 
 struct retention_range {
-	/* a snapshot at slot `from`, and slots from .. next - 1; next 0: all from there on */
+	/* the snapshot at `from`, and the slots from ..  next - 1; next 0: no end */
 	uint64_t group, from, next;
 };
 
 struct retention {
-	struct retention_range *v; /* ascending, apart from each other */
+	struct retention_range *v; /* ascending and disjoint */
 	size_t n;
 };
 
-/* As of the last prune, at that time; 0: everything is kept.  0, or an exit code after saying why, as is the other. */
+/* time: of the prune, which names the object. */
 int retention_load(struct archive *a, uint64_t table, uint64_t time, struct retention *out);
 int retention_save(struct archive *a, uint64_t table, uint64_t time, const struct retention *k);
 void retention_fini(struct retention *k);
-/* false also if nobody can tell */
+/* Also false if the repository fails. */
 bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
 
 struct retention_backup {
-	uint64_t time;     /* what is archived was complete up to then */
-	uint64_t finished; /* the entries up to then end the locks of that time */
+	uint64_t time;     /* the archive is complete up to this time */
+	uint64_t finished; /* the entries up to this time release the locks held at `time` */
 };
 
-/* The table's backups, ascending; to be freed. */
+/* The table's finished backups, ascending.  The caller frees *out. */
 int retention_backups(struct archive *a, uint64_t table, struct retention_backup **out, size_t *n);
 
-/* In any order; ranges that touch become one. */
+/* Ranges may be added in any order.  Overlapping and adjacent ones are merged. */
 void retention_add(struct retention *k, uint64_t group, uint64_t from, uint64_t next);
-bool retention_any(const struct retention *k, uint64_t group); /* is there a range of this partition? */
-/* The range that has the slot, or a snapshot there; NULL: none. */
+bool retention_any(const struct retention *k, uint64_t group); /* does the partition have a range? */
+/* The range that contains the slot, or the snapshot at that slot; NULL: none. */
 const struct retention_range *retention_of(const struct retention *k, uint64_t group, uint64_t slot);
 
 #endif

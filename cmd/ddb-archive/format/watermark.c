@@ -102,22 +102,22 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 	return code;
 }
 
-static bool take_time(void *arg, const char *name, uint64_t bytes)
+static bool parse_time(void *arg, const char *name, uint64_t bytes)
 {
 	(void)bytes;
 	archive_number(name, arg);
 	return true;
 }
 
-/* The newest object of C/t/T/what. */
-static int newest(struct archive *a, uint64_t table, const char *what, uint64_t *time)
+/* The time in the name of the newest object CLUSTER/t/TABLE/what/TIME; 0: there is none. */
+static int newest_time(struct archive *a, uint64_t table, const char *what, uint64_t *time)
 {
 	char *dir = archive_table(a, table), *prefix = mem_fmt("%s/%s/", dir, what);
 	enum repo_result r;
 	int code;
 
 	*time = 0;
-	r = repo_list(a->repo, prefix, NULL, take_time, time);
+	r = repo_list(a->repo, prefix, NULL, parse_time, time);
 	code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 	free(prefix);
 	free(dir);
@@ -126,18 +126,18 @@ static int newest(struct archive *a, uint64_t table, const char *what, uint64_t 
 
 int watermark_floor(struct archive *a, uint64_t table, uint64_t *time)
 {
-	return newest(a, table, "floor", time);
+	return newest_time(a, table, "floor", time);
 }
 
 int watermark_pruned(struct archive *a, uint64_t table, uint64_t *time)
 {
-	return newest(a, table, "pruned", time);
+	return newest_time(a, table, "pruned", time);
 }
 
 int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot)
 {
 	uint64_t time;
-	int code = newest(a, table, "reach", &time);
+	int code = newest_time(a, table, "reach", &time);
 	char *dir = archive_table(a, table), *name = mem_fmt("%s/reach/%016" PRIx64, dir, time);
 	struct buf raw = { 0 };
 	struct value parts, one;
@@ -160,7 +160,7 @@ int watermark_of(struct archive *a, uint64_t table, uint64_t *time)
 {
 	struct watermark *all;
 	size_t n;
-	int code = newest(a, table, "reach", time);
+	int code = newest_time(a, table, "reach", time);
 
 	if (code == 0) {
 		code = watermark_get(a, &all, &n);

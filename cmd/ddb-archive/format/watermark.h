@@ -1,8 +1,8 @@
 /*
- * watermark: up to which time the archive is complete.
- * One object says that of all tables that are or were followed, so that idle ones cost nothing: CLUSTER/reach/TIME,
- * TIME being when it was written.  Only the newest counts.  What is archived at other times has an object of its own,
- * CLUSTER/t/TABLE/reach/TIME (push.c).
+ * watermark: the time up to which a table's archive is complete, which is its latest restorable time.
+ * One object holds the watermarks of all tables that are or were archived continuously, so idle tables cost no
+ * requests.  It is CLUSTER/reach/TIME, named by the time of writing, and only the newest one counts.  A single push
+ * writes the table's own object, CLUSTER/t/TABLE/reach/TIME (push.c).
  */
 #ifndef ARCHIVE_FORMAT_WATERMARK_H
 #define ARCHIVE_FORMAT_WATERMARK_H
@@ -10,22 +10,22 @@
 #include "format/archive.h"
 
 struct watermark {
-	uint64_t table, time; /* complete up to then: microseconds since 1970 */
-	bool followed;        /* the table is there, and archived all the time */
-	uint64_t slots;       /* the sum of its partitions' first slots that were not archived then */
+	uint64_t table, time; /* time: in microseconds since 1970 */
+	bool followed;        /* the table exists and is archived continuously */
+	uint64_t slots;       /* sum over its partitions of the first slot that was not archived */
 };
 
-/* Each 0, or an exit code after saying why. */
+/* Each function returns 0, or an exit code after logging why. */
 
-/* *last: the time of the object that this one replaces, and then its own; 0: all others go. */
+/* Write the shared object, and delete the one named *last, or all others if *last is 0.  Sets *last to the new one. */
 int watermark_put(struct archive *a, const struct watermark *r, size_t n, uint64_t *last);
-/* The newest list; to be freed.  None: *n = 0. */
+/* Read the newest shared object; *n = 0 if there is none.  The caller frees *out. */
 int watermark_get(struct archive *a, struct watermark **out, size_t *n);
-/* since when it is complete; 0: nobody has said so yet */
+/* The table's floor, which is its earliest restorable time; 0: not yet published. */
 int watermark_floor(struct archive *a, uint64_t table, uint64_t *time);
-int watermark_of(struct archive *a, uint64_t table, uint64_t *time); /* from all objects; 0: it is not archived */
-/* The first slot of a partition that was not archived, as the table's own object says; 0: nothing says. */
+int watermark_of(struct archive *a, uint64_t table, uint64_t *time); /* the later of both objects; 0: none */
+/* A partition's first slot that was not archived, according to the table's own object; 0: unknown. */
 int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot);
-int watermark_pruned(struct archive *a, uint64_t table, uint64_t *time); /* when it last was; 0: never */
+int watermark_pruned(struct archive *a, uint64_t table, uint64_t *time); /* of the last prune; 0: never */
 
 #endif

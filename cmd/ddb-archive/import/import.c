@@ -23,7 +23,7 @@
 
 #define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
 #define PIECE_BYTES ((size_t)8 << 20)
-#define TOLD_MAX 100 /* refused items, a line each */
+#define LOGGED_MAX 100 /* rejected items that are logged */
 
 struct source { /* an object in the bucket */
 	char *name;
@@ -33,7 +33,7 @@ struct source { /* an object in the bucket */
 struct download { /* of a source */
 	struct repo *bucket;
 	const struct source *source;
-	uint64_t at; /* bytes that were fetched so far */
+	uint64_t at; /* bytes fetched so far */
 	struct buf part;
 	size_t part_at;
 	enum repo_result result;
@@ -52,22 +52,22 @@ struct import {
 	struct item_build item;
 	struct buf key, why;
 
-	/* the piece at hand: keys and items, each with its length in front */
+	/* The current piece: keys and items, each with a length prefix. */
 	struct buf piece;
 	struct last_version *newest;
 	uint64_t number;
 
-	/* as steps have it */
-	size_t file;      /* how many are read */
-	uint64_t records; /* and of the next one these */
+	/* The progress, as stored in a step. */
+	size_t file;      /* files that are finished */
+	uint64_t records; /* records read from the current file */
 	uint64_t read, errors, bytes;
-	bool over;   /* all is written */
-	char *first; /* the first refused item */
+	bool over;   /* all items are written */
+	char *first; /* describes the first rejected item */
 };
 
 /* --- the bucket --------------------------------------------------------------------------------------------------- */
 
-/* What an export has beside its items. */
+/* Is this one of the manifest files of an export? */
 static bool is_manifest(const char *name)
 {
 	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json",
@@ -81,7 +81,7 @@ static bool is_manifest(const char *name)
 	return false;
 }
 
-/* Empty objects are what tools take for folders. */
+/* Skip empty objects, which S3 tools use as folders. */
 static bool add_source(void *arg, const char *name, uint64_t bytes)
 {
 	struct import *m = arg;
@@ -103,7 +103,7 @@ static int find_sources(struct import *m, const struct archive_options *o)
 		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
 		if (listed != REPO_OK)
 			code = export_target_failed(m->r, m->bucket.repo, listed);
-		/* the API makes an empty table */
+		/* ImportTable creates an empty table instead. */
 		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))
 			code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey",
 			                      "the bucket has no files whose names begin with \"%s\"", prefix);
@@ -114,7 +114,7 @@ static int find_sources(struct import *m, const struct archive_options *o)
 	return code;
 }
 
-/* As read(2). */
+/* Behaves like read(2). */
 static ssize_t download(void *arg, void *to, size_t n)
 {
 	struct download *d = arg;
@@ -151,7 +151,7 @@ static enum result ask_admin(struct import *m, const char *verb, const struct it
 	                     body != NULL ? item_build_view(body) : BYTES_NONE, answer, done);
 }
 
-/* Is the table there, and only for this import? */
+/* Does the table exist, and belong to this import? */
 static bool is_ours(struct import *m)
 {
 	char id[JOB_STATE_ID_MAX];
@@ -185,7 +185,7 @@ static int make_table(struct import *m)
 	return code;
 }
 
-/* Clients may use the table from now on, if there is one.  An earlier process may have come so far. */
+/* Open the table to clients, if it exists.  An earlier attempt may have done that already. */
 static int open_table(struct import *m, struct item_build *end)
 {
 	struct buf answer = { 0 };
@@ -213,7 +213,7 @@ static int open_table(struct import *m, struct item_build *end)
 
 /* --- steps -------------------------------------------------------------------------------------------------------- */
 
-static int take_step(struct import *m)
+static int load_step(struct import *m)
 {
 	struct buf raw = { 0 };
 	struct bytes head, first;
@@ -278,8 +278,8 @@ static int write_piece(struct import *m)
 	return code == 0 ? put_step(m) : code;
 }
 
-/* Why no table of this kind can have the item; NULL: it can.  Its key is in m->key then. */
-static const char *judge(struct import *m, struct bytes item)
+/* Returns why the table cannot hold the item, or NULL with its key in m->key. */
+static const char *check_item(struct import *m, struct bytes item)
 {
 	const struct key_schema *s = &m->to.table.key;
 	enum key_result r;
@@ -300,7 +300,7 @@ static const char *judge(struct import *m, struct bytes item)
 	return (const char *)m->why.p;
 }
 
-/* Steps are items, so their text must be UTF-8.  The name of a file and a message that was cut need not be. */
+/* Steps are items, so their strings must be UTF-8.  A file name or a truncated message may not be. */
 static char *describe_refusal(const char *file, uint64_t line, const char *why)
 {
 	char *raw = mem_fmt("%s, line %" PRIu64 ": %s", file, line, why);
@@ -312,17 +312,17 @@ static char *describe_refusal(const char *file, uint64_t line, const char *why)
 	return (char *)text.p;
 }
 
-static void refuse(struct import *m, const char *file, uint64_t line, const char *why)
+static void reject_item(struct import *m, const char *file, uint64_t line, const char *why)
 {
 	if (m->first == NULL)
 		m->first = describe_refusal(file, line, why);
-	if (m->errors++ < TOLD_MAX)
+	if (m->errors++ < LOGGED_MAX)
 		log_err("%s, line %" PRIu64 ": %s", file, line, why);
-	if (m->errors == TOLD_MAX + 1)
+	if (m->errors == LOGGED_MAX + 1)
 		log_err("more items are refused");
 }
 
-static int take_item(struct import *m)
+static int add_item(struct import *m)
 {
 	struct bytes item = item_build_view(&m->item);
 
@@ -347,21 +347,21 @@ static int read_file(struct import *m, const struct source *s)
 		                      m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
 		if (seen++ < skip)
-			continue; /* an earlier process has dealt with it */
+			continue; /* an earlier attempt has imported it */
 		m->records++;
-		why = r == IMPORT_FILE_REFUSED ? f.message : judge(m, item_build_view(&m->item));
+		why = r == IMPORT_FILE_REFUSED ? f.message : check_item(m, item_build_view(&m->item));
 		if (++m->read % 1000 == 0)
 			log_progress("%" PRIu64 " items", m->read);
 		if (why != NULL)
-			refuse(m, s->name, f.line, why);
+			reject_item(m, s->name, f.line, why);
 		else
-			code = take_item(m);
+			code = add_item(m);
 	}
 	if (code == 0 && r == IMPORT_FILE_FAILED && d.result != REPO_OK) {
 		code = export_target_failed(m->r, m->bucket.repo, d.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
-		refuse(m, s->name, f.line, f.message); /* the rest of the file */
+		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
 	}
 	if (f.doubtful > 0)
 		log_warn(
@@ -410,7 +410,7 @@ bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX])
 	return id[0] != '\0';
 }
 
-/* --- all of it ---------------------------------------------------------------------------------------------------- */
+/* --- the whole import --------------------------------------------------------------------------------------------- */
 
 static bool read_request(struct import *m)
 {
@@ -432,15 +432,15 @@ static bool read_request(struct import *m)
 	return item_check(object_bytes(asked, "Definition")) && name.n > 0;
 }
 
-static int run(struct import *m, const struct archive_options *o)
+static int run_import(struct import *m, const struct archive_options *o)
 {
 	struct value types;
-	int code = take_step(m);
+	int code = load_step(m);
 
 	if (code != 0 || m->over)
 		return code;
 	code = find_sources(m, o);
-	/* the agent has made the table ahead */
+	/* The agent has created the table in advance. */
 	if (code != 0 && code != DDB_EXIT_UNAVAILABLE && restore_end_import(m->r) != 0)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
@@ -466,7 +466,7 @@ int import_run(struct job_state *r, const struct archive_options *o)
 	item_build_init(&end);
 	item_build_item(&end);
 	code = read_request(&m)
-	               ? run(&m, o)
+	               ? run_import(&m, o)
 	               : job_state_fail(r, DDB_EXIT_USAGE, "ValidationError", "the table's definition is malformed");
 	if (code == 0 && m.errors > 0)
 		code = job_state_fail(r, DDB_EXIT_LINES, "ItemValidationError",

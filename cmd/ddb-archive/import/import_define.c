@@ -1,4 +1,4 @@
-/* The definition of the table that an import makes, from a description in JSON. */
+/* import_define: builds the definition of an imported table from a description in JSON. */
 #include "base/mem.h"
 #include "data/index.h"
 #include "data/table.h"
@@ -18,7 +18,7 @@ static bool is_kept(struct bytes name)
 	return false;
 }
 
-/* A table without units is on demand. */
+/* A table without capacity units is on-demand. */
 static void put_throughput(struct item_build *b, struct bytes asked)
 {
 	uint64_t read = 0, write = 0;
@@ -37,7 +37,7 @@ static void put_throughput(struct item_build *b, struct bytes asked)
 	item_build_close(b);
 }
 
-/* known: with what autoadmin adds, so that the definition can be checked. */
+/* known: add the attributes that autoadmin would assign, so that table_init can validate the definition. */
 static void build(struct item_build *b, struct bytes asked, bool known)
 {
 	struct item_iter it = item_iter(asked);
@@ -58,7 +58,7 @@ static void build(struct item_build *b, struct bytes asked, bool known)
 	item_build_close(b);
 }
 
-/* What stands there is a list of objects, or nothing at all. */
+/* Is the attribute missing, or a list of maps? */
 static bool has_objects(struct bytes asked, const char *name)
 {
 	struct value list, v;

@@ -43,7 +43,7 @@ void import_file_close(struct import_file *f)
 
 /* --- results ------------------------------------------------------------------------------------------------------ */
 
-static enum import_file_result ended(struct import_file *f)
+static enum import_file_result end_of_file(struct import_file *f)
 {
 	if (f->window.state != INPUT_DECODE_FAILED)
 		return IMPORT_FILE_END;
@@ -53,10 +53,10 @@ static enum import_file_result ended(struct import_file *f)
 }
 
 /*
- * As input_decode_blame, with advice that also holds for ImportTable, which cannot name an encoding.  NULL: text is
- * UTF-8.
+ * Like input_decode_blame, with advice that also suits ImportTable, which cannot name an encoding.  Returns NULL if the
+ * text is UTF-8.
  */
-static const char *blame(struct bytes text, size_t *at)
+static const char *encoding_advice(struct bytes text, size_t *at)
 {
 	char unused[INPUT_DECODE_MESSAGE_MAX];
 
@@ -67,10 +67,10 @@ static const char *blame(struct bytes text, size_t *at)
 	               : "not UTF-8: convert the file with iconv";
 }
 
-/* text begins at f->line; what is wrong is at byte at of it. */
+/* text begins at line f->line, and the error is at its byte `at`. */
 static enum import_file_result refuse(struct import_file *f, struct bytes text, size_t at, const char *why)
 {
-	const char *encoding = blame(text, &at);
+	const char *encoding = encoding_advice(text, &at);
 
 	if (encoding != NULL)
 		why = encoding;
@@ -113,7 +113,7 @@ static enum import_file_result next_object(struct import_file *f, struct item_bu
 	size_t at;
 
 	if (r == INPUT_JSON_END || f->window.state == INPUT_DECODE_FAILED)
-		return ended(f);
+		return end_of_file(f);
 	f->line = f->json.line;
 	if (r == INPUT_JSON_REFUSED)
 		return refuse(f, BYTES_NONE, 0, f->json.message);
@@ -123,8 +123,7 @@ static enum import_file_result next_object(struct import_file *f, struct item_bu
 /* --- Ion ---------------------------------------------------------------------------------------------------------- */
 
 /*
- * import_ion cannot go on in the middle of an item.  So the window is filled at once, and no item is read more than
- * twice.
+ * import_ion cannot resume in the middle of an item.  So fill the whole window, and no item is parsed more than twice.
  */
 static void fill_window(struct input_window *w)
 {
@@ -148,7 +147,7 @@ static enum import_file_result next_ion(struct import_file *f, struct item_build
 		if (r == IMPORT_ION_ITEM || r == IMPORT_ION_BAD)
 			break;
 		if (w->state != INPUT_DECODE_MORE)
-			return ended(f);
+			return end_of_file(f);
 		fill_window(w);
 	}
 	text = (struct bytes){ input_window_rest(w).p, f->ion.length - f->ion.from };
@@ -181,14 +180,14 @@ static void add_column(struct import_file *f, struct bytes name)
 	f->column[f->columns++] = (struct import_column){ bytes_copy(name), type_of(f->format->types, name) };
 }
 
-/* Blanks are text.  But a line of nothing else is no row where rows have several cells. */
+/* Blanks are data.  But a line of only blanks is skipped if rows have several cells. */
 static bool is_empty(const struct import_file *f)
 {
 	return f->row.error == NULL &&
 	       (f->row.text.n == 0 || (f->row.n == 1 && f->columns != 1 && input_csv_is_empty(&f->row)));
 }
 
-/* The next row that is not empty, and its text; false: there is none. */
+/* Read the next row that is not empty, and set its text.  Returns false at the end. */
 static bool find_row(struct import_file *f, struct bytes *text)
 {
 	while (input_csv_next(&f->row, &f->window, f->format->separator, INPUT_CSV_EXACT)) {
@@ -209,7 +208,7 @@ static bool has_column(const struct import_file *f, struct bytes name)
 	return false;
 }
 
-static bool has_twins(const struct import_file *f)
+static bool has_duplicate_columns(const struct import_file *f)
 {
 	struct bytes *names = mem_new(f->columns * sizeof *names);
 	bool found;
@@ -233,14 +232,14 @@ static enum import_file_result check_header(struct import_file *f)
 	size_t at;
 
 	for (size_t i = 0; i < f->columns; i++) {
-		const char *encoding = blame(f->column[i].name, &at);
+		const char *encoding = encoding_advice(f->column[i].name, &at);
 
 		if (encoding != NULL)
 			return bad_header(f, encoding);
 		if (f->column[i].name.n > ITEM_NAME_MAX)
 			return bad_header(f, ITEM_NAME_TOO_LARGE);
 	}
-	if (has_twins(f))
+	if (has_duplicate_columns(f))
 		return bad_header(f, "two columns have the same name");
 	for (size_t i = 0; i < key->n; i++) {
 		if (!has_column(f, key->part[i].name)) {
@@ -268,7 +267,7 @@ static enum import_file_result read_header(struct import_file *f)
 		return check_header(f);
 	}
 	if (!find_row(f, &text))
-		return ended(f);
+		return end_of_file(f);
 	if (f->row.error != NULL)
 		return bad_header(f, f->row.error);
 	f->column = mem_new(f->row.n * sizeof *f->column);
@@ -303,7 +302,7 @@ static bool add_cell(const struct import_column *c, struct bytes cell, struct it
 	return ok;
 }
 
-/* False with a message; *cell: which one is wrong. */
+/* Returns false with f->message set, and the index of the bad cell in *cell. */
 static bool read_row(struct import_file *f, struct item_build *b, size_t *cell)
 {
 	const char *refusal;
@@ -351,7 +350,7 @@ static enum import_file_result next_row(struct import_file *f, struct item_build
 	if (result != IMPORT_FILE_ITEM)
 		return result;
 	if (!find_row(f, &text))
-		return ended(f);
+		return end_of_file(f);
 	if (f->row.error != NULL) {
 		result = refuse(f, text, f->row.error_at, f->row.error);
 		input_window_tell_lines(&f->window, text, f->message, sizeof f->message);

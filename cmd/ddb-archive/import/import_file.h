@@ -1,14 +1,14 @@
 /*
- * import_file: reads the items of one file of an import: DynamoDB JSON, Amazon Ion or CSV, compressed or not.
+ * import_file: reads the items of one import file: DynamoDB JSON, Amazon Ion or CSV, compressed or not.
  * Source: Amazon DynamoDB Developer Guide, "Amazon S3 import formats for DynamoDB".
  *
- *	{"Item":{"id":{"S":"1"}}}       JSON: an object each, on one line or several, in a list or not
- *	$ion_1_0 {Item:{id:"1"}}        Ion: see import_ion.h
- *	id,name                         CSV: attributes are strings, but for those in a key.  An empty cell is no
- *                                      attribute.  A file whose
-	                                header does not name the table's key is refused as a whole
- * Each item has passed item_refusal.  Nothing of a file is left out without a result REFUSED or FAILED.
- * Does not: know buckets, check keys, hold more than one item and what is being read.
+ *	{"Item":{"id":{"S":"1"}}}   JSON: one object per item, on one line or several, in a list or not
+ *	$ion_1_0 {Item:{id:"1"}}    Ion: see import_ion.h
+ *	id,name                     CSV: attributes are strings unless they are part of a key.  An empty cell
+ *	                            gives no attribute.  A file whose header lacks the table's key is rejected
+ *
+ * Each item has passed item_refusal.  No part of a file is skipped without a result REFUSED or FAILED.
+ * Does not: know about buckets, check keys, hold more than one item and the read buffer.
  */
 #ifndef ARCHIVE_IMPORT_IMPORT_FILE_H
 #define ARCHIVE_IMPORT_IMPORT_FILE_H
@@ -20,7 +20,7 @@
 
 struct import_format {
 	enum { IMPORT_JSON, IMPORT_ION, IMPORT_CSV } form;
-	const char *encoding; /* NULL: as the text's beginning tells */
+	const char *encoding; /* NULL: detect it from the first bytes */
 	uint8_t separator;    /* of CSV */
 	struct bytes headers; /* of CSV: body of a list of strings; empty: the first row of each file */
 	struct bytes types;   /* body of AttributeDefinitions */
@@ -33,9 +33,9 @@ struct import_column {
 };
 
 struct import_file {
-	uint64_t line;                        /* where the last item begins, or what is wrong with it */
-	char message[INPUT_JSON_MESSAGE_MAX]; /* after REFUSED and FAILED; it may be cut inside a character */
-	uint64_t doubtful; /* the first line in which a key like 1.200, between semicolons, became 1.2; 0: none */
+	uint64_t line;                        /* where the last item begins, or where its error is */
+	char message[INPUT_JSON_MESSAGE_MAX]; /* after REFUSED and FAILED; may be cut inside a character */
+	uint64_t doubtful; /* first line of a semicolon-separated file where a key like 1.200 became 1.2; 0: none */
 
 	/* private */
 	const struct import_format *format;
@@ -51,8 +51,8 @@ struct import_file {
 enum import_file_result { IMPORT_FILE_ITEM, IMPORT_FILE_REFUSED, IMPORT_FILE_END, IMPORT_FILE_FAILED };
 
 /*
- * more(arg, ..) gives the file's bytes, as read(2).  False: iconv does not know the encoding.  format is borrowed;
- * close in any case.
+ * more(arg, ...) supplies the file's bytes, like read(2).  format is borrowed.  Returns false if iconv does not know
+ * the encoding.  Call import_file_close in either case.
  */
 bool import_file_open(struct import_file *f, const struct import_format *format,
                       ssize_t (*more)(void *arg, void *to, size_t n), void *arg);

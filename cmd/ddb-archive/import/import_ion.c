@@ -8,7 +8,7 @@
 
 struct reading {
 	const uint8_t *p, *end;
-	bool whole, more; /* more: the end came too early, and may not be the input's */
+	bool whole, more; /* more: the text ended early, and more input may follow */
 	const char *error;
 	const uint8_t *error_at;
 	unsigned depth;
@@ -25,7 +25,7 @@ static bool fail(struct reading *r, const uint8_t *at, const char *error)
 	return false;
 }
 
-static bool ended(struct reading *r)
+static bool need_more(struct reading *r)
 {
 	if (r->whole)
 		return fail(r, r->end, "unexpected end");
@@ -33,7 +33,7 @@ static bool ended(struct reading *r)
 	return false;
 }
 
-/* Does text follow?  If its end is not there, that counts as no. */
+/* Does the input continue with this text?  A partial match counts as no. */
 static bool follows(const struct reading *r, const char *text)
 {
 	size_t n = strlen(text);
@@ -46,7 +46,7 @@ static bool is_blank(uint8_t c)
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-/* Behind the comment that begins at r->p; r->p itself if none does.  NULL: its end is not there. */
+/* The position after the comment at r->p, or r->p if there is none.  NULL: the comment does not end in the text. */
 static const uint8_t *past_comment(const struct reading *r)
 {
 	const uint8_t *p = r->p;
@@ -61,8 +61,8 @@ static const uint8_t *past_comment(const struct reading *r)
 	return r->whole || (p < r->end && r->end - r->p > 1) ? p : NULL;
 }
 
-/* Past blanks and comments.  False: nothing follows, or a comment whose end is not there, at which r->p stays. */
-static bool skip(struct reading *r)
+/* Skip blanks and comments.  Returns false at the end of the text, or with r->p at an unfinished comment. */
+static bool skip_blanks(struct reading *r)
 {
 	for (;;) {
 		const uint8_t *behind;
@@ -80,11 +80,11 @@ static bool skip(struct reading *r)
 	}
 }
 
-/* The next character that means something.  0: there is none. */
-static uint8_t next(struct reading *r)
+/* The next significant character; 0: there is none. */
+static uint8_t peek_char(struct reading *r)
 {
-	if (!skip(r))
-		ended(r);
+	if (!skip_blanks(r))
+		need_more(r);
 	else if (*r->p == 0)
 		fail(r, r->p, "unexpected character");
 	else
@@ -103,7 +103,7 @@ static int digit_of(uint8_t c)
 static bool read_code(struct reading *r, size_t n, uint32_t *out)
 {
 	if ((size_t)(r->end - r->p) < n)
-		return ended(r);
+		return need_more(r);
 	for (*out = 0; n > 0; n--) {
 		int d = digit_of(*r->p);
 
@@ -135,7 +135,7 @@ static bool put_character(struct reading *r, uint32_t c)
 	return true;
 }
 
-/* Behind a backslash. */
+/* r->p is after a backslash. */
 static bool read_escape(struct reading *r)
 {
 	static const char letters[] = "0abtnfrv\"'?\\/", meant[] = "\0\a\b\t\n\f\r\v\"'?\\/";
@@ -143,7 +143,7 @@ static bool read_escape(struct reading *r)
 	uint32_t c, low;
 
 	if (r->p == r->end)
-		return ended(r);
+		return need_more(r);
 	letter = *r->p != 0 ? strchr(letters, *r->p) : NULL;
 	if (letter != NULL) {
 		buf_u8(r->scratch, (uint8_t)meant[letter - letters]);
@@ -164,7 +164,7 @@ static bool read_escape(struct reading *r)
 	case 'u':
 		if (!read_code(r, 4, &c))
 			return false;
-		if (c >= 0xd800 && c < 0xdc00 && follows(r, "\\u")) { /* two halves, as in JSON */
+		if (c >= 0xd800 && c < 0xdc00 && follows(r, "\\u")) { /* a surrogate pair, as in JSON */
 			r->p += 2;
 			if (!read_code(r, 4, &low))
 				return false;
@@ -176,7 +176,7 @@ static bool read_escape(struct reading *r)
 	}
 }
 
-/* Up to the closing quotes, into scratch.  r->p is behind the opening ones. */
+/* Read into scratch up to the closing quotes.  r->p is after the opening ones. */
 static bool read_quoted(struct reading *r, const char *quotes)
 {
 	for (;;) {
@@ -188,7 +188,7 @@ static bool read_quoted(struct reading *r, const char *quotes)
 		if (follows(r, quotes))
 			break;
 		if (r->p == r->end)
-			return ended(r);
+			return need_more(r);
 		if ((*r->p == '\n' || *r->p == '\r') && quotes[1] == '\0')
 			return fail(r, r->p, "a quote that is not closed");
 		if (*r->p != '\\')
@@ -200,7 +200,7 @@ static bool read_quoted(struct reading *r, const char *quotes)
 	return true;
 }
 
-/* "..", or '''..''' as often as it comes. */
+/* "..", or one or more '''..''', which are concatenated. */
 static bool read_string(struct reading *r, struct bytes *out)
 {
 	buf_clear(r->scratch);
@@ -213,8 +213,8 @@ static bool read_string(struct reading *r, struct bytes *out)
 			r->p += 3;
 			if (!read_quoted(r, "'''"))
 				return false;
-			if ((!skip(r) || r->end - r->p < 3) && !r->whole)
-				return ended(r);
+			if ((!skip_blanks(r) || r->end - r->p < 3) && !r->whole)
+				return need_more(r);
 		} while (follows(r, "'''"));
 	}
 	*out = buf_view(r->scratch);
@@ -233,7 +233,7 @@ static bool read_symbol(struct reading *r, struct bytes *out)
 
 	*out = BYTES_NONE;
 	if (r->p == r->end)
-		return ended(r);
+		return need_more(r);
 	if (*r->p == '\'') {
 		buf_clear(r->scratch);
 		r->p++;
@@ -247,12 +247,12 @@ static bool read_symbol(struct reading *r, struct bytes *out)
 	*out = (struct bytes){ from, (size_t)(r->p - from) };
 	if (out->n == 0)
 		return fail(r, from, "unexpected character");
-	return r->p < r->end || r->whole || ended(r);
+	return r->p < r->end || r->whole || need_more(r);
 }
 
 /* --- scalars ------------------------------------------------------------------------------------------------------ */
 
-/* digits: what is behind 0x, with 4 bits each, or behind 0b, with 1. */
+/* digits: those after 0x, with 4 bits each, or after 0b, with 1. */
 static enum num_result parse_bits(struct num *out, bool negative, struct bytes digits, unsigned bits)
 {
 	uint8_t text[NUM_DIGITS_MAX + 2], *p = text + sizeof text;
@@ -297,7 +297,7 @@ static bool read_number(struct reading *r, struct num *out)
 		if (*r->p != '_')
 			buf_u8(r->scratch, *r->p);
 	if (r->p == r->end && !r->whole)
-		return ended(r);
+		return need_more(r);
 	switch (parse_number(out, r->scratch->p, r->scratch->n)) {
 	case NUM_OK:
 		return true;
@@ -321,7 +321,7 @@ static bool read_blob(struct reading *r, struct buf *out)
 	buf_clear(r->scratch);
 	for (r->p += 2; !follows(r, "}}"); r->p++) {
 		if (r->end - r->p < 2)
-			return ended(r);
+			return need_more(r);
 		if (*r->p == '"' || *r->p == '\'')
 			return fail(r, from, "a clob, which has no type in DynamoDB");
 		if (!is_blank(*r->p))
@@ -358,20 +358,20 @@ static bool is_number(const struct reading *r)
 
 static bool read_value(struct reading *r, unsigned annotations);
 
-/* Behind an element: a comma, which may also be the last thing, or the end. */
-static bool another(struct reading *r, uint8_t close)
+/* After an element: skip a comma, which may be trailing.  Returns true if another element follows. */
+static bool has_next_element(struct reading *r, uint8_t close)
 {
-	uint8_t c = next(r);
+	uint8_t c = peek_char(r);
 
 	if (c == ',') {
 		r->p++;
-		c = next(r);
+		c = peek_char(r);
 		return c != 0 && c != close;
 	}
 	return c != 0 && c != close && fail(r, r->p, "a comma is missing");
 }
 
-static bool closed(struct reading *r)
+static bool consume_close(struct reading *r)
 {
 	if (r->more || r->error != NULL)
 		return false;
@@ -379,12 +379,12 @@ static bool closed(struct reading *r)
 	return true;
 }
 
-/* error: why the builder would refuse the list, struct or set, were it not too large. */
+/* error: the message if the builder rejects the list, struct or set for a reason other than its size. */
 static bool close_value(struct reading *r, const char *error)
 {
 	bool large = r->b->bad;
 
-	return closed(r) && (item_build_close(r->b) || fail(r, r->p - 1, large ? ITEM_TOO_LARGE : error));
+	return consume_close(r) && (item_build_close(r->b) || fail(r, r->p - 1, large ? ITEM_TOO_LARGE : error));
 }
 
 static bool enter(struct reading *r, uint8_t tag)
@@ -411,8 +411,8 @@ static bool read_list(struct reading *r)
 
 	if (!enter(r, ITEM_L))
 		return false;
-	for (c = next(r); c != 0 && c != ']'; c = *r->p)
-		if (!read_value(r, 0) || !another(r, ']'))
+	for (c = peek_char(r); c != 0 && c != ']'; c = *r->p)
+		if (!read_value(r, 0) || !has_next_element(r, ']'))
 			break;
 	return leave(r, ITEM_TOO_LARGE);
 }
@@ -425,16 +425,16 @@ static bool read_struct(struct reading *r, uint8_t tag)
 
 	if (!enter(r, tag))
 		return false;
-	for (c = next(r); c != 0 && c != '}'; c = *r->p) {
+	for (c = peek_char(r); c != 0 && c != '}'; c = *r->p) {
 		if (!(c == '"' || follows(r, "'''") ? read_string(r, &name) : read_symbol(r, &name)))
 			break;
 		if (name.n > ITEM_NAME_MAX && !fail(r, r->p, "a name that is too long"))
 			break;
 		item_build_name(r->b, name);
-		if (next(r) != ':' && !fail(r, r->p, "a colon is missing"))
+		if (peek_char(r) != ':' && !fail(r, r->p, "a colon is missing"))
 			break;
 		r->p++;
-		if (next(r) == 0 || !read_value(r, 0) || !another(r, '}'))
+		if (peek_char(r) == 0 || !read_value(r, 0) || !has_next_element(r, '}'))
 			break;
 	}
 	return leave(r, "two attributes of the same name");
@@ -460,19 +460,20 @@ static bool read_element(struct reading *r, uint8_t tag)
 	}
 	if (tag == ITEM_BS && follows(r, "{{"))
 		return add_blob(r, true);
-	return (r->end - r->p >= 3 || r->whole || ended(r)) && fail(r, r->p, "an element of another type than the set");
+	return (r->end - r->p >= 3 || r->whole || need_more(r)) &&
+	       fail(r, r->p, "an element of another type than the set");
 }
 
 static bool read_set(struct reading *r, uint8_t tag)
 {
-	uint8_t c = next(r);
+	uint8_t c = peek_char(r);
 
 	if (c != '[')
 		return c != 0 && fail(r, r->p, "a set is a list");
 	item_build_open(r->b, tag);
 	r->p++;
-	for (c = next(r); c != 0 && c != ']'; c = *r->p)
-		if (!read_element(r, tag) || !another(r, ']'))
+	for (c = peek_char(r); c != 0 && c != ']'; c = *r->p)
+		if (!read_element(r, tag) || !has_next_element(r, ']'))
 			break;
 	return close_value(r, "a set that is empty, or has the same element twice");
 }
@@ -491,13 +492,13 @@ static bool read_word(struct reading *r, unsigned annotations)
 	      : bytes_is(word, "$dynamodb_NS") ? ITEM_NS
 	      : bytes_is(word, "$dynamodb_BS") ? ITEM_BS
 	                                       : 0;
-	if (!skip(r) && !r->whole)
-		return ended(r);
+	if (!skip_blanks(r) && !r->whole)
+		return need_more(r);
 	if (follows(r, "::")) {
 		if (annotations == IMPORT_ION_ANNOTATIONS_MAX)
 			return fail(r, from, "a value with more than 32 annotations");
 		r->p += 2;
-		return next(r) != 0 && (set != 0 ? read_set(r, set) : read_value(r, annotations + 1));
+		return peek_char(r) != 0 && (set != 0 ? read_set(r, set) : read_value(r, annotations + 1));
 	}
 	if (!quoted && bytes_is(word, "null")) {
 		if (follows(r, ".") && (r->p++, !read_symbol(r, &word)))
@@ -511,14 +512,14 @@ static bool read_word(struct reading *r, unsigned annotations)
 	return true;
 }
 
-/* r->p is at its first character, behind so many of its annotations. */
+/* r->p is at the value's first character, after this many annotations. */
 static bool read_value(struct reading *r, unsigned annotations)
 {
 	struct bytes text;
 	struct num n;
 
 	if (r->end - r->p < 3 && !r->whole)
-		return ended(r); /* {{ and ''' must be told from { and ' */
+		return need_more(r); /* {{ and ''' must be told from { and ' */
 	if (*r->p == '"' || follows(r, "'''")) {
 		if (!read_string(r, &text))
 			return false;
@@ -550,26 +551,26 @@ static bool read_item(struct reading *r)
 	if (*r->p != '{')
 		return fail(r, r->p, error);
 	r->p++;
-	c = next(r);
+	c = peek_char(r);
 	if (c == 0 || !(c == '"' ? read_string(r, &name) : read_symbol(r, &name)))
 		return false;
 	if (!bytes_is(name, "Item"))
 		return fail(r, r->p, error);
-	if (next(r) != ':')
+	if (peek_char(r) != ':')
 		return fail(r, r->p, "a colon is missing");
 	r->p++;
-	if (next(r) != '{')
+	if (peek_char(r) != '{')
 		return fail(r, r->p, "an item is a struct");
 	item_build_reset(r->b);
 	if (!read_struct(r, ITEM_NONE))
 		return false;
-	if (another(r, '}'))
+	if (has_next_element(r, '}'))
 		return fail(r, r->p, error);
-	return closed(r);
+	return consume_close(r);
 }
 
-/* Past the string, quoted symbol or blob that begins here, or else past one character. */
-static void pass_token(struct reading *r)
+/* Skip the string, quoted symbol or blob that begins here, or else one character. */
+static void skip_token(struct reading *r)
 {
 	bool lines = follows(r, "'''") || follows(r, "{{");
 	const char *close = follows(r, "{{") ? "}}" : lines ? "'''" : *r->p == '"' ? "\"" : *r->p == '\'' ? "'" : "";
@@ -591,14 +592,14 @@ static void pass_token(struct reading *r)
 }
 
 /*
- * Go from the beginning of an item with a mistake to where the next one may begin.  False: that is not within the text.
+ * Skip from the start of a malformed item to where the next one may begin.  Returns false if that is beyond the text.
  */
-static bool pass_item(struct reading *r)
+static bool skip_bad_item(struct reading *r)
 {
 	size_t structs = 0, lists = 0;
 	uint8_t before = ':';
 
-	for (const uint8_t *behind = r->p; skip(r); behind = r->p) {
+	for (const uint8_t *behind = r->p; skip_blanks(r); behind = r->p) {
 		uint8_t c = *r->p;
 		bool inside = before == ':' || (lists > 0 && (before == '[' || before == ','));
 		bool begins_line = memchr(behind, '\n', (size_t)(r->p - behind)) != NULL ||
@@ -612,23 +613,23 @@ static bool pass_item(struct reading *r)
 		lists += c == '[';
 		lists -= c == ']' && lists > 0;
 		before = c;
-		pass_token(r);
+		skip_token(r);
 		if (c == '}' && structs > 0 && --structs == 0)
 			return true;
 	}
 	return false;
 }
 
-/* Past what may stand between items: the version marker, and the list that they may be in. */
+/* Skip what may stand between items: the version marker, and the brackets and commas of a list. */
 static bool find_item(struct reading *r)
 {
-	while (skip(r)) {
+	while (skip_blanks(r)) {
 		if (*r->p == '[' || *r->p == ']' || *r->p == ',')
 			r->p++;
 		else if (follows(r, MARKER))
 			r->p += sizeof MARKER - 1;
 		else if (!r->whole && *r->p == '$' && (size_t)(r->end - r->p) < sizeof MARKER)
-			return ended(r);
+			return need_more(r);
 		else
 			return true;
 	}
@@ -655,7 +656,7 @@ enum import_ion_result import_ion_read(struct import_ion *x, struct bytes text, 
 		return IMPORT_ION_MORE;
 	} else {
 		r.p = from;
-		if (!pass_item(&r)) {
+		if (!skip_bad_item(&r)) {
 			if (!whole)
 				return IMPORT_ION_MORE;
 			r.p = r.end;

@@ -1,11 +1,11 @@
 /*
- * import_ion: items from Amazon Ion text, as exports have them: $ion_1_0 {Item:{Id:103.,Title:"Book 103 Title"}}
+ * import_ion: parses items from Amazon Ion text, as exports write them: $ion_1_0 {Item:{Id:103.,Title:"Book 103"}}
  * Source: Amazon DynamoDB Developer Guide, "Amazon S3 import formats for DynamoDB"; the Ion specification, "Text
- * encoding".  Items may stand on one line or on several, and in a list.  What has no type in DynamoDB is refused:
- * timestamps, clobs, symbols, nan.  Behind a mistake, reading goes on where the item's brackets close, or at a line
- * that begins with an item and cannot be part of this one.  Strings and comments are passed over as a whole, so their
- * lines never become items.
- * Does not: read files, know Ion's binary form.
+ * encoding".
+ * An item may span several lines, and items may be in a list.  Values without a DynamoDB type are rejected: timestamps,
+ * clobs, symbols and nan.  After an error, parsing resumes where the item's brackets close, or at a line that begins an
+ * item and cannot belong to this one.  Strings and comments are skipped as a whole, so their lines never become items.
+ * Does not: read files, parse binary Ion.
  */
 #ifndef ARCHIVE_IMPORT_IMPORT_ION_H
 #define ARCHIVE_IMPORT_IMPORT_ION_H
@@ -17,8 +17,8 @@
 enum import_ion_result {
 	IMPORT_ION_ITEM,
 	IMPORT_ION_BAD,  /* see error */
-	IMPORT_ION_MORE, /* the item may go on behind text; what is in front of it may be skipped */
-	IMPORT_ION_END,  /* there is nothing but blanks and comments */
+	IMPORT_ION_MORE, /* the item may continue after text; the bytes before it may be skipped */
+	IMPORT_ION_END,  /* only blanks and comments are left */
 };
 
 struct import_ion {
@@ -29,7 +29,7 @@ struct import_ion {
 	struct buf scratch;
 };
 
-/* The first item of text, into b.  whole: text goes to the end of the input. */
+/* Parse the first item of text into b.  whole: text reaches to the end of the input. */
 enum import_ion_result import_ion_read(struct import_ion *x, struct bytes text, bool whole, struct item_build *b);
 void import_ion_fini(struct import_ion *x);
 

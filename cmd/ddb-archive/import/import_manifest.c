@@ -26,13 +26,13 @@ struct checking {
 	struct job_state *r;
 	const struct export_target *bucket;
 	const char *prefix;
-	char *dir;           /* of the export at hand, with its slash; NULL: none yet */
-	struct listed *file; /* those with the prefix, by name */
+	char *dir;           /* of the current export, with its slash; NULL: none yet */
+	struct listed *file; /* those with the prefix, sorted by name */
 	size_t files;
 	int code;
 };
 
-static int differs(const struct checking *c, const char *name, const char *how)
+static int fail_mismatch(const struct checking *c, const char *name, const char *how)
 {
 	return job_state_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch",
 	                      "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
@@ -56,7 +56,7 @@ static bool read_md5(struct bytes text, uint8_t md5[MD5_BYTES])
 
 /* --- the manifest ------------------------------------------------------------------------------------------------- */
 
-/* One that is missing or may not be read stays empty: the key need only be good for the data files. */
+/* out stays empty if the file is missing or forbidden: the credentials need to cover only the data files. */
 static int fetch(const struct checking *c, const char *suffix, struct buf *out)
 {
 	char *name = mem_fmt("%s" MANIFEST ".%s", c->dir, suffix);
@@ -79,7 +79,7 @@ static int check_manifest(const struct checking *c, struct bytes manifest)
 	text = buf_view(&sum);
 	export_file_md5(manifest, is);
 	if (text.n > 0 && read_md5(text_trim(text_line(&text)), wanted) && memcmp(is, wanted, MD5_BYTES) != 0)
-		code = differs(c, MANIFEST ".json", "does not have the MD5 that is written beside it");
+		code = fail_mismatch(c, MANIFEST ".json", "does not have the MD5 that is written beside it");
 	buf_fini(&sum);
 	return code;
 }
@@ -136,7 +136,7 @@ static void end_export(struct checking *c)
 {
 	for (size_t i = 0; i < c->files; i++) {
 		if (c->code == 0 && !c->file[i].seen)
-			c->code = differs(c, c->file[i].name, "is missing");
+			c->code = fail_mismatch(c, c->file[i].name, "is missing");
 		free(c->file[i].name);
 	}
 	c->files = 0;
@@ -167,7 +167,7 @@ static int check_file(const struct checking *c, const struct listed *f, uint64_t
 		return export_target_failed(c->r, c->bucket->repo, r);
 	return memcmp(is, f->md5, MD5_BYTES) == 0
 	               ? 0
-	               : differs(c, f->name, "does not have the MD5 that its manifest lists");
+	               : fail_mismatch(c, f->name, "does not have the MD5 that its manifest lists");
 }
 
 /* Is the name DIR/data/NAME?  *n: the length of DIR/, which may be 0. */

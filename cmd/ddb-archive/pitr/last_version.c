@@ -6,14 +6,14 @@
 
 #include "base/mem.h"
 
-struct place_in { /* number 0: free */
+struct cell { /* number 0: free */
 	uint64_t a, b, number;
 };
 
 struct last_version {
 	EVP_MD *sha;
 	EVP_MD_CTX *ctx;
-	struct place_in *v;
+	struct cell *v;
 	size_t n, cap; /* cap: a power of two, at most two thirds full */
 };
 
@@ -40,7 +40,7 @@ void last_version_free(struct last_version *n)
 	free(n);
 }
 
-static struct place_in *find(struct place_in *v, size_t cap, uint64_t a, uint64_t b)
+static struct cell *probe_table(struct cell *v, size_t cap, uint64_t a, uint64_t b)
 {
 	size_t i = a & (cap - 1);
 
@@ -49,7 +49,7 @@ static struct place_in *find(struct place_in *v, size_t cap, uint64_t a, uint64_
 	return &v[i];
 }
 
-static struct place_in *of(struct last_version *n, struct bytes key, uint64_t *a, uint64_t *b)
+static struct cell *cell_of(struct last_version *n, struct bytes key, uint64_t *a, uint64_t *b)
 {
 	uint8_t sum[EVP_MAX_MD_SIZE];
 
@@ -58,29 +58,29 @@ static struct place_in *of(struct last_version *n, struct bytes key, uint64_t *a
 		abort();
 	*a = load_u64(sum);
 	*b = load_u64(sum + 8);
-	return find(n->v, n->cap, *a, *b);
+	return probe_table(n->v, n->cap, *a, *b);
 }
 
 static void grow(struct last_version *n)
 {
-	struct place_in *old = n->v;
+	struct cell *old = n->v;
 	size_t cap = n->cap;
 
 	n->cap *= 2;
 	n->v = mem_new(n->cap * sizeof *n->v);
 	for (size_t i = 0; i < cap; i++)
 		if (old[i].number != 0)
-			*find(n->v, n->cap, old[i].a, old[i].b) = old[i];
+			*probe_table(n->v, n->cap, old[i].a, old[i].b) = old[i];
 	free(old);
 }
 
 void last_version_set(struct last_version *n, struct bytes key, uint64_t number)
 {
 	uint64_t a, b;
-	struct place_in *p = of(n, key, &a, &b);
+	struct cell *p = cell_of(n, key, &a, &b);
 
 	n->n += p->number == 0;
-	*p = (struct place_in){ a, b, number };
+	*p = (struct cell){ a, b, number };
 	if (n->n > n->cap / 3 * 2)
 		grow(n);
 }
@@ -89,5 +89,5 @@ uint64_t last_version_of(struct last_version *n, struct bytes key)
 {
 	uint64_t a, b;
 
-	return of(n, key, &a, &b)->number;
+	return cell_of(n, key, &a, &b)->number;
 }

@@ -18,12 +18,12 @@
 #include "pitr/replay.h"
 #include "pitr/tx_outcome.h"
 
-#define LOCKED_US 5000000u /* few locks are older */
+#define LOCKED_US 5000000u /* few locks are held for longer */
 
 /* --- finding a table ---------------------------------------------------------------------------------------------- */
 
-/* The table, and its partitions, as the object with this head has them.  False: it makes no sense. */
-static bool take_definition(struct pitr *out, struct bytes head)
+/* Load the table and its partitions from the head of a definition object.  Returns false if it is malformed. */
+static bool load_definition(struct pitr *out, struct bytes head)
 {
 	struct item_iter it;
 	struct value v, g;
@@ -44,7 +44,7 @@ static bool take_definition(struct pitr *out, struct bytes head)
 	return true;
 }
 
-/* The newest definition of the table in dir; *same: whether it has that name (NULL: any). */
+/* Load the newest definition in dir if the table has that name (NULL: any name).  *same says whether it was loaded. */
 static int read_definition(struct archive *a, const char *dir, const char *name, bool *same, struct pitr *out)
 {
 	char *prefix = mem_fmt("%s/def/", dir), *last = NULL;
@@ -62,7 +62,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 		log_err("%s is damaged", last);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (last != NULL && (name == NULL || bytes_is(object_bytes(head, "TableName"), name))) {
-		*same = take_definition(out, head);
+		*same = load_definition(out, head);
 		if (!*same)
 			log_warn("%s makes no sense", last);
 	}
@@ -72,7 +72,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 	return code;
 }
 
-static int read_reach(struct archive *a, struct pitr *p)
+static int read_watermark(struct archive *a, struct pitr *p)
 {
 	return watermark_of(a, p->table.id, &p->watermark);
 }
@@ -94,7 +94,7 @@ int pitr_find(struct archive *a, const char *name, struct pitr *out)
 	free(table);
 	if (code == 0 && out->groups == 0)
 		return DDB_EXIT_NEGATIVE;
-	return code == 0 ? read_reach(a, out) : code;
+	return code == 0 ? read_watermark(a, out) : code;
 }
 
 int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
@@ -108,7 +108,7 @@ int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
 	if (code == 0 && !there)
 		code = DDB_EXIT_NEGATIVE;
 	free(dir);
-	return code == 0 ? read_reach(a, out) : code;
+	return code == 0 ? read_watermark(a, out) : code;
 }
 
 int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
@@ -124,7 +124,7 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 		r = repo_get(a->repo, name, &raw);
 	if (r != REPO_OK) {
 		code = archive_failed(a, name, r);
-	} else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !take_definition(p, head))) {
+	} else if (raw.n > 0 && (!object_open(buf_view(&raw), &head, NULL) || !load_definition(p, head))) {
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
@@ -135,8 +135,8 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 	return code;
 }
 
-/* snap/SLOT/end of the first whole snapshot */
-static bool take_end(void *arg, const char *name, uint64_t bytes)
+/* Find the first object snap/SLOT/end. */
+static bool find_first_end(void *arg, const char *name, uint64_t bytes)
 {
 	size_t n = strlen(name);
 
@@ -147,7 +147,7 @@ static bool take_end(void *arg, const char *name, uint64_t bytes)
 	return false;
 }
 
-/* Archives of the first version do not say since when they have no gap. */
+/* The first version of ddb-archive wrote no floor.  Then the latest of the partitions' first snapshots serves. */
 static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *time)
 {
 	int code = 0;
@@ -156,7 +156,7 @@ static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *tim
 	for (size_t i = 0; i < p->groups && code == 0; i++) {
 		char *dir = archive_group(a, p->table.id, p->group[i]), *prefix = mem_fmt("%s/snap/", dir),
 		     *first = NULL;
-		enum repo_result r = repo_list(a->repo, prefix, NULL, take_end, &first);
+		enum repo_result r = repo_list(a->repo, prefix, NULL, find_first_end, &first);
 		struct buf raw = { 0 };
 		struct lineage l;
 		struct bytes head;
@@ -201,8 +201,8 @@ void pitr_fini(struct pitr *p)
 /* --- items -------------------------------------------------------------------------------------------------------- */
 
 /*
- * The log is gone through twice, because a table's changes may be too many for the memory: first to learn which version
- * of each key is the last, then to give out these.  What fits into the memory is read once.
+ * The log is replayed twice, because a table's changes may not fit in memory.  The first pass finds the last version of
+ * each key, and the second emits those versions.  Segments are cached, so a short log is fetched only once.
  */
 struct items {
 	struct archive *a;
@@ -210,13 +210,13 @@ struct items {
 	struct replay log;
 	uint64_t number; /* versions seen so far */
 	struct last_version *newest;
-	struct tx_outcome *own; /* by the log of this partition; NULL: locked items stay as they are */
+	struct tx_outcome *own; /* from this partition's log; NULL: leave locked items as they are */
 	struct key_hasher *hasher;
 	int (*each)(void *arg, struct bytes item);
 	void *arg;
 };
 
-static int note_row(void *arg, const struct entry *e, const struct entry_row *row)
+static int number_row(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct items *i = arg;
 
@@ -227,7 +227,7 @@ static int note_row(void *arg, const struct entry *e, const struct entry_row *ro
 	return 0;
 }
 
-static bool own_waits(void *arg)
+static bool own_has_locks(void *arg)
 {
 	const struct items *i = arg;
 
@@ -240,16 +240,16 @@ static int commit_row(void *arg, const struct entry *e, const struct entry_row *
 	return 0;
 }
 
-static bool commit_waits(void *arg)
+static bool table_has_locks(void *arg)
 {
 	return tx_outcome_has_locks(arg);
 }
 
 /*
- * Look for the snapshot to begin with; use returns DDB_EXIT_WINDOW if the log behind it has a gap.
+ * Choose the snapshot to start from, and call use, which returns DDB_EXIT_WINDOW if the log after it has a gap.
  *
- * A snapshot shows no locks.  Those of earlier versions may be as of a time at which there were some.  So one that is a
- * little older than log->time is better: then the log has the locks of that time.
+ * A snapshot shows no locks, and earlier versions took snapshots while locks were held.  So we prefer a snapshot that
+ * is a little older than log->time: the log then contains the locks of that time.
  */
 static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest,
                             int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
@@ -279,10 +279,7 @@ static int with_snapshot_of(struct items *i, struct replay *log, uint64_t newest
 	return code;
 }
 
-/*
- * A partition that came from a split has no snapshot from before.  Then that of its parent is taken, and the logs of
- * both.
- */
+/* A child partition has no snapshot from before the split.  Then start from its parent's, and replay both logs. */
 static int with_snapshot(struct items *i, const struct pitr *p, struct replay *log,
                          int (*use)(struct items *i, struct replay *log, uint64_t slot, struct bytes head))
 {
@@ -320,9 +317,7 @@ static int read_commits(struct items *i, struct replay *log, uint64_t slot, stru
 	return code;
 }
 
-/*
- * For a lock whose end has no commit timestamp.  The first one that asks has the log of all partitions read for that.
- */
+/* For a lock that was released without a commit timestamp.  The first call replays the logs of all partitions. */
 static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 {
 	struct tx_outcome *c = i->p->committed;
@@ -334,7 +329,7 @@ static int look_up_commit(struct items *i, struct bytes txid, bool *committed)
 			struct replay log = log_of(i->a, i->p, g, i->log.time);
 
 			log.row = commit_row;
-			log.goes_on = commit_waits;
+			log.reads_on = table_has_locks;
 			log.arg = c;
 			code = with_snapshot(i, i->p, &log, read_commits);
 		}
@@ -363,12 +358,12 @@ static int emit_row(void *arg, const struct entry *e, const struct entry_row *ro
 			image = l.image;
 	}
 	if (code != 0 || image.n == 0 || item_count(image) == 0)
-		return code; /* without an item the row only says that a key is locked */
+		return code; /* a row without an item only holds a lock */
 	return i->each(i->arg, image);
 }
 
-/* Items of the snapshot that no entry has changed since. */
-static int take_items(struct items *i, struct bytes items)
+/* Emit the items of a snapshot that no entry has changed since. */
+static int emit_unchanged(struct items *i, struct bytes items)
 {
 	struct cur c = cur_of(items);
 	struct buf key = { 0 };
@@ -403,7 +398,7 @@ static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 		else if (!object_open(buf_view(&raw), &head, &items))
 			code = DDB_EXIT_NEGATIVE;
 		else
-			code = take_items(i, buf_view(&items));
+			code = emit_unchanged(i, buf_view(&items));
 		if (code == DDB_EXIT_NEGATIVE)
 			log_err("%s is damaged", name);
 		buf_fini(&raw);
@@ -414,11 +409,12 @@ static int read_snapshot(struct items *i, uint64_t slot, uint64_t parts)
 }
 
 static int replay(struct items *i, uint64_t slot,
-                  int (*row)(void *arg, const struct entry *e, const struct entry_row *row), bool (*goes_on)(void *arg))
+                  int (*row)(void *arg, const struct entry *e, const struct entry_row *row),
+                  bool (*reads_on)(void *arg))
 {
 	i->number = 0;
 	i->log.row = row;
-	i->log.goes_on = goes_on;
+	i->log.reads_on = reads_on;
 	return replay_run(&i->log, slot);
 }
 
@@ -432,7 +428,7 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	i->log.kept = &kept;
 	if (i->own != NULL)
 		tx_outcome_begin(i->own, i->log.time);
-	code = replay(i, slot, note_row, own_waits);
+	code = replay(i, slot, number_row, own_has_locks);
 	if (code == 0)
 		code = replay(i, slot, emit_row, NULL);
 	i->log.kept = NULL;
@@ -478,10 +474,10 @@ struct changed {
 };
 
 /*
- * An item that is locked at `from` may be committed before `until`, and finished after it.  Then no entry between the
- * two has it.
+ * An item that is locked at `from` may be committed before `until` but released after it.  Then no entry between the
+ * two times mentions it.
  */
-static int note_change(void *arg, const struct entry *e, const struct entry_row *row)
+static int record_change(void *arg, const struct entry *e, const struct entry_row *row)
 {
 	struct changed *c = arg;
 
@@ -492,7 +488,7 @@ static int note_change(void *arg, const struct entry *e, const struct entry_row 
 	return 0;
 }
 
-/* log is as of `from`, for which the snapshot was chosen. */
+/* log is set up for `from`, the time for which the snapshot was chosen. */
 static int read_changed(struct items *i, struct replay *log, uint64_t slot, struct bytes head)
 {
 	struct changed *c = i->arg;
@@ -500,7 +496,7 @@ static int read_changed(struct items *i, struct replay *log, uint64_t slot, stru
 
 	(void)head;
 	all.time = c->until;
-	all.newest = false; /* before `from`, but not before `until` */
+	all.newest = false; /* it is the newest before `from`, but not before `until` */
 	return replay_run(&all, slot);
 }
 
@@ -511,7 +507,7 @@ int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t
 	struct replay log = log_of(a, p, group, from);
 	int code;
 
-	log.row = note_change;
+	log.row = record_change;
 	log.arg = &c;
 	code = with_snapshot(&(struct items){ .arg = &c }, p, &log, read_changed);
 	if (code == DDB_EXIT_WINDOW)

@@ -1,6 +1,7 @@
 /*
- * pitr: the items of a table as they were at some time, from its archive.
- * Does not: ask the cluster for anything.
+ * pitr: point-in-time recovery: reads the items of a table as of a given time from its archive.
+ * Times are microseconds since 1970.  Functions that return int return 0, or an exit code after logging why.
+ * Does not: contact the cluster.
  */
 #ifndef ARCHIVE_PITR_PITR_H
 #define ARCHIVE_PITR_PITR_H
@@ -10,40 +11,41 @@
 #include "pitr/last_version.h"
 
 struct pitr {
-	struct table table;       /* as it was defined then */
-	uint64_t *group;          /* its partitions, as of the newest definition */
-	struct bytes *low, *high; /* their keys */
+	struct table table;       /* from the archived definition */
+	uint64_t *group;          /* its partitions */
+	struct bytes *low, *high; /* their key ranges */
 	size_t groups;
-	struct tx_outcome *committed; /* transactions, as of the time that was last asked for */
-	bool alone; /* set by the caller: items as the partition had them, also where a transaction was half done */
-	uint64_t watermark; /* the archive is complete up to then: microseconds since 1970, as all times are */
+	struct tx_outcome *committed; /* transactions, as of the last time asked for */
+	bool alone;         /* set by the caller: give items as the partition had them, even in mid-transaction */
+	uint64_t watermark; /* the latest restorable time */
 };
 
 /*
- * Find a table by its name.  If several had it one after the other, the last one counts.
- * 0, or an exit code after saying why; DDB_EXIT_NEGATIVE, without a message: the archive has none of this name.
+ * Find a table by name; if the name was reused, the newest table.  Returns DDB_EXIT_NEGATIVE, without logging, if the
+ * archive has none.
  */
 int pitr_find(struct archive *a, const char *name, struct pitr *out);
-int pitr_table(struct archive *a, uint64_t table, struct pitr *out); /* the same by its id */
+int pitr_table(struct archive *a, uint64_t table, struct pitr *out); /* the same by id */
 /*
- * The same table as an earlier version of its definition has it, for whoever goes on partition by partition: they may
- * have been split since.
+ * Switch p to an earlier version of the definition.  A job that resumes partition by partition needs that, because
+ * partitions may have split since it began.
  */
-int pitr_version(struct archive *a, uint64_t version, struct pitr *p); /* 0: as it is */
+int pitr_version(struct archive *a, uint64_t version, struct pitr *p); /* version 0: no change */
 void pitr_fini(struct pitr *p);
 
-/* The first time as of which all partitions can be had.  DDB_EXIT_WINDOW, without a message: there is none yet. */
+/* The earliest restorable time.  Returns DDB_EXIT_WINDOW, without logging, if there is none yet. */
 int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time);
 
 /*
- * Every item of a partition as of `time`, once, in no order; all of a transaction or nothing of it.  each returns 0, or
- * an exit code that ends this.  DDB_EXIT_WINDOW: the archive does not have that time.
+ * Call each once for every item of partition p->group[group] as of `time`, in no order.  A transaction is included
+ * completely or not at all.  each returns 0, or an exit code that ends the loop.  Returns DDB_EXIT_WINDOW if that time
+ * is not restorable.
  */
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,
                int (*each)(void *arg, struct bytes item), void *arg);
 /*
- * Note in `out` when each key of a partition was last written, if that was after `from`, up to `until`.  Others may be
- * noted, too.  DDB_EXIT_WINDOW: the archive has a gap there.
+ * For each key of a partition that was written after `from` and up to `until`, set the time of its last write in out.
+ * Other keys may be set too.  Returns DDB_EXIT_WINDOW if the archive has a gap in that range.
  */
 int pitr_changed(struct archive *a, const struct pitr *p, size_t group, uint64_t from, uint64_t until,
                  struct last_version *out);

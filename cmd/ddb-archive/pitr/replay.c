@@ -17,7 +17,7 @@ bool replay_has(const struct replay *r, struct bytes key)
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-struct replay_segment { /* names ascend */
+struct replay_segment { /* sorted by name */
 	char *name;
 	struct buf raw;
 };
@@ -37,7 +37,7 @@ static int by_name(const void *name, const void *segment)
 	return strcmp(name, ((const struct replay_segment *)segment)->name);
 }
 
-/* The object; it lies in *raw, or is kept. */
+/* Fetch a segment.  *out points into raw or into the cache. */
 static enum repo_result read_segment(struct replay *r, const char *name, struct buf *raw, struct bytes *out)
 {
 	struct replay_cache *k = r->kept;
@@ -66,11 +66,11 @@ static enum repo_result read_segment(struct replay *r, const char *name, struct 
 
 static bool is_wanted(const struct replay *r, uint64_t time)
 {
-	return time <= r->time || (r->goes_on != NULL && r->goes_on(r->arg));
+	return time <= r->time || (r->reads_on != NULL && r->reads_on(r->arg));
 }
 
-/* The entries from slot `first` on; those that another segment has given already are skipped. */
-static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
+/* Deliver the entries from slot `first` on, except those that an overlapping segment has delivered. */
+static int deliver_entries(struct replay *r, struct bytes entries, uint64_t first)
 {
 	struct cur c = cur_of(entries);
 	struct entry_row row;
@@ -98,7 +98,7 @@ static int take_entries(struct replay *r, struct bytes entries, uint64_t first)
 	return code;
 }
 
-/* Is there a backup as of that time?  Then the archive was complete up to it. */
+/* Is there a backup as of r->time?  Then the archive was complete up to that time. */
 static bool is_backup(const struct replay *r)
 {
 	struct retention_backup *backup;
@@ -118,17 +118,17 @@ static bool has_all(const struct replay *r)
 }
 
 /*
- * The next entry of that log is missing.  known: it is later than that.  What a backup needs is never pruned, but may
- * have been lost.
+ * The next entry of group `of` is missing, and is later than `known`.  Decide whether the replay needs it.  What a
+ * backup needs is never pruned, but may have been lost.
  */
-static void gap(struct replay *r, uint64_t of, uint64_t known)
+static void handle_gap(struct replay *r, uint64_t of, uint64_t known)
 {
 	r->over = r->until <= known || r->seen == r->split_time || has_all(r) ||
 	          (r->newest && (known > 0 || retention_is_pruned(r->a, r->table, of, r->next)) && is_backup(r));
 	r->code = r->over ? 0 : DDB_EXIT_WINDOW;
 }
 
-static bool take_segment(void *arg, const char *name, uint64_t bytes)
+static bool replay_segment(void *arg, const char *name, uint64_t bytes)
 {
 	struct buf raw = { 0 }, entries = { 0 };
 	struct replay *r = arg;
@@ -149,9 +149,9 @@ static bool take_segment(void *arg, const char *name, uint64_t bytes)
 		if (r->missing) {
 			r->known = first > r->next ? 0 : object_u64(head, "FirstTime");
 		} else if (last >= r->next) {
-			r->code = take_entries(r, buf_view(&entries), first);
+			r->code = deliver_entries(r, buf_view(&entries), first);
 			r->next = last + 1;
-			r->over |= has_all(r); /* the next segment may be damaged */
+			r->over |= has_all(r); /* stop early: the next segment may be damaged */
 		}
 	}
 	buf_fini(&raw);
@@ -159,27 +159,27 @@ static bool take_segment(void *arg, const char *name, uint64_t bytes)
 	return r->code == 0 && !r->over && !r->missing;
 }
 
-/* The segments from the one that is named after a slot, or follows it. */
-static void take_segments(struct replay *r, const char *group, uint64_t slot)
+/* Replay the segments that begin at this slot or later. */
+static void replay_segments(struct replay *r, const char *group, uint64_t slot)
 {
 	char *prefix = mem_fmt("%s/log/", group), *after = mem_fmt("%s/log/%016" PRIx64, group, slot - 1);
 	enum repo_result got;
 
 	r->missing = false;
-	got = repo_list(r->a->repo, prefix, after, take_segment, r);
+	got = repo_list(r->a->repo, prefix, after, replay_segment, r);
 	if (got != REPO_OK && r->code == 0)
 		r->code = archive_failed(r->a, prefix, got);
 	free(prefix);
 	free(after);
 }
 
-struct before { /* the last segments that begin before a slot; the n-th is at n % CHAIN_WRITERS_MAX */
+struct before { /* a ring of the last segments that begin before a slot */
 	uint64_t slot, first[CHAIN_WRITERS_MAX];
 	uint64_t bytes[CHAIN_WRITERS_MAX];
 	size_t n;
 };
 
-static bool take_before(void *arg, const char *name, uint64_t bytes)
+static bool collect_before(void *arg, const char *name, uint64_t bytes)
 {
 	struct before *b = arg;
 	uint64_t first;
@@ -193,7 +193,7 @@ static bool take_before(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-/* The last slot of a segment; 0: it is damaged, or r->code says why it cannot be read. */
+/* The last slot of a segment.  Returns 0 if it is damaged, or after setting r->code. */
 static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uint64_t bytes)
 {
 	char *name = mem_fmt("%s/log/%016" PRIx64, group, first);
@@ -210,15 +210,15 @@ static uint64_t last_of(struct replay *r, const char *group, uint64_t first, uin
 }
 
 /*
- * The next entry is in no segment that begins at the slot or later.  If two processes archived the partition, it may be
- * in one that begins before.  That one is read, and what follows it.
+ * No segment that begins at `slot` or later has the next entry.  With concurrent writers an earlier segment may have
+ * it.  Replay from that one on.
  */
-static void take_earlier(struct replay *r, const char *group, uint64_t slot, uint64_t since)
+static void replay_overlapping(struct replay *r, const char *group, uint64_t slot, uint64_t since)
 {
 	char *prefix = mem_fmt("%s/log/", group),
 	     *after = since > 0 ? mem_fmt("%s/log/%016" PRIx64, group, since - 1) : NULL;
 	struct before b = { .slot = slot };
-	enum repo_result got = repo_list(r->a->repo, prefix, after, take_before, &b);
+	enum repo_result got = repo_list(r->a->repo, prefix, after, collect_before, &b);
 
 	if (got != REPO_OK)
 		r->code = archive_failed(r->a, prefix, got);
@@ -226,7 +226,7 @@ static void take_earlier(struct replay *r, const char *group, uint64_t slot, uin
 		uint64_t first = b.first[i % CHAIN_WRITERS_MAX];
 
 		if (last_of(r, group, first, b.bytes[i % CHAIN_WRITERS_MAX]) >= r->next) {
-			take_segments(r, group, first);
+			replay_segments(r, group, first);
 			break;
 		}
 	}
@@ -234,8 +234,8 @@ static void take_earlier(struct replay *r, const char *group, uint64_t slot, uin
 	free(after);
 }
 
-/* The log ends.  If a snapshot begins later than that, the entries between them were pruned. */
-static void look_behind(struct replay *r, uint64_t of, const char *group)
+/* The log has ended.  If a later snapshot exists, the entries in between were pruned. */
+static void check_later_snapshot(struct replay *r, uint64_t of, const char *group)
 {
 	char *prefix = mem_fmt("%s/snap/", group), *after = mem_fmt("%s/snap/%016" PRIx64 "/z", group, r->next);
 	char *later;
@@ -244,34 +244,36 @@ static void look_behind(struct replay *r, uint64_t of, const char *group)
 	if (got != REPO_OK)
 		r->code = archive_failed(r->a, prefix, got);
 	else if (later != NULL)
-		gap(r, of, 0);
+		handle_gap(r, of, 0);
 	free(later);
 	free(prefix);
 	free(after);
 }
 
 /*
- * The log ends.  If the archive has said that it goes further, its last segments are missing, or were written a moment
- * ago.
+ * The log has ended.  If the watermark names a later slot, the last segments are missing, or were written a moment ago.
  */
-static void look_at_end(struct replay *r, uint64_t of, const char *group, uint64_t since)
+static void check_watermark(struct replay *r, uint64_t of, const char *group, uint64_t since)
 {
-	uint64_t told;
+	uint64_t expected;
 
-	r->code = watermark_next(r->a, r->table, of, &told);
-	if (r->code != 0 || told <= r->next)
+	r->code = watermark_next(r->a, r->table, of, &expected);
+	if (r->code != 0 || expected <= r->next)
 		return;
-	take_segments(r, group, r->next);
-	if (r->code == 0 && !r->over && r->next < told)
-		take_earlier(r, group, r->next, since);
-	if (!r->over && !r->missing && r->next < told) {
+	replay_segments(r, group, r->next);
+	if (r->code == 0 && !r->over && r->next < expected)
+		replay_overlapping(r, group, r->next, since);
+	if (!r->over && !r->missing && r->next < expected) {
 		r->missing = true;
 		r->known = 0;
 	}
 }
 
-/* One log, from that slot on.  since: no segment that begins before that slot has it.  left: so many splits follow. */
-static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, size_t left)
+/*
+ * Replay one group's log from `slot` on.  since: segments that begin before this slot do not contain it.  left: how
+ * many splits follow.
+ */
+static void replay_group(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, size_t left)
 {
 	char *group = archive_group(r->a, r->table, of);
 
@@ -280,15 +282,15 @@ static void run(struct replay *r, uint64_t of, uint64_t slot, uint64_t since, si
 	r->next = slot;
 	r->over = false;
 	r->code = 0;
-	take_segments(r, group, slot);
+	replay_segments(r, group, slot);
 	if (r->code == 0 && !r->over)
-		take_earlier(r, group, slot, since);
+		replay_overlapping(r, group, slot, since);
 	if (r->code == 0 && !r->over && !r->missing)
-		look_at_end(r, of, group, since);
+		check_watermark(r, of, group, since);
 	if (r->code == 0 && r->missing)
-		gap(r, of, r->known);
+		handle_gap(r, of, r->known);
 	else if (r->code == 0 && !r->over)
-		look_behind(r, of, group);
+		check_later_snapshot(r, of, group);
 	free(group);
 }
 
@@ -297,10 +299,10 @@ int replay_run(struct replay *r, uint64_t slot)
 	size_t left = r->splits;
 
 	r->seen = 0;
-	run(r, r->group, slot, r->since, left);
+	replay_group(r, r->group, slot, r->since, left);
 	while (r->code == 0 && left-- > 0 && is_wanted(r, r->split[left].time + 1)) {
 		r->seen = r->split[left].time; /* later entries of the parent say nothing about this log */
-		run(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
+		replay_group(r, r->split[left].group, r->split[left].first, r->split[left].first, left);
 	}
 	return r->code;
 }

@@ -10,7 +10,7 @@
 
 struct held { /* a locked item */
 	UT_hash_handle hh;
-	struct bytes key, old, image; /* owned.  image: as it is after a commit; empty: deleted */
+	struct bytes key, old, image; /* owned.  image: the item after a commit; empty: deleted */
 	uint8_t txid[TX_LOCK_TXID_N];
 };
 
@@ -88,7 +88,7 @@ static void hold(struct tx_outcome *c, const struct entry_row *row)
 	HASH_ADD_KEYPTR(hh, c->held, h->key.p, h->key.n, h);
 }
 
-/* A locked item changes only when its transaction ends: by a commit to the new image, otherwise to the old one. */
+/* A locked item changes only when its transaction ends: to the new image by a commit, otherwise back to the old. */
 static void finish(struct tx_outcome *c, const struct held *h, const struct entry *e, struct bytes image)
 {
 	bool changed = !bytes_eq(image, h->old), later = e->timestamp > c->time;

@@ -48,8 +48,8 @@ static int delete_one(struct prune *p, const char *name)
 	return 0;
 }
 
-/* In the place of the one before. */
-static int note(struct prune *p)
+/* Store the ranges that stay and the new floor, and delete their predecessors. */
+static int save_retention(struct prune *p)
 {
 	char *dir = archive_table(p->a, p->plan.i->table), *floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->plan.floor);
 	char *old_floor = mem_fmt("%s/floor/%016" PRIx64, dir, p->plan.i->floor),
@@ -94,7 +94,7 @@ struct left {
 	size_t names, there;
 };
 
-static bool take_left(void *arg, const char *name, uint64_t bytes)
+static bool count_left(void *arg, const char *name, uint64_t bytes)
 {
 	struct left *l = arg;
 
@@ -103,8 +103,8 @@ static bool take_left(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-/* A bucket may keep what was deleted, or a list may lag behind. */
-static int look_again(struct prune *p, size_t deleted)
+/* Check that the objects are gone: a bucket may keep them, or its listing may lag. */
+static int check_deleted(struct prune *p, size_t deleted)
 {
 	char *dir = archive_table(p->a, p->plan.i->table), *prefix = mem_fmt("%s/", dir);
 	struct left left = { p->plan.name, deleted, 0 };
@@ -112,7 +112,7 @@ static int look_again(struct prune *p, size_t deleted)
 	int code;
 
 	qsort(p->plan.name, deleted, sizeof *p->plan.name, by_name);
-	r = repo_list(p->a->repo, prefix, NULL, take_left, &left);
+	r = repo_list(p->a->repo, prefix, NULL, count_left, &left);
 	code = r == REPO_OK ? 0 : archive_failed(p->a, prefix, r);
 	if (code == 0 && left.there > 0) {
 		log_err("table %s: %zu objects were deleted, and are still there", p->plan.i->name, left.there);
@@ -123,7 +123,7 @@ static int look_again(struct prune *p, size_t deleted)
 	return code;
 }
 
-static int say(const struct prune *p, size_t deleted, uint64_t bytes)
+static int print_result(const struct prune *p, size_t deleted, uint64_t bytes)
 {
 	struct buf line = { 0 };
 	int code;
@@ -139,12 +139,12 @@ static int say(const struct prune *p, size_t deleted, uint64_t bytes)
 	return code;
 }
 
-static int carry_out(struct prune *p)
+static int delete_listed(struct prune *p)
 {
 	uint64_t before = p->plan.i->bytes, kept = repo_kept(p->a->repo, NULL);
 	struct inventory after = { .table = 0 };
 	size_t n = 0;
-	int code = note(p), looked;
+	int code = save_retention(p), looked;
 
 	for (; n < p->plan.names && code == 0; n++) {
 		cron_progress(p->cron, "%s: %zu of %zu objects", p->plan.i->name, n, p->plan.names);
@@ -159,12 +159,13 @@ static int carry_out(struct prune *p)
 		         p->plan.names);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
-	looked = look_again(p, n);
+	looked = check_deleted(p, n);
 	if (looked == 0)
 		looked = inventory_read(p->a, p->plan.i->table, &after);
 	if (looked == 0) {
-		looked = say(p, n,
-		             before > after.bytes && repo_kept(p->a->repo, NULL) == kept ? before - after.bytes : 0);
+		looked = print_result(p, n,
+		                      before > after.bytes && repo_kept(p->a->repo, NULL) == kept ? before - after.bytes
+		                                                                                  : 0);
 		inventory_fini(&after);
 	}
 	return looked != 0 ? looked : code;
@@ -172,8 +173,8 @@ static int carry_out(struct prune *p)
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
 
-/* How long its items must be there, and when it was made. */
-static uint64_t period(const struct prune *p, const struct inventory *i, uint64_t *created)
+/* The table's retention period in microseconds.  Sets *created to its creation time. */
+static uint64_t retention_us(const struct prune *p, const struct inventory *i, uint64_t *created)
 {
 	uint64_t days = RETENTION_DAYS;
 	struct value v;
@@ -190,10 +191,10 @@ static uint64_t period(const struct prune *p, const struct inventory *i, uint64_
 	return p->within_ms > 0 ? p->within_ms * 1000 : days * PRUNE_PLAN_DAY_US;
 }
 
-static int one(void *arg, struct inventory *i)
+static int prune_table(void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
-	uint64_t created, within = period(p, i, &created), limit = p->present > within ? p->present - within : 0;
+	uint64_t created, within = retention_us(p, i, &created), limit = p->present > within ? p->present - within : 0;
 	uint64_t end = i->watermark > 0 ? i->watermark : created;
 	int code;
 
@@ -210,10 +211,10 @@ static int one(void *arg, struct inventory *i)
 	if (code == 0)
 		code = prune_plan_make(&p->plan);
 	if (code == 0 && p->plan.names > 0)
-		code = p->dry ? say(p, p->plan.names, p->plan.bytes) : carry_out(p);
+		code = p->dry ? print_result(p, p->plan.names, p->plan.bytes) : delete_listed(p);
 	prune_plan_fini(&p->plan);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
-	return code == DDB_EXIT_NEGATIVE ? 0 : code; /* the other tables are pruned all the same */
+	return code == DDB_EXIT_NEGATIVE ? 0 : code; /* the other tables are still pruned */
 }
 
 static void warn_of_versions(const struct prune *p)
@@ -227,8 +228,8 @@ static void warn_of_versions(const struct prune *p)
 		         why);
 }
 
-/* Backups that were made because a table was dropped go after 35 days. */
-static bool drop_system_backup(void *arg, const char *id)
+/* The system backup of a dropped table expires after 35 days. */
+static bool expire_system_backup(void *arg, const char *id)
 {
 	struct prune *p = arg;
 	struct item_build b;
@@ -251,7 +252,7 @@ static int add_bytes(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* The window to restore from shrinks until the archive has no more than `most`. */
+/* Halve the retention period until the archive has at most `most` bytes. */
 static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t most)
 {
 	uint64_t within = RETENTION_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
@@ -260,7 +261,7 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 	while (code == 0 && bytes > most && within > HOUR_MS) {
 		within = within / 2 > HOUR_MS ? within / 2 : HOUR_MS;
 		p->within_ms = within;
-		code = inventory_each(p->a, table, tables, one, p);
+		code = inventory_each(p->a, table, tables, prune_table, p);
 		bytes = 0;
 		if (code == 0)
 			code = inventory_each(p->a, NULL, 0, add_bytes, &bytes);
@@ -275,10 +276,7 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 	return code;
 }
 
-/*
- * A clock that is weeks ahead would delete all the past.  While the cluster runs, the tables that it archives tell the
- * nodes' time.
- */
+/* A clock that is weeks ahead would expire everything.  While the cluster runs, the watermarks show the nodes' time. */
 static int find_present(struct prune *p)
 {
 	struct watermark *all;
@@ -312,9 +310,9 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 	int code = find_present(&p);
 
 	if (code == 0 && !p.dry)
-		code = job_state_list(a, BACKUP_KIND, drop_system_backup, &p);
+		code = job_state_list(a, BACKUP_KIND, expire_system_backup, &p);
 	if (code == 0)
-		code = inventory_each(a, names, n, one, &p);
+		code = inventory_each(a, names, n, prune_table, &p);
 	if (code == 0 && o->max_bytes > 0 && !p.dry)
 		code = shrink(&p, names, n, o->max_bytes);
 	if (code == 0 && !p.dry)

@@ -10,7 +10,7 @@
 #include "data/lineage.h"
 #include "format/object.h"
 
-static void drop(struct prune_plan *p, char *name, uint64_t bytes)
+static void list_object(struct prune_plan *p, char *name, uint64_t bytes)
 {
 	MEM_PUSH(p->name, p->names, name);
 	p->bytes += bytes;
@@ -18,8 +18,8 @@ static void drop(struct prune_plan *p, char *name, uint64_t bytes)
 
 /* --- what stays --------------------------------------------------------------------------------------------------- */
 
-/* The first slot that a restore as of `time` from the snapshot at slot `from` does not need. */
-static int end_of(struct prune_plan *p, const struct inventory_group *g, uint64_t from, uint64_t time, uint64_t *next)
+/* The first slot that a restore to `time` from the snapshot at slot `from` does not need. */
+static int end_slot(struct prune_plan *p, const struct inventory_group *g, uint64_t from, uint64_t time, uint64_t *next)
 {
 	size_t begin = 0, s;
 	struct inventory_times t = { .last = from - 1 };
@@ -35,10 +35,11 @@ static int end_of(struct prune_plan *p, const struct inventory_group *g, uint64_
 }
 
 /*
- * Where to begin, so that everything as of the snapshot and later stays.  If two processes began to archive the table
- * at the same time, each has a snapshot, and the log behind the later one may be in segments that begin before it.
+ * The slot from which to keep, so that this snapshot and all later times stay restorable.  If two processes started
+ * archiving the table at once, each has a snapshot, and the log after the later one may be in segments that begin
+ * before it.
  */
-static uint64_t begin_of(const struct inventory_group *g, const struct inventory_snapshot *s)
+static uint64_t begin_slot(const struct inventory_group *g, const struct inventory_snapshot *s)
 {
 	while (s->begins && s > g->snapshot && s[-1].read && s[-1].time + PRUNE_PLAN_DAY_US > s->time)
 		s--;
@@ -46,8 +47,8 @@ static uint64_t begin_of(const struct inventory_group *g, const struct inventory
 }
 
 /*
- * g has no snapshot that is as old as `time`.  If it came from a split, its items as of then are in the archive of its
- * parent, whose log must stay up to the split.
+ * g has no snapshot as old as `time`.  If it is a child, its items as of then are in its parent's archive, whose log
+ * must stay up to the split.
  */
 static int keep_parent(struct prune_plan *p, const struct inventory_group *g, uint64_t time)
 {
@@ -66,13 +67,13 @@ static int keep_parent(struct prune_plan *p, const struct inventory_group *g, ui
 	if (s == NULL)
 		code = keep_parent(p, parent, time);
 	if (code == 0)
-		code = end_of(p, parent, s != NULL ? s->slot : 1, l.time, &next);
+		code = end_slot(p, parent, s != NULL ? s->slot : 1, l.time, &next);
 	if (code == 0)
-		retention_add(&p->keep, parent->group, s != NULL ? begin_of(parent, s) : 1, next);
+		retention_add(&p->keep, parent->group, s != NULL ? begin_slot(parent, s) : 1, next);
 	return code;
 }
 
-/* What a restore of the backup needs. */
+/* Keep what a restore of the backup needs. */
 static int keep_backup(struct prune_plan *p, const struct inventory_group *g, const struct retention_backup *b)
 {
 	const struct inventory_snapshot *s = inventory_snapshot_at(g, b->time);
@@ -85,8 +86,8 @@ static int keep_backup(struct prune_plan *p, const struct inventory_group *g, co
 		return 0;
 	if (range != NULL && range->next == 0)
 		return 0;
-	code = end_of(p, g, s != NULL ? s->slot : 1, b->finished, &next);
-	retention_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 1, next);
+	code = end_slot(p, g, s != NULL ? s->slot : 1, b->finished, &next);
+	retention_add(&p->keep, g->group, s != NULL ? begin_slot(g, s) : 1, next);
 	return code == 0 && s == NULL ? keep_parent(p, g, b->time) : code;
 }
 
@@ -97,7 +98,7 @@ static int keep_group(struct prune_plan *p, const struct inventory_group *g, con
 	int code = 0;
 
 	if (!p->expired) {
-		retention_add(&p->keep, g->group, s != NULL ? begin_of(g, s) : 0, 0);
+		retention_add(&p->keep, g->group, s != NULL ? begin_slot(g, s) : 0, 0);
 		if (s != NULL && s->time > p->floor)
 			p->floor = s->time;
 		if (s == NULL)
@@ -106,22 +107,23 @@ static int keep_group(struct prune_plan *p, const struct inventory_group *g, con
 	for (size_t k = 0; k < backups && code == 0; k++)
 		code = keep_backup(p, g, &backup[k]);
 	if (!retention_any(&p->keep, g->group))
-		retention_add(&p->keep, g->group, UINT64_MAX, 0); /* nothing */
+		retention_add(&p->keep, g->group, UINT64_MAX, 0); /* an empty range: keep nothing */
 	return code;
 }
 
 /* --- what goes ---------------------------------------------------------------------------------------------------- */
 
-static void drop_snapshot(struct prune_plan *p, const struct inventory_group *g, const struct inventory_snapshot *s)
+static void list_snapshot(struct prune_plan *p, const struct inventory_group *g, const struct inventory_snapshot *s)
 {
 	if (s->whole)
-		drop(p, inventory_end_name(p->a, p->i->table, g->group, s->slot), 0);
+		list_object(p, inventory_end_name(p->a, p->i->table, g->group, s->slot), 0);
 	for (size_t k = 0; k < s->parts; k++)
-		drop(p, inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number), s->part[k].bytes);
+		list_object(p, inventory_part_name(p->a, p->i->table, g->group, s->slot, s->part[k].number),
+		            s->part[k].bytes);
 }
 
-/* Nobody works on a snapshot any more if a later one has been whole for a day. */
-static bool is_left_over(const struct prune_plan *p, const struct inventory_group *g, size_t s)
+/* An unfinished snapshot is abandoned once a later one has been complete for a day. */
+static bool is_abandoned(const struct prune_plan *p, const struct inventory_group *g, size_t s)
 {
 	if (g->snapshot[s].whole)
 		return false;
@@ -132,29 +134,29 @@ static bool is_left_over(const struct prune_plan *p, const struct inventory_grou
 }
 
 /*
- * Oldest first, and a snapshot before the log behind it: whatever is left after a crash is of use, or goes the next
- * time.
+ * Delete oldest first, and a snapshot before the log after it.  Then whatever a crash leaves is either usable, or
+ * deleted by the next run.
  */
-static void choose(struct prune_plan *p, const struct inventory_group *g)
+static void list_group(struct prune_plan *p, const struct inventory_group *g)
 {
 	size_t s = 0;
 
 	for (size_t k = 0; k < g->segments || s < g->snapshots;) {
 		if (s < g->snapshots && (k == g->segments || g->snapshot[s].slot <= g->segment[k].first)) {
-			if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_left_over(p, g, s))
-				drop_snapshot(p, g, &g->snapshot[s]);
+			if (retention_of(&p->keep, g->group, g->snapshot[s].slot) == NULL || is_abandoned(p, g, s))
+				list_snapshot(p, g, &g->snapshot[s]);
 			s++;
 		} else {
 			if (retention_of(&p->keep, g->group, g->segment[k].first) == NULL)
-				drop(p, inventory_segment_name(p->a, p->i->table, g->group, g->segment[k].first),
-				     g->segment[k].bytes);
+				list_object(p, inventory_segment_name(p->a, p->i->table, g->group, g->segment[k].first),
+				            g->segment[k].bytes);
 			k++;
 		}
 	}
 }
 
-/* What is older may go only if the snapshot that takes its place is sound.  That is read once for each that does so. */
-static int check_first(struct prune_plan *p, const struct inventory_group *g)
+/* Older objects may be deleted only if the snapshot that becomes the oldest one is intact. */
+static int check_oldest_snapshot(struct prune_plan *p, const struct inventory_group *g)
 {
 	const struct inventory_snapshot *s = inventory_snapshot_at(g, p->limit);
 	struct buf raw = { 0 };
@@ -180,8 +182,8 @@ static int check_first(struct prune_plan *p, const struct inventory_group *g)
 	return code;
 }
 
-/* Names that say something of the table as a whole, for when nothing else of it is left. */
-static void choose_rest(struct prune_plan *p)
+/* List the objects of the table as a whole, when nothing else of it stays. */
+static void list_table_objects(struct prune_plan *p)
 {
 	const struct {
 		const char *dir;
@@ -191,9 +193,9 @@ static void choose_rest(struct prune_plan *p)
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
 		if (times[k].time > 0)
-			drop(p, mem_fmt("%s/%s/%016" PRIx64, dir, times[k].dir, times[k].time), 0);
+			list_object(p, mem_fmt("%s/%s/%016" PRIx64, dir, times[k].dir, times[k].time), 0);
 	for (size_t k = 0; k < p->i->versions; k++)
-		drop(p, mem_fmt("%s/def/%016" PRIx64, dir, p->i->version[k]), 0);
+		list_object(p, mem_fmt("%s/def/%016" PRIx64, dir, p->i->version[k]), 0);
 	free(dir);
 }
 
@@ -211,12 +213,12 @@ int prune_plan_make(struct prune_plan *p)
 	for (size_t g = 0; g < i->groups && code == 0; g++) {
 		size_t before = p->names;
 
-		choose(p, &i->group[g]);
+		list_group(p, &i->group[g]);
 		if (p->names > before && !p->expired && p->check)
-			code = check_first(p, &i->group[g]);
+			code = check_oldest_snapshot(p, &i->group[g]);
 	}
 	if (code == 0 && p->expired && backups == 0)
-		choose_rest(p);
+		list_table_objects(p);
 	free(backup);
 	return code;
 }

@@ -14,14 +14,14 @@ struct purge {
 	struct archive *a;
 	struct cron *cron;
 	uint64_t *left;
-	const struct inventory *i; /* NULL: the objects are those of CLUSTER/reach */
+	const struct inventory *i; /* NULL: purge CLUSTER/reach */
 	struct retention keep;
 	uint64_t newest; /* of CLUSTER/reach */
-	size_t skip;     /* the prefix */
+	size_t skip;     /* length of the prefix */
 	int code;
 };
 
-/* name: below the table's folder. */
+/* name: relative to the table's folder. */
 static bool is_pruned(const struct purge *p, const char *name)
 {
 	const struct {
@@ -39,8 +39,8 @@ static bool is_pruned(const struct purge *p, const char *name)
 	return retention_any(&p->keep, group) && retention_of(&p->keep, group, number) == NULL;
 }
 
-/* A bucket that keeps one version by its rules will keep the later ones, too. */
-static bool take_deleted(void *arg, const char *name)
+/* Stop at the first version that the bucket refuses to delete: its policy will keep the others too. */
+static bool purge_one(void *arg, const char *name)
 {
 	struct purge *p = arg;
 	uint64_t kept = repo_kept(p->a->repo, NULL), time;
@@ -60,12 +60,12 @@ static bool take_deleted(void *arg, const char *name)
 	return r == REPO_OK && repo_kept(p->a->repo, NULL) == kept;
 }
 
-static int purge(struct purge *p, const char *prefix)
+static int purge_prefix(struct purge *p, const char *prefix)
 {
 	enum repo_result r;
 
 	p->skip = strlen(prefix);
-	r = repo_list_deleted(p->a->repo, prefix, take_deleted, p);
+	r = repo_list_deleted(p->a->repo, prefix, purge_one, p);
 	return r == REPO_OK ? p->code : archive_failed(p->a, prefix, r);
 }
 
@@ -75,16 +75,16 @@ int purge_table(struct archive *a, struct cron *cron, const struct inventory *i,
 	struct purge p = { .a = a, .cron = cron, .left = left, .i = i };
 	int code = a->archives_all && i->pruned > 0 ? retention_load(a, i->table, i->pruned, &p.keep) : 0;
 
-	/* without its note nothing is known to be pruned, and prune may write a new one */
+	/* If the object pruned/TIME is unreadable, no slot is known to be pruned.  This prune may write a new one. */
 	if (code == 0 || code == DDB_EXIT_NEGATIVE)
-		code = purge(&p, prefix);
+		code = purge_prefix(&p, prefix);
 	retention_fini(&p.keep);
 	free(prefix);
 	free(dir);
 	return code;
 }
 
-static bool take_newest(void *arg, const char *name, uint64_t bytes)
+static bool parse_time(void *arg, const char *name, uint64_t bytes)
 {
 	(void)bytes;
 	archive_number(name, arg);
@@ -95,8 +95,8 @@ int purge_watermarks(struct archive *a, struct cron *cron, uint64_t *left)
 {
 	char *prefix = mem_fmt("%s/reach/", a->id);
 	struct purge p = { .a = a, .cron = cron, .left = left };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take_newest, &p.newest);
-	int code = r == REPO_OK ? purge(&p, prefix) : archive_failed(a, prefix, r);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, parse_time, &p.newest);
+	int code = r == REPO_OK ? purge_prefix(&p, prefix) : archive_failed(a, prefix, r);
 
 	free(prefix);
 	return code;

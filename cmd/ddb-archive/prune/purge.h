@@ -1,7 +1,7 @@
 /*
- * purge: frees what a versioned bucket still has of objects that were deleted on purpose, by an earlier version or by a
- * process that was killed.  The versions of all other objects stay: they may be the only way back from somebody's
- * mistake.
+ * purge: frees the versions that a versioned bucket still has of objects that ddb deleted on purpose.  An earlier
+ * release, or a killed prune, leaves such versions.  The versions of all other objects stay, because they may be the
+ * only way to undo somebody's mistake.
  */
 #ifndef ARCHIVE_PRUNE_PURGE_H
 #define ARCHIVE_PRUNE_PURGE_H
@@ -9,11 +9,9 @@
 #include "format/inventory.h"
 #include "run/cron.h"
 
-/*
- * Each returns 0, or an exit code after saying why.  *left: how many objects may still be purged; it is counted down.
- */
+/* Each function returns 0, or an exit code after logging why.  *left counts down how many objects may be purged. */
 
-/* What the table's last prune has not kept, and its outdated times. */
+/* Purge the objects that the table's last prune did not keep, and its outdated floor, reach and pruned objects. */
 int purge_table(struct archive *a, struct cron *cron, const struct inventory *i, uint64_t *left);
 int purge_watermarks(struct archive *a, struct cron *cron, uint64_t *left); /* outdated objects CLUSTER/reach/TIME */
 

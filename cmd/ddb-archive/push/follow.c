@@ -23,21 +23,21 @@
 #include "run/job.h"
 #include "run/sentinel.h"
 
-#define EVERY_MS 10000
-#define LOOK_MS 100    /* whether a snapshot has ended */
-#define FAILURES_MAX 3 /* rounds in a row; a split or an election costs one */
+#define ROUND_MS 10000
+#define POLL_MS 100    /* poll for the end of a snapshot */
+#define FAILURES_MAX 3 /* consecutive rounds; a split or an election costs one */
 #define ARGS_MAX 24
-#define KEPT_US (36 * 86400000000ull) /* nobody can go back further */
+#define KEPT_US (36 * 86400000000ull) /* longer than any retention period */
 
 struct followed {
 	UT_hash_handle hh;
 	char *name;
 	struct push p;
-	bool begun;                       /* p is */
-	bool wanted;                      /* as of the last list */
-	unsigned failures;                /* of the last rounds */
-	pid_t snapshot;                   /* the process that takes one; 0: none */
-	uint64_t table, watermark, slots; /* its id, and how far it is complete (reach.h), once that is known */
+	bool begun;                       /* p is initialized */
+	bool wanted;                      /* autoadmin's last list had the table */
+	unsigned failures;                /* consecutive failed rounds */
+	pid_t snapshot;                   /* the child that takes a snapshot; 0: none */
+	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
 };
 
 static struct followed *find_or_add(struct followed **all, struct bytes name)
@@ -60,7 +60,7 @@ static void end_push(struct followed *f)
 	f->begun = false;
 }
 
-static void forget(struct followed **all, struct followed *f)
+static void remove_table(struct followed **all, struct followed *f)
 {
 	end_push(f);
 	HASH_DEL(*all, f);
@@ -68,7 +68,7 @@ static void forget(struct followed **all, struct followed *f)
 	free(f);
 }
 
-/* Which tables there are to follow, as autoadmin says. */
+/* Update the set of tables from autoadmin's list. */
 static bool read_list(struct archive *a, struct followed **all)
 {
 	struct buf answer = { 0 };
@@ -85,7 +85,7 @@ static bool read_list(struct archive *a, struct followed **all)
 			continue;
 		f = find_or_add(all, t.name);
 		f->wanted = true;
-		if (f->table != t.id) { /* it was deleted, and made anew */
+		if (f->table != t.id) { /* the name belongs to a new table */
 			end_push(f);
 			f->watermark = 0;
 		}
@@ -93,21 +93,21 @@ static bool read_list(struct archive *a, struct followed **all)
 	}
 	HASH_ITER(hh, *all, f, next)
 		if (!f->wanted && f->snapshot == 0)
-			forget(all, f);
+			remove_table(all, f);
 	buf_fini(&answer);
 	return ok;
 }
 
-/* --- up to which time each table is complete ---------------------------------------------------------------------- */
+/* --- watermarks --------------------------------------------------------------------------------------------------- */
 
-struct reached {
-	struct watermark *v; /* also of tables that were followed once */
+struct watermarks {
+	struct watermark *v; /* includes tables that are no longer followed */
 	size_t n;
-	uint64_t last;               /* of watermark_put */
-	char mark[JOB_STATE_ID_MAX]; /* of the archive that all this is about */
+	uint64_t last;                   /* for watermark_put */
+	char sentinel[JOB_STATE_ID_MAX]; /* the sentinel of the archive that these belong to */
 };
 
-static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t slots)
+static void set_watermark(struct watermarks *all, uint64_t table, uint64_t time, uint64_t slots)
 {
 	size_t i = 0;
 
@@ -122,7 +122,7 @@ static void note(struct reached *all, uint64_t table, uint64_t time, uint64_t sl
 	all->v[i].followed = true;
 }
 
-static void tell(struct archive *a, const struct followed *tables, struct reached *all)
+static void publish_watermarks(struct archive *a, const struct followed *tables, struct watermarks *all)
 {
 	uint64_t now = clock_wall_us();
 	size_t n = 0;
@@ -135,19 +135,19 @@ static void tell(struct archive *a, const struct followed *tables, struct reache
 		all->v[i].followed = false;
 	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
 		if (f->watermark > 0)
-			note(all, f->table, f->watermark, f->slots);
+			set_watermark(all, f->table, f->watermark, f->slots);
 	if (all->n > 0)
 		watermark_put(a, all->v, all->n, &all->last);
 }
 
-/* What is known of one archive says nothing of another in its place.  False: that one cannot be read. */
-static bool check_mark(struct archive *a, struct followed *tables, struct reached *all)
+/* If the archive was replaced, forget all state about the old one.  Returns false if the new one is unreadable. */
+static bool check_sentinel(struct archive *a, struct followed *tables, struct watermarks *all)
 {
-	struct reached now = { .n = 0 };
+	struct watermarks now = { .n = 0 };
 
-	strcpy(now.mark, all->mark);
-	sentinel_ensure(a, now.mark);
-	if (strcmp(now.mark, all->mark) == 0)
+	strcpy(now.sentinel, all->sentinel);
+	sentinel_ensure(a, now.sentinel);
+	if (strcmp(now.sentinel, all->sentinel) == 0)
 		return true;
 	if (watermark_get(a, &now.v, &now.n) != 0)
 		return false;
@@ -187,8 +187,8 @@ static void start_snapshot(struct followed *f, char *const *options, const struc
 	}
 }
 
-/* Has a snapshot ended?  Then what is known of the table's archive is read again. */
-static bool has_ended(struct followed *f)
+/* Reap the child that took a snapshot.  The table's chains are then loaded again. */
+static bool reap_snapshot(struct followed *f)
 {
 	int status;
 
@@ -199,7 +199,10 @@ static bool has_ended(struct followed *f)
 	return true;
 }
 
-/* The latest entry of all tables.  Each must get as far, or a recovery to one time would leave that entry out. */
+/*
+ * The time of the latest entry of all tables.  Every table must advance to it, or a recovery to a common time would
+ * omit that entry.
+ */
 static uint64_t newest_of_all(const struct followed *all)
 {
 	uint64_t time = 0;
@@ -236,7 +239,7 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	f->failures = code != 0 ? f->failures + 1 : 0;
 }
 
-static void tell_agent(const struct followed *f)
+static void report_health(const struct followed *f)
 {
 	char *why;
 
@@ -249,8 +252,8 @@ static void tell_agent(const struct followed *f)
 	free(why);
 }
 
-/* Until the next round is due, or a snapshot has ended. */
-static void rest(struct followed *all, uint64_t until, struct signals *stop)
+/* Sleep until the next round is due or a snapshot ends. */
+static void await_round(struct followed *all, uint64_t until, struct signals *stop)
 {
 	uint64_t now;
 
@@ -259,8 +262,8 @@ static void rest(struct followed *all, uint64_t until, struct signals *stop)
 		bool over = false;
 
 		for (struct followed *f = all; f != NULL; f = f->hh.next) {
-			over |= has_ended(f);
-			ms = f->snapshot != 0 && ms > LOOK_MS ? LOOK_MS : ms;
+			over |= reap_snapshot(f);
+			ms = f->snapshot != 0 && ms > POLL_MS ? POLL_MS : ms;
 		}
 		if (over)
 			return;
@@ -274,33 +277,33 @@ int follow_run(struct archive *a, char *const *options)
 	struct signals stop;
 	int code;
 	struct followed *all = NULL, *f, *next;
-	struct reached reached = { .n = 0 };
+	struct watermarks watermarks = { .n = 0 };
 
 	job_become_parent();
 	code = signals_open(&stop, signals);
 	if (code != 0)
 		return code;
-	if (watermark_get(a, &reached.v, &reached.n) != 0)
+	if (watermark_get(a, &watermarks.v, &watermarks.n) != 0)
 		return DDB_EXIT_UNAVAILABLE;
 	while (!signals_asked(&stop)) {
-		uint64_t until = clock_ms() + EVERY_MS, newest = newest_of_all(all);
-		bool known = check_mark(a, all, &reached);
+		uint64_t until = clock_ms() + ROUND_MS, newest = newest_of_all(all);
+		bool known = check_sentinel(a, all, &watermarks);
 
 		if (known && read_list(a, &all))
 			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options, &stop);
 		if (known)
-			tell(a, all, &reached);
-		tell_agent(all);
-		rest(all, until, &stop);
+			publish_watermarks(a, all, &watermarks);
+		report_health(all);
+		await_round(all, until, &stop);
 	}
-	tell_agent(NULL);
+	report_health(NULL);
 	HASH_ITER(hh, all, f, next) {
 		if (f->snapshot > 0)
 			kill(f->snapshot, SIGTERM);
-		forget(&all, f);
+		remove_table(&all, f);
 	}
-	free(reached.v);
+	free(watermarks.v);
 	signals_close(&stop);
 	return DDB_EXIT_DONE;
 }

@@ -1,13 +1,14 @@
 /*
- * leader: asks the leader of a partition about the times of its log.
- * All times are those of entries, in microseconds since 1970.  Does not: read a wall clock, say why a request failed.
+ * leader: asks a partition's leader about the timestamps of its log.  Times are entry timestamps, in microseconds since
+ * 1970.
+ * Does not: read a wall clock, log.
  */
 #ifndef ARCHIVE_PUSH_LEADER_H
 #define ARCHIVE_PUSH_LEADER_H
 
 #include "cluster/locate.h"
 
-#define LEADER_LOCK_MS 60000 /* a lock that stays for so long waits for a ledger that does not answer */
+#define LEADER_LOCK_MS 60000 /* a lock that is held longer waits for an unavailable ledger */
 
 struct leader {
 	struct rpc *link;
@@ -16,19 +17,20 @@ struct leader {
 };
 
 /*
- * Have an entry appended at `time` or later; 0: none.  *newest: no chosen entry is later.
- * A node of a version before 3 appends nothing; *newest is 0 then.
+ * Have the leader append an entry at `time` or later; 0 appends none.  No chosen entry is later than *newest.  A node
+ * below protocol version 3 appends nothing, and *newest is 0.
  */
 enum result leader_advance(const struct leader *l, uint64_t time, uint64_t *newest);
 /*
- * *time: no write and no commit timestamp up to then is still to come; 0: ask again.  The log is kept from slot `keep`
- * on.  RESULT_NO_GROUP: the partition was split, so some of its locks are another one's.
+ * Get the time up to which the log is complete: no later write gets a timestamp or commit timestamp up to *time.  *time
+ * = 0: ask again.  The node keeps its log from slot `keep` on.  Returns RESULT_NO_GROUP after a split, because some of
+ * the locks then belong to another partition.
  */
 enum result leader_complete(const struct leader *l, uint64_t keep, uint64_t *time);
 
-/* Does the partition, as a node tells it, have fewer keys than p? */
+/* Has the partition split?  `partition` is its key range as a node reports it. */
 bool leader_is_split(const struct location_part *p, struct bytes partition);
-/* A result in words.  RESULT_CONFLICT stands for a lock that has outlasted LEADER_LOCK_MS. */
+/* Describe a result.  RESULT_CONFLICT means that a lock has outlasted LEADER_LOCK_MS. */
 const char *leader_why(enum result r);
 
 #endif

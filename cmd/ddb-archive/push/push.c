@@ -18,8 +18,8 @@
 #include "push/snapshot.h"
 
 #define AGAIN_MS_MAX 200
-#define SPLIT_MS 30000   /* in which memds learns of a split */
-#define LAG_US 10000000u /* so much a partition may be behind until the next push_run */
+#define SPLIT_MS 30000   /* time for memds to learn of a split */
+#define LAG_US 10000000u /* how far a partition may lag until the next push_run */
 
 static void put_partitions(const struct location *p, struct item_build *b)
 {
@@ -34,8 +34,8 @@ static void put_partitions(const struct location *p, struct item_build *b)
 	item_build_close(b);
 }
 
-/* Deletes the object if it is damaged. */
-static bool make_room(struct archive *a, const char *name)
+/* Delete the object if it is damaged.  Returns true if it was deleted. */
+static bool discard_if_damaged(struct archive *a, const char *name)
 {
 	struct buf raw = { 0 };
 	struct bytes head;
@@ -65,7 +65,7 @@ static int put_definition(struct archive *a, struct push *p)
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
-	if (r == REPO_EXISTS && make_room(a, name))
+	if (r == REPO_EXISTS && discard_if_damaged(a, name))
 		r = repo_put(a->repo, name, buf_view(&raw));
 	item_build_fini(&head);
 	buf_fini(&raw);
@@ -76,7 +76,7 @@ static int put_definition(struct archive *a, struct push *p)
 	return r == REPO_OK ? 0 : archive_failed(a, "definition", r);
 }
 
-/* One small object in the place of another; its name says a time. */
+/* Write the object what/TIME, and delete its predecessor what/OLD. */
 static int put_time(struct archive *a, struct push *p, const char *what, uint64_t time, uint64_t *old)
 {
 	char *dir = archive_table(a, p->location.table.id), *name = mem_fmt("%s/%s/%016" PRIx64, dir, what, time);
@@ -102,7 +102,7 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 	object_make(&head, BYTES_NONE, &raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
 	if (r == REPO_EXISTS)
-		r = REPO_OK; /* another process says the same */
+		r = REPO_OK; /* another process has published the same time */
 	if (r == REPO_OK && *old > 0 && *old != time)
 		r = repo_delete(a->repo, before);
 	if (r == REPO_OK)
@@ -117,8 +117,8 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 	return r == REPO_OK ? 0 : DDB_EXIT_UNAVAILABLE;
 }
 
-/* Since when there is no gap up to now. */
-static int tell_floor(struct archive *a, struct push *p)
+/* The floor is the time of the latest snapshot that follows a gap or is the first. */
+static int publish_floor(struct archive *a, struct push *p)
 {
 	uint64_t floor = 0;
 
@@ -134,8 +134,8 @@ struct times {
 	char *newest;
 };
 
-/* Processes that push at the same time leave older ones. */
-static bool take_time(void *arg, const char *name, uint64_t bytes)
+/* Keep the newest object and delete the older ones, which concurrent pushes leave. */
+static bool keep_newest(void *arg, const char *name, uint64_t bytes)
 {
 	struct times *t = arg;
 
@@ -151,7 +151,7 @@ static int newest_time(struct archive *a, const struct push *p, const char *what
 {
 	char *dir = archive_table(a, p->location.table.id), *prefix = mem_fmt("%s/%s/", dir, what);
 	struct times all = { .a = a };
-	enum repo_result r = repo_list(a->repo, prefix, NULL, take_time, &all);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, keep_newest, &all);
 	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
 
 	if (all.newest != NULL)
@@ -162,10 +162,8 @@ static int newest_time(struct archive *a, const struct push *p, const char *what
 	return code;
 }
 
-/*
- * Does the archive have a partition's items as of that time?  Perhaps as a part of another one, which was split then.
- */
-static int has_past(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
+/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
+static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
 {
 	char *dir = archive_group(a, t->id, group);
 	struct buf end = { 0 };
@@ -175,7 +173,7 @@ static int has_past(struct archive *a, const struct table *t, uint64_t group, ui
 
 	*has = code == 0 && slot > 0;
 	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
-		code = has_past(a, t, l.parent, l.time, has);
+		code = is_restorable(a, t, l.parent, l.time, has);
 	buf_fini(&end);
 	free(dir);
 	return code;
@@ -188,11 +186,11 @@ static int load_chain(struct archive *a, const struct table *t, uint64_t group, 
 	bool has = false;
 
 	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
-		code = has_past(a, t, l.parent, l.time, &has);
+		code = is_restorable(a, t, l.parent, l.time, &has);
 	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
 }
 
-/* The chains of all partitions of p->place; those of `old` are known. */
+/* Load the chains of all partitions of p->location, reusing those in old. */
 static int load_chains(struct archive *a, struct push *p, const struct chain *old, size_t n)
 {
 	int code = 0;
@@ -214,8 +212,8 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 	return code;
 }
 
-/* p->place is known. */
-static int begin(struct archive *a, struct push *p)
+/* p->location must be set. */
+static int load_state(struct archive *a, struct push *p)
 {
 	int code = load_chains(a, p, NULL, 0);
 
@@ -231,13 +229,13 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 	p->chain = NULL;
 	p->version = p->watermark = p->confirmed = p->published = p->floor = 0;
 	if (r == RESULT_OK)
-		return begin(a, p);
+		return load_state(a, p);
 	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
 	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
-/* The definition may have changed since the last time, replicas may have moved, and partitions may have been split. */
-static int look_again(struct archive *a, struct push *p)
+/* Locate the table again: its definition may have changed, replicas may have moved, and partitions may have split. */
+static int relocate(struct archive *a, struct push *p)
 {
 	char *name = mem_fmt("%.*s", BYTES_ARG(p->location.table.name));
 	struct chain *old = p->chain;
@@ -263,7 +261,7 @@ static int look_again(struct archive *a, struct push *p)
 	return code;
 }
 
-/* Every partition once. */
+/* Push every partition once.  *watermark is the earliest of their times. */
 static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
 {
 	int code = 0;
@@ -278,8 +276,8 @@ static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
 	return code;
 }
 
-/* No time before this one can be had of all partitions.  Behind a gap, none can until there is a new snapshot. */
-static uint64_t begins(const struct push *p)
+/* The earliest time that is restorable for all partitions.  After a gap there is none until a new snapshot. */
+static uint64_t earliest_time(const struct push *p)
 {
 	uint64_t time = 0;
 
@@ -299,7 +297,7 @@ static uint64_t begins(const struct push *p)
 
 static int run_once(struct archive *a, struct push *p)
 {
-	int code = p->version > 0 ? look_again(a, p) : 0;
+	int code = p->version > 0 ? relocate(a, p) : 0;
 	uint64_t watermark = 0;
 
 	if (code == 0 && p->version != p->location.table.version)
@@ -307,25 +305,25 @@ static int run_once(struct archive *a, struct push *p)
 	p->due = false;
 	p->confirmed = 0;
 	/*
-	 * Snapshots take a while, and clocks differ.  So some partitions may be archived up to an earlier time than
-	 * others have entries of.
+	 * Snapshots take a while, and clocks differ.  So after one pass some partitions may be complete only up to a
+	 * time before the entries of others.  Further passes let them catch up.
 	 */
-	for (int pass = 0;
-	     pass < 3 && code == 0 && !p->due && (pass == 0 || watermark < begins(p) || watermark + LAG_US < p->wanted);
+	for (int pass = 0; pass < 3 && code == 0 && !p->due &&
+	                   (pass == 0 || watermark < earliest_time(p) || watermark + LAG_US < p->wanted);
 	     pass++) {
 		code = push_parts(a, p, &watermark);
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
 	}
-	if (code != 0 || watermark < begins(p))
+	if (code != 0 || watermark < earliest_time(p))
 		return code;
 	p->confirmed = watermark;
 	if (watermark > p->watermark)
 		p->watermark = watermark;
-	/* First how far the archive goes, then where it begins: an archive that has a beginning always has an end. */
+	/* Publish the watermark before the floor, so that an archive with a floor always has a watermark. */
 	if (!p->log_only || p->published == 0)
 		code = push_publish_watermark(a, p);
-	return code == 0 ? tell_floor(a, p) : code;
+	return code == 0 ? publish_floor(a, p) : code;
 }
 
 int push_run(struct archive *a, struct push *p)
@@ -380,7 +378,7 @@ void push_end(struct push *p)
 	p->chain = NULL;
 }
 
-/* --- a time that is final ----------------------------------------------------------------------------------------- */
+/* --- final times -------------------------------------------------------------------------------------------------- */
 
 uint64_t push_newest(const struct push *p)
 {
@@ -393,7 +391,7 @@ uint64_t push_newest(const struct push *p)
 	return time;
 }
 
-/* Push until all leaders have confirmed p->wanted, or any time if `any`.  Locks and splits take a moment. */
+/* Push until all leaders have confirmed p->wanted, or any time at all if `any`.  Locks and splits delay that. */
 static int run_until(struct archive *a, struct push *p, bool any)
 {
 	uint64_t end = 0;
@@ -413,8 +411,8 @@ static int run_until(struct archive *a, struct push *p, bool any)
 }
 
 /*
- * An acknowledged write is chosen, and so are all entries of an acknowledged transaction.  So after one push the
- * archive has their times.
+ * An acknowledged write is chosen, as are all entries of an acknowledged transaction.  So after one push the archive
+ * has their timestamps.
  */
 static int choose_time(struct archive *a, struct push *p, uint64_t *time)
 {
@@ -439,7 +437,7 @@ int push_finalize(struct archive *a, struct push *p, uint64_t *time)
 		p->final = true;
 		if (code == 0)
 			code = run_until(a, p, false);
-	} while (code == 0 && choose && *time < p->floor); /* there was a gap meanwhile */
+	} while (code == 0 && choose && *time < p->floor); /* a gap has moved the floor */
 	return code;
 }
 
@@ -449,7 +447,8 @@ uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t
 	struct push p = { .watermark = 0 };
 	bool done = locate_is_reached(a->link, &a->cluster) &&
 	            locate_table(a->link, &a->cluster, name, &p.location) == RESULT_OK &&
-	            (id == 0 || p.location.table.id == id) && begin(a, &p) == 0 && push_finalize(a, &p, &time) == 0;
+	            (id == 0 || p.location.table.id == id) && load_state(a, &p) == 0 &&
+	            push_finalize(a, &p, &time) == 0;
 
 	push_end(&p);
 	free(name);

@@ -11,10 +11,10 @@
 #include "push/snapshot.h"
 
 #define READ_BYTES (512u << 10)
-#define SNAPSHOT_AFTER_US 86400000000u    /* a day: whoever restores applies no longer a log */
-#define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half of what the last snapshot had */
+#define SNAPSHOT_AFTER_US 86400000000u    /* daily, so that a restore replays at most a day of log */
+#define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
 #define SNAPSHOT_TRIES 5
-#define ELSEWHERE_MS 20000 /* a node that was killed has started again by then */
+#define FOLLOWER_MS 20000 /* long enough for a killed node to restart */
 #define AGAIN_MS 100
 
 static int no_answer(const struct push_part *o, enum result r)
@@ -24,7 +24,7 @@ static int no_answer(const struct push_part *o, enum result r)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int no_answer_elsewhere(const struct push_part *o, uint64_t from)
+static int no_follower_answer(const struct push_part *o, uint64_t from)
 {
 	log_err("table %.*s, partition %" PRIu64 ": the leader's log lacks slot %" PRIu64
 	        ", and a replica that may have it does not answer",
@@ -54,9 +54,9 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 	return r;
 }
 
-/* Asks the other replicas once.  *lost: all of them have answered, and none has the slot. */
-static bool ask_others(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer,
-                       struct msg_log_part *m, bool *lost)
+/* Ask each other replica once.  *lost: all of them have answered, and none has the slot. */
+static bool ask_followers(const struct push_part *o, uint64_t from, struct bytes question, struct buf *answer,
+                          struct msg_log_part *m, bool *lost)
 {
 	*lost = true;
 	for (size_t i = 1; i < o->at->replicas; i++) {
@@ -73,13 +73,13 @@ static bool ask_others(const struct push_part *o, uint64_t from, struct bytes qu
 }
 
 /*
- * The leader's log lacks that slot.  Another replica may have it; it tells only what it knows to be chosen.  While one
- * does not answer, as it is just starting again, nobody knows whether the slot is lost.
+ * The leader's log lacks the slot.  Another replica may have it, and sends only entries that it knows are chosen.
+ * While a replica is not answering, perhaps because it is restarting, the slot does not count as lost.
  */
-static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m,
-                           bool *lost)
+static bool read_from_followers(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m,
+                                bool *lost)
 {
-	uint64_t end = clock_ms() + ELSEWHERE_MS;
+	uint64_t end = clock_ms() + FOLLOWER_MS;
 	struct buf q = { 0 };
 	bool found;
 
@@ -89,18 +89,18 @@ static bool read_elsewhere(const struct push_part *o, uint64_t from, struct buf 
 	                                         .from = from,
 	                                         .bytes_max = READ_BYTES },
 	                 MSG_VERSION);
-	while (!(found = ask_others(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
+	while (!(found = ask_followers(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
 		rpc_rest(o->a->link, AGAIN_MS);
 	buf_fini(&q);
 	return found;
 }
 
-static void forget(void *arg, struct bytes answer)
+static void ignore_answer(void *arg, struct bytes answer)
 {
 	(void)arg, (void)answer;
 }
 
-/* The other replicas keep their logs, too: one of them may lead next. */
+/* Tell the other replicas to keep their logs too, because one of them may lead next. */
 static void keep_logs(const struct push_part *o)
 {
 	struct buf q = { 0 };
@@ -110,20 +110,20 @@ static void keep_logs(const struct push_part *o)
 				 .group = o->at->group, .table = o->p->location.table.id, .from = o->c->next },
 	                 MSG_VERSION);
 	for (size_t i = 1; i < o->at->replicas; i++)
-		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), forget, NULL);
+		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), ignore_answer, NULL);
 	rpc_wait(o->a->link, 0);
 	buf_fini(&q);
 }
 
 struct reading {
 	struct buf entries;
-	uint64_t upto; /* what was chosen at the first question; later entries can wait */
-	uint64_t time; /* with these, the log is complete up to then */
-	uint64_t lost; /* no log has the entries behind these, up to that slot; 0: they have */
-	bool split;    /* some of the keys are another partition's, which is not known yet */
+	uint64_t upto; /* the last chosen slot at the first request; later entries can wait */
+	uint64_t time; /* these entries make the log complete up to this time */
+	uint64_t lost; /* the entries after these are lost, up to this slot; 0: no loss */
+	bool split;    /* some keys now belong to a partition that we do not know yet */
 };
 
-static uint64_t count(struct bytes entries)
+static uint64_t count_entries(struct bytes entries)
 {
 	struct cur c = cur_of(entries);
 	uint64_t n = 0;
@@ -133,7 +133,7 @@ static uint64_t count(struct bytes entries)
 	return n;
 }
 
-/* Entries from a slot on, as many as an object takes. */
+/* Read the entries from a slot on, as many as fit in one object. */
 static int read_entries(const struct push_part *o, uint64_t from, struct reading *to)
 {
 	struct buf answer = { 0 };
@@ -164,21 +164,21 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			uint64_t begins = m.first > from ? m.first : m.chosen + 1;
 			bool lost;
 
-			if (!read_elsewhere(o, from, &answer, &m, &lost)) {
-				code = lost ? 0 : no_answer_elsewhere(o, from);
+			if (!read_from_followers(o, from, &answer, &m, &lost)) {
+				code = lost ? 0 : no_follower_answer(o, from);
 				to->lost = lost ? begins : 0;
 				break;
 			}
 		}
 		buf_bytes(&to->entries, m.entries);
-		from += count(m.entries);
+		from += count_entries(m.entries);
 	} while (m.entries.n > 0 && from <= to->upto && to->entries.n < OBJECT_DATA_BYTES);
 	buf_fini(&answer);
 	return code;
 }
 
-/* What the archive was complete up to can still be restored. */
-static int lose(const struct push_part *o, uint64_t slot)
+/* Record a gap.  The times up to the old watermark stay restorable. */
+static int record_gap(const struct push_part *o, uint64_t slot)
 {
 	uint64_t watermark;
 	int code = watermark_of(o->a, o->p->location.table.id, &watermark);
@@ -187,10 +187,7 @@ static int lose(const struct push_part *o, uint64_t slot)
 	                 : code;
 }
 
-/*
- * All entries that are chosen by now.  *reach: nothing earlier is still to come; 0: who knows, because the partition
- * was split.
- */
+/* Archive all chosen entries.  The log is then complete up to *watermark, which is 0 (unknown) after a split. */
 static int push_log(const struct push_part *o, uint64_t *watermark)
 {
 	struct reading r = { .upto = 0 };
@@ -201,7 +198,7 @@ static int push_log(const struct push_part *o, uint64_t *watermark)
 		if (code == 0 && r.entries.n > 0)
 			code = chain_append(o->a, o->c, buf_view(&r.entries));
 		else if (code == 0 && r.lost > 0)
-			code = lose(o, r.lost);
+			code = record_gap(o, r.lost);
 	} while (code == 0 && o->c->next <= r.upto);
 	*watermark = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
@@ -209,9 +206,9 @@ static int push_log(const struct push_part *o, uint64_t *watermark)
 }
 
 /*
- * Is the log the one that was archived?  It is not if the cluster's directory was replaced by an older copy, and others
- * have written since: then the last entry of the archive has another time there.  If the archive ends with a snapshot,
- * the entry before it is too late.
+ * The histories diverge if the cluster's directory was replaced by an older copy that was then written to.  The last
+ * archived entry then has another timestamp in the cluster's log.  If the archive ends with a snapshot, the entry
+ * before its slot is later than the snapshot.
  */
 int push_part_check(const struct push_part *o)
 {
@@ -244,8 +241,8 @@ int push_part_check(const struct push_part *o)
 }
 
 /*
- * Unless its log has an entry that is as late, the partition may yet get one that is earlier: from the next leader,
- * whose clock is behind.
+ * Until its log has an entry as late as p->wanted, the partition may still get an earlier one, from a new leader whose
+ * clock is behind.
  */
 static bool is_behind(const struct push_part *o, uint64_t watermark)
 {
@@ -285,7 +282,7 @@ static int push_meanwhile(void *arg)
 	return code;
 }
 
-/* The first snapshot begins behind all that is chosen now, a later one behind the last segment. */
+/* The first snapshot starts after all chosen entries, and a later one after the last segment. */
 static int take_snapshot(const struct push_part *o)
 {
 	struct push_part m = *o;
@@ -303,7 +300,8 @@ static int take_snapshot(const struct push_part *o)
 	}
 	buf_fini(&answer);
 	/*
-	 * If another process takes one from the same slot, and has found other items, there are later entries by now.
+	 * If another process takes a snapshot at the same slot and finds other items, the log has grown meanwhile.  Try
+	 * again from a later slot.
 	 */
 	for (unsigned i = 0; i < SNAPSHOT_TRIES && code == 0; i++) {
 		code = push_meanwhile(&m);

@@ -11,13 +11,15 @@ struct push_part {
 	struct chain *c;
 };
 
-/* Each 0, or an exit code after saying why. */
+/* Each function returns 0, or an exit code after logging why. */
 
-/* Is the log that of the archive?  Ask once, before anything is pushed. */
+/*
+ * Check that the archive continues the cluster's log, and not another history.  Call this once, before the first push.
+ */
 int push_part_check(const struct push_part *o);
 /*
- * Archive what is chosen by now, and take a snapshot if one is due.  *reach: nothing earlier than that time is still to
- * come.  SNAPSHOT_SPLIT: try again when the new partitions are known.
+ * Archive all chosen entries, and take a snapshot if one is due.  The partition is then complete up to *watermark.
+ * SNAPSHOT_SPLIT: try again when the new partitions are known.
  */
 int push_part_run(const struct push_part *o, uint64_t *watermark);
 

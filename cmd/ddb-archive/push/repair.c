@@ -14,12 +14,12 @@
 #include "format/lost_range.h"
 #include "pitr/pitr.h"
 
-#define SETTLE_US 5000000u /* for so long after a snapshot, a restore prefers the one before (past.c) */
-#define DAMAGE_READS 2     /* an object that prune has just deleted is not needed the next time */
+#define SNAPSHOT_AGE_US 5000000u /* for so long after a snapshot, a restore prefers the previous one (pitr.c) */
+#define DAMAGE_READS 2           /* the second read does not need an object that prune has just deleted */
 
 /* --- reading as a restore does ------------------------------------------------------------------------------------ */
 
-static int pass_over(void *arg, struct bytes item)
+static int discard_item(void *arg, struct bytes item)
 {
 	uint64_t until_ms = *(uint64_t *)arg;
 
@@ -27,20 +27,20 @@ static int pass_over(void *arg, struct bytes item)
 	return until_ms > 0 && clock_ms() > until_ms ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-/* A repository that fails, does not answer, or refuses, may have everything. */
+/* An I/O error, a timeout or a refusal does not show that an object is lost. */
 static bool is_damage(int code)
 {
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW;
 }
 
 /*
- * One failure proves nothing.  DDB_EXIT_IO: the partition cannot be read, and is not known to be damaged.  until_ms: 0
- * is never.
+ * Read a partition, and repeat after a failure.  Returns DDB_EXIT_IO if it is unreadable but not known to be damaged.
+ * until_ms: the deadline, or 0.
  */
 static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint64_t time, uint64_t until_ms)
 {
 	for (unsigned damaged = 0, failed = 0;;) {
-		int code = pitr_items(a, pitr, i, time, pass_over, &until_ms);
+		int code = pitr_items(a, pitr, i, time, discard_item, &until_ms);
 
 		if (code == DDB_EXIT_INCOMPLETE && damaged + failed > 0)
 			return DDB_EXIT_IO;
@@ -74,19 +74,19 @@ struct damage {
 	uint64_t group;
 	char *why;     /* owned */
 	uint64_t from; /* the partition cannot be restored to later times; 0: unknown */
-	bool lost;     /* an object is damaged or missing; else it only cannot be read at present */
-	bool renewed;  /* it gets a new snapshot without being asked */
+	bool lost;     /* an object is damaged or missing, not merely unreadable */
+	bool renewed;  /* the push takes a new snapshot anyway */
 };
 
-struct mend {
+struct repair {
 	struct archive *a;
 	struct push *p;
-	uint64_t time; /* as of which the table is to be restored */
+	uint64_t time; /* as of which the table must be restorable */
 	struct damage *damage;
 	size_t damages;
 };
 
-/* Takes ownership of name.  *head lies in raw, and is empty if the object is damaged or missing. */
+/* Takes ownership of name.  *head points into raw, and is empty if the object is damaged or missing. */
 static int read_head(struct archive *a, char *name, struct buf *raw, struct bytes *head)
 {
 	enum repo_result r;
@@ -101,7 +101,7 @@ static int read_head(struct archive *a, char *name, struct buf *raw, struct byte
 	return code;
 }
 
-/* Are the newest snapshot's end and all its parts sound? */
+/* Are the newest snapshot's end and all its parts intact? */
 static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 {
 	struct buf raw = { 0 };
@@ -117,8 +117,8 @@ static int read_snapshot(struct archive *a, const struct chain *c, bool *sound)
 }
 
 /*
- * The last time that the newest snapshot and the segments behind it give without a break.  *time stays if there is no
- * break.
+ * Find the last time that the newest snapshot and the segments after it cover without a break.  *time is unchanged if
+ * there is no break.
  */
 static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 {
@@ -148,8 +148,8 @@ static int find_break(struct archive *a, const struct chain *c, uint64_t *time)
 	return code;
 }
 
-/* Leaves the chain so that the next push takes a snapshot. */
-static int mend_part(struct mend *m, struct damage *d)
+/* Make the next push take a snapshot of the partition, and find where the damage begins. */
+static int schedule_snapshot(struct repair *m, struct damage *d)
 {
 	struct chain *c = m->p->chain;
 	bool sound;
@@ -171,17 +171,17 @@ static int mend_part(struct mend *m, struct damage *d)
 		code = find_break(m->a, c, &d->from);
 	else if (code == 0)
 		d->from = c->snapshot_time;
-	return code == DDB_EXIT_IO ? 0 : code; /* the snapshot is needed, wherever the damage begins */
+	return code == DDB_EXIT_IO ? 0 : code; /* the snapshot is needed even if we cannot tell */
 }
 
 /* --- a table ------------------------------------------------------------------------------------------------------ */
 
-static void add_damage(struct mend *m, struct damage d)
+static void add_damage(struct repair *m, struct damage d)
 {
 	MEM_PUSH(m->damage, m->damages, d);
 }
 
-static int find_damage(struct mend *m, uint64_t read_ms)
+static int find_damage(struct repair *m, uint64_t read_ms)
 {
 	uint64_t until_ms = read_ms > 0 ? clock_ms() + read_ms : 0;
 	struct pitr pitr;
@@ -201,22 +201,22 @@ static int find_damage(struct mend *m, uint64_t read_ms)
 }
 
 /*
- * Take the snapshots, and choose a time for which a restore begins with them.  Waiting for it keeps the logs' time from
- * running ahead.
+ * Take the snapshots, and choose a time late enough that a restore starts from them.  We wait for that time, so that
+ * the logs' timestamps do not run ahead of the clocks.
  */
-static int settle(struct mend *m)
+static int take_snapshots(struct repair *m)
 {
 	uint64_t least;
 	int code;
 
 	fault_hit("mend.snapshot");
-	m->p->wanted = push_newest(m->p) + 1; /* one more entry, so that no new snapshot has the name of an old one */
+	m->p->wanted = push_newest(m->p) + 1; /* one more entry, so that no new snapshot reuses an old name */
 	m->p->final = true;
 	code = push_run(m->a, m->p);
 	if (code != 0)
 		return code;
-	least = push_newest(m->p) + SETTLE_US + 1;
-	rpc_rest(m->a->link, SETTLE_US / 1000);
+	least = push_newest(m->p) + SNAPSHOT_AGE_US + 1;
+	rpc_rest(m->a->link, SNAPSHOT_AGE_US / 1000);
 	m->time = 0;
 	code = push_finalize(m->a, m->p, &m->time);
 	if (code != 0 || m->time >= least)
@@ -225,8 +225,8 @@ static int settle(struct mend *m)
 	return push_finalize(m->a, m->p, &m->time);
 }
 
-/* floor: the table's, before it was mended. */
-static int write_off(struct mend *m, uint64_t floor)
+/* Record the lost ranges and raise the floor.  floor: the table's floor before the repair. */
+static int record_losses(struct repair *m, uint64_t floor)
 {
 	const struct table *t = &m->p->location.table;
 	int code = 0;
@@ -241,13 +241,13 @@ static int write_off(struct mend *m, uint64_t floor)
 
 int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_ms)
 {
-	struct mend m = { .a = a, .p = p };
+	struct repair m = { .a = a, .p = p };
 	uint64_t floor = p->floor;
 	size_t backups_lost;
 	bool lost = false;
 	int code;
 
-	/* The push takes these snapshots by itself. */
+	/* A chain without a snapshot has lost its end object.  The push takes a new snapshot anyway. */
 	for (size_t i = 0; i < p->location.parts && floor > 0; i++)
 		if (p->chain[i].next == 0)
 			add_damage(&m, (struct damage){ .group = p->chain[i].group,
@@ -259,17 +259,17 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 		code = find_damage(&m, read_ms);
 	for (size_t k = 0; k < m.damages && code == 0; k++) {
 		if (!m.damage[k].renewed)
-			code = mend_part(&m, &m.damage[k]);
+			code = schedule_snapshot(&m, &m.damage[k]);
 		lost |= m.damage[k].lost;
 	}
 	if (code == 0 && m.damages > 0)
-		code = settle(&m);
+		code = take_snapshots(&m);
 	if (code == 0 && m.damages > 0)
 		code = read_table(a, p->location.table.id, m.time);
 	if (code == 0 && lost)
-		code = write_off(&m, floor);
+		code = record_losses(&m, floor);
 	if (code == 0 && lost)
-		/* the table can be restored, whatever becomes of this */
+		/* the table is repaired even if this fails */
 		repair_backups(a, p->location.table.id, false, &backups_lost);
 	for (size_t k = 0; k < m.damages; k++)
 		free(m.damage[k].why);
@@ -302,7 +302,7 @@ struct backups {
 	int code;
 };
 
-static bool try_backup(void *arg, const char *id)
+static bool check_backup(void *arg, const char *id)
 {
 	struct backups *b = arg;
 	struct bytes is;
@@ -332,7 +332,7 @@ int repair_backups(struct archive *a, uint64_t table, bool unreadable, size_t *l
 	int code;
 
 	item_build_init(&b.one);
-	code = job_state_list(a, BACKUP_KIND, try_backup, &b);
+	code = job_state_list(a, BACKUP_KIND, check_backup, &b);
 	item_build_fini(&b.one);
 	*lost = b.lost;
 	return code != 0 ? code : b.code;
@@ -343,7 +343,7 @@ int repair_backup(struct archive *a, uint64_t table, const char *id)
 	struct backups b = { .a = a, .table = table };
 
 	item_build_init(&b.one);
-	try_backup(&b, id);
+	check_backup(&b, id);
 	item_build_fini(&b.one);
 	return b.code;
 }

@@ -17,10 +17,10 @@ struct taking {
 	struct archive *a;
 	const struct location *p;
 	struct location_part *part;
-	uint64_t slot, previous;          /* previous: the slot of the snapshot before; 0: none */
-	uint8_t before[OBJECT_SUM_BYTES]; /* of the chain when this began, as is: */
+	uint64_t slot, previous;          /* previous: slot of the previous snapshot; 0: none */
+	uint8_t before[OBJECT_SUM_BYTES]; /* this and number: from the chain, at the start */
 	uint64_t number;
-	bool begins; /* there is a gap between the last snapshot and this one, or no last one */
+	bool begins; /* the snapshot is the first, or follows a gap */
 	char *dir;   /* GROUP/snap/SLOT */
 	struct buf items, last, answer;
 	uint64_t parts, count, bytes;
@@ -37,8 +37,8 @@ static int fail(const struct taking *t, enum result r)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-/* One object with the items that have come together; end: that of the whole snapshot. */
-static int put(struct taking *t, const char *name, const struct item_build *head)
+/* Write one object of the snapshot, with the items collected so far. */
+static int put_object(struct taking *t, const char *name, const struct item_build *head)
 {
 	char *whole = mem_fmt("%s/%s", t->dir, name);
 	struct buf raw = { 0 };
@@ -55,8 +55,8 @@ static int put(struct taking *t, const char *name, const struct item_build *head
 	return code;
 }
 
-/* Every object says where it belongs: one under another's name is found. */
-static void put_place(const struct taking *t, struct item_build *head)
+/* Each object names its table, group and slot, so that verify detects one stored under a wrong name. */
+static void put_identity(const struct taking *t, struct item_build *head)
 {
 	object_put_u64(head, "Table", t->p->table.id);
 	object_put_u64(head, "Group", t->part->group);
@@ -72,15 +72,15 @@ static int put_items(struct taking *t)
 	snprintf(name, sizeof name, "%08" PRIx64, t->parts++);
 	item_build_init(&head);
 	item_build_item(&head);
-	put_place(t, &head);
+	put_identity(t, &head);
 	object_put_u64(&head, "Number", t->parts);
 	item_build_close(&head);
-	code = put(t, name, &head);
+	code = put_object(t, name, &head);
 	item_build_fini(&head);
 	return code;
 }
 
-/* A page of items, and a rest after it: the leader has other things to do. */
+/* Read a page of items.  Then pause for as long as that took, to leave the leader time for clients. */
 static enum result read_page(struct taking *t, struct msg_page *m)
 {
 	uint64_t began = clock_us();
@@ -129,8 +129,8 @@ static int read_all(struct taking *t)
 }
 
 /*
- * A time that no item here is newer than.  From then on, the snapshot can be brought to any moment.  It shows no locks,
- * so it waits until all that were taken before its slot have ended.
+ * Find the snapshot's time: no item in it is newer, so replay can bring it to any later time.  A snapshot shows no
+ * locks, so wait until all locks from before its slot are released.
  */
 static enum result read_time(struct taking *t, uint64_t *time)
 {
@@ -140,7 +140,7 @@ static enum result read_time(struct taking *t, uint64_t *time)
 
 	for (unsigned i = 0; r == RESULT_OK && (complete == 0 || complete < newest); i++) {
 		rpc_rest(t->a->link, i);
-		if (i == STALLED_TRIES) /* the next leader may have an earlier time */
+		if (i == STALLED_TRIES) /* a new leader's clock may be behind */
 			r = leader_advance(&l, newest, time);
 		if (r == RESULT_OK)
 			r = clock_ms() < end ? leader_complete(&l, t->slot, &complete) : RESULT_CONFLICT;
@@ -151,7 +151,7 @@ static enum result read_time(struct taking *t, uint64_t *time)
 	return r;
 }
 
-static int end(struct taking *t, uint64_t *time)
+static int put_end(struct taking *t, uint64_t *time)
 {
 	enum result r = read_time(t, time);
 	struct item_build head;
@@ -161,7 +161,7 @@ static int end(struct taking *t, uint64_t *time)
 		return fail(t, r);
 	item_build_init(&head);
 	item_build_item(&head);
-	put_place(t, &head);
+	put_identity(t, &head);
 	object_put_u64(&head, "Begins", t->begins);
 	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ t->before, sizeof t->before });
 	object_put_u64(&head, "Number", t->number);
@@ -171,7 +171,7 @@ static int end(struct taking *t, uint64_t *time)
 	object_put_u64(&head, "Items", t->count);
 	object_put_u64(&head, "Bytes", t->bytes);
 	item_build_close(&head);
-	code = put(t, "end", &head);
+	code = put_object(t, "end", &head);
 	item_build_fini(&head);
 	return code == SNAPSHOT_TAKEN ? 0 : code; /* the other process found the same items */
 }
@@ -191,7 +191,7 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 	t.number = c->number;
 	code = read_all(&t);
 	if (code == 0)
-		code = end(&t, &time);
+		code = put_end(&t, &time);
 	if (code == 0) {
 		c->snapshot = t.slot;
 		c->begins = t.begins;

@@ -1,8 +1,7 @@
 /*
- * snapshot: copies the items of a partition into the archive, while others write.
- * The items are read page by page, so each page is as of another moment.  The entries of the log from the snapshot's
- * slot on make them all as of one: applied in order, they leave the newest version of each item that has changed
- * meanwhile.
+ * snapshot: copies the items of a partition into the archive while clients keep writing.
+ * The snapshot is fuzzy: each page of items is read at another moment.  Replaying the log from the snapshot's slot
+ * makes it consistent, because that overwrites every item that changed meanwhile.
  */
 #ifndef ARCHIVE_PUSH_SNAPSHOT_H
 #define ARCHIVE_PUSH_SNAPSHOT_H
@@ -10,14 +9,12 @@
 #include "cluster/locate.h"
 #include "format/chain.h"
 
-#define SNAPSHOT_TAKEN (-1) /* another process takes one from the same slot */
+#define SNAPSHOT_TAKEN (-1) /* another process is taking one at the same slot */
 #define SNAPSHOT_SPLIT (-2) /* the partition was split meanwhile */
 
 /*
- * A snapshot from slot c->next on.
- *   between  called again and again meanwhile, so that the log is archived, too, however long this takes; it may change
- *            c
- * 0, SNAPSHOT_TAKEN, SNAPSHOT_SPLIT, or an exit code after saying why.
+ * Take a snapshot at slot c->next.  Returns 0, SNAPSHOT_TAKEN, SNAPSHOT_SPLIT, or an exit code after logging why.
+ *   between  called after each part, so that the log is archived however long this takes; it may change c
  */
 int snapshot_take(struct archive *a, const struct location *p, struct location_part *part, struct chain *c,
                   int (*between)(void *arg), void *arg);

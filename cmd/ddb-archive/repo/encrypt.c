@@ -29,7 +29,7 @@ _Static_assert(MAGIC_BYTES + ID_BYTES + NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
                        ENCRYPT_HEAD_BYTES + TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
                "the format");
 
-/* For each purpose another key is derived from that of the file. */
+/* The three keys that are derived from one line of the key file. */
 struct key {
 	uint8_t id[ID_BYTES], cipher[KEY_BYTES], nonce[KEY_BYTES];
 };
@@ -69,7 +69,7 @@ static void id_text(const uint8_t id[ID_BYTES], char out[ENCRYPT_ID_DIGITS + 1])
 	buf_fini(&b);
 }
 
-/* Who can read a key file can read the archive. */
+/* Anybody who can read the key file can read the archive. */
 static bool is_private(const char *path, struct buf *why)
 {
 	struct stat st;
@@ -83,7 +83,7 @@ static bool is_private(const char *path, struct buf *why)
 	return false;
 }
 
-static bool take_lines(struct encrypt_keys *s, struct bytes text)
+static bool parse_keys(struct encrypt_keys *s, struct bytes text)
 {
 	uint8_t key[KEY_BYTES];
 	bool ok = true;
@@ -112,7 +112,7 @@ struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
 		;
 	} else if (file_read_text(path, &text) != 0) {
 		buf_fmt(why, "%s: %s", path, strerror(errno));
-	} else if (!take_lines(s, buf_view(&text))) {
+	} else if (!parse_keys(s, buf_view(&text))) {
 		buf_fmt(why, "%s: a key file has 64 hexadecimal digits a line, and nothing else", path);
 	} else {
 		id_text(s->key[0].id, s->id);
@@ -166,7 +166,7 @@ int encrypt_add_key(const char *path, struct buf *why)
 	return r;
 }
 
-static const struct key *key_of(const struct encrypt_keys *s, const uint8_t id[ID_BYTES])
+static const struct key *find_key(const struct encrypt_keys *s, const uint8_t id[ID_BYTES])
 {
 	for (size_t i = 0; s != NULL && i < s->n; i++)
 		if (memcmp(s->key[i].id, id, ID_BYTES) == 0)
@@ -176,23 +176,23 @@ static const struct key *key_of(const struct encrypt_keys *s, const uint8_t id[I
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-static void sum_of(struct bytes a, uint8_t out[SUM_BYTES])
+static void sha256(struct bytes a, uint8_t out[SUM_BYTES])
 {
 	if (EVP_Digest(a.p, a.n, out, NULL, EVP_sha256(), NULL) != 1)
 		abort();
 }
 
-/* A nonce never comes again with other bytes, but by chance, once in some 2^48 objects. */
+/* The nonce is a keyed hash of name and contents.  A collision is expected only after some 2^48 objects. */
 static void make_nonce(const struct key *k, const char *name, struct bytes object, uint8_t out[NONCE_BYTES])
 {
 	uint8_t both[2 * SUM_BYTES];
 
-	sum_of(bytes_str(name), both);
-	sum_of(object, both + SUM_BYTES);
+	sha256(bytes_str(name), both);
+	sha256(object, both + SUM_BYTES);
 	hmac(k->nonce, (struct bytes){ both, sizeof both }, out, NONCE_BYTES);
 }
 
-/* Encrypts, or decrypts, n bytes.  tag: made, or compared; NULL: it is not there. */
+/* Encrypt or decrypt `from` into `to`.  tag is written when encrypting and checked when decrypting; NULL skips it. */
 static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *name, struct bytes from, uint8_t *to,
                        uint8_t *tag, bool encrypt)
 {
@@ -229,11 +229,11 @@ void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes
 	if (!run_cipher(k, nonce, name, object, room, room + object.n, true))
 		abort();
 	out->n += object.n + TAG_BYTES;
-	sum_of((struct bytes){ out->p + from, out->n - from }, sum);
+	sha256((struct bytes){ out->p + from, out->n - from }, sum);
 	buf_put(out, sum, sizeof sum);
 }
 
-static bool is_sealed(struct bytes raw)
+static bool is_encrypted(struct bytes raw)
 {
 	return raw.n >= ENCRYPT_HEAD_BYTES && memcmp(raw.p, MAGIC, MAGIC_BYTES) == 0;
 }
@@ -242,24 +242,24 @@ enum encrypt_result encrypt_check(struct bytes raw)
 {
 	uint8_t sum[SUM_BYTES];
 
-	if (!is_sealed(raw))
+	if (!is_encrypted(raw))
 		return ENCRYPT_NONE;
 	if (raw.n < ENCRYPT_BYTES)
 		return ENCRYPT_DAMAGED;
-	sum_of((struct bytes){ raw.p, raw.n - SUM_BYTES }, sum);
+	sha256((struct bytes){ raw.p, raw.n - SUM_BYTES }, sum);
 	return memcmp(sum, raw.p + raw.n - SUM_BYTES, SUM_BYTES) == 0 ? ENCRYPT_OK : ENCRYPT_DAMAGED;
 }
 
 void encrypt_id_of(struct bytes raw, char id[ENCRYPT_ID_DIGITS + 1])
 {
-	assert(is_sealed(raw));
+	assert(is_encrypted(raw));
 	id_text(raw.p + MAGIC_BYTES, id);
 }
 
 enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out)
 {
 	enum encrypt_result r = encrypt_check(raw);
-	const struct key *k = r == ENCRYPT_OK ? key_of(s, raw.p + MAGIC_BYTES) : NULL;
+	const struct key *k = r == ENCRYPT_OK ? find_key(s, raw.p + MAGIC_BYTES) : NULL;
 	uint8_t tag[TAG_BYTES], *room;
 	struct bytes cipher;
 
@@ -268,7 +268,7 @@ enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *na
 	cipher = (struct bytes){ raw.p + ENCRYPT_HEAD_BYTES, raw.n - ENCRYPT_BYTES };
 	room = buf_room(out, cipher.n + 1);
 	if (room == NULL)
-		return ENCRYPT_DAMAGED; /* nothing that we write is so large */
+		return ENCRYPT_DAMAGED; /* we never write an object that large */
 	memcpy(tag, cipher.p + cipher.n, sizeof tag);
 	if (!run_cipher(k, raw.p + MAGIC_BYTES + ID_BYTES, name, cipher, room, tag, false))
 		return ENCRYPT_DAMAGED;
@@ -282,9 +282,9 @@ enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begi
 	struct bytes cipher;
 	uint8_t *room;
 
-	if (!is_sealed(begin))
+	if (!is_encrypted(begin))
 		return ENCRYPT_NONE;
-	k = key_of(s, begin.p + MAGIC_BYTES);
+	k = find_key(s, begin.p + MAGIC_BYTES);
 	if (k == NULL)
 		return ENCRYPT_NO_KEY;
 	cipher = (struct bytes){ begin.p + ENCRYPT_HEAD_BYTES, begin.n - ENCRYPT_HEAD_BYTES };

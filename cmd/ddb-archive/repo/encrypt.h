@@ -1,29 +1,29 @@
 /*
- * encrypt: objects that only those can read who have a key: AES-256-GCM, with the object's name as associated data.
- * Format: ddb-archive(5).
+ * encrypt: encrypts objects with AES-256-GCM, using the object's name as associated data.  Format: ddb-archive(5).
  *
- * The same object under the same name becomes the same bytes, so a write can be repeated, and of two writers of the
- * same object both succeed.  A key file has 64 hexadecimal digits a line, and is its owner's alone.  The first key is
- * used to write, all are used to read.
+ * Encryption is deterministic: the same object under the same name gives the same bytes.  So a write can be repeated,
+ * and two writers of the same object both succeed.  A key file has one key per line, as 64 hexadecimal digits, and only
+ * its owner may read it.  The first key encrypts; all keys decrypt.
  */
 #ifndef ARCHIVE_REPO_ENCRYPT_H
 #define ARCHIVE_REPO_ENCRYPT_H
 
 #include "base/bytes.h"
 
-#define ENCRYPT_HEAD_BYTES 33                   /* before the object's bytes, */
-#define ENCRYPT_BYTES (ENCRYPT_HEAD_BYTES + 48) /* and with those behind them */
+#define ENCRYPT_HEAD_BYTES 33                   /* header before the ciphertext */
+#define ENCRYPT_BYTES (ENCRYPT_HEAD_BYTES + 48) /* header, tag and checksum */
 #define ENCRYPT_ID_DIGITS 16
 
 struct encrypt_keys;
 
-struct encrypt_keys *encrypt_open(const char *path, struct buf *why); /* NULL: one line is appended to why */
-void encrypt_close(struct encrypt_keys *s);                           /* NULL is fine */
-const char *encrypt_id(const struct encrypt_keys *s); /* of the first key, ENCRYPT_ID_DIGITS hexadecimal digits */
+/* Returns NULL after appending one line to why. */
+struct encrypt_keys *encrypt_open(const char *path, struct buf *why);
+void encrypt_close(struct encrypt_keys *s);           /* NULL is fine */
+const char *encrypt_id(const struct encrypt_keys *s); /* the first key's id, in ENCRYPT_ID_DIGITS digits */
 
 /*
- * Put a new key at the beginning of the file, which is made if it is missing.  0, or -1: why says what went wrong, if
- * the log does not.
+ * Generate a key and put it first in the key file, which is created if necessary.  Returns 0, or -1 with the reason in
+ * why or in the log.
  */
 int encrypt_add_key(const char *path, struct buf *why);
 
@@ -31,18 +31,18 @@ void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes
 
 enum encrypt_result {
 	ENCRYPT_OK,
-	ENCRYPT_NONE,    /* this is not sealed */
-	ENCRYPT_NO_KEY,  /* with a key that is not known here */
-	ENCRYPT_DAMAGED, /* or it has another name */
+	ENCRYPT_NONE,    /* the object is not encrypted */
+	ENCRYPT_NO_KEY,  /* its key is not in the key file */
+	ENCRYPT_DAMAGED, /* it is damaged, or was written under another name */
 };
 
-/* s: NULL has no keys.  ENCRYPT_OK: the object is appended to out. */
+/* Append the plaintext to out if the result is ENCRYPT_OK.  s may be NULL: there are no keys. */
 enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out);
-/* The same of the beginning of an object: as much as there is.  Nothing says whether it is damaged. */
+/* Decrypt only the beginning of an object.  This cannot detect damage. */
 enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begin, struct buf *out);
-/* Is it as it was written?  No key is needed.  ENCRYPT_OK, ENCRYPT_NONE or ENCRYPT_DAMAGED. */
+/* Verify the checksum, which needs no key.  Returns ENCRYPT_OK, ENCRYPT_NONE or ENCRYPT_DAMAGED. */
 enum encrypt_result encrypt_check(struct bytes raw);
-/* The id of the key with which it is sealed. */
+/* The id of the key that encrypted the object. */
 void encrypt_id_of(struct bytes raw, char id[ENCRYPT_ID_DIGITS + 1]);
 
 #endif

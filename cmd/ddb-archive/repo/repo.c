@@ -17,7 +17,7 @@
 
 static const struct repo_kind *const kinds[] = { &repo_dir, &repo_s3 };
 
-/* May every character be in a name? */
+/* Are the length and all characters allowed in a name? */
 static bool is_text(const char *s, bool any)
 {
 	for (const char *c = s; *c != '\0' && !any; c++)
@@ -26,7 +26,7 @@ static bool is_text(const char *s, bool any)
 	return strlen(s) <= REPO_NAME_BYTES_MAX && bytes_utf8(bytes_str(s));
 }
 
-/* Can a directory have it? */
+/* Is the name valid as a relative path in a directory? */
 static bool is_path(const char *name, bool any)
 {
 	if (!is_text(name, any))
@@ -68,8 +68,8 @@ enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *
 	return result;
 }
 
-/* Whoever archives all the time must learn of a new key. */
-static enum repo_result read_keys(struct repo *r)
+/* Read the key file again if it has changed: a long-running process must pick up a new key. */
+static enum repo_result reload_keys(struct repo *r)
 {
 	struct repo_keys *k = &r->keys;
 	struct buf why = { 0 };
@@ -111,7 +111,7 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
 				                      .optional = o->key_optional,
 				                      .check_encryption = o->check_encryption };
-			if (read_keys(r) == REPO_OK)
+			if (reload_keys(r) == REPO_OK)
 				return r;
 			buf_str(why, r->why);
 			repo_close(r);
@@ -147,7 +147,8 @@ static enum repo_result bad_name(struct repo *r, const char *name)
 	return repo_fail(r, REPO_FAILED, "%.100s: no object can have this name", name);
 }
 
-static enum repo_result opened(struct repo *r, const char *name, enum encrypt_result result, struct bytes raw)
+static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
+                                          struct bytes raw)
 {
 	char id[ENCRYPT_ID_DIGITS + 1];
 
@@ -166,8 +167,8 @@ static enum repo_result opened(struct repo *r, const char *name, enum encrypt_re
 	}
 }
 
-/* n = 0: all of it. */
-static enum repo_result get_sealed(struct repo *r, const char *name, size_t n, struct buf *out)
+/* n = 0: the whole object. */
+static enum repo_result get_encrypted(struct repo *r, const char *name, size_t n, struct buf *out)
 {
 	enum repo_result result;
 	enum encrypt_result taken;
@@ -179,13 +180,13 @@ static enum repo_result get_sealed(struct repo *r, const char *name, size_t n, s
 		              : encrypt_decrypt(r->keys.encryption, name, buf_view(&raw), out);
 		if (taken == ENCRYPT_NONE)
 			buf_bytes(out, buf_view(&raw));
-		result = opened(r, name, taken, buf_view(&raw));
+		result = decryption_result(r, name, taken, buf_view(&raw));
 	}
 	buf_fini(&raw);
 	return result;
 }
 
-/* n = 0: all of it. */
+/* n = 0: the whole object. */
 static enum repo_result get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
 	size_t before = out->n;
@@ -194,18 +195,18 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	assert(!out->over);
 	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
-	result = read_keys(r);
+	result = reload_keys(r);
 	if (result != REPO_OK)
 		return result;
 	if (r->keys.encryption != NULL) {
 		assert(from == 0);
-		result = get_sealed(r, name, n, out);
+		result = get_encrypted(r, name, n, out);
 	} else {
 		result = r->kind->get(r, name, from, n, out);
 		if (result == REPO_OK && from == 0)
-			result = opened(r, name,
-			                encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
-			                (struct bytes){ out->p + before, out->n - before });
+			result = decryption_result(
+				r, name, encrypt_peek(NULL, (struct bytes){ out->p + before, out->n - before }, NULL),
+				(struct bytes){ out->p + before, out->n - before });
 	}
 	if (result == REPO_OK && n > 0 && r->keys.encryption == NULL && out->n - before != n)
 		result = repo_fail(r, REPO_FAILED, "%s: %zu bytes came instead of %zu", name, out->n - before, n);
@@ -242,8 +243,8 @@ const char *repo_key(const struct repo *r)
 	return r->keys.encryption != NULL ? encrypt_id(r->keys.encryption) : NULL;
 }
 
-/* Before the first object is written. */
-static enum repo_result look_for_keys(struct repo *r)
+/* Before the first unencrypted write: has somebody announced a key? */
+static enum repo_result check_not_encrypted(struct repo *r)
 {
 	char *key;
 	enum repo_result result = repo_first(r, KEYS, NULL, &key);
@@ -263,8 +264,8 @@ enum repo_result repo_announce_key(struct repo *r)
 	return result;
 }
 
-/* The name is taken, perhaps by this very put, whose answer was lost. */
-static enum repo_result compare(struct repo *r, const char *name, struct bytes data)
+/* The name exists.  This very put may have written it and lost the response, so equal contents mean success. */
+static enum repo_result compare_existing(struct repo *r, const char *name, struct bytes data)
 {
 	struct buf there;
 	enum repo_result result;
@@ -285,9 +286,9 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
-	result = read_keys(r);
+	result = reload_keys(r);
 	if (result == REPO_OK && r->keys.encryption == NULL && r->keys.check_encryption)
-		result = look_for_keys(r);
+		result = check_not_encrypted(r);
 	if (result != REPO_OK)
 		return result;
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
@@ -297,12 +298,12 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 		encrypt_object(r->keys.encryption, name, data, &encrypted);
 		stored = buf_view(&encrypted);
 	}
-	/* An object that is in the way, but absent when it is read, was deleted in between. */
+	/* If the name exists but the object is gone when we read it, somebody deleted it in between: try again. */
 	for (int i = 0; i < PUT_TRIES_MAX && result == REPO_ABSENT; i++) {
 		result = r->write_lock != NULL ? write_lock_put(r->write_lock, r, name, stored)
 		                               : r->kind->put(r, name, stored);
 		if (result == REPO_EXISTS)
-			result = compare(r, name, data);
+			result = compare_existing(r, name, data);
 	}
 	buf_fini(&encrypted);
 	return result == REPO_ABSENT ? repo_fail(r, REPO_FAILED, "%s: neither there nor free", name) : result;
@@ -450,13 +451,13 @@ enum repo_result repo_probe(struct repo *r)
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
 		return repo_fail(r, REPO_FAILED, "no random numbers: %m");
 	name = mem_fmt("probe/%016llx", (unsigned long long)random);
-	r->write_lock = NULL; /* what counts is what the server does */
+	r->write_lock = NULL; /* test the server itself, without our lock */
 	result = probe_rules(r, name, write_lock);
 	r->write_lock = write_lock;
 	memcpy(why, r->why, sizeof why);
 	deleted = repo_delete(r, name);
 	if (result != REPO_OK) {
-		memcpy(r->why, why, sizeof why); /* the first thing that went wrong matters */
+		memcpy(r->why, why, sizeof why); /* report the first failure */
 	} else if (deleted != REPO_OK) {
 		result = deleted;
 	} else {

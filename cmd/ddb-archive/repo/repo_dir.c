@@ -1,9 +1,9 @@
 /*
- * A repository in a directory: an object is a file of the same name.
+ * repo_dir: a repository in a directory.  Each object is a file of the same name.
  *
- * A put writes a file in _tmp, syncs it, links it to its name, which fails if the name is taken, and syncs the
- * directories above.  While it does that, it holds a flock on the file.  So what a killed put has left in _tmp is known
- * by its free lock, and the first put of another process removes it.  No name in an archive has a part "_tmp".
+ * A put writes a file in _tmp and syncs it.  It then links the file to its name, which fails if the name exists, and
+ * syncs the parent directories.  The writer holds a flock on the file meanwhile.  So an unlocked file in _tmp was left
+ * by a killed put, and the first put of another process removes it.  No object's name has a component "_tmp".
  */
 #include <dirent.h>
 #include <errno.h>
@@ -29,9 +29,9 @@
 struct dir {
 	struct repo repo;
 	char *path;
-	int fd;     /* -1: there is no directory yet */
-	bool wrote; /* _tmp exists, and is rid of old files */
-	/* the names of this directory and of all above it are known to survive a power cut */
+	int fd;     /* -1: the directory does not exist yet */
+	bool wrote; /* _tmp exists and has been cleaned */
+	/* This subdirectory and all its parents are known to be durable. */
 	char synced[REPO_NAME_BYTES_MAX + 1];
 };
 
@@ -53,7 +53,7 @@ static bool is_replaced(const struct dir *d)
 	       opened.st_ino != named.st_ino;
 }
 
-/* Opens the directory that has the path now, as a new process would.  -1 with errno set if there is none. */
+/* Open the directory, again if the path now names another one.  Returns 0, or -1 with errno. */
 static int open_root(struct dir *d)
 {
 	if (d->fd >= 0 && is_replaced(d)) {
@@ -108,7 +108,7 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 
 /* --- put */
 
-/* Of a file in _tmp.  Where the objects are other people's, so may be the other files there. */
+/* Is this the name of one of our temporary files?  In a foreign directory, _tmp may hold other files too. */
 static bool is_temporary(const char *name)
 {
 	uint8_t random[8];
@@ -116,8 +116,8 @@ static bool is_temporary(const char *name)
 	return bytes_hex(bytes_str(name), random, sizeof random);
 }
 
-/* Removes what killed puts have left. */
-static void remove_old(struct dir *d)
+/* Remove the files that killed puts have left. */
+static void remove_stale(struct dir *d)
 {
 	int fd = openat(d->fd, TEMPORARY, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *all = fd >= 0 ? fdopendir(fd) : NULL;
@@ -137,7 +137,7 @@ static void remove_old(struct dir *d)
 		close(fd);
 }
 
-/* Also syncs the parent, whoever made the directory: another process may have done that a moment ago. */
+/* Always sync the parent: another process may have created the directory a moment ago without syncing yet. */
 static int make_root(struct dir *d)
 {
 	char *parent = parent_of(d->path);
@@ -147,10 +147,10 @@ static int make_root(struct dir *d)
 	    (mkdirat(d->fd, TEMPORARY, DIRS_MODE) != 0 && errno != EEXIST))
 		goto out;
 	fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	/* Who may not read the parent has not made the directory. */
+	/* If we may not read the parent, we have not created the directory either. */
 	if (fd >= 0 ? fsync(fd) != 0 : errno != EACCES)
 		goto out;
-	remove_old(d);
+	remove_stale(d);
 	d->wrote = true;
 	rc = 0;
 out:
@@ -160,7 +160,7 @@ out:
 	return rc;
 }
 
-/* A new locked file; its name, below the directory, goes to name. */
+/* Create and lock a temporary file.  Returns its descriptor and its relative name, or -1 with errno. */
 static int make_temporary(struct dir *d, char name[TEMPORARY_NAME_MAX])
 {
 	for (int i = 0; i < TEMPORARY_TRIES_MAX; i++) {
@@ -178,8 +178,8 @@ static int make_temporary(struct dir *d, char name[TEMPORARY_NAME_MAX])
 			return -1;
 		}
 		/*
-		 * Before it was locked, another process may have taken it for an old one.  File systems without locks
-		 * do without.
+		 * Another process may have removed the file as stale before we locked it.  On a file system without
+		 * locks we go on unlocked.
 		 */
 		flock(fd, LOCK_EX);
 		if (fstat(fd, &st) == 0 && st.st_nlink > 0)
@@ -205,8 +205,8 @@ static int write_all(int fd, struct bytes data)
 	return 0;
 }
 
-/* fault_hit as a system call. */
-static int strike(const char *fault)
+/* Like a system call: returns -1 with errno if a test has injected the fault. */
+static int inject_fault(const char *fault)
 {
 	int error = fault_hit(fault);
 
@@ -216,7 +216,7 @@ static int strike(const char *fault)
 	return -1;
 }
 
-/* Makes the directories that name is in.  One that had to be made is not known to survive. */
+/* Create the parent directories of name.  A new one is not yet durable. */
 static int make_dirs(struct dir *d, const char *name)
 {
 	for (const char *slash = strchr(name, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -237,7 +237,7 @@ static bool is_synced(const struct dir *d, const char *name, size_t n)
 	return strncmp(d->synced, name, n) == 0 && (d->synced[n] == '/' || d->synced[n] == '\0');
 }
 
-/* Syncs the directory that name is in, and those above it, up to one whose own name is known to survive. */
+/* Sync the parent directories of name, up to one that is known to be durable. */
 static int sync_dirs(struct dir *d, const char *name)
 {
 	const char *last = strrchr(name, '/');
@@ -246,7 +246,7 @@ static int sync_dirs(struct dir *d, const char *name)
 	for (;;) {
 		char *dir = n > 0 ? mem_copy(name, n) : mem_str(".");
 		int fd = openat(d->fd, dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-		    rc = fd >= 0 ? strike("repo.sync") : -1;
+		    rc = fd >= 0 ? inject_fault("repo.sync") : -1;
 
 		free(dir);
 		if (rc == 0)
@@ -265,16 +265,16 @@ static int sync_dirs(struct dir *d, const char *name)
 	return 0;
 }
 
-/* Gives the file its name, unless that is taken (EEXIST). */
-static int name_it(struct dir *d, const char *temporary, const char *name)
+/* Give the file its final name.  Fails with EEXIST if that exists. */
+static int link_final(struct dir *d, const char *temporary, const char *name)
 {
-	if (strike("repo.link") != 0)
+	if (inject_fault("repo.link") != 0)
 		return -1;
 	if (linkat(d->fd, temporary, d->fd, name, 0) == 0)
 		return 0;
 	if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS)
 		return -1;
-	return renameat2(d->fd, temporary, d->fd, name, RENAME_NOREPLACE); /* a file system without links */
+	return renameat2(d->fd, temporary, d->fd, name, RENAME_NOREPLACE); /* no hard links here */
 }
 
 static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
@@ -289,13 +289,13 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	fd = make_temporary(d, temporary);
 	if (fd < 0)
 		return fail(d, TEMPORARY, "no new file");
-	if (write_all(fd, data) != 0 || strike("repo.write") != 0 || fsync(fd) != 0)
+	if (write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || fsync(fd) != 0)
 		result = fail(d, temporary, "write");
 	else if (make_dirs(d, name) != 0)
 		result = fail(d, name, "no directory for it");
-	else if (name_it(d, temporary, name) != 0)
+	else if (link_final(d, temporary, name) != 0)
 		result = errno == EEXIST ? REPO_EXISTS : fail(d, name, "link");
-	/* An object that was there already is as durable as its directory. */
+	/* An object that existed already may not be durable yet, so sync its directory too. */
 	if ((result == REPO_OK || result == REPO_EXISTS) && sync_dirs(d, name) != 0)
 		result = fail(d, name, "sync of its directory");
 	unlinkat(d->fd, temporary, 0);
@@ -305,7 +305,7 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 
 /* --- get, delete */
 
-static bool is_none(int error)
+static bool is_missing(int error)
 {
 	return error == ENOENT || error == ENOTDIR || error == EISDIR;
 }
@@ -319,8 +319,8 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 	size_t left = 0;
 
 	if (fd < 0)
-		return is_none(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: there is none", d->path, name)
-		                      : fail(d, name, "open");
+		return is_missing(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: there is none", d->path, name)
+		                         : fail(d, name, "open");
 	if (fstat(fd, &st) != 0)
 		result = fail(d, name, "stat");
 	else if (!S_ISREG(st.st_mode))
@@ -329,7 +329,7 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 		result = repo_fail(r, REPO_FAILED, "%s/%s: %lld bytes are more than expected", d->path, name,
 		                   (long long)st.st_size);
 	while (result == REPO_OK && left > 0) {
-		ssize_t got = strike("repo.read") == 0 ? pread(fd, out->p + out->n, left, (off_t)from) : -1;
+		ssize_t got = inject_fault("repo.read") == 0 ? pread(fd, out->p + out->n, left, (off_t)from) : -1;
 
 		if (got == 0)
 			result = repo_fail(r, REPO_FAILED, "%s/%s: it became shorter while it was read", d->path, name);
@@ -351,13 +351,13 @@ static enum repo_result dir_delete(struct repo *r, const char *name)
 
 	if (open_root(d) == 0 && unlinkat(d->fd, name, 0) == 0)
 		return sync_dirs(d, name) == 0 ? REPO_OK : fail(d, name, "sync of its directory");
-	return is_none(errno) ? REPO_OK : fail(d, name, "delete");
+	return is_missing(errno) ? REPO_OK : fail(d, name, "delete");
 }
 
 /* --- list */
 
 struct entry {
-	char *name; /* of a directory: with a / behind it, so that names sort as the whole names do */
+	char *name; /* a directory's ends with a slash, so that entries sort like full names */
 	uint64_t bytes;
 	bool is_dir;
 };
@@ -375,7 +375,7 @@ static int entry_cmp(const void *a, const void *b)
 	return strcmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-/* Is the object, or any in the directory, to be listed? */
+/* Should the object, or any object in the directory, be listed? */
 static bool is_wanted(const struct list *l, const struct entry *e)
 {
 	size_t n = strlen(e->name), prefix_n = strlen(l->prefix);
@@ -386,7 +386,7 @@ static bool is_wanted(const struct list *l, const struct entry *e)
 	       (strcmp(e->name, l->after) > 0 || strncmp(e->name, l->after, n) == 0);
 }
 
-/* Fills e with what the folder holds under this name.  1, or 0 if that is not wanted, or -1 with errno set. */
+/* Fill e from one directory entry.  Returns 1, 0 if the entry is to be skipped, or -1 with errno. */
 static int entry_read(const struct list *l, int fd, const char *folder, const char *name, struct entry *e)
 {
 	struct stat st;
@@ -421,7 +421,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 	if (all == NULL) {
 		if (fd >= 0)
 			close(fd);
-		return is_none(errno) ? REPO_OK : fail(l->d, folder, "list");
+		return is_missing(errno) ? REPO_OK : fail(l->d, folder, "list");
 	}
 	while (more >= 0 && (errno = 0, de = readdir(all)) != NULL) {
 		if (n == cap) {

@@ -1,4 +1,4 @@
-/* A repository in a bucket: an object has the key PREFIX/NAME. */
+/* repo_s3: a repository in an S3 bucket.  An object has the key PREFIX/NAME. */
 #include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "repo/s3_versions.h"
 #include "repo/s3_xml.h"
 
-#define IDLE_PAGES_MAX 100 /* pages in a row that bring nothing new */
+#define IDLE_PAGES_MAX 100 /* consecutive pages without a new name */
 
 struct s3 {
 	struct repo repo;
@@ -49,19 +49,20 @@ static struct repo *s3_open(const struct repo_options *o, const char *path, stru
 	return NULL;
 }
 
-static enum repo_result ask(struct s3 *s, const struct s3_http_request *r, struct buf *out)
+static enum repo_result send_request(struct s3 *s, const struct s3_http_request *r, struct buf *out)
 {
 	enum repo_result result = s3_http_do(s->http, r, out);
 
 	return result == REPO_OK ? REPO_OK : repo_fail(&s->repo, result, "%s", s3_http_why(s->http));
 }
 
-static enum repo_result ask_object(struct repo *r, const char *method, const char *name, struct bytes body,
-                                   uint64_t from, size_t n, struct buf *out)
+static enum repo_result request_object(struct repo *r, const char *method, const char *name, struct bytes body,
+                                       uint64_t from, size_t n, struct buf *out)
 {
 	struct s3 *s = (struct s3 *)r;
 	char *key = mem_fmt("%s%s", s->prefix, name);
-	enum repo_result result = ask(s, &(struct s3_http_request){ method, key, "", body, from, n, false }, out);
+	enum repo_result result = send_request(s, &(struct s3_http_request){ method, key, "", body, from, n, false },
+	                                       out);
 
 	free(key);
 	return result;
@@ -70,7 +71,7 @@ static enum repo_result ask_object(struct repo *r, const char *method, const cha
 static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data)
 {
 	struct buf none = { 0 };
-	enum repo_result result = ask_object(r, "PUT", name, data, 0, 0, &none);
+	enum repo_result result = request_object(r, "PUT", name, data, 0, 0, &none);
 
 	buf_fini(&none);
 	return result == REPO_ABSENT ? REPO_FAILED : result;
@@ -78,10 +79,10 @@ static enum repo_result s3_put(struct repo *r, const char *name, struct bytes da
 
 static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	return ask_object(r, "GET", name, BYTES_NONE, from, n, out);
+	return request_object(r, "GET", name, BYTES_NONE, from, n, out);
 }
 
-/* Whoever withholds the permission, or locks objects, wants the versions to stay. */
+/* A refusal is not an error: an operator who withholds the permission, or locks objects, wants the versions kept. */
 static enum repo_result s3_purge(struct repo *r, const char *name)
 {
 	struct s3 *s = (struct s3 *)r;
@@ -101,7 +102,7 @@ static enum repo_result s3_purge(struct repo *r, const char *name)
 static enum repo_result s3_delete(struct repo *r, const char *name)
 {
 	struct buf none = { 0 };
-	enum repo_result result = ask_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
+	enum repo_result result = request_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
 
 	buf_fini(&none);
 	r->marked = result == REPO_OK && s3_http_made_delete_marker(((struct s3 *)r)->http);
@@ -114,7 +115,7 @@ struct deleted {
 	void *arg;
 };
 
-static bool take_deleted(void *arg, const char *key)
+static bool on_deleted(void *arg, const char *key)
 {
 	const struct deleted *d = arg;
 	const char *name = key + strlen(d->s->prefix);
@@ -127,7 +128,7 @@ static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool
 {
 	struct s3 *s = (struct s3 *)r;
 	char *whole = mem_fmt("%s%s", s->prefix, prefix);
-	enum repo_result result = s3_versions_deleted(s->http, whole, take_deleted, &(struct deleted){ s, each, arg });
+	enum repo_result result = s3_versions_deleted(s->http, whole, on_deleted, &(struct deleted){ s, each, arg });
 
 	free(whole);
 	return result == REPO_UNAVAILABLE ? repo_fail(r, result, "%s", s3_http_why(s->http)) : REPO_OK;
@@ -140,7 +141,7 @@ struct object {
 	uint64_t bytes;
 };
 
-/* What one answer lists. */
+/* One response to ListObjectsV2. */
 struct page {
 	const struct s3 *s;
 	struct object *objects;
@@ -150,20 +151,20 @@ struct page {
 	bool is_list, more, bad, disorder;
 };
 
-/* As encoding-type=url has it: some servers write a space as %20, others as +, and all write a plus as %2B. */
-static char *decode(char *key, int *n)
+/* Undo encoding-type=url.  Some servers write a space as %20 and others as +; all write a plus as %2B. */
+static char *url_decode(char *key, int *n)
 {
 	for (char *c = key; *c != '\0'; c++)
 		*c = *c == '+' ? ' ' : *c;
 	return curl_easy_unescape(NULL, key, 0, n);
 }
 
-/* Takes the object whose element has ended, if it is one of the repository's. */
-static void take_object(struct page *p)
+/* A Contents element has ended.  Add its object if it belongs to the repository. */
+static void add_object(struct page *p)
 {
 	size_t n = strlen(p->s->prefix);
 	int key_n = 0;
-	char *key = p->key != NULL ? decode(p->key, &key_n) : NULL;
+	char *key = p->key != NULL ? url_decode(p->key, &key_n) : NULL;
 
 	if (key == NULL) {
 		p->bad = true;
@@ -194,7 +195,7 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 		}
 	} else if (strcmp(parent, "ListBucketResult") == 0) {
 		if (strcmp(name, "Contents") == 0) {
-			take_object(p);
+			add_object(p);
 		} else if (strcmp(name, "IsTruncated") == 0) {
 			p->more = strcmp(text, "true") == 0;
 		} else if (strcmp(name, "NextContinuationToken") == 0) {
@@ -215,7 +216,7 @@ static void page_fini(struct page *p)
 	free(p->token);
 }
 
-static bool has(const struct page *p, const char *name)
+static bool page_has(const struct page *p, const char *name)
 {
 	for (size_t i = 0; i < p->n; i++) {
 		if (strcmp(p->objects[i].name, name) == 0)
@@ -224,7 +225,7 @@ static bool has(const struct page *p, const char *name)
 	return false;
 }
 
-/* SeaweedFS has the objects below "a/" before "a-b", because it sorts folders by their names. */
+/* SeaweedFS lists the objects below "a/" before "a-b", because it sorts folders by their bare names. */
 static enum repo_result out_of_order(struct s3 *s, const char *prefix)
 {
 	return repo_fail(
@@ -234,7 +235,7 @@ static enum repo_result out_of_order(struct s3 *s, const char *prefix)
 		s->prefix, prefix);
 }
 
-/* token: what the page before gave, or NULL for the first page. */
+/* token: the continuation token of the previous page, or NULL for the first page. */
 static enum repo_result read_page(struct s3 *s, const char *prefix, const char *after, const char *token,
                                   struct page *p)
 {
@@ -251,8 +252,9 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	if (after[0] != '\0' && token == NULL)
 		s3_http_param(&query, "start-after", start);
 	buf_u8(&query, 0);
-	result = ask(s, &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p },
-	             &answer);
+	result = send_request(s,
+	                      &(struct s3_http_request){ .method = "GET", .key = "", .query = (const char *)query.p },
+	                      &answer);
 	if (result == REPO_OK &&
 	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
 		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is no list of objects");
@@ -282,8 +284,8 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 		more = p.more;
 		for (size_t i = 0; i < p.n && result == REPO_OK; i++) {
 			if (strcmp(p.objects[i].name, last) <= 0) {
-				/* Some pages come twice. */
-				if (strcmp(p.objects[i].name, after) > 0 && !has(&before, p.objects[i].name))
+				/* Some servers send a page twice. */
+				if (strcmp(p.objects[i].name, after) > 0 && !page_has(&before, p.objects[i].name))
 					result = out_of_order(s, prefix);
 				continue;
 			}

@@ -9,20 +9,20 @@
 #include "repo/s3_process.h"
 #include "repo/s3_role.h"
 
-#define EARLY_MS 600000
+#define RENEW_EARLY_MS 600000
 #define FILES_MS 60000
-#define AGAIN_MS 10000 /* after a search that brought no key, or one that seems to have expired */
+#define RETRY_MS 10000 /* after a search that found no key, or an expired one */
 #define PROCESS_MS_MAX 30000
 
 struct s3_credentials {
 	char *profile, *role, *region, *cacert, *router; /* as in repo_options */
 	struct cred *cred;                               /* NULL: none was found so far */
-	uint64_t due_ms; /* when to search again; not by the wall clock, which may step */
+	uint64_t due_ms; /* when to search again; monotonic, because the wall clock may step */
 	enum repo_result trouble;
 	char why[CRED_ERROR_MAX];
 };
 
-static char *copy(const char *s)
+static char *copy_or_null(const char *s)
 {
 	return s != NULL ? mem_str(s) : NULL;
 }
@@ -31,11 +31,11 @@ struct s3_credentials *s3_credentials_new(const struct repo_options *o)
 {
 	struct s3_credentials *k = mem_new(sizeof *k);
 
-	*k = (struct s3_credentials){ .profile = copy(o->profile),
-		                      .role = copy(o->role),
-		                      .region = copy(o->region),
-		                      .cacert = copy(o->cacert),
-		                      .router = copy(o->router) };
+	*k = (struct s3_credentials){ .profile = copy_or_null(o->profile),
+		                      .role = copy_or_null(o->role),
+		                      .region = copy_or_null(o->region),
+		                      .cacert = copy_or_null(o->cacert),
+		                      .router = copy_or_null(o->router) };
 	return k;
 }
 
@@ -52,7 +52,7 @@ void s3_credentials_free(struct s3_credentials *k)
 	free(k);
 }
 
-static bool has(const struct s3_credentials *k, const char *setting)
+static bool profile_has(const struct s3_credentials *k, const char *setting)
 {
 	char *value = profile_get(k->profile, setting);
 	bool there = value != NULL;
@@ -61,26 +61,26 @@ static bool has(const struct s3_credentials *k, const char *setting)
 	return there;
 }
 
-/* The profile has no key.  It may have one of a kind that is not fetched unasked, or not at all. */
-static void advise(struct s3_credentials *k)
+/* The profile has no key.  If it names a provider that is opt-in or unsupported, tell the user what to do. */
+static void explain_missing_key(struct s3_credentials *k)
 {
 	const char *name = profile_name(k->profile);
 
-	if (has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
+	if (profile_has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
 		snprintf(k->why, sizeof k->why,
 		         "the profile %.100s has no key; a web identity is used only if the archive line of the "
 		         "cluster file "
 		         "says: role web-identity",
 		         name);
-	else if (has(k, "role_arn") || has(k, "sso_session") || has(k, "sso_start_url"))
+	else if (profile_has(k, "role_arn") || profile_has(k, "sso_session") || profile_has(k, "sso_start_url"))
 		snprintf(k->why, sizeof k->why,
 		         "the profile %.100s needs AssumeRole or single sign-on; name another profile that has: "
 		         "credential_process = aws configure export-credentials --profile %.100s",
 		         name, name);
 }
 
-/* *lasts_ms: for how long a key that does not expire is to be used. */
-static enum repo_result search(struct s3_credentials *k, struct s3_grant *g, uint64_t *lasts_ms)
+/* *lasts_ms: how long to use a key that has no expiry time. */
+static enum repo_result search_providers(struct s3_credentials *k, struct s3_grant *g, uint64_t *lasts_ms)
 {
 	char *command, unused[CRED_ERROR_MAX];
 	enum repo_result result;
@@ -104,7 +104,7 @@ static enum repo_result search(struct s3_credentials *k, struct s3_grant *g, uin
 	}
 	g->cred = cred_from(PROFILE_CONFIG, k->profile, unused);
 	if (g->cred == NULL)
-		advise(k);
+		explain_missing_key(k);
 	return g->cred != NULL ? REPO_OK : REPO_REFUSED;
 }
 
@@ -119,17 +119,17 @@ bool s3_credentials_renew(struct s3_credentials *k, uint64_t wall_us)
 	uint64_t lasts_ms = FILES_MS, began_ms = clock_ms();
 	bool other;
 
-	k->trouble = search(k, &g, &lasts_ms);
+	k->trouble = search_providers(k, &g, &lasts_ms);
 	if (k->trouble != REPO_OK) {
-		k->due_ms = clock_ms() + AGAIN_MS;
+		k->due_ms = clock_ms() + RETRY_MS;
 		return false;
 	}
 	if (g.expires_us > wall_us) {
 		uint64_t life_ms = (g.expires_us - wall_us) / 1000;
 
-		lasts_ms = life_ms - (life_ms / 2 < EARLY_MS ? life_ms / 2 : EARLY_MS);
+		lasts_ms = life_ms - (life_ms / 2 < RENEW_EARLY_MS ? life_ms / 2 : RENEW_EARLY_MS);
 	} else if (g.expires_us > 0) {
-		lasts_ms = AGAIN_MS;
+		lasts_ms = RETRY_MS;
 	}
 	k->due_ms = began_ms + lasts_ms;
 	other = k->cred == NULL || !is_same(cred_first(k->cred), cred_first(g.cred));

@@ -29,10 +29,10 @@ static bool is_region(const char *s)
 /* --- endpoints */
 
 struct endpoint {
-	char *scheme, *host, *port; /* port: NULL where it is the scheme's own */
+	char *scheme, *host, *port; /* port: NULL for the scheme's default */
 };
 
-/* False unless the URL has nothing but these three.  endpoint_fini in either case. */
+/* Returns false if the URL has more than scheme, host and port.  Call endpoint_fini in either case. */
 static bool endpoint_init(struct endpoint *e, const char *url)
 {
 	CURLU *u = curl_url();
@@ -91,7 +91,7 @@ static char *unless_dynamodb(const struct repo_options *o, char *url)
 }
 
 /* Takes ownership of value, which may be NULL. */
-static bool says(char *value, const char *word)
+static bool setting_is(char *value, const char *word)
 {
 	bool is = value != NULL && strcasecmp(value, word) == 0;
 
@@ -105,8 +105,9 @@ char *s3_endpoint_configured(const struct repo_options *o, const char *service)
 	const char *shared = profile_env("AWS_ENDPOINT_URL");
 	char *setting, *url;
 
-	if (says(profile_env_or("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", o->profile, "ignore_configured_endpoint_urls"),
-	         "true"))
+	if (setting_is(profile_env_or("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", o->profile,
+	                              "ignore_configured_endpoint_urls"),
+	               "true"))
 		return NULL;
 	if (own != NULL)
 		return mem_str(own);
@@ -132,7 +133,7 @@ static bool is_address(const char *host)
 	return host[0] == '[' || host[strspn(host, "0123456789.")] == '\0';
 }
 
-static void forget_server(struct s3_endpoint *p)
+static void free_server(struct s3_endpoint *p)
 {
 	free(p->server);
 	free(p->host);
@@ -146,11 +147,11 @@ static bool find_server(struct s3_endpoint *p)
 	bool fine = endpoint_init(&e, url);
 
 	if (fine) {
-		/* The star of a wildcard certificate stands for no name with a dot. */
+		/* A wildcard certificate does not match a bucket name with a dot. */
 		bool in_path = p->path_style || is_address(e.host) ||
 		               (strcmp(e.scheme, "https") == 0 && strchr(p->bucket, '.') != NULL);
 
-		forget_server(p);
+		free_server(p);
 		p->host = mem_fmt("%s%s%s%s%s", in_path ? "" : p->bucket, in_path ? "" : ".", e.host,
 		                  e.port != NULL ? ":" : "", e.port != NULL ? e.port : "");
 		p->server = mem_fmt("%s://%s", e.scheme, p->host);
@@ -167,7 +168,7 @@ bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const
 		.bucket = mem_str(bucket),
 		.region = o->region != NULL ? mem_str(o->region) : cred_client_region(o->profile),
 		.endpoint = o->endpoint != NULL ? mem_str(o->endpoint) : s3_endpoint_configured(o, "s3"),
-		.path_style = o->path_style || says(profile_get(o->profile, "s3.addressing_style"), "path"),
+		.path_style = o->path_style || setting_is(profile_get(o->profile, "s3.addressing_style"), "path"),
 	};
 	if (!s3_endpoint_is_bucket_name(bucket))
 		buf_fmt(why, "%.100s: no bucket can have this name", bucket);
@@ -183,7 +184,7 @@ bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const
 
 void s3_endpoint_fini(struct s3_endpoint *p)
 {
-	forget_server(p);
+	free_server(p);
 	free(p->region);
 	free(p->bucket);
 	free(p->endpoint);

@@ -1,8 +1,8 @@
 /*
- * s3_place: where a bucket is: its server, its region, and whether its name is in the host or in the path.
- * What the options leave open is looked for as AWS's tools do.  Source: AWS SDKs and Tools Reference Guide,
- * "Service-specific endpoints".
- * Does not: contact anybody.
+ * s3_endpoint: resolves a bucket's server and region, and whether its name goes into the host name or the path.
+ * Settings that the options leave open are resolved as AWS's tools do.
+ * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
+ * Does not: use the network.
  */
 #ifndef ARCHIVE_REPO_S3_ENDPOINT_H
 #define ARCHIVE_REPO_S3_ENDPOINT_H
@@ -14,27 +14,31 @@ struct s3_endpoint {
 	char *region;
 
 	/* private */
-	char *bucket, *endpoint; /* endpoint NULL: AWS's own for the region */
+	char *bucket, *endpoint; /* endpoint NULL: AWS's endpoint for the region */
 	bool path_style;
 };
 
-bool s3_endpoint_is_bucket_name(const char *name); /* can a bucket have this name? */
+bool s3_endpoint_is_bucket_name(const char *name); /* is it a valid name? */
 
-/* False: bucket or options make no sense; one line is appended to why.  s3_endpoint_fini in either case. */
+/*
+ * Returns false, after appending one line to why, if the bucket or the options are invalid.  Call s3_endpoint_fini in
+ * either case.
+ */
 bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const char *bucket, struct buf *why);
 void s3_endpoint_fini(struct s3_endpoint *p);
 
 /*
- * The server says that the bucket is in this region.  AWS's own endpoint changes with it; any other stays, so no answer
- * can send requests to a host of its choice.  False: that is no region, or the same one.
+ * The server says that the bucket is in this region.  An endpoint of AWS changes with the region.  Any other endpoint
+ * stays, so a response cannot redirect requests to a host of its choice.  Returns false if the region is invalid or
+ * unchanged.
  */
 bool s3_endpoint_change_region(struct s3_endpoint *p, const char *region);
 
 /*
- * The endpoint that the environment or the profile gives for a service, "s3" or "sts"; to be freed.  NULL: none.
- * One that is given for all services is passed over if it is DynamoDB's: AWS_ENDPOINT_URL_DYNAMODB, or o->router.
+ * The endpoint that the environment or the profile sets for the service "s3" or "sts", or NULL; the caller frees it.
+ * An endpoint for all services is ignored if it is DynamoDB's: AWS_ENDPOINT_URL_DYNAMODB, or o->router.
  */
 char *s3_endpoint_configured(const struct repo_options *o, const char *service);
-char *s3_endpoint_of_aws(const char *service, const char *region); /* AWS's own endpoint; to be freed */
+char *s3_endpoint_of_aws(const char *service, const char *region); /* the caller frees it */
 
 #endif

@@ -11,7 +11,7 @@
 
 enum field { ID, SECRET, TOKEN, EXPIRATION, VERSION, FIELDS };
 
-static void take(struct buf field[FIELDS], struct bytes name, struct bytes value)
+static void set_field(struct buf field[FIELDS], struct bytes name, struct bytes value)
 {
 	static const struct {
 		const char *name;
@@ -41,7 +41,7 @@ static bool read_json(struct bytes text, struct buf field[FIELDS])
 		enum json_token token = json_read_next(&r);
 
 		if (token == JSON_STRING || token == JSON_NUMBER)
-			take(field, name, r.str);
+			set_field(field, name, r.str);
 		fine = json_read_skip(&r);
 	}
 	fine = fine && json_read_finish(&r);
@@ -52,10 +52,10 @@ static bool read_json(struct bytes text, struct buf field[FIELDS])
 static void on_value(void *arg, const char *parent, const char *name, const char *text)
 {
 	if (strcmp(parent, "Credentials") == 0)
-		take(arg, bytes_str(name), bytes_str(text));
+		set_field(arg, bytes_str(name), bytes_str(text));
 }
 
-/* RFC 3339.  timestamp_parse also takes "now" and "2h ago", which are no such times. */
+/* RFC 3339 only: timestamp_parse would also accept "now" and "2h ago". */
 static bool read_time(struct buf *text, uint64_t *us)
 {
 	if (text->n == 0)

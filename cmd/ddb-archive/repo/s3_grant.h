@@ -1,8 +1,9 @@
 /*
- * s3_grant: a key as a credential_process, a container's agent, an instance's metadata service or STS hands it out.
+ * s3_grant: parses the credentials that a credential_process, a container's agent, the instance metadata service or STS
+ * returns.
  * Sources: AWS SDKs and Tools Reference Guide, "Process credential provider"; STS API Reference,
  * AssumeRoleWithWebIdentity.
- * Does not: do I/O, put a part of the text into an error, since that may be a secret.
+ * Does not: do I/O, or quote the text in an error, because it may contain a secret.
  */
 #ifndef ARCHIVE_REPO_S3_GRANT_H
 #define ARCHIVE_REPO_S3_GRANT_H
@@ -22,7 +23,10 @@ struct s3_grant {
 	uint64_t expires_us; /* since 1970; 0: never */
 };
 
-/* from: who gave it, for people.  False with error set, CRED_ERROR_MAX bytes; out->cred is NULL then. */
+/*
+ * from: names the provider in messages.  On failure, returns false with out->cred NULL and the reason in error, which
+ * has CRED_ERROR_MAX bytes.
+ */
 bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from, struct s3_grant *out, char *error);
 
 #endif

@@ -35,22 +35,22 @@ struct s3_http {
 	struct s3_credentials *key;
 	char *cacert;
 	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
-	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the limit allows the next request */
-	int64_t ahead_s;                         /* the server's clock less ours */
+	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the rate limit allows the next request */
+	int64_t ahead_s;                         /* the server's clock minus ours */
 	uint64_t prng;
-	struct buf error; /* the body of an answer that is not 2xx */
+	struct buf error; /* the body of a response that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
 
 /* --- the bucket */
 
-static char *copy(const char *s)
+static char *copy_or_null(const char *s)
 {
 	return s != NULL ? mem_str(s) : NULL;
 }
 
-/* Can it be the value of a header?  A client of the API has chosen it. */
-static bool is_value(const char *s)
+/* Is s safe as the value of a header?  It comes from a client of the API. */
+static bool is_header_value(const char *s)
 {
 	for (; s != NULL && *s != '\0'; s++)
 		if ((unsigned char)*s <= ' ' || (unsigned char)*s >= 0x7f)
@@ -66,7 +66,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 
 	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
-	if (!is_value(o->owner) || !is_value(o->kms_key)) {
+	if (!is_header_value(o->owner) || !is_header_value(o->kms_key)) {
 		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
 		goto bad;
 	}
@@ -75,9 +75,9 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 		goto bad;
 	}
 	h->cacert = o->cacert != NULL ? mem_str(o->cacert) : profile_env_or("AWS_CA_BUNDLE", o->profile, "ca_bundle");
-	h->owner = copy(o->owner);
-	h->encryption = copy(o->encryption);
-	h->kms_key = copy(o->kms_key);
+	h->owner = copy_or_null(o->owner);
+	h->encryption = copy_or_null(o->encryption);
+	h->kms_key = copy_or_null(o->kms_key);
 	h->sigv4 = sigv4_new();
 	found.region = h->endpoint.region;
 	found.cacert = h->cacert;
@@ -147,7 +147,7 @@ static uint64_t server_us(const struct s3_http *h)
 	return clock_wall_us() + (uint64_t)(h->ahead_s * 1000000);
 }
 
-/* The headers of r as libcurl wants them, signed at this moment. */
+/* The headers of r for libcurl, signed with the current time. */
 static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
                                const char *path, bool put)
 {
@@ -212,7 +212,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 
 	curl_easy_getinfo(a->h->curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 != 2) {
-		buf_put(&a->h->error, at, one * n); /* of a longer one the rest does not matter */
+		buf_put(&a->h->error, at, one * n); /* a longer body is truncated */
 		return one * n;
 	}
 	buf_put(a->out, at, one * n);
@@ -244,8 +244,8 @@ static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum r
 	return what == REPO_UNAVAILABLE ? AGAIN : DONE;
 }
 
-static enum next judge_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over,
-                             enum repo_result *result)
+static enum next classify_curl_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over,
+                                     enum repo_result *result)
 {
 	const char *why = h->curl_error[0] != '\0' ? h->curl_error : curl_easy_strerror(code);
 
@@ -264,8 +264,8 @@ static enum next judge_error(struct s3_http *h, const struct s3_http_request *r,
 	}
 }
 
-/* How far the server's clock is ahead of the time that was signed. */
-static int64_t clock_error(struct s3_http *h)
+/* How many seconds the server's clock is ahead of the time that we signed with. */
+static int64_t clock_skew_s(struct s3_http *h)
 {
 	const char *date = header(h, "Date");
 	time_t t = date != NULL ? curl_getdate(date, NULL) : -1;
@@ -277,7 +277,7 @@ void s3_http_describe(struct s3_http *h, struct buf *out)
 {
 	const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
 	const char *why;
-	int64_t ahead_s = header(h, "Date") != NULL ? clock_error(h) + h->ahead_s : 0;
+	int64_t ahead_s = header(h, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
 
 	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
 	s3_credentials_error(h->key, &why);
@@ -294,11 +294,11 @@ void s3_http_describe(struct s3_http *h, struct buf *out)
 		        ahead_s < 0 ? "behind" : "ahead");
 }
 
-/* The key may have expired, or our clock may be wrong. */
-static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why,
-                               enum repo_result *result)
+/* The credentials may have expired, or our clock may be wrong. */
+static enum next classify_refusal(struct s3_http *h, const struct s3_http_request *r, const char *why,
+                                  enum repo_result *result)
 {
-	int64_t ahead_s = clock_error(h);
+	int64_t ahead_s = clock_skew_s(h);
 
 	fail(h, r, result, REPO_REFUSED, why);
 	if (ahead_s < CLOCK_WRONG_S && ahead_s > -CLOCK_WRONG_S)
@@ -307,9 +307,9 @@ static enum next judge_refusal(struct s3_http *h, const struct s3_http_request *
 	return AGAIN_BY_ITS_CLOCK;
 }
 
-/* A redirect, or a request that the server finds wrong. */
-static enum next judge_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e,
-                              const char *what, enum repo_result *result)
+/* A redirect or a client error.  The bucket may be in another region. */
+static enum next classify_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e,
+                                 const char *what, enum repo_result *result)
 {
 	const char *told = header(h, "x-amz-bucket-region"), *region = told != NULL ? told : e->region;
 	char why[WHY_BYTES_MAX / 2 + 200];
@@ -326,7 +326,8 @@ static enum next judge_region(struct s3_http *h, const struct s3_http_request *r
 	return s3_endpoint_change_region(&h->endpoint, region) ? AGAIN_IN_ITS_REGION : DONE;
 }
 
-static enum next judge_status(struct s3_http *h, const struct s3_http_request *r, long status, enum repo_result *result)
+static enum next classify_status(struct s3_http *h, const struct s3_http_request *r, long status,
+                                 enum repo_result *result)
 {
 	char why[WHY_BYTES_MAX / 2];
 	struct s3_xml_error e;
@@ -348,16 +349,16 @@ static enum next judge_status(struct s3_http *h, const struct s3_http_request *r
 		return AGAIN_WITH_A_NEW_KEY;
 	}
 	if (status == 401 || status == 403)
-		return judge_refusal(h, r, why, result);
+		return classify_refusal(h, r, why, result);
 	if ((status >= 500 && status != 501) || status == 408 || status == 409 || status == 429 ||
 	    strcmp(e.code, "RequestTimeout") == 0)
 		return fail(h, r, result, REPO_UNAVAILABLE, why);
-	return judge_region(h, r, &e, why, result);
+	return classify_region(h, r, &e, why, result);
 }
 
-/* S3 sends the status before it has made the list, and may fail later. */
-static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, struct bytes list,
-                            enum repo_result *result)
+/* S3 sends the status 200 before it produces a listing, and may still fail. */
+static enum next classify_listing(struct s3_http *h, const struct s3_http_request *r, struct bytes list,
+                                  enum repo_result *result)
 {
 	char why[WHY_BYTES_MAX / 2];
 	struct s3_xml_error e;
@@ -368,8 +369,8 @@ static enum next judge_list(struct s3_http *h, const struct s3_http_request *r, 
 	return e.code[0] != '\0' ? fail(h, r, result, REPO_UNAVAILABLE, why) : DONE;
 }
 
-static void set(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,
-                struct curl_slist *headers, bool put)
+static void configure_curl(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,
+                           struct curl_slist *headers, bool put)
 {
 	uint64_t silence_s = h->retry_ms / 1000 + 1;
 	CURL *c = h->curl;
@@ -398,15 +399,15 @@ static void set(struct s3_http *h, const struct s3_http_request *r, struct answe
 		curl_easy_setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
 		curl_easy_setopt(c, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
 		/*
-		 * libcurl silently sends a request again if a connection that it has kept was closed without an answer.
-		 * The server may have stored the object all the same.
+		 * libcurl silently resends a request if a reused connection closes without a response, although the
+		 * server may have stored the object.
 		 */
 		curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
 	curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, r->method);
 }
 
-/* As it is sent, percent-encoded. */
+/* The percent-encoded path of the request. */
 static char *path_of(const struct s3_http *h, const char *key)
 {
 	struct buf path = { 0 };
@@ -432,16 +433,17 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 
 	buf_clear(&h->error);
 	h->curl_error[0] = '\0';
-	set(h, r, &a, url, headers, put);
+	configure_curl(h, r, &a, url, headers, put);
 	code = curl_easy_perform(h->curl);
 	curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
 	*result = REPO_OK;
 	if (code != CURLE_OK)
-		next = judge_error(h, r, code, out->over, result);
+		next = classify_curl_error(h, r, code, out->over, result);
 	else if (status / 100 != 2)
-		next = judge_status(h, r, status, result);
+		next = classify_status(h, r, status, result);
 	else if (r->key[0] == '\0')
-		next = judge_list(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE, result);
+		next = classify_listing(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE,
+		                        result);
 	curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, NULL);
 	curl_slist_free_all(headers);
 	free(path);
@@ -459,15 +461,15 @@ static void pause_ms(uint64_t ms)
 		poll(NULL, 0, (int)(end - now < 1000 ? end - now : 1000));
 }
 
-/* libcurl keeps to the limit within a long transfer; this does so over short ones. */
+/* libcurl enforces the rate limit within one long transfer; this enforces it across short ones. */
 static void count_bytes(struct s3_http *h, uint64_t start_ms, uint64_t bytes)
 {
 	if (h->bytes_per_s > 0)
 		h->free_ms = start_ms + bytes * 1000 / h->bytes_per_s;
 }
 
-/* Without a key, or after a refusal where no new one could be had, that is the reason. */
-static enum next blame_key(struct s3_http *h, bool refused, enum repo_result *result)
+/* There are no credentials, or none to replace those that were refused.  Report why. */
+static enum next fail_without_credentials(struct s3_http *h, bool refused, enum repo_result *result)
 {
 	size_t n = refused ? strlen(h->why) : 0;
 	const char *why;
@@ -480,7 +482,7 @@ static enum next blame_key(struct s3_http *h, bool refused, enum repo_result *re
 	return trouble == REPO_UNAVAILABLE ? AGAIN : DONE;
 }
 
-/* DONE or AGAIN, after each remedy was tried once at most. */
+/* Try each remedy at most once.  Returns DONE or AGAIN. */
 static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_request *r, struct buf *out,
                                        enum repo_result *result)
 {
@@ -492,7 +494,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 		enum next next;
 
 		if (key == NULL)
-			return blame_key(h, false, result);
+			return fail_without_credentials(h, false, result);
 		out->n = n;
 		next = attempt(h, r, key, out, result);
 		if (next == DONE || next == AGAIN)
@@ -501,7 +503,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 			return DONE;
 		tried |= 1u << next;
 		if (next == AGAIN_WITH_A_NEW_KEY && !s3_credentials_renew(h->key, server_us(h)))
-			return blame_key(h, true, result);
+			return fail_without_credentials(h, true, result);
 	}
 }
 

@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define LOOK_MS 20 /* how often to look whether it has ended; a child of it may keep the pipe open */
+#define POLL_MS 20 /* poll for its exit, because a child of it may keep the pipe open */
 
 /* In a process group of its own.  0, or an errno. */
 static int start(const char *command, int output, pid_t *pid)
@@ -42,7 +42,7 @@ static int start(const char *command, int output, pid_t *pid)
 	return error;
 }
 
-/* What the pipe has at the moment.  False: nobody writes to it any more. */
+/* Read what the pipe holds now.  Returns false at the end of the file. */
 static bool drain(int fd, struct buf *text)
 {
 	uint8_t *room;
@@ -53,8 +53,8 @@ static bool drain(int fd, struct buf *text)
 	return n != 0;
 }
 
-/* False: it was killed, because it took too long or printed too much. */
-static bool finish(pid_t pid, int fd, uint64_t end_ms, struct buf *text, int *status)
+/* Returns false if we killed the command because it took too long or printed too much. */
+static bool await_exit(pid_t pid, int fd, uint64_t end_ms, struct buf *text, int *status)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 
@@ -65,7 +65,7 @@ static bool finish(pid_t pid, int fd, uint64_t end_ms, struct buf *text, int *st
 			p.fd = -1;
 		if (ended)
 			return true;
-		poll(&p, 1, p.fd >= 0 ? LOOK_MS : 1);
+		poll(&p, 1, p.fd >= 0 ? POLL_MS : 1);
 	}
 	kill(-pid, SIGKILL);
 	while (waitpid(pid, status, 0) < 0 && errno == EINTR)
@@ -88,7 +88,7 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 		close(fd[1]);
 	if (failed != 0) {
 		snprintf(error, CRED_ERROR_MAX, "%s: %s", from, strerror(failed));
-	} else if (!finish(pid, fd[0], clock_ms() + most_ms, &text, &status) && !text.over) {
+	} else if (!await_exit(pid, fd[0], clock_ms() + most_ms, &text, &status) && !text.over) {
 		snprintf(error, CRED_ERROR_MAX, "%s: the command did not end in time", from);
 		result = REPO_UNAVAILABLE;
 	} else if (text.over) {

@@ -23,22 +23,22 @@
 #define METADATA_SERVICE "http://169.254.169.254"
 #define ROLES "/latest/meta-data/iam/security-credentials/"
 
-struct asking {
+struct fetch {
 	const struct repo_options *o;
 	char *error;
-	struct buf token, answer; /* token: proves who asks; ends with a 0 */
+	struct buf token, answer; /* token: authenticates us; NUL-terminated */
 };
 
 struct request {
 	const char *method, *url;
 	const char *header, *value; /* value NULL: none */
-	const char *form;           /* NULL: none, and the server is on this machine or its link */
+	const char *form;           /* NULL: no body, and the server is local or link-local */
 };
 
-static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...)
+static enum repo_result fail(struct fetch *a, enum repo_result result, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-static enum repo_result fail(struct asking *a, enum repo_result result, const char *fmt, ...)
+static enum repo_result fail(struct fetch *a, enum repo_result result, const char *fmt, ...)
 {
 	int n = snprintf(a->error, CRED_ERROR_MAX, "role %.20s: ", a->o->role);
 	va_list ap;
@@ -59,7 +59,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	return b->over ? 0 : one * n;
 }
 
-static enum repo_result judge(struct asking *a, const char *url, long status)
+static enum repo_result classify_status(struct fetch *a, const char *url, long status)
 {
 	struct s3_xml_error e;
 
@@ -75,7 +75,7 @@ static enum repo_result judge(struct asking *a, const char *url, long status)
 	            e.message[0] != '\0' ? ": " : "", e.message);
 }
 
-static enum repo_result send_request(struct asking *a, struct request r)
+static enum repo_result send_request(struct fetch *a, struct request r)
 {
 	char *line = r.value != NULL ? mem_fmt("%s: %s", r.header, r.value) : NULL;
 	struct curl_slist *headers = line != NULL ? curl_slist_append(NULL, line) : NULL;
@@ -107,7 +107,7 @@ static enum repo_result send_request(struct asking *a, struct request r)
 	curl_slist_free_all(headers);
 	free(line);
 	if (code == CURLE_OK)
-		return judge(a, r.url, status);
+		return classify_status(a, r.url, status);
 	return fail(a,
 	            code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT ||
 	                            code == CURLE_UNSUPPORTED_PROTOCOL
@@ -116,7 +116,7 @@ static enum repo_result send_request(struct asking *a, struct request r)
 	            "%.150s: %s", r.url, curl_easy_strerror(code));
 }
 
-/* Ends the text with a 0 in the place of its last line's end.  False unless it is one line, which a header can have. */
+/* Strip trailing newlines and terminate the text.  Returns false unless it is one line that is valid in a header. */
 static bool make_line(struct buf *text)
 {
 	while (text->n > 0 && (text->p[text->n - 1] == '\n' || text->p[text->n - 1] == '\r'))
@@ -128,8 +128,8 @@ static bool make_line(struct buf *text)
 	return text->n > 1 && !text->over;
 }
 
-/* Each time anew: whoever runs the container replaces the file. */
-static enum repo_result read_token(struct asking *a, const char *path)
+/* Read the file for each request, because the container runtime rotates it. */
+static enum repo_result read_token(struct fetch *a, const char *path)
 {
 	if (file_read(path, &a->token) != 0)
 		return fail(a, REPO_REFUSED, "%.300s: %s", path, strerror(errno));
@@ -138,7 +138,7 @@ static enum repo_result read_token(struct asking *a, const char *path)
 
 /* --- web identity */
 
-static enum repo_result ask_sts(struct asking *a, const char *arn)
+static enum repo_result call_sts(struct fetch *a, const char *arn)
 {
 	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"),
 	     *url = s3_endpoint_configured(a->o, "sts");
@@ -161,7 +161,7 @@ static enum repo_result ask_sts(struct asking *a, const char *arn)
 	return result;
 }
 
-static enum repo_result web_identity(struct asking *a)
+static enum repo_result web_identity(struct fetch *a)
 {
 	char *path = profile_env_or("AWS_WEB_IDENTITY_TOKEN_FILE", a->o->profile, "web_identity_token_file");
 	char *arn = profile_env_or("AWS_ROLE_ARN", a->o->profile, "role_arn");
@@ -172,7 +172,7 @@ static enum repo_result web_identity(struct asking *a)
 		     "set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or web_identity_token_file and role_arn in the "
 		     "profile");
 	else if (read_token(a, path) == REPO_OK)
-		result = ask_sts(a, arn);
+		result = call_sts(a, arn);
 	free(path);
 	free(arn);
 	return result;
@@ -202,7 +202,7 @@ bool s3_role_is_agent(const char *url)
 	return is;
 }
 
-static enum repo_result read_containers_token(struct asking *a)
+static enum repo_result read_containers_token(struct fetch *a)
 {
 	const char *path = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
 		   *token = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
@@ -217,7 +217,7 @@ static enum repo_result read_containers_token(struct asking *a)
 	               : fail(a, REPO_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
 }
 
-static enum repo_result container(struct asking *a)
+static enum repo_result container(struct fetch *a)
 {
 	const char *relative = profile_env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
 		   *full = profile_env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
@@ -242,7 +242,7 @@ static enum repo_result container(struct asking *a)
 
 /* --- instance */
 
-static enum repo_result ask_metadata(struct asking *a, struct bytes service, const char *path)
+static enum repo_result call_metadata(struct fetch *a, struct bytes service, const char *path)
 {
 	char *url = mem_fmt("%.*s%s", BYTES_ARG(service), path);
 	enum repo_result result = send_request(
@@ -254,10 +254,10 @@ static enum repo_result ask_metadata(struct asking *a, struct bytes service, con
 	return result;
 }
 
-/* A session's token, the name of the instance's role, and the role's key. */
-static enum repo_result ask_instance(struct asking *a, struct bytes service)
+/* Three requests: a session token, the name of the instance's role, and the role's credentials. */
+static enum repo_result fetch_instance_role(struct fetch *a, struct bytes service)
 {
-	enum repo_result result = ask_metadata(a, service, "/latest/api/token");
+	enum repo_result result = call_metadata(a, service, "/latest/api/token");
 	struct buf path = { 0 };
 
 	if (result != REPO_OK)
@@ -265,19 +265,19 @@ static enum repo_result ask_instance(struct asking *a, struct bytes service)
 	buf_bytes(&a->token, buf_view(&a->answer));
 	if (!make_line(&a->token))
 		return fail(a, REPO_UNAVAILABLE, "the metadata service gave no token");
-	result = ask_metadata(a, service, ROLES);
+	result = call_metadata(a, service, ROLES);
 	if (result != REPO_OK)
 		return result;
 	if (!make_line(&a->answer))
 		return fail(a, REPO_REFUSED, "the metadata service names no role; attach one to the instance");
 	buf_fmt(&path, ROLES "%s", (const char *)a->answer.p);
 	buf_u8(&path, 0);
-	result = ask_metadata(a, service, (const char *)path.p);
+	result = call_metadata(a, service, (const char *)path.p);
 	buf_fini(&path);
 	return result;
 }
 
-static enum repo_result instance(struct asking *a)
+static enum repo_result instance(struct fetch *a)
 {
 	const char *disabled = profile_env("AWS_EC2_METADATA_DISABLED");
 	enum repo_result result;
@@ -291,7 +291,7 @@ static enum repo_result instance(struct asking *a)
 	given = profile_env_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", a->o->profile, "ec2_metadata_service_endpoint");
 	service = bytes_str(given != NULL ? given : METADATA_SERVICE);
 	service.n -= service.n > 0 && service.p[service.n - 1] == '/';
-	result = ask_instance(a, service);
+	result = fetch_instance_role(a, service);
 	free(given);
 	return result;
 }
@@ -300,12 +300,12 @@ enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *ou
 {
 	static const struct {
 		const char *name;
-		enum repo_result (*ask)(struct asking *a);
+		enum repo_result (*ask)(struct fetch *a);
 		enum s3_grant_form form;
 	} roles[] = { { "web-identity", web_identity, S3_GRANT_STS },
 		      { "container", container, S3_GRANT_METADATA },
 		      { "instance", instance, S3_GRANT_METADATA } };
-	struct asking a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
+	struct fetch a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
 	enum repo_result result = fail(&a, REPO_REFUSED, "there are only web-identity, container and instance");
 	char *from = mem_fmt("role %s", o->role);
 

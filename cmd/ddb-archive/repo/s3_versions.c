@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "repo/s3_xml.h"
 
-#define PURGE_PAGES_MAX 100 /* of one key's versions; the others go the next time */
+#define PURGE_PAGES_MAX 100 /* for one key; the next run deletes the rest */
 
 /* --- a page */
 
@@ -17,14 +17,14 @@ struct reading {
 	bool is_list, bad, tells_latest;
 };
 
-static void replace(char **s, const char *text)
+static void replace_string(char **s, const char *text)
 {
 	free(*s);
 	*s = mem_str(text);
 }
 
-/* A version that does not say whether it is the latest must not be taken for an old one. */
-static void take_version(struct reading *r, bool marker)
+/* Reject a version without IsLatest: we must not mistake it for an old one. */
+static void add_version(struct reading *r, bool marker)
 {
 	struct s3_versions_page *p = r->p;
 
@@ -53,16 +53,16 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 
 	if (is_entry(parent)) {
 		if (strcmp(name, "Key") == 0) {
-			replace(&r->next.key, text);
+			replace_string(&r->next.key, text);
 		} else if (strcmp(name, "VersionId") == 0) {
-			replace(&r->next.id, text);
+			replace_string(&r->next.id, text);
 		} else if (strcmp(name, "IsLatest") == 0) {
 			r->next.latest = strcmp(text, "false") != 0;
 			r->tells_latest = true;
 		}
 	} else if (strcmp(parent, "ListVersionsResult") == 0) {
 		if (is_entry(name))
-			take_version(r, strcmp(name, "DeleteMarker") == 0);
+			add_version(r, strcmp(name, "DeleteMarker") == 0);
 		else if (strcmp(name, "IsTruncated") == 0)
 			r->p->more = strcmp(text, "true") == 0;
 	} else if (parent[0] == '\0') {
@@ -93,7 +93,7 @@ void s3_versions_page_fini(struct s3_versions_page *p)
 
 /* --- requests */
 
-/* after: a key, or "".  s3_versions_page_fini in any case. */
+/* after: a key, or "".  Call s3_versions_page_fini whatever the result. */
 static enum repo_result read_page(struct s3_http *h, const char *prefix, const char *after, struct s3_versions_page *p)
 {
 	struct buf query = { 0 }, answer = { .max = S3_HTTP_PAGE_BYTES_MAX };
@@ -116,8 +116,10 @@ static enum repo_result read_page(struct s3_http *h, const char *prefix, const c
 	return result;
 }
 
-static enum repo_result delete (struct s3_http *h, const struct s3_version *v) {
-	struct buf query = { 0 }, none = { 0 }; enum repo_result result;
+static enum repo_result delete_version(struct s3_http *h, const struct s3_version *v)
+{
+	struct buf query = { 0 }, none = { 0 };
+	enum repo_result result;
 
 	s3_http_param(&query, "versionId", v->id);
 	buf_u8(&query, 0);
@@ -132,7 +134,7 @@ static enum repo_result delete (struct s3_http *h, const struct s3_version *v) {
 	return result == REPO_ABSENT ? REPO_OK : result;
 }
 
-/* *done: the page had all versions of the key, which come before those of longer keys. */
+/* *done: the page had all versions of the key.  They are listed before those of longer keys. */
 static enum repo_result purge_page(struct s3_http *h, const char *key, const struct s3_versions_page *p, bool *done)
 {
 	const struct s3_version *marker = NULL;
@@ -143,11 +145,11 @@ static enum repo_result purge_page(struct s3_http *h, const char *key, const str
 		if (strcmp(p->v[i].key, key) != 0)
 			*done = true;
 		else if (!p->v[i].latest)
-			result = delete (h, &p->v[i]);
+			result = delete_version(h, &p->v[i]);
 		else if (p->v[i].marker)
 			marker = &p->v[i];
 	}
-	return result == REPO_OK && *done && marker != NULL ? delete (h, marker) : result;
+	return result == REPO_OK && *done && marker != NULL ? delete_version(h, marker) : result;
 }
 
 enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
@@ -168,7 +170,7 @@ enum repo_result s3_versions_purge(struct s3_http *h, const char *key)
 	return result;
 }
 
-/* A key's newest version comes first, so a page may begin with the next key. */
+/* A key's newest version is listed first, so the next page can start at the next key. */
 enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
                                      void *arg)
 {
@@ -190,7 +192,7 @@ enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool
 		}
 		more = wanted && p.more;
 		if (last != after)
-			replace(&after, last);
+			replace_string(&after, last);
 		else if (result == REPO_OK && more)
 			result = s3_http_fail(h, "the list of versions does not end");
 		s3_versions_page_fini(&p);

@@ -1,8 +1,7 @@
 /*
- * s3_versions: what a versioned bucket keeps of deleted objects.  There a DELETE only adds a delete marker, and frees
- * nothing.
+ * s3_versions: lists and deletes the versions that a versioned bucket keeps of deleted objects.  In such a bucket a
+ * DELETE only adds a delete marker, and frees no space.  After a failure s3_http_why has the reason.
  * Source: Amazon S3 API Reference, ListObjectVersions and DeleteObject.
- * Whatever is not REPO_OK has its reason in s3_http_why.
  */
 #ifndef ARCHIVE_REPO_S3_VERSIONS_H
 #define ARCHIVE_REPO_S3_VERSIONS_H
@@ -10,19 +9,19 @@
 #include "repo/s3_http.h"
 
 /*
- * Delete all versions and delete markers of the key, except its current version if somebody has put the object again.
- * The newest marker goes last, so that the object never comes back.
+ * Delete all versions and delete markers of the key, but keep the current version if somebody has put the object again.
+ * The newest marker is deleted last, so the object never reappears.
  */
 enum repo_result s3_versions_purge(struct s3_http *h, const char *key);
 
 /*
- * The keys with this prefix whose newest version is a delete marker, in order, until each returns false.  each may use
- * h.
+ * Call each, in order and until it returns false, for the keys with this prefix whose newest version is a delete
+ * marker.  each may use h.
  */
 enum repo_result s3_versions_deleted(struct s3_http *h, const char *prefix, bool (*each)(void *arg, const char *key),
                                      void *arg);
 
-/* One answer to ListObjectVersions. */
+/* One response to ListObjectVersions. */
 struct s3_versions_page {
 	struct s3_version {
 		char *key, *id;
@@ -32,7 +31,7 @@ struct s3_versions_page {
 	bool more;
 };
 
-/* False: the text is no such list.  s3_versions_page_fini in either case. */
+/* Returns false if the XML is not such a response.  Call s3_versions_page_fini in either case. */
 bool s3_versions_page_init(struct s3_versions_page *p, struct bytes xml);
 void s3_versions_page_fini(struct s3_versions_page *p);
 

@@ -19,7 +19,7 @@ struct reader {
 	bool stopped;
 };
 
-/* Expat still reports the end of an empty element, <a/>, whose start has stopped it. */
+/* Expat still reports the end of an empty element, <a/>, after its start handler has stopped the parser. */
 static void stop(struct reader *r)
 {
 	r->stopped = true;

@@ -36,8 +36,8 @@ bool write_lock_is_shared(const struct write_lock *t)
 	return t->path[0] != '\0';
 }
 
-/* The first put may make the object; the second one must not. */
-static enum repo_result find_server(struct write_lock *t, struct repo *r)
+/* The first put may create the probe object.  The second one fails if the server has conditional PUT. */
+static enum repo_result detect_conditional_put(struct write_lock *t, struct repo *r)
 {
 	enum repo_result result = REPO_OK;
 
@@ -47,36 +47,36 @@ static enum repo_result find_server(struct write_lock *t, struct repo *r)
 		return result;
 	t->server = result == REPO_EXISTS ? SERVER_REFUSES : SERVER_OVERWRITES;
 	if (t->server == SERVER_OVERWRITES)
-		repo_erase(r, WRITE_LOCK_OBJECT); /* a versioned bucket would gain two versions with each process */
+		repo_erase(r, WRITE_LOCK_OBJECT); /* or each process leaves two versions of it */
 	return REPO_OK;
 }
 
-struct looking {
+struct lookup {
 	const char *name;
 	bool found;
 };
 
-static bool look(void *arg, const char *name, uint64_t bytes)
+static bool match_name(void *arg, const char *name, uint64_t bytes)
 {
-	struct looking *l = arg;
+	struct lookup *l = arg;
 
 	(void)bytes;
-	l->found = strcmp(name, l->name) == 0; /* a longer name comes later */
+	l->found = strcmp(name, l->name) == 0; /* longer names sort later */
 	return false;
 }
 
 static enum repo_result put_if_absent(struct repo *r, const char *name, struct bytes data)
 {
-	struct looking l = { name, false };
-	enum repo_result result = r->kind->list(r, name, "", look, &l);
+	struct lookup l = { name, false };
+	enum repo_result result = r->kind->list(r, name, "", match_name, &l);
 
 	if (result == REPO_OK)
 		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: there already", name) : r->kind->put(r, name, data);
 	return result;
 }
 
-/* Each time a descriptor of its own: one that a child has inherited would share the lock. */
-static enum repo_result put_in_turn(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
+/* Open the file for each put: a descriptor that a child has inherited would share the lock. */
+static enum repo_result put_locked(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
 {
 	int fd = open(t->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), locked = -1;
 	enum repo_result result;
@@ -95,7 +95,7 @@ static enum repo_result put_in_turn(const struct write_lock *t, struct repo *r, 
 
 enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data)
 {
-	enum repo_result result = t->server == UNKNOWN ? find_server(t, r) : REPO_OK;
+	enum repo_result result = t->server == UNKNOWN ? detect_conditional_put(t, r) : REPO_OK;
 
 	if (result != REPO_OK)
 		return result;
@@ -106,5 +106,5 @@ enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char
 		                 "the server lets objects be overwritten, and the cluster has several hosts, which "
 		                 "would destroy each "
 		                 "other's archive: keep it in another server, as ddb-archive(8) says");
-	return put_in_turn(t, r, name, data);
+	return put_locked(t, r, name, data);
 }

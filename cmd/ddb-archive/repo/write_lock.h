@@ -1,29 +1,28 @@
 /*
- * write_lock: a bucket whose objects are written once, also where the server overwrites what exists, as Garage does.
+ * write_lock: emulates conditional PUT on a server that lacks it, such as Garage.
  *
- * Such a server cannot tell two writers which of them was first.  So they take turns: one locks a file that all of them
- * have, looks whether the object is there, writes it, and unlocks the file.  Writers that have no such file in common,
- * as those on several hosts, write nothing.  A writer that dies may leave a request behind that is still under way.
- * The server gives it the time at which it began, so that the next writer's object is newer, and stays.
+ * Such a server cannot tell two writers which of them came first.  So a writer locks a file that all writers share,
+ * checks that the object does not exist, writes it, and unlocks the file.  Writers that share no file, such as those on
+ * several hosts, write nothing.  A writer that dies may leave a request in flight.  The server dates that request by
+ * its start, so the next writer's object is newer and wins.
  *
- * Which kind of server it is shows an object that is always the same.  A server that refuses to write it again keeps to
- * the rules.
+ * To learn whether the server has conditional PUT, we write a fixed probe object twice.
  */
 #ifndef ARCHIVE_REPO_WRITE_LOCK_H
 #define ARCHIVE_REPO_WRITE_LOCK_H
 
 #include "repo/repo.h"
 
-#define WRITE_LOCK_OBJECT "_tmp/once" /* no list has it, because it is no name of an object */
+#define WRITE_LOCK_OBJECT "_tmp/once" /* not a valid name, so listings skip it */
 
 struct write_lock;
 
-/* of the file, which is made when it is needed; "": the writers have none in common */
+/* path: the lock file, which is created on demand; "": the writers share no file. */
 struct write_lock *write_lock_new(const char *path);
 void write_lock_free(struct write_lock *t);            /* NULL is fine */
-bool write_lock_is_shared(const struct write_lock *t); /* can writers take them, if they must? */
+bool write_lock_is_shared(const struct write_lock *t); /* do the writers share a lock file? */
 
-/* What put of struct repo_kind promises, over a kind whose put may overwrite. */
+/* The put of struct repo_kind, on top of a driver whose put may overwrite. */
 enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data);
 
 #endif

@@ -9,22 +9,22 @@
 #include "base/mem.h"
 #include "data/key.h"
 
-#define OPS_MAX 100 /* as many as an entry of the log takes */
+#define OPS_MAX 100 /* the limit of one log entry */
 #define BATCH_BYTES (512u << 10)
-#define AT_ONCE 12 /* batches under way */
+#define AT_ONCE 12 /* batches in flight */
 
 struct batch {
-	struct bulk_load *fill;
+	struct bulk_load *load;
 	struct location_part *part;
-	struct buf ops; /* list of op; while it is under way: the whole request */
+	struct buf ops; /* a list of op; once sent, the whole request */
 	size_t n;
-	struct batch *next; /* that failed */
+	struct batch *next; /* in the list of failed batches */
 };
 
 struct bulk_load {
 	struct rpc *link;
 	const struct location *to;
-	struct batch **open; /* one a partition; NULL: none */
+	struct batch **open; /* one per partition; NULL: none */
 	struct batch *failed;
 	struct key_hasher *hasher;
 	struct buf key;
@@ -57,11 +57,11 @@ static void on_written(void *arg, struct bytes answer)
 		free_batch(b);
 		return;
 	}
-	b->next = b->fill->failed;
-	b->fill->failed = b;
+	b->next = b->load->failed;
+	b->load->failed = b;
 }
 
-/* The node refuses the items themselves, and would do so again. */
+/* The node rejects the items themselves, so a retry would fail too. */
 static bool is_final(enum result r)
 {
 	return r == RESULT_INVALID || r == RESULT_INTERNAL || r == RESULT_COLLECTION_FULL;
@@ -130,7 +130,7 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 	at = &f->open[part - f->to->part];
 	if (*at == NULL) {
 		*at = mem_new(sizeof **at);
-		(*at)->fill = f;
+		(*at)->load = f;
 		(*at)->part = part;
 	}
 	b = *at;
@@ -142,8 +142,8 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 	return send_batch(f, b);
 }
 
-/* code: not 0 if nothing more is to be sent. */
-static int end(struct bulk_load *f, int code)
+/* If code is not 0, send nothing more. */
+static int finish_load(struct bulk_load *f, int code)
 {
 	for (size_t i = 0; i < f->to->parts; i++) {
 		struct batch *b = f->open[i];
@@ -171,10 +171,10 @@ static int end(struct bulk_load *f, int code)
 
 int bulk_load_end(struct bulk_load *f)
 {
-	return end(f, 0);
+	return finish_load(f, 0);
 }
 
 void bulk_load_abandon(struct bulk_load *f)
 {
-	end(f, DDB_EXIT_INCOMPLETE);
+	finish_load(f, DDB_EXIT_INCOMPLETE);
 }

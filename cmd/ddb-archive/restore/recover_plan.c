@@ -58,13 +58,13 @@ static bool has_successor(const struct recover_plan *s, const struct recover_pla
 	return false;
 }
 
-void recover_plan_make(struct recover_plan *v, size_t n, const struct recover_plan_options *wish)
+void recover_plan_make(struct recover_plan *v, size_t n, const struct recover_plan_options *options)
 {
-	uint64_t most = wish->time > 0 ? wish->time : UINT64_MAX,
-		 common = wish->time > 0 ? wish->time : recover_plan_common_time(v, n);
+	uint64_t most = options->time > 0 ? options->time : UINT64_MAX,
+		 common = options->time > 0 ? options->time : recover_plan_common_time(v, n);
 
 	for (size_t i = 0; i < n; i++)
-		choose_time(&v[i], most, !wish->apart && (v[i].followed || wish->time > 0) ? common : 0);
+		choose_time(&v[i], most, !options->apart && (v[i].followed || options->time > 0) ? common : 0);
 	for (struct recover_plan *s = v; s < v + n; s++) {
 		if (s->time == 0)
 			continue;

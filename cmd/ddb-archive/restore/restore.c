@@ -17,8 +17,8 @@
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
 
-/* The table keeps clients out as long as its definition has `Restore`; so it is never seen half full. */
-static int create(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
+/* Create the table, closed to clients. */
+static int create_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
 {
 	struct buf answer = { 0 };
 	struct item_build like, b;
@@ -40,21 +40,17 @@ static int create(struct archive *a, const struct pitr *p, uint64_t time, const 
 	return result == RESULT_OK ? 0 : result == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
-/*
- * Would another attempt end in the same way?  A full disk counts: the half-filled table itself takes room that others
- * need.
- */
+/* Would a retry fail too?  A full disk counts, because the half-filled table takes space that others need. */
 static bool is_final(int code)
 {
 	return code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO || code == DDB_EXIT_REFUSED;
 }
 
 /*
- * The table is full, and opens; or it cannot be filled, and goes.  Then autoadmin tells why to whoever asks for it.
- * The request names the table's version, because somebody may drop the table at any moment, and give the name to
- * another one.
+ * Open the filled table, or delete it with the reason if the restore has failed for good.  The request names the
+ * table's version, because somebody may drop the table and reuse its name at any moment.
  */
-static int finish(struct archive *a, const char *name, const struct table *t, int code, const char *why)
+static int open_or_delete(struct archive *a, const char *name, const struct table *t, int code, const char *why)
 {
 	enum control_plane_presence there = control_plane_table(a, name, t->id);
 	struct buf answer = { 0 };
@@ -78,7 +74,7 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 	result = rpc_admin_ask(a->link, &a->cluster, code != 0 ? "delete" : "update", bytes_str(name),
 	                       item_build_view(&change), &answer, &m);
 	if (result == RESULT_STALE_SCHEMA && control_plane_table(a, name, t->id) == CONTROL_PLANE_PRESENT)
-		result = RESULT_OK; /* an attempt whose answer was lost has opened it */
+		result = RESULT_OK; /* an earlier attempt opened it, and its answer was lost */
 	if (result != RESULT_OK)
 		log_err("table %s: %s", name, result_info(result)->name);
 	item_build_fini(&change);
@@ -87,9 +83,10 @@ static int finish(struct archive *a, const char *name, const struct table *t, in
 }
 
 /*
- * One process fills a table.  Another one would go on when the table is open already, and overwrite what clients write.
+ * Only one process may fill a table.  A second one would continue after the table has opened, and overwrite clients'
+ * writes.
  */
-static int lock(struct archive *a, const char *name, int *fd)
+static int lock_table(struct archive *a, const char *name, int *fd)
 {
 	*fd = archive_lock_file(a, "restore", name);
 	if (*fd < 0) {
@@ -103,21 +100,21 @@ static int lock(struct archive *a, const char *name, int *fd)
 }
 
 struct filling {
-	struct bulk_load *fill;
+	struct bulk_load *load;
 	uint64_t items;
 	int code; /* of writing */
 };
 
-static int take_item(void *arg, struct bytes item)
+static int load_item(void *arg, struct bytes item)
 {
 	struct filling *f = arg;
 
 	if (++f->items % 1000 == 0)
 		log_progress("%llu items", (unsigned long long)f->items);
-	return f->code = bulk_load_item(f->fill, item);
+	return f->code = bulk_load_item(f->load, item);
 }
 
-/* Tables of another cluster have ids and names of their own, which mean other tables here. */
+/* The ids and names of another cluster's tables mean other tables here. */
 static bool is_from_here(const struct archive *a, struct bytes restore)
 {
 	struct bytes cluster = object_bytes(restore, "Cluster");
@@ -125,8 +122,8 @@ static bool is_from_here(const struct archive *a, struct bytes restore)
 	return cluster.n == 0 || bytes_is(cluster, a->id);
 }
 
-/* The time of a backup is final.  Another one may only have been promised by the leaders of that moment. */
-static void settle(struct archive *a, struct bytes restore)
+/* Make the restore time final.  A backup's time already is; any other may only have been promised by former leaders. */
+static void finalize_time(struct archive *a, struct bytes restore)
 {
 	struct pitr p = { .groups = 0 };
 
@@ -136,7 +133,7 @@ static void settle(struct archive *a, struct bytes restore)
 	pitr_fini(&p);
 }
 
-/* restore: the attribute of the table's definition.  *damaged: the archive is damaged, or cannot be read. */
+/* restore: the attribute of the table's definition.  *damaged: the archive is damaged or unreadable. */
 static int fill_from(struct archive *a, const struct location *to, struct bytes restore, bool *damaged)
 {
 	struct bytes cluster = object_bytes(restore, "Cluster");
@@ -153,13 +150,13 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 		        BYTES_ARG(to->table.name));
 	if (code == 0) {
 		fault_hit("restore.fill");
-		f.fill = bulk_load_begin(a->link, to);
+		f.load = bulk_load_begin(a->link, to);
 		for (size_t i = 0; i < p.groups && code == 0; i++)
-			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), take_item, &f);
+			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), load_item, &f);
 		if (code == 0)
-			code = f.code = bulk_load_end(f.fill);
+			code = f.code = bulk_load_end(f.load);
 		else
-			bulk_load_abandon(f.fill);
+			bulk_load_abandon(f.load);
 		log_progress("%s", "");
 	}
 	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&
@@ -168,8 +165,8 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 	return code;
 }
 
-/* The backup is marked before the table goes: whoever hears of the failure finds it no longer AVAILABLE. */
-static int fill_table(struct archive *a, const char *name, const struct location *to, struct bytes restore, bool mend)
+/* Mark a lost backup before deleting the table, so that a client who sees the failure does not find it AVAILABLE. */
+static int fill_table(struct archive *a, const char *name, const struct location *to, struct bytes restore, bool repair)
 {
 	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
 	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
@@ -179,8 +176,8 @@ static int fill_table(struct archive *a, const char *name, const struct location
 
 	if (damaged && id != NULL && job_state_is_id(id + 1))
 		repair_backup(a, object_u64(restore, "Table"), id + 1);
-	code = finish(a, name, &to->table, code, why);
-	if (damaged && mend &&
+	code = open_or_delete(a, name, &to->table, code, why);
+	if (damaged && repair &&
 	    control_plane_table(a, source_name, object_u64(restore, "Table")) == CONTROL_PLANE_PRESENT)
 		repair_by_name(a, source_name);
 	free(why);
@@ -189,7 +186,7 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	return code;
 }
 
-static int find(struct archive *a, const char *name, struct location *to)
+static int find_table(struct archive *a, const char *name, struct location *to)
 {
 	enum result found = locate_table(a->link, &a->cluster, name, to);
 
@@ -199,18 +196,18 @@ static int find(struct archive *a, const char *name, struct location *to)
 	return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
-/* for_agent: nobody has seen to it that the time is final. */
+/* for_agent: the time is not final yet, and damage is to be repaired. */
 static int fill_locked(struct archive *a, const char *name, bool for_agent)
 {
 	struct location to;
 	struct value restore;
-	int code = find(a, name, &to);
+	int code = find_table(a, name, &to);
 
 	if (code != 0)
 		return code;
 	if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore)) {
 		if (for_agent)
-			settle(a, restore.body);
+			finalize_time(a, restore.body);
 		code = fill_table(a, name, &to, restore.body, for_agent);
 	}
 	locate_fini(&to);
@@ -219,7 +216,7 @@ static int fill_locked(struct archive *a, const char *name, bool for_agent)
 
 int restore_fill(struct archive *a, const char *name)
 {
-	int fd, code = lock(a, name, &fd);
+	int fd, code = lock_table(a, name, &fd);
 
 	if (code != 0)
 		return code;
@@ -228,16 +225,16 @@ int restore_fill(struct archive *a, const char *name)
 	return code;
 }
 
-/* The lock comes first: else the cluster's agent would fill the table, too. */
+/* Lock before creating the table, or the agent would fill it too. */
 int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole)
 {
-	int fd, code = lock(a, name, &fd);
+	int fd, code = lock_table(a, name, &fd);
 
 	if (code == DDB_EXIT_BUSY)
 		log_err("table %s: another process restores it", name);
 	if (code != 0)
 		return code;
-	code = create(a, p, time, name, whole);
+	code = create_table(a, p, time, name, whole);
 	if (code == 0)
 		code = fill_locked(a, name, false);
 	close(fd);
@@ -249,13 +246,13 @@ int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const 
 int restore_give_up(struct archive *a, const char *name, const char *why)
 {
 	struct location to;
-	int fd, code = lock(a, name, &fd);
+	int fd, code = lock_table(a, name, &fd);
 
 	if (code != 0)
 		return code;
-	code = find(a, name, &to);
+	code = find_table(a, name, &to);
 	if (code == 0) {
-		code = to.table.restoring ? finish(a, name, &to.table, DDB_EXIT_NEGATIVE, why) : 0;
+		code = to.table.restoring ? open_or_delete(a, name, &to.table, DDB_EXIT_NEGATIVE, why) : 0;
 		locate_fini(&to);
 	}
 	close(fd);
@@ -274,7 +271,7 @@ int restore_end_import(struct job_state *r)
 	if (found == RESULT_OK) {
 		if (item_get(to.table.definition, BYTES_LIT("Restore"), &restore) &&
 		    bytes_is(object_bytes(restore.body, "Import"), strrchr(r->dir, '/') + 1))
-			code = finish(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
+			code = open_or_delete(r->a, name, &to.table, r->steps > 0 ? 0 : DDB_EXIT_NEGATIVE, "");
 		locate_fini(&to);
 	}
 	free(name);

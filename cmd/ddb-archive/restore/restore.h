@@ -1,7 +1,7 @@
 /*
- * restore: makes a table in the cluster from what the archive has of another one.
- * As long as its definition has the attribute Restore, the table keeps clients out, so nobody sees it half full.  What
- * is to be done stands there, too: whoever finds such a table can fill it.
+ * restore: creates a table from the archive of another one.
+ * While its definition has the attribute Restore, the new table is closed to clients, so nobody sees it half full.  The
+ * attribute also names the source and the time, so any process can resume the restore.
  * Does not: choose the time.
  */
 #ifndef ARCHIVE_RESTORE_RESTORE_H
@@ -11,24 +11,24 @@
 #include "pitr/pitr.h"
 
 /*
- * Make the table `name` like p as of `time`, and fill it.  whole: with all settings, because the source is gone.
- * 0, or an exit code after saying why; then there is no such table, or the cluster's agent goes on with it.
+ * Create the table `name` as a copy of p as of `time`.  whole: copy all settings, because the source no longer exists.
+ * Returns 0, or an exit code after logging why.  After a failure the table is gone, or the agent resumes the restore.
  */
 int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const char *name, bool whole);
 /*
- * Fill a table that has the attribute Restore; any other stays as it is.  If the archive is damaged, that of the source
- * is mended (mend.h).
+ * Fill a table that has the attribute Restore; leave any other alone.  If the source's archive turns out to be damaged,
+ * repair it (repair.h).
  */
 int restore_fill(struct archive *a, const char *name);
-/* Delete such a table; whoever asks for it is told why.  DDB_EXIT_NEGATIVE when that is done. */
+/* Delete such a table; autoadmin gives the reason to clients that ask for it.  Returns DDB_EXIT_NEGATIVE when done. */
 int restore_give_up(struct archive *a, const char *name, const char *why);
 
 /*
- * An import is over.  Its table, if that is still closed, is opened with the items that it has; it is deleted if no
- * step was made.
+ * Clean up after an import.  If its table is still closed, open it with the items that it has, or delete it if the
+ * import recorded no step.
  */
 int restore_end_import(struct job_state *r);
-/* The same, and the import is FAILED.  DDB_EXIT_NEGATIVE when that is done. */
+/* The same, and record the import as FAILED.  Returns DDB_EXIT_NEGATIVE when done. */
 int restore_give_up_import(struct job_state *r, const char *why);
 
 #endif

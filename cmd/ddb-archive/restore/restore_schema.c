@@ -9,14 +9,14 @@ static bool is_one_of(struct bytes name, const char *const *names)
 	return *names != NULL;
 }
 
-static bool is_gone(struct bytes index)
+static bool is_deleting(struct bytes index)
 {
 	struct value status;
 
 	return item_get(index, BYTES_LIT("IndexStatus"), &status) && bytes_is(status.body, "DELETING");
 }
 
-/* What the new table's catalogue row gives an index anew is left out. */
+/* Leave out the attributes that autoadmin assigns to each new index. */
 static void put_indexes(struct item_build *b, struct bytes list, bool global)
 {
 	static const char *const kept[] = {
@@ -32,7 +32,7 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global)
 		struct bytes name;
 		struct value v;
 
-		if (is_gone(index.body))
+		if (is_deleting(index.body))
 			continue;
 		item_build_open(b, ITEM_M);
 		while (item_next_pair(&pairs, &name, &v))
@@ -77,8 +77,8 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 	item_build_close(b);
 }
 
-/* Leaves the item and its attribute Restore open. */
-static void begin_closed(struct item_build *b, struct bytes definition)
+/* Copy the definition and open its attribute Restore.  The caller closes both. */
+static void begin_restore_attribute(struct item_build *b, struct bytes definition)
 {
 	struct item_iter it = item_iter(definition);
 	struct bytes name;
@@ -93,7 +93,7 @@ static void begin_closed(struct item_build *b, struct bytes definition)
 
 void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id)
 {
-	begin_closed(b, definition);
+	begin_restore_attribute(b, definition);
 	item_build_name(b, BYTES_LIT("Import")), item_build_s(b, bytes_str(id));
 	item_build_close(b);
 	item_build_close(b);
@@ -101,7 +101,7 @@ void restore_schema_for_import(struct item_build *b, struct bytes definition, co
 
 void restore_schema_for_restore(struct item_build *b, struct bytes definition, const struct restore_schema_source *from)
 {
-	begin_closed(b, definition);
+	begin_restore_attribute(b, definition);
 	item_build_name(b, BYTES_LIT("Backup")), item_build_s(b, from->backup);
 	item_build_name(b, BYTES_LIT("Source")), item_build_s(b, from->table->name);
 	item_build_name(b, BYTES_LIT("SourceArn")), item_build_s(b, from->table->arn);

@@ -15,7 +15,7 @@ bool control_plane_is_up(struct archive *a)
 	                                                  : LOG_LEVEL_ERR;
 	bool up;
 
-	log_limit(LOG_LEVEL_ERR); /* that it is down is no mistake */
+	log_limit(LOG_LEVEL_ERR); /* a stopped cluster is not an error here */
 	up = rpc_admin_is_reached(a->link, &a->cluster);
 	log_limit(most);
 	return up;

@@ -1,17 +1,15 @@
-/*
- * live: what the running cluster says of its tables: which are archived all the time, and whether one is still there.
- */
+/* control_plane: asks autoadmin which tables have point-in-time recovery, and whether a table still exists. */
 #ifndef ARCHIVE_RUN_CONTROL_PLANE_H
 #define ARCHIVE_RUN_CONTROL_PLANE_H
 
 #include "format/archive.h"
 
-/* the control plane can be asked; waits a second for each place where it may run */
+/* waits up to a second for each autoadmin */
 bool control_plane_is_up(struct archive *a);
 
 /*
- * Each table with point-in-time recovery.  each returns 0, or an exit code that ends this.  0, or an exit code after
- * saying why.
+ * Call each for every table with point-in-time recovery.  each returns 0, or an exit code that ends the loop.  Returns
+ * 0, or an exit code after logging why.
  */
 int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 
@@ -26,10 +24,7 @@ bool control_plane_next_listed(struct cur *list, struct control_plane_listed *ou
 
 enum control_plane_presence { CONTROL_PLANE_UNKNOWN, CONTROL_PLANE_PRESENT, CONTROL_PLANE_GONE };
 
-/*
- * Is the table with this name and id still in the cluster?  Another one of the same name does not count, unless id is
- * 0.
- */
+/* Does the table with this name and id exist?  If id is 0, any table of that name counts. */
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id);
 
 #endif

@@ -29,17 +29,17 @@ char *cron_file(const struct archive *a, const char *name)
 	return path;
 }
 
-/* --- one at a time ------------------------------------------------------------------------------------------------ */
+/* --- locking ------------------------------------------------------------------------------------------------------ */
 
-/* Each use has a byte of the file; a crash frees it. */
-static int take(int fd, off_t byte, short type)
+/* Each lock is one byte of the file, so a crash releases it. */
+static int lock_byte(int fd, off_t byte, short type)
 {
 	struct flock l = { .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1 };
 
 	return fcntl(fd, F_OFD_SETLK, &l);
 }
 
-static int lock(struct cron *c, const char *path, unsigned use)
+static int take_locks(struct cron *c, const char *path, unsigned use)
 {
 	static const struct {
 		unsigned use;
@@ -59,7 +59,7 @@ static int lock(struct cron *c, const char *path, unsigned use)
 		return DDB_EXIT_IO;
 	}
 	for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
-		if ((use & ways[i].use) == 0 || take(c->lock, ways[i].byte, ways[i].type) == 0)
+		if ((use & ways[i].use) == 0 || lock_byte(c->lock, ways[i].byte, ways[i].type) == 0)
 			continue;
 		if (errno != EAGAIN && errno != EACCES) {
 			log_err("%s: %m", path);
@@ -71,7 +71,7 @@ static int lock(struct cron *c, const char *path, unsigned use)
 	return 0;
 }
 
-/* --- when --------------------------------------------------------------------------------------------------------- */
+/* --- starting and stopping ---------------------------------------------------------------------------------------- */
 
 int cron_begin(struct cron *c, const struct archive *a, const char *command, unsigned use, const struct cron_options *o)
 {
@@ -86,7 +86,7 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 	if (code == 0 && signals_asked(&c->stop))
 		code = DDB_EXIT_INCOMPLETE;
 	if (code == 0)
-		code = lock(c, path, use);
+		code = take_locks(c, path, use);
 	c->end_ms = o->max_ms > 0 ? clock_ms() + o->max_ms : 0;
 	free(path);
 	return code;
@@ -112,7 +112,7 @@ void cron_progress(struct cron *c, const char *fmt, ...)
 	log_progress("%s", text);
 }
 
-/* --- how it ended ------------------------------------------------------------------------------------------------- */
+/* --- the last result ---------------------------------------------------------------------------------------------- */
 
 static bool read_last(const char *path, struct cron_result *out)
 {
@@ -135,7 +135,7 @@ bool cron_last(const struct archive *a, const char *command, struct cron_result 
 	return ok;
 }
 
-static void note(const struct cron *c, int code)
+static void record_result(const struct cron *c, int code)
 {
 	char *path = mem_fmt("%s/%s", c->dir, c->command);
 	struct cron_result last = { 0 };
@@ -156,7 +156,7 @@ int cron_end(struct cron *c, int code)
 	if (c->shown_ms > 0)
 		log_progress("%s", "");
 	if (code != DDB_EXIT_BUSY)
-		note(c, code);
+		record_result(c, code);
 	signals_close(&c->stop);
 	if (c->lock >= 0)
 		close(c->lock);

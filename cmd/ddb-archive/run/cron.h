@@ -1,14 +1,15 @@
 /*
- * cron: what commands share that nobody watches: they begin at a time of their own, do not meet, end in order when told
- * to or when their time is spent, and leave behind how they ended.
+ * cron: support for unattended commands: start jitter, locking, a time limit, orderly exit on SIGTERM, and the last
+ * exit status.
  *
  *	code = cron_begin(&c, &a, "verify", CRON_READ | CRON_VERIFY, &o);
- *	while (code == 0 && more) code = cron_must_stop(&c) ? DDB_EXIT_INCOMPLETE : one(...);
+ *	while (code == 0 && more)
+ *		code = cron_must_stop(&c) ?  DDB_EXIT_INCOMPLETE : one(...);
  *	return cron_end(&c, code);
  *
- * HOME/archive-state has a file `lock`, and for each of these commands a file of its name with three lines:
+ * HOME/archive-state has the file `lock`, and one file per command, named after it, with three lines:
  *	exit CODE    of the last run
- *	ran TIME     when that ended, in microseconds since 1970
+ *	ran TIME     when that run ended, in microseconds since 1970
  *	done TIME    when a run last ended with 0; 0: never
  */
 #ifndef ARCHIVE_RUN_CRON_H
@@ -27,11 +28,11 @@ struct cron_options {
 	OPT_MS(0, "jitter", "TIME", "begin later by up to this, always the same on one machine", &(o).jitter_ms, 0, \
 	       86400000)
 
-/* Two runs meet if one of them changes what the other uses. */
+/* The locks that a run takes.  Two runs conflict if one changes what the other uses. */
 enum cron_use {
 	CRON_PUSH = 1,   /* archives all tables */
-	CRON_VERIFY = 2, /* keeps the place where the next verify goes on */
-	CRON_READ = 4,   /* needs that no objects go meanwhile */
+	CRON_VERIFY = 2, /* owns the resume point of verify */
+	CRON_READ = 4,   /* needs all objects to stay */
 	CRON_DELETE = 8, /* deletes objects */
 };
 
@@ -40,29 +41,29 @@ struct cron {
 	const char *command;
 	struct signals stop;
 	int lock;
-	bool shows; /* progress: standard error is a terminal */
+	bool shows; /* show progress: standard error is a terminal */
 	uint64_t end_ms, shown_ms;
 };
 
 /*
- * 0, or an exit code after saying why: DDB_EXIT_BUSY if another run is under way, DDB_EXIT_INCOMPLETE if a signal came
- * first.
+ * Wait for the jitter and take the locks.  Returns 0, or an exit code after logging why: DDB_EXIT_BUSY if a conflicting
+ * run is in progress, DDB_EXIT_INCOMPLETE if a signal came first.
  */
 int cron_begin(struct cron *c, const struct archive *a, const char *command, unsigned use,
                const struct cron_options *o);
-bool cron_must_stop(struct cron *c); /* told to end, or out of time */
-/* On a terminal, some times a second. */
+bool cron_must_stop(struct cron *c); /* after SIGTERM, or at the time limit */
+/* Show progress on a terminal, at most a few times per second. */
 void cron_progress(struct cron *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-int cron_end(struct cron *c, int code); /* notes code, unless it is DDB_EXIT_BUSY, and returns it */
+int cron_end(struct cron *c, int code); /* records code, unless it is DDB_EXIT_BUSY, and returns it */
 
 struct cron_result {
 	uint64_t code, ran, done;
 };
 
-/* How the command last ended.  False: it never ran. */
+/* The result of the command's last run.  Returns false if it never ran. */
 bool cron_last(const struct archive *a, const char *command, struct cron_result *out);
 
-/* HOME/archive-state/NAME; the directory is there.  To be freed */
+/* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
 char *cron_file(const struct archive *a, const char *name);
 
 #endif

@@ -12,9 +12,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define AGAIN_FACTOR_MAX 60 /* the pause is doubled each time, up to so many times the first */
+#define AGAIN_FACTOR_MAX 60 /* the pause doubles, up to this multiple of the first one */
 #define OPTIONS_MAX 24
-#define LEADER "DDB_ARCHIVE_LEADER" /* the pid of who starts jobs, in their environment */
+#define PARENT_VARIABLE "DDB_ARCHIVE_LEADER" /* the parent's pid, in the environment of its jobs */
 
 struct job {
 	struct jobs *all;
@@ -24,11 +24,11 @@ struct job {
 	uv_process_t process;
 	uv_timer_t again;
 	uint64_t again_ms;
-	enum { WAITING, RUNNING, RESTING } state; /* for its turn; for its end; for the timer */
+	enum { WAITING, RUNNING, RESTING } state; /* RESTING: in the pause before a retry */
 	bool wanted;
 	int code, signal; /* how it ended; code -1: by a signal */
 	unsigned attempts, deaths, tries;
-	char *give_up; /* why; NULL: it goes on */
+	char *give_up; /* the reason; NULL: keep trying */
 	TAILQ_ENTRY(job) next;
 };
 
@@ -69,7 +69,7 @@ static bool is_same(const struct job *job, const char *const *args)
 	return args[i] == NULL && job->args[i] == NULL;
 }
 
-static struct job *find(struct jobs *j, const char *const *args)
+static struct job *find_job(struct jobs *j, const char *const *args)
 {
 	struct job *job;
 
@@ -90,7 +90,7 @@ static void on_closed(uv_handle_t *h)
 	free(job);
 }
 
-static void forget(struct job *job)
+static void remove_job(struct job *job)
 {
 	TAILQ_REMOVE(&job->all->list, job, next);
 	uv_close((uv_handle_t *)&job->again, on_closed);
@@ -98,7 +98,7 @@ static void forget(struct job *job)
 
 static void start_due(struct jobs *j);
 
-static void on_again(uv_timer_t *t)
+static void on_retry(uv_timer_t *t)
 {
 	struct job *job = t->data;
 
@@ -106,24 +106,24 @@ static void on_again(uv_timer_t *t)
 	start_due(job->all);
 }
 
-static void later(struct job *job)
+static void schedule_retry(struct job *job)
 {
 	uint64_t most = job->all->again_ms * AGAIN_FACTOR_MAX;
 
 	job->state = RESTING;
-	uv_timer_start(&job->again, on_again, job->again_ms, 0);
+	uv_timer_start(&job->again, on_retry, job->again_ms, 0);
 	job->again_ms = job->again_ms * 2 < most ? job->again_ms * 2 : most;
 }
 
-/* Would the same job fail in the same way?  Its last line in the log says why. */
+/* Would a retry end in the same way?  The job's last line in the log has the reason. */
 static bool is_final(int code)
 {
 	return code == DDB_EXIT_DONE || code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_USAGE ||
 	       code == DDB_EXIT_WINDOW || code == DDB_EXIT_LINES;
 }
 
-/* Count a failed attempt.  Returns why there is to be no other, to be freed; or NULL. */
-static char *judge(struct job *job)
+/* Count a failed attempt.  Returns the reason to give up, which the caller frees, or NULL. */
+static char *count_failure(struct job *job)
 {
 	const char *meaning = job->code < 0 ? strsignal(job->signal) : exit_meaning(job->code);
 	bool passing = job->code == DDB_EXIT_UNAVAILABLE || job->code == DDB_EXIT_REFUSED ||
@@ -137,7 +137,7 @@ static char *judge(struct job *job)
 	               job->deaths + job->tries, meaning != NULL ? meaning : "unknown exit code");
 }
 
-static void on_gone(uv_handle_t *h)
+static void on_process_closed(uv_handle_t *h)
 {
 	struct job *job = h->data;
 	struct jobs *j = job->all;
@@ -148,11 +148,11 @@ static void on_gone(uv_handle_t *h)
 		if (!j->stopping && job->code > DDB_EXIT_DONE)
 			log_warn("%s %s ended with code %d (%s)", job->args[0],
 			         job->args[1] != NULL ? job->args[1] : "", job->code, meaning != NULL ? meaning : "?");
-		forget(job);
-	} else if (job->give_up == NULL && (job->give_up = judge(job)) != NULL) {
+		remove_job(job);
+	} else if (job->give_up == NULL && (job->give_up = count_failure(job)) != NULL) {
 		job->state = WAITING;
 	} else {
-		later(job);
+		schedule_retry(job);
 	}
 	start_due(j);
 }
@@ -163,10 +163,10 @@ static void on_exit_of(uv_process_t *p, int64_t code, int signal)
 
 	job->code = signal == 0 ? (int)code : -1;
 	job->signal = signal;
-	uv_close((uv_handle_t *)p, on_gone);
+	uv_close((uv_handle_t *)p, on_process_closed);
 }
 
-static void start(struct job *job)
+static void spawn_job(struct job *job)
 {
 	struct jobs *j = job->all;
 	uv_stdio_container_t io[3] = { { .flags = UV_IGNORE },
@@ -197,14 +197,14 @@ static void start(struct job *job)
 	if (r != 0) {
 		log_err("%s: %s", job->args[0], uv_strerror(r));
 		job->code = DDB_EXIT_UNAVAILABLE;
-		uv_close((uv_handle_t *)&job->process, on_gone);
+		uv_close((uv_handle_t *)&job->process, on_process_closed);
 	}
 	job->state = RUNNING;
 	job->attempts++;
 	j->running[job->queue]++;
 }
 
-/* --- all of them -------------------------------------------------------------------------------------------------- */
+/* --- all jobs ----------------------------------------------------------------------------------------------------- */
 
 static void start_due(struct jobs *j)
 {
@@ -212,14 +212,14 @@ static void start_due(struct jobs *j)
 
 	TAILQ_FOREACH(job, &j->list, next)
 		if (job->state == WAITING && (job->queue == JOB_QUEUES || j->running[job->queue] < j->at_once))
-			start(job);
+			spawn_job(job);
 }
 
 void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
 {
 	struct job *job;
 
-	if (j->stopping || find(j, args) != NULL)
+	if (j->stopping || find_job(j, args) != NULL)
 		return;
 	job = mem_new(sizeof *job);
 	*job = (struct job){ .all = j,
@@ -241,31 +241,31 @@ void job_start(struct jobs *j, const char *const *args)
 	job_enqueue(j, JOB_QUEUES, BYTES_NONE, args);
 }
 
-static void end(struct job *job)
+static void stop_job(struct job *job)
 {
 	job->wanted = false;
 	if (job->state != RUNNING)
-		forget(job);
+		remove_job(job);
 	else if (!uv_is_closing((uv_handle_t *)&job->process))
 		uv_process_kill(&job->process, SIGTERM);
 }
 
 void job_end(struct jobs *j, const char *const *args)
 {
-	struct job *job = find(j, args);
+	struct job *job = find_job(j, args);
 
 	if (job != NULL && job->wanted)
-		end(job);
+		stop_job(job);
 }
 
 void job_cancel(struct jobs *j, const char *const *args)
 {
-	struct job *job = find(j, args);
+	struct job *job = find_job(j, args);
 
 	if (job != NULL && job->state == RUNNING)
 		job->wanted = false;
 	else if (job != NULL)
-		forget(job);
+		remove_job(job);
 }
 
 void job_stop_all(struct jobs *j)
@@ -275,7 +275,7 @@ void job_stop_all(struct jobs *j)
 	j->stopping = true;
 	for (job = TAILQ_FIRST(&j->list); job != NULL; job = next) {
 		next = TAILQ_NEXT(job, next);
-		end(job);
+		stop_job(job);
 	}
 }
 
@@ -286,7 +286,7 @@ void job_clear(struct jobs *j, enum job_queue queue)
 	for (job = TAILQ_FIRST(&j->list); job != NULL; job = next) {
 		next = TAILQ_NEXT(job, next);
 		if (job->queue == queue && job->attempts == 0)
-			forget(job);
+			remove_job(job);
 	}
 }
 
@@ -328,17 +328,17 @@ void job_become_parent(void)
 	char pid[16];
 
 	snprintf(pid, sizeof pid, "%d", (int)getpid());
-	setenv(LEADER, pid, 1);
+	setenv(PARENT_VARIABLE, pid, 1);
 }
 
 bool job_is_child(void)
 {
-	return getenv(LEADER) != NULL;
+	return getenv(PARENT_VARIABLE) != NULL;
 }
 
 void job_exit_with_parent(void)
 {
-	const char *leader = getenv(LEADER);
+	const char *leader = getenv(PARENT_VARIABLE);
 
 	if (leader == NULL)
 		return;

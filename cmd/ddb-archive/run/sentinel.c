@@ -47,7 +47,7 @@ char *sentinel_notice(const struct archive *a, uint64_t lost_at)
 	return text;
 }
 
-/* A new name needs no room on a full disk.  Another process may have been faster. */
+/* A rename works on a full disk.  It fails harmlessly if another process was faster. */
 static void give_notice(const struct archive *a, const char *path)
 {
 	char *notice = path_of(a, NOTICE), *text = sentinel_notice(a, clock_wall_us());
@@ -83,7 +83,7 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 
 	if (!sentinel_check(a, id) || id[0] != '\0')
 		return;
-	free(cron_file(a, KIND)); /* makes the directory */
+	free(cron_file(a, KIND)); /* creates the directory */
 	path = path_of(a, KIND);
 	job_state_id(made);
 	item_build_init(&empty);
@@ -91,7 +91,7 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 	item_build_close(&empty);
 	if (job_state_create(a, KIND, made, &empty) == 0) {
 		if (repo_key(a->repo) != NULL)
-			repo_announce_key(a->repo); /* an archive that begins anew lacks that, too */
+			repo_announce_key(a->repo); /* a new archive lacks this object too */
 		if (file_replace(path, bytes_str(made), 0) == 0)
 			snprintf(id, JOB_STATE_ID_MAX, "%s", made);
 		else

@@ -1,10 +1,10 @@
 /*
- * mark: is the archive still the one that this home has written to?
+ * sentinel: detects that the archive has vanished or was replaced.
  *
- * Who follows tables or makes a backup leaves a record (record.h) in the archive, and its id in HOME/archive-state.
- * Nothing deletes that record.  So if it is missing, the archive has vanished or was replaced.  Then the file with the
- * id gets another name, and is the notice of that loss until somebody deletes it.  Each home has its own mark in each
- * repository.
+ * A process that archives continuously or makes a backup leaves a sentinel record (job_state.h) in the archive, and
+ * keeps its id in HOME/archive-state.  Nothing deletes that record, so if it is missing, the archive is gone.  The file
+ * with the id is then renamed, and serves as the notice of the loss until an operator deletes it.  Each home has its
+ * own sentinel in each repository.
  */
 #ifndef ARCHIVE_RUN_SENTINEL_H
 #define ARCHIVE_RUN_SENTINEL_H
@@ -12,14 +12,14 @@
 #include "format/job_state.h"
 
 /*
- * Looks for the mark.  id becomes empty if there is none, and stays as it is if the repository cannot tell; then the
- * result is false.
+ * Look for the sentinel.  Sets id, to an empty string if there is none.  Returns false, leaving id unchanged, if the
+ * repository fails.
  */
 bool sentinel_check(const struct archive *a, char id[JOB_STATE_ID_MAX]);
-/* sentinel_check, and leaves a mark if there is none.  A failure is logged, and keeps nobody from archiving. */
+/* sentinel_check, then create a sentinel if there is none.  A failure is logged, and does not stop archiving. */
 void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX]);
 
 uint64_t sentinel_lost_at(const struct archive *a);               /* the time of the notice; 0: there is none */
-char *sentinel_notice(const struct archive *a, uint64_t lost_at); /* what is lost, and what to do; to be freed */
+char *sentinel_notice(const struct archive *a, uint64_t lost_at); /* the text for the operator; the caller frees it */
 
 #endif

@@ -17,7 +17,7 @@
 #include "format/retention.h"
 #include "proto/entry.h"
 
-#define LOCKED_US 5000000u /* a snapshot shows no locks, and few of them are held for longer */
+#define LOCKED_US 5000000u /* a snapshot shows no locks, and few locks are held for longer */
 
 void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item)
 {
@@ -27,17 +27,18 @@ void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item)
 		abort();
 	t->items++;
 	for (size_t i = 0; i < 4; i++)
-		/* a sum, not an exclusive or: that would not see an item that is there twice */
+		/* XOR would miss duplicates */
 		t->sum[i] += load_u64(hash + 8 * i);
 }
 
 /* --- the tables of SQLite ----------------------------------------------------------------------------------------- */
 
 /*
- * item has a row for each key that has an item or is locked; what is missing is NULL.  txid: of the transaction that
- * has locked it, and after: the item as that one leaves it.  waits: the end of that lock is yet to come.  committed:
- * the transactions of which some item is seen to have become what they wanted in time, or has a commit timestamp that
- * is in time.
+ * The table `item` has a row for each key that has an item or a lock; missing values are NULL.
+ *   txid   the transaction that holds the lock
+ *   after  the item if that transaction commits
+ *   waits  the lock has not been released yet
+ * The table `committed` has the transactions that installed some item, or have a commit timestamp, by the restore time.
  */
 static const char schema[] =
 	"PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
@@ -65,16 +66,16 @@ struct replay {
 	const struct inventory *i;
 	const struct inventory_group *g;
 	const struct pitr *p;
-	struct bytes low, high; /* of the partition: its parent's log has other keys, too */
-	uint64_t time, next;    /* next: the slot that is to be applied */
-	uint64_t split_time;    /* the log is a parent's, up to that time; UINT64_MAX: it is the partition's own */
+	struct bytes low, high; /* of the partition; its parent's log has other keys too */
+	uint64_t time, next;    /* next: the next slot to apply */
+	uint64_t split_time;    /* a parent's log counts up to this time; UINT64_MAX: it is our own log */
 	sqlite3 *db;
 	sqlite3_stmt *s[STATEMENTS];
 	struct key_hasher *hasher;
 	bool over;
 };
 
-static int failed(const struct replay *r)
+static int sqlite_failed(const struct replay *r)
 {
 	log_err("sqlite: %s", sqlite3_errmsg(r->db));
 	return DDB_EXIT_IO;
@@ -83,14 +84,14 @@ static int failed(const struct replay *r)
 static int open_tables(struct replay *r)
 {
 	if (sqlite3_open("", &r->db) != SQLITE_OK || sqlite3_exec(r->db, schema, NULL, NULL, NULL) != SQLITE_OK)
-		return failed(r);
+		return sqlite_failed(r);
 	for (size_t k = 0; k < STATEMENTS; k++)
 		if (sqlite3_prepare_v2(r->db, statements[k], -1, &r->s[k], NULL) != SQLITE_OK)
-			return failed(r);
+			return sqlite_failed(r);
 	return 0;
 }
 
-static int run(struct replay *r, size_t which, const struct bytes *v, int n)
+static int execute(struct replay *r, size_t which, const struct bytes *v, int n)
 {
 	sqlite3_stmt *s = r->s[which];
 	int rc;
@@ -102,11 +103,11 @@ static int run(struct replay *r, size_t which, const struct bytes *v, int n)
 			sqlite3_bind_null(s, k + 1);
 	rc = sqlite3_step(s);
 	sqlite3_reset(s);
-	return rc == SQLITE_DONE ? 0 : failed(r);
+	return rc == SQLITE_DONE ? 0 : sqlite_failed(r);
 }
 
-/* Is an item of this partition locked?  The partitions come in the order of their keys. */
-static bool waits(struct replay *r)
+/* Is an item of this partition locked?  Partitions are replayed in key order. */
+static bool has_locks(struct replay *r)
 {
 	sqlite3_stmt *s = r->s[WAITS];
 	bool any;
@@ -117,7 +118,7 @@ static bool waits(struct replay *r)
 	return any;
 }
 
-static int count(struct replay *r, struct naive_restore_tally *out)
+static int tally_result(struct replay *r, struct naive_restore_tally *out)
 {
 	sqlite3_stmt *s = NULL;
 	int rc = sqlite3_prepare_v2(r->db, result, -1, &s, NULL);
@@ -127,12 +128,12 @@ static int count(struct replay *r, struct naive_restore_tally *out)
 			naive_restore_tally_item(out, (struct bytes){ sqlite3_column_blob(s, 0),
 			                                              (size_t)sqlite3_column_bytes(s, 0) });
 	sqlite3_finalize(s);
-	return rc == SQLITE_DONE ? 0 : failed(r);
+	return rc == SQLITE_DONE ? 0 : sqlite_failed(r);
 }
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-/* needed: damage is a failure; otherwise a damaged object is passed over. */
+/* Takes ownership of name.  needed: fail if the object is damaged; otherwise skip it. */
 static int read_object(struct replay *r, char *name, bool needed,
                        int (*take)(struct replay *r, struct bytes head, struct bytes data))
 {
@@ -158,7 +159,7 @@ static bool is_ours(const struct replay *r, struct bytes key)
 	return bytes_cmp(key, r->low) >= 0 && (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
 }
 
-static int take_items(struct replay *r, struct bytes head, struct bytes data)
+static int apply_snapshot_part(struct replay *r, struct bytes head, struct bytes data)
 {
 	struct buf key = { 0 };
 	int code = 0;
@@ -173,7 +174,7 @@ static int take_items(struct replay *r, struct bytes head, struct bytes data)
 			log_err("table %s: a snapshot has an item without a key", r->i->name);
 			code = DDB_EXIT_NEGATIVE;
 		} else if (is_ours(r, buf_view(&key))) {
-			code = run(r, PUT, (struct bytes[]){ buf_view(&key), item, BYTES_NONE, BYTES_NONE }, 4);
+			code = execute(r, PUT, (struct bytes[]){ buf_view(&key), item, BYTES_NONE, BYTES_NONE }, 4);
 		}
 	}
 	buf_fini(&key);
@@ -185,28 +186,28 @@ static struct bytes item_or_none(struct bytes image)
 	return image.n > 0 && item_count(image) > 0 ? image : BYTES_NONE;
 }
 
-static int take_row(struct replay *r, const struct entry_row *row)
+static int apply_row(struct replay *r, const struct entry_row *row)
 {
 	struct bytes v[] = { row->key, item_or_none(row->image), BYTES_NONE, BYTES_NONE };
 	struct tx_lock l;
-	int code = row->lock.n == 0 ? run(r, COMMIT, v, 2) : 0;
+	int code = row->lock.n == 0 ? execute(r, COMMIT, v, 2) : 0;
 
 	if (row->lock.n > 0 && tx_lock_get(row->lock, &l) && l.kind != TX_LOCK_CHECK) {
 		v[2] = l.txid;
 		v[3] = item_or_none(l.image);
 	}
-	return code == 0 ? run(r, PUT, v, 4) : code;
+	return code == 0 ? execute(r, PUT, v, 4) : code;
 }
 
-/* A row that is later than the time.  It counts only if it ends a lock of then. */
-static int take_later_row(struct replay *r, const struct entry *e, const struct entry_row *row)
+/* A row after the restore time matters only if it releases a lock that was held then. */
+static int apply_later_row(struct replay *r, const struct entry *e, const struct entry_row *row)
 {
-	int code = e->commit > 0 && e->commit <= r->time ? run(r, COMMIT_LATER, &row->key, 1) : 0;
+	int code = e->commit > 0 && e->commit <= r->time ? execute(r, COMMIT_LATER, &row->key, 1) : 0;
 
-	return code == 0 && row->lock.n == 0 ? run(r, END, &row->key, 1) : code;
+	return code == 0 && row->lock.n == 0 ? execute(r, END, &row->key, 1) : code;
 }
 
-static int take_log(struct replay *r, struct bytes head, struct bytes data)
+static int apply_segment(struct replay *r, struct bytes head, struct bytes data)
 {
 	uint64_t slot = object_u64(head, "First");
 	int code = 0;
@@ -217,16 +218,16 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 		struct entry e;
 
 		if (slot < r->next)
-			continue; /* also in the segment before */
+			continue; /* the previous segment had it too */
 		if (!entry_get(raw, &e)) {
 			log_err("table %s: the log has a malformed entry", r->i->name);
 			return DDB_EXIT_NEGATIVE;
 		}
 		r->next = slot + 1;
-		r->over = e.timestamp > r->split_time || (e.timestamp > r->time && !waits(r));
+		r->over = e.timestamp > r->split_time || (e.timestamp > r->time && !has_locks(r));
 		for (rows = r->over ? BYTES_NONE : e.rows; code == 0 && entry_row_next(&rows, &row);)
 			if (row.key.n > KEY_HASH_N && key_local(row.key) == 0 && is_ours(r, row.key))
-				code = e.timestamp > r->time ? take_later_row(r, &e, &row) : take_row(r, &row);
+				code = e.timestamp > r->time ? apply_later_row(r, &e, &row) : apply_row(r, &row);
 	}
 	return code;
 }
@@ -234,10 +235,10 @@ static int take_log(struct replay *r, struct bytes head, struct bytes data)
 /* --- a partition -------------------------------------------------------------------------------------------------- */
 
 /*
- * An earlier snapshot than the last one, and one that is old enough to show no locks of that time; unless there is a
- * gap between them, or prune has left one.
+ * Prefer a snapshot before the newest one, and old enough that the log has the locks of the restore time.  Never cross
+ * a gap or a pruned range.
  */
-static int choose(const struct replay *r, const struct inventory_snapshot **out)
+static int choose_snapshot(const struct replay *r, const struct inventory_snapshot **out)
 {
 	uint64_t time = r->time < r->split_time ? r->time : r->split_time;
 	const struct inventory_snapshot *last = inventory_snapshot_at(r->g, time), *s = last;
@@ -255,7 +256,7 @@ static int choose(const struct replay *r, const struct inventory_snapshot **out)
 
 static int replay(struct replay *r);
 
-/* There is no snapshot that is as old.  If the partition came from a split, the log of its parent is applied first. */
+/* No snapshot is old enough.  If the partition is a child, replay its parent first. */
 static int replay_parent(struct replay *r)
 {
 	const struct inventory_group *g = r->g;
@@ -276,10 +277,10 @@ static int replay_parent(struct replay *r)
 }
 
 /*
- * The first segment to read.  Entries from the slot on may be in one that another process began before.
- * These earlier segments may also be the damage that the snapshot has mended.
+ * The first segment to read.  A concurrent writer's segment that begins earlier may contain the slot.  These earlier
+ * segments may also be the damage that the snapshot repaired.
  */
-static size_t begin_of(const struct inventory_group *g, uint64_t slot)
+static size_t first_segment(const struct inventory_group *g, uint64_t slot)
 {
 	size_t k = 0;
 
@@ -291,19 +292,19 @@ static size_t begin_of(const struct inventory_group *g, uint64_t slot)
 static int replay(struct replay *r)
 {
 	const struct inventory_snapshot *s;
-	int code = choose(r, &s);
+	int code = choose_snapshot(r, &s);
 	uint64_t slot = s != NULL ? s->slot : 1;
 
 	if (code == 0 && s == NULL)
 		code = replay_parent(r);
 	for (size_t k = 0; code == 0 && s != NULL && k < s->parts; k++)
 		code = read_object(r, inventory_part_name(r->a, r->i->table, r->g->group, s->slot, s->part[k].number),
-		                   true, take_items);
+		                   true, apply_snapshot_part);
 	r->next = slot;
 	r->over = false;
-	for (size_t k = begin_of(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
+	for (size_t k = first_segment(r->g, slot); code == 0 && k < r->g->segments && !r->over; k++)
 		code = read_object(r, inventory_segment_name(r->a, r->i->table, r->g->group, r->g->segment[k].first),
-		                   r->g->segment[k].first >= slot, take_log);
+		                   r->g->segment[k].first >= slot, apply_segment);
 	return code;
 }
 
@@ -329,7 +330,7 @@ int naive_restore_tally(struct archive *a, const struct inventory *i, const stru
 			code = replay(&r);
 	}
 	if (code == 0)
-		code = count(&r, out);
+		code = tally_result(&r, out);
 	for (size_t k = 0; k < STATEMENTS; k++)
 		sqlite3_finalize(r.s[k]);
 	sqlite3_close(r.db);

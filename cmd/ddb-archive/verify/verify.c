@@ -19,27 +19,27 @@
 #include "proto/entry.h"
 #include "verify/verify_count.h"
 
-#define FLOOR_LOOK_MS 100
-#define FLOOR_LOOKS 30
-#define FLOOR_RECENT_US 60000000u /* an archive that has gone no further for so long has no push under way */
+#define FLOOR_POLL_MS 100
+#define FLOOR_POLLS 30
+#define FLOOR_RECENT_US 60000000u /* with an older watermark, no push is in progress */
 
-#define FINDINGS_MAX 1000 /* lines; whoever has more knows enough */
-#define READ_MIN 2        /* objects, however little time there is: a segment and the one that follows it */
+#define FINDINGS_MAX 1000 /* lines in the log */
+#define READ_MIN 2        /* objects to read even when out of time: a segment and its successor */
 
-struct told {                    /* what the archive said of a partition; 0: nothing */
-	uint64_t next, snapshot; /* it has all slots before next, and a snapshot */
+struct expected {                /* what the table's watermark object says about a partition; 0: nothing */
+	uint64_t next, snapshot; /* all slots before next, and this snapshot, must exist */
 };
 
-struct group { /* that is being checked */
+struct group { /* the partition that is being checked */
 	struct verify *c;
 	const struct inventory *i;
 	const struct inventory_group *g;
 	const struct retention *keep;
-	struct told told;
+	struct expected expected;
 };
 
-static void found(struct verify *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void found(struct verify *c, const char *fmt, ...)
+static void report_finding(struct verify *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void report_finding(struct verify *c, const char *fmt, ...)
 {
 	char text[LOG_LINE_BYTES_MAX];
 	va_list ap;
@@ -65,8 +65,8 @@ static bool is_chosen(const struct verify *c, const char *name)
 }
 
 /*
- * Sound, and of this table.  False: it is not, which is said, or it is gone meanwhile.  *code: nothing can be read any
- * more.
+ * Read an object, and check that it is intact and belongs to this table.  Returns false after a finding, or if it was
+ * deleted meanwhile.  *code is set if the repository fails.
  */
 static bool read_object(struct verify *c, const struct inventory *i, const char *name, struct buf *raw,
                         struct bytes *head, struct buf *data, int *code)
@@ -82,13 +82,13 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 	c->bytes += raw->n;
 	cron_progress(c->cron, "%s: %" PRIu64 " objects, %" PRIu64 " MB", i->name, c->objects, c->bytes >> 20);
 	if (r == REPO_FAILED || r == REPO_DAMAGED) {
-		found(c, "table %s: %s cannot be read: %s", i->name, name, repo_why(c->a->repo));
+		report_finding(c, "table %s: %s cannot be read: %s", i->name, name, repo_why(c->a->repo));
 	} else if (r != REPO_OK && r != REPO_ABSENT) {
 		*code = archive_failed(c->a, name, r);
 	} else if (r == REPO_OK && !object_open(buf_view(raw), head, data)) {
-		found(c, "table %s: %s is damaged", i->name, name);
+		report_finding(c, "table %s: %s is damaged", i->name, name);
 	} else if (r == REPO_OK && object_u64(*head, "Table") != i->table) {
-		found(c, "table %s: %s belongs to another table", i->name, name);
+		report_finding(c, "table %s: %s belongs to another table", i->name, name);
 	} else if (r == REPO_OK) {
 		return true;
 	}
@@ -97,7 +97,7 @@ static bool read_object(struct verify *c, const struct inventory *i, const char 
 
 /* --- the log of a partition --------------------------------------------------------------------------------------- */
 
-struct link { /* a segment, and what the next one must fit; not known if it overlaps the one before */
+struct link { /* a segment, to check its successor against; unknown if it overlaps its predecessor */
 	uint64_t last;
 	uint8_t sum[OBJECT_SUM_BYTES];
 	bool known, gap;
@@ -121,7 +121,7 @@ static bool read_link(const struct group *g, size_t s, struct link *out)
 	return out->known;
 }
 
-static bool is_whole(struct bytes head, struct bytes entries)
+static bool entries_match_head(struct bytes head, struct bytes entries)
 {
 	uint64_t slot = object_u64(head, "First");
 	struct cur c = cur_of(entries);
@@ -136,15 +136,15 @@ static bool is_whole(struct bytes head, struct bytes entries)
 	return !c.bad && slot == object_u64(head, "Last") + 1 && e.timestamp == object_u64(head, "LastTime");
 }
 
-static void say_missing(void *arg, uint64_t from, uint64_t to)
+static void report_missing(void *arg, uint64_t from, uint64_t to)
 {
 	const struct group *g = arg;
 
-	found(g->c, "table %s, partition %" PRIu64 ": slots %" PRIu64 " to %" PRIu64 " are missing", g->i->name,
-	      g->g->group, from, to);
+	report_finding(g->c, "table %s, partition %" PRIu64 ": slots %" PRIu64 " to %" PRIu64 " are missing",
+	               g->i->name, g->g->group, from, to);
 }
 
-/* Is nothing archived right before the slot, as the snapshot there says? */
+/* Does a snapshot at this slot say that nothing is archived just before it? */
 static bool begins_at(const struct inventory_group *g, uint64_t slot)
 {
 	for (size_t s = 0; s < g->snapshots; s++)
@@ -153,10 +153,7 @@ static bool begins_at(const struct inventory_group *g, uint64_t slot)
 	return false;
 }
 
-/*
- * Does a segment before the s-th one have all up to the slot?  Only a few processes archive a partition at the same
- * time.
- */
+/* Does an earlier, overlapping segment than s contain the slots before `next`?  Only the last few can. */
 static bool is_covered(const struct group *g, size_t s, uint64_t next)
 {
 	struct link earlier;
@@ -168,19 +165,19 @@ static bool is_covered(const struct group *g, size_t s, uint64_t next)
 }
 
 /*
- * Segment s must begin at slot `at`, or, if the range has no such segment, nothing may be missing behind `at`.
- * Segments may overlap: two processes that begin to archive a table at the same time do not begin at the same slot.
+ * Segment s must begin at slot `at`.  If the range has no segment s, nothing may be missing after `at`.  Segments may
+ * overlap, because two processes that start archiving a table at once start at different slots.
  */
 static void check_follows(struct group *g, const struct retention_range *range, size_t s, uint64_t at)
 {
 	bool there = s < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[s].first) == range;
-	uint64_t next = there ? g->g->segment[s].first : range->next > 0 ? range->next : g->told.next;
+	uint64_t next = there ? g->g->segment[s].first : range->next > 0 ? range->next : g->expected.next;
 
 	if (next > at && !begins_at(g->g, next) && !is_covered(g, s, next))
-		say_missing(g, at, next - 1);
+		report_missing(g, at, next - 1);
 }
 
-/* Of two processes that began to archive a table at once, one knows of no segment before its first one. */
+/* Before may be zeros: of two processes that started at once, one knows no segment before its first. */
 static bool continues(struct bytes head, const struct link *before)
 {
 	static const uint8_t none[OBJECT_SUM_BYTES];
@@ -190,7 +187,7 @@ static bool continues(struct bytes head, const struct link *before)
 	       bytes_eq(sum, (struct bytes){ none, sizeof none });
 }
 
-/* Segments of two such processes may end at the same slot.  The next one continues only one of them. */
+/* Segments of two such processes may end at the same slot.  The next segment continues only one of them. */
 static bool continues_earlier(const struct group *g, size_t s, struct bytes head)
 {
 	struct link earlier;
@@ -210,20 +207,22 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 	struct bytes head;
 	int code;
 
-	g->c->far++;
+	g->c->checked++;
 	if (read_object(g->c, g->i, name, &raw, &head, &entries, &code)) {
 		if (object_u64(head, "Group") != g->g->group || object_u64(head, "First") != first)
-			found(g->c, "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
-			      g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
-		else if (!is_whole(head, buf_view(&entries)))
-			found(g->c, "table %s: %s has other entries than it says", g->i->name, name);
+			report_finding(g->c,
+			               "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
+			               g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
+		else if (!entries_match_head(head, buf_view(&entries)))
+			report_finding(g->c, "table %s: %s has other entries than it says", g->i->name, name);
 		else {
 			link = (struct link){ .last = object_u64(head, "Last"),
 				              .known = !before->known || before->last < first };
 			memcpy(link.sum, object_sum(buf_view(&raw)).p, sizeof link.sum);
 			if (before->known && before->last + 1 == first && !continues(head, before) &&
 			    !continues_earlier(g, s, head))
-				found(g->c, "table %s: %s does not continue the segment before it", g->i->name, name);
+				report_finding(g->c, "table %s: %s does not continue the segment before it", g->i->name,
+				               name);
 			check_follows(g, retention_of(g->keep, g->g->group, first), s + 1,
 			              object_u64(head, "Last") + 1);
 		}
@@ -234,18 +233,18 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 	return code;
 }
 
-static int stop(struct verify *c, const char *name)
+static int suspend_at(struct verify *c, const char *name)
 {
 	c->at = mem_str(name);
 	return DDB_EXIT_INCOMPLETE;
 }
 
-static bool is_over(struct verify *c)
+static bool must_suspend(struct verify *c)
 {
-	return c->far >= READ_MIN && cron_must_stop(c->cron);
+	return c->checked >= READ_MIN && cron_must_stop(c->cron);
 }
 
-/* Those that are not read are counted. */
+/* Check the sequence numbers of the segments that this run does not read. */
 static int count_segments(struct group *g)
 {
 	int code = 0;
@@ -257,7 +256,7 @@ static int count_segments(struct group *g)
 		     end < g->g->segments && retention_of(g->keep, g->g->group, g->g->segment[end].first) == range;)
 			end++;
 		if (range != NULL)
-			code = verify_count(g->c, g->i, g->g, s, end, say_missing, g);
+			code = verify_count(g->c, g->i, g->g, s, end, report_missing, g);
 	}
 	return code;
 }
@@ -275,8 +274,8 @@ static int check_log(struct group *g)
 		if (retention_of(g->keep, g->g->group, g->g->segment[s].first) == NULL ||
 		    (g->c->from != NULL && strcmp(name, g->c->from) < 0) || (!newest && !is_chosen(g->c, name)))
 			before.known = false;
-		else if (is_over(g->c))
-			code = stop(g->c, before.known ? last : name);
+		else if (must_suspend(g->c))
+			code = suspend_at(g->c, before.known ? last : name);
 		else
 			code = check_segment(g, s, name, &before);
 		free(last);
@@ -288,12 +287,12 @@ static int check_log(struct group *g)
 
 /* --- snapshots of a partition ------------------------------------------------------------------------------------- */
 
-static bool is_of(const struct group *g, const struct inventory_snapshot *s, struct bytes head)
+static bool belongs_to(const struct group *g, const struct inventory_snapshot *s, struct bytes head)
 {
 	return object_u64(head, "Group") == g->g->group && object_u64(head, "Slot") == s->slot;
 }
 
-static uint64_t count(struct bytes items)
+static uint64_t count_items(struct bytes items)
 {
 	struct cur c = cur_of(items);
 	uint64_t n = 0;
@@ -304,7 +303,7 @@ static uint64_t count(struct bytes items)
 	return c.bad ? UINT64_MAX : n;
 }
 
-/* *items: of the parts that were read; *all: that were all. */
+/* *items: the count in the parts that were read.  *all is cleared unless all parts were read. */
 static int check_parts(const struct group *g, const struct inventory_snapshot *s, uint64_t *items, bool *all)
 {
 	struct buf raw = { 0 }, data = { 0 };
@@ -318,18 +317,18 @@ static int check_parts(const struct group *g, const struct inventory_snapshot *s
 		name = inventory_part_name(g->c->a, g->i->table, g->g->group, s->slot, s->part[k].number);
 		if (!is_chosen(g->c, name) || (g->c->from != NULL && strcmp(name, g->c->from) < 0)) {
 			*all = false;
-		} else if (is_over(g->c)) {
-			code = stop(g->c, name);
-		} else if (g->c->far++, !read_object(g->c, g->i, name, &raw, &head, &data, &code)) {
+		} else if (must_suspend(g->c)) {
+			code = suspend_at(g->c, name);
+		} else if (g->c->checked++, !read_object(g->c, g->i, name, &raw, &head, &data, &code)) {
 			*all = false;
-		} else if (!is_of(g, s, head) || object_u64(head, "Number") != s->part[k].number + 1) {
-			found(g->c, "table %s: %s has items of another snapshot, or another part of this one",
-			      g->i->name, name);
+		} else if (!belongs_to(g, s, head) || object_u64(head, "Number") != s->part[k].number + 1) {
+			report_finding(g->c, "table %s: %s has items of another snapshot, or another part of this one",
+			               g->i->name, name);
 			*all = false;
 		} else {
-			n = count(buf_view(&data));
+			n = count_items(buf_view(&data));
 			if (n == UINT64_MAX)
-				found(g->c, "table %s: %s has malformed items", g->i->name, name);
+				report_finding(g->c, "table %s: %s has malformed items", g->i->name, name);
 			*all &= n != UINT64_MAX;
 			*items += n;
 		}
@@ -351,21 +350,21 @@ static int check_snapshot(const struct group *g, const struct inventory_snapshot
 
 	if (!read_object(g->c, g->i, name, &raw, &head, NULL, &code))
 		goto out;
-	if (!is_of(g, s, head))
-		found(g->c, "table %s: %s belongs to another snapshot", g->i->name, name);
+	if (!belongs_to(g, s, head))
+		report_finding(g->c, "table %s: %s belongs to another snapshot", g->i->name, name);
 	else if (object_u64(head, "Parts") != s->parts || object_u64(head, "Bytes") != s->bytes)
-		found(g->c,
-		      "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %zu parts with %" PRIu64
-		      " bytes instead of %" PRIu64 " with %" PRIu64,
-		      g->i->name, g->g->group, s->slot, s->parts, s->bytes, object_u64(head, "Parts"),
-		      object_u64(head, "Bytes"));
+		report_finding(g->c,
+		               "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64
+		               " has %zu parts with %" PRIu64 " bytes instead of %" PRIu64 " with %" PRIu64,
+		               g->i->name, g->g->group, s->slot, s->parts, s->bytes, object_u64(head, "Parts"),
+		               object_u64(head, "Bytes"));
 	else {
 		code = check_parts(g, s, &items, &all);
 		if (code == 0 && all && items != object_u64(head, "Items"))
-			found(g->c,
-			      "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %" PRIu64
-			      " items instead of %" PRIu64,
-			      g->i->name, g->g->group, s->slot, items, object_u64(head, "Items"));
+			report_finding(g->c,
+			               "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " has %" PRIu64
+			               " items instead of %" PRIu64,
+			               g->i->name, g->g->group, s->slot, items, object_u64(head, "Items"));
 	}
 out:
 	buf_fini(&raw);
@@ -373,7 +372,7 @@ out:
 	return code;
 }
 
-/* The log goes on where a snapshot was taken.  If there is a segment before, that one's end is looked at. */
+/* The log must continue at each snapshot's slot.  If a segment precedes the slot, check_segment checks that. */
 static void check_beginnings(struct group *g)
 {
 	for (size_t s = 0; s < g->g->snapshots; s++) {
@@ -389,28 +388,28 @@ static void check_beginnings(struct group *g)
 	}
 }
 
-/* slot: of a snapshot that something speaks of. */
-static void check_there(const struct group *g, uint64_t slot)
+/* slot: of a snapshot that another object refers to. */
+static void check_snapshot_exists(const struct group *g, uint64_t slot)
 {
 	bool there = slot == 0 || retention_of(g->keep, g->g->group, slot) == NULL;
 
 	for (size_t s = 0; s < g->g->snapshots && !there; s++)
 		there = g->g->snapshot[s].slot == slot && g->g->snapshot[s].whole;
 	if (!there)
-		found(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " is missing", g->i->name,
-		      g->g->group, slot);
+		report_finding(g->c, "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64 " is missing",
+		               g->i->name, g->g->group, slot);
 }
 
 static int check_group(struct group *g)
 {
-	struct lineage l; /* a partition that came from a split can be restored without a snapshot of its own */
+	struct lineage l; /* a child partition is restorable without a snapshot of its own */
 	bool whole = lineage_of(g->i->definition, g->g->group, &l);
 	int code;
 
 	check_beginnings(g);
-	check_there(g, g->told.snapshot);
+	check_snapshot_exists(g, g->expected.snapshot);
 	for (size_t s = 0; s < g->g->snapshots; s++)
-		check_there(g, g->g->snapshot[s].previous);
+		check_snapshot_exists(g, g->g->snapshot[s].previous);
 	code = check_log(g);
 	if (code == 0 && g->c->how != VERIFY_ALL)
 		code = count_segments(g);
@@ -422,9 +421,9 @@ static int check_group(struct group *g)
 		whole = true;
 		code = check_snapshot(g, snap);
 	}
-	/* The floor is told when all partitions have their first one. */
+	/* The floor is published only when every partition has its first snapshot. */
 	if (code == 0 && !whole && g->i->floor > 0 && retention_of(g->keep, g->g->group, UINT64_MAX - 1) != NULL)
-		found(g->c, "table %s, partition %" PRIu64 ": there is no snapshot", g->i->name, g->g->group);
+		report_finding(g->c, "table %s, partition %" PRIu64 ": there is no snapshot", g->i->name, g->g->group);
 	return code;
 }
 
@@ -437,7 +436,7 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 	int code = 0;
 
 	if (i->versions == 0)
-		found(c, "table %016" PRIx64 ": there is no definition", i->table);
+		report_finding(c, "table %016" PRIx64 ": there is no definition", i->table);
 	for (size_t k = 0; k < i->versions && code == 0; k++) {
 		char *name = mem_fmt("%s/def/%016" PRIx64, dir, i->version[k]);
 		struct value parts, one;
@@ -447,15 +446,15 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 		if (read_object(c, i, name, &raw, &head, NULL, &code)) {
 			if (!table_init(&t, object_bytes(head, "Definition")) ||
 			    !item_get(head, BYTES_LIT("Partitions"), &parts) || parts.tag != ITEM_L)
-				found(c, "table %s: %s has no definition", i->name, name);
+				report_finding(c, "table %s: %s has no definition", i->name, name);
 			else if (t.version != i->version[k])
-				found(c, "table %s: %s has version %" PRIu64 " of the definition", i->name, name,
-				      t.version);
+				report_finding(c, "table %s: %s has version %" PRIu64 " of the definition", i->name,
+				               name, t.version);
 			else if (k + 1 == i->versions && i->watermark > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
-						found(c, "table %s, partition %" PRIu64 ": nothing is there", i->name,
-						      object_u64(one.body, "Group"));
+						report_finding(c, "table %s, partition %" PRIu64 ": nothing is there",
+						               i->name, object_u64(one.body, "Group"));
 			table_fini(&t);
 		}
 		free(name);
@@ -465,10 +464,7 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 	return code;
 }
 
-/*
- * An object whose name is a time; *head is empty if it is not as it should be, which is said.  The first ones do not
- * repeat the time.
- */
+/* Read the object what/TIME.  After a finding *head is empty.  The first version wrote no attribute Time. */
 static int read_time(struct verify *c, const struct inventory *i, const char *what, uint64_t time, struct buf *raw,
                      struct bytes *head)
 {
@@ -479,7 +475,7 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	if (time > 0 && !read_object(c, i, name, raw, head, NULL, &code)) {
 		*head = BYTES_NONE;
 	} else if (time > 0 && object_u64(*head, "Time") != time && object_u64(*head, "Time") > 0) {
-		found(c, "table %s: %s is of another time", i->name, name);
+		report_finding(c, "table %s: %s is of another time", i->name, name);
 		*head = BYTES_NONE;
 	}
 	free(name);
@@ -487,23 +483,21 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	return code;
 }
 
-/*
- * A push says how far the archive goes, and right after it where it begins.  Whoever comes between the two looks again.
- */
+/* A push publishes the watermark first, and the floor right after it.  We may have listed the objects in between. */
 static int await_floor(struct verify *c, const struct inventory *i, uint64_t *floor)
 {
 	int code = 0;
 
-	for (unsigned n = 0; n < FLOOR_LOOKS && code == 0 && *floor == 0; n++) {
+	for (unsigned n = 0; n < FLOOR_POLLS && code == 0 && *floor == 0; n++) {
 		/* there may be no cluster to listen to */
-		nanosleep(&(struct timespec){ 0, FLOOR_LOOK_MS * 1000000 }, NULL);
+		nanosleep(&(struct timespec){ 0, FLOOR_POLL_MS * 1000000 }, NULL);
 		code = watermark_floor(c->a, i->table, floor);
 	}
 	return code;
 }
 
-/* How far each partition was archived, as the table's `reach` says. */
-static int read_times(struct verify *c, const struct inventory *i, struct told *told)
+/* Check the floor and the watermark, and read how far each partition was archived. */
+static int read_times(struct verify *c, const struct inventory *i, struct expected *expected)
 {
 	uint64_t watermark = i->watermark, floor = i->floor;
 	struct buf raw = { 0 };
@@ -511,13 +505,13 @@ static int read_times(struct verify *c, const struct inventory *i, struct told *
 	struct bytes head;
 	int code;
 
-	/* i->reach was read before the table's objects were listed. */
+	/* The watermark was read before the table's objects were listed. */
 	code = floor > 0 && watermark == 0 ? watermark_of(c->a, i->table, &watermark) : 0;
 	if (code == 0 && floor == 0 && watermark + FLOOR_RECENT_US > clock_wall_us())
 		code = await_floor(c, i, &floor);
 	if (code == 0 && (floor == 0) != (watermark == 0))
-		found(c, "table %s: the archive does not say %s which time it goes", i->name,
-		      floor == 0 ? "from" : "up to");
+		report_finding(c, "table %s: the archive does not say %s which time it goes", i->name,
+		               floor == 0 ? "from" : "up to");
 	if (code == 0)
 		code = read_time(c, i, "floor", floor, &raw, &head);
 	if (code == 0)
@@ -526,14 +520,14 @@ static int read_times(struct verify *c, const struct inventory *i, struct told *
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			for (size_t g = 0; g < i->groups; g++)
 				if (i->group[g].group == object_u64(one.body, "Group"))
-					told[g] = (struct told){ object_u64(one.body, "Next"),
-						                 object_u64(one.body, "Snapshot") };
+					expected[g] = (struct expected){ object_u64(one.body, "Next"),
+						                         object_u64(one.body, "Snapshot") };
 	buf_fini(&raw);
 	return code;
 }
 
-/* A partition that the last prune did not know is kept as a whole. */
-static int read_keep(struct verify *c, const struct inventory *i, struct retention *keep)
+/* A partition that the last prune did not know is kept completely. */
+static int read_retention(struct verify *c, const struct inventory *i, struct retention *keep)
 {
 	int code = i->pruned > 0 ? retention_load(c->a, i->table, i->pruned, keep) : 0;
 
@@ -543,8 +537,8 @@ static int read_keep(struct verify *c, const struct inventory *i, struct retenti
 	return code;
 }
 
-/* The first slot that is not archived; 0: the last segment is damaged, which is said elsewhere. */
-static uint64_t end_of(struct archive *a, const struct inventory *i, const struct inventory_group *g)
+/* The first slot that is not archived; 0 if the last segment is damaged, which check_log reports. */
+static uint64_t end_slot(struct archive *a, const struct inventory *i, const struct inventory_group *g)
 {
 	uint64_t end = g->snapshots > 0 ? g->snapshot[g->snapshots - 1].slot : 1, last = 0;
 	const struct inventory_segment *s;
@@ -568,7 +562,7 @@ uint64_t verify_missing_tail(struct archive *a, const struct inventory *i)
 	uint64_t sum = 0;
 
 	for (size_t g = 0; g < i->groups; g++) {
-		uint64_t end = end_of(a, i, &i->group[g]);
+		uint64_t end = end_slot(a, i, &i->group[g]);
 
 		if (end == 0)
 			return 0;
@@ -586,32 +580,32 @@ static void check_ends(struct verify *c, const struct inventory *i, const struct
 			return;
 	missing = verify_missing_tail(c->a, i);
 	if (missing > 0)
-		found(c, "table %s: the newest %" PRIu64 " slots are missing", i->name, missing);
+		report_finding(c, "table %s: the newest %" PRIu64 " slots are missing", i->name, missing);
 }
 
 int verify_table(struct verify *c, struct inventory *i)
 {
-	struct told *told = mem_new(i->groups * sizeof *told + 1);
+	struct expected *expected = mem_new(i->groups * sizeof *expected + 1);
 	struct retention keep = { .n = 0 };
-	int code = read_keep(c, i, &keep);
+	int code = read_retention(c, i, &keep);
 
 	if (code == DDB_EXIT_NEGATIVE) {
-		c->findings++; /* it is said */
+		c->findings++; /* already logged */
 		code = 0;
 	}
 	for (size_t k = 0; k < i->unknowns; k++)
-		found(c, "table %s: %s is no object of an archive", i->name, i->unknown[k]);
+		report_finding(c, "table %s: %s is no object of an archive", i->name, i->unknown[k]);
 	if (code == 0)
 		code = check_definitions(c, i);
 	if (code == 0)
-		code = read_times(c, i, told);
+		code = read_times(c, i, expected);
 	if (code == 0)
 		code = inventory_times(c->a, i);
 	for (size_t g = 0; g < i->groups && code == 0; g++)
-		code = check_group(&(struct group){ c, i, &i->group[g], &keep, told[g] });
+		code = check_group(&(struct group){ c, i, &i->group[g], &keep, expected[g] });
 	if (code == 0)
 		check_ends(c, i, &keep);
 	retention_fini(&keep);
-	free(told);
+	free(expected);
 	return code;
 }

@@ -1,13 +1,12 @@
 /*
- * verify: is the archive of a table as it was written?  Finds objects that are damaged, missing, under another one's
- * name, or twice there.  Each finding is one line on standard error.
+ * verify: checks the integrity of a table's archive.  It finds objects that are damaged, missing, duplicated or stored
+ * under a wrong name, and logs each finding as one line.
  *
- *	names           definitions, ends of snapshots, whether all parts and segments are there; the log only at its
- *                      end
- *	sample          the same, and `some` of `of` objects; the next `turn` has others, so that of/some runs read all
- *	all             every object
- *	sums            the checksums of all objects, for which no key is needed if they are encrypted; nothing else
- *                      (verify_checksums)
+ *	VERIFY_NAMES   reads definitions, the ends of snapshots and the newest segment, and checks that all other
+ *	               parts and segments exist
+ *	VERIFY_SAMPLE  also reads `some` of every `of` objects; the next `turn` reads others, so of/some runs read all
+ *	VERIFY_ALL     reads every object
+ *
  * Does not: repair anything.
  */
 #ifndef ARCHIVE_VERIFY_VERIFY_H
@@ -23,16 +22,19 @@ struct verify {
 	struct cron *cron;
 	enum verify_how how;
 	uint64_t some, of, turn;
-	const char *from; /* objects whose names come before this one are not read; NULL: all are */
-	char *at;         /* DDB_EXIT_INCOMPLETE: the name to go on from; owned */
+	const char *from; /* resume at this name; NULL: start at the beginning */
+	char *at;         /* after DDB_EXIT_INCOMPLETE: the name to resume at; owned */
 	uint64_t objects, bytes, findings;
-	uint64_t far; /* objects that the next run need not read again */
+	uint64_t checked; /* objects that the next run need not read again */
 };
 
-/* 0 whatever is found; DDB_EXIT_INCOMPLETE if cron_must_stop; another exit code after saying why. */
+/* Returns 0 whatever it finds, DDB_EXIT_INCOMPLETE if cron_must_stop, or another exit code after logging why. */
 int verify_table(struct verify *c, struct inventory *i);
-int verify_checksums(struct verify *c); /* of the whole cluster; the same */
-/* How many of the newest slots are missing.  Of a table that is archived all the time, only a sum tells that. */
+int verify_checksums(struct verify *c); /* of all objects, without a key; returns likewise */
+/*
+ * How many of the newest slots are missing.  For a continuously archived table only the sum in its watermark shows
+ * that.
+ */
 uint64_t verify_missing_tail(struct archive *a, const struct inventory *i);
 
 #endif

@@ -31,13 +31,13 @@ static bool check_one(void *arg, const char *name, uint64_t bytes)
 	(void)bytes;
 	if (c->from != NULL && strcmp(name, c->from) < 0)
 		return true;
-	if (c->far > 0 && cron_must_stop(c->cron)) {
+	if (c->checked > 0 && cron_must_stop(c->cron)) {
 		c->at = mem_str(name);
 		k->code = DDB_EXIT_INCOMPLETE;
 		return false;
 	}
 	r = repo_get_stored(c->a->repo, name, &raw);
-	c->far++;
+	c->checked++;
 	c->objects++;
 	c->bytes += raw.n;
 	cron_progress(c->cron, "%" PRIu64 " objects, %" PRIu64 " MB", c->objects, c->bytes >> 20);

@@ -9,7 +9,7 @@ struct counting {
 	int code;
 };
 
-static struct inventory_times look(struct counting *n, size_t segment)
+static struct inventory_times read_head(struct counting *n, size_t segment)
 {
 	struct inventory_times t = { .last = 0 };
 
@@ -19,18 +19,15 @@ static struct inventory_times look(struct counting *n, size_t segment)
 	return t;
 }
 
-/*
- * The first of the segments begin .. end - 1 with a higher number than `number`, to which each segment behind `begin`
- * adds `each`; end: none.
- */
-static size_t find(struct counting *n, size_t begin, size_t end, uint64_t number, uint64_t each)
+/* The first segment s in begin ..  end - 1 whose number exceeds number + each * (s - begin); end if there is none. */
+static size_t search_number(struct counting *n, size_t begin, size_t end, uint64_t number, uint64_t each)
 {
 	size_t low = begin, high = end;
 
 	while (low < high && n->code == 0) {
 		size_t middle = low + (high - low) / 2;
 
-		if (look(n, middle).number > number + each * (middle - begin))
+		if (read_head(n, middle).number > number + each * (middle - begin))
 			high = middle;
 		else
 			low = middle + 1;
@@ -42,22 +39,22 @@ int verify_count(struct verify *c, const struct inventory *i, const struct inven
                  void (*missing)(void *arg, uint64_t from, uint64_t to), void *arg)
 {
 	struct counting n = { c, i, g, 0 };
-	uint64_t last = begin < end ? look(&n, end - 1).number : 0, number;
+	uint64_t last = begin < end ? read_head(&n, end - 1).number : 0, number;
 
 	if (last > 0)
-		begin = find(&n, begin, end, 0, 0);
-	number = last > 0 && n.code == 0 ? look(&n, begin).number : last;
+		begin = search_number(&n, begin, end, 0, 0);
+	number = last > 0 && n.code == 0 ? read_head(&n, begin).number : last;
 	while (n.code == 0 && last > number + (end - 1 - begin)) {
-		size_t at = find(&n, begin, end, number, 1);
-		uint64_t from = look(&n, at - 1).last + 1;
+		size_t at = search_number(&n, begin, end, number, 1);
+		uint64_t from = read_head(&n, at - 1).last + 1;
 
 		begin = at;
-		number = look(&n, at).number;
+		number = read_head(&n, at).number;
 		if (n.code == 0)
 			missing(arg, from, g->segment[at].first - 1);
 	}
 	if (n.code != DDB_EXIT_NEGATIVE)
 		return n.code;
-	c->findings++; /* a segment is damaged, and that is said */
+	c->findings++; /* a damaged segment, already logged */
 	return 0;
 }
