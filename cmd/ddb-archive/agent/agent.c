@@ -8,33 +8,31 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/rpc_admin.h"
 #include "run/control_plane.h"
 
-#define POLL_MS 2000       /* between polls for the tables to archive or to fill */
+#define POLL_MS 2000 /* between polls for the tables to archive or to fill */
+#define FIRST_POLL_MS 200
+#define ANSWER_MS 5000
 #define PRUNE_MS 3600000   /* between runs of prune */
 #define JOB_RETRY_MS 1000  /* after a job's first failure */
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
 
-static void on_table_list(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_table_list(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	static const char *const follow[] = { "push", "--follow", NULL };
 	struct agent *g = arg;
-	struct msg_admin_done m;
 	bool recovery = g->a.archives_all;
 	struct agent_closed *closed = NULL;
 	size_t n = 0;
 	struct control_plane_listed t;
 
-	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION))
-		return;
-	if (m.result == RESULT_NOT_READY)
-		net_elsewhere(g->autoadmin);
-	if (m.result != RESULT_OK)
+	if (result != RESULT_OK)
 		return;
 	agent_forget_tables(g);
-	for (struct cur c = cur_of(m.body); control_plane_next_listed(&c, &t);) {
+	for (struct cur c = cur_of(m->body); control_plane_next_listed(&c, &t);) {
 		if (t.restoring)
 			MEM_PUSH(closed, n, (struct agent_closed){ t.id, t.name });
 		else
@@ -71,12 +69,17 @@ static void on_repair(uv_timer_t *t)
 static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
-	struct buf *b = net_request(g->autoadmin, MSG_admin, clock_ms() + 5000, on_table_list, g);
 
-	if (b == NULL)
-		return;
-	msg_put_admin(b, &(struct msg_admin){ BYTES_LIT("archived"), BYTES_NONE, BYTES_NONE, 0 }, MSG_VERSION);
-	net_requested(g->autoadmin);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
+	                                          .verb = "archived",
+	                                          .deadline_ms = clock_ms() + ANSWER_MS },
+	               on_table_list, g);
+}
+
+void agent_poll_now(struct agent *g)
+{
+	if (uv_is_active((uv_handle_t *)&g->poll))
+		uv_timer_start(&g->poll, on_poll, 0, POLL_MS);
 }
 
 /* --- startup and shutdown ----------------------------------------------------------------------------------------- */
@@ -121,7 +124,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->poll.data = g->prune.data = g->repair.data = g->end.data = g;
 	uv_timer_start(&g->prune, on_prune, PRUNE_MS, PRUNE_MS);
 	uv_timer_start(&g->repair, on_repair, g->repair_ms, g->repair_ms);
-	uv_timer_start(&g->poll, on_poll, 200, POLL_MS);
+	uv_timer_start(&g->poll, on_poll, FIRST_POLL_MS, POLL_MS);
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;

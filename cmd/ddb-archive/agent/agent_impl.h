@@ -48,6 +48,10 @@ struct agent_caller {
 	uint64_t conn, rid;
 };
 
+/* --- agent.c */
+
+void agent_poll_now(struct agent *g); /* ask autoadmin for its tables, unless the agent is stopping */
+
 /* --- agent_request.c ---------------------------------------------------------------------------------------------- */
 void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);
 void agent_answer(const struct agent_caller *q, enum result r, struct bytes text, struct bytes body, bool more);

@@ -9,6 +9,7 @@
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "cluster/rpc_admin.h"
 #include "export/export.h"
 #include "format/backup.h"
 #include "format/object.h"
@@ -109,19 +110,16 @@ struct creation {
 	struct bytes table; /* owned */
 };
 
-static void created(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_created(void *arg, enum result result, const struct msg_admin_done *m)
 {
+	static const struct msg_admin_done unanswered = { .result = RESULT_UNAVAILABLE };
 	struct creation *c = arg;
 	struct agent *g = c->q.g;
-	struct msg_admin_done m;
 
-	if (outcome != NET_ANSWERED || type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION))
-		m = (struct msg_admin_done){ .result = RESULT_UNAVAILABLE };
 	g->creating[c->queue]--;
-	g->unseen += c->queue == JOB_RESTORE && m.result == RESULT_OK;
-	c->done(&c->q, &m, c->id, c->table);
-	if (uv_is_active((uv_handle_t *)&g->poll))
-		uv_timer_start(&g->poll, g->poll.timer_cb, 0, uv_timer_get_repeat(&g->poll));
+	g->unseen += c->queue == JOB_RESTORE && result == RESULT_OK;
+	c->done(&c->q, m != NULL ? m : &unanswered, c->id, c->table);
+	agent_poll_now(g);
 	free((void *)c->table.p);
 	free(c);
 }
@@ -133,7 +131,6 @@ void agent_create(const struct agent_caller *q, enum job_queue queue, struct byt
 {
 	struct creation *c = mem_new(sizeof *c);
 	struct agent *g = q->g;
-	struct buf *b;
 
 	*c = (struct creation){
 		.q = *q,
@@ -143,13 +140,12 @@ void agent_create(const struct agent_caller *q, enum job_queue queue, struct byt
 	};
 	snprintf(c->id, sizeof c->id, "%s", id);
 	g->creating[queue]++;
-	b = net_request(g->autoadmin, MSG_admin, clock_ms() + CREATE_MS, created, c);
-	if (b == NULL) {
-		created(c, NET_ANSWERED, 0, BYTES_NONE);
-		return;
-	}
-	msg_put_admin(b, &(struct msg_admin){ BYTES_LIT("create"), c->table, definition, 0 }, MSG_VERSION);
-	net_requested(g->autoadmin);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
+	                                          .verb = "create",
+	                                          .name = c->table,
+	                                          .body = definition,
+	                                          .deadline_ms = clock_ms() + CREATE_MS },
+	               on_created, c);
 }
 
 static int by_id(const void *a, const void *b)

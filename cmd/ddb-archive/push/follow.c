@@ -2,12 +2,9 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 #include <uthash.h>
 
 #include "base/clock.h"
@@ -15,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
+#include "base/spawn.h"
 #include "cluster/rpc_admin.h"
 #include "format/health_pipe.h"
 #include "format/watermark.h"
@@ -24,9 +22,8 @@
 #include "run/sentinel.h"
 
 #define ROUND_MS 10000
-#define POLL_MS 100    /* poll for the end of a snapshot */
-#define FAILURES_MAX 3 /* consecutive rounds; a split or an election costs one */
-#define ARGS_MAX 24
+#define POLL_MS 100                   /* poll for the end of a snapshot */
+#define FAILURES_MAX 3                /* consecutive rounds; a split or an election costs one */
 #define KEPT_US (36 * 86400000000ull) /* longer than any retention period */
 
 struct followed {
@@ -36,7 +33,7 @@ struct followed {
 	bool begun;                       /* p is initialized */
 	bool wanted;                      /* autoadmin's last list had the table */
 	unsigned failures;                /* consecutive failed rounds */
-	pid_t snapshot;                   /* the child that takes a snapshot; 0: none */
+	struct spawn snapshot;            /* the child that takes a snapshot */
 	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
 };
 
@@ -92,7 +89,7 @@ static bool read_list(struct archive *a, struct followed **all)
 		f->table = t.id;
 	}
 	HASH_ITER(hh, *all, f, next)
-		if (!f->wanted && f->snapshot == 0)
+		if (!f->wanted && f->snapshot.pid == 0)
 			remove_table(all, f);
 	buf_fini(&answer);
 	return ok;
@@ -163,38 +160,24 @@ static bool check_sentinel(struct archive *a, struct followed *tables, struct wa
 /* --- pushing ------------------------------------------------------------------------------------------------------ */
 
 /* `ddb-archive push TABLE` takes the snapshots that are due. */
-static void start_snapshot(struct followed *f, char *const *options, const struct signals *stop)
+static void start_snapshot(struct followed *f, char *const *options)
 {
-	char *args[ARGS_MAX], push[] = "push", operands[] = "--";
-	size_t n = 0;
+	const char *args[ARCHIVE_ARGS_MAX + 4] = { program_invocation_name, "push" };
+	size_t n = 2;
 
-	args[n++] = program_invocation_name;
-	args[n++] = push;
-	for (size_t i = 0; options[i] != NULL && n < ARGS_MAX - 3; i++)
-		args[n++] = options[i];
-	args[n++] = operands;
-	args[n++] = f->name;
-	args[n] = NULL;
-	f->snapshot = fork();
-	if (f->snapshot == 0) {
-		sigprocmask(SIG_SETMASK, &stop->before, NULL);
-		execv("/proc/self/exe", args);
-		_exit(DDB_EXIT_USAGE);
-	}
-	if (f->snapshot < 0) {
-		log_err("fork: %m");
-		f->snapshot = 0;
-	}
+	while (*options != NULL)
+		args[n++] = *options++;
+	args[n++] = "--";
+	args[n] = f->name;
+	if (spawn_start(&f->snapshot, &(struct spawn_opts){ .args = args, .program = "/proc/self/exe" }) != 0)
+		log_err("table %s: cannot start a process for its snapshot: %m", f->name);
 }
 
 /* Reap the child that took a snapshot.  The table's chains are then loaded again. */
 static bool reap_snapshot(struct followed *f)
 {
-	int status;
-
-	if (f->snapshot == 0 || waitpid(f->snapshot, &status, WNOHANG) != f->snapshot)
+	if (f->snapshot.pid == 0 || !spawn_has_ended(&f->snapshot))
 		return false;
-	f->snapshot = 0;
 	end_push(f);
 	return true;
 }
@@ -213,8 +196,7 @@ static uint64_t newest_of_all(const struct followed *all)
 	return time;
 }
 
-static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options,
-                             const struct signals *stop)
+static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t newest, char *const *options)
 {
 	int code = 0;
 
@@ -225,8 +207,8 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	f->p.wanted = newest > f->watermark ? newest : f->watermark;
 	if (code == 0)
 		code = push_run(a, &f->p);
-	if (code == 0 && f->p.due && f->snapshot == 0)
-		start_snapshot(f, options, stop);
+	if (code == 0 && f->p.due && f->snapshot.pid == 0)
+		start_snapshot(f, options);
 	if (code == 0 && f->p.watermark > 0) {
 		f->table = f->p.location.table.id;
 		f->watermark = f->p.watermark;
@@ -263,11 +245,11 @@ static void await_round(struct followed *all, uint64_t until, struct signals *st
 
 		for (struct followed *f = all; f != NULL; f = f->hh.next) {
 			over |= reap_snapshot(f);
-			ms = f->snapshot != 0 && ms > POLL_MS ? POLL_MS : ms;
+			ms = f->snapshot.pid != 0 && ms > POLL_MS ? POLL_MS : ms;
 		}
 		if (over)
 			return;
-		poll(&(struct pollfd){ .fd = stop->fd, .events = POLLIN }, 1, (int)ms);
+		wait_sleep_unless(stop, ms);
 	}
 }
 
@@ -291,7 +273,7 @@ int follow_run(struct archive *a, char *const *options)
 
 		if (known && read_list(a, &all))
 			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
-				bring_up_to_date(a, f, newest, options, &stop);
+				bring_up_to_date(a, f, newest, options);
 		if (known)
 			publish_watermarks(a, all, &watermarks);
 		report_health(all);
@@ -299,8 +281,7 @@ int follow_run(struct archive *a, char *const *options)
 	}
 	report_health(NULL);
 	HASH_ITER(hh, all, f, next) {
-		if (f->snapshot > 0)
-			kill(f->snapshot, SIGTERM);
+		spawn_kill(&f->snapshot, SIGTERM);
 		remove_table(&all, f);
 	}
 	free(watermarks.v);

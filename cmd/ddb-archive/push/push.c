@@ -6,11 +6,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "data/lineage.h"
 #include "format/watermark.h"
 #include "push/leader.h"
@@ -328,20 +328,20 @@ static int run_once(struct archive *a, struct push *p)
 
 int push_run(struct archive *a, struct push *p)
 {
-	uint64_t version = 0, end = 0;
+	struct wait w = { 0 };
+	uint64_t version = 0;
 	int code;
 
 	while ((code = run_once(a, p)) == SNAPSHOT_SPLIT) {
 		if (version != p->version)
-			end = clock_ms() + SPLIT_MS;
+			w = wait_begin(SPLIT_MS, WAIT_EVERY(AGAIN_MS_MAX));
 		version = p->version;
-		if (clock_ms() >= end) {
+		if (!rpc_retry(a->link, &w)) {
 			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows "
 			        "whether autoadmin is active",
 			        BYTES_ARG(p->location.table.name));
 			return DDB_EXIT_UNAVAILABLE;
 		}
-		rpc_rest(a->link, AGAIN_MS_MAX);
 	}
 	return code;
 }
@@ -394,19 +394,19 @@ uint64_t push_newest(const struct push *p)
 /* Push until all leaders have confirmed p->wanted, or any time at all if `any`.  Locks and splits delay that. */
 static int run_until(struct archive *a, struct push *p, bool any)
 {
-	uint64_t end = 0;
+	struct wait w = { 0 };
 
-	for (unsigned i = 1;; i++) {
+	for (;;) {
 		int code = push_run(a, p);
 
 		if (code != 0 || (p->confirmed > 0 && (any || p->confirmed >= p->wanted)))
 			return code;
-		end = end == 0 ? clock_ms() + LEADER_LOCK_MS : end;
-		if (clock_ms() >= end) {
+		if (w.end_ms == 0) /* the first push may have taken snapshots, which is no waiting */
+			w = wait_begin(LEADER_LOCK_MS, WAIT_PACE(1, AGAIN_MS_MAX));
+		if (!rpc_retry(a->link, &w)) {
 			log_err("table %.*s: %s", BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
 			return DDB_EXIT_UNAVAILABLE;
 		}
-		rpc_rest(a->link, i * i < AGAIN_MS_MAX ? i * i : AGAIN_MS_MAX);
 	}
 }
 

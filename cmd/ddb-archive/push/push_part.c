@@ -2,9 +2,9 @@
 
 #include <inttypes.h>
 
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/wait.h"
 #include "format/watermark.h"
 #include "proto/entry.h"
 #include "push/leader.h"
@@ -79,7 +79,7 @@ static bool ask_followers(const struct push_part *o, uint64_t from, struct bytes
 static bool read_from_followers(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m,
                                 bool *lost)
 {
-	uint64_t end = clock_ms() + FOLLOWER_MS;
+	struct wait w = wait_begin(FOLLOWER_MS, WAIT_EVERY(AGAIN_MS));
 	struct buf q = { 0 };
 	bool found;
 
@@ -89,8 +89,8 @@ static bool read_from_followers(const struct push_part *o, uint64_t from, struct
 	                                         .from = from,
 	                                         .bytes_max = READ_BYTES },
 	                 MSG_VERSION);
-	while (!(found = ask_followers(o, from, buf_view(&q), answer, m, lost)) && !*lost && clock_ms() < end)
-		rpc_rest(o->a->link, AGAIN_MS);
+	while (!(found = ask_followers(o, from, buf_view(&q), answer, m, lost)) && !*lost && rpc_retry(o->a->link, &w))
+		;
 	buf_fini(&q);
 	return found;
 }

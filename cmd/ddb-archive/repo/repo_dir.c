@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "repo/repo_impl.h"
 
@@ -140,24 +141,15 @@ static void remove_stale(struct dir *d)
 /* Always sync the parent: another process may have created the directory a moment ago without syncing yet. */
 static int make_root(struct dir *d)
 {
-	char *parent = parent_of(d->path);
-	int fd = -1, rc = -1;
-
 	if ((mkdir(d->path, DIRS_MODE) != 0 && errno != EEXIST) || open_root(d) != 0 ||
 	    (mkdirat(d->fd, TEMPORARY, DIRS_MODE) != 0 && errno != EEXIST))
-		goto out;
-	fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		return -1;
 	/* If we may not read the parent, we have not created the directory either. */
-	if (fd >= 0 ? fsync(fd) != 0 : errno != EACCES)
-		goto out;
+	if (file_sync_parent(d->path) != 0 && errno != EACCES)
+		return -1;
 	remove_stale(d);
 	d->wrote = true;
-	rc = 0;
-out:
-	if (fd >= 0)
-		close(fd);
-	free(parent);
-	return rc;
+	return 0;
 }
 
 /* Create and lock a temporary file.  Returns its descriptor and its relative name, or -1 with errno. */
@@ -188,21 +180,6 @@ static int make_temporary(struct dir *d, char name[TEMPORARY_NAME_MAX])
 	}
 	errno = EBUSY;
 	return -1;
-}
-
-static int write_all(int fd, struct bytes data)
-{
-	while (data.n > 0) {
-		ssize_t n = write(fd, data.p, data.n);
-
-		if (n < 0 && errno != EINTR)
-			return -1;
-		if (n > 0) {
-			data.p += n;
-			data.n -= (size_t)n;
-		}
-	}
-	return 0;
 }
 
 /* Like a system call: returns -1 with errno if a test has injected the fault. */
@@ -289,7 +266,7 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	fd = make_temporary(d, temporary);
 	if (fd < 0)
 		return fail(d, TEMPORARY, "no new file");
-	if (write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || fsync(fd) != 0)
+	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || fsync(fd) != 0)
 		result = fail(d, temporary, "write");
 	else if (make_dirs(d, name) != 0)
 		result = fail(d, name, "no directory for it");

@@ -3,17 +3,15 @@
 #include <assert.h>
 #include <curl/curl.h>
 #include <openssl/evp.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "aws/profile.h"
 #include "aws/sigv4.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "base/prng.h"
+#include "base/wait.h"
 #include "repo/s3_credentials.h"
 #include "repo/s3_endpoint.h"
 #include "repo/s3_xml.h"
@@ -37,8 +35,7 @@ struct s3_http {
 	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the rate limit allows the next request */
 	int64_t ahead_s;                         /* the server's clock minus ours */
-	uint64_t prng;
-	struct buf error; /* the body of a response that is not 2xx */
+	struct buf error;                        /* the body of a response that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
 
@@ -62,7 +59,6 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 {
 	struct s3_http *h = mem_new(sizeof *h);
 	struct repo_options found = *o;
-	uint64_t seed = 0;
 
 	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
@@ -85,9 +81,6 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
 	h->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
-	if (getrandom(&seed, sizeof seed, 0) != sizeof seed)
-		seed = clock_us();
-	h->prng = prng_seed(seed);
 	return h;
 bad:
 	s3_http_free(h);
@@ -453,14 +446,6 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 
 /* --- attempts */
 
-static void pause_ms(uint64_t ms)
-{
-	uint64_t end = clock_ms() + ms;
-
-	for (uint64_t now = clock_ms(); now < end; now = clock_ms())
-		poll(NULL, 0, (int)(end - now < 1000 ? end - now : 1000));
-}
-
 /* libcurl enforces the rate limit within one long transfer; this enforces it across short ones. */
 static void count_bytes(struct s3_http *h, uint64_t start_ms, uint64_t bytes)
 {
@@ -510,15 +495,15 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out)
 {
 	enum repo_result result = REPO_REFUSED;
-	uint64_t end_ms = 0, most_ms = PAUSE_MS;
+	uint64_t end_ms = 0;
 	size_t n = out->n;
 
-	for (;;) {
-		uint64_t now = clock_ms();
+	for (uint64_t retries = 0;; retries++) {
+		uint64_t now = clock_ms(), most_ms = wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries);
 		enum next next;
 
 		if (h->free_ms > now) {
-			pause_ms(h->free_ms - now);
+			wait_sleep_ms(h->free_ms - now);
 			now = clock_ms();
 		}
 		out->n = n;
@@ -531,8 +516,7 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 			end_ms = now + h->retry_ms;
 		if (now >= end_ms)
 			break;
-		pause_ms(prng_below(&h->prng, most_ms < end_ms - now ? most_ms : end_ms - now) + 1);
-		most_ms = 2 * most_ms < PAUSE_MS_MAX ? 2 * most_ms : PAUSE_MS_MAX;
+		wait_sleep_ms(wait_jitter(most_ms < end_ms - now ? most_ms : end_ms - now));
 	}
 	return result;
 }

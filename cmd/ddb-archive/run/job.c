@@ -11,6 +11,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 
 #define AGAIN_FACTOR_MAX 60 /* the pause doubles, up to this multiple of the first one */
 #define OPTIONS_MAX 24
@@ -23,11 +24,10 @@ struct job {
 	struct bytes table;           /* owned */
 	uv_process_t process;
 	uv_timer_t again;
-	uint64_t again_ms;
 	enum { WAITING, RUNNING, RESTING } state; /* RESTING: in the pause before a retry */
 	bool wanted;
 	int code, signal; /* how it ended; code -1: by a signal */
-	unsigned attempts, deaths, tries;
+	unsigned attempts, retries, deaths, tries;
 	char *give_up; /* the reason; NULL: keep trying */
 	TAILQ_ENTRY(job) next;
 };
@@ -108,11 +108,10 @@ static void on_retry(uv_timer_t *t)
 
 static void schedule_retry(struct job *job)
 {
-	uint64_t most = job->all->again_ms * AGAIN_FACTOR_MAX;
+	uint64_t first_ms = job->all->again_ms;
 
 	job->state = RESTING;
-	uv_timer_start(&job->again, on_retry, job->again_ms, 0);
-	job->again_ms = job->again_ms * 2 < most ? job->again_ms * 2 : most;
+	uv_timer_start(&job->again, on_retry, wait_backoff(first_ms, first_ms * AGAIN_FACTOR_MAX, job->retries++), 0);
 }
 
 /* Would a retry end in the same way?  The job's last line in the log has the reason. */
@@ -225,7 +224,7 @@ void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const
 	*job = (struct job){ .all = j,
 		             .queue = queue,
 		             .table = bytes_copy(table),
-		             .again_ms = j->again_ms,
+
 		             .state = WAITING,
 		             .wanted = true };
 	for (size_t i = 0; args[i] != NULL && i < JOB_ARGS_MAX; i++)

@@ -10,6 +10,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "data/lineage.h"
 #include "data/table.h"
 #include "format/chain.h"
@@ -20,7 +21,7 @@
 #include "verify/verify_count.h"
 
 #define FLOOR_POLL_MS 100
-#define FLOOR_POLLS 30
+#define FLOOR_WAIT_MS 3000
 #define FLOOR_RECENT_US 60000000u /* with an older watermark, no push is in progress */
 
 #define FINDINGS_MAX 1000 /* lines in the log */
@@ -486,13 +487,11 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 /* A push publishes the watermark first, and the floor right after it.  We may have listed the objects in between. */
 static int await_floor(struct verify *c, const struct inventory *i, uint64_t *floor)
 {
+	struct wait w = wait_begin(FLOOR_WAIT_MS, WAIT_EVERY(FLOOR_POLL_MS));
 	int code = 0;
 
-	for (unsigned n = 0; n < FLOOR_POLLS && code == 0 && *floor == 0; n++) {
-		/* there may be no cluster to listen to */
-		nanosleep(&(struct timespec){ 0, FLOOR_POLL_MS * 1000000 }, NULL);
+	while (code == 0 && *floor == 0 && wait_more(&w))
 		code = watermark_floor(c->a, i->table, floor);
-	}
 	return code;
 }
 
