@@ -1,4 +1,4 @@
-/* ddb: client and porcelain of a cluster.  See ddb(1).  main: finds the command. */
+/* ddb: runs and operates a cluster, and is a client for any DynamoDB.  See ddb(1).  main.c finds the command. */
 #include <assert.h>
 #include <errno.h>
 #include <libgen.h>
@@ -116,8 +116,8 @@ static void put_help(struct buf *out)
 }
 
 /*
- * What stands before the command reaches it, and programs of other names, by the environment.  It must win over what
- * `ddb env` has left there.
+ * Global options reach the command, or an external program, through the environment.  They must override what `ddb env`
+ * has set there.
  */
 static void set_globals(void)
 {
@@ -139,8 +139,8 @@ static void set_globals(void)
 		setenv("AWS_PROFILE", profile, 1);
 }
 
-/* ddb-NAME, beside this program or in PATH.  Returns only if there is none. */
-static void run_other(char **argv)
+/* Run ddb-NAME, from this program's directory or from PATH.  Returns only if there is none. */
+static void exec_external(char **argv)
 {
 	char *me = realpath("/proc/self/exe", NULL), *name = mem_fmt("ddb-%s", argv[0]), *beside;
 
@@ -160,7 +160,7 @@ static void run_other(char **argv)
 	free(me);
 }
 
-static int tell(struct buf *text)
+static int print_and_free(struct buf *text)
 {
 	int code = out_write(buf_view(text));
 
@@ -177,11 +177,11 @@ static int help(int argc, char **argv)
 	if (c != NULL)
 		return c->run(2, words);
 	if (argc > 1) {
-		run_other(words);
+		exec_external(words);
 		opt_fail(&usage, "unknown command \"%s\"", argv[1]);
 	}
 	put_help(&text);
-	return tell(&text);
+	return print_and_free(&text);
 }
 
 int main(int argc, char **argv)
@@ -197,7 +197,7 @@ int main(int argc, char **argv)
 	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
 		return help(1, argv);
 	if (i == OPT_TOLD)
-		return tell(&say);
+		return print_and_free(&say);
 	if (i == OPT_BAD)
 		opt_fail(&usage, "%.*s", BYTES_ARG(say));
 	buf_fini(&say);
@@ -207,7 +207,7 @@ int main(int argc, char **argv)
 	c = opt_command(commands, argv[i]);
 	if (c != NULL)
 		return c->run(argc - i, argv + i);
-	run_other(argv + i);
+	exec_external(argv + i);
 	near = opt_command_near(commands, argv[i]);
 	if (near != NULL)
 		opt_fail(&usage, "unknown command \"%s\"; did you mean %s?", argv[i], near);

@@ -1,4 +1,4 @@
-/* quote: text as one word of a shell. */
+/* quote: quotes text as one word for a shell. */
 #ifndef COMMON_CLI_QUOTE_H
 #define COMMON_CLI_QUOTE_H
 

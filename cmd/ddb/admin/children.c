@@ -16,8 +16,7 @@
 #define FILE_BYTES_MAX 65536
 
 /*
- * Metadata first, and clients' requests last: each process can talk to older and newer ones, but the fewer errors the
- * better.
+ * The order of a deployment: metadata first, the router last.  Any order works, but this one fails the fewest requests.
  */
 static const char *const order[] = { "memds", "autoadmin", "gac", "archive", "node-", "router" };
 
@@ -32,7 +31,7 @@ static size_t rank_of(const char *name)
 
 static int compare(const void *a, const void *b)
 {
-	const struct child *x = a, *y = b;
+	const struct children_entry *x = a, *y = b;
 	size_t i = rank_of(x->name), k = rank_of(y->name);
 
 	return i != k ? (i > k) - (i < k) : strcmp(x->name, y->name);
@@ -63,7 +62,7 @@ static pid_t parent_of(pid_t pid)
 	return parent;
 }
 
-/* From its arguments; NULL: it is none of those that are always there. */
+/* The name of the process, from its arguments; NULL if it is not one of the cluster's daemons. */
 static char *name_of(pid_t pid)
 {
 	struct buf text;
@@ -88,7 +87,7 @@ static char *name_of(pid_t pid)
 	return name;
 }
 
-/* The file may have been replaced or deleted; its directory is what counts. */
+/* The directory of its program.  The file itself may have been replaced or deleted. */
 static char *dir_of(pid_t pid)
 {
 	char *link = mem_fmt("/proc/%d/exe", (int)pid), path[PATH_MAX];
@@ -111,7 +110,7 @@ void children_list(pid_t supervisor, struct children *out)
 
 		if (name == NULL)
 			continue;
-		MEM_PUSH(out->v, out->n, (struct child){ pid, name, dir_of(pid) });
+		MEM_PUSH(out->v, out->n, (struct children_entry){ pid, name, dir_of(pid) });
 	}
 	if (d != NULL)
 		closedir(d);
@@ -129,7 +128,7 @@ void children_fini(struct children *c)
 	*c = (struct children){ NULL, 0 };
 }
 
-const struct child *children_find(const struct children *c, const char *name)
+const struct children_entry *children_find(const struct children *c, const char *name)
 {
 	for (size_t i = 0; i < c->n; i++)
 		if (strcmp(c->v[i].name, name) == 0)
@@ -137,11 +136,11 @@ const struct child *children_find(const struct children *c, const char *name)
 	return NULL;
 }
 
-void children_end(pid_t supervisor, const struct child *c)
+void children_end(pid_t supervisor, const struct children_entry *c)
 {
 	int fd = (int)syscall(SYS_pidfd_open, c->pid, 0);
 
-	/* The number may be another process's by now.  What the descriptor means stays the same. */
+	/* The pid may have been reused.  A pidfd keeps its process, so the check cannot race with the signal. */
 	if (fd >= 0 && parent_of(c->pid) == supervisor)
 		syscall(SYS_pidfd_send_signal, fd, SIGTERM, NULL, 0);
 	if (fd >= 0)

@@ -1,5 +1,5 @@
 /*
- * children: the processes that the `ddb up` of a home runs, as /proc has them.
+ * children: lists the daemons that a `ddb up` supervises, from /proc.
  * Does not: know whether they serve.
  */
 #ifndef DDB_ADMIN_CHILDREN_H
@@ -9,20 +9,20 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-struct child {
+struct children_entry {
 	pid_t pid;
 	char *name; /* "node-a", as up.c names it */
-	char *dir;  /* where its program is */
+	char *dir;  /* the directory of its program */
 };
 
 struct children {
-	struct child *v; /* in the order in which `ddb deploy` replaces them */
+	struct children_entry *v; /* in the order in which `ddb deploy` replaces them */
 	size_t n;
 };
 
-void children_list(pid_t supervisor, struct children *out); /* *out is overwritten */
+void children_list(pid_t supervisor, struct children *out); /* overwrites *out */
 void children_fini(struct children *c);
-const struct child *children_find(const struct children *c, const char *name); /* NULL: it does not run */
-void children_end(pid_t supervisor, const struct child *c);                    /* SIGTERM, if it still runs */
+const struct children_entry *children_find(const struct children *c, const char *name); /* NULL: it does not run */
+void children_end(pid_t supervisor, const struct children_entry *c); /* send SIGTERM, if it still runs */
 
 #endif

@@ -4,15 +4,15 @@
 
 #include "base/mem.h"
 
-static int by_heat(const void *a, const void *b)
+static int by_requests(const void *a, const void *b)
 {
-	uint64_t x = hot_keys_heat(a), y = hot_keys_heat(b);
+	uint64_t x = hot_keys_requests(a), y = hot_keys_requests(b);
 
 	return (x < y) - (x > y);
 }
 
-/* Requests for one key may have come to several routers. */
-static void add(struct spot **all, size_t *n, struct bytes list)
+/* Add one router's counts.  Several routers may have had requests for the same key. */
+static void add_counts(struct hot_keys_entry **all, size_t *n, struct bytes list)
 {
 	struct bytes part;
 	struct msg_hot m;
@@ -23,7 +23,7 @@ static void add(struct spot **all, size_t *n, struct bytes list)
 		while (i < *n && !(m.key.n > 0 ? bytes_eq((*all)[i].key, m.key) : (*all)[i].group == m.group))
 			i++;
 		if (i == *n)
-			MEM_PUSH(*all, *n, (struct spot){ .key = m.key, .group = m.group });
+			MEM_PUSH(*all, *n, (struct hot_keys_entry){ .key = m.key, .group = m.group });
 		(*all)[i].reads += m.reads;
 		(*all)[i].writes += m.writes;
 	}
@@ -46,15 +46,15 @@ bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *hom
 			continue;
 		}
 		answers++;
-		add(&s->key, &s->keys, m.keys);
-		add(&s->group, &s->groups, m.groups);
+		add_counts(&s->key, &s->keys, m.keys);
+		add_counts(&s->group, &s->groups, m.groups);
 	}
 	for (size_t i = 0; i < s->groups; i++)
-		s->all += hot_keys_heat(&s->group[i]);
+		s->all += hot_keys_requests(&s->group[i]);
 	if (s->keys > 0)
-		qsort(s->key, s->keys, sizeof *s->key, by_heat);
+		qsort(s->key, s->keys, sizeof *s->key, by_requests);
 	if (s->groups > 0)
-		qsort(s->group, s->groups, sizeof *s->group, by_heat);
+		qsort(s->group, s->groups, sizeof *s->group, by_requests);
 	return answers > 0;
 }
 

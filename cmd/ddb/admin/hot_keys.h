@@ -1,21 +1,19 @@
-/*
- * hot_keys: which keys and partitions of a table the requests of the last seconds were for.  Routers count them.
- */
+/* hot_keys: the recent request rates of a table's hot keys and partitions, summed over all routers. */
 #ifndef DDB_ADMIN_HOT_KEYS_H
 #define DDB_ADMIN_HOT_KEYS_H
 
 #include "cluster/rpc_fanout.h"
 
-struct spot {                          /* a key, or a partition, of all routers */
+struct hot_keys_entry {                /* a key or a partition */
 	struct bytes key;              /* points into an answer; empty: a partition */
-	uint64_t group, reads, writes; /* thousandths a second */
+	uint64_t group, reads, writes; /* reads, writes: in thousandths of a request a second */
 };
 
-struct hot_keys {                 /* zeroed is empty */
-	struct spot *key, *group; /* hottest first */
+struct hot_keys {                           /* zeroed is empty */
+	struct hot_keys_entry *key, *group; /* hottest first */
 	size_t keys, groups;
 	uint64_t all;           /* requests of all partitions, in thousandths a second */
-	struct rpc_fanout *ask; /* of each router: answered */
+	struct rpc_fanout *ask; /* one for each router; `answered` is false if its counts are missing */
 	size_t asks;
 };
 
@@ -24,7 +22,7 @@ bool hot_keys_ask(struct hot_keys *s, struct rpc_fanout_pool *a, const char *hom
                   uint64_t table, unsigned wait_ms);
 void hot_keys_fini(struct hot_keys *s);
 
-static inline uint64_t hot_keys_heat(const struct spot *s)
+static inline uint64_t hot_keys_requests(const struct hot_keys_entry *s)
 {
 	return s->reads + s->writes;
 }

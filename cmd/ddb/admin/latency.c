@@ -8,9 +8,9 @@
 #include "base/mem.h"
 
 #define SLOWER 2.0
-#define SLOWER_MS 1.0 /* and by so much at least: less is the machine's mood */
+#define SLOWER_MS 1.0 /* ignore regressions below 1 ms: they are noise */
 
-struct answers { /* of one operation, by one router */
+struct histogram { /* the latency histogram of one operation at one router */
 	size_t router;
 	char op[LATENCY_OP_BYTES];
 	struct metrics_parse_times times;
@@ -21,21 +21,21 @@ struct router {
 	double requests, failed;
 };
 
-struct latency_look {
-	struct answers *v;
+struct latency_snapshot {
+	struct histogram *v;
 	size_t n;
 	struct router *router;
 	size_t routers;
 };
 
-/* --- looks */
+/* --- snapshots */
 
-struct latency_look *latency_look_new(void)
+struct latency_snapshot *latency_snapshot_new(void)
 {
-	return mem_new(sizeof(struct latency_look));
+	return mem_new(sizeof(struct latency_snapshot));
 }
 
-void latency_look_free(struct latency_look *l)
+void latency_snapshot_free(struct latency_snapshot *l)
 {
 	if (l == NULL)
 		return;
@@ -46,7 +46,7 @@ void latency_look_free(struct latency_look *l)
 	free(l);
 }
 
-static struct answers *find(const struct latency_look *l, size_t router, const char *op)
+static struct histogram *find_histogram(const struct latency_snapshot *l, size_t router, const char *op)
 {
 	for (size_t i = 0; i < l->n; i++)
 		if (l->v[i].router == router && strcmp(l->v[i].op, op) == 0)
@@ -54,28 +54,28 @@ static struct answers *find(const struct latency_look *l, size_t router, const c
 	return NULL;
 }
 
-static void add_times(struct latency_look *l, size_t router, const struct sample *s)
+static void add_times(struct latency_snapshot *l, size_t router, const struct metrics_parse_sample *s)
 {
 	struct bytes op = metrics_parse_label(s, "op");
 	char name[LATENCY_OP_BYTES];
-	struct answers *a;
+	struct histogram *a;
 
 	if (op.n == 0 || op.n >= sizeof name)
 		return;
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(op));
-	a = find(l, router, name);
+	a = find_histogram(l, router, name);
 	if (a == NULL) {
-		MEM_PUSH(l->v, l->n, (struct answers){ .router = router });
+		MEM_PUSH(l->v, l->n, (struct histogram){ .router = router });
 		a = &l->v[l->n - 1];
 		memcpy(a->op, name, sizeof name);
 	}
 	metrics_parse_times_add(&a->times, s);
 }
 
-void latency_look_add(struct latency_look *l, const char *router, struct bytes metrics)
+void latency_snapshot_add(struct latency_snapshot *l, const char *router, struct bytes metrics)
 {
 	struct router r = { .name = mem_str(router) };
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	while (metrics_parse_next(&metrics, &s))
 		if (bytes_is(s.name, "ddb_request_seconds_bucket")) {
@@ -87,10 +87,10 @@ void latency_look_add(struct latency_look *l, const char *router, struct bytes m
 	MEM_PUSH(l->router, l->routers, r);
 }
 
-/* --- speeds */
+/* --- latency between two snapshots */
 
-/* The router of that name; l->routers: it has not answered. */
-static size_t router_of(const struct latency_look *l, const char *name)
+/* The index of that router; l->routers if it is not in the snapshot. */
+static size_t router_of(const struct latency_snapshot *l, const char *name)
 {
 	size_t i = 0;
 
@@ -99,18 +99,18 @@ static size_t router_of(const struct latency_look *l, const char *name)
 	return i;
 }
 
-static void add_speed(const struct latency_look *then, const struct latency_look *now, const char *op,
-                      struct latency *out)
+static void add_operation(const struct latency_snapshot *then, const struct latency_snapshot *now, const char *op,
+                          struct latency *out)
 {
 	struct metrics_parse_times sum = { .last = 0 };
-	struct speed s = { .requests = 0 };
+	struct latency_op s = { .requests = 0 };
 
 	for (size_t i = 0; i < out->n; i++)
 		if (strcmp(out->v[i].op, op) == 0)
 			return;
 	for (size_t r = 0; r < now->routers; r++) {
 		size_t at = router_of(then, now->router[r].name);
-		const struct answers *a = find(now, r, op), *was = find(then, at, op);
+		const struct histogram *a = find_histogram(now, r, op), *was = find_histogram(then, at, op);
 
 		if (a != NULL && at < then->routers)
 			metrics_parse_times_between(&sum, was != NULL ? &was->times : NULL, &a->times);
@@ -124,11 +124,11 @@ static void add_speed(const struct latency_look *then, const struct latency_look
 	out->v[out->n++] = s;
 }
 
-void latency_between(const struct latency_look *then, const struct latency_look *now, struct latency *out)
+void latency_between(const struct latency_snapshot *then, const struct latency_snapshot *now, struct latency *out)
 {
 	*out = (struct latency){ .v = mem_new((now->n + 1) * sizeof *out->v) };
 	for (size_t i = 0; i < now->n; i++)
-		add_speed(then, now, now->v[i].op, out);
+		add_operation(then, now, now->v[i].op, out);
 	for (size_t r = 0; r < now->routers; r++) {
 		size_t at = router_of(then, now->router[r].name);
 
@@ -145,7 +145,7 @@ void latency_fini(struct latency *s)
 	*s = (struct latency){ .n = 0 };
 }
 
-static const struct speed *before_of(const struct latency *before, const struct speed *now)
+static const struct latency_op *before_of(const struct latency *before, const struct latency_op *now)
 {
 	for (size_t i = 0; i < before->n; i++)
 		if (strcmp(before->v[i].op, now->op) == 0 && before->v[i].requests >= LATENCY_REQUESTS_MIN &&
@@ -160,7 +160,7 @@ enum latency_verdict latency_compare(const struct latency *before, const struct 
 	double most = 0;
 
 	for (size_t i = 0; i < now->n; i++) {
-		const struct speed *s = &now->v[i], *was = before_of(before, s);
+		const struct latency_op *s = &now->v[i], *was = before_of(before, s);
 		double by = was != NULL && was->ms > 0 ? s->ms / was->ms : 0;
 		enum latency_verdict one = by > SLOWER && s->ms > was->ms + SLOWER_MS ? LATENCY_SLOWER : LATENCY_GOOD;
 

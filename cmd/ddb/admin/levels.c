@@ -5,7 +5,7 @@
 #include "admin/cluster_state.h"
 #include "base/mem.h"
 
-static void add(struct levels *v, char *name, unsigned level)
+static void add_process(struct levels *v, char *name, unsigned level)
 {
 	MEM_PUSH(v->process, v->n, (struct levels_process){ name, level });
 }
@@ -18,7 +18,7 @@ void levels_fini(struct levels *v)
 	*v = (struct levels){ 0 };
 }
 
-bool levels_can(const struct levels *v, unsigned level)
+bool levels_all_support(const struct levels *v, unsigned level)
 {
 	for (size_t i = 0; i < v->n; i++)
 		if (v->process[i].level < level)
@@ -28,7 +28,7 @@ bool levels_can(const struct levels *v, unsigned level)
 
 int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 {
-	/* ddb-gac keeps nothing, and does not run everywhere. */
+	/* ddb-gac is left out: it stores nothing, and not every cluster runs it. */
 	const struct {
 		const char *kind;
 		const struct cluster_addrs *a;
@@ -47,12 +47,13 @@ int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 	for (size_t i = 0; i < s.nodes_n; i++) {
 		const struct cluster_node *known = cluster_node(c, s.nodes[i].name);
 
-		add(out, mem_fmt("node %s", s.nodes[i].name),
-		    known != NULL ? rpc_level(l, known->addr) : (unsigned)s.nodes[i].level);
+		add_process(out, mem_fmt("node %s", s.nodes[i].name),
+		            known != NULL ? rpc_level(l, known->addr) : (unsigned)s.nodes[i].level);
 	}
 	cluster_state_fini(&s);
 	for (size_t k = 0; k < ARRAY_LEN(others); k++)
 		for (size_t i = 0; i < others[k].a->n; i++)
-			add(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]), rpc_level(l, others[k].a->v[i]));
+			add_process(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]),
+			            rpc_level(l, others[k].a->v[i]));
 	return 0;
 }

@@ -1,5 +1,5 @@
 /*
- * levels: the level of a cluster, and the one that each of its processes can do (common/proto/format_level.h).
+ * levels: the format level of a cluster, and the highest that each process supports (common/proto/format_level.h).
  * Does not: change anything.
  */
 #ifndef DDB_ADMIN_LEVELS_H
@@ -10,7 +10,7 @@
 
 struct levels_process {
 	char *name;     /* "node a", "router tls:10.77.0.3:7004" */
-	unsigned level; /* as far as this program knows; 0: it does not answer */
+	unsigned level; /* at most this program's own level; 0: the process does not answer */
 };
 
 struct levels {
@@ -19,9 +19,9 @@ struct levels {
 	size_t n;
 };
 
-/* 0, or an exit code after saying why: no autoadmin is active.  *out is to be given back in either case. */
+/* 0, or an exit code after logging that no autoadmin is active.  Call levels_fini in either case. */
 int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out);
-bool levels_can(const struct levels *v, unsigned level); /* every process can do it */
+bool levels_all_support(const struct levels *v, unsigned level); /* does every process support it? */
 void levels_fini(struct levels *v);
 
 #endif

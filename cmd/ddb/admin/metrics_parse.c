@@ -11,7 +11,7 @@
 
 /* --- lines */
 
-static double number(struct bytes v)
+static double parse_number(struct bytes v)
 {
 	char text[NUMBER_MAX];
 
@@ -23,7 +23,7 @@ static double number(struct bytes v)
 }
 
 /* name{labels} value, or name value.  No label of ours has a quoted brace. */
-static bool read_line(struct bytes line, struct sample *s)
+static bool read_line(struct bytes line, struct metrics_parse_sample *s)
 {
 	const uint8_t *open = memchr(line.p, '{', line.n),
 		      *close = open != NULL ? memchr(open, '}', line.n - (size_t)(open - line.p)) : NULL;
@@ -33,11 +33,11 @@ static bool read_line(struct bytes line, struct sample *s)
 		return false;
 	s->name = (struct bytes){ line.p, (size_t)((open != NULL ? open : blank) - line.p) };
 	s->labels = open != NULL ? (struct bytes){ open + 1, (size_t)(close - open - 1) } : BYTES_NONE;
-	s->value = number((struct bytes){ blank + 1, (size_t)(end - blank - 1) });
+	s->value = parse_number((struct bytes){ blank + 1, (size_t)(end - blank - 1) });
 	return true;
 }
 
-bool metrics_parse_next(struct bytes *text, struct sample *s)
+bool metrics_parse_next(struct bytes *text, struct metrics_parse_sample *s)
 {
 	while (text->n > 0) {
 		const uint8_t *end = memchr(text->p, '\n', text->n);
@@ -52,7 +52,7 @@ bool metrics_parse_next(struct bytes *text, struct sample *s)
 	return false;
 }
 
-struct bytes metrics_parse_label(const struct sample *s, const char *label)
+struct bytes metrics_parse_label(const struct metrics_parse_sample *s, const char *label)
 {
 	struct bytes rest = s->labels;
 	size_t n = strlen(label);
@@ -75,7 +75,7 @@ struct bytes metrics_parse_label(const struct sample *s, const char *label)
 
 double metrics_parse_value(struct bytes text, const char *name)
 {
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	while (metrics_parse_next(&text, &s))
 		if (s.labels.n == 0 && bytes_is(s.name, name))
@@ -92,16 +92,16 @@ struct seen {
 	char key[]; /* "router", or "router ddb_requests_total{op="PutItem"" */
 };
 
-struct metrics_parsed {
+struct metrics_parse_counters {
 	struct seen *now, *before;
 };
 
-struct metrics_parsed *metrics_parse_new(void)
+struct metrics_parse_counters *metrics_parse_new(void)
 {
-	return mem_new(sizeof(struct metrics_parsed));
+	return mem_new(sizeof(struct metrics_parse_counters));
 }
 
-static void forget(struct seen **all)
+static void free_values(struct seen **all)
 {
 	struct seen *s, *next;
 
@@ -111,21 +111,21 @@ static void forget(struct seen **all)
 	}
 }
 
-void metrics_parse_free(struct metrics_parsed *h)
+void metrics_parse_free(struct metrics_parse_counters *h)
 {
-	forget(&h->now);
-	forget(&h->before);
+	free_values(&h->now);
+	free_values(&h->before);
 	free(h);
 }
 
-void metrics_parse_turn(struct metrics_parsed *h)
+void metrics_parse_next_scrape(struct metrics_parse_counters *h)
 {
-	forget(&h->before);
+	free_values(&h->before);
 	h->before = h->now;
 	h->now = NULL;
 }
 
-static void keep(struct metrics_parsed *h, struct bytes key, double value)
+static void store_value(struct metrics_parse_counters *h, struct bytes key, double value)
 {
 	struct seen *s = mem_new(sizeof *s + key.n);
 
@@ -135,7 +135,7 @@ static void keep(struct metrics_parsed *h, struct bytes key, double value)
 	HASH_ADD_KEYPTR(hh, h->now, s->key, s->n, s);
 }
 
-static const struct seen *find(const struct seen *all, struct bytes key)
+static const struct seen *find_value(const struct seen *all, struct bytes key)
 {
 	struct seen *s;
 
@@ -148,36 +148,37 @@ double metrics_parse_between(double then, double now)
 	return now >= then ? now - then : now;
 }
 
-double metrics_parse_gain(struct metrics_parsed *h, const char *process, const struct sample *s)
+double metrics_parse_increase(struct metrics_parse_counters *h, const char *process,
+                              const struct metrics_parse_sample *s)
 {
 	struct bytes name = bytes_str(process);
 	const struct seen *old;
 	struct buf key = { 0 };
 	double gain = 0;
 
-	if (find(h->now, name) == NULL)
-		keep(h, name, 0);
+	if (find_value(h->now, name) == NULL)
+		store_value(h, name, 0);
 	buf_fmt(&key, "%s ", process);
 	buf_bytes(&key, s->name);
 	buf_u8(&key, '{');
 	buf_bytes(&key, s->labels);
-	keep(h, buf_view(&key), s->value);
-	if (find(h->before, name) != NULL) {
-		old = find(h->before, buf_view(&key));
+	store_value(h, buf_view(&key), s->value);
+	if (find_value(h->before, name) != NULL) {
+		old = find_value(h->before, buf_view(&key));
 		gain = metrics_parse_between(old != NULL ? old->value : 0, s->value);
 	}
 	buf_fini(&key);
 	return gain;
 }
 
-/* --- times */
+/* --- histograms */
 
-void metrics_parse_times_add(struct metrics_parse_times *t, const struct sample *s)
+void metrics_parse_times_add(struct metrics_parse_times *t, const struct metrics_parse_sample *s)
 {
 	struct bytes le = metrics_parse_label(s, "le");
 	bool last = bytes_is(le, "+Inf");
-	/* Earlier versions print no line for the largest values. */
-	long i = last ? t->highest + 1 : lround(log2(number(le) * 1e6 + 1));
+	/* Earlier versions print no bucket for the largest values. */
+	long i = last ? t->highest + 1 : lround(log2(parse_number(le) * 1e6 + 1));
 
 	if (i < 0 || i >= METRICS_PARSE_STEPS)
 		i = METRICS_PARSE_STEPS - 1;

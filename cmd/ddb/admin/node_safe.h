@@ -1,6 +1,6 @@
 /*
- * node_safe: may a node stop?  Not while a partition would be left without a quorum.
- * Does not: ask anybody.
+ * node_safe: decides whether a node may stop.  It may not while a partition would be left without a quorum.
+ * Does not: do I/O.
  */
 #ifndef DDB_ADMIN_NODE_SAFE_H
 #define DDB_ADMIN_NODE_SAFE_H

@@ -15,7 +15,7 @@ static char *path_of(const char *home)
 	return mem_fmt("%s/programs", home);
 }
 
-/* The next line, split.  A line without a blank says nothing. */
+/* Split the next line.  Lines without a blank are skipped. */
 static bool next_line(struct bytes *rest, struct bytes *process, struct bytes *dir)
 {
 	while (rest->n > 0) {
@@ -75,7 +75,7 @@ char *programs_dir(const char *home, const char *process)
 	return found;
 }
 
-bool programs_other(const char *home, const char *dir, const struct children *c, struct child *out)
+bool programs_other(const char *home, const char *dir, const struct children *c, struct children_entry *out)
 {
 	struct bytes rest, name, its;
 	struct buf text;
@@ -84,7 +84,7 @@ bool programs_other(const char *home, const char *dir, const struct children *c,
 	read_all(home, &text);
 	rest = buf_view(&text);
 	while (!found && next_line(&rest, &name, &its)) {
-		*out = (struct child){ 0, mem_copy(name.p, name.n), mem_copy(its.p, its.n) };
+		*out = (struct children_entry){ 0, mem_copy(name.p, name.n), mem_copy(its.p, its.n) };
 		found = strcmp(out->dir, dir) != 0 && children_find(c, out->name) == NULL;
 		if (!found) {
 			free(out->name);

@@ -1,7 +1,7 @@
 /*
- * programs: the file HOME/programs, which says where the programs of the home's processes are: `ddb deploy` writes it,
- * and `ddb up` follows it whenever it starts a process.  A line each: the process's name, a blank, a directory.  The
- * programs of the others are those of `ddb up`.
+ * programs: the file HOME/programs, which tells `ddb up` from which directory to start each process.  `ddb deploy`
+ * writes it.  Each line has the name of a process, a blank, and a directory.  A process without a line is started from
+ * the directory of `ddb up` itself.
  */
 #ifndef DDB_ADMIN_PROGRAMS_H
 #define DDB_ADMIN_PROGRAMS_H
@@ -10,11 +10,14 @@
 
 #include "admin/children.h"
 
-int programs_begin(const char *home);     /* of `ddb up`: an empty file.  0, or -1 after saying why */
-bool programs_followed(const char *home); /* there is such a file, so there is a `ddb up` that follows it */
-char *programs_dir(const char *home, const char *process); /* to be freed; NULL: none is said */
-/* A process that is to run from another directory than dir, and is not in c; name and dir of *out are to be freed. */
-bool programs_other(const char *home, const char *dir, const struct children *c, struct child *out);
+int programs_begin(const char *home);     /* `ddb up` empties the file.  0, or -1 after logging why */
+bool programs_followed(const char *home); /* the file exists, so the `ddb up` is new enough to read it */
+char *programs_dir(const char *home, const char *process); /* to be freed; NULL: the process has no line */
+/*
+ * Find a process that is not running (not in c) and whose line names another directory than dir.  Free out->name and
+ * out->dir.
+ */
+bool programs_other(const char *home, const char *dir, const struct children *c, struct children_entry *out);
 int programs_set(const char *home, const char *process, const char *dir); /* 0, or -1 after saying why */
 
 #endif

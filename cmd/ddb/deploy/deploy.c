@@ -1,7 +1,7 @@
 /*
- * ddb deploy: this host's processes go on with the programs of another version, one after the other, while the cluster
- * serves, and back again if clients notice.  Which of them have done so can be seen in /proc, `ddb up` finds in
- * HOME/programs what to start, and deploy_note has the rest.  So whoever is killed here can be called again.
+ * ddb deploy: a rolling upgrade of this host's processes, with a rollback if clients see errors or higher latency.
+ * The command can be killed and run again, because it keeps no state in memory alone: /proc shows which processes are
+ * replaced, HOME/programs tells `ddb up` what to start, and deploy_note has the rest.
  */
 #include <libgen.h>
 #include <limits.h>
@@ -34,13 +34,13 @@
 struct job {
 	char *home, *dir;
 	struct cluster cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	pid_t supervisor;
 	struct deploy_watch *watch;
 	uint64_t watch_ms, wait_ms;
-	struct deploy_note note; /* note.from: where the programs were that are replaced; NULL: all are as wanted */
+	struct deploy_note note; /* note.from is NULL if there is nothing to replace */
 	bool force, stay;
-	bool back; /* the wanted programs are those from before */
+	bool back; /* rolling back: dir has the previous programs */
 	size_t replaced;
 };
 
@@ -54,7 +54,7 @@ static char *own_dir(void)
 	return dir;
 }
 
-/* dir, or the directory of a version; absolute.  NULL after saying why. */
+/* The absolute directory of the programs; wanted is a directory, a version, or NULL.  NULL after logging why. */
 static char *find_programs(const char *wanted)
 {
 	char *path = wanted == NULL                ? own_dir()
@@ -74,8 +74,8 @@ static char *find_programs(const char *wanted)
 }
 
 /*
- * Programs that do not run on this machine, or cannot do the cluster's level, say so here and not in the place of a
- * process.
+ * Try the new programs before anything is stopped: they may not run on this machine, or lack the cluster's format
+ * level.
  */
 static bool can_run(const struct job *j)
 {
@@ -88,7 +88,7 @@ static bool can_run(const struct job *j)
 
 	if (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0)
 		status = -1;
-	/* It may say that something is down: that is what an earlier call has left. */
+	/* An unhealthy cluster is no obstacle: an interrupted deployment may have left a process down. */
 	if (!WIFEXITED(status) || (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != DDB_EXIT_NEGATIVE &&
 	                           WEXITSTATUS(status) != DDB_EXIT_UNAVAILABLE)) {
 		log_err("`%s status` cannot read this cluster, so nothing was changed", program);
@@ -100,7 +100,7 @@ static bool can_run(const struct job *j)
 
 /* --- one step */
 
-/* May the node stop?  If not at once, then perhaps when others have caught up. */
+/* Wait until every partition has a quorum without the node. */
 static int wait_safe(struct job *j, const char *node)
 {
 	struct wait w = wait_begin(j->wait_ms, WAIT_EVERY(POLL_MS));
@@ -111,9 +111,9 @@ static int wait_safe(struct job *j, const char *node)
 
 	do {
 		buf_clear(&why);
-		code = cluster_state_fetch(&s, j->link, &j->cluster);
+		code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 		unsafe = node_safe(&s, node, &why);
-	} while (unsafe > 0 && rpc_retry(j->link, &w));
+	} while (unsafe > 0 && rpc_retry(j->rpc, &w));
 	cluster_state_fini(&s);
 	if (unsafe > 0) {
 		log_err("without node %s %u partition%s would not serve: %.*s", node, unsafe, unsafe == 1 ? "" : "s",
@@ -124,7 +124,7 @@ static int wait_safe(struct job *j, const char *node)
 	return code;
 }
 
-/* Where it listens on this host; NULL: nowhere. */
+/* The address at which the process listens on this host, or NULL. */
 static const char *address_of(const struct job *j, const char *name)
 {
 	const struct {
@@ -145,11 +145,11 @@ static const char *address_of(const struct job *j, const char *name)
 	return n != NULL ? n->addr : strcmp(name, "archive") == 0 ? CLUSTER_ARCHIVE : NULL;
 }
 
-/* Its pid, if it runs from the wanted directory; 0: not now. */
-static pid_t pid_there(const struct job *j, const char *name)
+/* The pid of the process if it runs from the wanted directory, else 0. */
+static pid_t pid_if_replaced(const struct job *j, const char *name)
 {
 	struct children now;
-	const struct child *c;
+	const struct children_entry *c;
 	pid_t pid;
 
 	children_list(j->supervisor, &now);
@@ -166,67 +166,67 @@ static pid_t wait_up(struct job *j, const char *name)
 	const char *addr = address_of(j, name);
 
 	do {
-		pid_t pid = pid_there(j, name);
+		pid_t pid = pid_if_replaced(j, name);
 
-		if (pid != 0 && (addr == NULL || rpc_reaches(j->link, addr)))
+		if (pid != 0 && (addr == NULL || rpc_reaches(j->rpc, addr)))
 			return pid;
-	} while (rpc_retry(j->link, &w));
+	} while (rpc_retry(j->rpc, &w));
 	return 0;
 }
 
-struct living {
+struct watched {
 	const struct job *j;
 	const char *name;
 	pid_t pid;
 };
 
-static bool lives(void *arg)
+static bool is_alive(void *arg)
 {
-	const struct living *l = arg;
+	const struct watched *l = arg;
 
-	if (pid_there(l->j, l->name) == l->pid)
+	if (pid_if_replaced(l->j, l->name) == l->pid)
 		return true;
 	log_err("%s ended after its start; its log may say why", l->name);
 	return false;
 }
 
-static bool watch(struct job *j, const char *name, pid_t pid)
+static bool watch_process(struct job *j, const char *name, pid_t pid)
 {
-	struct living l = { j, name, pid };
+	struct watched l = { j, name, pid };
 
-	return deploy_watch_run(j->watch, name, &j->note.before, lives, &l);
+	return deploy_watch_run(j->watch, name, &j->note.before, is_alive, &l);
 }
 
-static int note(struct job *j, const char *watching)
+static int save_progress(struct job *j, const char *watching)
 {
 	free(j->note.watching);
 	j->note.watching = watching != NULL ? mem_str(watching) : NULL;
 	return deploy_note_write(j->home, &j->note) == 0 ? 0 : DDB_EXIT_IO;
 }
 
-static void say(const struct job *j, const char *name)
+static void announce_restart(const struct job *j, const char *name)
 {
 	struct buf line = { 0 };
 
 	buf_fmt(&line, "%s goes on with the programs in %s\n", name, j->dir);
 	out_write(buf_view(&line));
 	buf_fini(&line);
-	events_tell(j->home, &j->cluster, name, j->dir);
+	events_record_deploy(j->home, &j->cluster, name, j->dir);
 }
 
-/* c->pid is 0 if it does not run, because its program cannot: then it has nothing to lose. */
-static int replace(struct job *j, const struct child *c)
+/* c->pid is 0 if the process is down because its program cannot start.  Then nothing needs to be waited for. */
+static int replace(struct job *j, const struct children_entry *c)
 {
 	bool node = strncmp(c->name, "node-", 5) == 0;
 	int code = node && c->pid != 0 && !j->force ? wait_safe(j, c->name + 5) : 0;
 	pid_t pid;
 
 	if (code == 0 && !j->back)
-		code = note(j, c->name);
+		code = save_progress(j, c->name);
 	if (code != 0)
 		return code;
 	deploy_watch_step(j->watch);
-	say(j, c->name);
+	announce_restart(j, c->name);
 	if (programs_set(j->home, c->name, j->dir) != 0)
 		return DDB_EXIT_IO;
 	j->replaced++;
@@ -235,15 +235,15 @@ static int replace(struct job *j, const struct child *c)
 	pid = wait_up(j, c->name);
 	if (pid == 0)
 		log_err("%s does not serve with the programs in %s; its log may say why", c->name, j->dir);
-	/* The programs from before are known, and every second counts. */
-	return j->force || (pid != 0 && (j->back || watch(j, c->name, pid))) ? 0 : DDB_EXIT_NEGATIVE;
+	/* A rollback is not watched: its programs have worked before, and it is urgent. */
+	return j->force || (pid != 0 && (j->back || watch_process(j, c->name, pid))) ? 0 : DDB_EXIT_NEGATIVE;
 }
 
-/* --- all of them */
+/* --- all processes */
 
 static int replace_all(struct job *j)
 {
-	struct child broken = { 0, NULL, NULL };
+	struct children_entry broken = { 0, NULL, NULL };
 	struct children all;
 	int code = 0;
 
@@ -254,7 +254,7 @@ static int replace_all(struct job *j)
 		free(broken.dir);
 	}
 	for (size_t i = 0; i < all.n && code == 0; i++) {
-		const struct child *c = &all.v[j->back ? all.n - 1 - i : i];
+		const struct children_entry *c = &all.v[j->back ? all.n - 1 - i : i];
 
 		if (strcmp(c->dir, j->dir) != 0)
 			code = replace(j, c);
@@ -263,10 +263,10 @@ static int replace_all(struct job *j)
 	return code;
 }
 
-/* Where the programs are that would be replaced; NULL: there are none. */
+/* The directory of the programs that would be replaced; NULL if all processes have the wanted ones. */
 static char *find_old(const struct job *j)
 {
-	struct child broken = { 0, NULL, NULL };
+	struct children_entry broken = { 0, NULL, NULL };
 	struct children all;
 	char *old = NULL;
 
@@ -282,15 +282,15 @@ static char *find_old(const struct job *j)
 	return old;
 }
 
-/* Advice is a command that can be typed as it stands. */
-static void say_stopped(const struct job *j, bool goes_back)
+/* Log the command for a rollback, quoted so that it can be pasted. */
+static void log_rollback_command(const struct job *j, bool rolls_back)
 {
 	char *self = own_dir(), *option = home_option(j->home);
 	struct buf dir = { 0 };
 
 	quote_sh(&dir, j->note.from);
 	log_err("stopped%s; to go back: %s/ddb deploy%s %.*s",
-	        goes_back ? ", and going back now.  If that is interrupted, type this" : "", self != NULL ? self : ".",
+	        rolls_back ? ", and going back now.  If that is interrupted, type this" : "", self != NULL ? self : ".",
 	        option, BYTES_ARG(dir));
 	log_err("if nothing works any more, do that with --force");
 	buf_fini(&dir);
@@ -298,7 +298,7 @@ static void say_stopped(const struct job *j, bool goes_back)
 	free(self);
 }
 
-static void go_back(struct job *j)
+static void roll_back(struct job *j)
 {
 	char *bad = j->dir;
 
@@ -311,17 +311,17 @@ static void go_back(struct job *j)
 	j->dir = bad;
 }
 
-/* A process that was replaced by a call that did not live to see how it does. */
+/* Watch the process that an interrupted deployment replaced last. */
 static int watch_last(struct job *j)
 {
 	pid_t pid = j->note.watching != NULL ? wait_up(j, j->note.watching) : 0;
 
-	return pid == 0 || watch(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
+	return pid == 0 || watch_process(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
 }
 
 static int deploy(struct job *j)
 {
-	bool resumed = deploy_note_read(j->home, j->dir, &j->note), goes_back;
+	bool resumed = deploy_note_read(j->home, j->dir, &j->note), rolls_back;
 	int code = 0;
 
 	if (!resumed)
@@ -334,11 +334,11 @@ static int deploy(struct job *j)
 		code = watch_last(j);
 	if (code == 0)
 		code = replace_all(j);
-	goes_back = !j->force && !j->stay && (j->replaced > 0 || resumed);
+	rolls_back = !j->force && !j->stay && (j->replaced > 0 || resumed);
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_UNAVAILABLE) {
-		say_stopped(j, goes_back);
-		if (goes_back)
-			go_back(j);
+		log_rollback_command(j, rolls_back);
+		if (rolls_back)
+			roll_back(j);
 	}
 	deploy_note_remove(j->home);
 	return code;
@@ -359,11 +359,11 @@ static int run(struct job *j)
 	}
 	if (!can_run(j))
 		return DDB_EXIT_USAGE;
-	j->link = rpc_open(j->home, &j->cluster);
-	j->watch = deploy_watch_open(j->home, &j->cluster, j->link, j->watch_ms);
+	j->rpc = rpc_open(j->home, &j->cluster);
+	j->watch = deploy_watch_open(j->home, &j->cluster, j->rpc, j->watch_ms);
 	code = deploy(j);
 	deploy_watch_close(j->watch);
-	rpc_close(j->link);
+	rpc_close(j->rpc);
 	return code;
 }
 
@@ -391,7 +391,7 @@ int deploy_run(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 
-	log_limit(LOG_LEVEL_WARN); /* processes that are away for a moment are no news here */
+	log_limit(LOG_LEVEL_WARN); /* processes are expected to be down for a moment */
 	j.dir = find_programs(i < argc ? argv[i] : NULL);
 	code = j.dir != NULL ? home_open(home, &j.home, &j.cluster) : DDB_EXIT_USAGE;
 	if (code == 0)

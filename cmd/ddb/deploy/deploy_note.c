@@ -27,7 +27,7 @@ void deploy_note_fini(struct deploy_note *n)
 	*n = (struct deploy_note){ 0 };
 }
 
-/* What stands behind the first word, if that is `word`; else NULL. */
+/* The rest of the line if its first word is `word`; else NULL. */
 static const char *rest_of(const char *line, const char *word)
 {
 	size_t n = strlen(word);
@@ -35,7 +35,7 @@ static const char *rest_of(const char *line, const char *word)
 	return strncmp(line, word, n) == 0 && line[n] == ' ' && line[n + 1] != '\0' ? line + n + 1 : NULL;
 }
 
-static void set(char **to, const char *text)
+static void replace_string(char **to, const char *text)
 {
 	free(*to);
 	*to = mem_str(text);
@@ -44,14 +44,14 @@ static void set(char **to, const char *text)
 static void read_line(struct deploy_note *n, const char *line)
 {
 	const char *rest;
-	struct speed s;
+	struct latency_op s;
 
 	if ((rest = rest_of(line, "to")) != NULL)
-		set(&n->to, rest);
+		replace_string(&n->to, rest);
 	else if ((rest = rest_of(line, "from")) != NULL)
-		set(&n->from, rest);
+		replace_string(&n->from, rest);
 	else if ((rest = rest_of(line, "watching")) != NULL)
-		set(&n->watching, rest);
+		replace_string(&n->watching, rest);
 	else if (sscanf(line, "speed %63s %lf %lf", s.op, &s.requests, &s.ms) == 3)
 		MEM_PUSH(n->before.v, n->before.n, s);
 	else

@@ -1,12 +1,12 @@
 /*
- * deploy_note: the file HOME/deploying, from which a `ddb deploy` that was interrupted goes on as if it had not been.
- * It is there while one is under way.  A line each:
+ * deploy_note: the file HOME/deploying, from which an interrupted `ddb deploy` resumes.  It exists while a deployment
+ * is under way.  Its lines:
  *
- *	to DIR                       the programs that are wanted
- *	from DIR                     those that are replaced
- *	requests ALL FAILED          answered while the first half of a watch passed, before anything was replaced
- *	speed OP REQUESTS MS         and how long 99 % of an operation's took
- *	watching PROCESS             it was replaced last, and might have to go back
+ *	to DIR                 the wanted programs
+ *	from DIR               the programs that are replaced
+ *	requests ALL FAILED    the baseline: requests in half a watch, before anything was replaced
+ *	speed OP REQUESTS MS   the baseline of one operation, with its p99 latency
+ *	watching PROCESS       the process that was replaced last, and is not yet judged
  */
 #ifndef DDB_DEPLOY_DEPLOY_NOTE_H
 #define DDB_DEPLOY_DEPLOY_NOTE_H
@@ -18,9 +18,7 @@ struct deploy_note {
 	struct latency before;
 };
 
-/*
- * False: none was interrupted within the last hour, or one that wanted other programs.  Then there is nothing to free.
- */
+/* False if no deployment to these programs was interrupted within the last hour.  Then there is nothing to free. */
 bool deploy_note_read(const char *home, const char *to, struct deploy_note *out);
 void deploy_note_fini(struct deploy_note *n);
 int deploy_note_write(const char *home, const struct deploy_note *n); /* 0, or -1 after saying why */

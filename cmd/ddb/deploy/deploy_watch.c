@@ -10,15 +10,15 @@
 #include "cluster/rpc_fanout.h"
 
 #define LOOK_MS 1000
-#define FAILED_MIN 3      /* requests; fewer say nothing */
-#define CANARY_SHARE 0.01 /* of a canary's requests may fail: it sends few */
+#define FAILED_MIN 3      /* requests; fewer failures prove nothing */
+#define CANARY_SHARE 0.01 /* this share of a canary's requests may fail, because it sends few */
 
 struct deploy_watch {
 	const char *home;
 	const struct cluster *cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	uint64_t ms;
-	struct canaries step; /* what canaries had seen when the step began */
+	struct canaries step; /* the canaries' counts when the step began */
 };
 
 struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c, struct rpc *l, uint64_t ms)
@@ -27,7 +27,7 @@ struct deploy_watch *deploy_watch_open(const char *home, const struct cluster *c
 
 	w->home = home;
 	w->cluster = c;
-	w->link = l;
+	w->rpc = l;
 	w->ms = ms;
 	return w;
 }
@@ -40,14 +40,14 @@ void deploy_watch_close(struct deploy_watch *w)
 	free(w);
 }
 
-/* --- looks */
+/* --- snapshots */
 
 static void read_canaries(const struct deploy_watch *w, struct canaries *out)
 {
 	canaries_read(w->home, clock_wall_us() / 1000000, out);
 }
 
-static struct canaries_one told_since(const struct deploy_watch *w, const struct canaries *then)
+static struct canaries_one canaries_increase(const struct deploy_watch *w, const struct canaries *then)
 {
 	struct canaries now;
 	struct canaries_one gain;
@@ -58,10 +58,10 @@ static struct canaries_one told_since(const struct deploy_watch *w, const struct
 	return gain;
 }
 
-/* What the routers count. */
-static struct latency_look *look(const struct deploy_watch *w)
+/* Scrape the routers' metrics. */
+static struct latency_snapshot *scrape_routers(const struct deploy_watch *w)
 {
-	struct latency_look *l = latency_look_new();
+	struct latency_snapshot *l = latency_snapshot_new();
 	size_t n;
 	struct rpc_fanout *asks = rpc_fanout_routers(w->home, w->cluster, MSG_metrics, &n);
 	struct msg_metrics_text m;
@@ -70,32 +70,32 @@ static struct latency_look *look(const struct deploy_watch *w)
 	for (size_t i = 0; i < n; i++)
 		if (asks[i].answered && asks[i].answer_type == MSG_metrics_text &&
 		    msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION))
-			latency_look_add(l, asks[i].name, m.text);
+			latency_snapshot_add(l, asks[i].name, m.text);
 	rpc_fanout_free(asks, n);
 	return l;
 }
 
-static void since(const struct deploy_watch *w, const struct latency_look *then, struct latency *out)
+static void latency_since(const struct deploy_watch *w, const struct latency_snapshot *then, struct latency *out)
 {
-	struct latency_look *now = look(w);
+	struct latency_snapshot *now = scrape_routers(w);
 
 	latency_between(then, now, out);
-	latency_look_free(now);
+	latency_snapshot_free(now);
 }
 
-/* --- before */
+/* --- the baseline */
 
 void deploy_watch_before(const struct deploy_watch *w, struct latency *out)
 {
-	struct latency_look *then;
+	struct latency_snapshot *then;
 
 	*out = (struct latency){ .n = 0 };
 	if (w->ms == 0)
 		return;
-	then = look(w);
-	rpc_rest(w->link, w->ms / 2);
-	since(w, then, out);
-	latency_look_free(then);
+	then = scrape_routers(w);
+	rpc_rest(w->rpc, w->ms / 2);
+	latency_since(w, then, out);
+	latency_snapshot_free(then);
 }
 
 void deploy_watch_step(struct deploy_watch *w)
@@ -104,7 +104,7 @@ void deploy_watch_step(struct deploy_watch *w)
 	read_canaries(w, &w->step);
 }
 
-/* --- after */
+/* --- watching a replaced process */
 
 struct watching {
 	struct deploy_watch *w;
@@ -112,10 +112,10 @@ struct watching {
 	const struct latency *before;
 	bool (*lives)(void *arg);
 	void *arg;
-	struct latency_look *begin;
+	struct latency_snapshot *begin;
 };
 
-/* More than one in a thousand, and not only because they have failed before. */
+/* Too many is more than one in a thousand, and more than twice the baseline's share. */
 static bool too_many_fail(const struct watching *g, const struct latency *s)
 {
 	double usual = g->before->requests > 0 ? g->before->failed / g->before->requests : 0;
@@ -123,13 +123,13 @@ static bool too_many_fail(const struct watching *g, const struct latency *s)
 	return s->failed >= FAILED_MIN && s->failed * 1000 > s->requests && s->failed > 2 * usual * s->requests;
 }
 
-static bool is_well(struct watching *g)
+static bool is_healthy(struct watching *g)
 {
-	struct canaries_one seen = told_since(g->w, &g->w->step);
+	struct canaries_one seen = canaries_increase(g->w, &g->w->step);
 	struct latency s;
 	bool good = false;
 
-	since(g->w, g->begin, &s);
+	latency_since(g->w, g->begin, &s);
 	if (!g->lives(g->arg))
 		;
 	else if (seen.wrong > 0)
@@ -143,17 +143,17 @@ static bool is_well(struct watching *g)
 	return good;
 }
 
-static bool stays_well(struct watching *g, uint64_t ms)
+static bool stays_healthy(struct watching *g, uint64_t ms)
 {
 	struct wait w = wait_begin(ms, WAIT_EVERY(LOOK_MS));
 
-	while (is_well(g))
-		if (!rpc_retry(g->w->link, &w))
+	while (is_healthy(g))
+		if (!rpc_retry(g->w->rpc, &w))
 			return true;
 	return false;
 }
 
-static void say(const struct watching *g, enum latency_verdict v, const struct latency *s, struct bytes why)
+static void print_result(const struct watching *g, enum latency_verdict v, const struct latency *s, struct bytes why)
 {
 	struct buf line = { 0 };
 
@@ -167,12 +167,12 @@ static void say(const struct watching *g, enum latency_verdict v, const struct l
 	buf_fini(&line);
 }
 
-/* SUSPECT: it is well, but slower than before, or canaries fail: why has a line */
+/* SUSPECT: latency has regressed, or canaries fail; `why` then has a line about it. */
 enum half { HALF_GOOD, HALF_SUSPECT, HALF_BAD };
 
 static enum half second_half(struct watching *g, struct buf *why)
 {
-	struct latency_look *then = look(g->w);
+	struct latency_snapshot *then = scrape_routers(g->w);
 	struct canaries canaries;
 	struct canaries_one seen;
 	enum half half = HALF_BAD;
@@ -180,9 +180,9 @@ static enum half second_half(struct watching *g, struct buf *why)
 	struct latency s;
 
 	read_canaries(g->w, &canaries);
-	if (stays_well(g, g->w->ms - g->w->ms / 2)) {
-		since(g->w, then, &s);
-		seen = told_since(g->w, &canaries);
+	if (stays_healthy(g, g->w->ms - g->w->ms / 2)) {
+		latency_since(g->w, then, &s);
+		seen = canaries_increase(g->w, &canaries);
 		buf_clear(why);
 		v = latency_compare(g->before, &s, why);
 		half = v == LATENCY_SLOWER ? HALF_SUSPECT : HALF_GOOD;
@@ -193,11 +193,11 @@ static enum half second_half(struct watching *g, struct buf *why)
 			        (unsigned long long)seen.sent, seen.why);
 		}
 		if (half == HALF_GOOD)
-			say(g, v, &s, buf_view(why));
+			print_result(g, v, &s, buf_view(why));
 		latency_fini(&s);
 	}
 	canaries_fini(&canaries);
-	latency_look_free(then);
+	latency_snapshot_free(then);
 	return half;
 }
 
@@ -210,9 +210,9 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
 		.before = before,
 		.lives = lives,
 		.arg = arg,
-		.begin = look(w),
+		.begin = scrape_routers(w),
 	};
-	enum half half = stays_well(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
+	enum half half = stays_healthy(&g, w->ms / 2) ? HALF_GOOD : HALF_BAD;
 	struct buf why = { 0 };
 
 	if (half == HALF_GOOD && w->ms > 0)
@@ -221,7 +221,7 @@ bool deploy_watch_run(struct deploy_watch *w, const char *process, const struct 
 		half = second_half(&g, &why);
 	if (half == HALF_SUSPECT)
 		log_err("%s: since its start %.*s", process, BYTES_ARG(why));
-	latency_look_free(g.begin);
+	latency_snapshot_free(g.begin);
 	buf_fini(&why);
 	return half == HALF_GOOD;
 }

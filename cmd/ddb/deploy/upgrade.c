@@ -1,6 +1,6 @@
 /*
- * ddb upgrade: the end of an upgrade.  Until then the version before can read everything, and programs may go back to
- * it; from then on formats of the new level may be written (common/proto/format_level.h).
+ * ddb upgrade: shows and raises the cluster's format level (common/proto/format_level.h).  Until it is raised, only
+ * formats of the old level are written, so a rollback is possible; ddb-upgrade(1) has the exception.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +23,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	struct levels levels;
 	bool json;
 };
@@ -39,7 +39,7 @@ static int show_json(const struct job *j)
 	json_write_object(&w);
 	json_write_name(&w, "level"), json_write_u64(&w, j->levels.cluster);
 	json_write_name(&w, "possible"), json_write_u64(&w, FORMAT_LEVEL_LAST);
-	json_write_name(&w, "safe"), json_write_bool(&w, levels_can(&j->levels, FORMAT_LEVEL_LAST));
+	json_write_name(&w, "safe"), json_write_bool(&w, levels_all_support(&j->levels, FORMAT_LEVEL_LAST));
 	json_write_name(&w, "processes");
 	json_write_array(&w);
 	for (size_t i = 0; i < j->levels.n; i++) {
@@ -60,7 +60,7 @@ static int show_json(const struct job *j)
 	return code;
 }
 
-static int show(const struct job *j)
+static int show_text(const struct job *j)
 {
 	struct buf out = { 0 };
 	struct report r;
@@ -74,7 +74,7 @@ static int show(const struct job *j)
 	report_end_in(&r, &out);
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
-	else if (levels_can(&j->levels, FORMAT_LEVEL_LAST))
+	else if (levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
 		buf_fmt(&out,
 		        "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then earlier versions "
 		        "refuse it.\n",
@@ -97,14 +97,14 @@ static int show(const struct job *j)
 
 static int check(const struct job *j)
 {
-	int code = j->json ? show_json(j) : show(j);
+	int code = j->json ? show_json(j) : show_text(j);
 
-	return code != 0 ? code : levels_can(&j->levels, FORMAT_LEVEL_LAST) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
+	return code != 0 ? code : levels_all_support(&j->levels, FORMAT_LEVEL_LAST) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
 }
 
 /* --- finish */
 
-static int refuse(const struct job *j)
+static int log_obstacles(const struct job *j)
 {
 	for (size_t i = 0; i < j->levels.n; i++) {
 		const struct levels_process *p = &j->levels.process[i];
@@ -117,8 +117,8 @@ static int refuse(const struct job *j)
 	return DDB_EXIT_NEGATIVE;
 }
 
-/* Nodes note the level in the files of their hosts; this host may have none. */
-static int note(struct job *j)
+/* Nodes write the level into the cluster files of their hosts, but this host may have no node. */
+static int save_level(struct job *j)
 {
 	int lock = cluster_lock(j->home, &j->cluster), code = 0;
 
@@ -140,32 +140,32 @@ static int finish(struct job *j)
 	enum result r;
 	int code = 0;
 
-	if (!levels_can(&j->levels, FORMAT_LEVEL_LAST))
-		return refuse(j);
+	if (!levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
+		return log_obstacles(j);
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, FORMAT_LEVEL_LAST);
 	item_build_close(&b);
-	r = rpc_admin_ask(j->link, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(j->rpc, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK) {
 		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
 		code = r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	item_build_fini(&b);
 	buf_fini(&answer);
-	return code != 0 ? code : note(j);
+	return code != 0 ? code : save_level(j);
 }
 
 static int run(struct job *j, bool finishes)
 {
 	int code;
 
-	j->link = rpc_open(j->home, &j->cluster);
-	code = levels_ask(j->link, &j->cluster, &j->levels);
+	j->rpc = rpc_open(j->home, &j->cluster);
+	code = levels_ask(j->rpc, &j->cluster, &j->levels);
 	if (code == 0)
 		code = finishes ? finish(j) : check(j);
 	levels_fini(&j->levels);
-	rpc_close(j->link);
+	rpc_close(j->rpc);
 	return code;
 }
 

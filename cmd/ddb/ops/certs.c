@@ -1,4 +1,4 @@
-/* certs: ddb cert.  Certificates with which the processes of a cluster on several hosts know each other. */
+/* ddb cert: the certificate authority (CA) of a cluster on several hosts, and the TLS certificates of its hosts. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -32,7 +32,7 @@
 struct certs {
 	char *home;
 	struct cluster cluster;
-	struct opt_list roles; /* wanted beyond what the cluster file says */
+	struct opt_list roles; /* from --role, in addition to those of the cluster file */
 	uint64_t days;
 	bool list, json;
 	const char *out;
@@ -40,7 +40,7 @@ struct certs {
 
 /* --- files -------------------------------------------------------------------------------------------------------- */
 
-static bool get(const char *home, const char *name, struct buf *out)
+static bool read_home_file(const char *home, const char *name, struct buf *out)
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	bool ok;
@@ -53,8 +53,8 @@ static bool get(const char *home, const char *name, struct buf *out)
 	return ok;
 }
 
-/* Mode 0600, because the umask says so. */
-static bool put(const char *home, const char *name, struct bytes text)
+/* The file gets mode 0600 from the umask. */
+static bool write_home_file(const char *home, const char *name, struct bytes text)
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	bool ok = file_replace(path, text, FILE_DURABLE) == 0;
@@ -84,9 +84,9 @@ static int make_authority(struct certs *c)
 	if (home_has(c->home, "tls/ca.pem"))
 		return DDB_EXIT_DONE;
 	cert_authority(c->cluster.id, AUTHORITY_DAYS, &pem, &key);
-	/* The key first: a certificate without one could not issue anything. */
-	if (make_dir(c->home, "tls") && put(c->home, "tls/ca-key.pem", buf_view(&key)) &&
-	    put(c->home, "tls/ca.pem", buf_view(&pem))) {
+	/* Write the key first: a CA certificate without its key could not issue anything. */
+	if (make_dir(c->home, "tls") && write_home_file(c->home, "tls/ca-key.pem", buf_view(&key)) &&
+	    write_home_file(c->home, "tls/ca.pem", buf_view(&pem))) {
 		log_info(
 			"made the authority of this cluster; whoever has %s/tls/ca-key.pem can be any of its processes",
 			c->home);
@@ -157,7 +157,7 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 	return k;
 }
 
-/* Whoever runs a router needs the keys of clients, and all routers the same ones. */
+/* A router needs the clients' access keys, and all routers need the same ones. */
 static bool copy_credentials(const struct certs *c)
 {
 	char *path = mem_fmt("%s/credentials", c->home), error[CRED_ERROR_MAX];
@@ -166,7 +166,8 @@ static bool copy_credentials(const struct certs *c)
 
 	if (!ok)
 		log_err("%s", error);
-	ok = ok && get(c->home, "credentials", &text) && put(c->out, "credentials", buf_view(&text));
+	ok = ok && read_home_file(c->home, "credentials", &text) &&
+	     write_home_file(c->out, "credentials", buf_view(&text));
 	if (text.n > 0)
 		explicit_bzero(text.p, text.n);
 	buf_fini(&text);
@@ -174,8 +175,8 @@ static bool copy_credentials(const struct certs *c)
 	return ok;
 }
 
-/* The directory becomes a home of this cluster, or is one already. */
-static int fill_out(const struct certs *c, struct bytes authority)
+/* Make --out a home of this cluster, unless it is one already. */
+static int prepare_out_dir(const struct certs *c, struct bytes authority)
 {
 	struct cluster there;
 	int rc, code = home_make(c->out);
@@ -189,7 +190,7 @@ static int fill_out(const struct certs *c, struct bytes authority)
 	} else if (rc < 0) {
 		code = DDB_EXIT_USAGE;
 	} else if (cluster_save(c->out, &c->cluster) != 0 || !make_dir(c->out, "tls") ||
-	           !put(c->out, "tls/ca.pem", authority) || !copy_credentials(c)) {
+	           !write_home_file(c->out, "tls/ca.pem", authority) || !copy_credentials(c)) {
 		code = DDB_EXIT_IO;
 	}
 	cluster_fini(&there);
@@ -210,13 +211,14 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && c->out != NULL)
-		code = fill_out(c, authority);
-	if (code == 0 && !put(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
+		code = prepare_out_dir(c, authority);
+	if (code == 0 && !write_home_file(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
 		code = DDB_EXIT_IO;
-	/* What was issued is noted without its key. */
+	/* Keep a copy of the certificate, without its key. */
 	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;
-	if (code == 0 && (!make_dir(c->home, "tls/issued") ||
-	                  !put(c->home, issued, (struct bytes){ pem.p, (size_t)(key_at - (const char *)pem.p) })))
+	if (code == 0 &&
+	    (!make_dir(c->home, "tls/issued") ||
+	     !write_home_file(c->home, issued, (struct bytes){ pem.p, (size_t)(key_at - (const char *)pem.p) })))
 		code = DDB_EXIT_IO;
 	for (size_t i = 0; i < host.roles_n; i++)
 		free(roles[i]);
@@ -233,7 +235,8 @@ static int make_host(struct certs *c, char **names, size_t n)
 	struct buf authority = { 0 }, key = { 0 };
 	int code = make_authority(c);
 
-	if (code == 0 && (!get(c->home, "tls/ca.pem", &authority) || !get(c->home, "tls/ca-key.pem", &key))) {
+	if (code == 0 &&
+	    (!read_home_file(c->home, "tls/ca.pem", &authority) || !read_home_file(c->home, "tls/ca-key.pem", &key))) {
 		log_err("%s/tls: the key of the authority is not here; certificates are made where `ddb cert` has made "
 		        "it",
 		        c->home);
@@ -258,7 +261,7 @@ struct listing {
 	bool expired;
 };
 
-static void say_end(int64_t until, struct buf *out)
+static void put_expiry(int64_t until, struct buf *out)
 {
 	time_t at = (time_t)until;
 	int64_t left = until - (int64_t)time(NULL);
@@ -277,7 +280,7 @@ static void add_row(struct report *r, const char *file, const struct cert *x)
 {
 	struct buf end = { 0 };
 
-	say_end(x->until, &end);
+	put_expiry(x->until, &end);
 	REPORT_ROW(r, { "file", .text = file }, { "ends", .text = report_keep(r, mem_copy(end.p, end.n)) },
 	           { "host", .text = report_keep(r, mem_copy(x->names.p, x->names.n)) },
 	           { "processes", .text = report_keep(r, mem_copy(x->roles.p, x->roles.n)) });
@@ -316,7 +319,7 @@ static void list_one(const char *home, const char *file, struct listing *l)
 	struct buf pem;
 	struct cert x;
 
-	if (get(home, file, &pem) && cert_read(buf_view(&pem), &x)) {
+	if (read_home_file(home, file, &pem) && cert_read(buf_view(&pem), &x)) {
 		l->expired |= x.until < (int64_t)time(NULL);
 		if (l->table != NULL)
 			add_row(l->table, file, &x);
@@ -385,7 +388,7 @@ static int list(const char *home, bool json)
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
-static void check(const struct opt_usage *usage, const struct certs *c, int argc, char **argv, int i)
+static void check_arguments(const struct opt_usage *usage, const struct certs *c, int argc, char **argv, int i)
 {
 	static const char *const roles[] = { "memds", "autoadmin", "router", "gac" };
 
@@ -450,7 +453,7 @@ int certs_run(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 
-	check(&usage, &c, argc, argv, i);
+	check_arguments(&usage, &c, argc, argv, i);
 	c.home = home_find(wanted);
 	if (c.home == NULL)
 		return DDB_EXIT_USAGE;

@@ -1,4 +1,7 @@
-/* ddb node: storage nodes come and go.  autoadmin decides; here the cluster file changes, and `ddb up` follows it. */
+/*
+ * ddb node: lists, adds, drains and removes storage nodes.  autoadmin decides.  This command then edits the cluster
+ * file, and `ddb up` starts or stops the node.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -28,7 +31,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	const char *name, *zone, *addr; /* of the node */
 	bool cancel, lost, no_wait, json;
 };
@@ -46,7 +49,7 @@ static enum result call_autoadmin(struct job *j, const char *verb, struct bytes 
 		.patience_ms = ASK_MS_MAX,
 	};
 
-	return rpc_admin_call(j->link, &j->cluster, &q, answer, m);
+	return rpc_admin_call(j->rpc, &j->cluster, &q, answer, m);
 }
 
 static int code_of(enum result r)
@@ -80,7 +83,7 @@ static int check_answer(const struct job *j, const struct msg_admin_done *m)
 static int poll_node(struct job *j, bool *up, uint64_t *left)
 {
 	struct cluster_state s = { 0 };
-	int code = cluster_state_fetch(&s, j->link, &j->cluster);
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
 
 	*up = n != NULL && n->up;
@@ -91,10 +94,7 @@ static int poll_node(struct job *j, bool *up, uint64_t *left)
 
 /* --- the cluster file */
 
-/*
- * The mark in the node's directory says that it has nothing yet; otherwise an empty directory means a wiped disk
- * (home.h).
- */
+/* Mark the node's directory as new.  Without the mark, an empty directory means a wiped disk (home.h). */
 static int mark_new(const struct job *j)
 {
 	char *dir = mem_fmt("%s/node-%s", j->home, j->name), *mark = mem_fmt("%s/" HOME_NEW, dir);
@@ -109,7 +109,7 @@ static int mark_new(const struct job *j)
 	return fd < 0 ? DDB_EXIT_IO : 0;
 }
 
-static int put_in_file(struct job *j, const struct msg_node *m)
+static int add_to_cluster_file(struct job *j, const struct msg_node *m)
 {
 	int lock = cluster_lock(j->home, &j->cluster), code = 0;
 
@@ -126,7 +126,7 @@ static int put_in_file(struct job *j, const struct msg_node *m)
 	return code;
 }
 
-static int take_from_file(struct job *j)
+static int remove_from_cluster_file(struct job *j)
 {
 	int lock = cluster_lock(j->home, &j->cluster), code = 0;
 
@@ -145,7 +145,7 @@ static int take_from_file(struct job *j)
 static int list(struct job *j)
 {
 	struct cluster_state s = { 0 };
-	int code = cluster_state_fetch(&s, j->link, &j->cluster);
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	struct report r;
 
 	if (code != 0)
@@ -169,7 +169,7 @@ static int check_safe(struct job *j)
 {
 	struct cluster_state s = { 0 };
 	struct buf why = { 0 };
-	int code = cluster_state_fetch(&s, j->link, &j->cluster);
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	unsigned unsafe = node_safe(&s, j->name, &why);
 
 	if (code == 0 && cluster_state_node(&s, j->name) == NULL) {
@@ -185,7 +185,7 @@ static int check_safe(struct job *j)
 	return code;
 }
 
-static int add(struct job *j)
+static int add_node(struct job *j)
 {
 	struct buf answer = { 0 };
 	struct wait w = wait_begin(START_MS_MAX, WAIT_EVERY(POLL_MS));
@@ -207,9 +207,9 @@ static int add(struct job *j)
 	call_autoadmin(j, "node-add", item_build_view(&b), &answer, &done);
 	code = check_answer(j, &done);
 	if (code == 0)
-		code = msg_get_node(done.body, &m, MSG_VERSION) ? put_in_file(j, &m) : DDB_EXIT_UNAVAILABLE;
+		code = msg_get_node(done.body, &m, MSG_VERSION) ? add_to_cluster_file(j, &m) : DDB_EXIT_UNAVAILABLE;
 	while (code == 0 && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && !up) {
-		if (!rpc_retry(j->link, &w)) {
+		if (!rpc_retry(j->rpc, &w)) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
 			        j->home, j->name);
 			code = DDB_EXIT_INCOMPLETE;
@@ -221,7 +221,7 @@ static int add(struct job *j)
 	return code;
 }
 
-static int drain(struct job *j)
+static int drain_node(struct job *j)
 {
 	bool terminal = isatty(STDERR_FILENO);
 	struct buf answer = { 0 };
@@ -235,14 +235,14 @@ static int drain(struct job *j)
 	while (code == 0 && !j->cancel && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && left > 0) {
 		if (terminal)
 			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)left);
-		rpc_rest(j->link, POLL_MS);
+		rpc_rest(j->rpc, POLL_MS);
 	}
 	buf_fini(&answer);
 	return code;
 }
 
-/* Is its socket still there?  Of an address on another host nobody here can tell. */
-static bool is_there(const struct job *j, const char *addr)
+/* Does its socket still exist?  False for a network address, which cannot be checked from here. */
+static bool has_socket(const struct job *j, const char *addr)
 {
 	char *whole = cluster_addr(j->home, addr);
 	bool there = strncmp(whole, "unix:", 5) == 0 && access(whole + 5, F_OK) == 0;
@@ -263,8 +263,8 @@ static int remove_node(struct job *j)
 	int code = r == RESULT_NO_GROUP && n != NULL ? 0 : check_answer(j, &done);
 
 	if (code == 0)
-		code = take_from_file(j);
-	while (code == 0 && addr != NULL && !j->no_wait && is_there(j, addr) && rpc_retry(j->link, &w))
+		code = remove_from_cluster_file(j);
+	while (code == 0 && addr != NULL && !j->no_wait && has_socket(j, addr) && rpc_retry(j->rpc, &w))
 		;
 	buf_fini(&answer);
 	free(addr);
@@ -275,18 +275,18 @@ static int run(struct job *j, const char *what)
 {
 	int code;
 
-	j->link = rpc_open(j->home, &j->cluster);
-	if (!rpc_admin_is_reached(j->link, &j->cluster))
+	j->rpc = rpc_open(j->home, &j->cluster);
+	if (!rpc_admin_is_reached(j->rpc, &j->cluster))
 		code = home_say_away(j->home);
 	else if (strcmp(what, "list") == 0)
 		code = list(j);
 	else if (strcmp(what, "safe") == 0)
 		code = check_safe(j);
 	else if (strcmp(what, "add") == 0)
-		code = add(j);
+		code = add_node(j);
 	else
-		code = strcmp(what, "drain") == 0 ? drain(j) : remove_node(j);
-	rpc_close(j->link);
+		code = strcmp(what, "drain") == 0 ? drain_node(j) : remove_node(j);
+	rpc_close(j->rpc);
 	return code;
 }
 

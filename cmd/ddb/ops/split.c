@@ -1,4 +1,4 @@
-/* ddb split: a partition of a table becomes two.  autoadmin does it; here the key is read, and how far it is. */
+/* ddb split: asks autoadmin to split a partition, and waits until that is done. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -13,14 +13,14 @@
 #include "data/key.h"
 #include "ops/commands.h"
 
-#define LOOK_MS 50
+#define POLL_MS 50
 
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	const char *table, *at; /* at: a partition key; NULL: autoadmin and the leader choose */
-	uint64_t token;         /* so that a question whose answer was lost can be repeated */
+	uint64_t token;         /* makes the request idempotent, so it can be repeated after a lost answer */
 	bool no_wait;
 };
 
@@ -41,7 +41,7 @@ static int code_of(enum result r)
 	}
 }
 
-static int fail(const struct job *j, enum result r, struct bytes text)
+static int log_failure(const struct job *j, enum result r, struct bytes text)
 {
 	if (r == RESULT_NO_TABLE)
 		log_err("%s: there is no such table", j->table);
@@ -55,21 +55,21 @@ static int fail(const struct job *j, enum result r, struct bytes text)
 	return code_of(r);
 }
 
-/* The hash of the partition key: partitions begin with a hash, so that items of one partition key stay together. */
+/* The hash of --at.  A partition begins at a hash, so that the items of one partition key stay together. */
 static int read_key(const struct job *j, struct buf *key)
 {
 	struct data d = DATA_INIT; /* only to read the value as `ddb get` does */
 	struct key_hasher *h;
-	struct location place;
+	struct location location;
 	struct value v;
-	enum result r = locate_table(j->link, &j->cluster, j->table, &place);
+	enum result r = locate_table(j->rpc, &j->cluster, j->table, &location);
 	int code;
 
 	if (r != RESULT_OK)
-		return fail(j, r, BYTES_NONE);
+		return log_failure(j, r, BYTES_NONE);
 	item_build_init(&d.build);
-	code = data_key_value(&d, &place.table.key.part[0], j->at, &v);
-	if (code == 0 && key_check(&place.table.key.part[0], v, false) != KEY_OK) {
+	code = data_key_value(&d, &location.table.key.part[0], j->at, &v);
+	if (code == 0 && key_check(&location.table.key.part[0], v, false) != KEY_OK) {
 		log_err("--at \"%s\": no item can have this key", j->at);
 		code = DDB_EXIT_USAGE;
 	}
@@ -80,12 +80,12 @@ static int read_key(const struct job *j, struct buf *key)
 		key_hasher_free(h);
 	}
 	item_build_fini(&d.build);
-	locate_fini(&place);
+	locate_fini(&location);
 	return code;
 }
 
-/* One question to autoadmin about the table.  group: of the split that is meant; 0: a new one. */
-static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
+/* Start a split if *group is 0, else poll that one.  *more: it is not finished. */
+static int request_split(struct job *j, uint64_t *group, struct bytes key, bool *more)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
@@ -104,11 +104,11 @@ static int ask(struct job *j, uint64_t *group, struct bytes key, bool *more)
 	if (*group == 0 && key.n > 0)
 		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
 	item_build_close(&b);
-	r = rpc_admin_ask(j->link, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
+	r = rpc_admin_ask(j->rpc, &j->cluster, "split", bytes_str(j->table), item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK)
-		code = fail(j, r, m.text);
+		code = log_failure(j, r, m.text);
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
-		code = fail(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer makes no sense"));
+		code = log_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer makes no sense"));
 	else if (m.text.n > 0)
 		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));
 	*more = m.more != 0;
@@ -126,8 +126,8 @@ static int run(struct job *j)
 
 	while (code == 0 && more && (group == 0 || !j->no_wait)) {
 		if (group != 0)
-			rpc_rest(j->link, LOOK_MS);
-		code = ask(j, &group, buf_view(&key), &more);
+			rpc_rest(j->rpc, POLL_MS);
+		code = request_split(j, &group, buf_view(&key), &more);
 	}
 	log_progress("%s", "");
 	buf_fini(&key);
@@ -164,9 +164,9 @@ int split_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = rpc_open(j.home, &j.cluster);
-		code = locate_is_reached(j.link, &j.cluster) ? run(&j) : home_say_away(j.home);
-		rpc_close(j.link);
+		j.rpc = rpc_open(j.home, &j.cluster);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j) : home_say_away(j.home);
+		rpc_close(j.rpc);
 	}
 	cluster_fini(&j.cluster);
 	free(j.home);

@@ -1,4 +1,4 @@
-/* ddb availability: what canaries saw, summed by zone and operation. */
+/* ddb availability: the canaries' results, summed by zone and operation. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@ struct sums {
 	size_t n, cap;
 };
 
-static void add(void *arg, const struct availability *a)
+static void add_interval(void *arg, const struct availability *a)
 {
 	struct sums *s = arg;
 	struct availability *x = s->v;
@@ -43,7 +43,7 @@ static void add(void *arg, const struct availability *a)
 		x->p99_us = a->p99_us;
 }
 
-/* Refused requests are the client's fault, and say nothing. */
+/* Refused requests are the client's fault, so they do not count. */
 static double percent(const struct availability *a)
 {
 	uint64_t judged = a->sent > a->refused ? a->sent - a->refused : 0;
@@ -66,7 +66,9 @@ static void add_row(struct report *r, const struct availability *a, double known
 	             .shown = report_fmt(r, "%.1f ms", p99_ms) });
 }
 
-/* A canary sends a request of each kind a second. */
+/*
+ * A canary sends one request of each kind a second, so requests / seconds is the share of the time that was measured.
+ */
 static int show(const struct sums *s, uint64_t seconds, double below, bool json)
 {
 	struct report r;
@@ -137,7 +139,8 @@ int availability_run(int argc, char **argv)
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
 	for (uint64_t i = 0; code == 0 && i < days; i++)
-		code = availability_read(home, day - (days - 1 - i) * AVAILABILITY_DAY_SECONDS, add, &sums) == 0
+		code = availability_read(home, day - (days - 1 - i) * AVAILABILITY_DAY_SECONDS, add_interval, &sums) ==
+		                       0
 		               ? 0
 		               : DDB_EXIT_IO;
 	end = day + AVAILABILITY_DAY_SECONDS < now ? day + AVAILABILITY_DAY_SECONDS : now - now % AVAILABILITY_SECONDS;

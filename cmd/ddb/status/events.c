@@ -1,4 +1,4 @@
-/* ddb events: what has happened in a cluster. */
+/* ddb events: prints the cluster's event log. */
 #include "status/events.h"
 
 #include <poll.h>
@@ -22,10 +22,10 @@
 #define LAST_DEFAULT 40
 #define FOLLOW_MS 1000
 #define WAIT_MS 3000
-#define TELL_MS 1000
+#define RECORD_MS 1000
 #define HOST_MAX 256
 #define PATIENCE_MS 8000 /* until another autoadmin is active */
-#define AGAIN_MS 200
+#define RETRY_MS 200
 #define DEPTH_MAX 16
 
 /* --- lines -------------------------------------------------------------------------------------------------------- */
@@ -51,7 +51,7 @@ enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_ad
 	return r;
 }
 
-void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir)
+void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir)
 {
 	struct rpc_fanout *asks = mem_new((c->autoadmin.n + 1) * sizeof *asks);
 	char host[HOST_MAX] = "", *text;
@@ -59,7 +59,7 @@ void events_tell(const char *home, const struct cluster *c, const char *process,
 	gethostname(host, sizeof host - 1);
 	text = mem_fmt("%s on %s goes on with the programs in %s", process, host, dir);
 	rpc_fanout_autoadmins(home, c, asks, "event", bytes_str(text));
-	rpc_fanout_all(home, c, asks, c->autoadmin.n, TELL_MS);
+	rpc_fanout_all(home, c, asks, c->autoadmin.n, RECORD_MS);
 	rpc_fanout_free(asks, c->autoadmin.n);
 	free(text);
 }
@@ -135,7 +135,7 @@ struct job {
 	bool json, follow;
 };
 
-static void add(struct job *j, struct bytes lines, struct buf *out)
+static void put_new_events(struct job *j, struct bytes lines, struct buf *out)
 {
 	struct events_line e;
 
@@ -152,8 +152,8 @@ static void add(struct job *j, struct bytes lines, struct buf *out)
 	}
 }
 
-/* Prints what is new.  RESULT_OK, or why there is no answer. */
-static enum result look(struct job *j, int *code)
+/* Print the new events.  Returns RESULT_OK, or why there is no answer. */
+static enum result fetch_and_print(struct job *j, int *code)
 {
 	size_t n = j->cluster.autoadmin.n;
 	struct msg_admin_done m = { .more = 1 };
@@ -167,9 +167,9 @@ static enum result look(struct job *j, int *code)
 		rpc_fanout_all(j->home, &j->cluster, asks, n, WAIT_MS);
 		r = events_answer(asks, n, &m);
 		if (r == RESULT_OK) {
-			add(j, m.body, &out);
+			put_new_events(j, m.body, &out);
 			*code = out_write(buf_view(&out));
-			j->most = 0; /* what comes from now on is all wanted */
+			j->most = 0; /* the limit applies only to the first request */
 		}
 		buf_fini(&out);
 		rpc_fanout_free(asks, n);
@@ -177,12 +177,12 @@ static enum result look(struct job *j, int *code)
 	return r;
 }
 
-static void rest(struct job *j, int ms)
+static void sleep_or_stop(struct job *j, int ms)
 {
 	struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
 
 	poll(fds, 2, ms);
-	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* whoever read it has gone */
+	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* the reader of our output has gone */
 		signal(SIGPIPE, SIG_DFL);
 		raise(SIGPIPE);
 	}
@@ -193,11 +193,11 @@ static int run(struct job *j)
 	uint64_t end_ms = clock_ms() + PATIENCE_MS;
 	bool silent = false;
 	int code = 0;
-	enum result r = look(j, &code);
+	enum result r = fetch_and_print(j, &code);
 
 	while (r == RESULT_UNAVAILABLE && clock_ms() < end_ms && !signals_asked(&j->stop)) {
-		rest(j, AGAIN_MS);
-		r = look(j, &code);
+		sleep_or_stop(j, RETRY_MS);
+		r = fetch_and_print(j, &code);
 	}
 	if (signals_asked(&j->stop))
 		return code;
@@ -210,10 +210,10 @@ static int run(struct job *j)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	while (j->follow && code == 0 && !signals_asked(&j->stop)) {
-		rest(j, FOLLOW_MS);
+		sleep_or_stop(j, FOLLOW_MS);
 		if (signals_asked(&j->stop))
 			break;
-		r = look(j, &code);
+		r = fetch_and_print(j, &code);
 		if (r != RESULT_OK && !silent)
 			log_warn("the control plane does not answer; going on when it does");
 		silent = r != RESULT_OK;

@@ -1,5 +1,6 @@
 /*
- * events: what has happened in a cluster, as autoadmin tells it: a line of JSON each, in the order of time.
+ * events: reads the cluster's event log from autoadmin.  An event is one line of JSON; events come in the order of
+ * time.
  */
 #ifndef DDB_STATUS_EVENTS_H
 #define DDB_STATUS_EVENTS_H
@@ -8,17 +9,14 @@
 #include "proto/result.h"
 
 /*
- * Fills in asks, one for each autoadmin: events behind number `after`, and of these only the newest `most`; 0: all.
- * events_answer finds the answer of the active one: *m points into asks.
+ * Prepare one request for each autoadmin, for the newest `most` events (0: all) with a number above `after`.
+ * events_answer finds the answer of the active one; *m points into asks.
  */
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
 enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m);
 
-/*
- * Have it noted that a process of this host goes on with the programs in dir.  If no autoadmin is active, nothing is
- * noted.
- */
-void events_tell(const char *home, const struct cluster *c, const char *process, const char *dir);
+/* Record the event that a process of this host restarts from dir.  It is lost if no autoadmin is active. */
+void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir);
 
 struct events_line {
 	struct bytes json;   /* a view */
@@ -26,7 +24,7 @@ struct events_line {
 	char *kind, *text;
 };
 
-/* Take a line off *lines.  False: there is none.  A line that makes no sense has number 0. */
+/* Take a line off *lines.  False: there is none.  A malformed line has number 0. */
 bool events_next(struct bytes *lines, struct events_line *e);
 void events_line_fini(struct events_line *e);
 void events_put(const struct events_line *e, struct buf *out); /* a line for people */

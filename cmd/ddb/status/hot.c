@@ -1,6 +1,6 @@
 /*
- * ddb hot: which keys and partitions of a table the requests of the last seconds were for.  Routers count them.  Nodes
- * know which partitions use all that they may, and whether a split would help.
+ * ddb hot: the hot keys and hot partitions of a table.  Routers count the requests.  Nodes know which partitions are at
+ * their throughput limit, and whether a split would help.
  */
 #include <stdlib.h>
 
@@ -24,10 +24,10 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct rpc *link;
-	struct rpc_fanout_pool *asker;
-	struct location place;
-	struct hot_keys spots;
+	struct rpc *rpc;
+	struct rpc_fanout_pool *pool;
+	struct location location;
+	struct hot_keys hot;
 	struct rpc_fanout *node;
 	size_t nodes;
 	uint64_t most; /* keys to show */
@@ -35,18 +35,15 @@ struct job {
 	struct buf out;
 };
 
-/* --- partitions that use all they may */
+/* --- partitions at their throughput limit */
 
-static void ask_the_nodes(struct job *j)
+static void ask_nodes(struct job *j)
 {
 	j->node = rpc_fanout_nodes(j->home, &j->cluster, MSG_hot_ask, &j->nodes);
-	rpc_fanout_again(j->asker, j->node, j->nodes, WAIT_MS);
+	rpc_fanout_again(j->pool, j->node, j->nodes, WAIT_MS);
 }
 
-/*
- * What the nodes say of a partition: every replica may say something, and the one that is hottest counts.  False: it is
- * not hot.
- */
+/* Any replica may report a partition as hot; *out is the highest report.  False: there is none. */
 static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *out)
 {
 	struct msg_hot_told told;
@@ -57,7 +54,7 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 	for (const struct rpc_fanout *a = j->node; a < j->node + j->nodes; a++) {
 		if (!a->answered || a->answer_type != MSG_hot_told ||
 		    !msg_get_hot_told(buf_view(&a->answer), &told, MSG_VERSION))
-			continue; /* it is down, or of an earlier version */
+			continue; /* the node is down, or of an earlier version */
 		while (msg_list_next(&told.groups, &part))
 			if (msg_get_hot_group(part, &m, MSG_VERSION) && m.group == group && m.percent > out->percent)
 				*out = m;
@@ -65,13 +62,13 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 	return out->percent > 0;
 }
 
-/* A sentence or two for each. */
-static void explain(struct job *j)
+/* Append a line for each partition that is at its limit. */
+static void put_split_advice(struct job *j)
 {
 	struct msg_hot_group m;
 
-	for (size_t i = 0; i < j->spots.groups; i++) {
-		if (!is_hot(j, j->spots.group[i].group, &m))
+	for (size_t i = 0; i < j->hot.groups; i++) {
+		if (!is_hot(j, j->hot.group[i].group, &m))
 			continue;
 		buf_fmt(&j->out, "\nPartition %llu uses %u %% of what one partition may.", (unsigned long long)m.group,
 		        m.percent);
@@ -98,7 +95,7 @@ static char *key_json(const struct job *j, struct bytes key)
 
 	item_build_init(&item);
 	item_build_item(&item);
-	if (key_attributes(&item, &j->place.table.key, key) && item_build_close(&item))
+	if (key_attributes(&item, &j->location.table.key, key) && item_build_close(&item))
 		pjson_write_item(&w, item_build_view(&item));
 	else
 		json_write_str(&w, "?");
@@ -108,9 +105,9 @@ static char *key_json(const struct job *j, struct bytes key)
 	return text;
 }
 
-static void add_row(const struct job *j, struct report *r, const struct spot *s)
+static void add_row(const struct job *j, struct report *r, const struct hot_keys_entry *s)
 {
-	double share = j->spots.all > 0 ? (double)hot_keys_heat(s) * 100 / (double)j->spots.all : 0;
+	double share = j->hot.all > 0 ? (double)hot_keys_requests(s) * 100 / (double)j->hot.all : 0;
 	struct msg_hot_group m = { .percent = 0 };
 	bool key = s->key.n > 0, hot = !key && is_hot(j, s->group, &m);
 	struct buf why = { 0 };
@@ -132,7 +129,7 @@ static void add_row(const struct job *j, struct report *r, const struct spot *s)
 	buf_fini(&why);
 }
 
-static void put_rows(struct job *j, const struct spot *s, size_t n)
+static void put_rows(struct job *j, const struct hot_keys_entry *s, size_t n)
 {
 	struct report r;
 
@@ -144,7 +141,7 @@ static void put_rows(struct job *j, const struct spot *s, size_t n)
 
 static int run(struct job *j, const char *table)
 {
-	enum result r = locate_table(j->link, &j->cluster, table, &j->place);
+	enum result r = locate_table(j->rpc, &j->cluster, table, &j->location);
 	bool answered;
 	size_t keys;
 
@@ -152,25 +149,25 @@ static int run(struct job *j, const char *table)
 		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", table);
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
-	answered = hot_keys_ask(&j->spots, j->asker, j->home, &j->cluster, j->place.table.id, WAIT_MS);
-	for (size_t i = 0; i < j->spots.asks; i++)
-		if (!j->spots.ask[i].answered)
-			log_warn("%s does not answer: its requests are missing here", j->spots.ask[i].name);
+	answered = hot_keys_ask(&j->hot, j->pool, j->home, &j->cluster, j->location.table.id, WAIT_MS);
+	for (size_t i = 0; i < j->hot.asks; i++)
+		if (!j->hot.ask[i].answered)
+			log_warn("%s does not answer: its requests are missing here", j->hot.ask[i].name);
 	if (!answered)
 		return DDB_EXIT_UNAVAILABLE;
-	ask_the_nodes(j);
-	keys = j->spots.keys < j->most ? j->spots.keys : j->most;
-	put_rows(j, j->spots.key, keys);
+	ask_nodes(j);
+	keys = j->hot.keys < j->most ? j->hot.keys : j->most;
+	put_rows(j, j->hot.key, keys);
 	if (keys > 0 && !j->json)
 		buf_str(&j->out, "\n");
-	put_rows(j, j->spots.group, j->spots.groups);
+	put_rows(j, j->hot.group, j->hot.groups);
 	if (j->json)
 		return out_write(buf_view(&j->out));
-	if (j->spots.groups == 0) {
+	if (j->hot.groups == 0) {
 		log_info("%s: no requests of late", table);
 		return 0;
 	}
-	explain(j);
+	put_split_advice(j);
 	return out_coloured(buf_view(&j->out));
 }
 
@@ -198,14 +195,14 @@ int hot_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = rpc_open(j.home, &j.cluster);
-		j.asker = rpc_fanout_open(j.home, &j.cluster, 0);
-		code = locate_is_reached(j.link, &j.cluster) ? run(&j, argv[i]) : home_say_away(j.home);
-		rpc_close(j.link);
-		rpc_fanout_close(j.asker);
+		j.rpc = rpc_open(j.home, &j.cluster);
+		j.pool = rpc_fanout_open(j.home, &j.cluster, 0);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j, argv[i]) : home_say_away(j.home);
+		rpc_close(j.rpc);
+		rpc_fanout_close(j.pool);
 	}
-	locate_fini(&j.place);
-	hot_keys_fini(&j.spots);
+	locate_fini(&j.location);
+	hot_keys_fini(&j.hot);
 	rpc_fanout_free(j.node, j.nodes);
 	buf_fini(&j.out);
 	cluster_fini(&j.cluster);

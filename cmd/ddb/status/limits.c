@@ -1,4 +1,4 @@
-/* ddb limits: what tables and their global indexes may use a second, and what of it is used at this moment. */
+/* ddb limits: the provisioned and the consumed capacity of tables and their global indexes. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,7 +17,7 @@
 struct job {
 	char *home;
 	struct cluster cluster;
-	struct rpc *link;
+	struct rpc *rpc;
 	struct buf answer;   /* of ddb-gac */
 	struct bytes limits; /* in it: a list of `limit`; empty: nothing is known */
 	struct report report;
@@ -25,7 +25,7 @@ struct job {
 	size_t lines;
 };
 
-/* --- questions */
+/* --- consumed capacity, from ddb-gac (global admission control) */
 
 static void ask_gac(struct job *j)
 {
@@ -33,8 +33,8 @@ static void ask_gac(struct job *j)
 
 	for (size_t i = 0; i < j->cluster.gac.n && !j->known; i++) {
 		buf_clear(&j->answer);
-		j->known = rpc_reaches(j->link, j->cluster.gac.v[i]) &&
-		           rpc_ask(j->link, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
+		j->known = rpc_reaches(j->rpc, j->cluster.gac.v[i]) &&
+		           rpc_ask(j->rpc, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
 		           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
 	}
 	if (j->known)
@@ -47,9 +47,9 @@ static void ask_gac(struct job *j)
 		         "`ddb up --throttle` changes that");
 }
 
-/* What ddb-gac knows of it.  A limit that it does not know was not used for minutes. */
-static struct msg_limit find(const struct job *j, const struct table *t, const struct index *x, bool write,
-                             uint64_t units)
+/* ddb-gac forgets a limit that was not used for minutes; such a limit has its whole burst capacity. */
+static struct msg_limit find_usage(const struct job *j, const struct table *t, const struct index *x, bool write,
+                                   uint64_t units)
 {
 	struct msg_limit unused = { .left = (uint64_t)token_bucket_full(token_bucket_rate(units), 0).level }, m;
 	struct bytes rest = j->limits, part;
@@ -61,17 +61,17 @@ static struct msg_limit find(const struct job *j, const struct table *t, const s
 	return unused;
 }
 
-/* --- one line a limit */
+/* --- one row for each limit */
 
 static char *text_of(struct bytes v)
 {
 	return mem_copy(v.p, v.n);
 }
 
-/* units 0: the definition has no limit, but routers may have been given one for every table on demand. */
-static void put(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
+/* units is 0 if the definition has no limit; the routers may still have a default one for on-demand tables. */
+static void add_limit(struct job *j, const struct table *t, const struct index *x, bool write, uint64_t units)
 {
-	struct msg_limit m = find(j, t, x, write, units);
+	struct msg_limit m = find_usage(j, t, x, write, units);
 	struct report *r = &j->report;
 	const char *unknown = j->known ? NULL : "-";
 
@@ -90,7 +90,7 @@ static void put(struct job *j, const struct table *t, const struct index *x, boo
 	           { "refused", REPORT_NUMBER, .number = m.refused, .absent = !j->known, .shown = unknown });
 }
 
-static void put_indexes(struct job *j, const struct table *t)
+static void add_index_limits(struct job *j, const struct table *t)
 {
 	struct index_set s;
 
@@ -98,8 +98,8 @@ static void put_indexes(struct job *j, const struct table *t)
 		return;
 	for (const struct index *x = s.v; x < s.v + s.n; x++)
 		if (!x->local) {
-			put(j, t, x, false, t->billing == TABLE_PROVISIONED ? x->read_units : x->max_read);
-			put(j, t, x, true, t->billing == TABLE_PROVISIONED ? x->write_units : x->max_write);
+			add_limit(j, t, x, false, t->billing == TABLE_PROVISIONED ? x->read_units : x->max_read);
+			add_limit(j, t, x, true, t->billing == TABLE_PROVISIONED ? x->write_units : x->max_write);
 		}
 	index_set_fini(&s);
 }
@@ -107,8 +107,8 @@ static void put_indexes(struct job *j, const struct table *t)
 static int show(struct job *j, const char *name, bool wanted)
 {
 	bool provisioned;
-	struct location place;
-	enum result r = locate_table(j->link, &j->cluster, name, &place);
+	struct location location;
+	enum result r = locate_table(j->rpc, &j->cluster, name, &location);
 
 	if (r == RESULT_NO_TABLE && !wanted) /* it was deleted since it was listed */
 		return 0;
@@ -116,13 +116,13 @@ static int show(struct job *j, const char *name, bool wanted)
 		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", name);
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
-	provisioned = place.table.billing == TABLE_PROVISIONED;
-	put(j, &place.table, NULL, false, provisioned ? place.table.read_units : place.table.max_read);
-	put(j, &place.table, NULL, true, provisioned ? place.table.write_units : place.table.max_write);
-	put_indexes(j, &place.table);
+	provisioned = location.table.billing == TABLE_PROVISIONED;
+	add_limit(j, &location.table, NULL, false, provisioned ? location.table.read_units : location.table.max_read);
+	add_limit(j, &location.table, NULL, true, provisioned ? location.table.write_units : location.table.max_write);
+	add_index_limits(j, &location.table);
 	if (wanted && j->lines == 0)
 		log_info("%s is on demand, and has no limits", name);
-	locate_fini(&place);
+	locate_fini(&location);
 	return 0;
 }
 
@@ -134,7 +134,7 @@ static int show_all(struct job *j)
 	int code = 0;
 
 	while (code == 0 && m.more) {
-		if (rpc_admin_ask(j->link, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
+		if (rpc_admin_ask(j->rpc, &j->cluster, "list", bytes_str(after), BYTES_NONE, &answer, &m) !=
 		    RESULT_OK) {
 			log_err("the control plane does not answer");
 			code = DDB_EXIT_UNAVAILABLE;
@@ -187,10 +187,10 @@ int limits_run(int argc, char **argv)
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0) {
-		j.link = rpc_open(j.home, &j.cluster);
-		code = locate_is_reached(j.link, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json)
-		                                             : home_say_away(j.home);
-		rpc_close(j.link);
+		j.rpc = rpc_open(j.home, &j.cluster);
+		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json)
+		                                            : home_say_away(j.home);
+		rpc_close(j.rpc);
 	}
 	cluster_fini(&j.cluster);
 	free(j.home);

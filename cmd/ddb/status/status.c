@@ -23,7 +23,7 @@
 
 static char *version_of(struct bytes metrics)
 {
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	while (metrics_parse_next(&metrics, &s))
 		if (bytes_is(s.name, "ddb_build_info")) {
@@ -66,7 +66,7 @@ static void read_answer(struct status *s, bool answered, struct bytes answer)
 }
 
 /* The process that listens at a socket; 0 if there is none. */
-static pid_t listener(const char *text)
+static pid_t listener_pid(const char *text)
 {
 	struct ucred who = { 0 };
 	socklen_t n = sizeof who;
@@ -84,8 +84,8 @@ static pid_t listener(const char *text)
 	return who.pid;
 }
 
-/* The active autoadmin's report is the one that counts; the others know no tables. */
-static void read_reports(struct status *s, const struct rpc_fanout *asks, size_t n)
+/* Prefer the answer of the active autoadmin: a standby knows no tables. */
+static void read_autoadmins(struct status *s, const struct rpc_fanout *asks, size_t n)
 {
 	if (n == 0)
 		read_answer(s, false, BYTES_NONE);
@@ -98,7 +98,7 @@ static void read_reports(struct status *s, const struct rpc_fanout *asks, size_t
 	}
 }
 
-static void gather(struct status *s)
+static void collect(struct status *s)
 {
 	size_t admins = s->cluster.autoadmin.n, n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(s->home, &s->cluster, MSG_metrics, &n);
@@ -106,8 +106,8 @@ static void gather(struct status *s)
 	s->processes = mem_new(n * sizeof *s->processes);
 	s->processes_n = n;
 	/*
-	 * Ask all processes for metrics, and each autoadmin for its report, at the same time, so that there is only one
-	 * timeout if some hang.
+	 * Ask all processes for their metrics and all autoadmins for their status at once, so that processes that hang
+	 * cost only one timeout.
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
@@ -119,26 +119,26 @@ static void gather(struct status *s)
 		s->processes[i].host = strncmp(asks[i].addr, "tls:", 4) == 0 ? mem_str(asks[i].addr) : NULL;
 		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
 		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
-			s->processes[i].hangs = listener(asks[i].addr);
+			s->processes[i].hangs = listener_pid(asks[i].addr);
 			continue;
 		}
 		s->processes[i].up = true;
 		s->up++;
 		read_process(&s->processes[i], m.text);
 	}
-	read_reports(s, asks + n, admins);
+	read_autoadmins(s, asks + n, admins);
 	rpc_fanout_free(asks, n + admins);
 	status_find_troubles(s);
 }
 
-static void say_troubles(const struct status *s)
+static void log_troubles(const struct status *s)
 {
 	for (size_t i = 0; i < s->troubles_n; i++)
 		log_warn("%s", s->troubles[i].text);
 }
 
-/* What is wrong, and what to do. */
-static void explain(const struct status *s)
+/* Log every problem, and what to do about it. */
+static void log_problems(const struct status *s)
 {
 	struct diskfree room;
 
@@ -150,7 +150,7 @@ static void explain(const struct status *s)
 		free(advice);
 	}
 	home_say_lost(s->home, &s->cluster);
-	say_troubles(s);
+	log_troubles(s);
 	if (!status_verdict_all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 		         (unsigned long long)(room.free >> 20), s->home);
@@ -189,7 +189,7 @@ static int show(struct status *s, bool json)
 	if (pidfd >= 0)
 		close(pidfd);
 	s->endpoint = home_endpoint(s->home);
-	gather(s);
+	collect(s);
 	if (json) {
 		status_show_json(s, &out);
 	} else if (s->up == 0 && s->supervisor == 0) {
@@ -200,7 +200,7 @@ static int show(struct status *s, bool json)
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	if (!json && out.n > 0)
-		explain(s);
+		log_problems(s);
 	buf_fini(&out);
 	return code != 0 ? code : exit_code(s);
 }
@@ -231,9 +231,9 @@ int status_run(int argc, char **argv)
 		return DDB_EXIT_USAGE;
 	code = cluster_load(s.home, &s.cluster);
 	if (code == 0 && quiet) {
-		gather(&s);
+		collect(&s);
 		if (status_verdict_all_answer(&s))
-			say_troubles(&s);
+			log_troubles(&s);
 		code = exit_code(&s);
 	} else if (code == 0) {
 		code = show(&s, json);

@@ -1,6 +1,6 @@
 /*
- * status: what `ddb status` knows, and how it is shown.  status.c asks; status_trouble.c finds what is wrong;
- * status_verdict.c sums it up; status_show.c prints.
+ * status: the state of `ddb status`.  status.c collects it, status_trouble.c finds what is wrong, status_verdict.c sums
+ * that up, and status_show.c prints it.
  */
 #ifndef DDB_STATUS_STATUS_H
 #define DDB_STATUS_STATUS_H
@@ -14,15 +14,15 @@
 
 struct status_process {
 	char *name; /* "node-a" */
-	char *host; /* "tls:b.example:7001", if it may run on another one; else NULL */
+	char *host; /* "tls:b.example:7001" if it may run on another host; else NULL */
 	bool up;
-	pid_t hangs;                      /* this process listens, but does not answer; 0: there is none */
+	pid_t hangs;                      /* its pid, if it listens but does not answer; else 0 */
 	double cpu_s, rss_bytes, start_s; /* 0: not known */
 	char *version;                    /* of ddb; NULL: not known */
 	bool clock_far;                   /* a node whose clock agrees with no majority */
 	double clock_ahead_s, clock_spread_s;
 	bool any_key;   /* a router that checks no signatures */
-	bool disk_full; /* a node that refuses writes for lack of room */
+	bool disk_full; /* a node that refuses writes because its disk is full */
 	double disk_free_bytes;
 };
 
@@ -44,11 +44,11 @@ struct status {
 };
 
 /*
- * Any trouble makes `ddb status` fail.  kind: as in ddb-events(1); the text says what is wrong, and what follows from
- * it.
+ * Add a trouble; any trouble makes `ddb status` fail.  kind is as in ddb-events(1).  The text says what is wrong, and
+ * what follows from it.
  */
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-void status_find_troubles(struct status *s); /* in the processes' metrics, the report and the home */
+void status_find_troubles(struct status *s); /* from the metrics, autoadmin's state and the home's files */
 void status_free_troubles(struct status *s);
 
 bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
@@ -59,7 +59,7 @@ char *status_verdict_of_process(const struct status *s, const struct status_proc
 void status_verdict(const struct status *s, struct buf *out);
 
 void status_show_json(const struct status *s, struct buf *out);
-/* Tables for people: processes, then every list of objects in the report, a column a member, lists in it counted. */
+/* Tables for people: the processes, then each list of objects in autoadmin's JSON, with a column for each member. */
 void status_show_text(const struct status *s, double now_s, struct buf *out);
 
 #endif

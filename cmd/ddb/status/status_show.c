@@ -84,7 +84,7 @@ void status_show_json(const struct status *s, struct buf *out)
 
 /* --- for people */
 
-static char *age(double seconds)
+static char *age_text(double seconds)
 {
 	if (seconds < 100)
 		return mem_fmt("%.0fs", seconds < 0 ? 0 : seconds);
@@ -96,8 +96,8 @@ static char *age(double seconds)
 }
 
 /* A line between the tables. */
-static void say(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void say(struct buf *out, const char *fmt, ...)
+static void put_line(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void put_line(struct buf *out, const char *fmt, ...)
 {
 	va_list ap;
 	char *text;
@@ -123,27 +123,27 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 		           { "cpu", REPORT_DIGITS, .text = report_fmt(&r, "%.1fs", p->cpu_s), .absent = !p->up },
 		           { "memory", REPORT_DIGITS, .text = report_fmt(&r, "%.1fM", p->rss_bytes / (1 << 20)),
 		             .absent = !p->up },
-		           { "age", REPORT_DIGITS, .text = report_keep(&r, age(now_s - p->start_s)),
+		           { "age", REPORT_DIGITS, .text = report_keep(&r, age_text(now_s - p->start_s)),
 		             .absent = p->start_s <= 0 },
 		           { "version", .text = p->version, .absent = p->version == NULL });
 	}
 	report_end_in(&r, out);
 }
 
-/* --- counting what is deep inside */
+/* --- counting replicas */
 
 struct counts {
 	size_t items;                       /* of the list itself */
 	size_t replicas, up, leaders, logs; /* objects in it, at any depth, that have a role */
 };
 
-static void count(struct json_read *r, struct counts *c)
+static void count_replicas(struct json_read *r, struct counts *c)
 {
 	bool up = false, role = false, leader = false, log = false;
 
 	if (r->token == JSON_ARRAY) {
 		while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR)
-			count(r, c);
+			count_replicas(r, c);
 	} else if (r->token == JSON_OBJECT) {
 		while (json_read_next(r) == JSON_KEY) {
 			bool is_up = bytes_is(r->str, "up"), is_role = bytes_is(r->str, "role");
@@ -153,7 +153,7 @@ static void count(struct json_read *r, struct counts *c)
 			role |= is_role && r->token == JSON_STRING;
 			leader |= is_role && r->token == JSON_STRING && bytes_is(r->str, "leader");
 			log |= is_role && r->token == JSON_STRING && bytes_is(r->str, "log");
-			count(r, c);
+			count_replicas(r, c);
 		}
 		c->replicas += role;
 		c->up += role && up;
@@ -171,16 +171,16 @@ static struct counts count_list(struct bytes raw)
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (json_read_next(&r) != JSON_ARRAY_END && r.token != JSON_ERROR) {
 			c.items++;
-			count(&r, &c);
+			count_replicas(&r, &c);
 		}
 	}
 	json_read_fini(&r);
 	return c;
 }
 
-/* --- any report as tables */
+/* --- autoadmin's JSON as tables.  This needs no names of members, so it shows those of any version. */
 
-static char *scalar(const struct json_read *r)
+static char *scalar_text(const struct json_read *r)
 {
 	switch (r->token) {
 	case JSON_STRING:
@@ -234,7 +234,7 @@ static void show_row(struct report *table, struct json_read *r)
 		} else if (r->token == JSON_OBJECT) {
 			json_read_skip(r);
 		} else {
-			add_cell(&row, name, r->token == JSON_NUMBER, scalar(r));
+			add_cell(&row, name, r->token == JSON_NUMBER, scalar_text(r));
 		}
 	}
 	report_row(table, row.v, row.n);
@@ -256,12 +256,12 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 		}
 	}
 	buf_str(out, "\n");
-	say(out, "%s%s", title, rows == 0 ? ": none" : "");
+	put_line(out, "%s%s", title, rows == 0 ? ": none" : "");
 	report_end_in(&table, out);
 }
 
-/* Members that the table leaves out; if something is wrong, a message says it. */
-static bool is_inner(const char *name)
+/* Members that are not shown.  If they mean trouble, a message says so. */
+static bool is_omitted(const char *name)
 {
 	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0;
 }
@@ -274,7 +274,7 @@ static void show_object(struct json_read *r, const char *title, struct buf *out)
 
 		switch (json_read_next(r)) {
 		case JSON_ARRAY:
-			if (is_inner(name))
+			if (is_omitted(name))
 				json_read_skip(r);
 			else
 				show_list(r, name, out);
@@ -283,10 +283,10 @@ static void show_object(struct json_read *r, const char *title, struct buf *out)
 			show_object(r, name, out);
 			break;
 		default: {
-			char *text = scalar(r);
+			char *text = scalar_text(r);
 
-			if (title[0] == '\0' && !is_inner(name))
-				say(out, "%s: %s", name, text);
+			if (title[0] == '\0' && !is_omitted(name))
+				put_line(out, "%s: %s", name, text);
 			free(text);
 		}
 		}
@@ -308,10 +308,10 @@ static void show_report(struct bytes report, struct buf *out)
 void status_show_text(const struct status *s, double now_s, struct buf *out)
 {
 	if (s->endpoint != NULL)
-		say(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "",
-		    s->home);
+		put_line(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "",
+		         s->home);
 	else
-		say(out, "not ready, home %s", s->home);
+		put_line(out, "not ready, home %s", s->home);
 	buf_str(out, "\n");
 	show_processes(s, now_s, out);
 	if (s->state.json.n > 0)

@@ -1,4 +1,4 @@
-/* What is wrong although the processes answer. */
+/* Finds troubles: what is wrong although the processes answer. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* ddb top: what a cluster does at this moment, again and again. */
+/* ddb top: the command, and its use of the terminal. */
 #include "status/top.h"
 
 #include <errno.h>
@@ -20,11 +20,11 @@
 #include "status/commands.h"
 
 #define WAIT_MS 1000 /* for processes that hang */
-#define FIRST_MS 500 /* a screen is empty for no longer */
+#define FIRST_MS 500 /* the first screen appears after at most this long */
 #define LINES_DEFAULT 24
 #define CTRL_C 3
 
-/* What a terminal takes for orders: another screen, without a cursor, that cuts long lines; and back. */
+/* Escape sequences: switch to the alternate screen, hide the cursor, cut long lines; and the reverse. */
 #define SCREEN_OPEN "\033[?1049h\033[?25l\033[?7l"
 #define SCREEN_CLOSE "\033[?7h\033[?25h\033[?1049l"
 #define HOME "\033[H"
@@ -32,24 +32,24 @@
 #define REST_CLEAR "\033[J"
 
 struct screen {
-	bool on;     /* standard output is a terminal, and shows one report in place of the other */
-	bool keys;   /* so is standard input */
-	int resized; /* readable when the window has another size; -1: not known */
+	bool on;     /* standard output is a terminal, and each screen replaces the one before */
+	bool keys;   /* standard input is a terminal too */
+	int resized; /* a signalfd for SIGWINCH; -1: none */
 	struct termios before;
 };
 
 struct job {
-	struct top_look *look;
+	struct top_scraper *scraper;
 	struct top top;
 	struct screen screen;
 	struct signals stop;
 	uint64_t interval_ms, reports; /* reports 0: no end */
-	bool json, left;               /* left: somebody has pressed q */
+	bool json, left;               /* left: the user has pressed q */
 };
 
 /* --- the terminal */
 
-/* Ctrl-C is a key then, like q, so the screen is put back before the program ends. */
+/* Ctrl-C is read as a key, like q, so that the terminal is restored before the program ends. */
 static int screen_open(struct screen *s)
 {
 	struct termios t;
@@ -58,7 +58,7 @@ static int screen_open(struct screen *s)
 	s->on = true;
 	sigemptyset(&resize);
 	sigaddset(&resize, SIGWINCH);
-	sigprocmask(SIG_BLOCK, &resize, NULL); /* the process ends with the screen */
+	sigprocmask(SIG_BLOCK, &resize, NULL); /* never unblocked: the process ends with the screen */
 	s->resized = signalfd(-1, &resize, SFD_NONBLOCK | SFD_CLOEXEC);
 	s->keys = tcgetattr(STDIN_FILENO, &s->before) == 0;
 	if (s->keys) {
@@ -89,10 +89,7 @@ static size_t screen_lines(void)
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_row > 0 ? w.ws_row : LINES_DEFAULT;
 }
 
-/*
- * The lines of text over those that are there, in one write, so that nothing flickers.  No newline after the last: the
- * screen would move.
- */
+/* Overwrite the screen in one write, so that nothing flickers.  The last line has no newline, which would scroll. */
 static int screen_show(struct bytes text, size_t lines)
 {
 	struct buf out = { 0 };
@@ -135,8 +132,8 @@ static int show(const struct job *j)
 	return code;
 }
 
-/* Until so late; sooner if the program is to end. */
-static int rest(struct job *j, uint64_t until_ms)
+/* Handle keys and resizes until that time, or until the program is to end. */
+static int wait_until(struct job *j, uint64_t until_ms)
 {
 	int code = 0;
 
@@ -153,7 +150,7 @@ static int rest(struct job *j, uint64_t until_ms)
 			break;
 		if (poll(fds, 4, (int)(until_ms - now_ms)) < 0 && errno != EINTR)
 			break;
-		if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* whoever read it has gone */
+		if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* the reader of our output has gone */
 			signal(SIGPIPE, SIG_DFL);
 			raise(SIGPIPE);
 			break;
@@ -171,7 +168,7 @@ static int run(struct job *j, const char *home)
 	uint64_t next_ms = clock_ms(), shown = 0;
 	int code = 0;
 
-	top_look(j->look, WAIT_MS, &j->top); /* rates need two looks */
+	top_scrape(j->scraper, WAIT_MS, &j->top); /* rates need two scrapes */
 	if (j->top.answers == 0)
 		return home_say_away(home);
 	if (!j->json && isatty(STDOUT_FILENO) && j->reports == 0)
@@ -180,11 +177,11 @@ static int run(struct job *j, const char *home)
 		next_ms += j->screen.on && shown == 0 && j->interval_ms > FIRST_MS ? FIRST_MS : j->interval_ms;
 		if (next_ms < clock_ms())
 			next_ms = clock_ms();
-		code = rest(j, next_ms);
+		code = wait_until(j, next_ms);
 		if (code != 0 || j->left || signals_asked(&j->stop))
 			break;
 		top_fini(&j->top);
-		top_look(j->look, WAIT_MS, &j->top);
+		top_scrape(j->scraper, WAIT_MS, &j->top);
 		code = show(j);
 		if (++shown == j->reports)
 			break;
@@ -219,10 +216,10 @@ int top_run(int argc, char **argv)
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0) {
-		j.look = top_look_open(home, &cluster);
+		j.scraper = top_scraper_open(home, &cluster);
 		code = run(&j, home);
 		top_fini(&j.top);
-		top_look_close(j.look);
+		top_scraper_close(j.scraper);
 	}
 	signals_close(&j.stop);
 	cluster_fini(&cluster);

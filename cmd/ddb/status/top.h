@@ -1,5 +1,6 @@
 /*
- * top: what a cluster does at this moment.  top.c: the command, and the terminal; top_look.c asks; top_show.c prints.
+ * top: the current load of a cluster.  top.c has the command and the terminal, top_scrape.c collects the figures, and
+ * top_show.c prints them.
  */
 #ifndef DDB_STATUS_TOP_H
 #define DDB_STATUS_TOP_H
@@ -7,20 +8,20 @@
 #include "cluster/cluster.h"
 
 #define TOP_EVENTS 5
-#define TOP_HOT_TABLES 3 /* whose partitions are shown */
+#define TOP_HOT_TABLES 3 /* the partitions of so many of the busiest tables are shown */
 
 struct top_node {
 	char *name, *zone;
 	bool up;
-	double requests, refused;  /* a second */
-	double sync_ms, behind_ms; /* 99 % took no longer: a sync of the log; from chosen to readable in the store */
+	double requests, refused;      /* a second */
+	double sync_ms, behind_ms;     /* p99 of a log sync, and of the lag from chosen to applied */
 	double leads, free_bytes, cpu; /* cpu: cores */
 };
 
 struct top_table {
 	char *name;
 	double requests, refused, throttled, failed; /* a second; requests: all of them */
-	double ms;                                   /* to answer, on average */
+	double ms;                                   /* mean latency */
 };
 
 struct top_part {
@@ -31,7 +32,7 @@ struct top_part {
 
 struct top {                                    /* of one moment; each list begins with the busiest */
 	uint64_t us;                            /* when, since 1970 */
-	double requests, throttled, failed, ms; /* of all routers; ms: 99 % took no longer */
+	double requests, throttled, failed, ms; /* of all routers; ms: the p99 latency */
 	struct top_node *node;
 	struct top_table *table; /* those with requests */
 	struct top_part *part;
@@ -41,15 +42,12 @@ struct top {                                    /* of one moment; each list begi
 	size_t answers;
 };
 
-struct top_look;
+struct top_scraper;
 
-struct top_look *top_look_open(const char *home, const struct cluster *c);
-void top_look_close(struct top_look *l);
-/*
- * Rates are those since the last call; the first one has none.  Takes no longer than wait_ms for each question that it
- * asks.
- */
-void top_look(struct top_look *l, unsigned wait_ms, struct top *out);
+struct top_scraper *top_scraper_open(const char *home, const struct cluster *c);
+void top_scraper_close(struct top_scraper *l);
+/* Rates are since the previous call; the first call has none.  Each round of requests takes at most wait_ms. */
+void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out);
 void top_fini(struct top *t);
 
 void top_show_json(const struct top *t, struct buf *out); /* an object a line */

@@ -9,7 +9,7 @@
 
 /* --- rows */
 
-static char *rate(double v)
+static char *rate_text(double v)
 {
 	return v == 0 ? mem_str("0") : mem_fmt(v < 99.95 ? "%.1f" : "%.0f", v);
 }
@@ -33,7 +33,7 @@ static struct report_value real(struct report *r, const char *name, const char *
 
 static struct report_value per_second(struct report *r, const char *name, double v)
 {
-	return real(r, name, NULL, v, rate(v));
+	return real(r, name, NULL, v, rate_text(v));
 }
 
 /* Every JSON object begins with these two members. */
@@ -136,7 +136,7 @@ static size_t count_lines(struct bytes text)
 	return n;
 }
 
-/* The newest ones: all but so many. */
+/* Print the events, without the `but` oldest ones. */
 static void put_events(const struct top *t, size_t but, struct buf *out)
 {
 	struct bytes rest = buf_view(&t->events);
@@ -153,7 +153,7 @@ static void put_events(const struct top *t, size_t but, struct buf *out)
 
 static void put_head(const struct top *t, struct buf *out)
 {
-	char *requests = rate(t->requests), *throttled = rate(t->throttled), *failed = rate(t->failed),
+	char *requests = rate_text(t->requests), *throttled = rate_text(t->throttled), *failed = rate_text(t->failed),
 	     *p99 = ms(t->ms);
 	struct buf when = { 0 };
 
@@ -170,10 +170,10 @@ static void put_head(const struct top *t, struct buf *out)
 }
 
 /*
- * Of n lists with wanted[i] lines, each gets the same share of the room, and what one does not need is left to the
+ * Divide `room` lines among n lists by max-min fairness: equal shares, and what one list does not need goes to the
  * others.
  */
-static void share(size_t room, const size_t *wanted, size_t *given, size_t n)
+static void share_lines(size_t room, const size_t *wanted, size_t *given, size_t n)
 {
 	size_t left = n, rest = room;
 	bool more = true;
@@ -208,7 +208,7 @@ void top_show_text(const struct top *t, size_t lines, struct buf *out)
 	size_t taken = 1 + (t->away.n > 0) + 2 * ((t->tables > 0) + (t->parts > 0) + (t->nodes > 0)) + (events > 0);
 
 	if (lines > 0)
-		share(lines > taken ? lines - taken : 0, wanted, given, 4);
+		share_lines(lines > taken ? lines - taken : 0, wanted, given, 4);
 	put_head(t, out);
 	buf_str(out, given[0] > 0 ? "\n" : "");
 	put_tables(t, given[0], false, out);

@@ -12,8 +12,8 @@
 #include "cluster/home.h"
 #include "up/commands.h"
 
-/* 0 when it has left, -1 if it is still there. */
-static int await(int pidfd, uint64_t wait_ms)
+/* Wait until the process has ended.  0, or -1 if the time is over first. */
+static int await_exit(int pidfd, uint64_t wait_ms)
 {
 	uint64_t end = clock_ms() + wait_ms;
 
@@ -62,7 +62,7 @@ int down_run(int argc, char **argv)
 	} else if (syscall(SYS_pidfd_send_signal, pidfd, SIGTERM, NULL, 0) != 0 && errno != ESRCH) {
 		log_err("process %d: %m", (int)pid);
 		code = DDB_EXIT_USAGE;
-	} else if (await(pidfd, wait_ms) != 0) {
+	} else if (await_exit(pidfd, wait_ms) != 0) {
 		log_err("process %d is still stopping; its log is in %s/log", (int)pid, home);
 		code = DDB_EXIT_INCOMPLETE;
 	}

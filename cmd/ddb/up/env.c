@@ -66,7 +66,7 @@ static const char fish_function[] =
 
 enum shell { SHELL_SH, SHELL_FISH };
 
-static void put(struct buf *b, enum shell shell, const char *name, const char *value)
+static void put_variable(struct buf *b, enum shell shell, const char *name, const char *value)
 {
 	buf_fmt(b, shell == SHELL_FISH ? "set -gx %s " : "export %s=", name);
 	if (shell == SHELL_FISH)
@@ -103,17 +103,17 @@ static int put_settings(struct buf *b, enum shell shell, const char *home)
 		return code;
 	id = mem_copy(client_key(c)->id.p, client_key(c)->id.n);
 	secret = mem_copy(client_key(c)->secret.p, client_key(c)->secret.n);
-	put(b, shell, "AWS_ENDPOINT_URL", client_endpoint(c));
-	put(b, shell, "AWS_ENDPOINT_URL_DYNAMODB", client_endpoint(c));
-	put(b, shell, "AWS_ACCESS_KEY_ID", id);
-	put(b, shell, "AWS_SECRET_ACCESS_KEY", secret);
+	put_variable(b, shell, "AWS_ENDPOINT_URL", client_endpoint(c));
+	put_variable(b, shell, "AWS_ENDPOINT_URL_DYNAMODB", client_endpoint(c));
+	put_variable(b, shell, "AWS_ACCESS_KEY_ID", id);
+	put_variable(b, shell, "AWS_SECRET_ACCESS_KEY", secret);
 	/* An old session token would be sent with the new key, and some SDKs prefer a profile to the keys above. */
 	buf_str(b, shell == SHELL_FISH ? "set -e AWS_SESSION_TOKEN;\nset -e AWS_PROFILE;\nset -e AWS_DEFAULT_PROFILE;\n"
 	                               : "unset AWS_SESSION_TOKEN AWS_PROFILE AWS_DEFAULT_PROFILE\n");
-	put(b, shell, "AWS_REGION", client_region(c));
-	put(b, shell, "AWS_DEFAULT_REGION", client_region(c));
-	put(b, shell, "AWS_EC2_METADATA_DISABLED", "true");
-	put(b, shell, "DDB_HOME", home);
+	put_variable(b, shell, "AWS_REGION", client_region(c));
+	put_variable(b, shell, "AWS_DEFAULT_REGION", client_region(c));
+	put_variable(b, shell, "AWS_EC2_METADATA_DISABLED", "true");
+	put_variable(b, shell, "DDB_HOME", home);
 	buf_str(b, shell == SHELL_FISH ? fish_function : sh_function);
 	explicit_bzero(secret, strlen(secret));
 	free(secret);

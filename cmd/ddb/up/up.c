@@ -27,8 +27,8 @@
 
 /* --- the background */
 
-/* In the process that the user called: wait until the other one is ready or has failed. */
-static int await(int fd, pid_t pid)
+/* In the process that the user started: wait until the supervisor is ready or has failed. */
+static int await_ready(int fd, pid_t pid)
 {
 	unsigned char code;
 	ssize_t n;
@@ -46,7 +46,7 @@ static int await(int fd, pid_t pid)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-/* Returns -1 in the new process, which goes on, and an exit code in the first one. */
+/* Fork.  Returns -1 in the new process, which becomes the supervisor, and an exit code in the first one. */
 static int go_background(struct up *u)
 {
 	int fds[2];
@@ -58,10 +58,10 @@ static int go_background(struct up *u)
 	}
 	if (pid > 0) {
 		close(fds[1]);
-		return await(fds[0], pid);
+		return await_ready(fds[0], pid);
 	}
 	close(fds[0]);
-	u->tell = fds[1];
+	u->exit_pipe = fds[1];
 	setsid();
 	return -1;
 }
@@ -78,10 +78,10 @@ static void leave_terminal(struct up *u)
 	log_open("ddb");
 	if (chdir("/") != 0)
 		log_warn("/: %m");
-	if (write(u->tell, &code, 1) != 1)
+	if (write(u->exit_pipe, &code, 1) != 1)
 		log_warn("whoever started us has gone");
-	close(u->tell);
-	u->tell = -1;
+	close(u->exit_pipe);
+	u->exit_pipe = -1;
 }
 
 static void describe_service(const struct up *u, struct buf *out)
@@ -173,7 +173,7 @@ static void add_autoadmin(struct up *u)
 	up_child_time(c, "--table-wait", u->table_wait_ms);
 	if (u->one_partition)
 		up_child_arg(c, "--one-partition");
-	up_child_figures(c, &u->figures);
+	up_child_limits(c, &u->limits);
 }
 
 static void add_archive(struct up *u)
@@ -204,7 +204,7 @@ static void add_router(struct up *u)
 	up_child_time(c, "--ttl-change", u->ttl_change_ms);
 	up_child_time(c, "--drain-wait", u->drain_wait_ms);
 	up_child_guard(c, &u->guard);
-	up_child_figures(c, &u->figures);
+	up_child_limits(c, &u->limits);
 	if (u->no_throttle)
 		up_child_arg(c, "--no-throttle");
 	free(listen);
@@ -218,8 +218,8 @@ static void add_children(struct up *u)
 	if (up_hosts_here(u, &u->cluster.autoadmin))
 		add_autoadmin(u);
 	/*
-	 * Routers ask the archive of their own host.  A directory there would have what one of them was asked for, and
-	 * no other.
+	 * A router uses the archive agent of its own host.  On several hosts that needs a shared object store: a local
+	 * directory would have only the backups that this host's router was asked for.
 	 */
 	if (u->router && (!u->hosts || u->cluster.archive.url != NULL))
 		add_archive(u);
@@ -284,18 +284,18 @@ void up_init(struct up *u)
 {
 	*u = (struct up){ .lock = -1,
 		          .reserved = -1,
-		          .tell = -1,
+		          .exit_pipe = -1,
 		          .born_ms = uv_hrtime() / 1000000,
 		          .region = cred_region(),
-		          .sweep_ms = UP_UNSAID,
-		          .ttl_change_ms = UP_UNSAID,
-		          .archive_bytes = UP_UNSAID,
-		          .archive_jobs = UP_UNSAID,
-		          .split_bytes = UP_UNSAID,
-		          .split_hot_ms = UP_UNSAID,
-		          .collection_bytes = UP_UNSAID,
-		          .replace_ms = UP_UNSAID,
-		          .table_wait_ms = UP_UNSAID,
+		          .sweep_ms = UP_UNSET,
+		          .ttl_change_ms = UP_UNSET,
+		          .archive_bytes = UP_UNSET,
+		          .archive_jobs = UP_UNSET,
+		          .split_bytes = UP_UNSET,
+		          .split_hot_ms = UP_UNSET,
+		          .collection_bytes = UP_UNSET,
+		          .replace_ms = UP_UNSET,
+		          .table_wait_ms = UP_UNSET,
 		          .scrub_ms = 7 * 86400000u };
 }
 
@@ -323,10 +323,10 @@ int up_start(struct up *u, const char *home)
 			return code;
 	}
 	code = serve(u);
-	if (u->tell >= 0) {
+	if (u->exit_pipe >= 0) {
 		unsigned char said = (unsigned char)code;
 
-		if (write(u->tell, &said, 1) != 1)
+		if (write(u->exit_pipe, &said, 1) != 1)
 			log_warn("whoever started us has gone");
 	}
 	cluster_fini(&u->cluster);
@@ -339,7 +339,7 @@ int up_run(int argc, char **argv)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
 	const char *home = NULL, *listen = NULL;
-	uint64_t port = UP_UNSAID;
+	uint64_t port = UP_UNSET;
 	struct up u;
 	int replicas = -1, level = -1;
 	struct buf why = { 0 };
@@ -363,7 +363,7 @@ int up_run(int argc, char **argv)
 		OPT_FLAG(0, "no-throttle", "let tables have more than their throughput; --any-key does, too",
 		         &u.no_throttle),
 		OPT_FLAG(0, "throttle", "hold them to it from now on, in a home of an earlier version", &u.throttle),
-		THROUGHPUT_LIMITS_OPTS(u.figures),
+		THROUGHPUT_LIMITS_OPTS(u.limits),
 		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u.wait_ms, 100, 86400000),
 		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)",
 		       &u.sweep_ms, 10, 86400000),
@@ -406,7 +406,7 @@ int up_run(int argc, char **argv)
 
 	up_init(&u);
 	opt_parse(&usage, argc, argv);
-	log_open("ddb"); /* a daemon now */
+	log_open("ddb"); /* from here on this is a daemon */
 	if (u.ephemeral && home != NULL)
 		opt_fail(&usage, "--ephemeral makes a home of its own; --home does not go with it");
 	if (u.throttle && (u.no_throttle || u.guard.any_key))

@@ -1,12 +1,5 @@
 /*
- * up: what the files of `ddb up` share.
- *
- *	up.c        options; goes into the background              up_child.c  starts, watches and restarts one process
- *	up_home.c   makes the files that daemons need              up_run.c    the loop: until ready, then until told to
- *      stop
- *	up_listen.c the address and port of the router             up_scrub.c  verifies the data, again and again
- *	up_hosts.c  which processes of the cluster run here        up_local.c  `ddb local`: DynamoDB Local's arguments
- *      as options
+ * up: the supervisor, which is `ddb up` and `ddb local`.  Its files share this header; cmd/ddb/DESIGN describes them.
  */
 #ifndef DDB_UP_UP_H
 #define DDB_UP_UP_H
@@ -20,13 +13,13 @@
 
 #define UP_PORT 8000 /* by default */
 #define UP_CHILDREN_MAX (5 + CLUSTER_NODES_MAX)
-#define UP_AGAIN_MS 20              /* a child that died is started again after this, */
-#define UP_AGAIN_MS_MAX 5000        /* doubled each time up to that, */
-#define UP_LIVED_MS 10000           /* and at the beginning again once it has lived so long */
-#define UP_STOP_MS_MAX 12000        /* a little more than a daemon gives itself (daemon.h) */
-#define UP_LOG_BYTES_MAX (16 << 20) /* a log that is longer at a start is put aside as NAME.log.1 */
+#define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
+#define UP_RESTART_MS_MAX 5000
+#define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
+#define UP_STOP_MS_MAX 12000        /* a little more than a daemon's own limit for draining (daemon.h) */
+#define UP_LOG_BYTES_MAX (16 << 20) /* at a start, a longer log is rotated to NAME.log.1 */
 
-#define UP_UNSAID UINT64_MAX
+#define UP_UNSET UINT64_MAX
 
 struct up;
 
@@ -45,12 +38,12 @@ struct up_child {
 	size_t args_n;
 	pid_t pid;    /* 0: not running */
 	bool ready;   /* has reported that it is ready since its last start */
-	bool removed; /* it is in the cluster file no more: it is not started again */
-	uint64_t started_ms, again_ms, again_at;
-	char *dir;      /* owned: where `ddb deploy` had said its program was, at the last start; NULL: nowhere */
-	uv_poll_t poll; /* of the pipe on which it reports that */
+	bool removed; /* it is no longer in the cluster file, and is not restarted */
+	uint64_t started_ms, restart_ms, restart_at;
+	char *dir;      /* owned: its directory in HOME/programs at the last start, or NULL */
+	uv_poll_t poll; /* of the readiness pipe */
 	int ready_fd;   /* our end of that pipe; -1: none */
-	uv_timer_t again;
+	uv_timer_t restart;
 };
 
 struct up {
@@ -62,73 +55,75 @@ struct up {
 	const char *region;      /* of a new cluster */
 	const char *credentials; /* a file to use, or NULL */
 	bool new_cluster;        /* see up_hosts_first_life */
-	bool one_partition;      /* new tables have one */
+	bool one_partition;      /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
 	const void *greet_arg;
-	struct throughput_limits figures; /* 0: not given */
-	bool throttle, no_throttle;       /* from now on in every run; not in this one */
+	struct throughput_limits limits; /* 0: not given */
+	bool throttle, no_throttle;      /* throttle: in this and all later runs; no_throttle: in this run */
 	const char *log_level;
-	uint64_t collection_bytes;                                       /* UP_UNSAID, too */
+	uint64_t collection_bytes;                                       /* or UP_UNSET */
 	uint64_t drain_wait_ms;                                          /* of the router */
-	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSAID: the daemons' defaults */
+	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSET: the daemons' defaults */
 	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms; /* the same */
-	uint64_t scrub_ms;         /* in which all data is verified; 0: it is not */
+	uint64_t scrub_ms;         /* all data is verified once in this time; 0: never */
 	struct endpoint at;        /* where the router listens; the port is known once it is reserved */
 	struct origin_check guard; /* the router's */
 	/* state */
-	int lock;     /* descriptor; -1: not locked */
-	int reserved; /* a socket bound to the port, never listening */
-	int life[2];  /* a pipe.  Only we have its writing end, so daemons see when we die */
-	int tell;     /* with --detach: a pipe that takes our exit code to the first process */
+	int lock;      /* descriptor; -1: not locked */
+	int reserved;  /* a socket bound to the port, never listening */
+	int life[2];   /* a pipe.  Only we have its writing end, so daemons see when we die */
+	int exit_pipe; /* with --detach: a pipe that carries our exit code to the first process */
 	struct cluster cluster;
-	bool hosts;  /* some of its processes run on other hosts */
-	bool router; /* one runs here */
+	bool hosts;  /* some processes of the cluster run on other hosts */
+	bool router; /* a router runs on this host */
 	uv_loop_t loop;
 	uv_signal_t signals[4];
 	uv_timer_t patience;
-	uv_fs_event_t changes; /* of the files in the home: nodes come and go with their lines in the cluster file */
+	uv_fs_event_t changes; /* watches the cluster file, for nodes that are added or removed */
 	struct up_child *children;
 	size_t children_n;
 	pid_t probe; /* of the process that asks whether the cluster answers */
 	uv_timer_t scrub_timer;
-	pid_t scrub;                         /* of ddb-scrub; 0: it does not run */
-	uint64_t born_ms, start_ms, wait_ms; /* of the command; of the loop; 0: for ever */
+	pid_t scrub; /* of ddb-scrub; 0: it does not run */
+	/* when the command started; when the loop did; the limit of the start, or 0 */
+	uint64_t born_ms, start_ms, wait_ms;
 	bool ready, stopping;
 	enum up_phase phase; /* while stopping */
-	int signals_n;       /* how often we were told to stop */
+	int signals_n;       /* how many stop signals have come */
 	int code;
 };
 
 /* --- up_home.c: each 0, or an exit code after saying why. */
 
 /*
- * Bring a locked home to where daemons can start: cluster file (made with that many nodes if there is none),
- * credentials, directories.  Sets cluster, hosts, router and first_life.
+ * Prepare a locked home for the daemons: the cluster file (created if there is none), credentials, directories.  Sets
+ * cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
-size_t up_home_replicas(const struct cluster *c); /* how many an item has: one a zone, and no more than three */
-int up_home_started(struct up *u);   /* notes that all nodes have served: a node without files has lost them */
-int up_home_ephemeral(struct up *u); /* makes a temporary directory, and sets home */
-void up_home_say_wiped(const struct up *u, const char *node); /* before "node-a" starts: says if its disk was wiped */
+size_t up_home_replicas(const struct cluster *c); /* the replicas of an item: one in each zone, at most three */
+int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
+int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
+void up_home_warn_wiped(const struct up *u, const char *node); /* warns if the disk of that node, "node-a", was wiped */
 
 /* --- up_hosts.c */
 
-int up_hosts_find(struct up *u); /* sets hosts and router.  An exit code after saying why, if nothing runs here */
-/* one of these processes runs here.  Without addresses it does */
+/* Sets hosts and router.  If no process runs on this host: an exit code, after logging that. */
+int up_hosts_find(struct up *u);
+/* Does one of these addresses belong to this host?  True if there are none. */
 bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
 /*
- * Sets first_life: may nodes without an identity take the one of the cluster file?  In a cluster that has served they
- * must not, for they would forget what they have promised.  A cluster of one host knows; otherwise the user must say
- * that it is a new_cluster.  An exit code after saying why, if that cannot be true.
+ * Sets first_life: may a node without an identity take the one in the cluster file?  In a cluster that has served it
+ * must not, because it would have forgotten its Paxos promises.  On one host the home shows that; on several, the user
+ * must give --new-cluster.  Returns an exit code, after logging why, if that option cannot be true.
  */
 int up_hosts_first_life(struct up *u, bool new_cluster);
 
 /* --- up_listen.c */
 
 /*
- * Sets u->at from the options --listen (NULL) and --port (UP_UNSAID), and checks u->guard against it.  False with one
- * line in why.
+ * Sets u->at from --listen (or NULL) and --port (or UP_UNSET), and checks u->guard against it.  On failure why gets one
+ * line.
  */
 bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why);
 /* Keep the port for the router, now and when it is started again.  0, or an exit code after saying why. */
@@ -137,13 +132,13 @@ int up_listen_reserve(struct up *u);
 /* --- up_child.c */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program);
-/* of a program that has several; comes before all arguments */
+/* Insert a subcommand before all other arguments. */
 void up_child_command(struct up_child *c, const char *command);
 void up_child_arg(struct up_child *c, const char *arg); /* copied */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
-void up_child_time(struct up_child *c, const char *option, uint64_t ms);     /* does nothing if ms is UP_UNSAID */
+void up_child_time(struct up_child *c, const char *option, uint64_t ms);     /* does nothing if ms is UP_UNSET */
 void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes); /* the same */
-void up_child_figures(struct up_child *c, const struct throughput_limits *f);
+void up_child_limits(struct up_child *c, const struct throughput_limits *f);
 /*
  * fork(), for every process of the supervisor.  The new one dies with the supervisor, and has all signals at their
  * defaults.  It has its own process group, so ^C reaches only the supervisor, which stops its children in order.
@@ -167,7 +162,7 @@ void up_run_give_up(struct up *u, int code);
 /* --- up_scrub.c */
 
 void up_scrub_begin(struct up *u);
-void up_scrub_look(struct up *u); /* some child has ended */
+void up_scrub_reap(struct up *u); /* call it when any child has ended */
 void up_scrub_end(struct up *u);
 
 /* --- up.c */
@@ -180,6 +175,6 @@ void up_init(struct up *u); /* as if no option was given */
  */
 int up_start(struct up *u, const char *home);
 struct up_child *up_add_node(struct up *u, const char *node);
-void up_announce(struct up *u); /* tells the user, the home and the first process that we are ready */
+void up_announce(struct up *u); /* tells the user, the home and the first process that the cluster is ready */
 
 #endif

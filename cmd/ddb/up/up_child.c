@@ -25,7 +25,7 @@
 #define SHOWN_BYTES_MAX 600
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
-#define LOOK_MS 100 /* while a child waits to be started again, for another program */
+#define POLL_MS 100 /* how often a child that waits for its restart checks for a newly deployed program */
 #define ABOVE 16    /* descriptors are moved above this number first, then to 3 and 4 */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program)
@@ -37,9 +37,9 @@ struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *nam
 	c->name = mem_str(name);
 	c->program = mem_fmt("%s/%s", u->bin, program);
 	c->ready_fd = -1;
-	c->again_ms = UP_AGAIN_MS;
-	uv_timer_init(&u->loop, &c->again);
-	c->again.data = c;
+	c->restart_ms = UP_RESTART_MS;
+	uv_timer_init(&u->loop, &c->restart);
+	c->restart.data = c;
 	up_child_arg(c, program);
 	up_child_arg(c, "--home");
 	up_child_arg(c, u->home);
@@ -94,7 +94,7 @@ void up_child_time(struct up_child *c, const char *option, uint64_t ms)
 {
 	char *text = mem_fmt("%" PRIu64 "ms", ms);
 
-	if (ms != UP_UNSAID) {
+	if (ms != UP_UNSET) {
 		up_child_arg(c, option);
 		up_child_arg(c, text);
 	}
@@ -105,21 +105,21 @@ void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes)
 {
 	char *text = mem_fmt("%" PRIu64, bytes);
 
-	if (bytes != UP_UNSAID) {
+	if (bytes != UP_UNSET) {
 		up_child_arg(c, option);
 		up_child_arg(c, text);
 	}
 	free(text);
 }
 
-void up_child_figures(struct up_child *c, const struct throughput_limits *f)
+void up_child_limits(struct up_child *c, const struct throughput_limits *f)
 {
-	up_child_bytes(c, "--account-read-units", f->account_read > 0 ? f->account_read : UP_UNSAID);
-	up_child_bytes(c, "--account-write-units", f->account_write > 0 ? f->account_write : UP_UNSAID);
-	up_child_bytes(c, "--table-read-units", f->table_read > 0 ? f->table_read : UP_UNSAID);
-	up_child_bytes(c, "--table-write-units", f->table_write > 0 ? f->table_write : UP_UNSAID);
-	up_child_bytes(c, "--partition-read-units", f->partition_read > 0 ? f->partition_read : UP_UNSAID);
-	up_child_bytes(c, "--partition-write-units", f->partition_write > 0 ? f->partition_write : UP_UNSAID);
+	up_child_bytes(c, "--account-read-units", f->account_read > 0 ? f->account_read : UP_UNSET);
+	up_child_bytes(c, "--account-write-units", f->account_write > 0 ? f->account_write : UP_UNSET);
+	up_child_bytes(c, "--table-read-units", f->table_read > 0 ? f->table_read : UP_UNSET);
+	up_child_bytes(c, "--table-write-units", f->table_write > 0 ? f->table_write : UP_UNSET);
+	up_child_bytes(c, "--partition-read-units", f->partition_read > 0 ? f->partition_read : UP_UNSET);
+	up_child_bytes(c, "--partition-write-units", f->partition_write > 0 ? f->partition_write : UP_UNSET);
 }
 
 void up_child_fini(struct up_child *c)
@@ -175,7 +175,7 @@ pid_t up_child_fork(void)
 }
 
 /* In the new process; does not return. */
-static void become(struct up_child *c, int ready_fd)
+static void exec_child(struct up_child *c, int ready_fd)
 {
 	int ready, life, null;
 	char *program;
@@ -226,7 +226,7 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	}
 }
 
-/* `ddb deploy` may have given it another program meanwhile, which has not failed. */
+/* `ddb deploy` may have chosen another program meanwhile.  That one has not failed, so it starts without backoff. */
 static bool has_another_program(const struct up_child *c)
 {
 	char *dir = programs_dir(c->up->home, c->name);
@@ -236,23 +236,23 @@ static bool has_another_program(const struct up_child *c)
 	return !same;
 }
 
-static void on_again(uv_timer_t *t)
+static void on_restart_timer(uv_timer_t *t)
 {
 	struct up_child *c = t->data;
 
 	if (has_another_program(c))
-		c->again_ms = UP_AGAIN_MS;
-	else if (clock_ms() < c->again_at)
+		c->restart_ms = UP_RESTART_MS;
+	else if (clock_ms() < c->restart_at)
 		return;
 	uv_timer_stop(t);
 	up_child_start(c);
 }
 
-static void again_later(struct up_child *c)
+static void schedule_restart(struct up_child *c)
 {
-	c->again_at = clock_ms() + c->again_ms;
-	uv_timer_start(&c->again, on_again, c->again_ms < LOOK_MS ? c->again_ms : LOOK_MS, LOOK_MS);
-	c->again_ms = wait_backoff(c->again_ms, UP_AGAIN_MS_MAX, 1);
+	c->restart_at = clock_ms() + c->restart_ms;
+	uv_timer_start(&c->restart, on_restart_timer, c->restart_ms < POLL_MS ? c->restart_ms : POLL_MS, POLL_MS);
+	c->restart_ms = wait_backoff(c->restart_ms, UP_RESTART_MS_MAX, 1);
 }
 
 void up_child_start(struct up_child *c)
@@ -265,24 +265,24 @@ void up_child_start(struct up_child *c)
 			return;
 		}
 	} else if (c->phase == UP_NODE) {
-		up_home_say_wiped(c->up, c->name);
+		up_home_warn_wiped(c->up, c->name);
 	}
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) != 0) {
 		log_err("%s: pipe: %m", c->name);
-		again_later(c);
+		schedule_restart(c);
 		return;
 	}
 	free(c->dir);
 	c->dir = programs_dir(c->up->home, c->name);
 	c->pid = up_child_fork();
 	if (c->pid == 0)
-		become(c, fds[1]);
+		exec_child(c, fds[1]);
 	close(fds[1]);
 	if (c->pid < 0) {
 		log_err("%s: fork: %m", c->name);
 		c->pid = 0;
 		close(fds[0]);
-		again_later(c);
+		schedule_restart(c);
 		return;
 	}
 	c->ready = false;
@@ -294,7 +294,7 @@ void up_child_start(struct up_child *c)
 }
 
 /* How a child ended.  If the disk is full, say so here, because the child could not write it to its log. */
-static char *ending(const char *home, int status)
+static char *describe_exit(const char *home, int status)
 {
 	int code = WEXITSTATUS(status);
 	long room = WIFEXITED(status) && code == DDB_EXIT_IO ? home_room(home) : -1;
@@ -330,10 +330,7 @@ static void show_log(const struct up_child *c)
 	out_to(STDERR_FILENO, "standard error", bytes_str(line));
 }
 
-/*
- * Before the cluster is ready: is this an error that another start would not change?  Then the user must hear of it at
- * once.
- */
+/* Would a restart fail in the same way?  While the cluster starts, such an error goes to the user at once. */
 static bool is_final(const struct up_child *c, int status)
 {
 	if (c->up->ready || !WIFEXITED(status))
@@ -351,7 +348,7 @@ static bool is_final(const struct up_child *c, int status)
 
 void up_child_ended(struct up_child *c, int status)
 {
-	char *how = ending(c->up->home, status);
+	char *how = describe_exit(c->up->home, status);
 	pid_t pid = c->pid;
 
 	close_ready(c);
@@ -368,9 +365,9 @@ void up_child_ended(struct up_child *c, int status)
 		up_run_give_up(c->up, WEXITSTATUS(status));
 	} else {
 		if (clock_ms() - c->started_ms >= UP_LIVED_MS)
-			c->again_ms = UP_AGAIN_MS;
-		log_warn("%s (pid %d) %s; starting it again in %u ms", c->name, (int)pid, how, (unsigned)c->again_ms);
-		again_later(c);
+			c->restart_ms = UP_RESTART_MS;
+		log_warn("%s (pid %d) %s; starting it again in %u ms", c->name, (int)pid, how, (unsigned)c->restart_ms);
+		schedule_restart(c);
 	}
 	free(how);
 }

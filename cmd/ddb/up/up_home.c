@@ -49,7 +49,7 @@ static int make_cluster(struct up *u, size_t nodes, const char *region)
 	return cluster_save(u->home, &u->cluster) == 0 ? 0 : DDB_EXIT_IO;
 }
 
-/* HOME/credentials becomes a link to the file, so that it stands in one place and every process finds it. */
+/* HOME/credentials becomes a link to the file, so that there is one copy and every process finds it. */
 static int link_credentials(const struct up *u, const char *file)
 {
 	char *path = mem_fmt("%s/credentials", u->home), *temp = mem_fmt("%s/credentials.new", u->home);
@@ -106,7 +106,7 @@ static int check_credentials(const struct up *u, const char *file)
 }
 
 /* Has this node ever had a log?  Its identity says so (identity.c in ddb-node). */
-static bool has_lived(const struct up *u, const char *node)
+static bool has_had_log(const struct up *u, const char *node)
 {
 	char *path = mem_fmt("%s/%s/identity", u->home, node), text[512];
 	FILE *f = fopen(path, "re");
@@ -119,13 +119,13 @@ static bool has_lived(const struct up *u, const char *node)
 	return strstr(text, "used yes") != NULL;
 }
 
-void up_home_say_wiped(const struct up *u, const char *node)
+void up_home_warn_wiped(const struct up *u, const char *node)
 {
 	char *identity = mem_fmt("%s/identity", node), *wal = mem_fmt("%s/wal", node),
 	     *mark = mem_fmt("%s/" HOME_NEW, node);
 
 	if (!u->first_life && home_has(u->home, "started") && !home_has(u->home, mark) &&
-	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_lived(u, node))))
+	    (!home_has(u->home, identity) || (!home_has(u->home, wal) && has_had_log(u, node))))
 		log_warn("%s was wiped: it comes back as a new replica and copies what the others have.  If you have "
 		         "added it to the cluster file "
 		         "yourself, remove that line and use `ddb node add`",
@@ -138,7 +138,7 @@ void up_home_say_wiped(const struct up *u, const char *node)
 /* Since format 5 a store has a file of this name (manifest.h in ddb-node). */
 #define MANIFEST "0000000000000000.00000000.db"
 
-static void say_new_format(const struct up *u)
+static void warn_of_conversion(const struct up *u)
 {
 	bool old = false;
 
@@ -171,8 +171,8 @@ size_t up_home_replicas(const struct cluster *c)
 }
 
 /*
- * The clusters of earlier versions have no ddb-gac, and their tables may have been given any figures: they are held to
- * them only when the user says so.
+ * Clusters of earlier versions have no ddb-gac, and their tables may have arbitrary provisioned capacity.  So they are
+ * throttled only if the user asks for it.
  */
 static int add_gac(struct up *u)
 {
@@ -227,7 +227,7 @@ int up_home_prepare(struct up *u)
 	if (code == 0 && home_say_lost(u->home, &u->cluster))
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
-		say_new_format(u);
+		warn_of_conversion(u);
 	return code;
 }
 

@@ -16,8 +16,8 @@ bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct bu
 
 	if (listen == NULL) {
 		strcpy(u->at.host, HOST_DEFAULT);
-		u->at.port = port != UP_UNSAID ? (int)port : UP_PORT;
-	} else if (port != UP_UNSAID) {
+		u->at.port = port != UP_UNSET ? (int)port : UP_PORT;
+	} else if (port != UP_UNSET) {
 		buf_str(why, "--listen names a port already; --port does not go with it");
 		return false;
 	} else if (!endpoint_parse(listen, &u->at) || endpoint_addr(&u->at, &a) == 0) {

@@ -14,7 +14,7 @@
 #include "up/up.h"
 
 #define HOME_NAME "ddb-local" /* in the directory of -dbPath; contrib/container/enter knows it, too */
-#define TABLE_WAIT_MS 8000    /* the most: programs use a table as soon as CreateTable is answered */
+#define TABLE_WAIT_MS 8000    /* the maximum, because programs use a table as soon as CreateTable is answered */
 
 struct local {
 	const char *db_path, *cors, *jar;
@@ -24,8 +24,8 @@ struct local {
 
 /* --- arguments */
 
-/* How many words java would take for itself, beginning with this one. */
-static int for_java(const char *word)
+/* How many words, beginning with this one, are an option of java. */
+static int java_option_words(const char *word)
 {
 	static const struct {
 		const char *pattern;
@@ -67,8 +67,8 @@ static int respell(const struct opt *opts, int argc, char **argv, char **words)
 		const char *word = argv[i];
 		bool one_dash = !value && word[0] == '-' && strlen(word) > 2 && word[1] != '-';
 
-		if (!value && for_java(word) > 0) {
-			i += for_java(word) - 1;
+		if (!value && java_option_words(word) > 0) {
+			i += java_option_words(word) - 1;
 			continue;
 		}
 		words[n] = mem_fmt("%s%s", one_dash ? "-" : "", word);
@@ -108,7 +108,7 @@ static void allow_origins(const struct opt_usage *usage, struct origin_check *g,
 	free(copy);
 }
 
-static void check(const struct opt_usage *usage, const struct local *l)
+static void check_options(const struct opt_usage *usage, const struct local *l)
 {
 	if (l->in_memory && l->db_path != NULL)
 		opt_fail(usage, "-inMemory keeps no data; -dbPath does not go with it");
@@ -121,19 +121,19 @@ static void check(const struct opt_usage *usage, const struct local *l)
 /* --- the start */
 
 /* DynamoDB Local calls its files shared-local-instance.db and KEY_REGION.db. */
-static int is_their_file(const struct dirent *e)
+static int is_local_db_file(const struct dirent *e)
 {
 	return strcmp(e->d_name, "shared-local-instance.db") == 0 || fnmatch("?*_?*.db", e->d_name, 0) == 0;
 }
 
-/* Whoever has had tables in dir must hear why they are not there. */
-static void say_their_files(const char *dir)
+/* Warn that the tables in DynamoDB Local's files are not served. */
+static void warn_of_local_db_files(const char *dir)
 {
 	struct dirent **files;
-	int n = scandir(dir, &files, is_their_file, alphasort);
+	int n = scandir(dir, &files, is_local_db_file, alphasort);
 
 	if (n < 0)
-		return; /* the directory is new, or making the home in it says what is wrong */
+		return; /* the directory is new, or creating the home in it will report the error */
 	for (int i = 0; i < n; i++) {
 		log_warn("%s/%s looks like a file of DynamoDB Local: ddb leaves it as it is, and does not serve its "
 		         "tables; "
@@ -176,11 +176,11 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
 	if (!origin_check_validate(&u->guard, &u->at, &why))
 		opt_fail(usage, "%.*s", BYTES_ARG(why));
-	log_open("ddb"); /* a daemon now */
+	log_open("ddb"); /* from here on this is a daemon */
 	if (u->guard.any_origin)
 		log_warn("-cors *: every web page that is open in a browser can read and drop all tables");
 	if (!l->in_memory)
-		say_their_files(dir);
+		warn_of_local_db_files(dir);
 	home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
 	code = up_start(u, home);
 	free(home);
@@ -219,7 +219,7 @@ int up_local_run(int argc, char **argv)
 
 	up_init(&u);
 	opt_parse(&usage, n, words);
-	check(&usage, &l);
+	check_options(&usage, &l);
 	if (l.cors != NULL)
 		allow_origins(&usage, &u.guard, l.cors);
 	code = start(&usage, &l, &u);

@@ -18,12 +18,12 @@
 #include "cluster/home.h"
 #include "up/up.h"
 
-#define PROBE_MS 5 /* between questions whether the cluster serves */
+#define PROBE_MS 5 /* between two readiness probes */
 #define PROBE_ANSWER_MS 2000
 #define PATIENCE_MS 10000 /* how often the wait for a slow start is explained */
 #define HEALTHY "healthy"
 
-/* --- does it serve? */
+/* --- readiness */
 
 static bool is_healthy(struct client_http *h)
 {
@@ -84,8 +84,11 @@ static bool are_ready(const struct up *u, enum up_phase phase)
 	return true;
 }
 
-/* Only now, not when the nodes are ready: without a catalogue a wiped node could not get a new incarnation. */
-static void serves(struct up *u)
+/*
+ * The cluster serves.  Only now is the home marked as started, not when the nodes are ready: without a catalogue, a
+ * wiped node could not get a new incarnation.
+ */
+static void on_serving(struct up *u)
 {
 	if (!home_has(u->home, "started") && up_home_started(u) != 0) {
 		up_run_give_up(u, DDB_EXIT_IO);
@@ -108,7 +111,7 @@ void up_run_child_ready(struct up_child *c)
 	if (u->router)
 		start_probe(u);
 	else
-		serves(u);
+		on_serving(u);
 }
 
 static void probe_ended(struct up *u, int status)
@@ -120,7 +123,7 @@ static void probe_ended(struct up *u, int status)
 		up_run_give_up(u, WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE);
 		return;
 	}
-	serves(u);
+	on_serving(u);
 }
 
 /* --- stopping */
@@ -159,7 +162,7 @@ static void begin_phase(struct up *u, enum up_phase phase)
 	uv_timer_start(&u->patience, on_stuck, wait_ms, UP_STOP_MS_MAX);
 }
 
-static void go_on_stopping(struct up *u)
+static void continue_stopping(struct up *u)
 {
 	while (is_phase_over(u)) {
 		if (u->phase + 1 == UP_PHASES) {
@@ -170,16 +173,16 @@ static void go_on_stopping(struct up *u)
 	}
 }
 
-static void stop(struct up *u)
+static void begin_stopping(struct up *u)
 {
 	u->stopping = true;
 	for (size_t i = 0; i < u->children_n; i++)
-		uv_timer_stop(&u->children[i].again);
+		uv_timer_stop(&u->children[i].restart);
 	if (u->probe > 0)
 		kill(u->probe, SIGKILL);
 	up_scrub_end(u);
 	begin_phase(u, UP_ROUTER);
-	go_on_stopping(u);
+	continue_stopping(u);
 }
 
 void up_run_give_up(struct up *u, int code)
@@ -187,10 +190,10 @@ void up_run_give_up(struct up *u, int code)
 	if (u->stopping)
 		return;
 	u->code = code;
-	stop(u);
+	begin_stopping(u);
 }
 
-/* --- nodes come and go */
+/* --- following the cluster file */
 
 static void follow_node(struct up *u, const char *node)
 {
@@ -215,7 +218,7 @@ static bool is_gone(const struct up *u, const struct up_child *c)
 	return c->phase == UP_NODE && cluster_node(&u->cluster, c->name + strlen("node-")) == NULL;
 }
 
-/* The file is replaced as a whole (cluster_save).  If it cannot be read, all stays as it is. */
+/* The file is replaced atomically (cluster_save).  If it cannot be read, nothing changes. */
 static void follow_cluster(struct up *u)
 {
 	struct cluster now;
@@ -239,7 +242,7 @@ static void follow_cluster(struct up *u)
 			continue;
 		log_info("%s is no longer in the cluster file", c->name);
 		c->removed = true;
-		uv_timer_stop(&c->again);
+		uv_timer_stop(&c->restart);
 		up_child_signal(c, SIGTERM);
 	}
 }
@@ -262,7 +265,7 @@ static void on_stop(uv_signal_t *s, int number)
 		if (u->stopping)
 			break;
 		log_info("stopping: %s", number == SIGTERM ? "SIGTERM" : number == SIGINT ? "SIGINT" : "SIGHUP");
-		stop(u);
+		begin_stopping(u);
 		break;
 	case 2:
 		/* A second SIGTERM tells a daemon not to wait for open requests (daemon.h). */
@@ -284,7 +287,7 @@ static void on_child(uv_signal_t *s, int number)
 	/* Wait for each by its pid, because the process may have other children. */
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);
-	up_scrub_look(u);
+	up_scrub_reap(u);
 	for (size_t i = 0; i < u->children_n; i++) {
 		struct up_child *c = &u->children[i];
 
@@ -293,10 +296,10 @@ static void on_child(uv_signal_t *s, int number)
 			up_child_ended(c, status);
 	}
 	if (u->stopping)
-		go_on_stopping(u);
+		continue_stopping(u);
 }
 
-static void on_patience(uv_timer_t *t)
+static void on_slow_start(uv_timer_t *t)
 {
 	struct up *u = t->data;
 	struct buf who = { 0 };
@@ -317,7 +320,7 @@ static void on_patience(uv_timer_t *t)
 	}
 }
 
-static void watch(struct up *u)
+static void start_watchers(struct up *u)
 {
 	static const int numbers[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP };
 
@@ -333,14 +336,14 @@ static void watch(struct up *u)
 		log_warn("%s cannot be watched: nodes that are added start with the next `ddb up`", u->home);
 	uv_timer_init(&u->loop, &u->patience);
 	u->patience.data = u;
-	uv_timer_start(&u->patience, on_patience, u->wait_ms > 0 && u->wait_ms < PATIENCE_MS ? u->wait_ms : PATIENCE_MS,
-	               PATIENCE_MS);
+	uv_timer_start(&u->patience, on_slow_start,
+	               u->wait_ms > 0 && u->wait_ms < PATIENCE_MS ? u->wait_ms : PATIENCE_MS, PATIENCE_MS);
 }
 
 int up_run_loop(struct up *u)
 {
 	u->start_ms = clock_ms();
-	watch(u);
+	start_watchers(u);
 	up_scrub_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
 		up_child_start(&u->children[i]);

@@ -1,4 +1,4 @@
-/* Has ddb-scrub verify a little of the data, again and again, so that all of it is verified once in scrub_ms. */
+/* Runs ddb-scrub periodically on a part of the data, so that all data is verified once in scrub_ms. */
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -11,12 +11,12 @@
 #include "cluster/home.h"
 #include "up/up.h"
 
-#define TURNS 168 /* in that time: an hour, if it is a week */
-#define TURN_MS_MIN 1000
+#define RUNS 168 /* runs in scrub_ms: one an hour, if that is a week */
+#define PERIOD_MS_MIN 1000
 #define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
 
 /* In the new process; does not return. */
-static void become(const struct up *u)
+static void exec_scrub(const struct up *u)
 {
 	char *program = mem_fmt("%s/ddb-scrub", u->bin),
 	     *interval = mem_fmt("%llums",
@@ -38,7 +38,7 @@ static void become(const struct up *u)
 	_exit(DDB_EXIT_USAGE);
 }
 
-static void on_turn(uv_timer_t *t)
+static void on_timer(uv_timer_t *t)
 {
 	struct up *u = t->data;
 
@@ -46,7 +46,7 @@ static void on_turn(uv_timer_t *t)
 		return;
 	u->scrub = up_child_fork();
 	if (u->scrub == 0)
-		become(u);
+		exec_scrub(u);
 	if (u->scrub < 0) {
 		log_err("fork: %m");
 		u->scrub = 0;
@@ -55,16 +55,16 @@ static void on_turn(uv_timer_t *t)
 
 void up_scrub_begin(struct up *u)
 {
-	uint64_t turn_ms = u->scrub_ms / TURNS > TURN_MS_MIN ? u->scrub_ms / TURNS : TURN_MS_MIN;
+	uint64_t period_ms = u->scrub_ms / RUNS > PERIOD_MS_MIN ? u->scrub_ms / RUNS : PERIOD_MS_MIN;
 
 	uv_timer_init(&u->loop, &u->scrub_timer);
 	u->scrub_timer.data = u;
 	/* One host of the cluster is enough. */
 	if (u->scrub_ms > 0 && u->cluster.nodes_n > 0 && daemon_is_here(u->home, u->cluster.nodes[0].addr))
-		uv_timer_start(&u->scrub_timer, on_turn, turn_ms, turn_ms);
+		uv_timer_start(&u->scrub_timer, on_timer, period_ms, period_ms);
 }
 
-void up_scrub_look(struct up *u)
+void up_scrub_reap(struct up *u)
 {
 	int status;
 
@@ -79,7 +79,7 @@ void up_scrub_look(struct up *u)
 	}
 }
 
-/* What it has verified is noted, so it may end at any moment. */
+/* ddb-scrub saves its progress, so it may be killed at any moment. */
 void up_scrub_end(struct up *u)
 {
 	if (u->scrub <= 0)

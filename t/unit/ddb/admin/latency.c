@@ -21,7 +21,7 @@ static void serve(struct metrics_hist *h, int n, uint64_t us)
 		metrics_observe(h, us);
 }
 
-static void look_at(struct latency_look *l, const char *name, const struct router *r)
+static void look_at(struct latency_snapshot *l, const char *name, const struct router *r)
 {
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_requests_total", "op=\"GetItem\",status=\"2xx\"", "requests", &r->good),
@@ -32,13 +32,13 @@ static void look_at(struct latency_look *l, const char *name, const struct route
 	struct buf text = { 0 };
 
 	metrics_print(rows, sizeof rows / sizeof *rows, &text);
-	latency_look_add(l, name, buf_view(&text));
+	latency_snapshot_add(l, name, buf_view(&text));
 	buf_fini(&text);
 }
 
-static struct latency_look *look(const struct router *a, const struct router *b)
+static struct latency_snapshot *look(const struct router *a, const struct router *b)
 {
-	struct latency_look *l = latency_look_new();
+	struct latency_snapshot *l = latency_snapshot_new();
 
 	if (a != NULL)
 		look_at(l, "router-1", a);
@@ -47,7 +47,7 @@ static struct latency_look *look(const struct router *a, const struct router *b)
 	return l;
 }
 
-static const struct speed *speed(const struct latency *s, const char *op)
+static const struct latency_op *speed(const struct latency *s, const char *op)
 {
 	for (size_t i = 0; i < s->n; i++)
 		if (strcmp(s->v[i].op, op) == 0)
@@ -58,7 +58,7 @@ static const struct speed *speed(const struct latency *s, const char *op)
 TEST(speeds_are_those_between_two_looks)
 {
 	static struct router a, b, anew;
-	struct latency_look *then, *now;
+	struct latency_snapshot *then, *now;
 	struct latency s;
 
 	serve(&a.get, 9000, 900000);
@@ -76,10 +76,10 @@ TEST(speeds_are_those_between_two_looks)
 	CHECK(speed(&s, "GetItem")->ms > 2 && speed(&s, "GetItem")->ms < 4.1);
 	CHECK(s.requests == 605 && s.failed == 5);
 	latency_fini(&s);
-	latency_look_free(now);
+	latency_snapshot_free(now);
 
 	/* One has not answered before; the other was started anew. */
-	latency_look_free(then);
+	latency_snapshot_free(then);
 	then = look(&a, NULL);
 	serve(&anew.put, 10, 3000);
 	now = look(&anew, &b);
@@ -87,13 +87,13 @@ TEST(speeds_are_those_between_two_looks)
 	CHECK_INT(s.n, 1);
 	CHECK(speed(&s, "PutItem") != NULL && speed(&s, "PutItem")->requests == 10);
 	latency_fini(&s);
-	latency_look_free(now);
-	latency_look_free(then);
+	latency_snapshot_free(now);
+	latency_snapshot_free(then);
 }
 
 static enum latency_verdict compare(double was, double requests, double is, const char *wanted)
 {
-	struct speed before[] = { { "GetItem", 5000, 2 }, { "PutItem", 5000, was } }, after[] = { { "GetItem", 5000, 2.2 }, { "PutItem", requests, is } };
+	struct latency_op before[] = { { "GetItem", 5000, 2 }, { "PutItem", 5000, was } }, after[] = { { "GetItem", 5000, 2.2 }, { "PutItem", requests, is } };
 	struct buf why = { 0 };
 	enum latency_verdict v = latency_compare(&(struct latency){ before, 2, 0, 0 }, &(struct latency){ after, 2, 0, 0 }, &why);
 
@@ -105,7 +105,7 @@ static enum latency_verdict compare(double was, double requests, double is, cons
 
 TEST(only_what_is_certainly_slower_counts)
 {
-	struct speed few = { "GetItem", 499, 2 }, slow = { "GetItem", 5000, 900 };
+	struct latency_op few = { "GetItem", 499, 2 }, slow = { "GetItem", 5000, 900 };
 	struct buf why = { 0 };
 
 	CHECK_INT(compare(4, 5000, 12, "PutItem take up to 12.0 ms, and took 4.0 ms before"), LATENCY_SLOWER);

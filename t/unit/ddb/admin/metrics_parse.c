@@ -10,7 +10,7 @@ static const char text[] = "# HELP ddb_requests_total requests\n# TYPE ddb_reque
 TEST(samples_have_names_labels_and_values)
 {
 	struct bytes rest = bytes_str(text);
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	CHECK(metrics_parse_next(&rest, &s));
 	CHECK(bytes_is(s.name, "ddb_requests_total") && s.value == 5);
@@ -23,29 +23,29 @@ TEST(samples_have_names_labels_and_values)
 	CHECK(metrics_parse_value(bytes_str(text), "ddb_requests_total") == 0);
 }
 
-static double gain(struct metrics_parsed *h, const char *process, const char *line)
+static double gain(struct metrics_parse_counters *h, const char *process, const char *line)
 {
 	struct bytes rest = bytes_str(line);
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	CHECK(metrics_parse_next(&rest, &s));
-	return metrics_parse_gain(h, process, &s);
+	return metrics_parse_increase(h, process, &s);
 }
 
 TEST(counters_gain_from_look_to_look)
 {
-	struct metrics_parsed *h = metrics_parse_new();
+	struct metrics_parse_counters *h = metrics_parse_new();
 
-	metrics_parse_turn(h);
+	metrics_parse_next_scrape(h);
 	CHECK(gain(h, "router", "a{x=\"1\"} 100") == 0);         /* who knows since when */
-	metrics_parse_turn(h);
+	metrics_parse_next_scrape(h);
 	CHECK(gain(h, "router", "a{x=\"1\"} 130") == 30);
 	CHECK(gain(h, "router", "a{x=\"2\"} 7") == 7);           /* it was not there before */
 	CHECK(gain(h, "node-a", "a{x=\"1\"} 500") == 0);
-	metrics_parse_turn(h);
+	metrics_parse_next_scrape(h);
 	CHECK(gain(h, "router", "a{x=\"1\"} 4") == 4);           /* started anew */
-	metrics_parse_turn(h);                                           /* the router did not answer */
-	metrics_parse_turn(h);
+	metrics_parse_next_scrape(h);                                           /* the router did not answer */
+	metrics_parse_next_scrape(h);
 	CHECK(gain(h, "router", "a{x=\"1\"} 1000") == 0);
 	metrics_parse_free(h);
 }
@@ -55,7 +55,7 @@ static void read_times(struct metrics_parse_times *t, const struct metrics_hist 
 	const struct metrics_row row = METRICS_HIST("t_seconds", "op=\"x\"", "time", h, METRICS_US);
 	struct buf b = { 0 };
 	struct bytes rest;
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	*t = (struct metrics_parse_times){ 0 };
 	metrics_print(&row, 1, &b);

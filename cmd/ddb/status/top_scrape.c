@@ -1,4 +1,4 @@
-/* What the processes count, as rates. */
+/* Scrapes the metrics of all processes, and turns their counters into rates. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,47 +10,47 @@
 #include "status/events.h"
 #include "status/top.h"
 
-struct times { /* of a process, since it was started */
+struct times { /* the latency histograms of a process, since it started */
 	struct metrics_parse_times sync, behind, answer;
 };
 
-struct top_look {
+struct top_scraper {
 	const char *home;
 	const struct cluster *cluster;
-	struct rpc *link;
-	struct rpc_fanout_pool *asker;
-	struct metrics_parsed *samples;
+	struct rpc *rpc;
+	struct rpc_fanout_pool *pool;
+	struct metrics_parse_counters *samples;
 	struct times *now, *before; /* of the processes, in the order of rpc_fanout_everyone */
 	size_t processes;
 	uint64_t last_us;
 };
 
-struct looking {
-	struct top_look *l;
+struct scrape {
+	struct top_scraper *l;
 	struct top *out;
-	double seconds; /* since the last look; 0: this is the first */
+	double seconds; /* since the previous scrape; 0: this is the first */
 	size_t tables_cap;
 	const char *process;
 	struct times *times;
-	struct top_node *node; /* that the process is, or NULL */
+	struct top_node *node; /* NULL if the process is not a node */
 };
 
-struct top_look *top_look_open(const char *home, const struct cluster *c)
+struct top_scraper *top_scraper_open(const char *home, const struct cluster *c)
 {
-	struct top_look *l = mem_new(sizeof *l);
+	struct top_scraper *l = mem_new(sizeof *l);
 
 	l->home = home;
 	l->cluster = c;
-	l->link = rpc_open(home, c);
-	l->asker = rpc_fanout_open(home, c, RPC_FANOUT_KEEP);
+	l->rpc = rpc_open(home, c);
+	l->pool = rpc_fanout_open(home, c, RPC_FANOUT_KEEP);
 	l->samples = metrics_parse_new();
 	return l;
 }
 
-void top_look_close(struct top_look *l)
+void top_scraper_close(struct top_scraper *l)
 {
-	rpc_close(l->link);
-	rpc_fanout_close(l->asker);
+	rpc_close(l->rpc);
+	rpc_fanout_close(l->pool);
 	metrics_parse_free(l->samples);
 	free(l->now);
 	free(l->before);
@@ -59,11 +59,11 @@ void top_look_close(struct top_look *l)
 
 /* --- one process */
 
-static struct top_table *table_of(struct looking *k, struct bytes name)
+static struct top_table *table_of(struct scrape *k, struct bytes name)
 {
 	struct top *t = k->out;
 
-	/* A router has all lines of a table together, so the last one is tried first. */
+	/* A router prints the lines of a table together, so the search starts at the newest table. */
 	for (size_t i = t->tables; i-- > 0;)
 		if (bytes_is(name, t->table[i].name))
 			return &t->table[i];
@@ -75,7 +75,7 @@ static struct top_table *table_of(struct looking *k, struct bytes name)
 	return &t->table[t->tables++];
 }
 
-static void read_table(struct looking *k, const struct sample *s, double gain)
+static void read_table(struct scrape *k, const struct metrics_parse_sample *s, double gain)
 {
 	struct bytes status = metrics_parse_label(s, "status");
 	struct top_table *t;
@@ -84,7 +84,7 @@ static void read_table(struct looking *k, const struct sample *s, double gain)
 		return;
 	t = table_of(k, metrics_parse_label(s, "table"));
 	if (status.n == 0) {
-		t->ms += gain * 1000; /* of all requests, until finish */
+		t->ms += gain * 1000; /* the total; counts_to_rates makes it a mean */
 		return;
 	}
 	t->requests += gain;
@@ -94,7 +94,7 @@ static void read_table(struct looking *k, const struct sample *s, double gain)
 	k->out->throttled += bytes_is(status, "throttled") ? gain : 0;
 }
 
-static void read_node(struct looking *k, const struct sample *s, double gain)
+static void read_node(struct scrape *k, const struct metrics_parse_sample *s, double gain)
 {
 	struct top_node *n = k->node;
 
@@ -114,12 +114,12 @@ static void read_node(struct looking *k, const struct sample *s, double gain)
 		metrics_parse_times_add(&k->times->behind, s);
 }
 
-static void read_process(struct looking *k, struct bytes text)
+static void read_process(struct scrape *k, struct bytes text)
 {
-	struct sample s;
+	struct metrics_parse_sample s;
 
 	while (metrics_parse_next(&text, &s)) {
-		double gain = metrics_parse_gain(k->l->samples, k->process, &s);
+		double gain = metrics_parse_increase(k->l->samples, k->process, &s);
 
 		if (k->node != NULL) {
 			read_node(k, &s, gain);
@@ -135,9 +135,9 @@ static void read_process(struct looking *k, struct bytes text)
 	}
 }
 
-/* --- all of them */
+/* --- all processes */
 
-static void list_nodes(struct looking *k)
+static void list_nodes(struct scrape *k)
 {
 	const struct cluster *c = k->l->cluster;
 	struct top *t = k->out;
@@ -157,9 +157,9 @@ static struct top_node *node_of(struct top *t, const char *process)
 	return NULL;
 }
 
-static void ask_processes(struct looking *k, unsigned wait_ms)
+static void ask_processes(struct scrape *k, unsigned wait_ms)
 {
-	struct top_look *l = k->l;
+	struct top_scraper *l = k->l;
 	struct top *t = k->out;
 	size_t n, admins = l->cluster->autoadmin.n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(l->home, l->cluster, MSG_metrics, &n);
@@ -168,18 +168,18 @@ static void ask_processes(struct looking *k, unsigned wait_ms)
 
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	events_ask(l->home, l->cluster, asks + n, 0, TOP_EVENTS);
-	rpc_fanout_again(l->asker, asks, n + admins, wait_ms);
+	rpc_fanout_again(l->pool, asks, n + admins, wait_ms);
 	t->us = clock_wall_us();
 	k->seconds = l->last_us > 0 && t->us > l->last_us ? (double)(t->us - l->last_us) / 1e6 : 0;
 	l->last_us = t->us;
 	free(l->before);
-	/* Of another number of processes nobody knows which is which. */
+	/* If the number of processes has changed, the old histograms cannot be matched with them. */
 	l->before = l->processes == n && l->now != NULL ? l->now : mem_new((n + 1) * sizeof *l->before);
 	if (l->before != l->now)
 		free(l->now);
 	l->now = mem_new((n + 1) * sizeof *l->now);
 	l->processes = n;
-	metrics_parse_turn(l->samples);
+	metrics_parse_next_scrape(l->samples);
 	for (size_t i = 0; i < n; i++) {
 		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
 		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
@@ -202,8 +202,8 @@ static void ask_processes(struct looking *k, unsigned wait_ms)
 	rpc_fanout_free(asks, n + admins);
 }
 
-/* 99 % of the requests to all routers. */
-static double answer_ms(const struct top_look *l)
+/* The p99 latency over all routers. */
+static double routers_p99_ms(const struct top_scraper *l)
 {
 	struct metrics_parse_times now = { 0 }, before = { 0 };
 
@@ -236,8 +236,7 @@ static int by_part_requests(const void *a, const void *b)
 	return (x->reads + x->writes < y->reads + y->writes) - (x->reads + x->writes > y->reads + y->writes);
 }
 
-/* Counts become rates. */
-static void finish(struct looking *k)
+static void counts_to_rates(struct scrape *k)
 {
 	struct top *t = k->out;
 	double by = k->seconds > 0 ? 1 / k->seconds : 0;
@@ -245,7 +244,7 @@ static void finish(struct looking *k)
 	t->requests *= by;
 	t->throttled *= by;
 	t->failed *= by;
-	t->ms = k->seconds > 0 ? answer_ms(k->l) : 0;
+	t->ms = k->seconds > 0 ? routers_p99_ms(k->l) : 0;
 	for (struct top_node *n = t->node; n < t->node + t->nodes; n++) {
 		n->requests *= by;
 		n->refused *= by;
@@ -265,15 +264,15 @@ static void finish(struct looking *k)
 
 /* --- partitions of the busiest tables */
 
-static void ask_parts(struct looking *k, const struct top_table *x, unsigned wait_ms)
+static void ask_parts(struct scrape *k, const struct top_table *x, unsigned wait_ms)
 {
 	struct top *t = k->out;
-	struct location place = { 0 };
+	struct location location = { 0 };
 	struct hot_keys s = { 0 };
 
-	if (locate_table(k->l->link, k->l->cluster, x->name, &place) != RESULT_OK)
+	if (locate_table(k->l->rpc, k->l->cluster, x->name, &location) != RESULT_OK)
 		return;
-	if (hot_keys_ask(&s, k->l->asker, k->l->home, k->l->cluster, place.table.id, wait_ms) && s.groups > 0)
+	if (hot_keys_ask(&s, k->l->pool, k->l->home, k->l->cluster, location.table.id, wait_ms) && s.groups > 0)
 		t->part = mem_resize(t->part, (t->parts + s.groups) * sizeof *t->part);
 	for (size_t i = 0; i < s.groups; i++)
 		t->part[t->parts++] = (struct top_part){ .table = x->name,
@@ -281,19 +280,19 @@ static void ask_parts(struct looking *k, const struct top_table *x, unsigned wai
 			                                 .reads = (double)s.group[i].reads / 1000,
 			                                 .writes = (double)s.group[i].writes / 1000 };
 	hot_keys_fini(&s);
-	locate_fini(&place);
+	locate_fini(&location);
 }
 
-void top_look(struct top_look *l, unsigned wait_ms, struct top *out)
+void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 {
-	struct looking k = { .l = l, .out = out };
+	struct scrape k = { .l = l, .out = out };
 
 	*out = (struct top){ 0 };
 	list_nodes(&k);
 	ask_processes(&k, wait_ms);
-	finish(&k);
+	counts_to_rates(&k);
 	for (size_t i = 0, asked = 0; i < out->tables && asked < TOP_HOT_TABLES; i++)
-		if (table_name_ok(bytes_str(out->table[i].name))) { /* not those that are counted together */
+		if (table_name_ok(bytes_str(out->table[i].name))) { /* skip "(others)" */
 			ask_parts(&k, &out->table[i], wait_ms);
 			asked++;
 		}
