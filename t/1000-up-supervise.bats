@@ -375,7 +375,7 @@ arguments_of() { # NAME
 	ddb down
 	rm "$DDB_HOME/cluster"
 	run -2 ddb up
-	assert_output --partial "the file \`cluster' is missing" || assert_output --partial "is missing, but a cluster has lived here"
+	assert_output --partial "the file \`cluster' is missing" || assert_output --partial "is missing, although a cluster has run here"
 }
 
 @test "up: a wiped node is said in one line" {
@@ -452,7 +452,7 @@ arguments_of() { # NAME
 	assert_output --partial ", 1 replica, "
 	ddb down
 	run -2 ddb up --replicas 3
-	assert_output --partial "has 1, as its first start made it"
+	assert_output --partial "has 1, which is fixed at the first start"
 	run -2 ddb up --replicas 2
 }
 

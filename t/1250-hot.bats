@@ -27,7 +27,7 @@ shared_cluster
 @test "hot: a scan is for partitions, and for no key" {
 	ddb create quiet --key k:S
 	run -0 ddb hot quiet
-	assert_output --partial "no requests of late"
+	assert_output --partial "no recent requests"
 	ddb scan quiet
 	run -0 ddb hot quiet --json
 	assert_equal "$(jq -sc 'map([has("key"), .reads > 0]) | unique' <<<"$output")" '[[false,true]]'

@@ -57,7 +57,7 @@ status_is() { # JQ-CONDITION
 	run -1 ddb availability --below 99.99
 	assert_output --partial paris
 	run -1 ddb availability --day 2020-02-20
-	assert_output --partial 'no canary has noted anything'
+	assert_output --partial 'no canary has recorded anything'
 }
 
 @test "canary: an answer that is wrong is an alarm at once" {
@@ -117,6 +117,6 @@ status_is() { # JQ-CONDITION
 	run -2 ddb-canary --listen nowhere --home "$TEMP"
 	assert_output --partial 'no cluster here'
 	run -2 ddb availability --day tomorrow
-	assert_output --partial '--day: "tomorrow" is no day; write it as 2026-12-23, yesterday or today'
+	assert_output --partial '--day: "tomorrow" is not a day; write it as 2026-12-23, yesterday or today'
 	: >"$TEMP/canary.log"
 }

@@ -100,7 +100,7 @@ is_left_alone() { # TABLE WHY
 	SORT=same load_begin item one
 	wait_for is_left_alone item 'one item has [0-9]+ % of its load'
 	run -0 ddb hot item
-	assert_output --regexp 'Partition [0-9]+ uses [0-9]+ % of what one partition may\.  A split would not help: one item has [0-9]+ % of its load\.'
+	assert_output --regexp 'Partition [0-9]+ uses [0-9]+ % of the throughput limit of a partition\.  A split would not help: one item has [0-9]+ % of its load\.'
 	run -0 ddb hot item --json
 	jq -se 'any(.[]; .cap_used >= 80 and (.no_split | startswith("one item")))' <<<"$output"
 	assert_equal "$(partitions item)" 10

@@ -81,7 +81,7 @@ level() { # JQ-FILTER
 	replace "$OLD" ddb-memds
 	wait_for level '.level == 1 and (.safe | not)'
 	run -1 "$new/ddb" upgrade finish
-	assert_output --partial 'node a can do level 1 only'
+	assert_output --partial 'node a supports only level 1'
 	load_end
 }
 

@@ -91,7 +91,7 @@ all_up() {
 	all_run two
 	load_end
 	run -0 ddb events --since 1h
-	assert_line --regexp "deploy +node-c on .* goes on with the programs in $TEMP/two\$"
+	assert_line --regexp "deploy +node-c on .* restarts with the programs in $TEMP/two\$"
 	run -0 deploy two
 	assert_output ''
 }

@@ -46,13 +46,13 @@ int call_run(int argc, char **argv)
 	bool once = false;
 	const struct opt opts[] = {
 		CLIENT_OPTS(o),
-		OPT_FLAG(0, "once", "do not try again", &once),
+		OPT_FLAG(0, "once", "do not retry", &once),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb call",
 		.operands = "OPERATION [JSON | -]",
-		.what = "send one request of the API, and print the answer",
+		.what = "send one raw request of the DynamoDB API, and print the response",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,

@@ -208,7 +208,7 @@ static void announce_restart(const struct job *j, const char *name)
 {
 	struct buf line = { 0 };
 
-	buf_fmt(&line, "%s goes on with the programs in %s\n", name, j->dir);
+	buf_fmt(&line, "%s restarts with the programs in %s\n", name, j->dir);
 	out_write(buf_view(&line));
 	buf_fini(&line);
 	events_record_deploy(j->home, &j->cluster, name, j->dir);
@@ -373,19 +373,19 @@ int deploy_run(int argc, char **argv)
 	const char *home = NULL;
 	const struct opt opts[] = {
 		OPT_MS(0, "watch", "TIME",
-		       "look for so long after each process whether requests fail or take longer (1m)", &j.watch_ms, 0,
+		       "after each process, watch for failures and higher latency for this long (1m)", &j.watch_ms, 0,
 		       86400000),
-		OPT_MS(0, "wait", "TIME", "for a process to serve, and for a node to become dispensable (5m)",
+		OPT_MS(0, "wait", "TIME", "how long to wait until a process serves, or a node may safely stop (5m)",
 		       &j.wait_ms, 1000, 86400000),
-		OPT_FLAG(0, "stay", "when something goes wrong, leave all processes as they are", &j.stay),
-		OPT_FLAG(0, "force", "the cluster does not work: go on whatever happens", &j.force),
+		OPT_FLAG(0, "stay", "do not roll back when something goes wrong", &j.stay),
+		OPT_FLAG(0, "force", "skip the safety checks, for a cluster that does not work", &j.force),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb deploy",
 		.operands = "[VERSION | DIR]",
-		.what = "let this host's processes go on with the programs of another version",
+		.what = "replace the programs of this host's processes, one process at a time",
 		.opts = opts,
 		.operands_max = 1,
 	};

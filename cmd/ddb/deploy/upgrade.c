@@ -80,8 +80,8 @@ static int show_text(const struct job *j)
 		        "refuse it.\n",
 		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	else
-		buf_fmt(&out, "The cluster is at level %u, and not every process can do %u.\n", j->levels.cluster,
-		        FORMAT_LEVEL_LAST);
+		buf_fmt(&out, "The cluster is at level %u, and not every process supports level %u.\n",
+		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	/*
 	 * Stores are converted whatever the level is (ddb-store(5)), so level 1 does not mean that 0.1.0 could return.
 	 */
@@ -110,9 +110,9 @@ static int log_obstacles(const struct job *j)
 		const struct levels_process *p = &j->levels.process[i];
 
 		if (p->level == 0)
-			log_err("%s does not answer: start it, or take it out of the cluster", p->name);
+			log_err("%s does not answer: start it, or remove it from the cluster", p->name);
 		else if (p->level < FORMAT_LEVEL_LAST)
-			log_err("%s can do level %u only: give it this version of ddb", p->name, p->level);
+			log_err("%s supports only level %u: deploy this version of ddb to it", p->name, p->level);
 	}
 	return DDB_EXIT_NEGATIVE;
 }
@@ -175,13 +175,13 @@ int upgrade_run(int argc, char **argv)
 	const char *home = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
-		OPT_FLAG('j', "json", "check: an object", &j.json),
+		OPT_FLAG('j', "json", "check: print one JSON object", &j.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb upgrade",
 		.operands = "check | finish",
-		.what = "say whether all processes are upgraded, and let them use new formats",
+		.what = "check that all processes are upgraded, and raise the cluster's format level",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

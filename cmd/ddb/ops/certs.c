@@ -87,9 +87,9 @@ static int make_authority(struct certs *c)
 	/* Write the key first: a CA certificate without its key could not issue anything. */
 	if (make_dir(c->home, "tls") && write_home_file(c->home, "tls/ca-key.pem", buf_view(&key)) &&
 	    write_home_file(c->home, "tls/ca.pem", buf_view(&pem))) {
-		log_info(
-			"made the authority of this cluster; whoever has %s/tls/ca-key.pem can be any of its processes",
-			c->home);
+		log_info("created this cluster's certificate authority; keep %s/tls/ca-key.pem secret: it can "
+		         "impersonate any process",
+		         c->home);
 		code = DDB_EXIT_DONE;
 	}
 	explicit_bzero(key.p, key.n);
@@ -237,7 +237,7 @@ static int make_host(struct certs *c, char **names, size_t n)
 
 	if (code == 0 &&
 	    (!read_home_file(c->home, "tls/ca.pem", &authority) || !read_home_file(c->home, "tls/ca-key.pem", &key))) {
-		log_err("%s/tls: the key of the authority is not here; certificates are made where `ddb cert` has made "
+		log_err("%s/tls: the key of the authority is not here; run this in the home where `ddb cert` created "
 		        "it",
 		        c->home);
 		code = DDB_EXIT_USAGE;
@@ -435,19 +435,19 @@ int certs_run(int argc, char **argv)
 	const char *wanted = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_STR('o', "out", "DIR", "put what the host needs there, and not into the home", &c.out),
-		OPT_LIST(0, "role", "ROLE",
-		         "memds, autoadmin, router or gac, beyond those that the cluster file has there", &c.roles),
+		OPT_STR('o', "out", "DIR", "write the host's files there, and not into this home", &c.out),
+		OPT_LIST(0, "role", "ROLE", "also allow this program on the host: memds, autoadmin, router or gac",
+		         &c.roles),
 		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1,
 		        AUTHORITY_DAYS),
-		OPT_FLAG('l', "list", "show the certificates, and make none", &c.list),
+		OPT_FLAG('l', "list", "list the certificates, and create none", &c.list),
 		OPT_FLAG('j', "json", "show them as JSON", &c.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb cert",
 		.operands = "[host NAME...]",
-		.what = "certificates for a cluster on several hosts",
+		.what = "create TLS certificates for a cluster on several hosts",
 		.opts = opts,
 		.operands_max = -1,
 	};

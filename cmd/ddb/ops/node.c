@@ -299,9 +299,9 @@ int node_run(int argc, char **argv)
 		OPT_STR('z', "zone", "ZONE", "add: the zone of the new node", &j.zone),
 		OPT_STR(0, "addr", "ADDR", "add: where it listens (unix:run/node-NAME.sock)", &j.addr),
 		OPT_FLAG(0, "cancel", "drain: let it have replicas again", &j.cancel),
-		OPT_FLAG(0, "lost", "remove: its disk is gone for good", &j.lost),
+		OPT_FLAG(0, "lost", "remove: its disk is permanently lost", &j.lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
-		OPT_FLAG('j', "json", "list: an object a line", &j.json),
+		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

@@ -108,7 +108,7 @@ static int request_split(struct job *j, uint64_t *group, struct bytes key, bool 
 	if (r != RESULT_OK)
 		code = log_failure(j, r, m.text);
 	else if (!item_get(m.body, BYTES_LIT("Group"), &v) || !item_value_num(v, &n) || !num_to_u64(&n, group))
-		code = log_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer makes no sense"));
+		code = log_failure(j, RESULT_INTERNAL, BYTES_LIT("the control plane's answer is malformed"));
 	else if (m.text.n > 0)
 		log_progress("%s: partition %llu waits: %.*s", j->table, (unsigned long long)*group, BYTES_ARG(m.text));
 	*more = m.more != 0;
@@ -139,9 +139,7 @@ int split_run(int argc, char **argv)
 	struct job j = { 0 };
 	const char *home = NULL;
 	const struct opt opts[] = {
-		OPT_STR(0, "at", "KEY",
-		        "a partition key: the new partition begins with its items (in the middle of the largest one)",
-		        &j.at),
+		OPT_STR(0, "at", "KEY", "split at this partition key (in the middle of the largest partition)", &j.at),
 		OPT_FLAG(0, "no-wait", "do not wait until it is done", &j.no_wait),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_END,
@@ -149,7 +147,7 @@ int split_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb split",
 		.operands = "TABLE",
-		.what = "make two partitions of one",
+		.what = "split a partition in two",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

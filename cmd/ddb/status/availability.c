@@ -110,17 +110,17 @@ int availability_run(int argc, char **argv)
 	uint64_t days = 1, now = clock_wall_us() / 1000000, day, end;
 	bool json = false;
 	const struct opt opts[] = {
-		OPT_STR('d', "day", "DAY", "that day: 2026-12-23, yesterday, today (today)", &last),
-		OPT_U64('n', "days", "N", "and those before it, N in all (1)", &days, 1, 400),
-		OPT_STR('b', "below", "PERCENT", "show only what was less available, and exit 1 if anything was",
-		        &below),
-		OPT_FLAG('j', "json", "an object a line", &json),
+		OPT_STR('d', "day", "DAY", "the last day: 2026-12-23, yesterday, today (today)", &last),
+		OPT_U64('n', "days", "N", "sum over N days (1)", &days, 1, 400),
+		OPT_STR('b', "below", "PERCENT",
+		        "show only rows with a lower availability, and exit 1 if there are any", &below),
+		OPT_FLAG('j', "json", "one JSON object a line", &json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb availability",
-		.what = "show what canaries saw of the cluster",
+		.what = "show the availability that canaries have measured",
 		.opts = opts,
 	};
 	struct sums sums = { NULL, 0, 0 };
@@ -130,7 +130,7 @@ int availability_run(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (!read_day(last, now, &day))
-		opt_fail(&usage, "--day: \"%s\" is no day; write it as 2026-12-23, yesterday or today", last);
+		opt_fail(&usage, "--day: \"%s\" is not a day; write it as 2026-12-23, yesterday or today", last);
 	if (below != NULL)
 		limit = strtod(below, &stop);
 	if (below != NULL && (stop == below || *stop != '\0' || !(limit > 0 && limit <= 100)))
@@ -145,7 +145,7 @@ int availability_run(int argc, char **argv)
 		               : DDB_EXIT_IO;
 	end = day + AVAILABILITY_DAY_SECONDS < now ? day + AVAILABILITY_DAY_SECONDS : now - now % AVAILABILITY_SECONDS;
 	if (code == 0 && sums.n == 0) {
-		log_info("%s: no canary has noted anything in that time; see ddb-canary(8)", home);
+		log_info("%s: no canary has recorded anything in that time; see ddb-canary(8)", home);
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		code = show(&sums, end - (day - (days - 1) * AVAILABILITY_DAY_SECONDS), limit, json);

@@ -57,7 +57,7 @@ void events_record_deploy(const char *home, const struct cluster *c, const char 
 	char host[HOST_MAX] = "", *text;
 
 	gethostname(host, sizeof host - 1);
-	text = mem_fmt("%s on %s goes on with the programs in %s", process, host, dir);
+	text = mem_fmt("%s on %s restarts with the programs in %s", process, host, dir);
 	rpc_fanout_autoadmins(home, c, asks, "event", bytes_str(text));
 	rpc_fanout_all(home, c, asks, c->autoadmin.n, RECORD_MS);
 	rpc_fanout_free(asks, c->autoadmin.n);
@@ -202,7 +202,7 @@ static int run(struct job *j)
 	if (signals_asked(&j->stop))
 		return code;
 	if (r == RESULT_NOT_SUPPORTED) {
-		log_err("the cluster runs an earlier version, which notes no events");
+		log_err("the cluster runs an earlier version, which records no events");
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	if (r != RESULT_OK) {
@@ -215,7 +215,7 @@ static int run(struct job *j)
 			break;
 		r = fetch_and_print(j, &code);
 		if (r != RESULT_OK && !silent)
-			log_warn("the control plane does not answer; going on when it does");
+			log_warn("the control plane does not answer; still trying");
 		silent = r != RESULT_OK;
 	}
 	return code;
@@ -240,15 +240,15 @@ int events_run(int argc, char **argv)
 	const char *wanted = NULL, *since = NULL;
 	const struct opt opts[] = {
 		OPT_U64('n', "last", "N", "only the last N (40)", &j.most, 1, 10000),
-		OPT_STR('s', "since", "TIME", "all since then: 2026-12-23T16:00:00Z, or 2h", &since),
-		OPT_FLAG('f', "follow", "go on with what happens from now on", &j.follow),
-		OPT_FLAG('j', "json", "an object a line", &j.json),
+		OPT_STR('s', "since", "TIME", "all events since then: 2026-12-23T16:00:00Z, or 2h", &since),
+		OPT_FLAG('f', "follow", "keep printing new events", &j.follow),
+		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb events",
-		.what = "show what has happened in a cluster, and when",
+		.what = "show the cluster's event log",
 		.opts = opts,
 	};
 	int code;

@@ -70,10 +70,10 @@ static void put_split_advice(struct job *j)
 	for (size_t i = 0; i < j->hot.groups; i++) {
 		if (!is_hot(j, j->hot.group[i].group, &m))
 			continue;
-		buf_fmt(&j->out, "\nPartition %llu uses %u %% of what one partition may.", (unsigned long long)m.group,
-		        m.percent);
+		buf_fmt(&j->out, "\nPartition %llu uses %u %% of the throughput limit of a partition.",
+		        (unsigned long long)m.group, m.percent);
 		if (m.advice == MSG_HOT_SPLIT) {
-			buf_str(&j->out, "  If that goes on, it will be split.");
+			buf_str(&j->out, "  If that continues, it will be split.");
 		} else if (m.advice != MSG_HOT_UNKNOWN) {
 			buf_str(&j->out, "  A split would not help: ");
 			hot_why(&m, &j->out);
@@ -164,7 +164,7 @@ static int run(struct job *j, const char *table)
 	if (j->json)
 		return out_write(buf_view(&j->out));
 	if (j->hot.groups == 0) {
-		log_info("%s: no requests of late", table);
+		log_info("%s: no recent requests", table);
 		return 0;
 	}
 	put_split_advice(j);
@@ -176,15 +176,15 @@ int hot_run(int argc, char **argv)
 	struct job j = { .most = 10 };
 	const char *home = NULL;
 	const struct opt opts[] = {
-		OPT_U64('n', "keys", "N", "show so many keys at most (10)", &j.most, 0, 1000),
-		OPT_FLAG('j', "json", "an object a line", &j.json),
+		OPT_U64('n', "keys", "N", "show at most N keys (10)", &j.most, 0, 1000),
+		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb hot",
 		.operands = "TABLE",
-		.what = "show the keys and partitions of a table that get the most requests",
+		.what = "show the hot keys and hot partitions of a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -40,10 +40,10 @@ static void ask_gac(struct job *j)
 	if (j->known)
 		j->limits = m.limits;
 	else if (j->cluster.gac.n > 0)
-		log_warn("ddb-gac does not answer: tables are held to their throughput by each router alone, or not at "
-		         "all (--no-throttle, --any-key)");
+		log_warn("ddb-gac does not answer: each router enforces provisioned capacity on its own, or not at all "
+		         "(--no-throttle, --any-key)");
 	else
-		log_warn("this home was made by an earlier version, and its tables are not held to their throughput; "
+		log_warn("this home was made by an earlier version, and provisioned capacity is not enforced; "
 		         "`ddb up --throttle` changes that");
 }
 
@@ -170,14 +170,14 @@ int limits_run(int argc, char **argv)
 	const char *home = NULL;
 	bool json = false;
 	const struct opt opts[] = {
-		OPT_FLAG('j', "json", "an object a line", &json),
+		OPT_FLAG('j', "json", "one JSON object a line", &json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb limits",
 		.operands = "[TABLE]",
-		.what = "show the provisioned throughput of tables, and how much of it is used",
+		.what = "show the provisioned capacity units of tables, and how many are consumed",
 		.opts = opts,
 		.operands_max = 1,
 	};

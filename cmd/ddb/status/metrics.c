@@ -35,7 +35,7 @@ int metrics_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb metrics",
-		.what = "print what every process counts, as Prometheus reads it",
+		.what = "print the metrics of all processes in Prometheus' format",
 		.opts = opts,
 	};
 	struct cluster cluster;

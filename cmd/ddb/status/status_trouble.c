@@ -41,7 +41,7 @@ static void find_clocks(struct status *s)
 		if (p->clock_far)
 			status_trouble(s, "clock",
 			               "the clock of %s agrees with no majority of the nodes: it is %+.1f s from the "
-			               "time that counts, "
+			               "cluster's time, "
 			               "and the clocks are %.1f s apart; have NTP set the clocks of all hosts",
 			               p->name, p->clock_ahead_s, p->clock_spread_s);
 }
@@ -51,9 +51,9 @@ void status_find_troubles(struct status *s)
 	char *findings = trouble_of_scrub(s->home);
 
 	if (s->state.json.n > 0 && !s->state.active)
-		status_trouble(
-			s, "control",
-			"no autoadmin is active, for which most nodes must be up: no table is made, changed or healed");
+		status_trouble(s, "control",
+		               "no autoadmin is active, so no table is created, changed or repaired; a majority of the "
+		               "nodes must be up");
 	for (size_t i = 0; i < s->processes_n; i++)
 		if (s->processes[i].disk_full)
 			status_trouble(s, "disk",

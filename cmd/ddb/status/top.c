@@ -195,16 +195,16 @@ int top_run(int argc, char **argv)
 	struct job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
 	const char *wanted = NULL;
 	const struct opt opts[] = {
-		OPT_MS(0, "interval", "TIME", "between two reports (2s)", &j.interval_ms, 100, 3600000),
-		OPT_U64('n', "reports", "N", "end after so many, and leave them on the screen", &j.reports, 1,
+		OPT_MS(0, "interval", "TIME", "time between two updates (2s)", &j.interval_ms, 100, 3600000),
+		OPT_U64('n', "reports", "N", "exit after N updates, and leave them on the screen", &j.reports, 1,
 		        1000000000),
-		OPT_FLAG('j', "json", "an object a line", &j.json),
+		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb top",
-		.what = "show what a cluster does at this moment: busy tables, partitions and nodes",
+		.what = "show the busiest tables, partitions and nodes, live",
 		.opts = opts,
 	};
 	struct cluster cluster;

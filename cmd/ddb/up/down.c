@@ -35,7 +35,7 @@ int down_run(int argc, char **argv)
 	uint64_t wait_ms = 60000;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_MS(0, "wait", "TIME", "how long to wait for the end (60s)", &wait_ms, 0, 86400000),
+		OPT_MS(0, "wait", "TIME", "how long to wait until it has stopped (60s)", &wait_ms, 0, 86400000),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

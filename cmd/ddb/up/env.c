@@ -128,9 +128,9 @@ int env_run(int argc, char **argv)
 	const char *wanted = NULL;
 	const struct opt opts[] = {
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
-		OPT_FLAG(0, "sh", "for sh, bash, zsh and their like (the default)", &sh),
+		OPT_FLAG(0, "sh", "for sh, bash, zsh and similar shells (the default)", &sh),
 		OPT_FLAG(0, "fish", "for fish: ddb env --fish | source", &fish),
-		OPT_FLAG('u', "unset", "take the settings back", &unset),
+		OPT_FLAG('u', "unset", "print commands that remove the settings", &unset),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

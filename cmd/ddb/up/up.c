@@ -79,7 +79,7 @@ static void leave_terminal(struct up *u)
 	if (chdir("/") != 0)
 		log_warn("/: %m");
 	if (write(u->exit_pipe, &code, 1) != 1)
-		log_warn("whoever started us has gone");
+		log_warn("the `ddb up` that started this supervisor has ended");
 	close(u->exit_pipe);
 	u->exit_pipe = -1;
 }
@@ -327,7 +327,7 @@ int up_start(struct up *u, const char *home)
 		unsigned char said = (unsigned char)code;
 
 		if (write(u->exit_pipe, &said, 1) != 1)
-			log_warn("whoever started us has gone");
+			log_warn("the `ddb up` that started this supervisor has ended");
 	}
 	cluster_fini(&u->cluster);
 	free(u->home);
@@ -351,48 +351,49 @@ int up_run(int argc, char **argv)
 		        &listen),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
-		OPT_CHOICE(0, "replicas", "1|3", "nodes that hold each item, each in a zone (first start only; 3)",
+		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
 		           &replicas, replica_choices),
 		OPT_STR(0, "region", "NAME", "region of the cluster (first start only; AWS_REGION, us-east-1)",
 		        &u.region),
-		OPT_STR(0, "credentials", "FILE", "keys that clients sign with, in the format of ~/.aws/credentials",
-		        &u.credentials),
-		OPT_FLAG(0, "new-cluster", "of several hosts: none of them has ever served (first start only)",
+		OPT_STR(0, "credentials", "FILE",
+		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u.credentials),
+		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
 		         &u.new_cluster),
 		ORIGIN_CHECK_OPTS(u.guard),
-		OPT_FLAG(0, "no-throttle", "let tables have more than their throughput; --any-key does, too",
+		OPT_FLAG(0, "no-throttle", "do not enforce provisioned capacity; --any-key implies this",
 		         &u.no_throttle),
-		OPT_FLAG(0, "throttle", "hold them to it from now on, in a home of an earlier version", &u.throttle),
+		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
+		         &u.throttle),
 		THROUGHPUT_LIMITS_OPTS(u.limits),
 		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u.wait_ms, 100, 86400000),
-		OPT_MS(0, "sweep", "TIME", "a partition is searched for expired items at most this often (10s)",
+		OPT_MS(0, "sweep", "TIME", "least time between two scans of a partition for expired items (10s)",
 		       &u.sweep_ms, 10, 86400000),
 		OPT_MS(0, "table-wait", "TIME",
-		       "the answer to a change of a table waits so long for the table to be ready (1s)",
+		       "how long a change of a table waits for it to be ready before it is answered (1s)",
 		       &u.table_wait_ms, 0, 8000),
 		OPT_MS(0, "drain-wait", "TIME",
-		       "at the end, let load balancers know for this long before requests are refused (0)",
-		       &u.drain_wait_ms, 0, 30000),
-		OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)",
+		       "at shutdown, fail health checks for this long before refusing requests (0)", &u.drain_wait_ms,
+		       0, 30000),
+		OPT_MS(0, "ttl-change", "TIME", "least time between two changes of a table's time to live (1h)",
 		       &u.ttl_change_ms, 0, 86400000),
-		OPT_MS(0, "scrub", "TIME",
-		       "verify all data once in that time, a little every now and then; 0: do not (7d)", &u.scrub_ms, 0,
-		       UINT64_MAX / 4),
+		OPT_MS(0, "scrub", "TIME", "verify all data once in this time, in small steps; 0: never (7d)",
+		       &u.scrub_ms, 0, UINT64_MAX / 4),
 		OPT_U64(0, "archive-jobs", "N",
-		        "run so many backups, restores, exports and imports of each kind at once (2)", &u.archive_jobs,
-		        1, 500),
+		        "most backups, restores, exports and imports of each kind that run at once (2)",
+		        &u.archive_jobs, 1, 500),
 		OPT_SIZE(0, "archive-bytes", "BYTES",
-		         "keep no more than this for restores; their window becomes shorter then", &u.archive_bytes,
+		         "size limit of the archive; at the limit the recovery window shrinks", &u.archive_bytes,
 		         1u << 20, 1ull << 50),
 		OPT_SIZE(0, "collection-size", "BYTES",
-		         "most that the items of one partition key may have, if the table has local indexes (10G)",
-		         &u.collection_bytes, 1024, 1ull << 50),
+		         "size limit of an item collection, in tables with local indexes (10G)", &u.collection_bytes,
+		         1024, 1ull << 50),
 		OPT_MS(0, "replace-after", "TIME",
-		       "make the replicas of a node anew on others of its zone when it is down for so long",
+		       "rebuild a node's replicas on other nodes of its zone after it is down for this long",
 		       &u.replace_ms, 1000, 30 * 86400000ull),
-		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions with more bytes of items; 0: never (10G)",
+		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions that grow beyond this size; 0: never (10G)",
 		         &u.split_bytes, 0, 1ull << 50),
-		OPT_MS(0, "split-hot", "TIME", "split partitions that use all they may for so long; 0: never (1m)",
+		OPT_MS(0, "split-hot", "TIME",
+		       "split partitions that stay at their throughput limit for this long; 0: never (1m)",
 		       &u.split_hot_ms, 0, 86400000),
 		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level,
 		           daemon_log_levels),

@@ -203,7 +203,9 @@ int up_home_prepare(struct up *u)
 		break;
 	case 1:
 		if (home_has(u->home, "started")) {
-			log_err("%s: the file `cluster` is missing, but a cluster has lived here", u->home);
+			log_err("%s: the file `cluster` is missing, although a cluster has run here; restore it from a "
+			        "copy",
+			        u->home);
 			return DDB_EXIT_USAGE;
 		}
 		code = make_cluster(u, u->replicas != 0 ? u->replicas : 3, u->region);
@@ -216,7 +218,7 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && up_home_replicas(&u->cluster) != u->replicas) {
-		log_err("--replicas %u: %s has %zu, as its first start made it", (unsigned)u->replicas, u->home,
+		log_err("--replicas %u: %s has %zu, which is fixed at the first start", (unsigned)u->replicas, u->home,
 		        up_home_replicas(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}

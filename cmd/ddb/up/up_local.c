@@ -196,8 +196,8 @@ int up_local_run(int argc, char **argv)
 		        65535),
 		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NAME " (the current directory)", &l.db_path),
 		OPT_FLAG(0, "inMemory", "use a temporary home, and remove it at the end", &l.in_memory),
-		OPT_STR(0, "cors", "LIST", "let web pages of these origins send requests, beside those of this machine",
-		        &l.cors),
+		OPT_STR(0, "cors", "LIST",
+		        "let web pages of these origins send requests, in addition to those of this machine", &l.cors),
 		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
 		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes",
 		         &l.unused),
@@ -206,12 +206,13 @@ int up_local_run(int argc, char **argv)
 		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
-		OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones", &u.guard.names),
+		OPT_LIST(0, "host-name", "NAME", "answer to this host name, in addition to private names",
+		         &u.guard.names),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb local",
-		.what = "stand in for DynamoDB Local; options take one dash or two",
+		.what = "run in place of DynamoDB Local; options take one dash or two",
 		.opts = opts,
 	};
 	char **words = mem_new(((size_t)argc + 1) * sizeof *words);

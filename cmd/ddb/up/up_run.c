@@ -149,7 +149,7 @@ static void on_stuck(uv_timer_t *t)
 
 	for (size_t i = 0; i < u->children_n; i++)
 		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
-			log_warn("%s does not leave; killing it", u->children[i].name);
+			log_warn("%s does not exit; killing it", u->children[i].name);
 	signal_all(u, u->phase, u->phase, SIGKILL);
 }
 
@@ -226,7 +226,7 @@ static void follow_cluster(struct up *u)
 	if (u->stopping || cluster_load(u->home, &now) != 0)
 		return;
 	if (memcmp(now.id, u->cluster.id, sizeof now.id) != 0) {
-		log_err("%s/cluster is that of another cluster now; it counts from the next start on", u->home);
+		log_err("%s/cluster now belongs to another cluster; it is ignored until the next start", u->home);
 		cluster_fini(&now);
 		return;
 	}
