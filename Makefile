@@ -276,6 +276,9 @@ ifdef SAN
 $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -Werror
 endif
 
+# Only tests print compiled expressions.
+$(patsubst %.c,$(build)/%,$(call naming,t/lib/expr_print\.h,$(tests))): $(build)/t/lib/expr_print.o
+
 # Another reader of JSON, to compare ours with.
 $(build)/t/unit/common/json/json $(build)/t/fuzz/json: libs += -ljansson
 

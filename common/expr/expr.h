@@ -106,9 +106,4 @@ struct expr_key_condition {
 bool expr_compile_key_condition(struct bytes text, struct expr_subst *s, const struct key_schema *schema,
                                 struct expr_key_condition *out, struct buf *err);
 
-/* --- for logs and golden files ------------------------------------------------------------------------------------ */
-
-/* The program as text, values like {S:abc}; "<malformed>" for what expr_check (expr_eval.h) refuses. */
-void expr_print(struct bytes prog, struct buf *out);
-
 #endif

@@ -10,6 +10,7 @@
 #include "expr/expr.h"
 #include "expr/expr_eval.h"
 #include "t/unit/common/expr/expr_notation.h"
+#include "t/lib/expr_print.h"
 
 #define SECONDS_MAX 2.0                         /* of one input, with sanitizers on a busy machine */
 #define PROGRAM_MAX ((size_t)128 << 10)         /* 4 KB of text and the small values below */

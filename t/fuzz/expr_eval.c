@@ -9,6 +9,7 @@
 #include "expr/expr.h"
 #include "expr/expr_eval.h"
 #include "t/unit/common/expr/expr_notation.h"
+#include "t/lib/expr_print.h"
 
 #define SECONDS_MAX 2.0
 

@@ -11,6 +11,7 @@
 #include "expr/reserved.h"
 #include "expr_notation.h"
 #include "base/mem.h"
+#include "t/lib/expr_print.h"
 
 enum kind { C, F, U, P };               /* condition, filter and update (pk and sk are the key), projection */
 

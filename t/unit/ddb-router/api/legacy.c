@@ -9,6 +9,7 @@
 #include "cmd/ddb-router/api/legacy.h"
 #include "expr/expr_eval.h"
 #include "t/unit/common/expr/expr_notation.h"
+#include "t/lib/expr_print.h"
 
 static struct fixture f;
 

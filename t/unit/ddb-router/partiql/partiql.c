@@ -6,6 +6,7 @@
 #include "expr/expr_eval.h"
 #include "expr/expr_prog.h"
 #include "t/unit/common/expr/expr_notation.h"
+#include "t/lib/expr_print.h"
 
 #define W "Statement wasn't well formed, can't be processed: "
 #define MAX 4096

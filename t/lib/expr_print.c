@@ -1,7 +1,8 @@
-#include "expr/expr.h"
+#include "t/lib/expr_print.h"
 
 #include <string.h>
 
+#include "expr/expr.h"
 #include "expr/expr_prog.h"
 #include "expr/expr_text.h"
 
