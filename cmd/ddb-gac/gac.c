@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "base/mem.h"
 
-#define SWEEP_MS 5000
+#define EXPIRE_MS 5000
 
-static int64_t count(void *arg)
+static int64_t count_limits(void *arg)
 {
 	return (int64_t)shares_count(((struct gac *)arg)->shares);
 }
@@ -14,34 +14,33 @@ static void print_metrics(void *arg, struct buf *out)
 {
 	struct gac *g = arg;
 	const struct metrics_row rows[] = {
-		METRICS_COUNT("ddb_gac_asked_total", NULL, "what routers told about a limit", &g->asked),
-		METRICS_COUNT("ddb_gac_throttled_total", NULL,
-		              "requests that routers have refused for lack of capacity", &g->refused),
-		METRICS_CALL("ddb_gac_limits", NULL, "limits in use of late", count, g),
+		METRICS_COUNT("ddb_gac_asked_total", NULL, "usage reports from routers", &g->asked),
+		METRICS_COUNT("ddb_gac_throttled_total", NULL, "requests that routers have throttled", &g->refused),
+		METRICS_CALL("ddb_gac_limits", NULL, "limits with recent usage", count_limits, g),
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }
 
-static void on_sweep(uv_timer_t *t)
+static void on_expire(uv_timer_t *t)
 {
 	struct gac *g = t->data;
 
-	shares_sweep(g->shares, clock_ms());
+	shares_expire(g->shares, clock_ms());
 }
 
 void gac_init(struct gac *g, uv_loop_t *loop, struct net *n)
 {
 	*g = (struct gac){ .net = n, .shares = shares_new() };
-	uv_timer_init(loop, &g->sweep);
-	g->sweep.data = g;
-	uv_timer_start(&g->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+	uv_timer_init(loop, &g->expiry);
+	g->expiry.data = g;
+	uv_timer_start(&g->expiry, on_expire, EXPIRE_MS, EXPIRE_MS);
 	net_on_metrics(n, print_metrics, g);
 }
 
 void gac_stop(struct gac *g)
 {
-	uv_close((uv_handle_t *)&g->sweep, NULL);
+	uv_close((uv_handle_t *)&g->expiry, NULL);
 }
 
 void gac_fini(struct gac *g)
@@ -50,7 +49,7 @@ void gac_fini(struct gac *g)
 	g->shares = NULL;
 }
 
-static void on_ask(struct gac *g, struct net_conn *c, uint64_t rid, struct bytes body)
+static void on_shares_ask(struct gac *g, struct net_conn *c, uint64_t rid, struct bytes body)
 {
 	unsigned version = net_conn_version(c);
 	struct buf list = { 0 }, *b;
@@ -80,7 +79,7 @@ static void on_ask(struct gac *g, struct net_conn *c, uint64_t rid, struct bytes
 		net_conn_drop(c, "malformed shares_ask");
 }
 
-static void on_limits(struct gac *g, struct net_conn *c, uint64_t rid)
+static void on_limits_ask(struct gac *g, struct net_conn *c, uint64_t rid)
 {
 	struct buf list = { 0 }, *b = net_answer(g->net, net_conn_id(c), rid, MSG_limits);
 
@@ -95,9 +94,9 @@ static void on_limits(struct gac *g, struct net_conn *c, uint64_t rid)
 void gac_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	if (type == MSG_shares_ask && net_conn_role(c) == NET_ROUTER)
-		on_ask(arg, c, rid, body);
+		on_shares_ask(arg, c, rid, body);
 	else if (type == MSG_limits_ask && (net_conn_role(c) == NET_TOOL || net_conn_role(c) == NET_AUTOADMIN))
-		on_limits(arg, c, rid);
+		on_limits_ask(arg, c, rid);
 	else
 		net_conn_drop(c, "not a message for gac");
 }

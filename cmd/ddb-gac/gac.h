@@ -1,8 +1,8 @@
 /*
- * gac: answers messages from the shares of routers (shares.h).
- * Routers ask (shares_ask), tools and autoadmin read (limits_ask).  A connection that sends a message of another role
- * is dropped.
- * Does not: listen, decide who gets what.
+ * gac: the message handler of ddb-gac (global admission control).
+ * Routers send shares_ask; tools and autoadmin send limits_ask.  A connection that sends a message of another role is
+ * dropped.
+ * Does not: listen, or compute the shares (shares.h does).
  */
 #ifndef GAC_GAC_H
 #define GAC_GAC_H
@@ -14,13 +14,13 @@
 struct gac {
 	struct net *net;
 	struct shares *shares;
-	uv_timer_t sweep;
-	struct metrics_count asked, refused; /* by routers; requests that they have refused */
+	uv_timer_t expiry;
+	struct metrics_count asked, refused; /* usage reports from routers; requests that the routers have throttled */
 };
 
-/* also makes n answer requests for metrics with those of g */
+/* also registers the metrics of g with n */
 void gac_init(struct gac *g, uv_loop_t *loop, struct net *n);
-void gac_stop(struct gac *g); /* before the loop ends */
+void gac_stop(struct gac *g); /* call it before the loop ends */
 void gac_fini(struct gac *g);
 /* A handler for net_listen; arg is the struct gac. */
 void gac_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);

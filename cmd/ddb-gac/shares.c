@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "data/token_bucket.h"
 
-#define SMOOTH_MS 1000 /* demand is that of about so long */
+#define SMOOTH_MS 1000 /* demand is averaged over about this time */
 #define NAME_MAX_N 255
 
 struct key {
@@ -26,7 +26,7 @@ struct limit {
 	struct key key;
 	struct bytes name, index_name; /* owned */
 	uint64_t version, units;
-	struct token_bucket bucket; /* without the tokens that are given */
+	struct token_bucket bucket; /* excludes the tokens that routers hold */
 	struct holder *holder;      /* owned */
 	size_t holders;
 	uint64_t refused;
@@ -43,7 +43,7 @@ struct shares *shares_new(void)
 	return mem_new(sizeof(struct shares));
 }
 
-static void forget(struct shares *s, struct limit *l)
+static void remove_limit(struct shares *s, struct limit *l)
 {
 	HASH_DEL(s->limits, l);
 	free((void *)l->name.p);
@@ -59,7 +59,7 @@ void shares_free(struct shares *s)
 	if (s == NULL)
 		return;
 	HASH_ITER(hh, s->limits, l, next)
-		forget(s, l);
+		remove_limit(s, l);
 	free(s);
 }
 
@@ -108,7 +108,7 @@ static struct holder *holder_of(struct limit *l, uint64_t router, uint64_t now_m
 	return found;
 }
 
-/* Of all that is left, given or not. */
+/* The unused capacity: the tokens in the bucket and those that routers hold. */
 static int64_t left_of(const struct limit *l)
 {
 	int64_t left = l->bucket.level;
@@ -118,8 +118,11 @@ static int64_t left_of(const struct limit *l)
 	return left > 0 ? left : 0;
 }
 
-/* Less is left than we thought.  What the others were given too much they use, or it does not come back. */
-static void believe(struct limit *l, int64_t left)
+/*
+ * Lower the unused capacity to `left`: first the token bucket, then the tokens that routers hold.  The routers may
+ * still use those tokens, but unused ones no longer return to the bucket.
+ */
+static void lower_unused(struct limit *l, int64_t left)
 {
 	int64_t excess = left_of(l) - left, cut = excess < l->bucket.level ? excess : l->bucket.level;
 
@@ -138,24 +141,20 @@ static void believe(struct limit *l, int64_t left)
 
 static struct holder *add_holder(struct limit *l, uint64_t router, uint64_t left, uint64_t now_ms)
 {
-	struct holder *h;
-
-	/* Another ddb-gac may have known it, and how much was left. */
-	believe(l, bounded(left));
-	l->holder = mem_resize(l->holder, (l->holders + 1) * sizeof *l->holder);
-	h = &l->holder[l->holders++];
-	*h = (struct holder){ .router = router, .asked_ms = now_ms };
-	return h;
+	/* The router may have used this limit under an earlier ddb-gac, and then knows better how much is left. */
+	lower_unused(l, bounded(left));
+	MEM_PUSH(l->holder, l->holders, (struct holder){ .router = router, .asked_ms = now_ms });
+	return &l->holder[l->holders - 1];
 }
 
-static void take_back(struct limit *l, struct holder *h, const struct msg_use *use)
+static void settle_tokens(struct limit *l, struct holder *h, const struct msg_use *use)
 {
 	token_bucket_charge(&l->bucket, bounded(use->used) - h->given);
 	h->given = 0;
 }
 
-/* Averages of about the last second.  A question may follow the one before it at once. */
-static void measure(struct holder *h, const struct msg_use *use, uint64_t now_ms)
+/* Update the moving averages of about one second.  Two reports may come in the same millisecond. */
+static void measure_demand(struct holder *h, const struct msg_use *use, uint64_t now_ms)
 {
 	uint64_t ms = now_ms - h->asked_ms;
 	double span = ms > SMOOTH_MS ? (double)ms : SMOOTH_MS, rest = ms < SMOOTH_MS ? 1 - (double)ms / SMOOTH_MS : 0;
@@ -165,8 +164,8 @@ static void measure(struct holder *h, const struct msg_use *use, uint64_t now_ms
 	h->asked_ms = now_ms;
 }
 
-/* Its part of the demand. */
-static double part_of(const struct limit *l, const struct holder *h)
+/* The router's fraction of the total demand. */
+static double demand_fraction(const struct limit *l, const struct holder *h)
 {
 	double all = 0;
 
@@ -176,8 +175,8 @@ static double part_of(const struct limit *l, const struct holder *h)
 }
 
 /*
- * A quarter is the same for all, so that a router with little demand is not short of tokens whenever two requests come
- * at once.
+ * Half of the token bucket is given out: three quarters by demand, and one quarter in equal parts, so that a router
+ * with little demand can serve two requests at once.
  */
 static int64_t tokens_of(const struct limit *l, double part)
 {
@@ -195,7 +194,7 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 		return (struct msg_share){ .tokens = use->left,
 			                   .rate = token_bucket_rate(use->units),
 			                   .left = use->left };
-	/* The limit of a table on demand may be an option, which has no version. */
+	/* The limit of an on-demand table may come from an option, which can change without a new version. */
 	if (use->version > l->version || (use->version == l->version && use->units != l->units)) {
 		l->version = use->version;
 		l->units = use->units;
@@ -206,13 +205,13 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 	h = holder_of(l, router, now_ms);
 	if (h == NULL)
 		h = add_holder(l, router, use->left, now_ms);
-	take_back(l, h, use);
+	settle_tokens(l, h, use);
 	if (use->leaves) {
 		drop_holder(l, h);
 		return (struct msg_share){ .left = (uint64_t)left_of(l) };
 	}
-	measure(h, use, now_ms);
-	part = part_of(l, h);
+	measure_demand(h, use, now_ms);
+	part = demand_fraction(l, h);
 	h->given = tokens_of(l, part);
 	l->bucket.level -= h->given;
 	return (struct msg_share){ .tokens = (uint64_t)h->given,
@@ -220,9 +219,9 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 		                   .left = (uint64_t)left_of(l) };
 }
 
-/* --- all of them */
+/* --- all limits */
 
-void shares_sweep(struct shares *s, uint64_t now_ms)
+void shares_expire(struct shares *s, uint64_t now_ms)
 {
 	struct limit *l, *next;
 
@@ -230,7 +229,7 @@ void shares_sweep(struct shares *s, uint64_t now_ms)
 		holder_of(l, 0, now_ms);
 		token_bucket_refill(&l->bucket, now_ms);
 		if (l->holders == 0 && l->bucket.level >= token_bucket_full(l->bucket.rate, now_ms).level)
-			forget(s, l);
+			remove_limit(s, l);
 	}
 }
 

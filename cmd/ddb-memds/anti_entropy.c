@@ -7,19 +7,19 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define LOOK_MS 1000
+#define COMPARE_MS 1000
 #define ANSWER_MS 2000
 
 struct anti_entropy {
 	struct memds *m;
 	struct net_peer **peer;
-	size_t n, next; /* next: whose turn it is */
-	uv_timer_t look;
-	struct net_peer *asked; /* NULL: nobody */
-	struct map_diff *diff;  /* what has been found out; NULL: we have asked for map_top */
+	size_t n, next; /* next: the peer of the next comparison */
+	uv_timer_t timer;
+	struct net_peer *asked; /* the peer of the comparison under way; NULL: none */
+	struct map_diff *diff;  /* the differences found so far; NULL while we wait for map_top */
 };
 
-static void give_up(struct anti_entropy *a)
+static void abandon_comparison(struct anti_entropy *a)
 {
 	map_diff_free(a->diff);
 	a->diff = NULL;
@@ -28,7 +28,7 @@ static void give_up(struct anti_entropy *a)
 
 static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
 
-static void go_on(struct anti_entropy *a)
+static void continue_comparison(struct anti_entropy *a)
 {
 	struct msg_map_compare q;
 	struct buf *b;
@@ -45,7 +45,7 @@ static void go_on(struct anti_entropy *a)
 	}
 	b = net_request(a->asked, MSG_map_compare, clock_ms() + ANSWER_MS, on_differ, a);
 	if (b == NULL) {
-		give_up(a);
+		abandon_comparison(a);
 		return;
 	}
 	msg_put_map_compare(b, &q, net_peer_version(a->asked));
@@ -59,9 +59,9 @@ static void on_differ(void *arg, enum net_outcome outcome, unsigned type, struct
 
 	if (outcome == NET_ANSWERED && type == MSG_map_differ && msg_get_map_differ(body, &d, MSG_VERSION) &&
 	    map_diff_take(a->diff, &d, MSG_VERSION))
-		go_on(a);
+		continue_comparison(a);
 	else
-		give_up(a);
+		abandon_comparison(a);
 }
 
 /* A ddb-memds of an earlier version answers with a map_page. */
@@ -73,12 +73,12 @@ static void on_top(void *arg, enum net_outcome outcome, unsigned type, struct by
 	if (outcome == NET_ANSWERED && type == MSG_map_top && msg_get_map_top(body, &top, MSG_VERSION))
 		a->diff = map_diff_new(a->m->map, &top);
 	if (a->diff != NULL)
-		go_on(a);
+		continue_comparison(a);
 	else
 		a->asked = NULL;
 }
 
-static void on_look(uv_timer_t *t)
+static void on_tick(uv_timer_t *t)
 {
 	struct anti_entropy *a = t->data;
 	struct net_peer *p = a->peer[a->next];
@@ -116,16 +116,16 @@ struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const
 		anti_entropy_free(a);
 		return NULL;
 	}
-	uv_timer_init(&d->loop, &a->look);
-	a->look.data = a;
-	uv_timer_start(&a->look, on_look, LOOK_MS, LOOK_MS);
+	uv_timer_init(&d->loop, &a->timer);
+	a->timer.data = a;
+	uv_timer_start(&a->timer, on_tick, COMPARE_MS, COMPARE_MS);
 	return a;
 }
 
 void anti_entropy_stop(struct anti_entropy *a)
 {
 	if (a != NULL)
-		uv_close((uv_handle_t *)&a->look, NULL);
+		uv_close((uv_handle_t *)&a->timer, NULL);
 }
 
 void anti_entropy_free(struct anti_entropy *a)

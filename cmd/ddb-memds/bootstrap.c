@@ -7,110 +7,110 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define LOOK_MS 50
+#define TICK_MS 50
 #define ANSWER_MS 2000
 
 struct bootstrap {
 	struct memds *m;
 	struct net_peer *peer; /* NULL: the map is complete */
-	uv_timer_t look;
-	bool asking, elsewhere; /* elsewhere: the one that was asked last knows too little */
-	struct buf after;       /* the last table that we have */
-	uint32_t tables;        /* so far */
+	uv_timer_t timer;
+	bool asking, elsewhere; /* elsewhere: this peer cannot give a complete map, so try the next */
+	struct buf after;       /* the name of the last table copied */
+	uint32_t tables;        /* copied so far */
 };
 
-static void again(struct bootstrap *f)
+static void restart_copy(struct bootstrap *boot)
 {
-	buf_clear(&f->after);
-	f->tables = 0;
+	buf_clear(&boot->after);
+	boot->tables = 0;
 }
 
-static bool take_table(struct bootstrap *f, uint64_t epoch, struct bytes raw)
+static bool copy_table(struct bootstrap *boot, uint64_t epoch, struct bytes raw)
 {
 	struct msg_map_table t;
 
 	if (!msg_get_map_table(raw, &t, MSG_VERSION))
 		return false;
 	t.epoch = epoch;
-	buf_clear(&f->after);
-	buf_bytes(&f->after, t.name);
-	f->tables++;
-	return map_table(f->m->map, MAP_SOURCE_PEER, &t, MSG_VERSION) == MAP_OK;
+	buf_clear(&boot->after);
+	buf_bytes(&boot->after, t.name);
+	boot->tables++;
+	return map_table(boot->m->map, MAP_SOURCE_PEER, &t, MSG_VERSION) == MAP_OK;
 }
 
-/* False: begin anew, unless ddb-autoadmin has told us everything meanwhile. */
-static bool take(struct bootstrap *f, const struct msg_map_page *p)
+/* Copy a page into the map.  False: the copy must start again, unless ddb-autoadmin has completed the map meanwhile. */
+static bool copy_page(struct bootstrap *boot, const struct msg_map_page *p)
 {
 	const struct msg_map_nodes nodes = { .epoch = p->epoch, .version = p->nodes_version, .nodes = p->nodes };
 	struct bytes rest = p->tables, part;
 
-	if (f->tables == 0 && map_nodes(f->m->map, MAP_SOURCE_PEER, &nodes, MSG_VERSION) != MAP_OK)
+	if (boot->tables == 0 && map_nodes(boot->m->map, MAP_SOURCE_PEER, &nodes, MSG_VERSION) != MAP_OK)
 		return false;
 	while (msg_list_next(&rest, &part))
-		if (!take_table(f, p->epoch, part))
+		if (!copy_table(boot, p->epoch, part))
 			return false;
 	if (p->more)
 		return true;
-	if (map_complete(f->m->map, MAP_SOURCE_PEER, &(struct msg_map_complete){ p->epoch, f->tables }) != MAP_OK)
+	if (map_complete(boot->m->map, MAP_SOURCE_PEER, &(struct msg_map_complete){ p->epoch, boot->tables }) != MAP_OK)
 		return false;
-	log_info("the map is complete: %u tables, from another ddb-memds", f->tables);
+	log_info("the map is complete: %u tables, from another ddb-memds", boot->tables);
 	return true;
 }
 
 static void on_page(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
-	struct bootstrap *f = arg;
+	struct bootstrap *boot = arg;
 	struct msg_map_page p;
 
-	f->asking = false;
-	if (map_state(f->m->map).complete)
+	boot->asking = false;
+	if (map_state(boot->m->map).complete)
 		return;
 	if (outcome != NET_ANSWERED || type != MSG_map_page || !msg_get_map_page(body, &p, MSG_VERSION) ||
-	    !p.complete || !take(f, &p)) {
-		f->elsewhere = true;
-		again(f);
+	    !p.complete || !copy_page(boot, &p)) {
+		boot->elsewhere = true;
+		restart_copy(boot);
 	}
 }
 
-static void ask(struct bootstrap *f)
+static void request_page(struct bootstrap *boot)
 {
 	struct buf *b;
 
-	if (!net_is_up(f->peer))
+	if (!net_is_up(boot->peer))
 		return;
-	f->elsewhere = net_peer_version(f->peer) < MAP_READ_VERSION;
-	b = f->elsewhere ? NULL : net_request(f->peer, MSG_map_read, clock_ms() + ANSWER_MS, on_page, f);
+	boot->elsewhere = net_peer_version(boot->peer) < MAP_READ_VERSION;
+	b = boot->elsewhere ? NULL : net_request(boot->peer, MSG_map_read, clock_ms() + ANSWER_MS, on_page, boot);
 	if (b == NULL)
 		return;
-	msg_put_map_read(b, &(struct msg_map_read){ buf_view(&f->after) }, MSG_VERSION);
-	net_requested(f->peer);
-	f->asking = true;
+	msg_put_map_read(b, &(struct msg_map_read){ buf_view(&boot->after) }, MSG_VERSION);
+	net_requested(boot->peer);
+	boot->asking = true;
 }
 
-static void on_look(uv_timer_t *t)
+static void on_tick(uv_timer_t *t)
 {
-	struct bootstrap *f = t->data;
+	struct bootstrap *boot = t->data;
 
-	if (f->asking)
+	if (boot->asking)
 		return;
-	if (map_state(f->m->map).complete) {
+	if (map_state(boot->m->map).complete) {
 		uv_timer_stop(t);
-		net_hangup(f->peer);
-		f->peer = NULL;
+		net_hangup(boot->peer);
+		boot->peer = NULL;
 		return;
 	}
-	if (f->elsewhere) {
-		f->elsewhere = false;
-		net_elsewhere(f->peer);
+	if (boot->elsewhere) {
+		boot->elsewhere = false;
+		net_elsewhere(boot->peer);
 		return;
 	}
-	ask(f);
+	request_page(boot);
 }
 
 struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char *own)
 {
 	struct net_peer *peer = NULL;
-	struct bootstrap *f;
+	struct bootstrap *boot;
 
 	for (size_t i = 0; i < d->cluster.memds.n; i++) {
 		char *addr = daemon_addr(d, d->cluster.memds.v[i]);
@@ -126,25 +126,25 @@ struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char 
 	if (peer == NULL)
 		return NULL;
 	net_expect(peer, NET_MEMDS);
-	f = mem_new(sizeof *f);
-	f->m = m;
-	f->peer = peer;
-	uv_timer_init(&d->loop, &f->look);
-	f->look.data = f;
-	uv_timer_start(&f->look, on_look, 0, LOOK_MS);
-	return f;
+	boot = mem_new(sizeof *boot);
+	boot->m = m;
+	boot->peer = peer;
+	uv_timer_init(&d->loop, &boot->timer);
+	boot->timer.data = boot;
+	uv_timer_start(&boot->timer, on_tick, 0, TICK_MS);
+	return boot;
 }
 
-void bootstrap_stop(struct bootstrap *f)
+void bootstrap_stop(struct bootstrap *boot)
 {
-	if (f != NULL)
-		uv_close((uv_handle_t *)&f->look, NULL);
+	if (boot != NULL)
+		uv_close((uv_handle_t *)&boot->timer, NULL);
 }
 
-void bootstrap_free(struct bootstrap *f)
+void bootstrap_free(struct bootstrap *boot)
 {
-	if (f == NULL)
+	if (boot == NULL)
 		return;
-	buf_fini(&f->after);
-	free(f);
+	buf_fini(&boot->after);
+	free(boot);
 }

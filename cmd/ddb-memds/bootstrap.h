@@ -1,7 +1,7 @@
 /*
- * bootstrap: a ddb-memds that has just started copies the map of another one, so that it can answer although no
- * ddb-autoadmin is there.
- * Does not: serve; keep up with the other one (agree.h).
+ * bootstrap: a ddb-memds that has just started copies the map of another one, so that it can answer even if no
+ * ddb-autoadmin runs.
+ * Does not: answer requests, or follow later changes (anti_entropy.h does).
  */
 #ifndef MEMDS_BOOTSTRAP_H
 #define MEMDS_BOOTSTRAP_H
@@ -13,7 +13,7 @@ struct bootstrap;
 
 /* own: the address at which this process listens.  NULL if the cluster file names no other ddb-memds. */
 struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char *own);
-void bootstrap_stop(struct bootstrap *f); /* before the loop ends; NULL is harmless */
+void bootstrap_stop(struct bootstrap *f); /* call it before the loop ends; NULL is harmless */
 void bootstrap_free(struct bootstrap *f);
 
 #endif

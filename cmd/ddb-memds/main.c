@@ -1,4 +1,4 @@
-/* ddb-memds: the routing map, in memory.  See ddb-memds(8). */
+/* ddb-memds: the in-memory store of the routing map.  See ddb-memds(8). */
 #include <stdlib.h>
 
 #include "anti_entropy.h"
@@ -10,31 +10,31 @@
 
 static struct daemon d = DAEMON_INIT;
 static struct memds memds;
-static struct bootstrap *fill;
-static struct anti_entropy *agree;
+static struct bootstrap *bootstrap;
+static struct anti_entropy *anti_entropy;
 static const char *listen_addr;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_STR('l', "listen", "ADDR", "listen there and not where the cluster file says", &listen_addr),
+	OPT_STR('l', "listen", "ADDR", "listen at this address instead of the cluster file's", &listen_addr),
 	OPT_END,
 };
 
 static const struct opt_usage usage = {
 	.program = "ddb-memds",
-	.what = "answer where keys are, from a map in memory",
+	.what = "serve the routing map from memory",
 	.opts = opts,
 };
 
 static void drain(void *arg)
 {
 	(void)arg;
-	bootstrap_stop(fill);
-	anti_entropy_stop(agree);
+	bootstrap_stop(bootstrap);
+	anti_entropy_stop(anti_entropy);
 	daemon_end(&d, DDB_EXIT_DONE);
 }
 
-/* The first address of the cluster file that this host has is ours unless we are told another one. */
+/* Without --listen, use the first memds address of the cluster file that belongs to this host. */
 static int serve(void)
 {
 	const char *addr = listen_addr != NULL ? listen_addr : daemon_own(&d, &d.cluster.memds);
@@ -46,8 +46,8 @@ static int serve(void)
 	absolute = daemon_addr(&d, addr);
 	s = net_listen(d.net, absolute, memds_handle, &memds);
 	if (s != NULL) {
-		fill = bootstrap_start(&d, &memds, absolute);
-		agree = anti_entropy_start(&d, &memds, absolute);
+		bootstrap = bootstrap_start(&d, &memds, absolute);
+		anti_entropy = anti_entropy_start(&d, &memds, absolute);
 	}
 	free(absolute);
 	if (s == NULL)
@@ -68,8 +68,8 @@ int main(int argc, char **argv)
 		code = serve();
 	}
 	daemon_close(&d);
-	bootstrap_free(fill);
-	anti_entropy_free(agree);
+	bootstrap_free(bootstrap);
+	anti_entropy_free(anti_entropy);
 	memds_fini(&memds);
 	return code;
 }

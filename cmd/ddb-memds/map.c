@@ -8,9 +8,9 @@
 #include "data/table.h"
 #include "proto/result.h"
 
-#define PAGE_BYTES ((size_t)256 << 10) /* of map_read; the table that exceeds it is the last */
+#define PAGE_BYTES ((size_t)256 << 10) /* a map_page ends with the table that exceeds this size */
 
-/* --- groups that no table has yet */
+/* --- orphans: groups that belong to no table yet */
 
 static struct map_orphan *find_orphan(struct map *m, uint64_t group)
 {
@@ -40,7 +40,7 @@ bool map_orphan_end(struct map *m, uint64_t group, struct buf *news)
 	return true;
 }
 
-static void hear_of_orphan(struct map *m, uint64_t group, struct bytes news)
+static void record_orphan(struct map *m, uint64_t group, struct bytes news)
 {
 	struct map_orphan *o = find_orphan(m, group);
 
@@ -104,8 +104,8 @@ static bool are_distinct(struct bytes list, size_t n, unsigned version)
 }
 
 /*
- * A hidden table may take over the groups of an older one, which is deleted (DESIGN, Streams).  Appends the name of
- * that one.
+ * A hidden table may take over the groups of a deleted table (cmd/ddb-node/service/DESIGN, Streams).  Append the name
+ * of that deleted table.
  */
 static void find_former(struct map *m, const struct msg_map_table *msg, unsigned version, struct buf *name)
 {
@@ -120,7 +120,7 @@ static void find_former(struct map *m, const struct msg_map_table *msg, unsigned
 		buf_bytes(name, t.name);
 }
 
-/* False unless the partitions are well-formed, follow one another and may belong to the table. */
+/* Are the partitions well-formed and contiguous, and may their groups belong to this table? */
 static bool check_partitions(struct map *m, struct bytes name, struct bytes former, struct bytes list, unsigned version)
 {
 	struct msg_partition p, before = { 0 };
@@ -149,8 +149,8 @@ static bool check_name(struct bytes name)
 	return name.n > 0 && name.n <= TABLE_NAME_MAX;
 }
 
-/* The newest that is known of a group: what this message says, or what nodes have said before. */
-static void newest(struct map *m, const struct msg_partition *p, unsigned version, struct buf *news)
+/* The newest state of a group: from this message, or from an earlier report of a node. */
+static void newest_state(struct map *m, const struct msg_partition *p, unsigned version, struct buf *news)
 {
 	struct perkle_entry e;
 
@@ -167,7 +167,7 @@ static void newest(struct map *m, const struct msg_partition *p, unsigned versio
 	buf_bytes(news, buf_view(&m->value));
 }
 
-/* Appends the values of all partitions of a list, each behind its length. */
+/* Append the values of all partitions of a list, each prefixed with its length. */
 static void make_values(struct map *m, struct bytes list, unsigned version, struct buf *values)
 {
 	struct buf news = { 0 }, value = { 0 };
@@ -177,7 +177,7 @@ static void make_values(struct map *m, struct bytes list, unsigned version, stru
 
 	for (; more; p = next) {
 		more = msg_list_next(&list, &part) && msg_get_partition(part, &next, version);
-		newest(m, &p, version, &news);
+		newest_state(m, &p, version, &news);
 		buf_clear(&value);
 		map_store_value(&value, &p, more ? &next : NULL, buf_view(&news));
 		buf_lenbytes(values, buf_view(&value));
@@ -194,7 +194,7 @@ static void replace_partitions(struct map *m, struct bytes name, struct bytes li
 	struct bytes part;
 	struct cur value;
 
-	make_values(m, list, version, &values); /* first, for a group may have another place than before */
+	make_values(m, list, version, &values); /* first, because a group may now have another key */
 	value = cur_of(buf_view(&values));
 	map_store_key(&before, name, MAP_TABLE, BYTES_NONE);
 	while (msg_list_next(&list, &part) && msg_get_partition(part, &p, version)) {
@@ -210,7 +210,7 @@ static void replace_partitions(struct map *m, struct bytes name, struct bytes li
 	buf_fini(&key);
 }
 
-/* --- what autoadmin says */
+/* --- messages from autoadmin */
 
 static bool is_fenced(struct map *m, uint64_t epoch, uint64_t source)
 {
@@ -227,7 +227,7 @@ static bool is_fenced(struct map *m, uint64_t epoch, uint64_t source)
 	return false;
 }
 
-static void changed(struct map *m)
+static void count_change(struct map *m)
 {
 	m->version++;
 	m->layout++;
@@ -236,11 +236,11 @@ static void changed(struct map *m)
 static void remove_table(struct map *m, struct bytes name)
 {
 	map_store_drop(m, name);
-	changed(m);
+	count_change(m);
 }
 
-static enum map_result take_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former,
-                                  unsigned version)
+static enum map_result store_table(struct map *m, uint64_t source, const struct msg_map_table *msg, struct bytes former,
+                                   unsigned version)
 {
 	struct map_stored t;
 	bool is_new = !check_name(msg->name) || !map_store_table(m, msg->name, &t);
@@ -261,8 +261,8 @@ static enum map_result take_table(struct map *m, uint64_t source, const struct m
 	map_store_define(m, msg->name, msg->version, msg->definition);
 	replace_partitions(m, msg->name, msg->partitions, version);
 	if (former.n > 0)
-		map_store_drop(m, former); /* only now: what nodes have said of its groups goes with them */
-	changed(m);
+		map_store_drop(m, former); /* only now, because dropping it discards the nodes' reports on its groups */
+	count_change(m);
 	return MAP_OK;
 }
 
@@ -272,7 +272,7 @@ enum map_result map_table(struct map *m, uint64_t source, const struct msg_map_t
 	enum map_result r;
 
 	find_former(m, msg, version, &former);
-	r = take_table(m, source, msg, buf_view(&former), version);
+	r = store_table(m, source, msg, buf_view(&former), version);
 	buf_fini(&former);
 	return r;
 }
@@ -292,7 +292,7 @@ enum map_result map_nodes(struct map *m, uint64_t source, const struct msg_map_n
 		return MAP_FENCED;
 	map_store_nodes(m, msg->version, msg->nodes);
 	m->now = source != MAP_SOURCE_PEER ? msg->version : 0;
-	changed(m);
+	count_change(m);
 	return MAP_OK;
 }
 
@@ -325,11 +325,11 @@ enum map_result map_complete(struct map *m, uint64_t source, const struct msg_ma
 		map_store_forget(m, m->now);
 	}
 	m->complete = true;
-	changed(m);
+	count_change(m);
 	return MAP_OK;
 }
 
-/* --- what nodes say */
+/* --- messages from nodes */
 
 bool map_push(struct map *m, const struct msg_map_push *msg, unsigned version)
 {
@@ -343,14 +343,14 @@ bool map_push(struct map *m, const struct msg_map_push *msg, unsigned version)
 		buf_clear(&m->list);
 		map_store_news(&m->list, &p, version);
 		if (!map_store_group(m, p.group, &e))
-			hear_of_orphan(m, p.group, buf_view(&m->list));
+			record_orphan(m, p.group, buf_view(&m->list));
 		else if (map_store_learn(m, e, buf_view(&m->list)))
 			m->version++;
 	}
 	return rest.n == 0;
 }
 
-/* --- answering */
+/* --- lookups */
 
 /* Up to limit partitions of a table, from e on. */
 static void list_partitions(const struct map *m, struct bytes name, struct perkle_entry e, size_t limit,
@@ -364,7 +364,7 @@ static void list_partitions(const struct map *m, struct bytes name, struct perkl
 	}
 }
 
-/* Lists the partition that holds the key, or the first one, and those behind it. */
+/* List the partition that holds the key, or the first one, and those that follow it. */
 static void list_from(struct map *m, struct bytes name, const struct msg_lookup *q, unsigned version)
 {
 	size_t limit = q->limit == 0 ? 1 : q->limit > MSG_PARTITIONS_MAX ? MSG_PARTITIONS_MAX : q->limit;
@@ -373,7 +373,7 @@ static void list_from(struct map *m, struct bytes name, const struct msg_lookup 
 	map_store_key(&m->key, name, MAP_PART, q->key);
 	if (!perkle_floor(m->tree, buf_view(&m->key), &e))
 		return;
-	/* Before the first partition comes the entry of the table. */
+	/* The table's own entry comes before its first partition. */
 	if (e.key.n == name.n + 1 && e.key.p[name.n] == MAP_TABLE && !perkle_greater(m->tree, e.key, &e))
 		return;
 	if (bytes_eq(map_store_name(e.key), name))
@@ -410,7 +410,10 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 static void put_table(const struct map *m, const struct map_stored *t, unsigned version, struct buf *list)
 {
 	struct msg_map_table one = {
-		.epoch = m->epoch, .version = t->version, .name = t->name, .definition = t->definition
+		.epoch = m->epoch,
+		.version = t->version,
+		.name = t->name,
+		.definition = t->definition,
 	};
 	struct buf partitions = { 0 }, key = { 0 };
 	struct perkle_entry e;
@@ -424,7 +427,7 @@ static void put_table(const struct map *m, const struct map_stored *t, unsigned 
 	buf_fini(&key);
 }
 
-/* In the order of names. */
+/* Tables come in the order of their names. */
 void map_read(const struct map *m, const struct msg_map_read *q, unsigned version, struct buf *out)
 {
 	struct msg_map_page p = { .epoch = m->epoch, .complete = m->complete, .nodes_version = m->nodes_version };
@@ -453,7 +456,7 @@ struct map_state map_state(const struct map *m)
 		.tables = m->tables,
 		.groups = m->groups,
 		.orphans = HASH_COUNT(m->orphans),
-		.bytes = perkle_bytes(m->tree) + m->places * sizeof *m->place,
+		.bytes = perkle_bytes(m->tree) + m->handles * sizeof *m->handle,
 	};
 }
 
@@ -475,7 +478,7 @@ void map_free(struct map *m)
 		free_orphan(m, TAILQ_FIRST(&m->oldest));
 	perkle_free(m->tree);
 	perkle_free(m->mentioned);
-	free(m->place);
+	free(m->handle);
 	buf_fini(&m->key);
 	buf_fini(&m->value);
 	buf_fini(&m->list);

@@ -1,11 +1,11 @@
 /*
- * Two maps become the same.  Who is right is decided by what the catalogue and the groups have agreed on, never by
+ * Anti-entropy between two maps.  Conflicts are resolved by what the catalogue and the groups have chosen, never by
  * whose map it is:
- *  - a table, and the list of nodes: the higher version
- *  - a table that only one side has: it was deleted if the other side knows of its deletion, or has heard everything
- *    since; it is new if this side knows all deletions since
- *  - news of a group: map_store_newer
- * All is taken over at once, so that no question meets half of a table.
+ *  - a table, and the list of nodes: the higher version wins
+ *  - a table that only one side has: it was deleted if the other side knows of its deletion, or has received a whole
+ *    map since; it is new if this side knows all deletions since
+ *  - the news of a group (its leader and members): see map_store_newer
+ * All differences are applied at once, so that no lookup sees half of a table.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 #include "data/table.h"
 #include "map_impl.h"
 
-#define RANGES_MAX 256                   /* in a question */
-#define ANSWER_BYTES ((size_t)256 << 10) /* the range that exceeds it is the last */
+#define RANGES_MAX 256                   /* in one request */
+#define ANSWER_BYTES ((size_t)256 << 10) /* an answer ends with the range that exceeds this size */
 
 /* --- answering */
 
@@ -32,8 +32,8 @@ struct msg_map_top map_top(const struct map *m)
 	};
 }
 
-/* How many bytes both keys of a range begin with. */
-static size_t common_of(const struct msg_map_range *r)
+/* The length of the common prefix of the range's two keys. */
+static size_t common_prefix(const struct msg_map_range *r)
 {
 	size_t n = 0;
 
@@ -45,7 +45,7 @@ static size_t common_of(const struct msg_map_range *r)
 static void put_cut(const struct map *m, const struct msg_map_range *r, unsigned version, struct buf *list)
 {
 	struct bytes cut[PERKLE_CUTS_MAX + 1], from = r->from;
-	size_t n = perkle_cut(m->tree, r->from, r->to, cut), common = common_of(r);
+	size_t n = perkle_cut(m->tree, r->from, r->to, cut), common = common_prefix(r);
 	struct buf entries = { 0 }, parts = { 0 };
 	struct perkle_entry e;
 
@@ -83,9 +83,12 @@ void map_compare(const struct map *m, const struct msg_map_compare *q, unsigned 
 struct map_diff {
 	struct map *m;
 	struct msg_map_top top; /* of the other side */
-	uint64_t layout;        /* ours, at the beginning */
-	struct buf open;        /* ranges in which the maps differ: map_range, each behind its length */
-	struct perkle *theirs;  /* what differs: a byte 1 and the value there; empty: only we have that entry */
+	uint64_t layout;        /* of our map, when the comparison began */
+	struct buf open;        /* ranges in which the maps differ: a list of map_range */
+	/*
+	 * The entries that differ.  A value is a byte 1 and the other side's value, or empty if only we have the entry.
+	 */
+	struct perkle *theirs;
 };
 
 struct map_diff *map_diff_new(struct map *m, const struct msg_map_top *t)
@@ -120,7 +123,7 @@ bool map_diff_ask(const struct map_diff *d, struct msg_map_compare *q)
 	return all.n > 0;
 }
 
-static void note(struct map_diff *d, struct bytes key, const struct bytes *value)
+static void record_difference(struct map_diff *d, struct bytes key, const struct bytes *value)
 {
 	struct buf b = { 0 };
 
@@ -145,7 +148,7 @@ static bool is_entry(const struct msg_map_entry *e)
 }
 
 /* The other side has this entry in the range, or none (NULL). */
-static bool take_entry(struct map_diff *d, const struct msg_map_range *r, const struct msg_map_entry *theirs)
+static bool compare_entry(struct map_diff *d, const struct msg_map_range *r, const struct msg_map_entry *theirs)
 {
 	struct perkle_entry e;
 	struct bytes ours;
@@ -156,15 +159,15 @@ static bool take_entry(struct map_diff *d, const struct msg_map_range *r, const 
 	for (bool more = perkle_ceiling(d->m->tree, r->from, &e); more && (r->to.n == 0 || bytes_cmp(e.key, r->to) < 0);
 	     more = perkle_greater(d->m->tree, e.key, &e))
 		if (theirs == NULL || !bytes_eq(e.key, theirs->key))
-			note(d, e.key, NULL);
+			record_difference(d, e.key, NULL);
 	if (theirs != NULL && !(perkle_get(d->m->tree, theirs->key, &ours) && bytes_eq(ours, theirs->value)))
-		note(d, theirs->key, &theirs->value);
+		record_difference(d, theirs->key, &theirs->value);
 	return true;
 }
 
-/* Adds to `open` the parts in which we differ. */
-static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, unsigned version,
-                       struct buf *open)
+/* Add to `open` the parts whose hashes differ from ours. */
+static bool compare_parts(const struct map_diff *d, const struct msg_map_range *r, struct bytes parts, unsigned version,
+                          struct buf *open)
 {
 	struct buf from = { 0 }, to = { 0 }, last;
 	struct msg_map_part p;
@@ -177,7 +180,7 @@ static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, 
 
 		ok = msg_get_map_part(part, &p, version);
 		buf_clear(&to);
-		buf_bytes(&to, parts.n > 0 ? (struct bytes){ r->from.p, common_of(r) } : r->to);
+		buf_bytes(&to, parts.n > 0 ? (struct bytes){ r->from.p, common_prefix(r) } : r->to);
 		buf_bytes(&to, p.to);
 		one = (struct msg_map_range){ buf_view(&from), buf_view(&to) };
 		ok = ok && (to.n == 0 ? parts.n == 0 : bytes_cmp(one.from, one.to) < 0);
@@ -190,8 +193,8 @@ static bool take_parts(const struct map_diff *d, const struct msg_map_range *r, 
 	return ok;
 }
 
-static bool take_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, unsigned version,
-                     struct buf *open)
+static bool compare_cut(struct map_diff *d, const struct msg_map_range *r, struct bytes raw, unsigned version,
+                        struct buf *open)
 {
 	struct msg_map_entry e;
 	struct msg_map_cut c;
@@ -200,10 +203,10 @@ static bool take_cut(struct map_diff *d, const struct msg_map_range *r, struct b
 	if (!msg_get_map_cut(raw, &c, version))
 		return false;
 	if (c.parts.n > 0)
-		return take_parts(d, r, c.parts, version, open);
+		return compare_parts(d, r, c.parts, version, open);
 	if (!msg_list_next(&c.entries, &part))
-		return take_entry(d, r, NULL);
-	return msg_get_map_entry(part, &e, version) && take_entry(d, r, &e);
+		return compare_entry(d, r, NULL);
+	return msg_get_map_entry(part, &e, version) && compare_entry(d, r, &e);
 }
 
 bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned version)
@@ -215,16 +218,16 @@ bool map_diff_take(struct map_diff *d, const struct msg_map_differ *a, unsigned 
 
 	while (ok && msg_list_next(&cuts, &cut))
 		ok = msg_list_next(&asked, &range) && msg_get_map_range(range, &r, MSG_VERSION) &&
-		     take_cut(d, &r, cut, version, &open);
+		     compare_cut(d, &r, cut, version, &open);
 	buf_drop(&d->open, d->open.n - asked.n);
 	buf_bytes(&d->open, buf_view(&open));
 	buf_fini(&open);
 	return ok && cuts.n == 0;
 }
 
-/* --- taking over */
+/* --- applying the differences */
 
-/* What we know of the group of this partition, if that is newer, becomes part of what the other side has. */
+/* If our news of this partition's group is newer, put it into the other side's entry before that is copied. */
 static void keep_news(const struct map_diff *d, struct perkle_entry theirs)
 {
 	struct bytes value = { theirs.value.p + 1, theirs.value.n - 1 }, old = map_store_news_of(value);
@@ -243,9 +246,9 @@ static void keep_news(const struct map_diff *d, struct perkle_entry theirs)
 	buf_fini(&both);
 }
 
-enum step { KEEP_NEWS, PUT, DROP }; /* in this order, for a group may have another place than before */
+enum step { KEEP_NEWS, PUT, DROP }; /* in this order, because a group may now have another key */
 
-static size_t take_partitions(const struct map_diff *d, struct bytes name, enum step step)
+static size_t apply_partitions(const struct map_diff *d, struct bytes name, enum step step)
 {
 	struct buf prefix = { 0 }, key = { 0 };
 	struct perkle_entry e, ours;
@@ -269,7 +272,7 @@ static size_t take_partitions(const struct map_diff *d, struct bytes name, enum 
 	return n;
 }
 
-static size_t take_table(const struct map_diff *d, struct bytes name, struct bytes value)
+static size_t apply_table(const struct map_diff *d, struct bytes name, struct bytes value)
 {
 	struct map *m = d->m;
 	struct map_stored ours;
@@ -289,14 +292,14 @@ static size_t take_table(const struct map_diff *d, struct bytes name, struct byt
 	if (m->tables == MAP_TABLES_MAX || m->groups + perkle_count(d->theirs) > MAP_GROUPS_MAX)
 		return 0;
 	for (enum step step = KEEP_NEWS; step <= DROP; step++)
-		n += take_partitions(d, name, step);
+		n += apply_partitions(d, name, step);
 	map_store_define(m, name, version, (struct bytes){ value.p + 9, value.n - 9 });
 	if (version > m->now) /* autoadmin cannot have mentioned it in this round */
 		map_store_mention(m, name, MAP_BY_PEER);
 	return n;
 }
 
-static size_t take_tables(const struct map_diff *d)
+static size_t apply_tables(const struct map_diff *d)
 {
 	struct buf key = { 0 }, name = { 0 }, value = { 0 };
 	struct perkle_entry e;
@@ -310,7 +313,7 @@ static size_t take_tables(const struct map_diff *d)
 		map_store_key(&key, buf_view(&name), MAP_TABLE, BYTES_NONE);
 		if (perkle_get(d->theirs, buf_view(&key), &found)) {
 			buf_bytes(&value, found);
-			n += take_table(d, buf_view(&name), buf_view(&value));
+			n += apply_table(d, buf_view(&name), buf_view(&value));
 		}
 		map_store_key(&key, buf_view(&name), MAP_BEHIND, BYTES_NONE);
 	}
@@ -321,7 +324,7 @@ static size_t take_tables(const struct map_diff *d)
 }
 
 /* Tables, nodes and deletions. */
-static size_t take_layout(const struct map_diff *d)
+static size_t apply_layout(const struct map_diff *d)
 {
 	struct map *m = d->m;
 	struct perkle_entry e;
@@ -337,7 +340,7 @@ static size_t take_layout(const struct map_diff *d)
 		if (e.value.n > 0)
 			map_store_gone(m, load_be64(e.key.p + MAP_GONE.n),
 			               (struct bytes){ e.key.p + MAP_GONE.n + 8, e.key.n - MAP_GONE.n - 8 });
-	n += take_tables(d);
+	n += apply_tables(d);
 	if (d->top.whole > m->whole)
 		m->whole = d->top.whole;
 	if (d->top.since > m->since)
@@ -347,7 +350,7 @@ static size_t take_layout(const struct map_diff *d)
 	return n;
 }
 
-static size_t take_news(const struct map_diff *d)
+static size_t apply_news(const struct map_diff *d)
 {
 	struct perkle_entry e, ours;
 	size_t n = 0;
@@ -366,10 +369,10 @@ static size_t take_news(const struct map_diff *d)
 
 size_t map_diff_end(struct map_diff *d)
 {
-	/* A map in which a former autoadmin had the last word may have tables that never were. */
-	size_t n = d->top.whole >= d->m->whole ? take_layout(d) : 0;
+	/* Ignore the tables of a map that a former autoadmin has completed: they may never have existed. */
+	size_t n = d->top.whole >= d->m->whole ? apply_layout(d) : 0;
 
-	n += take_news(d);
+	n += apply_news(d);
 	d->m->version += n > 0;
 	map_diff_free(d);
 	return n;

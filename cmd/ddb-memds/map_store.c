@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "map_impl.h"
 
-#define PLACES_MIN 16
+#define HANDLES_MIN 16
 
 /* --- keys */
 
@@ -25,7 +25,7 @@ struct bytes map_store_name(struct bytes key)
 	return (struct bytes){ key.p, n };
 }
 
-/* --- where the partition of a group is: a hash table of places in the tree, with linear probing */
+/* --- from a group to its partition: a hash table of handles in the tree, with linear probing */
 
 uint64_t map_store_group_of(struct bytes value)
 {
@@ -34,77 +34,79 @@ uint64_t map_store_group_of(struct bytes value)
 	return cur_varint(&c);
 }
 
-static uint64_t group_at(const struct map *m, uint32_t place)
+static uint64_t group_at(const struct map *m, uint32_t handle)
 {
-	return map_store_group_of(perkle_at(m->tree, place).value);
+	return map_store_group_of(perkle_at(m->tree, handle).value);
 }
 
-static size_t home(const struct map *m, uint64_t group)
+static size_t home_slot(const struct map *m, uint64_t group)
 {
-	return (size_t)(group * 0x9e3779b97f4a7c15u >> 32) & (m->places - 1);
+	return (size_t)(group * 0x9e3779b97f4a7c15u >> 32) & (m->handles - 1);
 }
 
 /* The slot of a group, or the free one where it would be. */
 static size_t slot_of(const struct map *m, uint64_t group)
 {
-	size_t i = home(m, group);
+	size_t i = home_slot(m, group);
 
-	while (m->place[i] != 0 && group_at(m, m->place[i]) != group)
-		i = (i + 1) & (m->places - 1);
+	while (m->handle[i] != 0 && group_at(m, m->handle[i]) != group)
+		i = (i + 1) & (m->handles - 1);
 	return i;
 }
 
 static void grow(struct map *m)
 {
-	uint32_t *old = m->place;
-	size_t n = m->places;
+	uint32_t *old = m->handle;
+	size_t n = m->handles;
 
-	m->places = n > 0 ? 2 * n : PLACES_MIN;
-	m->place = mem_new(m->places * sizeof *m->place);
+	m->handles = n > 0 ? 2 * n : HANDLES_MIN;
+	m->handle = mem_new(m->handles * sizeof *m->handle);
 	for (size_t i = 0; i < n; i++)
 		if (old[i] != 0)
-			m->place[slot_of(m, group_at(m, old[i]))] = old[i];
+			m->handle[slot_of(m, group_at(m, old[i]))] = old[i];
 	free(old);
 }
 
-static void note_place(struct map *m, uint64_t group, uint32_t place)
+static void index_partition(struct map *m, uint64_t group, uint32_t handle)
 {
-	if (4 * (m->groups + 1) > 3 * m->places)
+	if (4 * (m->groups + 1) > 3 * m->handles)
 		grow(m);
-	m->place[slot_of(m, group)] = place;
+	m->handle[slot_of(m, group)] = handle;
 	m->groups++;
 }
 
-/* Moves later ones up, so that a search never meets a gap. */
-static void forget_place(struct map *m, size_t gap)
+/* Empty a slot, and move later entries back, so that no probe meets a gap. */
+static void clear_slot(struct map *m, size_t gap)
 {
-	size_t last = m->places - 1;
+	size_t last = m->handles - 1;
 
-	for (size_t i = (gap + 1) & last; m->place[i] != 0; i = (i + 1) & last)
-		if (((i - home(m, group_at(m, m->place[i]))) & last) >= ((i - gap) & last)) {
-			m->place[gap] = m->place[i];
+	for (size_t i = (gap + 1) & last; m->handle[i] != 0; i = (i + 1) & last)
+		if (((i - home_slot(m, group_at(m, m->handle[i]))) & last) >= ((i - gap) & last)) {
+			m->handle[gap] = m->handle[i];
 			gap = i;
 		}
-	m->place[gap] = 0;
+	m->handle[gap] = 0;
 	m->groups--;
 }
 
 bool map_store_group(const struct map *m, uint64_t group, struct perkle_entry *e)
 {
-	uint32_t place = m->places > 0 ? m->place[slot_of(m, group)] : 0;
+	uint32_t handle = m->handles > 0 ? m->handle[slot_of(m, group)] : 0;
 
-	if (place != 0)
-		*e = perkle_at(m->tree, place);
-	return place != 0;
+	if (handle != 0)
+		*e = perkle_at(m->tree, handle);
+	return handle != 0;
 }
 
-/* The partition under this key is about to change or go.  Its group may have been found elsewhere meanwhile. */
-static void leave(struct map *m, struct perkle_entry e)
+/*
+ * The partition under this key is about to change or be removed.  Its group may already be indexed under another key.
+ */
+static void unindex_partition(struct map *m, struct perkle_entry e)
 {
 	size_t i = slot_of(m, map_store_group_of(e.value));
 
-	if (m->place[i] != 0 && perkle_at(m->tree, m->place[i]).key.p == e.key.p)
-		forget_place(m, i);
+	if (m->handle[i] != 0 && perkle_at(m->tree, m->handle[i]).key.p == e.key.p)
+		clear_slot(m, i);
 }
 
 /* --- partitions */
@@ -117,16 +119,16 @@ void map_store_part(struct map *m, struct bytes key, struct bytes value)
 	if (perkle_floor(m->tree, key, &e) && bytes_eq(e.key, key)) {
 		if (bytes_eq(e.value, value))
 			return;
-		leave(m, e);
+		unindex_partition(m, e);
 	}
 	if (map_store_group(m, group, &e))
-		forget_place(m, slot_of(m, group));
-	note_place(m, group, perkle_put(m->tree, key, value));
+		clear_slot(m, slot_of(m, group));
+	index_partition(m, group, perkle_put(m->tree, key, value));
 }
 
 void map_store_drop_part(struct map *m, struct perkle_entry e)
 {
-	leave(m, e);
+	unindex_partition(m, e);
 	perkle_remove(m->tree, e.key);
 }
 
@@ -303,7 +305,7 @@ void map_store_drop(struct map *m, struct bytes name)
 	buf_fini(&before);
 }
 
-/* --- nodes, and tables that are gone */
+/* --- nodes and tombstones */
 
 void map_store_nodes(struct map *m, uint64_t version, struct bytes nodes)
 {
@@ -325,7 +327,7 @@ static void gone_key(struct buf *key, uint64_t version, struct bytes name)
 	buf_bytes(key, name);
 }
 
-/* The first one that was deleted in this version or later. */
+/* The first tombstone of this version or a later one. */
 static bool next_gone(struct map *m, uint64_t version, struct perkle_entry *e)
 {
 	gone_key(&m->key, version, BYTES_NONE);

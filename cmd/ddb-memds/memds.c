@@ -13,21 +13,22 @@ static void print_metrics(void *arg, struct buf *out)
 	struct metrics_gauge orphans = { (int64_t)s.orphans }, nodes = { (int64_t)s.nodes_version },
 			     bytes = { (int64_t)s.bytes };
 	const struct metrics_row rows[] = {
-		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"found\"", "questions of routers", &m->found),
+		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"found\"", "lookups in the routing map", &m->found),
 		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"absent\"", NULL, &m->absent),
 		METRICS_COUNT("ddb_memds_lookups_total", "answer=\"not_ready\"", NULL, &m->not_ready),
-		METRICS_COUNT("ddb_memds_told_total", NULL, "what autoadmin said", &m->said),
-		METRICS_COUNT("ddb_memds_fenced_total", NULL, "what a former autoadmin said", &m->fenced),
-		METRICS_COUNT("ddb_memds_pushes_total", NULL, "what nodes said", &m->pushed),
-		METRICS_COUNT("ddb_memds_learned_total", NULL,
-		              "entries of the map that another ddb-memds had, and this one had missed", &m->learned),
+		METRICS_COUNT("ddb_memds_told_total", NULL, "updates from autoadmin", &m->said),
+		METRICS_COUNT("ddb_memds_fenced_total", NULL, "updates refused from a former autoadmin", &m->fenced),
+		METRICS_COUNT("ddb_memds_pushes_total", NULL, "reports from nodes on leaders and members", &m->pushed),
+		METRICS_COUNT("ddb_memds_learned_total", NULL, "entries of the map that anti-entropy has repaired",
+		              &m->learned),
 		METRICS_GAUGE("ddb_memds_complete", NULL, "1: the map holds every table", &complete),
 		METRICS_GAUGE("ddb_memds_epoch", NULL, "highest epoch of an autoadmin", &epoch),
 		METRICS_GAUGE("ddb_memds_map_version", NULL, "changes of the map since start", &version),
 		METRICS_GAUGE("ddb_memds_nodes_version", NULL, "version of the list of nodes", &nodes),
 		METRICS_GAUGE("ddb_memds_tables", NULL, "tables in the map", &tables),
 		METRICS_GAUGE("ddb_memds_partitions", NULL, "partitions in the map", &groups),
-		METRICS_GAUGE("ddb_memds_orphans", NULL, "groups that only nodes spoke of", &orphans),
+		METRICS_GAUGE("ddb_memds_orphans", NULL, "groups that nodes have reported, but autoadmin has not",
+		              &orphans),
 		METRICS_GAUGE("ddb_memds_map_bytes", NULL, "memory of the map", &bytes),
 	};
 
@@ -79,7 +80,7 @@ static void on_peer(struct memds *m, struct net_conn *c, uint64_t rid, unsigned 
 
 	if (net_conn_role(c) != NET_MEMDS || !(type == MSG_map_read ? msg_get_map_read(body, &read, version)
 	                                                            : msg_get_map_compare(body, &compare, version))) {
-		net_conn_drop(c, "only another memds reads the map");
+		net_conn_drop(c, "only another memds may read the map");
 		return;
 	}
 	wants_top = type == MSG_map_read && bytes_eq(read.after, MAP_TOP);
@@ -104,12 +105,12 @@ static void on_push(struct memds *m, struct net_conn *c, struct bytes body)
 
 	metrics_add(&m->pushed, 1);
 	if (net_conn_role(c) != NET_NODE)
-		net_conn_drop(c, "only nodes push");
+		net_conn_drop(c, "only nodes may send map_push");
 	else if (!msg_get_map_push(body, &p, net_conn_version(c)) || !map_push(m->map, &p, net_conn_version(c)))
 		net_conn_drop(c, "malformed map_push");
 }
 
-static enum map_result take(struct memds *m, struct net_conn *c, unsigned type, struct bytes body)
+static enum map_result apply_update(struct memds *m, struct net_conn *c, unsigned type, struct bytes body)
 {
 	unsigned version = net_conn_version(c);
 	uint64_t source = net_conn_id(c);
@@ -126,7 +127,7 @@ static enum map_result take(struct memds *m, struct net_conn *c, unsigned type, 
 	return MAP_BAD;
 }
 
-static void on_told(struct memds *m, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
+static void on_update(struct memds *m, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	bool was_complete = map_state(m->map).complete;
 	enum map_result r;
@@ -136,20 +137,19 @@ static void on_told(struct memds *m, struct net_conn *c, uint64_t rid, unsigned 
 
 	metrics_add(&m->said, 1);
 	if (net_conn_role(c) != NET_AUTOADMIN) {
-		net_conn_drop(c, "only autoadmin says what there is");
+		net_conn_drop(c, "only autoadmin may update the map");
 		return;
 	}
-	r = take(m, c, type, body);
+	r = apply_update(m, c, type, body);
 	s = map_state(m->map);
 	if (r == MAP_BAD) {
-		net_conn_drop(c, "malformed or too large a map");
+		net_conn_drop(c, "the map is malformed or too large");
 		return;
 	}
 	if (r == MAP_FENCED) {
 		metrics_add(&m->fenced, 1);
 		if (m->turned_away != s.epoch)
-			log_info("turned a former autoadmin away; epoch %llu is in charge",
-			         (unsigned long long)s.epoch);
+			log_info("refused a former autoadmin; the current epoch is %llu", (unsigned long long)s.epoch);
 		m->turned_away = s.epoch;
 	}
 	if (s.complete && !was_complete)
@@ -184,7 +184,7 @@ void memds_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	case MSG_map_table:
 	case MSG_map_nodes:
 	case MSG_map_complete:
-		on_told(arg, c, rid, type, body);
+		on_update(arg, c, rid, type, body);
 		break;
 	default:
 		net_conn_drop(c, "not a message for memds");

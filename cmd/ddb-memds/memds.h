@@ -1,10 +1,11 @@
 /*
- * memds: answers messages from the routing map (map.h).
- * Routers and tools ask (lookup).  Autoadmin sends tables and nodes (map_table, map_nodes, map_complete, each answered
- * by map_ack).  Nodes send who leads (map_push).  Another memds copies the map when it starts
- * (map_read; fill.h), and compares it with its own later (map_compare; agree.h).  A connection that sends a message of
- * another role is dropped.
- * Does not: listen, keep anything on disk.
+ * memds: the message handler of ddb-memds, the in-memory store of the routing map (map.h).
+ *   routers, tools   lookup
+ *   autoadmin        map_table, map_nodes, map_complete; each is answered by map_ack
+ *   nodes            map_push, with the leaders and members of their groups
+ *   another memds    map_read (bootstrap.h), map_compare (anti_entropy.h)
+ * A connection that sends a message of another role is dropped.
+ * Does not: listen, store anything on disk.
  */
 #ifndef MEMDS_MEMDS_H
 #define MEMDS_MEMDS_H
@@ -21,7 +22,7 @@ struct memds {
 	struct metrics_count said, fenced, pushed, learned;
 };
 
-void memds_init(struct memds *m, struct net *n); /* also makes n answer requests for metrics with those of m */
+void memds_init(struct memds *m, struct net *n); /* also registers the metrics of m with n */
 void memds_fini(struct memds *m);
 /* A handler for net_listen; arg is the struct memds. */
 void memds_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body);

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 
 /*
- * A place in a key is (byte << 4 | bit).  Bit 0 says whether the key has that byte at all, so that a key sorts before
- * those that begin with it; bits 1 to 8 are the bits of the byte, the highest first.
+ * A bit position in a key is (byte << 4 | bit).  Bit 0 says whether the key has that byte at all, so that a key sorts
+ * before its extensions.  Bits 1 to 8 are the bits of the byte, the highest first.
  */
 #define NOWHERE UINT32_MAX
 
@@ -17,19 +17,20 @@
 #define PIECE_UNITS_MAX 256u
 #define LEAF ((uint32_t)1 << 31) /* in a reference: the piece is a leaf.  0: no node */
 
-struct pool {                                 /* pieces of a few units, which never move */
-	uint32_t **block, blocks, used;       /* units of the last block */
-	uint32_t vacant[PIECE_UNITS_MAX + 1]; /* by length; each has the number of the next one; 0: none */
+struct pool {                           /* pieces of a few units, which never move */
+	uint32_t **block, blocks, used; /* units of the last block */
+	/* free lists, by length; each piece holds the number of the next; 0: none */
+	uint32_t vacant[PIECE_UNITS_MAX + 1];
 };
 
 struct inner {
-	uint32_t child[2], at; /* at: the place in which the keys of the two differ, and before which none do */
+	uint32_t child[2], at; /* at: the first bit position in which the keys of the two children differ */
 };
 
 /*
- * A way down costs as much as the lines of the processor's cache that it reads.  So nodes that are near each other in
- * the tree share lines (pack), and hashes, which few need, are elsewhere.  The number of a node is that of its line *
- * 8, and its slot there.
+ * The cost of a descent is the number of cache lines that it reads.  So nodes that are near each other in the tree
+ * share a line (see pack), and their hashes, which lookups do not need, are stored elsewhere.  A node's number is 8
+ * times the number of its line, plus its slot in the line.
  */
 #define LINE_NODES 5
 #define PACK_MIN 200  /* a smaller tree is in the cache anyway */
@@ -44,13 +45,13 @@ struct line {
 struct nodes {
 	struct line **block;
 	uint64_t **hash;       /* of the nodes of each block */
-	uint32_t blocks, next; /* next: the number that was never used */
-	uint32_t vacant;       /* a node that was removed; child[0] is the next one */
-	uint32_t scattered;    /* nodes that came since they were packed */
+	uint32_t blocks, next; /* next: the lowest number that was never used */
+	uint32_t vacant;       /* the free list of removed nodes, linked by child[0] */
+	uint32_t scattered;    /* nodes added since the last pack */
 };
 
 struct leaf {
-	uint16_t key_n, value_n; /* both FAR: the bytes are a struct far */
+	uint16_t key_n, value_n; /* if both are FAR, bytes holds a struct far */
 	uint8_t bytes[];         /* key, value */
 };
 
@@ -76,7 +77,7 @@ static void *piece(const struct pool *p, uint32_t i)
 	return p->block[i >> BLOCK_BITS] + (i & (BLOCK_UNITS - 1));
 }
 
-static void give(struct pool *p, uint32_t i, uint32_t units)
+static void pool_release(struct pool *p, uint32_t i, uint32_t units)
 {
 	*(uint32_t *)piece(p, i) = p->vacant[units];
 	p->vacant[units] = i;
@@ -85,16 +86,16 @@ static void give(struct pool *p, uint32_t i, uint32_t units)
 static void add_block(struct pool *p)
 {
 	if (p->blocks > 0 && p->used < BLOCK_UNITS)
-		give(p, (p->blocks - 1) << BLOCK_BITS | p->used, BLOCK_UNITS - p->used);
+		pool_release(p, (p->blocks - 1) << BLOCK_BITS | p->used, BLOCK_UNITS - p->used);
 	assert(p->blocks < LEAF >> BLOCK_BITS);
 	p->block = mem_resize(p->block, (p->blocks + 1) * sizeof *p->block);
-	/* Of the first one a small tree takes only the pages that it needs. */
+	/* The first block has ordinary pages, so that a small tree uses only those that it touches. */
 	p->block[p->blocks] = p->blocks == 0 ? mem_new(BLOCK_UNITS * 4) : mem_huge(BLOCK_UNITS * 4);
 	p->blocks++;
 	p->used = p->blocks == 1; /* no piece has the number 0 */
 }
 
-static uint32_t take(struct pool *p, uint32_t units)
+static uint32_t pool_alloc(struct pool *p, uint32_t units)
 {
 	uint32_t i = p->vacant[units];
 
@@ -109,7 +110,7 @@ static uint32_t take(struct pool *p, uint32_t units)
 	return i;
 }
 
-static void clear(struct pool *p)
+static void pool_clear(struct pool *p)
 {
 	for (uint32_t i = 0; i < p->blocks; i++)
 		free(p->block[i]);
@@ -189,7 +190,7 @@ static void add_link(struct links *l, uint32_t *link)
 	l->v[l->n++] = link;
 }
 
-/* Gives a line to a node and those next below it, and so on. */
+/* Lay the inner nodes out anew: a node shares a cache line with its nearest descendants. */
 static void pack(struct perkle *p)
 {
 	struct perkle old = *p;
@@ -238,7 +239,7 @@ static uint32_t new_leaf(struct perkle *p, struct bytes key, struct bytes value)
 {
 	size_t n = key.n + value.n;
 	bool is_far = n > NEAR_MAX;
-	uint32_t i = take(&p->leaves, units_of(is_far ? sizeof(struct far) : n));
+	uint32_t i = pool_alloc(&p->leaves, units_of(is_far ? sizeof(struct far) : n));
 	struct leaf *l = piece(&p->leaves, i);
 	uint8_t *to = l->bytes;
 
@@ -268,7 +269,7 @@ static void drop_leaf(struct perkle *p, uint32_t ref)
 		p->far_bytes -= n;
 		n = sizeof(struct far);
 	}
-	give(&p->leaves, ref & ~LEAF, units_of(n));
+	pool_release(&p->leaves, ref & ~LEAF, units_of(n));
 }
 
 /* --- hashes.  Both sides of a comparison must have the same ones: ddb-protocol(5). */
@@ -312,7 +313,7 @@ static uint64_t hash_of(const struct perkle *p, uint32_t ref)
 	return hash_entry(e.key, e.value);
 }
 
-/* --- ways down the tree */
+/* --- descents */
 
 static unsigned bit(struct bytes key, uint32_t at)
 {
@@ -321,8 +322,8 @@ static unsigned bit(struct bytes key, uint32_t at)
 	return i >= key.n ? 0 : (at & 15) == 0 ? 1 : key.p[i] >> (8 - (at & 15)) & 1;
 }
 
-/* The first place in which two keys differ; NOWHERE: they are the same. */
-static uint32_t differ(struct bytes a, struct bytes b)
+/* The first bit position in which two keys differ; NOWHERE if they are equal. */
+static uint32_t first_difference(struct bytes a, struct bytes b)
 {
 	size_t n = a.n < b.n ? a.n : b.n, i = 0;
 
@@ -335,8 +336,8 @@ static uint32_t differ(struct bytes a, struct bytes b)
 	return a.n == b.n ? NOWHERE : (uint32_t)i << 4;
 }
 
-/* A leaf that has the key, if any has.  There must be one. */
-static uint32_t reach(const struct perkle *p, struct bytes key)
+/* The only leaf that can have the key.  The tree must not be empty. */
+static uint32_t candidate_leaf(const struct perkle *p, struct bytes key)
 {
 	uint32_t ref = p->root;
 
@@ -357,12 +358,13 @@ static uint32_t edge(const struct perkle *p, uint32_t ref, unsigned side)
 }
 
 struct way {
-	uint32_t beside[2], last; /* the lowest nodes that it left on its sides (0: none), and its last place */
+	/* the lowest subtrees passed on the left and on the right (0: none), and the last bit position */
+	uint32_t beside[2], last;
 };
 
 /*
- * The way of the key as far as keys differ before `at`.  Which side it takes cannot be foreseen, so nothing branches on
- * that.
+ * Descend along the key through the nodes whose bit position is before `at`.  The direction cannot be predicted, so the
+ * loop does not branch on it.
  */
 static uint32_t follow(const struct perkle *p, struct bytes key, uint32_t at, struct way *w)
 {
@@ -382,7 +384,7 @@ static uint32_t follow(const struct perkle *p, struct bytes key, uint32_t at, st
 	return ref;
 }
 
-/* The next entry on one side of the key: 0 before it, 1 behind it.  same: the key's own entry will do, too. */
+/* The nearest entry on one side of the key: 0 before it, 1 after it.  same: the key's own entry counts, too. */
 static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool same, struct perkle_entry *e)
 {
 	uint32_t ref, at, next;
@@ -391,19 +393,19 @@ static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool
 	if (p->root == 0)
 		return false;
 	ref = follow(p, key, NOWHERE, &w);
-	/* One of two entries will be the answer.  They come from memory at the same time. */
+	/* One of two entries will be the answer, so fetch both from memory in parallel. */
 	__builtin_prefetch(piece(&p->leaves, ref & ~LEAF));
 	next = w.beside[side];
 	if (next != 0)
 		__builtin_prefetch(piece(&p->leaves, (next = edge(p, next, !side)) & ~LEAF));
-	at = differ(key, entry(p, ref).key);
+	at = first_difference(key, entry(p, ref).key);
 	if (at < w.last) {
 		ref = follow(p, key, at, &w);
 		next = w.beside[side];
 	}
 	/*
-	 * Either ref has the key, or all keys below it differ from it in the same place, and so are on the same side of
-	 * it.
+	 * Either ref has the key, or all keys below ref differ from the key in the same bit, and so lie on the same
+	 * side of it.
 	 */
 	if (at == NOWHERE ? !same : bit(key, at) == side)
 		ref = next;
@@ -415,9 +417,9 @@ static bool beside(const struct perkle *p, struct bytes key, unsigned side, bool
 
 /* --- entries */
 
-struct perkle_entry perkle_at(const struct perkle *p, uint32_t place)
+struct perkle_entry perkle_at(const struct perkle *p, uint32_t handle)
 {
-	return entry(p, place);
+	return entry(p, handle);
 }
 
 bool perkle_get(const struct perkle *p, struct bytes key, struct bytes *value)
@@ -426,7 +428,7 @@ bool perkle_get(const struct perkle *p, struct bytes key, struct bytes *value)
 
 	if (p->root == 0)
 		return false;
-	e = entry(p, reach(p, key));
+	e = entry(p, candidate_leaf(p, key));
 	if (!bytes_eq(e.key, key))
 		return false;
 	*value = e.value;
@@ -434,7 +436,8 @@ bool perkle_get(const struct perkle *p, struct bytes key, struct bytes *value)
 }
 
 /*
- * Adds to the hashes of all inner nodes on the way to `at`, and returns where the reference to what is there is kept.
+ * Add to the hashes of all inner nodes on the path to `at`.  Returns the address of the reference at which the path
+ * ends.
  */
 static uint32_t *descend(struct perkle *p, struct bytes key, uint32_t at, uint64_t hash)
 {
@@ -452,7 +455,8 @@ static uint32_t *descend(struct perkle *p, struct bytes key, uint32_t at, uint64
 uint32_t perkle_put(struct perkle *p, struct bytes key, struct bytes value)
 {
 	uint64_t hash = hash_entry(key, value);
-	uint32_t old = p->root != 0 ? reach(p, key) : 0, at = old != 0 ? differ(key, entry(p, old).key) : 0;
+	uint32_t old = p->root != 0 ? candidate_leaf(p, key) : 0,
+		 at = old != 0 ? first_difference(key, entry(p, old).key) : 0;
 	uint32_t fresh, parent, *link;
 	struct inner *n;
 
@@ -484,7 +488,7 @@ uint32_t perkle_put(struct perkle *p, struct bytes key, struct bytes value)
 
 bool perkle_remove(struct perkle *p, struct bytes key)
 {
-	uint32_t old = p->root != 0 ? reach(p, key) : 0, parent, *link = &p->root, *above = NULL;
+	uint32_t old = p->root != 0 ? candidate_leaf(p, key) : 0, parent, *link = &p->root, *above = NULL;
 	uint64_t hash;
 
 	if (old == 0 || !bytes_eq(entry(p, old).key, key))
@@ -499,7 +503,7 @@ bool perkle_remove(struct perkle *p, struct bytes key)
 	}
 	drop_leaf(p, old);
 	if (--p->count == 0) {
-		clear(&p->leaves);
+		pool_clear(&p->leaves);
 		clear_inners(&p->inners);
 		p->root = 0;
 		return true;
@@ -545,7 +549,7 @@ static uint64_t hash_before(const struct perkle *p, struct bytes key)
 
 	if (ref == 0 || key.n == 0)
 		return 0;
-	at = differ(key, entry(p, reach(p, key)).key);
+	at = first_difference(key, entry(p, candidate_leaf(p, key)).key);
 	while (!(ref & LEAF) && inner(p, ref)->at < at) {
 		const struct inner *n = inner(p, ref);
 		unsigned way = bit(key, n->at);
@@ -567,8 +571,8 @@ struct cuts {
 	size_t n;
 };
 
-/* Those of the upper nodes: three levels have seven. */
-static void collect(const struct perkle *p, uint32_t ref, unsigned levels, struct cuts *c)
+/* Collect the cuts of the top inner nodes: three levels give seven. */
+static void collect_cuts(const struct perkle *p, uint32_t ref, unsigned levels, struct cuts *c)
 {
 	const struct inner *n;
 	struct bytes cut;
@@ -576,12 +580,12 @@ static void collect(const struct perkle *p, uint32_t ref, unsigned levels, struc
 	if (ref & LEAF || levels == 0)
 		return;
 	n = inner(p, ref);
-	collect(p, n->child[0], levels - 1, c);
-	/* The first key of the right side, up to the byte in which the left side is less. */
+	collect_cuts(p, n->child[0], levels - 1, c);
+	/* The shortest prefix of the right side's first key that is greater than the whole left side. */
 	cut = (struct bytes){ entry(p, edge(p, n->child[1], 0)).key.p, (n->at >> 4) + 1 };
 	if (bytes_cmp(cut, c->first) > 0 && bytes_cmp(cut, c->last) <= 0)
 		c->v[c->n++] = cut;
-	collect(p, n->child[1], levels - 1, c);
+	collect_cuts(p, n->child[1], levels - 1, c);
 }
 
 size_t perkle_cut(const struct perkle *p, struct bytes from, struct bytes to, struct bytes cut[PERKLE_CUTS_MAX])
@@ -600,14 +604,14 @@ size_t perkle_cut(const struct perkle *p, struct bytes from, struct bytes to, st
 		return 0;
 	c.first = first.key;
 	c.last = last.key;
-	at = differ(first.key, last.key);
+	at = first_difference(first.key, last.key);
 	while (inner(p, ref)->at < at)
 		ref = inner(p, ref)->child[bit(first.key, inner(p, ref)->at)];
-	collect(p, ref, 3, &c);
+	collect_cuts(p, ref, 3, &c);
 	return c.n;
 }
 
-/* --- the whole */
+/* --- the whole tree */
 
 size_t perkle_count(const struct perkle *p)
 {
@@ -638,7 +642,7 @@ void perkle_free(struct perkle *p)
 		if (e.key.n + e.value.n > NEAR_MAX)
 			free((void *)(uintptr_t)e.key.p);
 	}
-	clear(&p->leaves);
+	pool_clear(&p->leaves);
 	clear_inners(&p->inners);
 	free(p);
 }

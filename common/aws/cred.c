@@ -15,12 +15,12 @@
 #include "base/text.h"
 
 struct cred {
-	char *path; /* NULL: of cred_of */
+	char *path; /* NULL for a set from cred_of */
 	bool own;
-	struct buf text; /* what the keys are views of */
+	struct buf text; /* the keys are views of this */
 	struct cred_key *keys;
 	size_t n;
-	struct stat seen; /* the file as it was read */
+	struct stat seen; /* the state of the file when it was read */
 };
 
 static int fail(char *error, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -36,7 +36,7 @@ static int fail(char *error, const char *fmt, ...)
 }
 
 /* Keys, secrets and tokens are printable and without blanks: anything else is a damaged file. */
-static bool plain(struct bytes v, size_t max)
+static bool is_printable(struct bytes v, size_t max)
 {
 	for (size_t i = 0; i < v.n; i++)
 		if (v.p[i] <= 0x20 || v.p[i] >= 0x7f)
@@ -51,7 +51,7 @@ struct parse {
 	char *error;
 	struct cred_key *keys;
 	size_t n;
-	bool section; /* inside one: keys[n] is being filled */
+	bool section; /* a section is open: keys[n] is being filled */
 };
 
 static int section_end(struct parse *p)
@@ -96,7 +96,7 @@ static const char *flaw_of(struct bytes v, size_t max)
 {
 	struct bytes word = { v.p, 0 }, rest;
 
-	if (plain(v, max))
+	if (is_printable(v, max))
 		return NULL;
 	while (word.n < v.n && v.p[word.n] != ' ' && v.p[word.n] != '\t')
 		word.n++;
@@ -334,7 +334,7 @@ int cred_create(const char *path, char *error)
 		free(temporary);
 		return -1;
 	}
-	/* link, not rename: whoever created the file meanwhile has keys in use. */
+	/* Use link, not rename: if another process has created the file meanwhile, its keys are in use. */
 	linked = write_fresh(fd) == 0 && link(temporary, path) == 0;
 	if (!linked && errno != EEXIST)
 		fail(error, "%s: %s", path, strerror(errno));
@@ -350,7 +350,7 @@ int cred_create(const char *path, char *error)
 
 /* --- the client's side -------------------------------------------------------------------------------------------- */
 
-static struct bytes take(struct cur *c, struct bytes like)
+static struct bytes next_part(struct cur *c, struct bytes like)
 {
 	return like.n > 0 ? cur_bytes(c, like.n) : BYTES_NONE;
 }
@@ -360,11 +360,11 @@ struct cred *cred_of(struct cred_key key)
 	struct cred *c;
 	struct cur text;
 
-	if (!plain(key.id, CRED_ID_BYTES_MAX) || !plain(key.secret, CRED_SECRET_BYTES_MAX) ||
-	    (key.token.n > 0 && !plain(key.token, CRED_TOKEN_BYTES_MAX)))
+	if (!is_printable(key.id, CRED_ID_BYTES_MAX) || !is_printable(key.secret, CRED_SECRET_BYTES_MAX) ||
+	    (key.token.n > 0 && !is_printable(key.token, CRED_TOKEN_BYTES_MAX)))
 		return NULL;
 	c = mem_new(sizeof *c);
-	/* so that growing leaves no copy behind */
+	/* reserve all at once, so that no realloc leaves a copy of the secret */
 	buf_room(&c->text, key.profile.n + key.id.n + key.secret.n + key.token.n);
 	buf_bytes(&c->text, key.profile);
 	buf_bytes(&c->text, key.id);
@@ -373,10 +373,10 @@ struct cred *cred_of(struct cred_key key)
 	text = cur_of(buf_view(&c->text));
 	c->keys = mem_new(sizeof *c->keys);
 	c->n = 1;
-	c->keys->profile = take(&text, key.profile);
-	c->keys->id = take(&text, key.id);
-	c->keys->secret = take(&text, key.secret);
-	c->keys->token = take(&text, key.token);
+	c->keys->profile = next_part(&text, key.profile);
+	c->keys->id = next_part(&text, key.id);
+	c->keys->secret = next_part(&text, key.secret);
+	c->keys->token = next_part(&text, key.token);
 	return c;
 }
 

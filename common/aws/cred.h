@@ -51,12 +51,12 @@ int cred_create(const char *path, char *error);
 int cred_reload(struct cred *c, char *error);
 
 /*
- * The client's key, looked for as AWS's tools do: AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN);
- * else the profile (the argument, or AWS_PROFILE, or "default") of AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials.
- * A profile given as argument wins over the environment's key.  Returns a set whose cred_first is the key, or NULL.
+ * Find the client's key as AWS's tools do: AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN); else
+ * the profile (the argument, or AWS_PROFILE, or "default") of AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials.  A
+ * profile given as argument overrides the environment's key.  Returns a set whose cred_first is the key, or NULL.
  */
 struct cred *cred_client(const char *profile, char *error);
-bool cred_is_in_env(const char *profile); /* does cred_client look no further than the environment? */
+bool cred_is_in_env(const char *profile); /* would cred_client use only the environment? */
 /*
  * The key of a profile (NULL: as above) in one of AWS's files, which is read as profile.h says.  NULL with error set.
  */
@@ -67,7 +67,9 @@ struct cred *cred_of(struct cred_key key);
 /* AWS_REGION, else AWS_DEFAULT_REGION, else "us-east-1". */
 const char *cred_region(void);
 
-/* The client's: the same, but before "us-east-1" that of the profile, as above, in AWS's files.  To be freed. */
+/*
+ * The client's region: as cred_region, but the profile's region in AWS's files comes before "us-east-1".  To be freed.
+ */
 char *cred_client_region(const char *profile);
 
 void cred_free(struct cred *c); /* wipes the secrets */

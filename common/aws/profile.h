@@ -25,10 +25,12 @@ const char *profile_env(const char *name);   /* NULL if the variable is unset or
 const char *profile_name(const char *given); /* given, else AWS_PROFILE, else "default" */
 /* AWS_SHARED_CREDENTIALS_FILE or AWS_CONFIG_FILE, else the file in ~/.aws; to be freed.  NULL without HOME. */
 char *profile_path(enum profile_file file);
-/* Reads the file into text, which is to be given to text_forget.  0, or -1 with errno set. */
+/* Read the file into text, which the caller frees with text_forget.  0, or -1 with errno set. */
 int profile_read(enum profile_file file, struct buf *text);
 
-/* The lines of a file, but for empty ones and comments: for (l = profile_lines(text); profile_next(&l);) */
+/*
+ * Iterates over the lines of a file, except empty ones and comments: for (l = profile_lines(text); profile_next(&l);)
+ */
 struct profile_lines {
 	/* nested: indented further than the setting above it */
 	enum { PROFILE_SECTION, PROFILE_SETTING, PROFILE_NESTED } kind;

@@ -14,9 +14,9 @@
 
 #define CACHE_SLOTS 64
 #define TAG_MAX (CRED_ID_BYTES_MAX + CRED_SECRET_BYTES_MAX + 2 * SIGV4_SCOPE_BYTES_MAX + 8 + 5)
-#define CANON_MAX ((size_t)128 << 10) /* head and query of a request, twice over */
+#define CANON_MAX ((size_t)128 << 10) /* twice the head and query of the largest request */
 
-/* The signing key of one (secret, date, region, service), inside a context that is ready to be started again. */
+/* The signing key of one (secret, date, region, service), in a MAC context that can be restarted. */
 struct slot {
 	EVP_MAC_CTX *mac;
 	uint8_t tag[TAG_MAX];
@@ -262,7 +262,7 @@ static bool put_query(struct buf *b, struct bytes query)
 	size_t n = 0;
 
 	if (query.n == 0)
-		return true; /* and perhaps no pointer to count from */
+		return true; /* query.p may be NULL */
 	end = at + query.n;
 	for (;;) {
 		const uint8_t *amp = memchr(at, '&', (size_t)(end - at)), *stop = amp != NULL ? amp : end;

@@ -17,9 +17,9 @@ struct claim {
 	struct bytes auth; /* the whole header */
 	struct bytes credential, signed_headers, signature;
 	struct bytes id, date, region, service, terminator;
-	const char *dated;                /* the header that says when: x-amz-date or date */
+	const char *dated;                /* the header that has the time: x-amz-date or date */
 	struct bytes when;                /* its time, in the form of x-amz-date */
-	char when_text[SIGV4_DATE_BYTES]; /* if Date has another */
+	char when_text[SIGV4_DATE_BYTES]; /* holds the converted time if Date is in the form of HTTP */
 	struct sigv4_core_line lines[SIGV4_HEADERS_MAX];
 	size_t lines_n;
 };
@@ -35,10 +35,10 @@ static const char *shown(struct bytes v, char out[101])
 	return out;
 }
 
-static void say(struct sigv4_verdict *v, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void add_reason(struct sigv4_verdict *v, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Appends: the service, too, lists all that is wrong. */
-static void say(struct sigv4_verdict *v, const char *fmt, ...)
+/* Append to the message, because DynamoDB also lists everything that is wrong. */
+static void add_reason(struct sigv4_verdict *v, const char *fmt, ...)
 {
 	size_t n = strlen(v->message);
 	va_list ap;
@@ -48,7 +48,7 @@ static void say(struct sigv4_verdict *v, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* The service names a header it cannot read by its hash. */
+/* DynamoDB names a header that it cannot parse by its hash. */
 static const char *fingerprint(struct bytes v, char out[45])
 {
 	uint8_t raw[SIGV4_CORE_HASH_N];
@@ -90,10 +90,11 @@ static enum sigv4_result parse_part(struct claim *c, struct bytes part, struct s
 	struct bytes name, value, *into = NULL;
 
 	if (eq == NULL || space != NULL) {
-		say(v,
-		    "Invalid key=value pair (missing equal-sign) in Authorization header (hashed with SHA-256 and "
-		    "encoded with Base64): '%s'.",
-		    fingerprint(c->auth, print));
+		add_reason(
+			v,
+			"Invalid key=value pair (missing equal-sign) in Authorization header (hashed with SHA-256 and "
+			"encoded with Base64): '%s'.",
+			fingerprint(c->auth, print));
 		return SIGV4_INCOMPLETE;
 	}
 	name = (struct bytes){ part.p, (size_t)(eq - part.p) };
@@ -105,7 +106,7 @@ static enum sigv4_result parse_part(struct claim *c, struct bytes part, struct s
 	else if (bytes_is(name, "Signature"))
 		into = &c->signature;
 	if (into == NULL || into->n > 0) {
-		say(v, "Authorization header has an unknown or repeated parameter '%s'.", shown(name, text));
+		add_reason(v, "Authorization header has an unknown or repeated parameter '%s'.", shown(name, text));
 		return SIGV4_INCOMPLETE;
 	}
 	*into = value;
@@ -160,9 +161,7 @@ static bool http_date(struct bytes v, char out[SIGV4_DATE_BYTES])
 	return true;
 }
 
-/*
- * x-amz-date counts before Date.  Date may be in the form of HTTP, but the signature always has the form of x-amz-date.
- */
+/* x-amz-date overrides Date.  Date may be in the form of HTTP, but the signature always has the form of x-amz-date. */
 static bool find_time(const struct sigv4_req *r, struct claim *c)
 {
 	c->dated = "x-amz-date";
@@ -181,21 +180,21 @@ static enum sigv4_result parse_complete(const struct sigv4_req *r, struct claim 
 	char print[45];
 
 	if (c->credential.n == 0)
-		say(v, "Authorization header requires 'Credential' parameter. ");
+		add_reason(v, "Authorization header requires 'Credential' parameter. ");
 	if (c->signature.n == 0)
-		say(v, "Authorization header requires 'Signature' parameter. ");
+		add_reason(v, "Authorization header requires 'Signature' parameter. ");
 	if (c->signed_headers.n == 0)
-		say(v, "Authorization header requires 'SignedHeaders' parameter. ");
+		add_reason(v, "Authorization header requires 'SignedHeaders' parameter. ");
 	if (!find_time(r, c))
-		say(v, "Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header. ");
+		add_reason(v, "Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header. ");
 	if (v->message[0] == '\0')
 		return SIGV4_OK;
-	say(v, "(Hashed with SHA-256 and encoded with Base64) Authorization=%s", fingerprint(c->auth, print));
+	add_reason(v, "(Hashed with SHA-256 and encoded with Base64) Authorization=%s", fingerprint(c->auth, print));
 	return SIGV4_INCOMPLETE;
 }
 
 /* Letters, digits and a little punctuation: what key ids, regions and services are made of. */
-static bool word(struct bytes v, size_t max)
+static bool is_scope_word(struct bytes v, size_t max)
 {
 	for (size_t i = 0; i < v.n; i++) {
 		uint8_t c = v.p[i];
@@ -224,11 +223,14 @@ static enum sigv4_result parse_credential(struct claim *c, struct sigv4_verdict 
 		}
 		at = slash + 1;
 	}
-	if (n == 5 && at == NULL && word(c->id, CRED_ID_BYTES_MAX) && word(c->region, SIGV4_SCOPE_BYTES_MAX) &&
-	    word(c->service, SIGV4_SCOPE_BYTES_MAX) && c->date.n > 0)
+	if (n == 5 && at == NULL && is_scope_word(c->id, CRED_ID_BYTES_MAX) &&
+	    is_scope_word(c->region, SIGV4_SCOPE_BYTES_MAX) && is_scope_word(c->service, SIGV4_SCOPE_BYTES_MAX) &&
+	    c->date.n > 0)
 		return SIGV4_OK;
-	say(v, "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, got '%s'",
-	    shown(c->credential, text));
+	add_reason(v,
+	           "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, got "
+	           "'%s'",
+	           shown(c->credential, text));
 	return SIGV4_INCOMPLETE;
 }
 
@@ -261,7 +263,7 @@ static enum sigv4_result parse_headers(const struct sigv4_req *r, struct claim *
 	}
 	return SIGV4_OK;
 bad:
-	say(v, MISMATCH_TEXT);
+	add_reason(v, MISMATCH_TEXT);
 	return SIGV4_BAD_HEADERS;
 }
 
@@ -276,12 +278,12 @@ static bool is_signed(const struct claim *c, const char *name)
 static enum sigv4_result check_required(const struct claim *c, struct sigv4_scope scope, struct sigv4_verdict *v)
 {
 	if (!is_signed(c, "host"))
-		say(v, "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.");
+		add_reason(v, "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.");
 	else if (!is_signed(c, c->dated))
-		say(v, "'%s' must be a 'SignedHeader' in the AWS Authorization.",
-		    c->dated[0] == 'd' ? "Date" : "X-Amz-Date");
+		add_reason(v, "'%s' must be a 'SignedHeader' in the AWS Authorization.",
+		           c->dated[0] == 'd' ? "Date" : "X-Amz-Date");
 	else if (bytes_is(scope.service, "dynamodb") && !is_signed(c, "x-amz-target"))
-		say(v, "'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
+		add_reason(v, "'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
 	else
 		return SIGV4_OK;
 	return SIGV4_BAD_HEADERS;
@@ -293,8 +295,10 @@ static enum sigv4_result check_time(const struct claim *c, int64_t now_s, struct
 	char text[101], now[SIGV4_DATE_BYTES], bound[SIGV4_DATE_BYTES];
 
 	if (when < 0) {
-		say(v, "Date must be in ISO-8601 'basic format'. Got '%s'. See http://en.wikipedia.org/wiki/ISO_8601",
-		    shown(c->when, text));
+		add_reason(
+			v,
+			"Date must be in ISO-8601 'basic format'. Got '%s'. See http://en.wikipedia.org/wiki/ISO_8601",
+			shown(c->when, text));
 		return SIGV4_INCOMPLETE;
 	}
 	if (when >= now_s - SIGV4_SKEW_S && when <= now_s + SIGV4_SKEW_S)
@@ -302,11 +306,13 @@ static enum sigv4_result check_time(const struct claim *c, int64_t now_s, struct
 	sigv4_date(now_s, now);
 	if (when < now_s) {
 		sigv4_date(now_s - SIGV4_SKEW_S, bound);
-		say(v, "Signature expired: %s is now earlier than %s (%s - 15 min.)", shown(c->when, text), bound, now);
+		add_reason(v, "Signature expired: %s is now earlier than %s (%s - 15 min.)", shown(c->when, text),
+		           bound, now);
 		return SIGV4_EXPIRED;
 	}
 	sigv4_date(now_s + SIGV4_SKEW_S, bound);
-	say(v, "Signature not yet current: %s is still later than %s (%s + 15 min.)", shown(c->when, text), bound, now);
+	add_reason(v, "Signature not yet current: %s is still later than %s (%s + 15 min.)", shown(c->when, text),
+	           bound, now);
 	return SIGV4_EARLY;
 }
 
@@ -315,17 +321,19 @@ static enum sigv4_result check_scope(const struct claim *c, struct sigv4_scope s
 	char text[101], more[101], whole[101];
 
 	if (scope.region.n > 0 && !bytes_eq(c->region, scope.region))
-		say(v, "Credential should be scoped to a valid region, not '%s'. ", shown(c->region, text));
+		add_reason(v, "Credential should be scoped to a valid region, not '%s'. ", shown(c->region, text));
 	if (!bytes_eq(c->service, scope.service))
-		say(v, "Credential should be scoped to correct service: '%s'. ", shown(scope.service, text));
+		add_reason(v, "Credential should be scoped to correct service: '%s'. ", shown(scope.service, text));
 	if (!bytes_is(c->terminator, SIGV4_CORE_TERMINATOR))
-		say(v, "Credential should be scoped with a valid terminator: '" SIGV4_CORE_TERMINATOR "', not '%s'. ",
-		    shown(c->terminator, text));
+		add_reason(v,
+		           "Credential should be scoped with a valid terminator: '" SIGV4_CORE_TERMINATOR
+		           "', not '%s'. ",
+		           shown(c->terminator, text));
 	if (!bytes_eq(c->date, (struct bytes){ c->when.p, 8 }))
-		say(v,
-		    "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP: "
-		    "'%s' != '%s', from '%s'. ",
-		    shown(c->date, text), shown((struct bytes){ c->when.p, 8 }, more), shown(c->when, whole));
+		add_reason(v,
+		           "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP: "
+		           "'%s' != '%s', from '%s'. ",
+		           shown(c->date, text), shown((struct bytes){ c->when.p, 8 }, more), shown(c->when, whole));
 	return v->message[0] == '\0' ? SIGV4_OK : SIGV4_BAD_SCOPE;
 }
 
@@ -336,11 +344,11 @@ static enum sigv4_result parse_claim(const struct sigv4_req *r, struct claim *c,
 
 	if (!the_header(r, BYTES_LIT("authorization"), &c->auth) || !bytes_starts(c->auth, scheme) ||
 	    (c->auth.n > scheme.n && c->auth.p[scheme.n] != ' ')) {
-		say(v, "Request is missing Authentication Token");
+		add_reason(v, "Request is missing Authentication Token");
 		return SIGV4_MISSING;
 	}
 	if (c->auth.n > SIGV4_AUTH_BYTES_MAX) {
-		say(v, "Authorization header is longer than %d bytes.", SIGV4_AUTH_BYTES_MAX);
+		add_reason(v, "Authorization header is longer than %d bytes.", SIGV4_AUTH_BYTES_MAX);
 		return SIGV4_INCOMPLETE;
 	}
 	rc = parse_parts(c, v);
@@ -437,18 +445,18 @@ enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const
 	key = cred_find(keys, c.id);
 	same = is_signed_by(s, r, &c, key != NULL ? key : &nobody);
 	if (key != NULL && !same) {
-		say(v, MISMATCH_TEXT);
+		add_reason(v, MISMATCH_TEXT);
 		return SIGV4_MISMATCH;
 	}
 	if (key == NULL || !has_token(r, key)) {
-		say(v, "The security token included in the request is invalid.");
+		add_reason(v, "The security token included in the request is invalid.");
 		return SIGV4_UNKNOWN_KEY;
 	}
 	v->key = key;
 	return SIGV4_OK;
 }
 
-/* The third of the parts of v that slashes part; in a query these are encoded. */
+/* The third slash-separated part of v.  In a query the slashes are percent-encoded. */
 static struct bytes third_part(struct bytes v)
 {
 	struct bytes part = { v.p, 0 };

@@ -166,7 +166,7 @@ struct bytes buf_view(const struct buf *b)
 	return (struct bytes){ b->p, b->n };
 }
 
-/* Apart, so that buf_room stays a few instructions: it is called some seventy times a request. */
+/* Not inlined, so that buf_room stays a few instructions: a request calls it about seventy times. */
 __attribute__((noinline)) static uint8_t *grown_room(struct buf *b, size_t n)
 {
 	size_t max = b->max > 0 ? b->max : BUF_BYTES_MAX;
@@ -307,7 +307,7 @@ struct cur cur_of(struct bytes v)
 	return (struct cur){ p, p + v.n, false };
 }
 
-static const uint8_t *take(struct cur *c, size_t n)
+static const uint8_t *cur_advance(struct cur *c, size_t n)
 {
 	const uint8_t *p = c->p;
 
@@ -321,28 +321,28 @@ static const uint8_t *take(struct cur *c, size_t n)
 
 uint8_t cur_u8(struct cur *c)
 {
-	const uint8_t *p = take(c, 1);
+	const uint8_t *p = cur_advance(c, 1);
 
 	return p != NULL ? *p : 0;
 }
 
 uint16_t cur_u16(struct cur *c)
 {
-	const uint8_t *p = take(c, 2);
+	const uint8_t *p = cur_advance(c, 2);
 
 	return p != NULL ? load_u16(p) : 0;
 }
 
 uint32_t cur_u32(struct cur *c)
 {
-	const uint8_t *p = take(c, 4);
+	const uint8_t *p = cur_advance(c, 4);
 
 	return p != NULL ? load_u32(p) : 0;
 }
 
 uint64_t cur_u64(struct cur *c)
 {
-	const uint8_t *p = take(c, 8);
+	const uint8_t *p = cur_advance(c, 8);
 
 	return p != NULL ? load_u64(p) : 0;
 }
@@ -352,7 +352,7 @@ uint64_t cur_varint(struct cur *c)
 	uint64_t v = 0;
 
 	for (unsigned shift = 0; shift < 64; shift += 7) {
-		const uint8_t *p = take(c, 1);
+		const uint8_t *p = cur_advance(c, 1);
 
 		if (p == NULL)
 			return 0;
@@ -368,7 +368,7 @@ uint64_t cur_varint(struct cur *c)
 
 struct bytes cur_bytes(struct cur *c, size_t n)
 {
-	const uint8_t *p = take(c, n);
+	const uint8_t *p = cur_advance(c, n);
 
 	return p != NULL ? (struct bytes){ p, n } : BYTES_NONE;
 }

@@ -10,13 +10,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A borrowed view.  Valid as long as its owner says. */
+/* A borrowed view.  The owner of the bytes says how long it is valid. */
 struct bytes {
 	const uint8_t *p;
 	size_t n;
 };
 
-#define BYTES_FNV 0xcbf29ce484222325u /* the hash of nothing */
+#define BYTES_FNV 0xcbf29ce484222325u /* the FNV-1a offset basis */
 #define BYTES_NONE ((struct bytes){ NULL, 0 })
 #define BYTES_LIT(s) ((struct bytes){ (const uint8_t *)("" s), sizeof(s) - 1 })
 #define BYTES_ARG(b) (int)(b).n, (const char *)(b).p /* the arguments of "%.*s", for a view or a buffer */
@@ -27,10 +27,10 @@ bool bytes_eq(struct bytes a, struct bytes b);
 bool bytes_eq_const(struct bytes a, struct bytes b); /* time depends on the lengths only */
 bool bytes_is(struct bytes a, const char *s);
 bool bytes_starts(struct bytes a, struct bytes prefix);
-struct bytes bytes_copy(struct bytes a);           /* mem_copy of a; free((void *)r.p) */
-bool bytes_utf8(struct bytes a);                   /* well-formed UTF-8 (RFC 3629), NUL allowed */
-size_t bytes_char(struct bytes a);                 /* length of the character that a begins with; 0: none of UTF-8 */
-uint64_t bytes_fnv(uint64_t hash, struct bytes a); /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
+struct bytes bytes_copy(struct bytes a);                  /* mem_copy of a; free((void *)r.p) */
+bool bytes_utf8(struct bytes a);                          /* well-formed UTF-8 (RFC 3629), NUL allowed */
+size_t bytes_char(struct bytes a);                        /* length of the first character of a; 0: it is not UTF-8 */
+uint64_t bytes_fnv(uint64_t hash, struct bytes a);        /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
 bool bytes_hex(struct bytes hex, uint8_t *out, size_t n); /* exactly 2n lower or upper digits -> n bytes */
 
 /*
@@ -49,7 +49,7 @@ struct buf {
 void buf_init(struct buf *b, size_t max);
 void buf_fini(struct buf *b);
 void buf_clear(struct buf *b);              /* n = 0, over = false; keeps the memory */
-void buf_fit(struct buf *b);                /* gives memory back that no byte is in; the others may move */
+void buf_fit(struct buf *b);                /* frees the unused capacity; the bytes may move */
 struct bytes buf_view(const struct buf *b); /* valid until the next put */
 uint8_t *buf_room(struct buf *b, size_t n); /* n writable bytes at the end, not yet counted; NULL if over */
 void buf_drop(struct buf *b, size_t n);     /* removes n bytes at the front, n <= b->n */
@@ -85,7 +85,7 @@ struct bytes cur_lenbytes(struct cur *c);   /* varint length, then the bytes */
 struct bytes cur_rest(const struct cur *c); /* what is left; empty after a failure */
 bool cur_done(const struct cur *c);         /* nothing failed and nothing is left over */
 
-/* Little-endian loads and stores at a place that may be unaligned. */
+/* Little-endian loads and stores at an address that may be unaligned. */
 uint16_t load_u16(const void *p);
 uint32_t load_u32(const void *p);
 uint64_t load_u64(const void *p);
@@ -94,7 +94,7 @@ void store_u32(void *p, uint32_t v);
 void store_u64(void *p, uint64_t v);
 /* Big-endian, for keys, whose bytes must compare as the number does. */
 uint64_t load_be64(const void *p);
-/* The first eight bytes as a number.  It orders like bytes_cmp, unless two are the same. */
+/* The first eight bytes as a big-endian number.  Two such numbers compare as bytes_cmp does, unless they are equal. */
 uint64_t bytes_head(struct bytes v);
 void store_be64(void *p, uint64_t v);
 

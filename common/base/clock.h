@@ -10,7 +10,7 @@
 uint64_t clock_ms(void);
 uint64_t clock_us(void);
 
-uint64_t clock_cpu_ms(void);  /* that this thread has used */
+uint64_t clock_cpu_ms(void);  /* CPU time of this thread */
 uint64_t clock_wall_us(void); /* since 1970 (UTC); may jump */
 
 #define CLOCK_BOOT_ID_MAX 37

@@ -1,7 +1,7 @@
 /*
  * diskfree: the free space of a disk, and when the disk counts as full.
- * While a disk is full, clients cannot write.  The rest of its space is for reads, for the logs, and for deleting
- * tables.
+ * While a disk is full, clients cannot write.  Its remaining space is reserved for reads, for the logs, and for
+ * deleting tables.
  */
 #ifndef COMMON_BASE_DISKFREE_H
 #define COMMON_BASE_DISKFREE_H

@@ -17,8 +17,8 @@ struct endpoint {
 };
 
 /*
- * False if text, less a "tcp:" before it, is not of the form HOST:PORT.  Whether the host is an address is for
- * endpoint_addr to say.
+ * Parse HOST:PORT, with an optional "tcp:" in front.  False if text has another form.  The host is not checked here,
+ * but by endpoint_addr.
  */
 bool endpoint_parse(const char *text, struct endpoint *e);
 char *endpoint_text(const char *host, int port); /* "[::1]:8000"; to be freed */
@@ -30,7 +30,7 @@ bool endpoint_is_address(const char *host); /* numeric */
 /* 127.0.0.0/8, ::1, localhost and names that end in .localhost (RFC 6761) */
 bool endpoint_is_loopback(const char *host);
 /*
- * The host at which programs of the same machine reach a server that listens at host: itself, unless host is every
+ * The host at which local programs reach a server that listens at host: host itself, or loopback for a wildcard
  * address.
  */
 const char *endpoint_local(const char *host);

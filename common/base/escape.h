@@ -12,7 +12,10 @@
 
 #define ESCAPE_CHAR_MAX 6
 
-/* Take the first character off *text, which is not empty, and write what is shown of it.  Returns its length. */
+/*
+ * Remove the first character from *text, which is not empty, and write its escaped form to shown.  Returns the length
+ * of that form.
+ */
 size_t escape_next(struct bytes *text, char shown[ESCAPE_CHAR_MAX]);
 
 /* Append text, escaped except for the characters in keep, such as "\n\t". */

@@ -1,6 +1,6 @@
 /*
- * exit: the exit codes of every program, one table.
- * ddb-exit(7) says the same in more words; a test compares the two.
+ * exit: the exit codes of all programs, in one table.
+ * ddb-exit(7) explains them; a test compares the two.
  */
 #ifndef COMMON_BASE_EXIT_H
 #define COMMON_BASE_EXIT_H

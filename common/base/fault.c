@@ -21,8 +21,8 @@ struct fault {
 	int err; /* 0: delay or kill */
 	uint64_t delay_ms;
 	bool kill;
-	uint64_t from, to; /* hits that are struck, inclusive */
-	uint64_t every;    /* of these only the multiples of this */
+	uint64_t from, to; /* the first and last hit that triggers the fault */
+	uint64_t every;    /* of these hits, only the multiples of this number trigger it */
 	_Atomic uint64_t hits;
 	atomic_bool told;
 };

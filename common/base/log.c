@@ -20,14 +20,14 @@
 
 #define ERASE "\r\033[K"
 
-/* Every thread of every module logs, so this is the process's and not a parameter of each function. */
+/* This state is global, because every thread of every module logs. */
 static const char *log_program = "ddb";
 static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
-static _Atomic bool log_passing; /* the terminal's last line tells of progress */
+static _Atomic bool log_passing; /* the terminal's last line is a progress line */
 static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
 
-/* An inherited JOURNAL_STREAM says nothing of a stderr that has been redirected since. */
+/* An inherited JOURNAL_STREAM does not apply if stderr has been redirected since. */
 static bool is_journal(int fd)
 {
 	const char *s = getenv("JOURNAL_STREAM");
@@ -42,7 +42,7 @@ static bool is_journal(int fd)
  * A new file or socket gets the lowest free descriptor.  If that were a standard stream's, messages for people would go
  * into the file.  /dev/null is opened for the wrong direction, so that using the missing stream is still an error.
  */
-static void take_standard(void)
+static void reserve_standard_fds(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) != fd)
@@ -51,14 +51,14 @@ static void take_standard(void)
 
 void log_open(const char *program)
 {
-	take_standard();
+	reserve_standard_fds();
 	log_program = program;
 	log_style = isatty(STDERR_FILENO) ? STYLE_PLAIN : is_journal(STDERR_FILENO) ? STYLE_JOURNAL : STYLE_FILE;
 }
 
 void log_open_tool(const char *program)
 {
-	take_standard();
+	reserve_standard_fds();
 	log_program = program;
 	log_style = STYLE_PLAIN;
 }
@@ -140,7 +140,7 @@ static size_t put_text(char *out, size_t cap, const char *text, size_t n)
 	return o;
 }
 
-static void say(enum log_level level, const char *fmt, va_list ap)
+static void log_line(enum log_level level, const char *fmt, va_list ap)
 {
 	char text[LOG_LINE_BYTES_MAX], line[LOG_LINE_BYTES_MAX + 200];
 	int keep = errno, n;
@@ -164,7 +164,7 @@ static void say(enum log_level level, const char *fmt, va_list ap)
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
 	line[len++] = '\n';
 	if (write(STDERR_FILENO, line, len) < 0) {
-		/* There is nobody left to tell. */
+		/* There is nowhere else to report this. */
 	}
 	errno = keep;
 }
@@ -174,7 +174,7 @@ void log_err(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	say(LOG_LEVEL_ERR, fmt, ap);
+	log_line(LOG_LEVEL_ERR, fmt, ap);
 	va_end(ap);
 }
 
@@ -188,7 +188,7 @@ void log_warn(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	say(LOG_LEVEL_WARN, fmt, ap);
+	log_line(LOG_LEVEL_WARN, fmt, ap);
 	va_end(ap);
 }
 
@@ -197,7 +197,7 @@ void log_info(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	say(LOG_LEVEL_INFO, fmt, ap);
+	log_line(LOG_LEVEL_INFO, fmt, ap);
 	va_end(ap);
 }
 
@@ -206,7 +206,7 @@ void log_debug(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	say(LOG_LEVEL_DEBUG, fmt, ap);
+	log_line(LOG_LEVEL_DEBUG, fmt, ap);
 	va_end(ap);
 }
 
@@ -240,7 +240,7 @@ void log_notify(const char *state)
 		return;
 	memcpy(to.sun_path, path, n);
 	if (path[0] == '@')
-		to.sun_path[0] = '\0'; /* an abstract name */
+		to.sun_path[0] = '\0'; /* a socket in the abstract namespace */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0) {
 		log_warn("NOTIFY_SOCKET: socket: %m");

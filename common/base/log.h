@@ -1,11 +1,12 @@
 /*
- * log: events to stderr, one line each.
- * On a terminal: "program: text".  Into the journal (JOURNAL_STREAM names stderr's file): "<N>text", N as in syslog(3).
- * Otherwise: "2024-05-04T03:02:01.123456Z program[pid] level: text".  Control characters are escaped (escape.h), a
- * longer text than LOG_LINE_BYTES_MAX is cut with "...".  One write(2) an event; any thread may log.  errno is kept,
- * and %m prints it.
- * log_open also sees to it that descriptors 0 to 2 are taken, so that no file or socket becomes a standard stream.
- * Does not: fail, block the caller on a full pipe for longer than the kernel does, keep files.
+ * log: messages to stderr, one line each.
+ *   on a terminal      "program: text"
+ *   into the journal   "<N>text", N as in syslog(3); used if JOURNAL_STREAM names stderr's file
+ *   otherwise          "2024-05-04T03:02:01.123456Z program[pid] level: text"
+ * Control characters are escaped (escape.h).  A text longer than LOG_LINE_BYTES_MAX is cut and ends in "...".  Each
+ * message is one write(2), and any thread may log.  errno is preserved, and %m prints it.
+ * log_open also opens those of descriptors 0 to 2 that are closed, so that no file or socket becomes a standard stream.
+ * Does not: fail, buffer (a full pipe blocks the caller), manage log files.
  */
 #ifndef COMMON_BASE_LOG_H
 #define COMMON_BASE_LOG_H
@@ -18,7 +19,7 @@ enum log_level { LOG_LEVEL_ERR = 3, LOG_LEVEL_WARN = 4, LOG_LEVEL_INFO = 6, LOG_
 
 void log_open(const char *program);      /* first in main; program is kept, not copied */
 void log_open_tool(const char *program); /* the same for commands: they always print "program: text" */
-void log_limit(enum log_level most);     /* drop messages of levels beyond `most`; INFO until called */
+void log_limit(enum log_level most);     /* drop messages less severe than `most`; the default is INFO */
 bool log_wants(enum log_level level);
 
 void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -26,7 +27,7 @@ void log_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* The text of this thread's last log_err, for whoever passes a reason on; empty: there was none. */
+/* The text of this thread's last log_err, for a caller that passes the reason on; empty if there was none. */
 const char *log_last_error(void);
 
 /*
@@ -36,8 +37,8 @@ const char *log_last_error(void);
 void log_progress(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /*
- * Say that the program serves: a newline on ready_fd, which is then closed (none if < 0), and READY=1 to NOTIFY_SOCKET
- * if that is set.  A supervisor that has gone is not an error.
+ * Announce readiness: write a newline to ready_fd and close it (unless it is < 0), and send READY=1 to NOTIFY_SOCKET if
+ * that is set.  A supervisor that has gone is not an error.
  */
 void log_ready(int ready_fd);
 

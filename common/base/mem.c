@@ -19,8 +19,8 @@ static void *or_die(void *p)
 }
 
 /*
- * glibc's calloc does not use the thread's cache of small pieces.  With memset here, the compiler would make a calloc
- * of both calls.
+ * glibc's calloc does not use the thread cache for small blocks.  A plain memset will not do here, because the compiler
+ * would merge malloc and memset into calloc.
  */
 void *mem_new(size_t n)
 {
@@ -33,12 +33,12 @@ void *mem_new(size_t n)
 	return p;
 }
 
-/* With pages of 4 KB the processor would spend most of its time on looking up where they are. */
+/* With 4 KB pages, random reads would spend most of their time on TLB misses. */
 void *mem_huge(size_t n)
 {
 	void *p = or_die(aligned_alloc(MEM_HUGE, n));
 
-	madvise(p, n, MADV_HUGEPAGE); /* if the kernel has none, others will do */
+	madvise(p, n, MADV_HUGEPAGE); /* ordinary pages will do if the kernel has no huge ones */
 	return p;
 }
 
@@ -82,6 +82,6 @@ char *mem_fmt(const char *fmt, ...)
 
 void mem_keep(size_t n)
 {
-	mallopt(M_MMAP_THRESHOLD, 32 << 20); /* a larger piece goes back at once */
+	mallopt(M_MMAP_THRESHOLD, 32 << 20); /* a larger block is returned to the kernel at once */
 	mallopt(M_TRIM_THRESHOLD, (int)n);
 }

@@ -21,7 +21,7 @@
 	} while (0)
 
 void *mem_new(size_t n);  /* n zeroed bytes; n = 0 gives a unique pointer */
-void *mem_huge(size_t n); /* for much memory that is read in any order; n: a multiple of MEM_HUGE; not zeroed */
+void *mem_huge(size_t n); /* Huge pages, for large data with random access.  n: a multiple of MEM_HUGE.  Not zeroed. */
 void *mem_resize(void *p, size_t n);     /* like realloc; new bytes are not zeroed */
 void *mem_copy(const void *p, size_t n); /* n bytes of p, followed by one 0 byte that is not counted */
 char *mem_str(const char *s);            /* a copy of s */
@@ -29,8 +29,8 @@ char *mem_fmt(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 char *mem_vfmt(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 
 /*
- * Up to n bytes that were freed stay with the process.  Where buffers come and go thousands of times a second, giving
- * their pages back to the kernel each time costs a page fault for each of them again.
+ * Keep up to n bytes of freed memory in the process.  If buffers are allocated and freed thousands of times a second,
+ * returning their pages to the kernel costs a page fault for each page every time.
  */
 void mem_keep(size_t n);
 

@@ -25,7 +25,7 @@ static size_t bucket_of(uint64_t v)
 	return (size_t)(top - 3) * 16 + (size_t)((v >> (top - 4)) & 15);
 }
 
-/* The largest value of bucket i. */
+/* The largest value of histogram bucket i. */
 static uint64_t bucket_end(size_t i)
 {
 	unsigned top = (unsigned)(i / 16) + 3;
@@ -193,7 +193,7 @@ static double start_time(void)
 		return 0;
 	got = fgets(line, sizeof line, f) != NULL;
 	fclose(f);
-	p = got ? strrchr(line, ')') : NULL; /* the name before it may hold anything */
+	p = got ? strrchr(line, ')') : NULL; /* the command name before it may hold any character */
 	if (p == NULL || sscanf(p + 1, " %*c" DROP_6 DROP_6 DROP_6 " %llu", &ticks) != 1)
 		return 0;
 	return now - up + (double)ticks / (double)sysconf(_SC_CLK_TCK);

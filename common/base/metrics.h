@@ -31,8 +31,8 @@ struct metrics_gauge {
 };
 
 /*
- * Values 0..15 have a bucket each.  Above, every power of two has 16 buckets, so a bucket's width is at most 1/16 of
- * its values.  Values of 2^METRICS_BITS and more are in the last bucket.
+ * A histogram has a bucket for each of the values 0..15.  Above them, every power of two has 16 buckets, so a bucket's
+ * width is at most 1/16 of its values.  Values of 2^METRICS_BITS and more are in the last bucket.
  */
 #define METRICS_BITS 40
 #define METRICS_BUCKETS ((METRICS_BITS - 3) * 16)
@@ -60,7 +60,7 @@ static inline void metrics_move(struct metrics_gauge *g, int64_t by)
 void metrics_observe(struct metrics_hist *h, uint64_t v);
 
 uint64_t metrics_hist_n(const struct metrics_hist *h);
-/* A value that share q (0..1) of the observations do not exceed, at most 1/16 too high; 0 if empty. */
+/* The quantile q (0..1) of the observations, at most 1/16 too high; 0 if there are none. */
 uint64_t metrics_hist_at(const struct metrics_hist *h, double q);
 
 enum metrics_type { METRICS_TYPE_COUNT, METRICS_TYPE_GAUGE, METRICS_TYPE_HIST, METRICS_TYPE_CALL };

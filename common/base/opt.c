@@ -15,9 +15,9 @@
 #include "base/out.h"
 #include "base/version.h"
 
-#define OPT_HELP_COLUMN 28 /* help texts start here at the latest */
+#define OPT_HELP_COLUMN 28 /* the column in which help texts start, at most */
 #define OPT_NAME_MAX 32
-#define OPT_NEAR_MAX 2 /* edits between a typing error and what was meant */
+#define OPT_NEAR_MAX 2 /* the largest edit distance for "did you mean" */
 
 struct unit {
 	const char *name;
@@ -68,7 +68,7 @@ static const struct unit *units_of(enum opt_type type)
 	return type == OPT_TYPE_MS ? units_ms : type == OPT_TYPE_SIZE ? units_size : units_none;
 }
 
-/* In the largest unit that leaves no remainder. */
+/* Print in the largest unit that leaves no remainder. */
 static void put_number(struct buf *out, enum opt_type type, uint64_t v)
 {
 	const struct unit *best = NULL;
@@ -85,7 +85,7 @@ static void put_number(struct buf *out, enum opt_type type, uint64_t v)
  * The number of edits (insert, remove, replace, swap neighbours) from a to b; very large if a name is longer than
  * OPT_NAME_MAX.
  */
-static unsigned distance(const char *a, const char *b)
+static unsigned edit_distance(const char *a, const char *b)
 {
 	size_t an = strlen(a), bn = strlen(b);
 	unsigned d[OPT_NAME_MAX + 1][OPT_NAME_MAX + 1];
@@ -118,7 +118,7 @@ static unsigned near_max(const char *name)
 	return strlen(name) < 4 ? 1 : OPT_NEAR_MAX;
 }
 
-/* By name of n bytes if name is set, else by letter. */
+/* Find an option by its name of n bytes, or by its letter if name is NULL. */
 static const struct opt *find(const struct opt *o, const char *name, size_t n, char letter)
 {
 	const struct opt *f;
@@ -141,7 +141,7 @@ static void find_near(const struct opt *o, const char *name, const char **best, 
 
 		if (o->type == OPT_TYPE_TABLE) {
 			find_near(o->to.table, name, best, best_d);
-		} else if (o->help != NULL && (d = distance(name, o->name)) < *best_d) {
+		} else if (o->help != NULL && (d = edit_distance(name, o->name)) < *best_d) {
 			*best = o->name;
 			*best_d = d;
 		}
@@ -218,13 +218,13 @@ static int set(const struct opt *o, const char *value, struct buf *say)
 	return OPT_BAD;
 }
 
-static int say_version(const struct opt_usage *u, struct buf *say)
+static int put_version(const struct opt_usage *u, struct buf *say)
 {
 	buf_fmt(say, "%s %s\n", u->program, version_text);
 	return OPT_TOLD;
 }
 
-static int say_help(const struct opt_usage *u, struct buf *say)
+static int put_help(const struct opt_usage *u, struct buf *say)
 {
 	opt_help(u, say);
 	return OPT_TOLD;
@@ -242,9 +242,9 @@ static int read_long(const struct opt_usage *u, int argc, char **argv, int *i, s
 	else
 		o = find(u->opts, name, n, 0);
 	if (o == NULL && strcmp(name, "help") == 0)
-		return say_help(u, say);
+		return put_help(u, say);
 	if (o == NULL && strcmp(name, "version") == 0)
-		return say_version(u, say);
+		return put_version(u, say);
 	if (o == NULL)
 		return fail_unknown(u, name, n, say);
 	if (o->type == OPT_TYPE_FLAG && eq != NULL) {
@@ -269,7 +269,7 @@ static int read_short(const struct opt_usage *u, int argc, char **argv, int *i, 
 		int rc;
 
 		if (o == NULL && *p == 'h')
-			return say_help(u, say);
+			return put_help(u, say);
 		if (o == NULL) {
 			buf_fmt(say, "unknown option -%c", *p);
 			return OPT_BAD;
@@ -351,7 +351,7 @@ static void left_of(const struct opt *o, char *left, size_t cap)
 	snprintf(left, cap, "  %s--%s%s%s", letter, o->name, o->arg != NULL ? " " : "", o->arg != NULL ? o->arg : "");
 }
 
-/* Prints the rows, or with out NULL finds how wide their left sides are. */
+/* Print the rows; with out NULL, only measure the width of their left column. */
 static size_t rows(const struct opt *o, struct buf *out, size_t column)
 {
 	char left[128];
@@ -431,7 +431,7 @@ const char *opt_command_near(const struct opt_command *table, const char *name)
 	unsigned best_d = near_max(name) + 1, d;
 
 	for (; table->name != NULL; table++)
-		if (table->what != NULL && (d = distance(name, table->name)) < best_d) {
+		if (table->what != NULL && (d = edit_distance(name, table->name)) < best_d) {
 			best = table->name;
 			best_d = d;
 		}

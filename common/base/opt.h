@@ -9,12 +9,13 @@
  *		OPT_END
  *	};
  *	static const struct opt_usage usage = {
-	.program = "ddb get",
-	.operands = "TABLE KEY [SORT]",
-	.what = "print one item",
-	.opts = opts,
-	.operands_min = 2,
-	.operands_max = 3,
+	.program = *		.program = "ddb get",
+	.operands = .operands = "TABLE KEY [SORT]",
+	.what = .what = "print one item",
+	.opts = *		.opts = opts,
+	.operands_min = .operands_min = 2,
+	.operands_max = .operands_max = 3,
+	.stop = *,
 };
  *	int i = opt_parse(&usage, argc, argv);           // argv[i]..argv[argc-1] are the operands
  *

@@ -21,7 +21,7 @@ static int put(int fd, const char *name, struct bytes text)
 			signal(SIGPIPE, SIG_DFL);
 			raise(SIGPIPE);
 		}
-		/* Whoever shares the descriptor may have made it one that does not block. */
+		/* Another process that shares the descriptor may have made it non-blocking. */
 		if (n < 0 && errno == EAGAIN)
 			poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
 		else if (n < 0 && errno != EINTR) {
@@ -34,7 +34,7 @@ static int put(int fd, const char *name, struct bytes text)
 	return DDB_EXIT_DONE;
 }
 
-/* The first PIECE_BYTES of text or so, and no half character at the end. */
+/* About the first PIECE_BYTES of text, cut between two characters. */
 static struct bytes first_piece(struct bytes text)
 {
 	size_t n = PIECE_BYTES;

@@ -1,13 +1,13 @@
 /*
- * prng: pseudo-random numbers that follow from a seed (xorshift64*, Vigna 2016).
- * For tests, and for jitter.  Does not: keep secrets; whoever sees two numbers knows the rest.
+ * prng: a seeded pseudo-random number generator (xorshift64*, Vigna 2016), for tests and for jitter.
+ * It is not cryptographic: two outputs predict all later ones.
  */
 #ifndef COMMON_BASE_PRNG_H
 #define COMMON_BASE_PRNG_H
 
 #include <stdint.h>
 
-/* The state that follows from a seed; any seed will do, and neighbours differ. */
+/* The initial state for a seed.  Any seed will do, and neighbouring seeds give different states. */
 static inline uint64_t prng_seed(uint64_t seed)
 {
 	seed = (seed + 1) * 0x9e3779b97f4a7c15u;

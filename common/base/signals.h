@@ -1,7 +1,7 @@
 /*
- * signals: lets a long command look for the signals that end it, so that it can end in order and say how far it came.
+ * signals: lets a long command poll for termination signals, so that it can stop cleanly and report its progress.
  * A second signal ends the process at once.
- * Signals that the process ignores stay ignored.  The signals are blocked, also in child processes.
+ * Signals that the process ignores stay ignored.  The signals are blocked, also in children made by fork.
  */
 #ifndef COMMON_BASE_SIGNALS_H
 #define COMMON_BASE_SIGNALS_H
@@ -10,12 +10,12 @@
 #include <stdbool.h>
 
 struct signals {
-	int fd;     /* readable from the first signal to signals_asked; -1: not open */
+	int fd;     /* readable from the first signal until signals_asked is called; -1: not open */
 	int signal; /* the first that came; 0: none yet */
 	sigset_t before;
 };
 
-/* signals: SIGTERM and the like, ended by 0.  0, or an exit code after saying why. */
+/* signals: SIGTERM and the like, ended by 0.  0, or an exit code after logging why. */
 int signals_open(struct signals *s, const int *signals);
 void signals_close(struct signals *s);
 bool signals_asked(struct signals *s); /* has a signal come?  Does not wait */

@@ -1,5 +1,5 @@
 /*
- * text: small files of text that people write, as their editors save them.
+ * text: small text files that people edit, in the forms in which their editors save them.
  * Does not: read a file, guess an encoding that has no byte order mark.
  */
 #ifndef COMMON_BASE_TEXT_H

@@ -14,7 +14,7 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-/* Exactly so many digits, after the character before (0: none). */
+/* Read exactly n digits, which follow the character `before` (0: none). */
 static bool digits(const char **s, char before, unsigned n, int *out)
 {
 	const char *p = *s;
@@ -28,7 +28,7 @@ static bool digits(const char **s, char before, unsigned n, int *out)
 	return n == 0;
 }
 
-/* Digits behind a point or a comma, as microseconds; later ones do not count. */
+/* The digits after a point or a comma, as microseconds; further digits are ignored. */
 static uint64_t fraction(const char **s)
 {
 	uint64_t us = 0, unit = SECOND / 10;
@@ -68,7 +68,7 @@ static bool ago(const char *s, uint64_t now_us, uint64_t *out)
 	return false;
 }
 
-/* Z, UTC, +HH:MM, +HHMM, +HH or nothing; *here: nothing. */
+/* Z, UTC, +HH:MM, +HHMM, +HH or nothing.  With nothing, *here is set: the time is local. */
 static bool offset(const char *s, int *seconds, bool *here)
 {
 	int hours = 0, minutes = 0, sign = *s == '-' ? -1 : 1;

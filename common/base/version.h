@@ -1,6 +1,4 @@
-/*
- * version: which ddb this is, as "0.1.870".
- */
+/* version: the version of ddb, such as "0.1.870". */
 #ifndef COMMON_BASE_VERSION_H
 #define COMMON_BASE_VERSION_H
 

@@ -21,7 +21,7 @@
 #include "json/json.h"
 
 #define ATTEMPT_MS_MAX 15000 /* a router gives up after 10 s */
-#define REFUSED_MS_MAX 3000  /* how long to try again while nobody listens at the port */
+#define REFUSED_MS_MAX 3000  /* how long to retry while the connection is refused */
 #define PAUSE_MS 50          /* the longest pause before the second attempt; doubled each time */
 #define PAUSE_MS_MAX 5000
 #define HEADERS 6
@@ -178,8 +178,8 @@ static void read_error(struct bytes body, struct client_answer *a)
 		snprintf(a->message, sizeof a->message, "the server says %d and nothing that can be read", a->status);
 }
 
-/* Fill a from the outcome of one attempt. */
-static void judge(struct client *c, enum client_http_end end, bool tls, struct client_answer *a)
+/* Set *a from the outcome of one attempt. */
+static void fill_answer(struct client *c, enum client_http_end end, bool tls, struct client_answer *a)
 {
 	struct buf keep = a->body;
 	uint32_t crc = libdeflate_crc32(0, c->raw.body.p, c->raw.body.n);
@@ -206,7 +206,7 @@ static void judge(struct client *c, enum client_http_end end, bool tls, struct c
 	a->unknown = a->status >= 500 && strcmp(a->type, "ServiceUnavailable") != 0;
 }
 
-/* --- again and again */
+/* --- retries */
 
 bool client_throttled(const struct client_answer *a)
 {
@@ -221,7 +221,7 @@ bool client_throttled(const struct client_answer *a)
 	for (size_t i = 0; i < ARRAY_LEN(types); i++)
 		if (strcmp(a->type, types[i]) == 0)
 			return true;
-	/* Other limits, such as that of tables, do not pass by waiting. */
+	/* Waiting does not help with other limits, such as the number of tables. */
 	return a->status == 429 ||
 	       (strcmp(a->type, "LimitExceededException") == 0 && strstr(a->message, "Rate exceeded") != NULL);
 }
@@ -234,7 +234,8 @@ static bool may_retry(const struct client *c, const struct client_answer *a)
 }
 
 /*
- * The home whose cluster should answer there and does not run; to be freed.  Shells with `ddb env` know it by DDB_HOME.
+ * The home of the stopped cluster that should answer at this endpoint, or NULL; to be freed.  After `ddb env`, DDB_HOME
+ * names it.
  */
 static char *stopped_home(const struct client *c)
 {
@@ -255,7 +256,7 @@ static char *stopped_home(const struct client *c)
 	return NULL;
 }
 
-/* Nobody listens at the port.  Is it useless to try again? */
+/* The connection is refused.  Is it useless to retry? */
 static bool is_hopeless(const struct client *c, uint64_t waited_ms)
 {
 	char *home = stopped_home(c);
@@ -287,7 +288,7 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 		enum client_http_end how = attempt(c, target, body,
 		                                   end < now + ATTEMPT_MS_MAX ? end : now + ATTEMPT_MS_MAX, &tls);
 
-		judge(c, how, tls, a);
+		fill_answer(c, how, tls, a);
 		a->unknown = a->unknown && !is_read(op);
 		if (a->status == 200 || !may_retry(c, a))
 			break;

@@ -20,8 +20,9 @@
  * The region is --region; else the cluster's, if router or key were found through its home; else AWS_REGION,
  * AWS_DEFAULT_REGION or us-east-1.
  *
- * One request at a time, on one connection that is kept.  For http no TLS library is loaded, so a client opens in about
- * three milliseconds.
+ * A client sends one request at a time, on one persistent connection.  For https it loads libcurl at run time.  For
+ * http it needs neither libcurl nor a TLS context (OpenSSL is always linked, and signs the requests), so it opens in
+ * about three milliseconds.
  * Does not: know what is in the bodies.
  */
 #ifndef COMMON_CLIENT_CLIENT_H
@@ -49,17 +50,18 @@ struct client_opts {
 		.timeout_ms = 30000 \
 	}
 
-#define CLIENT_OPTS(o)                                                                                              \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home),                        \
-		OPT_STR(0, "endpoint", "URL", "talk to this server", &(o).endpoint),                                \
-		OPT_STR(0, "region", "NAME", "region to sign for", &(o).region),                                    \
-		OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &(o).profile),              \
-		OPT_MS(0, "timeout", "TIME", "give up after that long, retries included (30s)", &(o).timeout_ms, 1, \
-	               86400000)
+/* clang-format off */
+#define CLIENT_OPTS(o) \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
+	OPT_STR(0, "endpoint", "URL", "send requests to this server", &(o).endpoint), \
+	OPT_STR(0, "region", "NAME", "region to sign for", &(o).region), \
+	OPT_STR(0, "profile", "NAME", "profile of ~/.aws/credentials to sign with", &(o).profile), \
+	OPT_MS(0, "timeout", "TIME", "give up after that long, retries included (30s)", &(o).timeout_ms, 1, 86400000)
+/* clang-format on */
 
 struct client;
 
-/* 0, or an exit code after saying why. */
+/* 0, or an exit code after logging why. */
 int client_open(const struct client_opts *o, struct client **out);
 void client_close(struct client *c); /* NULL is harmless */
 
@@ -67,9 +69,9 @@ const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" 
 const char *client_region(const struct client *c);
 const struct cred_key *client_key(const struct client *c);
 
-void client_once(struct client *c); /* from now on no call is tried again */
+void client_once(struct client *c); /* disable retries */
 
-/* Begin with a zeroed one.  The same one may be used for many calls; so its memory is used again. */
+/* Start with a zeroed answer.  It may be reused for many calls, which reuses its memory. */
 struct client_answer {
 	int status;      /* of HTTP; 0: no answer */
 	struct buf body; /* JSON, if status is 200 */
@@ -84,9 +86,9 @@ struct client_answer {
 void client_answer_fini(struct client_answer *a);
 
 /*
- * One operation, signed, with retries and full jitter between them: after 5xx and lost connections, at most
- * CLIENT_ATTEMPTS_MAX attempts inside timeout_ms; while it is throttled, as many as fit in, for a table with few units
- * may need 20 s for the next page.
+ * Send one signed request, and retry with exponential backoff and full jitter, within timeout_ms.  After 5xx or a lost
+ * connection there are at most CLIENT_ATTEMPTS_MAX attempts.  A throttled request has as many as fit, because a table
+ * with few capacity units may need 20 s for the next page.
  *   op    "GetItem"; with a dot ("DynamoDBStreams_20120810.ListStreams") it is the whole X-Amz-Target
  *   body  JSON
  * Returns a->status.
@@ -96,7 +98,7 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 bool client_throttled(const struct client_answer *a); /* refused for now: the same request may succeed later */
 /* The exit code that fits this answer. */
 int client_exit(const struct client_answer *a);
-/* Says what went wrong, one line, and returns client_exit. */
+/* Log what went wrong, in one line, and return client_exit. */
 int client_fail(const struct client *c, const struct client_answer *a);
 
 #endif

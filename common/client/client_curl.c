@@ -87,7 +87,7 @@ struct client_curl *client_curl_new(const char *url)
 		goto bad;
 	}
 	if (c->global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (c->easy = c->init()) == NULL) {
-		log_err("libcurl does not start");
+		log_err("cannot initialize libcurl");
 		goto bad;
 	}
 	c->setopt(c->easy, CURLOPT_URL, c->url);

@@ -69,7 +69,7 @@ bool client_find_url(const char *url, struct client_place *p)
 	return true;
 }
 
-static int take_url(struct client_place *p, const char *url, const char *from)
+static int use_url(struct client_place *p, const char *url, const char *from)
 {
 	if (client_find_url(url, p))
 		return 0;
@@ -78,7 +78,7 @@ static int take_url(struct client_place *p, const char *url, const char *from)
 }
 
 /* Use the home's region, unless the user has named one. */
-static int take_region(struct client_place *p, const char *home)
+static int use_home_region(struct client_place *p, const char *home)
 {
 	struct cluster cluster;
 	int rc = p->region == NULL ? cluster_load(home, &cluster) : 1;
@@ -93,7 +93,7 @@ static int take_region(struct client_place *p, const char *home)
 }
 
 /* Use the router and the region of a home. */
-static int take_home(struct client_place *p, char *home)
+static int use_home(struct client_place *p, char *home)
 {
 	char *url = home_exists(home) ? home_endpoint(home) : NULL;
 
@@ -102,7 +102,7 @@ static int take_home(struct client_place *p, char *home)
 		return home_say_away(home);
 	client_find_url(url, p);
 	free(url);
-	return take_region(p, home);
+	return use_home_region(p, home);
 }
 
 /* Check the region's characters, because it goes into host names and headers. */
@@ -123,17 +123,17 @@ static int find_endpoint(const struct client_opts *o, struct client_place *p)
 	char *home;
 
 	if (url != NULL)
-		return take_url(p, url, "--endpoint");
+		return use_url(p, url, "--endpoint");
 	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL_DYNAMODB")) != NULL)
-		return take_url(p, url, "AWS_ENDPOINT_URL_DYNAMODB");
+		return use_url(p, url, "AWS_ENDPOINT_URL_DYNAMODB");
 	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL")) != NULL)
-		return take_url(p, url, "AWS_ENDPOINT_URL");
+		return use_url(p, url, "AWS_ENDPOINT_URL");
 	home = home_find(o->home);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
 	/* A user who named a home does not want AWS, even if there is no cluster in the home. */
 	if (o->home != NULL || env("DDB_HOME") != NULL || home_exists(home))
-		return take_home(p, home);
+		return use_home(p, home);
 	free(home);
 	if (p->region == NULL)
 		p->region = cred_client_region(o->profile);
@@ -175,7 +175,7 @@ static int find_key(const struct client_opts *o, struct client_place *p)
 	}
 	/* The key of a home is valid for the region of its cluster only. */
 	if (p->cred != NULL && home != NULL)
-		code = take_region(p, home);
+		code = use_home_region(p, home);
 	free(home);
 	if (p->cred != NULL)
 		return code;

@@ -17,11 +17,11 @@ struct client_place {
 	struct cred *cred;
 };
 
-/* 0, or an exit code after saying why; fini in either case. */
+/* 0, or an exit code after logging why.  Call client_find_fini in either case. */
 int client_find(const struct client_opts *o, struct client_place *p);
 void client_find_fini(struct client_place *p);
 
-/* Take an http or https URL without user or query apart.  False: it is not one. */
+/* Parse an http or https URL that has no user and no query.  False: url is no such URL. */
 bool client_find_url(const char *url, struct client_place *p);
 
 #endif

@@ -83,7 +83,7 @@ static int on_complete(llhttp_t *p)
 	struct client_http *h = p->data;
 
 	h->answer->status = p->status_code;
-	/* 100 Continue and its like come before the answer. */
+	/* Skip interim responses, such as 100 Continue. */
 	if (p->status_code >= 200)
 		h->done = true;
 	return h->done ? HPE_PAUSED : 0;

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 
 #define PREFIX "canary-"
-#define FRESH_S 10 /* one that has noted nothing for longer is dead or stopped */
+#define FRESH_S 10 /* a canary whose file is older is dead or stopped */
 #define FILE_BYTES_MAX 65536
 
 static char *path_of(const char *home, const char *zone)
@@ -107,7 +107,7 @@ struct canaries_one canaries_since(const struct canaries *then, const struct can
 
 		if (was == NULL)
 			continue;
-		if (c->sent < was->sent) /* started anew */
+		if (c->sent < was->sent) /* the canary was restarted */
 			was = &nothing;
 		sum.sent += c->sent - was->sent;
 		sum.failed += c->failed - was->failed;

@@ -41,7 +41,7 @@ void cluster_fini(struct cluster *c)
 	*c = (struct cluster){ 0 };
 }
 
-/* --- what may stand in the file */
+/* --- valid names and addresses */
 
 static bool is_name(struct bytes v)
 {
@@ -164,8 +164,8 @@ struct parse {
 	bool has_format, has_cluster;
 };
 
-/* Each of these takes one line's words and returns what is wrong with them, or NULL. */
-static const char *take_format(struct parse *p)
+/* Each of these parses the words of one line, and returns what is wrong with them, or NULL. */
+static const char *parse_format(struct parse *p)
 {
 	uint32_t format;
 
@@ -180,7 +180,7 @@ static const char *take_format(struct parse *p)
 	return NULL;
 }
 
-static const char *take_cluster(struct parse *p)
+static const char *parse_cluster(struct parse *p)
 {
 	if (p->has_cluster)
 		return "a second cluster";
@@ -190,7 +190,7 @@ static const char *take_cluster(struct parse *p)
 	return NULL;
 }
 
-static const char *take_region(struct parse *p)
+static const char *parse_region(struct parse *p)
 {
 	if (p->c->region != NULL)
 		return "a second region";
@@ -200,7 +200,7 @@ static const char *take_region(struct parse *p)
 	return NULL;
 }
 
-static const char *take_node(struct parse *p)
+static const char *parse_node(struct parse *p)
 {
 	struct cluster_node node = { 0 };
 	const struct bytes *w = p->word;
@@ -229,7 +229,7 @@ static const char *take_node(struct parse *p)
 	return NULL;
 }
 
-static const char *take_addr(struct parse *p, struct cluster_addrs *a)
+static const char *parse_addr(struct parse *p, struct cluster_addrs *a)
 {
 	if (p->words != 2 || !is_addr(p->word[1]))
 		return "one address is to follow: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT";
@@ -239,7 +239,7 @@ static const char *take_addr(struct parse *p, struct cluster_addrs *a)
 	return NULL;
 }
 
-static const char *take_archive(struct parse *p)
+static const char *parse_archive(struct parse *p)
 {
 	struct cluster_archive *a = &p->c->archive;
 	const struct {
@@ -276,30 +276,30 @@ static const char *take_archive(struct parse *p)
 	return NULL;
 }
 
-static const char *take_line(struct parse *p)
+static const char *parse_line(struct parse *p)
 {
 	struct bytes verb = p->word[0];
 
 	if (bytes_is(verb, "format"))
-		return take_format(p);
+		return parse_format(p);
 	if (!p->has_format)
 		return "the first line, but for comments, is to be \"format\" and a number";
 	if (bytes_is(verb, "cluster"))
-		return take_cluster(p);
+		return parse_cluster(p);
 	if (bytes_is(verb, "region"))
-		return take_region(p);
+		return parse_region(p);
 	if (bytes_is(verb, "node"))
-		return take_node(p);
+		return parse_node(p);
 	if (bytes_is(verb, "memds"))
-		return take_addr(p, &p->c->memds);
+		return parse_addr(p, &p->c->memds);
 	if (bytes_is(verb, "autoadmin"))
-		return take_addr(p, &p->c->autoadmin);
+		return parse_addr(p, &p->c->autoadmin);
 	if (bytes_is(verb, "router"))
-		return take_addr(p, &p->c->router);
+		return parse_addr(p, &p->c->router);
 	if (bytes_is(verb, "gac"))
-		return take_addr(p, &p->c->gac);
+		return parse_addr(p, &p->c->gac);
 	if (bytes_is(verb, "archive"))
-		return take_archive(p);
+		return parse_archive(p);
 	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac or archive, and then a "
 	       "blank";
 }
@@ -334,7 +334,7 @@ static const char *split(struct parse *p, struct bytes line)
 	return NULL;
 }
 
-/* What an editor does not show may be the cause. */
+/* The cause may be a character that editors do not show. */
 static void explain(struct buf *why, size_t number, struct bytes line, const char *wrong)
 {
 	size_t at = 0;
@@ -346,14 +346,14 @@ static void explain(struct buf *why, size_t number, struct bytes line, const cha
 		buf_fmt(why, "; column %zu has the byte 0x%02x, which is not printable ASCII", at + 1, line.p[at]);
 }
 
-static bool take_lines(struct parse *p, struct bytes text, struct buf *why)
+static bool parse_lines(struct parse *p, struct bytes text, struct buf *why)
 {
 	for (size_t number = 1; text.n > 0; number++) {
 		struct bytes line = text_line(&text);
 		const char *wrong = split(p, line);
 
 		if (wrong == NULL && p->words > 0)
-			wrong = take_line(p);
+			wrong = parse_line(p);
 		if (wrong != NULL) {
 			explain(why, number, line, wrong);
 			return false;
@@ -369,7 +369,7 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 	*c = (struct cluster){ 0 };
 	if (text.n > CLUSTER_FILE_BYTES_MAX) {
 		buf_str(why, "the file is too large");
-	} else if (take_lines(&p, text, why)) {
+	} else if (parse_lines(&p, text, why)) {
 		if (p.has_cluster)
 			return true;
 		buf_str(why, p.has_format
@@ -460,7 +460,7 @@ int cluster_load(const char *home, struct cluster *c)
 int cluster_save(const char *home, const struct cluster *c)
 {
 	char *path = mem_fmt("%s/cluster", home), *throttle = mem_fmt("%s/" CLUSTER_THROTTLE, home);
-	struct cluster as = *c; /* nothing of it is owned */
+	struct cluster as = *c; /* a shallow copy */
 	struct buf text = { 0 };
 	int rc = 0;
 

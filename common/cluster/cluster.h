@@ -1,15 +1,14 @@
 /*
  * cluster: the file `cluster` of a home directory: which cluster this is and where its processes are.
- * Format: ddb-cluster(5).
- * Lines, in any order but the first; # begins a comment line:
- *	format 1                                         the cluster's level (level.h), as far as this home knows
- *	cluster 32-hex-digits
- *	region us-east-1
- *	node NUMBER NAME zone ZONE addr ADDR incarnation N
- *	memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
- *	archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
- * The incarnation of a node in this file is its first one.  Later ones are given out by the catalogue, which does not
- * exist yet when the nodes first start.
+ * Format: ddb-cluster(5).  `format` is the first line; the others come in any order; # begins a comment.
+ *   format 1    the cluster's format level (proto/format_level.h), as far as this home knows
+ *   cluster 32-hex-digits
+ *   region us-east-1
+ *   node NUMBER NAME zone ZONE addr ADDR incarnation N
+ *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
+ *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
+ * The file has the first incarnation of each node, because the catalogue does not exist yet when the nodes first start.
+ * The catalogue gives out the later ones.
  * Does not: keep comments, resolve or connect to addresses.
  */
 #ifndef COMMON_CLUSTER_CLUSTER_H
@@ -26,7 +25,7 @@
 #define CLUSTER_ARCHIVE "unix:run/archive.sock" /* where ddb-archive answers ddb-router, in every home */
 #define CLUSTER_ROUTER "DDB_ROUTER"             /* in ddb-archive's environment: the URL of its host's router */
 #define CLUSTER_GAC "unix:run/gac.sock"
-#define CLUSTER_THROTTLE "throttle" /* this empty file in the home says the same as the line "gac " CLUSTER_GAC */
+#define CLUSTER_THROTTLE "throttle" /* this empty file in the home is equivalent to the line "gac " CLUSTER_GAC */
 
 struct cluster_node {
 	uint32_t number;      /* > 0, distinct, as are names and incarnations */
@@ -39,9 +38,9 @@ struct cluster_addrs {
 	size_t n;
 };
 
-struct cluster_archive { /* where ddb-archive keeps what it keeps; repo.h there says what these are */
+struct cluster_archive { /* the repository of ddb-archive; cmd/ddb-archive/repo/repo.h explains the fields */
 	char *url;       /* NULL: in the home */
-	char *endpoint, *region, *profile, *cacert; /* NULL: not said */
+	char *endpoint, *region, *profile, *cacert; /* NULL: not given */
 	char *role;                                 /* web-identity, container or instance; NULL: none is used */
 	bool path_style;
 };
@@ -53,7 +52,7 @@ struct cluster {        /* owns everything; zeroed is empty */
 	struct cluster_node *nodes; /* in the order of the file */
 	size_t nodes_n;
 	struct cluster_addrs memds, autoadmin, router;
-	struct cluster_addrs gac; /* none: tables are not held to their provisioned throughput */
+	struct cluster_addrs gac; /* none: provisioned throughput is not enforced */
 	struct cluster_archive archive;
 };
 
@@ -65,7 +64,7 @@ void cluster_add_node(struct cluster *c, uint32_t number, const char *name, cons
                       uint32_t incarnation);
 bool cluster_is_name(const char *name); /* of a node, a zone, a region */
 bool cluster_is_addr(const char *addr);
-void cluster_remove_node(struct cluster *c, const char *name); /* there is one */
+void cluster_remove_node(struct cluster *c, const char *name); /* the node must exist */
 void cluster_add_addr(struct cluster_addrs *a, const char *addr);
 
 /* Strict.  False leaves *c empty and says in why, as "line 7: ...", what is wrong. */
@@ -73,21 +72,21 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why);
 void cluster_print(const struct cluster *c, struct buf *out);
 
 /*
- * Reads HOME/cluster.  0; 1 if there is none, saying nothing; -1 after saying why.
- * Programs of level 1 may not know the line gac.  So the file has none if ddb-gac is where `ddb up` puts it: there is
- * HOME/throttle instead.
+ * Read HOME/cluster.  Returns 0; 1, without logging, if there is no such file; or -1 after logging why.
+ * Programs of format level 1 may not know the line gac.  So if ddb-gac has the address that `ddb up` gives it, the
+ * empty file HOME/throttle stands for that line.
  */
 int cluster_load(const char *home, struct cluster *c);
-/* Replaces HOME/cluster, durably or not at all.  0, or -1 after saying why. */
+/* Replaces HOME/cluster, durably or not at all.  0, or -1 after logging why. */
 int cluster_save(const char *home, const struct cluster *c);
 
 /*
- * Lock the file against everybody else who changes it, and read it into c, which is emptied first.  Returns a
- * descriptor that holds the lock until it is closed, or -1 after saying why.
+ * Lock the file against other writers, and read it into c, which is emptied first.  Returns a descriptor that holds the
+ * lock until it is closed, or -1 after logging why.
  */
 int cluster_lock(const char *home, struct cluster *c);
 #define CLUSTER_BUSY (-2)
-/* the same, or at once CLUSTER_BUSY if somebody has the lock */
+/* The same, but returns CLUSTER_BUSY at once if another process has the lock. */
 int cluster_try_lock(const char *home, struct cluster *c);
 
 /* Does a have an address?  If not, logs which line the cluster file lacks.  program: "memds" or "autoadmin". */

@@ -62,15 +62,15 @@ static bool may_open_enough(void)
 	return false;
 }
 
-static void on_patience(uv_timer_t *t)
+static void on_drain_timeout(uv_timer_t *t)
 {
 	struct daemon *d = t->data;
 
-	log_warn("leaving without having finished");
+	log_warn("exiting before the shutdown has finished");
 	daemon_end(d, DDB_EXIT_INCOMPLETE);
 }
 
-static void leave(struct daemon *d, const char *why)
+static void begin_drain(struct daemon *d, const char *why)
 {
 	if (d->draining) {
 		daemon_end(d, DDB_EXIT_INCOMPLETE);
@@ -79,7 +79,7 @@ static void leave(struct daemon *d, const char *why)
 	d->draining = true;
 	log_info("leaving: %s", why);
 	log_notify("STOPPING=1");
-	uv_timer_start(&d->patience, on_patience, DAEMON_DRAIN_MS_MAX, 0);
+	uv_timer_start(&d->patience, on_drain_timeout, DAEMON_DRAIN_MS_MAX, 0);
 	if (d->drain != NULL)
 		d->drain(d->arg);
 	else
@@ -88,7 +88,7 @@ static void leave(struct daemon *d, const char *why)
 
 static void on_signal(uv_signal_t *s, int number)
 {
-	leave(s->data, number == SIGTERM ? "SIGTERM" : "SIGINT");
+	begin_drain(s->data, number == SIGTERM ? "SIGTERM" : "SIGINT");
 }
 
 /* The parent never writes to the pipe, so the pipe becomes readable only when the parent is gone. */
@@ -102,7 +102,7 @@ static void on_life(uv_poll_t *p, int status, int events)
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
 		return;
 	uv_poll_stop(p);
-	leave(d, "the parent has gone");
+	begin_drain(d, "the parent has gone");
 }
 
 static int watch(struct daemon *d)
@@ -179,7 +179,7 @@ int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg)
 
 void daemon_linger(struct daemon *d, uint64_t ms)
 {
-	uv_timer_start(&d->patience, on_patience, DAEMON_DRAIN_MS_MAX + ms, 0);
+	uv_timer_start(&d->patience, on_drain_timeout, DAEMON_DRAIN_MS_MAX + ms, 0);
 }
 
 void daemon_end(struct daemon *d, int code)
@@ -204,7 +204,7 @@ void daemon_close(struct daemon *d)
 		for (int i = 0; i < CLOSING_TURNS_MAX && uv_run(&d->loop, UV_RUN_NOWAIT) != 0; i++)
 			;
 		if (uv_loop_close(&d->loop) != 0)
-			log_debug("left with handles open");
+			log_debug("exited with libuv handles open");
 	}
 	d->net = NULL;
 	d->open = false;
@@ -229,7 +229,7 @@ bool daemon_is_here(const char *home, const char *addr)
 	return here;
 }
 
-static size_t own(const struct daemon *d, const struct cluster_addrs *a)
+static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
 {
 	if (a->n > 1)
 		for (size_t i = 0; i < a->n; i++)
@@ -240,13 +240,13 @@ static size_t own(const struct daemon *d, const struct cluster_addrs *a)
 
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
 {
-	return a->n > 0 ? a->v[own(d, a)] : NULL;
+	return a->n > 0 ? a->v[own_index(d, a)] : NULL;
 }
 
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
 {
 	struct net_peer *p = NULL;
-	size_t first = own(d, a);
+	size_t first = own_index(d, a);
 
 	for (size_t i = 0; i < a->n; i++) {
 		char *addr = daemon_addr(d, a->v[(first + i) % a->n]);

@@ -29,7 +29,7 @@
 #include "net/net.h"
 
 #define DAEMON_DRAIN_MS_MAX 10000
-#define DAEMON_FILES_MIN 128 /* descriptors that a daemon insists on */
+#define DAEMON_FILES_MIN 128 /* the fewest descriptors with which a daemon starts */
 #define DAEMON_FD_NONE UINT64_MAX
 
 struct daemon {
@@ -58,24 +58,26 @@ struct daemon {
 		.ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 \
 	}
 
-#define DAEMON_OPTS(d)                                                                                         \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted),                    \
-		OPT_U64(0, "ready-fd", "FD", "write a newline there when serving", &(d).ready_fd, 0, 1 << 20), \
-		OPT_U64(0, "life-fd", "FD", "leave when this descriptor closes", &(d).life_fd, 0, 1 << 20),    \
-		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
+/* clang-format off */
+#define DAEMON_OPTS(d) \
+	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted), \
+	OPT_U64(0, "ready-fd", "FD", "write a newline to this descriptor when ready", &(d).ready_fd, 0, 1 << 20), \
+	OPT_U64(0, "life-fd", "FD", "shut down when this descriptor closes", &(d).life_fd, 0, 1 << 20), \
+	OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
+/* clang-format on */
 
 extern const char *const daemon_log_levels[];
 
 /*
- *   program  for logs, kept; main has called log_open with it already if it wants to log before
- *   name     of this process among its kind, as "node-a"; NULL: program
- * Returns 0, or an exit code after saying why; daemon_close is to be called in either case.
+ * Open the daemon.  Returns 0, or an exit code after logging why; call daemon_close in either case.
+ *   program  for logs; not copied.  To log before this call, main calls log_open itself
+ *   name     of this instance, such as "node-a"; NULL: program
  */
 int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name);
 void daemon_ready(struct daemon *d);
 /* Runs the loop until daemon_end.  Returns the exit code given there. */
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);
-/* For a drain that waits for so long before it does anything: DAEMON_DRAIN_MS_MAX begins only then. */
+/* For a drain that first waits for ms: start the limit DAEMON_DRAIN_MS_MAX only after that. */
 void daemon_linger(struct daemon *d, uint64_t ms);
 void daemon_end(struct daemon *d, int code); /* the first code counts; any time after daemon_open */
 /*
@@ -87,18 +89,17 @@ void daemon_close(struct daemon *d);
 /* An address of the cluster file, made absolute; to be freed. */
 char *daemon_addr(const struct daemon *d, const char *addr);
 /*
- * Can a process of this host listen at this address of the home's cluster file?  False after saying why, if its name is
- * not known.
+ * Can a process of this host listen at this address of the cluster file?  If its host name cannot be resolved, logs
+ * that and returns false.
  */
 bool daemon_is_here(const char *home, const char *addr);
-bool daemon_spans_hosts(const char *home, const struct cluster *c); /* is one of its addresses not here? */
-/*
- * Of the addresses of a kind of process the first at which this host can listen, else the first; NULL if there is none.
- */
+/* does the cluster have an address on another host? */
+bool daemon_spans_hosts(const char *home, const struct cluster *c);
+/* The first of these addresses at which this host can listen, else the first of all; NULL if there is none. */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*
- * Connect to one of several processes that do the same: to this host's own, or, while that cannot be reached, to the
- * others in turn.  NULL if there is no address, or after saying what is wrong with one.
+ * Connect to one of several equivalent processes: to this host's own, or, while that is unreachable, to the others in
+ * rotation.  NULL if there is no address, or after logging what is wrong with one.
  */
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);
 

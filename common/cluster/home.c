@@ -26,7 +26,7 @@
 
 #define OPEN_DIRS_MAX 16
 #define LOCK_MS 100
-#define ROOM_MB_MIN 64 /* for a segment of each node's log, and some more */
+#define ROOM_MB_MIN 64 /* enough for a WAL segment of each node, and a margin */
 
 /* The pid in the file at fd, or 0. */
 static pid_t read_pid(int fd)
@@ -356,8 +356,7 @@ bool home_say_lost(const char *home, const struct cluster *c)
 		return false;
 	}
 	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, "
-	        "so the cluster cannot "
-	        "serve",
+	        "so the cluster cannot serve",
 	        BYTES_ARG(who), quorum, zones);
 	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)",
 	        home);

@@ -53,7 +53,7 @@ static bool add_part(struct location *p, struct bytes raw, struct bytes nodes)
 	return to->replicas > 0;
 }
 
-/* One answer of memds: some partitions, the first of which has the key behind those that are known. */
+/* Ask memds for the next partitions, starting at the end of those that are known. */
 static enum result look_up(struct rpc *l, const char *memds, const char *name, struct location *p)
 {
 	struct bytes from = p->parts > 0 ? p->part[p->parts - 1].high : BYTES_NONE, raw;
@@ -129,13 +129,13 @@ struct location_part *locate_key(const struct location *p, struct bytes key)
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
-static bool is_for_later(enum result r)
+static bool is_retryable(enum result r)
 {
 	return result_info(r)->retry == RESULT_ROUTER || r == RESULT_OVERLOADED || r == RESULT_UNAVAILABLE;
 }
 
-/* The partition was split, and the key is in another one: asking again is of no use. */
-static bool has_left(enum result r, const struct location_part *p, struct bytes answer)
+/* Has a split moved the key to another partition?  Then a retry is useless. */
+static bool key_has_moved(enum result r, const struct location_part *p, struct bytes answer)
 {
 	struct cur c = cur_of(answer);
 	struct msg_partition m;
@@ -148,8 +148,8 @@ static bool has_left(enum result r, const struct location_part *p, struct bytes 
 	       msg_get_partition(partition, &m, MSG_VERSION) && m.group != p->group;
 }
 
-/* The next replica is asked first from now on. */
-static void turn(struct location_part *p)
+/* Rotate the replicas, so that the next one is asked first. */
+static void rotate_replicas(struct location_part *p)
 {
 	char *first = p->replica[0];
 
@@ -168,12 +168,12 @@ enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, st
 		if (rpc_ask(l, p->replica[0], type, body, answer) && answer->n >= 2 &&
 		    load_u16(answer->p) < RESULT_COUNT)
 			r = (enum result)load_u16(answer->p);
-		if (has_left(r, p, buf_view(answer)))
+		if (key_has_moved(r, p, buf_view(answer)))
 			return RESULT_NO_GROUP;
-		if (!is_for_later(r) || clock_ms() >= w.end_ms)
+		if (!is_retryable(r) || clock_ms() >= w.end_ms)
 			return r;
 		if (r != RESULT_OVERLOADED)
-			turn(p);
+			rotate_replicas(p);
 		if (asked % p->replicas == 0 || r == RESULT_OVERLOADED)
 			rpc_retry(l, &w);
 	}

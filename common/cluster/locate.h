@@ -1,8 +1,7 @@
 /*
- * locate: a table's definition, and where its partitions are.
- * A request to a partition goes to the replica that leads it.  If that is another one by now, the request is sent
- * there.
- * Does not: say why a request failed; the caller does.
+ * locate: finds a table's definition and partitions, and sends blocking requests to a partition's leader.
+ * If the leader has changed, the request goes on to the other replicas.
+ * Does not: log why a request failed; the caller does.
  */
 #ifndef COMMON_CLUSTER_LOCATE_H
 #define COMMON_CLUSTER_LOCATE_H
@@ -15,7 +14,7 @@
 struct location_part {
 	uint64_t group;
 	struct bytes low, high;        /* owned, as the addresses are */
-	char *replica[PX_MEMBERS_MAX]; /* the one that is asked first comes first */
+	char *replica[PX_MEMBERS_MAX]; /* in the order in which they are asked */
 	size_t replicas;
 };
 
@@ -27,14 +26,14 @@ struct location {
 
 /* Does any memds answer?  On several hosts one may be down. */
 bool locate_is_reached(struct rpc *l, const struct cluster *c);
-/* RESULT_OK; NO_TABLE; UNAVAILABLE: nobody knows now. */
+/* RESULT_OK, RESULT_NO_TABLE, or RESULT_UNAVAILABLE if no memds with a complete map answers. */
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out);
 void locate_fini(struct location *p);
 
 /*
- * Ask the leader of a partition, for up to 30 s, until it answers something else than that it cannot now.  All answers
- * of nodes begin with their result.  RESULT_UNAVAILABLE: none came.  RESULT_NO_GROUP: the partition was split, and the
- * key is in another one.  *answer is replaced.
+ * Send a request to the leader of a partition, and retry temporary refusals for up to 30 s.  Returns the result with
+ * which every answer of a node begins.  RESULT_UNAVAILABLE: no answer came.  RESULT_NO_GROUP: a split has moved the key
+ * to another partition.  *answer is replaced.
  */
 enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer);
 

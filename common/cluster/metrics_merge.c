@@ -71,9 +71,8 @@ static struct family *family(struct metrics_merge *c, struct bytes name, bool *i
 	if (c->n == FAMILIES_MAX)
 		return NULL;
 	*is_new = true;
-	c->families = mem_resize(c->families, (c->n + 1) * sizeof *c->families);
-	c->families[c->n] = (struct family){ .name = bytes_copy(name) };
-	return &c->families[c->n++];
+	MEM_PUSH(c->families, c->n, (struct family){ .name = bytes_copy(name) });
+	return &c->families[c->n - 1];
 }
 
 /* name{labels} value, or name value */

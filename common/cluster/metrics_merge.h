@@ -1,6 +1,6 @@
 /*
- * metrics_merge: makes one text of the Prometheus metrics of several processes.  Each sample gets a label with its
- * process.
+ * metrics_merge: merges the Prometheus metrics of several processes into one text.  Each sample gets a label that names
+ * its process.
  */
 #ifndef COMMON_CLUSTER_METRICS_MERGE_H
 #define COMMON_CLUSTER_METRICS_MERGE_H
@@ -19,8 +19,9 @@ void metrics_merge_free(struct metrics_merge *c);
  */
 void metrics_merge_add(struct metrics_merge *c, const char *instance, struct bytes text);
 /*
- * The metrics of all processes of a cluster.  Blocks until all have answered, or for wait_ms; says who has not, also as
- * ddb_up, unless none has.  Returns how many of *all did.
+ * Fetch the metrics of all processes of a cluster.  Blocks until all have answered, or for wait_ms.  Unless none has
+ * answered, those that have not are logged, and shown in ddb_up.  Returns how many answered; *all gets how many were
+ * asked.
  */
 size_t metrics_merge_ask(struct metrics_merge *c, const char *home, const struct cluster *cluster, unsigned wait_ms,
                          size_t *all);

@@ -10,14 +10,14 @@
 #include "base/signals.h"
 #include "cluster/rpc_impl.h"
 
-#define UP_MS 1000 /* so long a connection may take */
+#define UP_MS 1000 /* the time limit for connecting */
 #define MISSED_MS 5000
 
 struct rpc_peer {
 	UT_hash_handle hh;
 	char *addr;
 	struct net_peer *net;
-	uint64_t missed; /* when it was last waited for in vain */
+	uint64_t missed; /* when connecting to it last timed out */
 };
 
 struct asked {
@@ -69,7 +69,7 @@ void rpc_close(struct rpc *l)
 	free(l);
 }
 
-static struct rpc_peer *peer(struct rpc *l, const char *addr)
+static struct rpc_peer *peer_of(struct rpc *l, const char *addr)
 {
 	struct rpc_peer *p;
 	char *whole;
@@ -116,7 +116,7 @@ bool rpc_reaches_any(struct rpc *l, const struct cluster_addrs *a, const char *p
 	return false;
 }
 
-/* Somebody who did not come a moment ago is not waited for again: the caller has others to ask. */
+/* Do not wait again for a peer that has just timed out: the caller has others to ask. */
 static bool wait_up(struct rpc *l, struct rpc_peer *p)
 {
 	uint64_t end = clock_ms() + UP_MS;
@@ -133,12 +133,12 @@ static bool wait_up(struct rpc *l, struct rpc_peer *p)
 
 bool rpc_reaches(struct rpc *l, const char *addr)
 {
-	return wait_up(l, peer(l, addr));
+	return wait_up(l, peer_of(l, addr));
 }
 
 unsigned rpc_level(struct rpc *l, const char *addr)
 {
-	struct rpc_peer *p = peer(l, addr);
+	struct rpc_peer *p = peer_of(l, addr);
 
 	return wait_up(l, p) ? net_peer_version(p->net) : 0;
 }
@@ -159,7 +159,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg)
 {
-	struct rpc_peer *p = peer(l, addr);
+	struct rpc_peer *p = peer_of(l, addr);
 	struct asked *a = mem_new(sizeof *a);
 	struct buf *b = NULL;
 
@@ -187,7 +187,7 @@ struct answer {
 	bool came, over;
 };
 
-static void keep(void *arg, struct bytes body)
+static void keep_answer(void *arg, struct bytes body)
 {
 	struct answer *a = arg;
 
@@ -200,7 +200,7 @@ bool rpc_ask(struct rpc *l, const char *addr, unsigned type, struct bytes body, 
 {
 	struct answer a = { .out = answer };
 
-	rpc_send(l, addr, type, body, keep, &a);
+	rpc_send(l, addr, type, body, keep_answer, &a);
 	while (!a.over)
 		uv_run(&l->loop, UV_RUN_ONCE);
 	return a.came;

@@ -1,10 +1,10 @@
 /*
- * rpc: requests to the processes of a cluster, for a program that does one thing after the other.
+ * rpc: blocking requests to the processes of a cluster, for programs without an event loop of their own.
  *
- *	struct rpc *l = rpc_open(home, &cluster);
- *	if (rpc_ask(l, addr, MSG_scan, buf_view(&question), &answer)) ...
+ * 	struct rpc *l = rpc_open(home, &cluster);
+ * 	if (rpc_ask(l, addr, MSG_scan, buf_view(&request), &answer)) ...
  *
- * Does not: know what messages mean, try again.
+ * Does not: know what messages mean, retry.
  */
 #ifndef COMMON_CLUSTER_RPC_H
 #define COMMON_CLUSTER_RPC_H
@@ -13,32 +13,32 @@
 #include "cluster/cluster.h"
 #include "net/net.h"
 
-#define RPC_MS 10000 /* an answer that takes longer is not waited for */
+#define RPC_MS 10000 /* the time limit for an answer */
 
 struct rpc;
 
 struct rpc *rpc_open(const char *home, const struct cluster *c);
 void rpc_close(struct rpc *l);
 
-bool rpc_reaches(struct rpc *l, const char *addr); /* somebody answers there within a second */
+bool rpc_reaches(struct rpc *l, const char *addr); /* can a connection be made within a second? */
 /* The same for any instance of a program, such as "memds".  Logs if the cluster file lists none. */
 bool rpc_reaches_any(struct rpc *l, const struct cluster_addrs *a, const char *program);
-/* the level that they can do (level.h), as far as this program knows; 0: nobody answers */
+/* The highest format level (proto/format_level.h) that both the peer and this program support; 0: it is unreachable. */
 unsigned rpc_level(struct rpc *l, const char *addr);
 /*
- * One request; its answer is appended to *answer.  False: there is none, and the request may have been carried out or
- * not.
+ * Send one request, and append its answer to *answer.  False: no answer came, and the request may have been carried out
+ * or not.
  */
 bool rpc_ask(struct rpc *l, const char *addr, unsigned type, struct bytes body, struct buf *answer);
 
 /*
- * Several at once: done is called from rpc_wait, once for each; body is valid during the call, and empty if there is no
- * answer.
+ * Send a request without waiting for its answer.  done is called once, from rpc_wait or another call on l.  Its bytes
+ * are valid during the call, and empty if no answer came.
  */
 void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg);
-void rpc_wait(struct rpc *l, size_t most); /* until no more than so many are without an answer */
-void rpc_rest(struct rpc *l, uint64_t ms); /* do nothing else for so long */
+void rpc_wait(struct rpc *l, size_t most); /* wait until at most so many requests are outstanding */
+void rpc_rest(struct rpc *l, uint64_t ms); /* sleep, but keep serving the connections */
 /* As wait_more, but connections are served during the pause.  Signals are looked for at its end. */
 bool rpc_retry(struct rpc *l, struct wait *w);
 

@@ -42,7 +42,7 @@ bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done
 
 /* --- blocking ----------------------------------------------------------------------------------------------------- */
 
-/* Try each autoadmin once, the one that was active last first.  Only an answer replaces *answer and *out. */
+/* Try each autoadmin once, starting with the last active one.  Only an answer replaces *answer and *out. */
 static bool try_each(struct rpc *l, const struct cluster_addrs *all, const struct rpc_admin *q, struct bytes request,
                      struct buf *answer, struct msg_admin_done *out)
 {

@@ -11,41 +11,45 @@
 #include "base/mem.h"
 #include "net/net.h"
 
-#define AT_ONCE 64 /* processes that are dialled and have not answered */
+#define AT_ONCE 64 /* outstanding connections that are opened at a time */
 #define TICK_MS 20
-#define AWAY_MS 100 /* when nobody has answered for so long, the next ones are dialled all the same */
+#define AWAY_MS 100 /* after so long without an answer, the next AT_ONCE are dialled anyway */
 #define NEVER_MS 3600000
 
 /* A connection to a process. */
 struct contact {
 	LIST_ENTRY(contact) next;
 	struct rpc_fanout_pool *asker;
-	char *addr;            /* owned */
-	struct net_peer *peer; /* NULL: nobody waits for the answer any more; when its request ends, the contact goes */
-	struct rpc_fanout *ask; /* NULL: it is kept for the next questions */
+	char *addr;             /* owned */
+	struct net_peer *peer;  /* NULL: abandoned; the contact is freed when its request ends */
+	struct rpc_fanout *ask; /* NULL: idle, and kept for later requests */
 	bool sent;
-	bool old; /* it was kept, so it may have broken unnoticed */
+	bool old; /* kept from an earlier request, so it may have broken unnoticed */
 };
 
 /*
- * A greeting over TLS costs a millisecond of this process's time.  So with a thousand processes a time limit for all of
- * them would end before the first one is heard, and each connection that is kept needs a descriptor.
+ * A TLS handshake costs this process a millisecond.  With a thousand processes, one time limit for all would end before
+ * the first answer is read, so they are dialled in batches.  Each kept connection needs a descriptor, so their number
+ * is limited.
  */
 struct rpc_fanout_pool {
 	uv_loop_t loop;
 	struct net *net;
 	uv_timer_t timer;
 	LIST_HEAD(, contact) contacts;
-	size_t keep, kept; /* connections that may stay open, and do */
-	/* of the present questions: */
+	size_t keep, kept; /* how many connections may stay open, and how many do */
+	/* of the current requests: */
 	struct rpc_fanout *asks;
-	size_t n, next, open; /* dialled: those before next; without an answer: open */
-	bool over;            /* the others are not waited for */
-	/* quiet: so long nobody has answered, by ticks, so time when this process was busy does not count */
+	size_t n, next, open; /* next: the first that is not dialled yet; open: dialled and not answered */
+	bool over;            /* stop waiting for the rest */
+	/*
+	 * quiet_ms: the time since the last answer, counted in ticks, so that time in which this process was busy does
+	 * not count
+	 */
 	unsigned quiet_ms, wait_ms;
 };
 
-static void add(struct rpc_fanout *a, const char *home, char *name, const char *addr, unsigned type)
+static void init_request(struct rpc_fanout *a, const char *home, char *name, const char *addr, unsigned type)
 {
 	a->name = name;
 	a->addr = cluster_addr(home, addr);
@@ -63,7 +67,7 @@ static bool is_tls(const char *addr)
 	return strncmp(addr, "tls:", 4) == 0;
 }
 
-/* Of several hosts only some may have an archive of their own. */
+/* In a cluster of several hosts, a host may run no ddb-archive. */
 static bool has_archive(const char *home, const struct cluster *c)
 {
 	char *addr = cluster_addr(home, CLUSTER_ARCHIVE);
@@ -73,8 +77,8 @@ static bool has_archive(const char *home, const struct cluster *c)
 	return has;
 }
 
-/* It does not run while nobody is held to provisioned throughput (`ddb up --no-throttle`). */
-static bool runs(const char *home, const char *gac)
+/* ddb-gac does not run while provisioned throughput is not enforced (`ddb up --no-throttle`). */
+static bool has_gac(const char *home, const char *gac)
 {
 	char *addr = cluster_addr(home, gac);
 	bool is = strncmp(addr, "unix:", 5) != 0 || access(addr + strlen("unix:"), F_OK) == 0;
@@ -90,18 +94,18 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 	size_t k = 0;
 
 	for (size_t i = 0; i < c->memds.n; i++)
-		add(&asks[k++], home, numbered("memds", i, c->memds.n), c->memds.v[i], type);
+		init_request(&asks[k++], home, numbered("memds", i, c->memds.n), c->memds.v[i], type);
 	for (size_t i = 0; i < c->nodes_n; i++)
-		add(&asks[k++], home, mem_fmt("node-%s", c->nodes[i].name), c->nodes[i].addr, type);
+		init_request(&asks[k++], home, mem_fmt("node-%s", c->nodes[i].name), c->nodes[i].addr, type);
 	for (size_t i = 0; i < c->autoadmin.n; i++)
-		add(&asks[k++], home, numbered("autoadmin", i, c->autoadmin.n), c->autoadmin.v[i], type);
+		init_request(&asks[k++], home, numbered("autoadmin", i, c->autoadmin.n), c->autoadmin.v[i], type);
 	if (has_archive(home, c))
-		add(&asks[k++], home, mem_str("archive"), CLUSTER_ARCHIVE, type);
+		init_request(&asks[k++], home, mem_str("archive"), CLUSTER_ARCHIVE, type);
 	for (size_t i = 0; i < c->gac.n; i++)
-		if (runs(home, c->gac.v[i]))
-			add(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
+		if (has_gac(home, c->gac.v[i]))
+			init_request(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
 	for (size_t i = 0; i < c->router.n; i++)
-		add(&asks[k++], home, numbered("router", i, c->router.n), c->router.v[i], type);
+		init_request(&asks[k++], home, numbered("router", i, c->router.n), c->router.v[i], type);
 	*n = k;
 	return asks;
 }
@@ -111,7 +115,7 @@ struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c,
 	struct rpc_fanout *asks = mem_new((c->router.n + 1) * sizeof *asks);
 
 	for (*n = 0; *n < c->router.n; ++*n)
-		add(&asks[*n], home, numbered("router", *n, c->router.n), c->router.v[*n], type);
+		init_request(&asks[*n], home, numbered("router", *n, c->router.n), c->router.v[*n], type);
 	return asks;
 }
 
@@ -120,7 +124,7 @@ struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, u
 	struct rpc_fanout *asks = mem_new((c->nodes_n + 1) * sizeof *asks);
 
 	for (*n = 0; *n < c->nodes_n; ++*n)
-		add(&asks[*n], home, mem_fmt("node-%s", c->nodes[*n].name), c->nodes[*n].addr, type);
+		init_request(&asks[*n], home, mem_fmt("node-%s", c->nodes[*n].name), c->nodes[*n].addr, type);
 	return asks;
 }
 
@@ -129,7 +133,7 @@ void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc
 {
 	for (size_t i = 0; i < c->autoadmin.n; i++) {
 		asks[i] = (struct rpc_fanout){ .type = MSG_admin };
-		add(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
+		init_request(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
 		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body }, MSG_VERSION);
 	}
 }
@@ -157,7 +161,7 @@ static void drop(struct contact *c)
 	free(c);
 }
 
-/* Several questions may be for one address. */
+/* An idle connection to addr, or NULL.  Several requests may go to one address. */
 static struct contact *kept(const struct rpc_fanout_pool *a, const char *addr)
 {
 	struct contact *c;
@@ -182,8 +186,8 @@ static struct contact *new (struct rpc_fanout_pool *a, const char *addr)
 	return NULL;
 }
 
-/* So many more questions. */
-static void begin(struct rpc_fanout_pool *a, size_t most)
+/* Start up to `most` more requests. */
+static void start_requests(struct rpc_fanout_pool *a, size_t most)
 {
 	while (most > 0 && a->next < a->n) {
 		struct rpc_fanout *ask = &a->asks[a->next++];
@@ -202,7 +206,7 @@ static void begin(struct rpc_fanout_pool *a, size_t most)
 	}
 }
 
-/* The connection stays, if there is room for it. */
+/* End a request.  Its connection is kept if the pool has room. */
 static void finish(struct contact *c, bool answered)
 {
 	struct rpc_fanout_pool *a = c->asker;
@@ -216,10 +220,10 @@ static void finish(struct contact *c, bool answered)
 		c->old = true;
 		a->kept++;
 	}
-	begin(a, 1);
+	start_requests(a, 1);
 }
 
-/* The process may have been started again since it was asked last. */
+/* Retry on a new connection if a kept one has failed: the process may have restarted since. */
 static bool dial_again(struct contact *c)
 {
 	if (!c->old)
@@ -271,7 +275,7 @@ static void on_tick(uv_timer_t *t)
 	a->quiet_ms += TICK_MS;
 	if (a->next < a->n && a->quiet_ms >= AWAY_MS) {
 		a->quiet_ms = 0;
-		begin(a, AT_ONCE);
+		start_requests(a, AT_ONCE);
 	} else if (a->quiet_ms >= a->wait_ms) {
 		a->over = true;
 	}
@@ -295,7 +299,7 @@ struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *
 	return a;
 }
 
-/* Who has not answered is dialled anew for the next question. */
+/* Drop the connections that have not answered.  The next request dials again. */
 static void give_up(struct rpc_fanout_pool *a)
 {
 	struct contact *c, *next;
@@ -327,13 +331,13 @@ void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t
 	a->wait_ms = wait_ms;
 	a->over = false;
 	log_limit(LOG_LEVEL_ERR); /* the caller reports who did not answer */
-	begin(a, AT_ONCE);
+	start_requests(a, AT_ONCE);
 	uv_update_time(&a->loop);
 	uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
 	while (a->open > 0 && !a->over)
 		uv_run(&a->loop, UV_RUN_ONCE);
 	uv_timer_stop(&a->timer);
-	a->next = n; /* late answers begin no further question */
+	a->next = n; /* so that late answers start no further request */
 	give_up(a);
 	log_limit(most);
 }

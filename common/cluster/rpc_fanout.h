@@ -1,7 +1,7 @@
 /*
- * rpc_fanout: one question to each of several processes of a cluster, at once.  Blocks until all have answered, or
- * nobody has for some time.
- * Does not: log who did not answer, try again.
+ * rpc_fanout: sends one request to each of several processes of a cluster, in parallel.  Blocks until all have
+ * answered, or until no answer has come for some time.
+ * Does not: log who did not answer, retry.
  */
 #ifndef COMMON_CLUSTER_RPC_FANOUT_H
 #define COMMON_CLUSTER_RPC_FANOUT_H
@@ -10,10 +10,10 @@
 #include "proto/msg.h"
 
 struct rpc_fanout {
-	char *name; /* the process's: "node-a"; owned */
+	char *name; /* of the process, such as "node-a"; owned */
 	char *addr; /* owned */
 	unsigned type;
-	struct buf body; /* of the question, empty until the caller fills it */
+	struct buf body; /* of the request; empty until the caller fills it */
 	/* set by rpc_fanout_all and rpc_fanout_again: */
 	bool answered;
 	unsigned answer_type;
@@ -21,23 +21,26 @@ struct rpc_fanout {
 };
 
 /*
- * An array with a question for each process of the cluster file, in the order memds, nodes, autoadmin, archive, gac,
+ * An array with a request for each process of the cluster file, in the order memds, nodes, autoadmin, archive, gac,
  * router.  Free it with rpc_fanout_free.
  */
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n);
-/* only these */
+/* The same for one kind of process. */
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
-/* Fills in asks, one for each autoadmin.  Most questions only the active one answers. */
+/*
+ * Set asks to one request for each autoadmin, for a caller that polls all processes at once.  To reach only the active
+ * autoadmin, use rpc_admin.h.
+ */
 void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
                            struct bytes body);
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
-/* wait_ms: how long those that have not answered are waited for after the last one that has */
+/* wait_ms: how long to wait for the rest after the latest answer */
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms);
 
 /*
- * For whoever asks again and again: connections stay open, up to RPC_FANOUT_KEEP of them.  If one has broken since the
- * last question, the process is dialled anew; it may get the question twice then.
+ * A pool for callers that poll: up to RPC_FANOUT_KEEP connections stay open.  If a kept connection has broken, the
+ * process is dialled again, and may get the request twice.
  */
 #define RPC_FANOUT_KEEP 64
 

@@ -11,7 +11,7 @@
 #include "cluster/rpc_admin.h"
 
 #define ASK_MS 5000
-#define FINDING ".json" /* the end of its file's name (cmd/ddb-scrub/finding.h) */
+#define FINDING ".json" /* the suffix of a finding's file (cmd/ddb-scrub/finding.h) */
 
 char *trouble_source(const char *home)
 {
@@ -59,7 +59,7 @@ static void on_told(void *arg, enum result result, const struct msg_admin_done *
 		t->known = false;
 }
 
-/* Paths and the answers of servers may be of any length and any encoding, and events are JSON. */
+/* Paths and the answers of servers may have any length and encoding, but events are JSON. */
 static void put_text(struct buf *b, const char *text)
 {
 	size_t n = strnlen(text, TROUBLE_TEXT_MAX);

@@ -1,11 +1,11 @@
 /*
- * trouble: something that is wrong and that only one host can see, as a finding of the scrub in its home.  A process of
- * that host tells the active autoadmin again and again while it lasts, and once when it is over.  Autoadmin makes
- * events of that, and has it in its report and its metrics.  It keeps troubles only in memory: the next active one is
- * told anew.
+ * trouble: reports a problem that only one host can see, such as a finding of ddb-scrub in its home.
+ * A process of that host sends it to the active autoadmin repeatedly while it lasts, and once when it is over.
+ * Autoadmin turns it into events, and shows it in its status and metrics.  Autoadmin keeps troubles only in memory;
+ * after a failover the next one learns them from the repeated messages.
  *
- * The message is `admin` with the verb "trouble".  Its body has kind, source and text, each behind its length; without
- * a text it is over.
+ * The message is `admin` with the verb "trouble".  Its body has kind, source and text, each prefixed with its length.
+ * An empty text ends the trouble.
  */
 #ifndef COMMON_CLUSTER_TROUBLE_H
 #define COMMON_CLUSTER_TROUBLE_H
@@ -15,7 +15,7 @@
 struct net_peer;
 
 #define TROUBLE_TELL_MS 1000  /* how often trouble_tell is to be called */
-#define TROUBLE_KEPT_MS 30000 /* autoadmin forgets a trouble that is not told for so long */
+#define TROUBLE_KEPT_MS 30000 /* autoadmin forgets a trouble that is not repeated for so long */
 #define TROUBLE_TEXT_MAX 1024
 
 struct trouble {
@@ -23,7 +23,7 @@ struct trouble {
 	const char *home;
 	/* private; zero at first */
 	bool known;          /* autoadmin may know of it */
-	bool asking, ending; /* a message is under way, and it says that the trouble is over */
+	bool asking, ending; /* asking: a message is outstanding; ending: it says that the trouble is over */
 };
 
 /* text: what is wrong and what to do; NULL: nothing is.  t must live until net_free. */

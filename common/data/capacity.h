@@ -1,6 +1,6 @@
 /*
- * capacity: what requests cost, as the API counts.  In halves of a capacity unit, because an eventually consistent read
- * may cost half of one.
+ * capacity: the capacity units that requests consume, as DynamoDB counts them.  Results are in half units, because an
+ * eventually consistent read may cost half a unit.
  */
 #ifndef COMMON_DATA_CAPACITY_H
 #define COMMON_DATA_CAPACITY_H
@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* 4 KB a unit, half if eventual; at least one step */
+/* One unit for each 4 KB or part of it, at least one; half of that for an eventually consistent read. */
 static inline uint64_t capacity_read_halves(uint64_t bytes, bool consistent)
 {
 	uint64_t steps = bytes > 0 ? (bytes + 4095) / 4096 : 1;
@@ -16,7 +16,7 @@ static inline uint64_t capacity_read_halves(uint64_t bytes, bool consistent)
 	return consistent ? 2 * steps : steps;
 }
 
-/* 1 KB a unit.  Of a write that is the old size of the item or the new one, whichever is larger. */
+/* One unit for each KB or part of it.  bytes: the larger of the item's old and new size. */
 static inline uint64_t capacity_write_halves(uint64_t bytes)
 {
 	return 2 * (bytes > 0 ? (bytes + 1023) / 1024 : 1);

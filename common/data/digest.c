@@ -10,7 +10,7 @@
 #include "data/tx_lock.h"
 #include "item/item.h"
 
-/* --- buckets ------------------------------------------------------------------------------------------------------ */
+/* --- digest buckets ----------------------------------------------------------------------------------------------- */
 
 static uint64_t front(struct bytes key)
 {
@@ -116,7 +116,7 @@ static uint64_t mix(uint64_t h, uint64_t v)
 	return h ^ h >> 31;
 }
 
-/* Is the row an item that clients see?  One may be there only to lock a key that has none. */
+/* Is the row an item that clients see?  A row may exist only to lock a key that has no item. */
 static bool is_item(struct bytes key, const struct item_head *head)
 {
 	struct tx_lock lock;
@@ -143,7 +143,7 @@ void digest_add_row(struct digest_hasher *h, struct digest_bucket *b, struct byt
 	struct item_head head;
 	uint64_t one;
 
-	if (!item_head_get(&c, &head)) { /* nothing that a store should have, but it can be compared */
+	if (!item_head_get(&c, &head)) { /* a store should have no such row, but it can still be compared */
 		head = (struct item_head){ 0 };
 		c = cur_of(row);
 	}

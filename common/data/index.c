@@ -214,7 +214,7 @@ const struct index *index_set_of(const struct index_set *s, uint32_t id)
 	return NULL;
 }
 
-/* --- what of an item is in a row ---------------------------------------------------------------------------------- */
+/* --- projection --------------------------------------------------------------------------------------------------- */
 
 /* Walks through the attributes of an item that x projects.  Both lists are sorted by name.  Not for INDEX_ALL. */
 struct walk {
@@ -243,7 +243,7 @@ static bool walk_next(struct walk *w)
 		while (w->at < x->nprojected && (c = bytes_cmp(x->projected[w->at], w->name)) < 0)
 			w->at++;
 		if (c < 0)
-			break; /* nothing behind it is projected */
+			break; /* no later attribute is projected */
 		if (c == 0) {
 			w->entry = (struct bytes){ start, (size_t)(w->it.c.p - start) };
 			return true;
@@ -470,7 +470,7 @@ void index_project(const struct index *x, struct bytes item, struct buf *out)
 		item_build_front(out, start, 1, ITEM_NONE, count);
 }
 
-/* --- what it costs ------------------------------------------------------------------------------------------------ */
+/* --- consumed capacity -------------------------------------------------------------------------------------------- */
 
 static uint64_t row_units(const struct index *x, struct bytes item)
 {

@@ -1,6 +1,6 @@
 /*
  * index: the secondary indexes of a table, and the rows that an item has in them.  Source: the developer guide, "Local
- * secondary indexes", "Global secondary indexes"; DESIGN, Indexes.
+ * secondary indexes", "Global secondary indexes"; cmd/ddb-node/service/DESIGN, Indexes.
  *
  * Indexes are read from an item: a table's definition (table.h), or the system row of a group that names its indexes
  * (ddb-stream(5)).  LocalSecondaryIndexes and GlobalSecondaryIndexes are lists of maps, as in the API's
@@ -37,7 +37,9 @@
 #define INDEX_KEY_PARTS_MAX KEY_HASH_PARTS_MAX /* of a partition key, and of a sort key */
 #define INDEX_PROJECTED_MAX 100                /* NonKeyAttributes, over all indexes of a table */
 
-/* What index_check and its like begin with where an attribute has another type than a key of an index. */
+/*
+ * The start of the message of index_check and its variants when an attribute's type differs from that of an index key.
+ */
 #define INDEX_WRONG_TYPE "One or more parameter values were invalid: Type mismatch for Index Key "
 
 enum index_projection { INDEX_ALL, INDEX_KEYS_ONLY, INDEX_INCLUDE };
@@ -62,14 +64,16 @@ struct index {
 };
 
 struct index_set {
-	uint64_t version;       /* IndexVersion: the definition's Version when its indexes changed last */
+	uint64_t version;       /* IndexVersion: the definition's Version at the last change of its indexes */
 	struct key_schema base; /* of the table */
 	struct index *v;        /* owned; by id ascending */
 	size_t n, locals;
-	struct bytes definition; /* owned: what views point into */
+	struct bytes definition; /* owned; the views point into it */
 };
 
-/* The definition need not be valid; a copy is made.  False leaves s empty.  Without indexes: n = 0. */
+/*
+ * Parse a definition, which may be invalid; it is copied.  False leaves s empty.  A table without indexes gives n = 0.
+ */
 bool index_set_init(struct index_set *s, struct bytes definition);
 void index_set_fini(struct index_set *s);
 const struct index *index_set_find(const struct index_set *s, struct bytes name); /* NULL: none */
@@ -99,8 +103,8 @@ bool index_projects(const struct index *x, struct bytes attribute);
 bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out);
 
 /*
- * Write units that a change of an item costs in x: one a started KB of each row deleted, written or changed, at least
- * 1; a row that stays as it was costs nothing.  n = 0: no item.
+ * The write capacity units that a change of an item consumes in x: one for each KB or part of it of each row that is
+ * deleted, written or changed.  An unchanged row costs nothing.  Empty bytes stand for no item.
  */
 uint64_t index_write_units(const struct index *x, struct bytes old, struct bytes new);
 

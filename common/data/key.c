@@ -85,7 +85,7 @@ void key_add_prefix(struct buf *out, struct value v)
 	put_escaped(out, v.body);
 }
 
-/* components: those of v, one behind the other. */
+/* components: the encoded components of v, concatenated. */
 static void hash_values(struct key_hasher *h, const struct value *v, size_t n, struct bytes components,
                         uint8_t out[KEY_HASH_N])
 {

@@ -53,7 +53,7 @@ enum key_result {
 	KEY_ITEM_TOO_LARGE, /* with its rows in local indexes; index_judge only */
 };
 
-/* A digest context to reuse; one a thread. */
+/* A reusable digest context, one for each thread. */
 struct key_hasher;
 struct key_hasher *key_hasher_new(void);
 void key_hasher_free(struct key_hasher *h);
@@ -67,12 +67,12 @@ void key_hash(struct key_hasher *h, const struct value *v, size_t n, uint8_t out
 /* Append hash and component of a one-attribute partition key; then key_add for each further component. */
 void key_begin(struct buf *out, struct key_hasher *h, struct value v);
 void key_add(struct buf *out, struct value v);
-/* Append an open component: keys that start with it are those whose component begins with v (S or B). */
+/* Append an unterminated component, as the prefix of all keys whose component begins with v (S or B). */
 void key_add_prefix(struct buf *out, struct value v);
 
 /*
- * Append the key of an item, or of a Key parameter that may hold nothing else (exact).  On another result out is as it
- * was, and *part is the index in s of the part to blame (for KEY_EXTRA: s->n).
+ * Append the key of an item, or of a Key parameter, which may hold no other attribute (exact).  On failure out is
+ * unchanged, and *part is the index in s of the offending part (for KEY_EXTRA: s->n).
  */
 enum key_result key_of_item(struct buf *out, struct key_hasher *h, const struct key_schema *s, struct bytes item,
                             size_t *part);
@@ -83,9 +83,9 @@ enum key_result key_of_exact(struct buf *out, struct key_hasher *h, const struct
  * index.
  */
 bool key_repeats(const struct key_schema *s, size_t i);
-/* The limits on one attribute: type, not empty, partition (sort = false) or sort size. */
+/* Check one key attribute: its type, that it is not empty, and its size as a partition key or as a sort key. */
 enum key_result key_check(const struct key_part *p, struct value v, bool sort);
-/* What the API says of a key that is too large: sort attributes, or a partition key attribute. */
+/* DynamoDB's message for a sort key or a partition key that is too large. */
 const char *key_too_large(bool sort);
 
 /* Append hash and components of a partition key of n attributes. */
@@ -108,7 +108,10 @@ unsigned key_local(struct bytes key);
  * same components as if it had no KEY_LOCAL in it: partition key, sort key of the index, sort key of the item.
  */
 size_t key_decode(struct bytes key, struct buf *scratch, struct value *parts, size_t max);
-/* The key's attributes under s's names: named entries into an open item or map of b.  False if key is not of s. */
+/*
+ * Add the key's attributes, with the names that s gives them, to an open item or map of b.  False if key does not fit
+ * s.
+ */
 bool key_attributes(struct item_build *b, const struct key_schema *s, struct bytes key);
 
 /*

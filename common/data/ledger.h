@@ -1,18 +1,18 @@
 /*
- * ledger: the table in which the fate of each transaction is decided (DESIGN, Transactions).
- * Its items:
- *   pk      S   the client's token, or a random id; the key, hash only
- *   id      B   the transaction's id: 16 bytes, random, never used again
- *   state   S   P pending, C committed, X cancelled.  Only P ever changes, by a condition on id and state
- *   hash    B   of the request        time   N  when it began, in microseconds
- *   commit  N   with C: the commit timestamp, which is later than all its locks.  Missing or 0: an earlier version took
- *               part
- *   reads   B   with C and a client's token: what the same request costs when it comes again.  Half read units, 4 bytes
- *               for each table, in the order in which the request names them.  Rows of earlier versions lack it
- *   until   N   seconds since 1970: the row expires then.  A row with C gets it only when every group has finished
- * As long as the row is there, a request with the same token gets the outcome of this transaction.
- * A missing row means X, cancelled.  So a row with C must stay while any item may still be locked.  A row with X may be
- * deleted at any time.  Whoever deletes or replaces a row with P cancels its transaction.
+ * ledger: the table that records the outcome of each transaction (cmd/ddb-router/DESIGN, Transactions).
+ * The attributes of its items:
+ *   pk      S   the partition key: the client's token, or a random id
+ *   id      B   the transaction's id: 16 random bytes, never reused
+ *   state   S   P pending, C committed, X cancelled.  Only P ever changes, under a condition on id and state
+ *   hash    B   the hash of the request
+ *   time    N   when the transaction began, in microseconds
+ *   commit  N   with C: the commit timestamp, later than all its locks.  Missing or 0 if an earlier version took part
+ *   reads   B   with C and a client's token: what a repetition of the request consumes, in half read units; 4 bytes for
+ *               each table, in the order of the request.  Rows of earlier versions lack it
+ *   until   N   when the row expires, in seconds since 1970.  A row with C gets it only when every group has finished
+ * While the row exists, a request with the same token gets the outcome of this transaction.
+ * A missing row means cancelled.  So a row with C must stay while any item may still be locked, and a row with X may be
+ * deleted at any time.  Deleting or replacing a row with P cancels its transaction.
  */
 #ifndef COMMON_DATA_LEDGER_H
 #define COMMON_DATA_LEDGER_H
@@ -40,8 +40,9 @@
 #define LEDGER_TX_BYTES_MAX (4u << 20)
 #define LEDGER_TX_TOO_LARGE "Transaction size cannot exceed 4194304 bytes"
 /*
- * A short request may delete or update more than that.  The limit for the items that it writes, each before or after
- * it, whichever is larger: they go through the log twice, and other requests wait meanwhile.
+ * The limit for the items that a transaction writes, each counted with the larger of its old and new size.  A short
+ * request can delete or update far more than its own size.  These items go through the log twice, and other requests
+ * wait meanwhile.
  */
 #define LEDGER_TX_WRITTEN_MAX (8u << 20)
 #define LEDGER_TX_WRITES_TOO_MUCH "The items that a transaction writes cannot exceed 8388608 bytes"

@@ -1,15 +1,15 @@
 /*
- * lineage: which partitions of a table came from which, by splits.
- * A partition splits at a key: its group keeps the keys below, a new group, the child, gets the others.  What was
- * written to the child's keys before the cut is in the log of its parent.
- * It is the attribute Splits of the table's definition (table.h), which only autoadmin changes: a list of maps, oldest
- * first, of
- *   Group   number: the child
- *   Parent  number: the group that had its keys before
- *   Time    number: of the cut, in microseconds since 1970; all entries of the child's log are later
- *   Slot    number: of the parent's log, where the cut is; the child's log begins behind it
- *   Token   number: what `ddb split` called its request, so that a repeated one finds the split; 0: nobody asked for it
- * A partition that is in none of them was made with the table.
+ * lineage: the parent of each partition that a split has made.
+ * In a split the parent's group keeps the keys below the split key, and a new group, the child, gets the others.
+ * Writes to the child's keys before the split are in the parent's log.
+ * The lineage is the attribute Splits of the table's definition (table.h), which only autoadmin changes.  It is a list
+ * of maps, oldest first, with these numbers:
+ *   Group   the child
+ *   Parent  the group that had the child's keys before
+ *   Time    of the split, in microseconds since 1970; all entries of the child's log are later
+ *   Slot    of the split in the parent's log; the child's log begins after it
+ *   Token   the idempotency token of `ddb split`, by which a repeated request finds the split; 0: an automatic split
+ * A partition that is not listed was created with the table.
  */
 #ifndef COMMON_DATA_LINEAGE_H
 #define COMMON_DATA_LINEAGE_H
@@ -26,7 +26,7 @@ struct item_iter lineage_begin(struct bytes definition);
 bool lineage_next(struct item_iter *it, struct lineage *out);
 bool lineage_of(struct bytes definition, uint64_t group, struct lineage *out); /* false: it was made with the table */
 
-/* Append the attribute, name and value, to an item under construction: that of definition, and one split more. */
+/* Add the attribute Splits to an item under construction: the splits of definition, and one more. */
 void lineage_put(struct item_build *b, struct bytes definition, const struct lineage *more);
 
 #endif

@@ -38,15 +38,15 @@ bool table_name_ok(struct bytes name)
 	return name_ok(name, 3);
 }
 
-/* A # in front is for tables that users cannot name. */
-static bool is_own(struct bytes name)
+/* Hidden tables, which users cannot name, begin with #. */
+static bool is_hidden(struct bytes name)
 {
 	return bytes_starts(name, BYTES_LIT("#"));
 }
 
 static bool known_name_ok(struct bytes name)
 {
-	bool own = is_own(name);
+	bool own = is_hidden(name);
 
 	return name_ok((struct bytes){ name.p + own, name.n - own }, 1);
 }
@@ -57,7 +57,7 @@ void table_arn(struct buf *out, const char *region, const char *account, struct 
 	buf_bytes(out, name);
 }
 
-/* --- reading, as define.h does: false if the attribute is there and is not what it should be. */
+/* --- reading, as in attr.h: false if the attribute has the wrong type or value */
 
 /* Seconds with three decimals in the item, milliseconds in the struct. */
 static bool get_created(struct bytes item, uint64_t *out)
@@ -87,7 +87,7 @@ static bool get_pair(struct bytes item, const char *name, const char *first, uin
 	       attr_u64(v.body, second, TABLE_UNITS_MAX, b);
 }
 
-/* The table of a global index has the index's key, then that of the items: attributes may be in both. */
+/* The table of a global index has the index's key, then the base table's.  An attribute may be in both. */
 static bool get_key(struct bytes item, bool own, struct key_schema *key)
 {
 	struct bytes definitions;
@@ -144,8 +144,8 @@ static bool get_all(struct bytes item, struct table *t)
 		return false;
 	t->status = status;
 	t->billing = billing;
-	return get_key(item, is_own(t->name), &t->key) && get_created(item, &t->created_ms) && get_ttl(item, &t->ttl) &&
-	       get_archive(item, t) &&
+	return get_key(item, is_hidden(t->name), &t->key) && get_created(item, &t->created_ms) &&
+	       get_ttl(item, &t->ttl) && get_archive(item, t) &&
 	       get_pair(item, "ProvisionedThroughput", "ReadCapacityUnits", &t->read_units, "WriteCapacityUnits",
 	                &t->write_units) &&
 	       get_pair(item, "WarmThroughput", "ReadUnitsPerSecond", &t->warm_read, "WriteUnitsPerSecond",

@@ -6,9 +6,8 @@
  *   TimeToLive, if it was ever set: a map of AttributeName (string), Enabled (boolean) and Changed (number: the time of
  *   the last change, milliseconds since 1970; only ddb has it)
  *   Recovery, if it was ever set: a map of Enabled (boolean), Days (number) and Since (number: when it was enabled,
- *   milliseconds since 1970): can the table be restored to any time of the last days?
- *   Restore, while the table is being filled from an archive: a map; nobody else uses the table meanwhile (DESIGN,
- *   Archive)
+ *   milliseconds since 1970): the settings of point-in-time recovery
+ *   Restore, while the table is being filled from an archive: a map.  Clients cannot use the table meanwhile
  * Other attributes of the item are passed through, so that those of later versions survive older processes.
  * Does not: read a clock, decide defaults, check the API's rules beyond the bounds here.
  */
@@ -19,7 +18,7 @@
 #include "item/item.h"
 #include "item/item_build.h"
 
-#define TABLE_NAME_MIN 3 /* of users; "#ledger" and the like are longer anyway */
+#define TABLE_NAME_MIN 3 /* for users' tables; hidden names such as "#ledger" are longer anyway */
 #define TABLE_NAME_MAX 255
 #define TABLE_ARN_MAX 1024
 #define TABLE_UNITS_MAX ((uint64_t)1 << 53)      /* of any throughput */
@@ -39,18 +38,18 @@ struct table {
 	struct key_schema key;            /* hash_n = 1, n = 1 or 2; of a hidden table up to the maxima of key.h */
 	uint64_t created_ms;              /* since 1970 */
 	uint64_t read_units, write_units; /* provisioned */
-	uint64_t warm_read, warm_write;   /* 0: not asked for */
-	/* on demand: no more than this; 0: no limit.  table_build takes them from definition */
+	uint64_t warm_read, warm_write;   /* WarmThroughput; 0: not set */
+	/* OnDemandThroughput; 0: no limit.  table_build takes them from definition */
 	uint64_t max_read, max_write;
 	struct bytes arn;
-	struct bytes ttl; /* the attribute that says when an item expires; empty: none does */
-	bool recovery;    /* everything that is written is archived */
+	struct bytes ttl; /* the time to live attribute; empty: items do not expire */
+	bool recovery;    /* point-in-time recovery is enabled */
 	bool restoring;
 	struct bytes definition; /* the item that the other fields were read from; empty in a new one */
 	bool owned;              /* table_fini frees definition */
 };
 
-/* Read a definition, which need not be valid; makes a copy that the views of t point into.  False leaves t zeroed. */
+/* Parse a definition, which may be invalid.  The views of t point into a copy of it.  False leaves t zeroed. */
 bool table_init(struct table *t, struct bytes definition);
 void table_fini(struct table *t);
 

@@ -33,7 +33,7 @@ struct token_bucket token_bucket_full(uint64_t rate, uint64_t now_ms)
 
 void token_bucket_refill(struct token_bucket *b, uint64_t now_ms)
 {
-	/* fills any bucket, and does not overflow */
+	/* long enough to refill any token bucket, and short enough not to overflow */
 	const uint64_t long_ms = (TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000;
 	uint64_t ms = now_ms > b->from_ms ? now_ms - b->from_ms : 0;
 

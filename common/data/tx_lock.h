@@ -25,7 +25,7 @@ struct tx_lock {
 	struct bytes ledger_key; /* item key of the transaction's row in the ledger, not empty */
 	uint64_t timestamp;      /* of the transaction */
 	uint8_t kind;            /* enum tx_lock_kind: what to do at commit */
-	bool exists;             /* the row has an item; false: the key has none */
+	bool exists;             /* the row has a committed item */
 	struct bytes image;      /* TX_LOCK_PUT: the new item; else empty */
 };
 

@@ -31,12 +31,15 @@ struct expr_alias {
 	struct bytes alias; /* with its # or : */
 	struct bytes to;    /* the name's bytes, or the value as an item.h binary value; borrowed */
 	bool used;
-	uint32_t rank;    /* names: equal for equal names, and in their order */
-	uint32_t program; /* the last program that it is in, and where in its pool */
+	uint32_t rank;    /* for names: equal names have equal ranks, and ranks are in the order of the names */
+	uint32_t program; /* the last program that used it, and its index in that program's pool */
 	uint16_t pool;
 };
 
-/* Zero is a valid, empty, start.  One struct serves all expressions of a request, so that expr_unused sees them all. */
+/*
+ * A zeroed struct is valid and empty.  One struct serves all expressions of a request, so that expr_unused sees them
+ * all.
+ */
 struct expr_subst {
 	struct expr_alias *names, *values;
 	size_t names_n, values_n, names_cap, values_cap, bytes;
@@ -100,8 +103,9 @@ struct expr_key_condition {
 };
 
 /*
- *   schema  the key of what is queried: the table's, or the index's own parts without the base key after them; NULL to
- *           check what can be before the table is known: out is then left alone
+ * Compile a KeyConditionExpression.
+ *   schema  the key of what is queried: the table's, or the index's own parts without the base key.  With NULL, only
+ *           the checks that need no table are made, and out is left alone
  */
 bool expr_compile_key_condition(struct bytes text, struct expr_subst *s, const struct key_schema *schema,
                                 struct expr_key_condition *out, struct buf *err);

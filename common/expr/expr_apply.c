@@ -30,10 +30,10 @@ struct made {
 struct pending {
 	size_t first, steps; /* of its path, in update.steps */
 	struct made value;
-	bool keep; /* false: the attribute goes */
+	bool keep; /* false: the attribute is removed */
 };
 
-#define INLINE_ACTIONS 8 /* more than these, or than these steps, cost an allocation */
+#define INLINE_ACTIONS 8 /* more actions or steps than these need an allocation */
 #define INLINE_STEPS 24
 
 struct update {
@@ -60,7 +60,7 @@ static struct value view(const struct update *u, const struct made *m)
 	return m->scratch ? item_value((struct bytes){ u->scratch.p + m->at, m->n }) : m->v;
 }
 
-/* Close what was appended to scratch since at. */
+/* Make a value of what was appended to scratch since `at`. */
 static bool made(struct update *u, size_t at, struct made *out)
 {
 	if (u->scratch.over)
@@ -79,14 +79,14 @@ static bool arith(struct update *u, struct value a, struct value b, bool minus, 
 		return fail(u, EXPR_WRONG_TYPE);
 	r = minus ? num_sub(&x, &x, &y) : num_add(&x, &x, &y);
 	if (r == NUM_TOO_PRECISE)
-		r = NUM_OVERFLOW; /* in the service's words, as what is stored has no more than 38 digits */
+		r = NUM_OVERFLOW; /* DynamoDB reports an overflow here, because a stored number has at most 38 digits */
 	if (r != NUM_OK)
 		return fail(u, num_message(r));
 	item_edit_num(&u->scratch, &x);
 	return made(u, at, out);
 }
 
-/* Both operands may be in scratch.  So scratch gets its room first, and the views stay valid. */
+/* Both operands may be in scratch.  So scratch grows first, and the views stay valid. */
 static bool append(struct update *u, const struct made *x, const struct made *y, struct made *out)
 {
 	size_t at = u->scratch.n;
@@ -256,7 +256,7 @@ static bool edit(struct update *u, struct bytes base, const struct item_edit *ed
 	return true;
 }
 
-/* Now that scratch and steps move no more, they can be pointed to. */
+/* scratch and steps no longer move, so pointers into them are safe now. */
 static bool finish(struct update *u, struct bytes base, struct buf *out)
 {
 	struct item_edit edits_inline[INLINE_ACTIONS], *edits = edits_inline;
@@ -273,7 +273,7 @@ static bool finish(struct update *u, struct bytes base, struct buf *out)
 			edits[i].raw = view(u, &a->value).raw;
 		bytes += edits[i].raw.n;
 	}
-	/* One value may be set at 200 places.  A result that is too large for an item is refused before it is built. */
+	/* One value may be set at 200 paths.  A result that is too large for an item is refused before it is built. */
 	ok = bytes <= ITEM_ENCODED_MAX ? edit(u, base, edits, out) : fail(u, ITEM_UPDATE_TOO_LARGE);
 	if (edits != edits_inline)
 		free(edits);

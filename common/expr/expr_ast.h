@@ -8,7 +8,8 @@
 
 #include "base/bytes.h"
 
-#define EXPR_AST_NODES_MAX UINT16_MAX /* and steps, and actions: whoever builds a tree bounds its input to fit */
+/* also of steps and of actions; the builder of a tree must bound its input to fit */
+#define EXPR_AST_NODES_MAX UINT16_MAX
 
 struct expr_alias;
 

@@ -1,7 +1,7 @@
 #include "expr/expr_prog.h"
 #include "item/item.h"
 
-/* Nesting of the right sides of AND and OR, of sums, and of tries are each bounded by these. */
+/* These bound the nesting of the right sides of AND and OR, of sums, and of tries. */
 #define RIGHTS_MAX (EXPR_OPERATORS_MAX + 1)
 
 static void check_operand(const struct expr_prog *p, struct cur *c)

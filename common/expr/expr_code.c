@@ -34,8 +34,8 @@ static size_t program_bytes(const struct writer *w)
 }
 
 /*
- * Each entry of a pool takes a byte of code, and each jump stays within the code: so the limit of the code holds for
- * all that has 16 bits.
+ * Each entry of a pool takes at least a byte of code, and each jump stays within the code.  So the limit on the code
+ * also keeps all 16-bit fields in range.
  */
 static const char *exceeded(const struct writer *w, enum expr_kind kind)
 {
@@ -187,7 +187,7 @@ _Static_assert(EXPR_T_GE - EXPR_T_EQ == EXPR_C_GE - EXPR_C_EQ && EXPR_T_NE - EXP
                        EXPR_T_LT - EXPR_T_EQ == EXPR_C_LT - EXPR_C_EQ && EXPR_T_GT - EXPR_T_EQ == EXPR_C_GT - EXPR_C_EQ,
                "comparisons are in the same order in both");
 
-/* As deep as there are operators: at most EXPR_OPERATORS_MAX. */
+/* The recursion is at most EXPR_OPERATORS_MAX deep. */
 static void condition(struct writer *w, uint16_t node)
 {
 	const struct expr_node *n = &w->a->nodes[node];
@@ -265,7 +265,7 @@ const char *expr_code_projection(const struct expr_ast *a, struct expr_subst *s,
 	return end(&w, EXPR_KIND_PROJECTION);
 }
 
-/* As deep as functions nest: at most EXPR_DEPTH_MAX. */
+/* The recursion is at most EXPR_DEPTH_MAX deep. */
 static void sum(struct writer *w, uint16_t node)
 {
 	const struct expr_node *n = &w->a->nodes[node];

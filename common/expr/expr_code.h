@@ -1,6 +1,6 @@
 /*
- * expr_code: writes programs (expr_prog.h) from expressions that expr_sem found good.  The limits of a program are
- * checked here alone.
+ * expr_code: generates programs (expr_prog.h) from expressions that have passed expr_sem.  The limits of a program are
+ * checked only here.
  */
 #ifndef COMMON_EXPR_EXPR_CODE_H
 #define COMMON_EXPR_EXPR_CODE_H

@@ -10,7 +10,8 @@
 
 enum language { CONDITION, UPDATE, PROJECTION };
 
-static bool understand(struct bytes text, struct expr_subst *s, enum language lang, struct expr_ast *a, struct buf *err)
+static bool parse_and_check(struct bytes text, struct expr_subst *s, enum language lang, struct expr_ast *a,
+                            struct buf *err)
 {
 	bool blank = true;
 
@@ -42,7 +43,7 @@ static bool parse(struct bytes text, struct expr_subst *s, enum language lang, c
 
 	expr_ast_init(a);
 	buf_fmt(err, "Invalid %s: ", parameter);
-	if (!understand(text, s, lang, a, err))
+	if (!parse_and_check(text, s, lang, a, err))
 		return false;
 	err->n = before;
 	return true;

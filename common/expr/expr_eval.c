@@ -11,7 +11,7 @@ struct machine {
 	struct expr_find find;
 };
 
-/* A number that size made has no bytes in any item: they are kept here. */
+/* The number that size() computes is in no item, so its bytes are kept here. */
 struct operand {
 	struct value v;
 	uint8_t made[NUM_BYTES_MAX + 2];
@@ -28,7 +28,7 @@ static struct value lookup(struct machine *m)
 	return v;
 }
 
-/* The service counts a string in units of UTF-16, as others have measured: two for what takes four bytes here. */
+/* DynamoDB measures a string in UTF-16 code units, as others have observed: a character of four bytes counts as two. */
 static size_t utf16_units(struct bytes s)
 {
 	size_t n = 0;

@@ -31,12 +31,12 @@ bool expr_check(struct bytes prog, enum expr_kind kind);
 enum expr_result expr_eval_condition(struct bytes prog, struct bytes item);
 
 /*
- * The projection of item: nested paths keep their place in the structure, list elements move together.
- * The result, a binary item (perhaps empty), is appended to out.  Returns EXPR_TRUE or EXPR_MALFORMED.
+ * Project item.  Nested paths keep their position in the structure, and lists are compacted.
+ * The result, a binary item that may be empty, is appended to out.  Returns EXPR_TRUE or EXPR_MALFORMED.
  */
 enum expr_result expr_eval_projection(struct bytes prog, struct bytes item, struct buf *out);
 
-/* The attributes of which a projection wants something, ascending, at most max: views into prog.  0: malformed. */
+/* The top-level attributes that a projection uses, ascending, at most max, as views into prog.  0: malformed. */
 size_t expr_projection_names(struct bytes prog, struct bytes *names, size_t max);
 
 /*

@@ -1,7 +1,7 @@
 /*
- * expr_find: many look-ups in one item.
+ * expr_find: many lookups in one item.
  * An expression of 4 KB may have a thousand paths, and an item of 400 KB a hundred thousand elements.  So containers
- * that are searched often get a table with the places of their elements.
+ * that are searched often get a table with the offsets of their elements.
  * Does not: allocate for an ordinary expression on an ordinary item.
  */
 #ifndef COMMON_EXPR_EXPR_FIND_H
@@ -9,7 +9,7 @@
 
 #include "expr/expr_prog.h"
 
-#define EXPR_FIND_TABLES_MAX 16 /* more containers than these share them in turn */
+#define EXPR_FIND_TABLES_MAX 16 /* with more containers, the tables are reused round robin */
 #define EXPR_FIND_PLAIN_MAX 8   /* the first look-ups, which make no table */
 #define EXPR_FIND_SMALL_MAX 32  /* a container with no more elements never gets a table */
 

@@ -67,7 +67,7 @@ static enum expr_op mirrored(enum expr_op op)
 	}
 }
 
-/* Which kid of the test is the attribute; its number is set. */
+/* Find which child of the test is the attribute, and set its number. */
 static bool attribute(struct tests *t, const struct expr_node *n, size_t *at)
 {
 	const struct expr_node *found = NULL;

@@ -44,10 +44,10 @@ struct expr_lex {
 	struct bytes word; /* this token's text; empty at the end */
 };
 
-void expr_lex_init(struct expr_lex *l, struct bytes text); /* stands on the first token */
+void expr_lex_init(struct expr_lex *l, struct bytes text); /* the first token becomes the current one */
 void expr_lex_next(struct expr_lex *l);
 bool expr_lex_is(const struct expr_lex *l, const char *keyword); /* a word equal to keyword, in any case */
-/* 'Syntax error; token: "b", near: "a b"' for the token it stands on: near spans its neighbours too. */
+/* Append 'Syntax error; token: "b", near: "a b"' for the current token.  `near` includes its neighbours. */
 void expr_lex_error(const struct expr_lex *l, struct buf *err);
 
 #endif

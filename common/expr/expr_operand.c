@@ -87,7 +87,7 @@ uint16_t expr_operand_value(struct expr_operand *p)
 	return expr_operand_take(p, EXPR_T_VALUE) ? expr_ast_node(p->a, EXPR_N_VALUE, alias) : 0;
 }
 
-/* Arguments are chained by hand, for the function's own node is to come after them in the array. */
+/* The arguments are linked by hand, because the function's own node must come after them in the array. */
 static uint16_t function(struct expr_operand *p, struct bytes name)
 {
 	uint16_t first = 0, last = 0, node;

@@ -1,6 +1,6 @@
 /*
  * expr_operand: the part of the grammar (expr_parse.h) that conditions, updates and projections share.
- * A parser stands on a token; on a syntax error it says so once and every function returns 0 or false.
+ * The parser has a current token.  It reports a syntax error once, and every function then returns 0 or false.
  */
 #ifndef COMMON_EXPR_EXPR_OPERAND_H
 #define COMMON_EXPR_EXPR_OPERAND_H
@@ -12,13 +12,13 @@ struct expr_operand {
 	struct expr_lex l;
 	struct expr_ast *a;
 	struct buf *err;
-	const char *const *keywords; /* words of this language that are no names; ends with NULL */
+	const char *const *keywords; /* keywords, which cannot be names; ends with NULL */
 	unsigned depth;
 	bool failed;
 };
 
 bool expr_operand_fail(struct expr_operand *p);                    /* a syntax error at this token; returns false */
-bool expr_operand_take(struct expr_operand *p, enum expr_token t); /* this token, or a syntax error */
+bool expr_operand_take(struct expr_operand *p, enum expr_token t); /* consume this token, or report a syntax error */
 uint16_t expr_operand_path(struct expr_operand *p);
 uint16_t expr_operand_value(struct expr_operand *p);
 uint16_t expr_operand_primary(struct expr_operand *p);          /* path, value or function: no parentheses */

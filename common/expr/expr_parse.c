@@ -7,8 +7,8 @@
 #include "expr/expr_operand.h"
 
 /*
- * Conditions, by operator precedence with a stack of its own, as an outsider chooses the depth.  An open parenthesis
- * may turn out to hold an operand, (a) = :v, or a condition, (a = :v): the node left standing says which.
+ * Conditions are parsed by operator precedence with an explicit stack, because the client chooses the depth.  An open
+ * parenthesis may hold an operand, (a) = :v, or a condition, (a = :v); the node at its end tells which.
  */
 enum pending { PENDING_PAREN, PENDING_OR, PENDING_AND, PENDING_NOT }; /* by precedence */
 
@@ -43,7 +43,7 @@ static void push(struct stack *s, enum pending op, uint16_t left)
 	s->ops[s->n++].text = s->p.l.word;
 }
 
-/* Finish the operators on top that bind tighter than down to. */
+/* Reduce the operators on top of the stack, down to the given precedence. */
 static uint16_t reduce(struct stack *s, uint16_t right, enum pending down_to)
 {
 	static const uint8_t kind[] = { 0, EXPR_N_OR, EXPR_N_AND, EXPR_N_NOT };
@@ -137,7 +137,7 @@ static uint16_t test(struct stack *s, uint16_t left)
 }
 
 /* NOT and ( before an operand, then the operand. */
-static uint16_t before(struct stack *s)
+static uint16_t prefix_and_operand(struct stack *s)
 {
 	for (;;) {
 		if (s->p.l.token == EXPR_T_LPAREN)
@@ -168,7 +168,7 @@ static uint16_t close_paren(struct stack *s, uint16_t node)
 
 static uint16_t condition(struct stack *s)
 {
-	uint16_t node = before(s);
+	uint16_t node = prefix_and_operand(s);
 
 	while (node != 0) {
 		bool is_and = expr_lex_is(&s->p.l, "AND");
@@ -184,7 +184,7 @@ static uint16_t condition(struct stack *s)
 			node = reduce(s, node, is_and ? PENDING_AND : PENDING_OR);
 			push(s, is_and ? PENDING_AND : PENDING_OR, node);
 			expr_lex_next(&s->p.l);
-			node = before(s);
+			node = prefix_and_operand(s);
 		} else if (s->p.l.token == EXPR_T_EOF) {
 			node = reduce(s, node, PENDING_PAREN);
 			if (s->n == 0)

@@ -18,7 +18,7 @@ int expr_paths_step_cmp(const struct expr_step *s, const struct expr_step *t)
 
 enum relation { APART, OVERLAP, CONFLICT };
 
-/* Where two paths part, and how. */
+/* How two paths relate where they diverge. */
 static enum relation relate(const struct expr_ast *a, const struct expr_node *x, const struct expr_node *y, int *order)
 {
 	const struct expr_step *s = &a->steps[x->step], *t = &a->steps[y->step];
@@ -58,8 +58,8 @@ uint16_t *expr_paths_sorted(const struct expr_ast *a)
 	return list;
 }
 
-/* The paths are sorted.  So if there is a bad pair, there is one of neighbours. */
-static bool any(const struct expr_ast *a)
+/* The paths are sorted, so if any two overlap or conflict, two neighbours do. */
+static bool has_bad_pair(const struct expr_ast *a)
 {
 	uint16_t *list = expr_paths_sorted(a);
 	bool found = false;
@@ -85,7 +85,7 @@ bool expr_paths_check(const struct expr_ast *a, struct buf *err)
 {
 	int order;
 
-	if (!any(a))
+	if (!has_bad_pair(a))
 		return true;
 	/* The real service reports an overlap before a conflict, and by the order of the text. */
 	for (enum relation wanted = OVERLAP; wanted <= CONFLICT; wanted++)

@@ -110,7 +110,7 @@ static size_t elements(struct projector *w, struct bytes body, bool list, uint64
 	return count;
 }
 
-/* One value through the trie that the cursor stands on.  False if nothing of it is wanted: nothing was appended. */
+/* Project one value through the trie at the cursor.  False if nothing of it is selected; then nothing was appended. */
 static bool project(struct projector *w, struct value v, unsigned depth)
 {
 	struct cur before = w->c;

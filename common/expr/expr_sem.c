@@ -14,12 +14,14 @@ struct function {
 	bool update;
 };
 
+/* clang-format off */
 static const struct function functions[] = {
 	{ "attribute_exists", 1, false }, { "attribute_not_exists", 1, false },
 	{ "attribute_type", 2, false },   { "begins_with", 2, false },
 	{ "contains", 2, false },         { "size", 1, false },
 	{ "if_not_exists", 2, true },     { "list_append", 2, true },
 };
+/* clang-format on */
 
 static const struct function *function_of(struct bytes name)
 {
@@ -54,7 +56,7 @@ static bool misused(struct expr_resolve *r, const struct expr_node *function)
 	                         function->text);
 }
 
-/* size gives a number, all others a truth. */
+/* size returns a number, and all other functions a boolean. */
 static bool used_functions(struct expr_resolve *r)
 {
 	for (size_t i = 1; i < r->a->nodes_n; i++) {

@@ -56,7 +56,7 @@ static void scalar(uint8_t tag, struct bytes body, struct buf *out)
 
 static void value(struct value v, struct buf *out, size_t end, unsigned depth);
 
-/* What stands between the braces, no further than end: a value may be large, a message may not. */
+/* Print what stands between the braces, up to `end` at most, because a large value must not make a large message. */
 static void container(struct value v, struct buf *out, size_t end, unsigned depth)
 {
 	struct item_iter it = item_iter(v.body);

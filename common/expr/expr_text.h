@@ -1,6 +1,4 @@
-/*
- * expr_text: values and foreign bytes in messages, logs and golden files.
- */
+/* expr_text: prints values, and text from clients, for messages, logs and golden files. */
 #ifndef COMMON_EXPR_EXPR_TEXT_H
 #define COMMON_EXPR_EXPR_TEXT_H
 

@@ -9,7 +9,7 @@ struct search {
 	struct cur c;
 	struct bytes name;
 	bool found;
-	/* if set, nothing is looked for: it is told the start of every path */
+	/* if set, there is no search: it is called with the first name of every path */
 	void (*visit)(void *arg, struct bytes name);
 	void *arg;
 };
@@ -39,7 +39,7 @@ static void operand(struct search *s)
 		cur_varint(&s->c);
 }
 
-/* The right sides of AND and OR stand where they are run, so the code may be read from one end to the other. */
+/* The right sides of AND and OR are inline, so the code can be read in one linear pass. */
 static void condition(struct search *s)
 {
 	while (!s->found && !s->c.bad && s->c.p < s->c.end) {

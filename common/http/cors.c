@@ -14,8 +14,8 @@ size_t cors_headers(const struct httpmsg *m, const struct origin_check *g, struc
 		return 0;
 	h[n++] = (struct httpmsg_header){ BYTES_LIT("Access-Control-Allow-Origin"), BYTES_LIT("*") };
 	/*
-	 * SDKs set their clock by Date, and name requests in errors.  x-amz-crc32 is not exposed: it is the checksum of
-	 * the compressed body, and a browser shows only the body without compression.
+	 * SDKs set their clock by Date, and quote the request id in errors.  x-amz-crc32 is not exposed: it is the
+	 * checksum of the compressed body, and a browser shows only the decompressed one.
 	 */
 	h[n++] = (struct httpmsg_header){ BYTES_LIT("Access-Control-Expose-Headers"),
 		                          BYTES_LIT("Date, x-amzn-RequestId") };

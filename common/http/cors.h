@@ -12,7 +12,7 @@
 
 #define CORS_HEADERS_MAX 5
 
-/* The browser asks whether it may send the request of a page: method OPTIONS with an Origin. */
+/* Is this a CORS preflight request: method OPTIONS with an Origin? */
 bool cors_preflight(const struct httpmsg *m);
 /*
  * The headers that every answer to m gets, into h; returns how many.  None if m has no Origin, or one that g refuses.

@@ -16,12 +16,12 @@
 #include "http/http_conn.h"
 
 #define BACKLOG 1024
-#define DESCRIPTORS_OURS 64 /* for everything that is not a client's connection */
+#define DESCRIPTORS_OURS 64 /* reserved for everything but clients' connections */
 #define TICK_MS_MAX 500
 
-/* --- turns and time ----------------------------------------------------------------------------------------------- */
+/* --- the loop and timeouts ---------------------------------------------------------------------------------------- */
 
-static void turns(struct http_server *s)
+static void service_connections(struct http_server *s)
 {
 	struct http_conn *c;
 
@@ -32,15 +32,18 @@ static void turns(struct http_server *s)
 	}
 }
 
-/* Twice an iteration: after input was read, and before waiting, for answers that came by a timer. */
+/*
+ * Connections are serviced twice in each turn of the loop: after input was read, and before polling, for answers that a
+ * timer has produced.
+ */
 static void on_check(uv_check_t *h)
 {
-	turns(h->data);
+	service_connections(h->data);
 }
 
 static void on_prepare(uv_prepare_t *h)
 {
-	turns(h->data);
+	service_connections(h->data);
 }
 
 static void on_tick(uv_timer_t *h)
@@ -84,7 +87,7 @@ static int handle_init(const struct http_server *s, void *h)
 }
 
 /* There are too many connections.  Send a short refusal, if the socket takes it at once, and close. */
-static void turn_away(struct http_server *s, struct http_conn *c)
+static void reject_connection(struct http_server *s, struct http_conn *c)
 {
 	char refusal[HTTP_CONN_REFUSAL_BYTES], text[512];
 	struct bytes body = http_answer_refusal(refusal, 503, "Too many connections");
@@ -96,7 +99,7 @@ static void turn_away(struct http_server *s, struct http_conn *c)
 
 	s->counts.full++;
 	if (!s->full_logged)
-		log_warn("http: %u connections, the limit: new ones are turned away", s->connections_max);
+		log_warn("http: %u connections are open, which is the limit: new ones are refused", s->connections_max);
 	s->full_logged = true;
 	if (s->tls == NULL)
 		uv_try_write(&c->h.stream, &v, 1);
@@ -126,7 +129,7 @@ static void on_connection(uv_stream_t *listener, int status)
 	}
 	s->counts.accepted++;
 	if (s->counts.connections > s->connections_max) {
-		turn_away(s, c);
+		reject_connection(s, c);
 		return;
 	}
 	if (s->counts.connections < s->connections_max / 2)
@@ -153,7 +156,8 @@ static void bind_twin(struct http_server *s)
 	if (rc == 0)
 		rc = uv_listen((uv_stream_t *)&s->twin, BACKLOG, on_connection);
 	if (rc == UV_EADDRINUSE)
-		log_warn("http: another program serves at [::1]:%d, and clients may take it for us", s->port);
+		log_warn("http: another program serves at [::1]:%d, so clients of localhost may reach it instead",
+		         s->port);
 }
 
 static int bind_tcp(struct http_server *s, const struct http_options *o, const char *name)
@@ -184,7 +188,7 @@ static int bind_tcp(struct http_server *s, const struct http_options *o, const c
 	return 0;
 }
 
-/* A socket file whose server has died is in the way; one that somebody listens on stays. */
+/* Remove the socket file of a dead server.  A socket on which a process listens stays. */
 static void unlink_stale(const char *path)
 {
 	struct sockaddr_un addr = { .sun_family = AF_UNIX };
@@ -299,7 +303,7 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
 	s->arg = arg;
 	if (o->tls_cert != NULL || o->tls_key != NULL) {
 		if (o->tls_cert == NULL || o->tls_key == NULL)
-			log_err("http: a certificate needs a key, and a key a certificate");
+			log_err("http: TLS needs both a certificate and a key");
 		else
 			s->tls = tls_ctx_new(o->tls_cert, o->tls_key, o->tls_password);
 		ok = s->tls != NULL;
@@ -377,13 +381,13 @@ void http_drain(struct http_server *s, void (*done)(void *arg), void *arg)
 	for (int w = 0; w < HTTP_CONN_WAITS; w++) {
 		struct http_conn *c;
 
-		/* Each connection stops reading, and closes at its next turn or when its answers are sent. */
+		/* Each connection stops reading, and closes when it is next serviced or when its answers are sent. */
 		TAILQ_FOREACH(c, &s->waits[w], link) {
 			c->stop = true;
 			http_conn_touch(c);
 		}
 	}
-	turns(s);
+	service_connections(s);
 	http_closed(s);
 }
 

@@ -25,9 +25,9 @@
 #define HTTP_PIPELINE_MAX 16                      /* requests of one connection that wait for their answer */
 #define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)      /* unsent answers of a connection above which it is not read */
 #define HTTP_BODIES_BYTES_MAX ((size_t)512 << 20) /* request bodies held at once; above it large ones get 503 */
-#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)  /* BatchGetItem: 16 MB at most, as JSON a little more */
-#define HTTP_PACK_BYTES_MIN 4096                  /* larger answers are packed for those who ask */
-#define HTTP_RATE_BYTES_MIN 16384                 /* a second: slower bodies, up or down, are cut off */
+#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)  /* enough for BatchGetItem: 16 MB, and a little more as JSON */
+#define HTTP_PACK_BYTES_MIN 4096                  /* larger answers are compressed if the client accepts that */
+#define HTTP_RATE_BYTES_MIN 16384                 /* bytes a second; a slower upload or download is cut off */
 
 struct http_server;
 struct http_req;
@@ -39,7 +39,7 @@ struct http_options {
 	const char *tls_cert, *tls_key;   /* PEM files; both or neither */
 	const char *tls_password;         /* file whose first line decrypts the key; NULL: it is not encrypted */
 	unsigned connections_max;         /* 0 is HTTP_CONNECTIONS_DEFAULT */
-	const struct origin_check *guard; /* kept; whose pages may read answers; NULL: all */
+	const struct origin_check *guard; /* not copied; says which origins may read answers; NULL: all */
 	unsigned head_ms, body_ms;        /* 0 is 10 s, 30 s */
 	unsigned idle_ms;                 /* 0 is HTTP_IDLE_MS_DEFAULT */
 };
@@ -64,8 +64,8 @@ const struct http_counts *http_counts(const struct http_server *s);
 int http_reload_tls(struct http_server *s);
 
 /*
- * Stop accepting, answer what is in hand, close; then done(arg).  Requests that have not come whole are dropped.
- * done comes when every connection is closed and every request answered; it may call http_free.
+ * Stop accepting, answer the requests already received, and close.  Incomplete requests are dropped.
+ * done(arg) is called when every connection is closed and every request answered; it may call http_free.
  */
 void http_drain(struct http_server *s, void (*done)(void *arg), void *arg);
 void http_free(struct http_server *s);
@@ -76,9 +76,9 @@ bool http_gone(const struct http_req *req); /* the client left; an answer would 
 void http_last(struct http_req *req);       /* only in the handler: the connection closes after this request's answer */
 
 /*
- * Answer.  Everything given is copied; body.n <= HTTP_ANSWER_BYTES_MAX.  Adds Date, Content-Length, Connection,
- * x-amzn-RequestId, x-amz-crc32 (of the body as sent) and what browsers need (cors.h), and packs a large body as the
- * client takes it.
+ * Answer a request.  All arguments are copied; body.n <= HTTP_ANSWER_BYTES_MAX.  Adds Date, Content-Length, Connection,
+ * x-amzn-RequestId, x-amz-crc32 (of the body as sent) and the CORS headers (cors.h).  Compresses a large body if the
+ * client accepts that.
  *   type  Content-Type, or NULL for none
  */
 void http_answer(struct http_req *req, int status, const char *type, struct bytes body);

@@ -32,8 +32,8 @@ static uint64_t rotl(uint64_t x, int k)
 	return x << k | x >> (64 - k);
 }
 
-/* xoshiro256** (Blackman, Vigna): ids must differ, they need not be secret. */
-static uint64_t roll(uint64_t s[4])
+/* xoshiro256** (Blackman, Vigna).  Request ids must be unique, but need not be secret. */
+static uint64_t next_random(uint64_t s[4])
 {
 	uint64_t out = rotl(s[1] * 5, 7) * 9, t = s[1] << 17;
 
@@ -53,7 +53,7 @@ void http_answer_id(struct http_server *s, char out[HTTP_CONN_ID_BYTES])
 
 	for (unsigned i = 0; i < HTTP_CONN_ID_BYTES - 1; i++) {
 		if (i % 12 == 0)
-			bits = roll(s->seed);
+			bits = next_random(s->seed);
 		out[i] = digits[bits & 31];
 		bits >>= 5;
 	}

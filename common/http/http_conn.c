@@ -117,7 +117,7 @@ static enum http_conn_wait wait_for(const struct http_conn *c)
 		return c->reading->head_done ? HTTP_CONN_BODY : HTTP_CONN_HEAD;
 	if (c->reqs_n > 0)
 		return HTTP_CONN_HANDLER;
-	/* Pools of clients open connections before they need them. */
+	/* Connection pools open connections before they need them. */
 	return c->tls != NULL && !tls_is_open(c->tls) ? HTTP_CONN_HEAD : HTTP_CONN_IDLE;
 }
 
@@ -177,7 +177,7 @@ static void hand_over(struct http_conn *c)
 }
 
 /* "100 Continue" may not overtake the answers of earlier requests. */
-static void invite(struct http_conn *c)
+static void send_continue(struct http_conn *c)
 {
 	if (c->reading == NULL || !c->reading->continue_due || c->reqs_n > 0)
 		return;
@@ -212,7 +212,7 @@ static size_t parse(struct http_conn *c, struct bytes in)
 		if (step == HTTPMSG_HEAD) {
 			req->head_done = true;
 			req->continue_due = req->msg.expect_continue && in.n == 0;
-			invite(c);
+			send_continue(c);
 		} else if (step == HTTPMSG_DONE) {
 			hand_over(c);
 		} else if (step == HTTPMSG_BAD) {
@@ -234,7 +234,7 @@ static void input(struct http_conn *c, struct bytes in)
 		return; /* whatever follows a last request is dropped */
 	if (c->rest.n > 0) {
 		buf_bytes(&c->rest, in);
-		return; /* its turn comes in http_conn_turn */
+		return; /* http_conn_turn parses it later */
 	}
 	used = parse(c, in);
 	if (used < in.n && !c->stop)
@@ -256,7 +256,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 	int got;
 
 	if (n == UV_EOF && !c->lingering) {
-		c->eof = true; /* as "nc -N" does: the answers are still wanted */
+		c->eof = true; /* a half close, as by "nc -N": the client still wants the answers */
 		http_conn_touch(c);
 		return;
 	}
@@ -276,7 +276,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 		while ((got = tls_read(c->tls, c->server->plain, HTTP_CONN_READ_BYTES)) > 0)
 			input(c, (struct bytes){ c->server->plain, (size_t)got });
 		if (got == TLS_CLOSED) {
-			c->eof = true; /* of this direction alone: the answers are still wanted */
+			c->eof = true; /* a half close: the client still wants the answers */
 			uv_read_stop(&c->h.stream);
 		} else if (got < 0) {
 			c->stop = c->ended = true;
@@ -301,7 +301,7 @@ static void on_written(uv_write_t *w, int status)
 
 	c->writing = false;
 	if (c->sent == c->sending.n) {
-		c->again = true; /* it does read: whatever comes next has its full time */
+		c->again = true; /* the client is reading, so the time limit starts again */
 		trim(&c->sending);
 		c->sent = 0;
 	}
@@ -319,7 +319,7 @@ static size_t slice(size_t n)
 }
 
 /*
- * The next slice of what is in sending.  libuv waits until the kernel takes it, while new answers go into the other
+ * Write the next slice of `sending`.  libuv waits until the kernel takes it; meanwhile new answers go into the other
  * buffer.
  */
 static void write_slice(struct http_conn *c)
@@ -333,8 +333,8 @@ static void write_slice(struct http_conn *c)
 }
 
 /*
- * Most answers are written whole.  A large one takes several turns: all that others ask for would have to wait behind
- * it.
+ * Most answers are written whole.  A large one is spread over several turns of the loop, so that it does not delay
+ * other connections.
  */
 static void write_out(struct http_conn *c)
 {
@@ -376,8 +376,8 @@ static void write_out(struct http_conn *c)
 	write_slice(c);
 }
 
-/* TLS has an end of its own, without which clients would take the answer for cut off. */
-static void say_end(struct http_conn *c)
+/* Send TLS's close_notify; without it clients would consider the answer truncated. */
+static void send_close_notify(struct http_conn *c)
 {
 	struct buf *b;
 	uv_buf_t v;
@@ -400,7 +400,7 @@ static void linger(struct http_conn *c)
 {
 	uv_os_fd_t fd;
 
-	say_end(c);
+	send_close_notify(c);
 	c->lingering = true;
 	if (uv_fileno(&c->h.handle, &fd) == 0)
 		shutdown(fd, SHUT_WR);
@@ -429,7 +429,7 @@ void http_conn_turn(struct http_conn *c)
 	for (;;) {
 		size_t used;
 
-		invite(c);
+		send_continue(c);
 		write_out(c);
 		if (c->closing)
 			return;
@@ -444,7 +444,7 @@ void http_conn_turn(struct http_conn *c)
 	if (c->ended && quiet(c) && !c->lingering && !c->eof)
 		linger(c);
 	if ((c->server->draining || c->eof) && c->reqs_n == 0 && quiet(c) && !c->lingering) {
-		say_end(c);
+		send_close_notify(c);
 		http_conn_close(c);
 		return;
 	}
@@ -515,7 +515,7 @@ void http_conn_close(struct http_conn *c)
 		if (req->answered)
 			http_conn_req_free(req);
 		else
-			req->conn = NULL; /* whoever answers it frees it */
+			req->conn = NULL; /* http_answer frees it */
 	}
 	c->reqs_n = 0;
 	uv_close(&c->h.handle, on_closed);
@@ -526,7 +526,7 @@ void http_conn_expire(struct http_conn *c, uint64_t now_ms)
 	struct http_server *s = c->server;
 	size_t now = progress(c), least = (size_t)HTTP_RATE_BYTES_MIN * s->limit_ms[c->wait] / 1000;
 
-	/* A client that is slow, but not below the least rate, gets another period. */
+	/* A client that is slow, but not below the minimum rate, gets another period. */
 	if ((c->wait == HTTP_CONN_BODY && now - c->mark >= least) ||
 	    (c->wait == HTTP_CONN_LINGER && now - c->mark >= least && now < HTTP_CONN_LINGER_BYTES_MAX &&
 	     !s->draining) ||

@@ -3,10 +3,10 @@
  * http.c listens, accepts, times out and drains; http_conn.c reads, parses, queues and writes; http_answer.c answers.
  *
  * The requests of a connection wait for their answers in reqs, in the order of arrival; at most one more is being read.
- * Answers are collected in out.  Once in each iteration of the loop http.c gives every dirty connection a turn, and all
- * its answers are written at once.  If they are large, or the kernel does not take everything, the rest is in sending,
- * and leaves slice by slice in later turns.
- * Every connection is on exactly one list of the server, which says what it waits for; each list is in the order of
+ * Answers are collected in out.  In each turn of the loop http.c calls http_conn_turn for every dirty connection, which
+ * writes all its answers at once.  If they are large, or the kernel does not take everything, the rest moves to
+ * sending, and is written slice by slice in later turns.
+ * Every connection is on exactly one list of the server, which says what it waits for.  Each list is sorted by
  * since_ms.
  */
 #ifndef COMMON_HTTP_HTTP_CONN_H
@@ -20,12 +20,12 @@
 
 #define HTTP_CONN_READ_BYTES ((size_t)64 << 10)
 #define HTTP_CONN_KEEP_BYTES ((size_t)256 << 10) /* output buffers larger than this are not kept */
-#define HTTP_CONN_SLICE_BYTES ((size_t)64 << 10) /* written at a time: the loop has nothing else done meanwhile */
+#define HTTP_CONN_SLICE_BYTES ((size_t)64 << 10) /* written at a time, because a write blocks the loop */
 #define HTTP_CONN_SPARE_MAX 256                  /* idle requests kept for reuse */
 #define HTTP_CONN_LINGER_MS 2000
 #define HTTP_CONN_OUT_BYTES_MAX ((size_t)512 << 20) /* HTTP_PIPELINE_MAX of the largest answers */
 #define HTTP_CONN_ID_BYTES 53
-#define HTTP_CONN_LINGER_BYTES_MAX ((size_t)64 << 20) /* of a refused request, read into nothing */
+#define HTTP_CONN_LINGER_BYTES_MAX ((size_t)64 << 20) /* of a refused request, read and discarded */
 #define HTTP_CONN_REFUSAL_BYTES 256
 #define HTTP_CONN_REFUSAL_TYPE "application/x-amz-json-1.0"
 
@@ -47,7 +47,7 @@ struct http_req {
 	struct buf reply;              /* an answer that must wait for earlier ones */
 	bool handed, answered, closes; /* closes: the last of its connection */
 	bool head_done, continue_due;
-	size_t counted; /* of server->bodies_n */
+	size_t counted; /* its part of server->bodies_n */
 	char id[HTTP_CONN_ID_BYTES];
 };
 
@@ -64,10 +64,10 @@ struct http_conn {
 	struct tls *tls;
 	struct http_conn_reqs reqs;
 	unsigned reqs_n;
-	struct http_req *reading; /* the request that is coming */
-	struct buf rest;          /* plain input that has to wait */
+	struct http_req *reading; /* the request that is being read */
+	struct buf rest;          /* decrypted input that is not parsed yet */
 	struct buf out, sending;
-	size_t sent;   /* bytes of sending that libuv has had */
+	size_t sent;   /* bytes of sending that were passed to libuv */
 	size_t unsent; /* its part of the server's unsent_bytes */
 	uv_write_t write;
 	bool writing, paused, dirty, closing;
@@ -79,7 +79,7 @@ struct http_conn {
 	enum http_conn_wait wait;
 	uint64_t since_ms;
 	size_t dropped; /* bytes read while lingering */
-	size_t mark;    /* progress when the wait began or was last looked at */
+	size_t mark;    /* the progress when the wait began or was last checked */
 	TAILQ_ENTRY(http_conn) link;
 	STAILQ_ENTRY(http_conn) dirty_link;
 };
@@ -94,11 +94,11 @@ struct http_server {
 		uv_tcp_t tcp;
 		uv_pipe_t pipe;
 	} listener;
-	uv_tcp_t twin; /* localhost is [::1], too */
+	uv_tcp_t twin; /* a second listener, because localhost is also [::1] */
 	uv_timer_t timer;
 	uv_prepare_t prepare;
 	uv_check_t check;
-	unsigned handles; /* of these five, open ones */
+	unsigned handles; /* how many of these five handles are open */
 	void (*handler)(struct http_req *req, void *arg);
 	void *arg;
 	char *path;
@@ -116,7 +116,7 @@ struct http_server {
 	size_t bodies_n; /* bytes of bodies in memory */
 	unsigned held;   /* requests handed over and not answered */
 	struct http_counts counts;
-	uint8_t *rx, *plain;                /* HTTP_CONN_READ_BYTES each, of whoever reads just now */
+	uint8_t *rx, *plain;                /* HTTP_CONN_READ_BYTES each, shared by all connections */
 	z_stream pack[HTTPMSG_DEFLATE + 1]; /* by coding */
 	struct buf packed;
 	uint64_t seed[4];
@@ -130,7 +130,7 @@ void http_conn_start(struct http_conn *c); /* after accepting */
 void http_conn_close(struct http_conn *c);
 void http_conn_turn(struct http_conn *c); /* write, read or close, as far as possible now */
 void http_conn_expire(struct http_conn *c, uint64_t now_ms);
-void http_conn_touch(struct http_conn *c);     /* give it a turn before the loop waits again */
+void http_conn_touch(struct http_conn *c);     /* mark it dirty, so that it is serviced before the loop polls again */
 void http_conn_answered(struct http_req *req); /* its answer is in conn->out (it was first) or in reply */
 void http_conn_req_free(struct http_req *req);
 

@@ -47,7 +47,7 @@ struct httpmsg_peer {
 	unsigned heads, messages;
 };
 
-/* --- llhttp's reading --------------------------------------------------------------------------------------------- */
+/* --- the second parser, llhttp ------------------------------------------------------------------------------------ */
 
 static struct httpmsg_peer *peer_of(llhttp_t *p)
 {
@@ -102,7 +102,7 @@ static const llhttp_settings_t settings = {
 	.on_message_complete = on_message,
 };
 
-/* An upgrade is offered by some clients and never taken: llhttp only stops where we stop anyway. */
+/* Some clients offer an upgrade, which we never accept.  llhttp then pauses, but only where we stop anyway. */
 static bool peer_feed(struct httpmsg_peer *p, struct bytes in)
 {
 	llhttp_errno_t rc = llhttp_execute(&p->parser, (const char *)in.p, in.n);
@@ -137,7 +137,7 @@ void httpmsg_init(struct httpmsg *m)
 	memset(m, 0, sizeof *m);
 	buf_init(&m->head, HTTPMSG_LINE_BYTES_MAX + HTTPMSG_HEAD_BYTES_MAX);
 	buf_init(&m->store, HTTPMSG_BODY_BYTES_MAX);
-	buf_init(&m->plain, HTTPMSG_BODY_BYTES_MAX + 1); /* one byte too many says that there are more */
+	buf_init(&m->plain, HTTPMSG_BODY_BYTES_MAX + 1); /* the extra byte shows that the body is too large */
 	m->peer = mem_new(sizeof *m->peer);
 }
 
@@ -209,8 +209,7 @@ static enum httpmsg_step head_done(struct httpmsg *m)
 }
 
 /*
- * Lines are looked at as they come, so that a client that ends them with a bare LF is told so instead of waiting for a
- * CRLF CRLF that never comes.
+ * Lines are checked as they arrive, so that a client that ends them with a bare LF gets an error instead of a timeout.
  */
 static enum httpmsg_step feed_head(struct httpmsg *m, struct bytes in, size_t *used)
 {
@@ -223,7 +222,7 @@ static enum httpmsg_step feed_head(struct httpmsg *m, struct bytes in, size_t *u
 	if (before == 0 && (in.p[0] < 'A' || in.p[0] > 'Z'))
 		return bad(m, 400, "not an HTTP request");
 	if (in.n > 1024) {
-		/* Do not carry a body along only to drop it again. */
+		/* Copy only up to the end of the head, and not the body. */
 		const uint8_t *end = memmem(in.p, in.n, "\r\n\r\n", 4);
 
 		if (end != NULL)
@@ -409,10 +408,7 @@ struct bytes httpmsg_header(const struct httpmsg *m, const char *name, size_t *c
 	return found;
 }
 
-/*
- * What zlib wants to hear of the format.  "deflate" means the zlib format, but many send the bare stream that this
- * wraps.
- */
+/* zlib's windowBits for the body's format.  "deflate" means the zlib format, but many clients send raw deflate. */
 static int window_bits(const struct httpmsg *m)
 {
 	const uint8_t *p = m->body.p;

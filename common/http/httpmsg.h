@@ -1,8 +1,8 @@
 /*
  * httpmsg: one HTTP/1.1 request, parsed strictly from bytes as they arrive.
- * Source: RFC 9110, RFC 9112.  Two readings decide: our own scan of the raw bytes and llhttp's.  Whatever the two, or
- * any two servers, could read differently is refused: the rules are listed in httpmsg.c.
- * Does not: I/O, clocks, unpack a body by itself (it may be a bomb: authenticate first, then httpmsg_unpack).
+ * Source: RFC 9110, RFC 9112.  Two parsers read each request: our own and llhttp.  Against request smuggling, whatever
+ * the two, or any two servers, could read differently is refused; httpmsg.c lists the rules.
+ * Does not: do I/O, read a clock, or decompress a body by itself (it may be a bomb: authenticate, then httpmsg_unpack).
  */
 #ifndef COMMON_HTTP_HTTPMSG_H
 #define COMMON_HTTP_HTTPMSG_H
@@ -41,7 +41,7 @@ struct httpmsg {
 	unsigned minor; /* HTTP/1.minor: 0 or 1 */
 	bool keep_alive;
 	bool expect_continue;       /* a client that waits for "100 Continue" */
-	enum httpmsg_coding accept; /* how a large answer is packed for this client */
+	enum httpmsg_coding accept; /* how to compress a large answer for this client */
 	/* From HTTPMSG_DONE on: */
 	struct bytes body; /* as sent, without chunk framing: what is signed */
 	/* From HTTPMSG_BAD on: */
@@ -56,8 +56,8 @@ struct httpmsg {
 	int phase;
 	enum httpmsg_coding coding; /* of the body */
 	bool chunked, target_query;
-	bool ext_open, ext_value;  /* a chunk extension wants a character; is past its = */
-	struct httpmsg_peer *peer; /* llhttp's reading */
+	bool ext_open, ext_value;  /* a chunk extension needs another character; its = has been read */
+	struct httpmsg_peer *peer; /* the state of the second parser, llhttp */
 };
 
 void httpmsg_init(struct httpmsg *m);
@@ -65,8 +65,8 @@ void httpmsg_fini(struct httpmsg *m);
 void httpmsg_reset(struct httpmsg *m); /* ready for the next request; keeps modest buffers */
 
 /*
- * Take bytes of the connection.  *used of in were taken.  After HTTPMSG_DONE or HTTPMSG_BAD only reset or fini.
- * An end of the connection is the caller's business: a request is whole at HTTPMSG_DONE or was never there.
+ * Feed bytes of the connection; *used of them were consumed.  After HTTPMSG_DONE or HTTPMSG_BAD, call only reset or
+ * fini.  The caller handles the end of the connection: a request that has not reached HTTPMSG_DONE is discarded.
  */
 enum httpmsg_step httpmsg_feed(struct httpmsg *m, struct bytes in, size_t *used);
 bool httpmsg_started(const struct httpmsg *m);    /* some bytes of it have come */

@@ -18,23 +18,25 @@
 struct origin_check {
 	bool any_key;    /* false: signatures are checked, and this module refuses nothing */
 	bool open;       /* other machines may send requests */
-	bool any_origin; /* so may every web page */
+	bool any_origin; /* every web page may send requests */
 	bool like_local; /* GET is refused, as DynamoDB Local refuses it */
 	struct opt_list origins, names;
 };
 
-#define ORIGIN_CHECK_OPTS(g)                                                                                         \
-	OPT_FLAG(0, "any-key", "take any access key, region and signature, or none: for tests", &(g).any_key),       \
-		OPT_FLAG(0, "open-to-network", "let --any-key serve other machines, too", &(g).open),                \
-		OPT_LIST(0, "origin", "ORIGIN", "let web pages of https://HOST[:PORT] use --any-key", &(g).origins), \
-		OPT_LIST(0, "host-name", "NAME", "a name of this server, beside private ones, for --any-key",        \
-	                 &(g).names)
+/* clang-format off */
+#define ORIGIN_CHECK_OPTS(g) \
+	OPT_FLAG(0, "any-key", "accept any access key, region and signature, or none: for tests", &(g).any_key), \
+	OPT_FLAG(0, "open-to-network", "let --any-key serve other machines, too", &(g).open), \
+	OPT_LIST(0, "origin", "ORIGIN", "let web pages of https://HOST[:PORT] use --any-key", &(g).origins), \
+	OPT_LIST(0, "host-name", "NAME", "a public name of this server that --any-key accepts as Host", &(g).names)
+/* clang-format on */
 
-/* What `ddb local` tells the router. */
-#define ORIGIN_CHECK_LOCAL_OPTS(g)                                                                         \
-	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin),                    \
-		OPT_FLAG(0, "like-local", "with --any-key, answer GET / with 400, as DynamoDB Local does", \
-	                 &(g).like_local)
+/* The options that `ddb local` passes to the router. */
+/* clang-format off */
+#define ORIGIN_CHECK_LOCAL_OPTS(g) \
+	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin), \
+	OPT_FLAG(0, "like-local", "with --any-key, answer GET / with 400, as DynamoDB Local does", &(g).like_local)
+/* clang-format on */
 
 /* Is this an origin as browsers send it?  One with a path, or a *, would never match. */
 bool origin_check_is_origin(const char *origin);

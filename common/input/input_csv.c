@@ -6,7 +6,7 @@
 #include "base/mem.h"
 
 /*
- * How far the end of a row has been looked for.  The search goes on from here when more text comes, so it takes linear
+ * The state of the search for the end of a row.  The search resumes here when more text arrives, so it takes linear
  * time.
  */
 struct search {
@@ -16,7 +16,7 @@ struct search {
 	enum { AT_CELL, IN_BLANK, IN_PLAIN, IN_QUOTES, AT_QUOTE } place;
 };
 
-/* The cells of a row, up to its end. */
+/* The state of reading the cells of one row. */
 struct reading {
 	struct input_csv_row *row;
 	const uint8_t *start, *p, *end;
@@ -133,7 +133,7 @@ static bool has_escape(struct bytes cell)
 	return false;
 }
 
-/* from is the opening quote.  x->p is behind the closing one afterwards, and behind blanks. */
+/* from is the opening quote.  Afterwards x->p is past the closing quote and any blanks. */
 static bool read_quoted(struct reading *x, const uint8_t *from)
 {
 	const uint8_t *p = from + 1, *quote;

@@ -1,13 +1,14 @@
 /*
  * input_csv: reads rows of CSV and TSV, in these styles:
  *
- *	quotes   "a ""b"" c": separators and ends of lines in them are text; blanks around a cell without quotes are not
- *	exact    the same, but those blanks are text, as in RFC 4180
- *	escapes  a\tb\n: as `ddb scan --tsv` and databases write tabs; quotes and blanks are text
+ * 	quotes   "a ""b"" c": separators and line ends inside quotes are text; blanks around an unquoted cell are
+ *               dropped
+ * 	exact    the same, but those blanks are text, as in RFC 4180
+ * 	escapes  a\tb\n, as `ddb scan --tsv` and databases write TSV; quotes and blanks are text
  *
- * A row ends at the first end of a line outside quotes, whatever is wrong with it: the lines of a cell never become
- * rows.  One exception: a quote that is never closed, and that only a few whole lines follow, is taken for a slip.  Its
- * row ends with its line.
+ * A row ends at the first line end outside quotes, even if it is malformed, so the lines of a cell never become rows.
+ * There is one exception: a quote that is never closed, and that only a few whole lines follow, counts as a typing
+ * mistake, and its row ends with its line.
  * Does not: know columns, or what cells mean.
  */
 #ifndef COMMON_INPUT_INPUT_CSV_H
@@ -16,7 +17,8 @@
 #include "input/input_window.h"
 
 #define INPUT_CSV_CELLS_MAX 65536
-#define INPUT_CSV_SLIP_BYTES_MAX ((size_t)64 << 10) /* of those lines; more are taken for a long cell that is cut off */
+/* of the lines after an unclosed quote; more count as a long cell that was cut off */
+#define INPUT_CSV_SLIP_BYTES_MAX ((size_t)64 << 10)
 
 enum input_csv_style {
 	INPUT_CSV_QUOTES,
@@ -43,7 +45,7 @@ struct input_csv_row {
 enum input_csv_result {
 	INPUT_CSV_ROW,
 	INPUT_CSV_BAD,  /* see error; length is valid, the cells are not */
-	INPUT_CSV_MORE, /* the row may go on behind text */
+	INPUT_CSV_MORE, /* the row may continue after text */
 };
 
 void input_csv_fini(struct input_csv_row *row);
@@ -53,8 +55,8 @@ enum input_csv_result input_csv_read(struct input_csv_row *row, struct bytes tex
                                      enum input_csv_style style);
 
 /*
- * The same of the row at byte at of w's rest; more is read as long as the row may go on.  MORE: w is full, failed or
- * stopped.
+ * The same for the row at byte `at` of w's rest; reads more input while the row may continue.  MORE: w is full, has
+ * failed or was stopped.
  */
 enum input_csv_result input_csv_peek(struct input_csv_row *row, struct input_window *w, size_t at, uint8_t separator,
                                      enum input_csv_style style);
@@ -64,7 +66,10 @@ enum input_csv_result input_csv_peek(struct input_csv_row *row, struct input_win
  */
 bool input_csv_next(struct input_csv_row *row, struct input_window *w, uint8_t separator, enum input_csv_style style);
 
-/* Of n names in a header, one that is there twice; BYTES_NONE: none but the empty one is.  Sorts names. */
+/*
+ * A name that occurs twice among the n names of a header; BYTES_NONE if none does.  Empty names are ignored.  Sorts
+ * names.
+ */
 struct bytes input_csv_twice(struct bytes *names, size_t n);
 
 struct bytes input_csv_cell(const struct input_csv_row *row, size_t i);

@@ -8,8 +8,8 @@
 #include "item/num.h"
 
 /*
- * What a cell shows of the way in which its file writes numbers.  The values are bits, so that those of many cells can
- * be joined.
+ * What a cell reveals about the number format of its file.  The values are bits, so that those of many cells can be
+ * ORed.
  */
 enum input_decimal {
 	INPUT_DECIMAL_NONE = 0,   /* 12, 1 200, 1,200, or no number */

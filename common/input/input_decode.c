@@ -9,13 +9,17 @@
 
 #include "base/mem.h"
 
-#define MARK_BYTES 4          /* what tells an encoding, at most */
+#define MARK_BYTES 4          /* the most bytes that are needed to detect an encoding */
 #define GZIP_WINDOW (15 + 16) /* zlib: the largest window, and a gzip header */
 
 bool input_decode_init(struct input_decode *d, int fd, struct bytes text, const char *encoding)
 {
 	*d = (struct input_decode){
-		.fd = fd, .text = text, .block = INPUT_DECODE_BLOCK, .stop_fd = -1, .encoding = encoding
+		.fd = fd,
+		.text = text,
+		.block = INPUT_DECODE_BLOCK,
+		.stop_fd = -1,
+		.encoding = encoding,
 	};
 	buf_room(&d->raw, 1); /* C allows no offset from NULL, not even 0 */
 	buf_room(&d->plain, 1);
@@ -45,7 +49,7 @@ static enum input_decode_result fail(struct input_decode *d, const char *what)
 	return INPUT_DECODE_FAILED;
 }
 
-/* --- as it is ----------------------------------------------------------------------------------------------------- */
+/* --- raw bytes ---------------------------------------------------------------------------------------------------- */
 
 /* Wait until the file or stop_fd can be read.  True: stop_fd can. */
 static bool is_stopped(const struct input_decode *d)
@@ -99,11 +103,11 @@ static enum input_decode_result want_raw(struct input_decode *d, size_t n)
 	return r == INPUT_DECODE_END && d->raw.n > d->raw_at ? INPUT_DECODE_MORE : r;
 }
 
-/* --- unzipped ----------------------------------------------------------------------------------------------------- */
+/* --- decompression ------------------------------------------------------------------------------------------------ */
 
 #define ION "$ion_1_0"
 
-/* No mark is all letters, since the name of a first column might begin with these. */
+/* No magic number here consists only of letters, because the name of a first column could begin with those. */
 static const struct {
 	struct bytes mark;
 	const char *what;
@@ -120,7 +124,7 @@ static const struct {
 	{ BYTES_LIT("SQLite format 3\0"), "an SQLite database: export a table as CSV" },
 };
 
-/* BZh, the size of blocks, and the mark of a block. */
+/* "BZh", the block size, and the magic number of a block. */
 static bool is_bzip2(struct bytes head)
 {
 	return head.n >= 10 && bytes_starts(head, BYTES_LIT("BZh")) && memcmp(head.p + 4, "1AY&SY", 6) == 0;
@@ -158,7 +162,7 @@ static enum input_decode_result begin(struct input_decode *d)
 	return INPUT_DECODE_MORE;
 }
 
-/* Behind a member: another one, or the end.  Tape drives and some tools fill up with zeros in front of either. */
+/* After a gzip member comes another one, or the end.  Tape drives and some tools pad with zeros before either. */
 static enum input_decode_result next_member(struct input_decode *d)
 {
 	enum input_decode_result r;
@@ -248,10 +252,11 @@ static enum input_decode_result read_plain(struct input_decode *d, struct buf *o
 	return r;
 }
 
-/* --- converted ---------------------------------------------------------------------------------------------------- */
+/* --- conversion to UTF-8 ------------------------------------------------------------------------------------------ */
 
 /*
- * The encoding that the first bytes tell, and how many of them are a mark.  NULL: UTF-8, or another that has its ASCII.
+ * Detect the encoding from the first bytes; *mark gets the length of the byte order mark.  NULL: UTF-8, or another
+ * superset of ASCII.
  */
 static const char *encoding_of(struct bytes head, size_t *mark)
 {
@@ -272,13 +277,13 @@ static const char *encoding_of(struct bytes head, size_t *mark)
 		}
 	}
 	*mark = 0;
-	/* Without a mark: a text for us begins with ASCII. */
+	/* Without a byte order mark, assume that the text begins with an ASCII character. */
 	if (head.n < MARK_BYTES || (head.p[0] == 0) == (head.p[1] == 0) || (head.p[2] == 0) == (head.p[3] == 0))
 		return NULL;
 	return head.p[0] == 0 ? "UTF-16BE" : "UTF-16LE";
 }
 
-/* Look at the first bytes, which are in plain. */
+/* Choose the encoding from the first bytes, which are in plain. */
 static enum input_decode_result choose(struct input_decode *d)
 {
 	enum input_decode_result r = INPUT_DECODE_MORE;
@@ -302,7 +307,7 @@ static enum input_decode_result choose(struct input_decode *d)
 	return d->converts ? INPUT_DECODE_MORE : fail(d, "iconv knows no UTF-16 here");
 }
 
-/* All of plain that is whole. */
+/* Convert all complete characters in plain. */
 static enum input_decode_result convert(struct input_decode *d, struct buf *out)
 {
 	size_t before = out->n, left = d->plain.n, room_n = 4 * left + MARK_BYTES;

@@ -1,8 +1,8 @@
 /*
- * input_decode: reads a file, a pipe or something else, unzips it, and converts it to UTF-8.
+ * input_decode: reads a file, a pipe or a callback, decompresses it, and converts it to UTF-8.
  *
  * gzip, zstd, UTF-16 and UTF-32 are recognized by their first bytes.  --encoding names any other encoding that iconv(3)
- * knows.  UTF-8 is not checked here; the readers do that.
+ * knows.  UTF-8 is not validated here; the readers do that.
  * Does not: log, look at lines, hold more than a few blocks.
  */
 #ifndef COMMON_INPUT_INPUT_DECODE_H
@@ -22,22 +22,22 @@ struct input_decode {
 	int fd;            /* -1: read from text instead */
 	struct bytes text; /* what is still to be read, if fd is -1 */
 	size_t block;      /* to read at a time */
-	/* If it is set: where the input comes from instead.  As read(2). */
+	/* If set, this supplies the input instead of fd and text.  It behaves as read(2). */
 	ssize_t (*more)(void *arg, void *to, size_t n);
 	void *more_arg;
-	bool ion;                               /* Amazon Ion in its text form is what the caller wants */
-	int stop_fd;                            /* readable when no more is to be read; -1: none */
+	bool ion;                               /* the caller accepts Amazon Ion in its text form */
+	int stop_fd;                            /* reading stops when this becomes readable; -1: none */
 	char message[INPUT_DECODE_MESSAGE_MAX]; /* after INPUT_DECODE_FAILED */
 
 	/* private */
-	struct buf raw, plain; /* as read; unzipped, not yet converted */
+	struct buf raw, plain; /* raw: as read; plain: decompressed, not yet converted */
 	size_t raw_at;
 	bool raw_end, plain_end;
-	bool begun, chosen;  /* begun: known whether it is gzip; chosen: the encoding is known */
-	bool zipped, member; /* member: in the middle of one */
+	bool begun, chosen;  /* begun: the compression is known; chosen: the encoding is known */
+	bool zipped, member; /* member: inside a gzip member or a zstd frame */
 	z_stream zip;
 	ZSTD_DStream *zstd;   /* NULL: it is not compressed by zstd */
-	bool full;            /* zstd may have more without reading more */
+	bool full;            /* zstd may have more output without more input */
 	const char *encoding; /* NULL: by the first bytes */
 	iconv_t converter;
 	bool converts;

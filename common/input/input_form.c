@@ -13,13 +13,13 @@ enum look {
 	LOOK_LIST,
 };
 
-/* What an object has, member by member. */
+/* What was found among the members of an object. */
 struct seen {
 	size_t members, scalars, typed, objects_lists;
-	bool key;                 /* a member with the name of the table's key, fit to be one */
+	bool key;                 /* a member with the name of the table's key and a valid key type */
 	bool table;               /* a list with the table's name */
 	bool items, only_of_scan; /* "Items", and nothing that scan does not print */
-	struct bytes inside;      /* a member that only ever stands around items */
+	struct bytes inside;      /* a member whose name is used only for wrappers of items */
 	struct bytes first;       /* list of objects */
 	const char *refuse;
 };
@@ -39,7 +39,7 @@ static bool is_type(struct bytes name)
 	return name.n > 0 && name.n <= 4 && is_one_of(name, types);
 }
 
-/* Beside "Items" in what scan, query and the SDKs' answers to them have. */
+/* Is this a member that accompanies "Items" in the output of scan and query, or of the SDKs? */
 static bool is_of_scan(struct bytes name)
 {
 	static const char *const names[] = { "Items",
@@ -55,8 +55,8 @@ static bool is_of_scan(struct bytes name)
 	return name.n > 0 && (name.p[0] < 'a' || name.p[0] > 'z') && is_one_of(name, names);
 }
 
-/* Look at the value that r->token begins; r is at its end then, or at an error. */
-static enum look look(struct json_read *r)
+/* Classify the value that r->token begins.  Afterwards r is at the value's end, or at an error. */
+static enum look classify_value(struct json_read *r)
 {
 	unsigned outside = r->depth - (r->token == JSON_OBJECT || r->token == JSON_ARRAY);
 	enum look what;
@@ -80,7 +80,7 @@ static enum look look(struct json_read *r)
 	return what;
 }
 
-static void note(struct seen *s, struct bytes name, enum look what, const struct input_form_hints *hints)
+static void record_member(struct seen *s, struct bytes name, enum look what, const struct input_form_hints *hints)
 {
 	static const char *const around[] = { "Item",      "PutRequest", "RequestItems", "UnprocessedItems",
 		                              "Responses", NULL };
@@ -152,7 +152,7 @@ struct input_form input_form_of(struct json_read *r, struct bytes object, const 
 
 		json_read_next(r);
 		if (r->token != JSON_ERROR)
-			note(&s, name, look(r), hints);
+			record_member(&s, name, classify_value(r), hints);
 	}
 	return decide(&s, hints);
 }

@@ -22,7 +22,7 @@ enum input_form_kind {
 	INPUT_FORM_PLAIN,
 	INPUT_FORM_TYPED,
 	INPUT_FORM_AROUND, /* it contains items: look into one member, or into all */
-	INPUT_FORM_NONE,   /* nothing that can be written: message says why */
+	INPUT_FORM_NONE,   /* nothing that can be loaded: message says why */
 };
 
 /* What the caller knows of the items; the texts may be NULL. */

@@ -39,7 +39,7 @@ static struct bytes trim(struct bytes text)
 	return text;
 }
 
-/* Past blanks and commas, to what is next; false at the end. */
+/* Skip blanks and commas, and peek at the next byte; false at the end. */
 static bool find_next(struct input_json *j, uint8_t *c)
 {
 	do {
@@ -58,16 +58,16 @@ static bool find_next(struct input_json *j, uint8_t *c)
 	return false;
 }
 
-/* --- giving out --------------------------------------------------------------------------------------------------- */
+/* --- results ------------------------------------------------------------------------------------------------------ */
 
-static void take(struct input_json *j, size_t n)
+static void consume(struct input_json *j, size_t n)
 {
 	j->text = trim((struct bytes){ input_window_rest(j->window).p, n });
 	j->line = j->window->line;
 	input_window_skip(j->window, n);
 }
 
-/* Give out the next n bytes as refused; what is wrong is at byte at of them. */
+/* Return the next n bytes as refused.  The error is at byte `at` of them. */
 static enum input_json_result refuse(struct input_json *j, size_t n, size_t at, const char *why)
 {
 	struct bytes text = trim((struct bytes){ input_window_rest(j->window).p, n });
@@ -78,7 +78,7 @@ static enum input_json_result refuse(struct input_json *j, size_t n, size_t at, 
 		why = blame;
 	input_window_locate(j->window, text, at < text.n ? at : text.n, &j->where, &column);
 	snprintf(j->message, sizeof j->message, PJSON_WHERE "%zu: %s", column, why);
-	take(j, n);
+	consume(j, n);
 	return INPUT_JSON_REFUSED;
 }
 
@@ -91,7 +91,7 @@ static enum input_json_result refuse_item(struct input_json *j, size_t n, bool l
 	if (located)
 		return refuse(j, n, json_read_where(&j->read), why);
 	j->where = j->window->line;
-	take(j, n);
+	consume(j, n);
 	return INPUT_JSON_REFUSED;
 }
 
@@ -126,18 +126,18 @@ bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char
 	return false;
 }
 
-/* --- where things end --------------------------------------------------------------------------------------------- */
+/* --- finding the end of a value ----------------------------------------------------------------------------------- */
 
 enum end {
 	END_WHOLE,   /* its brackets are closed */
-	END_MISSING, /* they cannot be, or the input ends */
+	END_MISSING, /* its brackets cannot be closed, or the input ends */
 	END_DEEP,    /* either, and it has more than INPUT_JSON_DEPTH_MAX levels */
 	END_FAR,     /* not within INPUT_WINDOW_BYTES_MAX */
 };
 
-/* A value with brackets that begins where the window stands. */
+/* The scan of a bracketed value that begins at the window's position. */
 struct reach {
-	size_t n;    /* of its bytes looked at */
+	size_t n;    /* bytes scanned */
 	size_t next; /* where the first line begins with an object, if there is one */
 	unsigned depth;
 	bool quoted, escaped, deep, whole, broken;
@@ -150,7 +150,7 @@ static bool may_begin(const struct reach *r)
 	return r->before == ':' || r->before == '[' || (r->before == ',' && r->depth > 1);
 }
 
-/* In a string: none of JSON spans lines. */
+/* Scan a byte inside a string.  No JSON string spans lines. */
 static void follow_string(struct reach *r, uint8_t c)
 {
 	r->broken = c == '\n' || c == '\r';
@@ -198,21 +198,23 @@ static enum end find_end(struct input_json *j, struct bytes *seen, size_t *n)
 		follow(&r, *seen);
 	} while (!r.whole && !r.broken && input_window_more(j->window));
 	*seen = (struct bytes){ input_window_rest(j->window).p, r.n };
-	/* Were a deep value cut at its next line, each of its lines would be followed to the end again. */
+	/*
+	 * A deep value is not cut at its next line, because each of its lines would then be scanned to the end again.
+	 */
 	*n = r.whole || r.deep || r.next == 0 ? r.n : r.next;
 	if (!r.whole && !r.broken && !input_window_has_room(j->window))
 		return END_FAR;
 	return r.deep ? END_DEEP : r.whole ? END_WHOLE : END_MISSING;
 }
 
-/* Enough of the rest for a line, or for any name or scalar that belongs around items. */
+/* Read enough for a line, or for any name or scalar of a wrapper. */
 static struct bytes want_some(struct input_json *j)
 {
 	return input_window_want_line(j->window, INPUT_DECODE_BLOCK);
 }
 
 /*
- * Past what is too long for the window: a value with brackets, so that no object inside it becomes an item, or else a
+ * Skip what is too long for the window: a whole bracketed value, so that no object inside it becomes an item, or else a
  * line.
  */
 static enum input_json_result refuse_long(struct input_json *j)
@@ -243,7 +245,7 @@ static enum input_json_result refuse_long(struct input_json *j)
 	return INPUT_JSON_REFUSED;
 }
 
-/* --- what stands around items ------------------------------------------------------------------------------------- */
+/* --- wrappers: lists and objects that contain items --------------------------------------------------------------- */
 
 static enum input_json_result enter(struct input_json *j, bool list, struct bytes member)
 {
@@ -257,7 +259,7 @@ static enum input_json_result enter(struct input_json *j, bool list, struct byte
 	return INPUT_JSON_ITEM;
 }
 
-/* The innermost list or object around items has no end. */
+/* The innermost wrapper has no end. */
 static enum input_json_result refuse_open(struct input_json *j)
 {
 	j->where = j->line = j->frames[j->depth - 1].line;
@@ -267,7 +269,7 @@ static enum input_json_result refuse_open(struct input_json *j)
 	return INPUT_JSON_REFUSED;
 }
 
-/* Something that is no object where an item should be: up to the end of the line, or of the list's element. */
+/* Refuse something other than an object where an item should be, up to the end of the line or of the list's element. */
 static enum input_json_result refuse_other(struct input_json *j, struct item_build *b)
 {
 	bool quoted = false, located, ended = false;
@@ -292,8 +294,8 @@ static enum input_json_result refuse_other(struct input_json *j, struct item_bui
 	return refuse_item(j, n, located);
 }
 
-/* Past the value of a member that is not looked into. */
-static enum input_json_result pass(struct input_json *j, struct item_build *b, bool more)
+/* Skip the value of a member that contains no items. */
+static enum input_json_result skip_value(struct input_json *j, struct item_build *b, bool more)
 {
 	struct bytes rest = input_window_rest(j->window);
 	enum end end;
@@ -319,7 +321,7 @@ static enum input_json_result pass(struct input_json *j, struct item_build *b, b
 	return INPUT_JSON_ITEM;
 }
 
-/* A member of an object around items begins here. */
+/* Read a member of a wrapper. */
 static enum input_json_result read_member(struct input_json *j, struct item_build *b)
 {
 	const char *wanted = j->frames[j->depth - 1].member;
@@ -339,10 +341,10 @@ static enum input_json_result read_member(struct input_json *j, struct item_buil
 	if (!find_next(j, &c))
 		return refuse_open(j);
 	j->due = found && (c == '{' || c == '[');
-	return j->due ? INPUT_JSON_ITEM : pass(j, b, more);
+	return j->due ? INPUT_JSON_ITEM : skip_value(j, b, more);
 }
 
-/* {}: where something around items has none, as in {"UnprocessedItems":{}}. */
+/* Is this {}, a wrapper without items, as in {"UnprocessedItems":{}}? */
 static bool is_empty(struct bytes object)
 {
 	for (size_t i = 1; i + 1 < object.n; i++)
@@ -353,7 +355,7 @@ static bool is_empty(struct bytes object)
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
 
-/* An item that is all in text, and whose first member tells its form, as most do. */
+/* The fast path: an item that is wholly in text, and whose first member shows its form. */
 static bool read_quickly(struct input_json *j, struct bytes text, struct item_build *b)
 {
 	enum input_form_kind kind = input_form_glance(&j->read, text);
@@ -365,11 +367,11 @@ static bool read_quickly(struct input_json *j, struct bytes text, struct item_bu
 	json_read_next(&j->read);
 	if (!input_json_item(&j->read, kind == INPUT_FORM_TYPED, b, j->message, &located))
 		return false;
-	take(j, json_read_done(&j->read));
+	consume(j, json_read_done(&j->read));
 	return true;
 }
 
-/* An object begins here: *found tells whether it is an item, or else where to go on looking. */
+/* Read the object that begins here.  *found is set if it is an item; otherwise the search continues. */
 static enum input_json_result read_object(struct input_json *j, struct item_build *b, bool *found)
 {
 	struct input_form form;
@@ -391,7 +393,7 @@ static enum input_json_result read_object(struct input_json *j, struct item_buil
 	if (form.kind == INPUT_FORM_PLAIN && end == END_WHOLE && j->depth > 0 && !j->frames[j->depth - 1].list &&
 	    is_empty(seen))
 		return enter(j, false, BYTES_NONE);
-	/* What is too deep to be read would be followed again for each level around it. */
+	/* A value that is too deep to be read would be scanned again for each wrapper around it. */
 	if (form.kind == INPUT_FORM_AROUND && j->read.depth < INPUT_JSON_DEPTH_MAX)
 		return enter(j, false, form.member);
 	if (end == END_FAR)
@@ -403,11 +405,11 @@ static enum input_json_result read_object(struct input_json *j, struct item_buil
 	*found = input_json_item(&j->read, form.kind == INPUT_FORM_TYPED, b, j->message, &located);
 	if (!*found)
 		return refuse_item(j, n, located);
-	take(j, json_read_done(&j->read));
+	consume(j, json_read_done(&j->read));
 	return INPUT_JSON_ITEM;
 }
 
-/* No item and no mistake: a comment, or what frames a text in chats and in Markdown. */
+/* Is the line a comment, or the fence that chats and Markdown put around code?  Such lines are skipped. */
 static bool is_remark(struct bytes line)
 {
 	return bytes_starts(line, BYTES_LIT("//")) || bytes_starts(line, BYTES_LIT("#")) ||
@@ -478,7 +480,7 @@ enum input_json_result input_json_object(struct input_json *j)
 			n = input_window_want_line(j->window, j->window->max).n;
 		if (c == '{' ? find_end(j, &seen, &n) == END_FAR : n == j->window->max)
 			return refuse_long(j);
-		take(j, n);
+		consume(j, n);
 		return INPUT_JSON_ITEM;
 	}
 	return INPUT_JSON_END;

@@ -1,12 +1,12 @@
 /*
- * input_json: reads the items of a JSON text of any length.  They may follow each other, and be in lists or in the
- * objects that input_form.h knows.
+ * input_json: reads the items of a JSON text of any length.  The items may follow each other, or be inside wrappers:
+ * lists, and the objects that input_form.h knows.
  *
  * White space or commas separate items.  A malformed object, or one that is not an item, is returned as REFUSED, and
  * reading continues after it.  If its closing bracket is missing, it is cut at the next line that begins with an
- * object.  Where the next item cannot be found, the input ends as FAILED: behind too many levels around items, and in
- * too long a value.  Memory: one item; and up to INPUT_WINDOW_BYTES_MAX of an object that contains items, to find out
- * what it is.
+ * object.  If the next item cannot be found, because wrappers nest too deep or a value is too long, the input ends as
+ * FAILED.
+ * Memory: one item, and up to INPUT_WINDOW_BYTES_MAX of a wrapper, to recognize it.
  */
 #ifndef COMMON_INPUT_INPUT_JSON_H
 #define COMMON_INPUT_INPUT_JSON_H
@@ -16,8 +16,8 @@
 #include "item/item_build.h"
 
 #define INPUT_JSON_MESSAGE_MAX 600
-#define INPUT_JSON_DEPTH_MAX 128 /* 32 levels, typed, and what is around */
-/* of a value that is too long for the window, and is passed over */
+#define INPUT_JSON_DEPTH_MAX 128 /* 32 levels of typed values, and the wrappers */
+/* of a value that is too long for the window, and is skipped */
 #define INPUT_JSON_PASS_BYTES_MAX ((size_t)64 << 20)
 #define INPUT_JSON_FRAMES_MAX 16 /* lists and objects around items */
 
@@ -40,7 +40,7 @@ struct input_json {
 	uint64_t line;                        /* where that begins */
 	uint64_t where;                       /* after REFUSED: the line that is wrong */
 	char message[INPUT_JSON_MESSAGE_MAX]; /* and why */
-	bool partial;                         /* a scan's answer says that its table has more */
+	bool partial;                         /* the input is a page of a scan, and says that more pages follow */
 };
 
 enum input_json_result {
@@ -61,8 +61,8 @@ bool input_json_peek(struct input_json *j, struct bytes *object);
 enum input_json_result input_json_object(struct input_json *j);
 
 /*
- * The value that r stands on as an item that PutItem takes.  False with a message, at byte json_read_where(r) if
- * *located.
+ * Read the value at r as an item that PutItem accepts.  False with a message; if *located, the error is at byte
+ * json_read_where(r).
  */
 bool input_json_item(struct json_read *r, bool typed, struct item_build *b, char message[INPUT_JSON_MESSAGE_MAX],
                      bool *located);

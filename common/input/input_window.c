@@ -40,7 +40,7 @@ void input_window_give_up(struct input_window *w, const char *fmt, ...)
 	w->at = w->buf.n;
 }
 
-/* What ends the lines of a text that begins so.  A \r at its very end may be the first half of \r\n. */
+/* Detect the line end from the start of a text.  A \r at its very end may be the first half of \r\n. */
 static uint8_t newline_of(struct bytes text)
 {
 	return text.n > 1 && memchr(text.p, '\n', text.n) == NULL && memchr(text.p, '\r', text.n - 1) != NULL ? '\r'

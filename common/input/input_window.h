@@ -10,7 +10,7 @@
 
 #include "input/input_decode.h"
 
-#define INPUT_WINDOW_BYTES_MAX ((size_t)16 << 20) /* the longest item of 400 KB, escaped, is a sixth of that */
+#define INPUT_WINDOW_BYTES_MAX ((size_t)16 << 20) /* six times the largest item of 400 KB with every byte escaped */
 
 struct input_window {
 	struct input_decode source;
@@ -53,7 +53,7 @@ void input_window_skip(struct input_window *w, size_t n);
 
 /* The line, from 1, and column, from 0, of byte at of text; text begins where the rest begins. */
 void input_window_locate(const struct input_window *w, struct bytes text, size_t at, uint64_t *line, size_t *column);
-/* If text, which is refused and begins where the rest begins, has several lines, append to message which ones. */
+/* If the refused text, which begins where the rest begins, spans several lines, append their numbers to message. */
 void input_window_tell_lines(const struct input_window *w, struct bytes text, char *message, size_t size);
 
 #endif

@@ -16,7 +16,7 @@ const char *item_type_name(uint8_t tag)
 	return names[tag];
 }
 
-/* Lengths below 128, nearly all, without the loop of cur_varint. */
+/* A fast path for lengths below 128, which are nearly all, without the loop of cur_varint. */
 static inline uint64_t get_varint(struct cur *c)
 {
 	if (!c->bad && c->p < c->end && *c->p < 0x80)
@@ -154,7 +154,7 @@ bool item_set_has(struct bytes body, struct bytes element)
 
 /* --- validation --------------------------------------------------------------------------------------------------- */
 
-/* bytes_utf8, past the ASCII in front, which is nearly always everything. */
+/* bytes_utf8, after skipping the leading ASCII, which is nearly always the whole string. */
 static bool check_utf8(struct bytes v)
 {
 	while (v.n >= 8 && (load_u64(v.p) & 0x8080808080808080ull) == 0)

@@ -23,10 +23,10 @@
 #include "item/num.h"
 
 #define ITEM_BYTES_MAX ((size_t)400 << 10) /* of item_size: the API's accounting */
-#define ITEM_ENCODED_MAX ((size_t)4 << 20) /* of the binary form; our own control rows too */
-#define ITEM_DEPTH_MAX 32                  /* lists, maps in one another, the item not counted */
+#define ITEM_ENCODED_MAX ((size_t)4 << 20) /* of the binary form, also for system rows */
+#define ITEM_DEPTH_MAX 32                  /* nested lists and maps; the item itself does not count */
 #define ITEM_NAME_MAX ((size_t)65535)
-/* As the service says it: */
+/* DynamoDB's own messages: */
 #define ITEM_TOO_LARGE "Item size has exceeded the maximum allowed size"
 #define ITEM_UPDATE_TOO_LARGE "Item size to update has exceeded the maximum allowed size"
 #define ITEM_NAME_EMPTY "One or more parameter values were invalid: An attribute name must not be empty"
@@ -96,10 +96,10 @@ bool item_check(struct bytes item);
 bool item_check_value(struct bytes raw);
 
 /*
- * Why the API does not store this item, in the service's words; NULL: it does.  PutItem and every reader of files ask
- * here.  The rules are narrower than the format: no attribute has an empty name, no value is inside ITEM_DEPTH_MAX
- * lists and maps, and the size is at most ITEM_BYTES_MAX.  Imports of earlier versions have stored items that break the
- * first two.
+ * DynamoDB's message if it would refuse to store this item, else NULL.  PutItem and every reader of files check here.
+ * The rules are narrower than the format: no attribute has an empty name, no value is inside ITEM_DEPTH_MAX lists and
+ * maps, and the size is at most ITEM_BYTES_MAX.  Imports of earlier versions have stored items that break the first
+ * two.
  */
 const char *item_refusal(struct bytes item);
 
@@ -118,7 +118,7 @@ struct item_head {
 	uint8_t flags;     /* 0 for now; unknown flags are refused */
 	uint64_t time_us;  /* hybrid timestamp, microseconds */
 	uint64_t slot;     /* log slot that wrote the item */
-	struct bytes lock; /* of a transaction (lock.h); empty for none */
+	struct bytes lock; /* of a transaction (data/tx_lock.h); empty for none */
 };
 
 #define ITEM_HEAD_VERSION 1

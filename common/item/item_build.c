@@ -52,7 +52,7 @@ static struct bytes ref_name(const struct item_build *b, const struct item_build
 	return (struct bytes){ b->out.p + r->name_at, r->name_n };
 }
 
-/* An entry of the innermost map or set: its name or element, and a note of where it is for when they are sorted. */
+/* Begin an entry of the innermost map or set: write its name or element, and record its offset for sorting. */
 static void put_name(struct item_build *b, struct bytes name)
 {
 	struct item_build_level *l = innermost(b);

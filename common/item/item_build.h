@@ -18,10 +18,10 @@
 
 #include "item/item.h"
 
-#define ITEM_BUILD_REFS_MAX ((size_t)1 << 19) /* map entries and elements in hand: 400 KB has fewer */
+#define ITEM_BUILD_REFS_MAX ((size_t)1 << 19) /* entries of all open maps and sets; an item of 400 KB has fewer */
 
 struct item_build_ref {           /* one entry of an open map or set */
-	uint32_t at, n;           /* where it starts in out, bytes in all */
+	uint32_t at, n;           /* its offset in out, and its whole length */
 	uint32_t name_at, name_n; /* its name; of a set, the element */
 };
 
@@ -72,17 +72,14 @@ bool item_build_close(struct item_build *b);
 
 /* Is what was built whole and valid?  Too deep, too large and false closes make it not. */
 bool item_build_ok(const struct item_build *b);
-struct bytes item_build_view(const struct item_build *b); /* valid until the next call but the two above */
-/*
- * For readers of files, who have closed an item: why PutItem would not store it (item_check, item_refusal); NULL: it
- * would.
- */
+struct bytes item_build_view(const struct item_build *b); /* valid until the next call that changes b */
+/* For readers of files, after closing an item: why PutItem would refuse it (item_check, item_refusal), or NULL. */
 const char *item_build_refusal(const struct item_build *b);
 
 /*
- * For writers of sorted entries without a builder: out holds, from start on, kept bytes of room and then count entries.
- * Puts the tag, the body's length and the count in front of them; for ITEM_NONE, an item, the count alone.  kept is at
- * most what these take, so 0 always does.
+ * For code that writes sorted entries without a builder.  From `start` on, out holds `kept` reserved bytes and then
+ * `count` entries.  This puts the tag, the body's length and the count in front of the entries; for an item
+ * (ITEM_NONE), only the count.  kept must not exceed the size of that head, so 0 is always valid.
  */
 void item_build_front(struct buf *out, size_t start, size_t kept, uint8_t tag, uint64_t count);
 

@@ -51,7 +51,7 @@ static const struct item_step *run_step(struct run run)
 	return &run.edit[0]->steps[run.d];
 }
 
-/* Splits off the front of run what shares its next step too. */
+/* Split off and return the leading edits of run that also share their next step. */
 static struct run run_take(struct run *run)
 {
 	struct run head = *run;
@@ -69,7 +69,7 @@ static bool run_is_leaf(struct run run)
 	return run.edit[0]->steps_n == run.d + 1; /* and then run.n is 1, as paths do not overlap */
 }
 
-/* Values inside one another in v, itself included. */
+/* The nesting depth of v, itself included. */
 static unsigned value_depth(struct value v)
 {
 	struct item_iter it = item_iter(v.body);

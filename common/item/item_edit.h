@@ -41,8 +41,8 @@ bool item_edit_find(struct bytes item, const struct item_step *steps, size_t n, 
 enum item_edit_result item_edit(struct buf *out, struct bytes item, const struct item_edit *edits, size_t n);
 
 /*
- * Append to out the encoded union, or difference (a without b), of two sets of one type.  A difference may be empty,
- * and no set is: then nothing is appended.  False then, and if a and b are not sets of one type.
+ * Append to out the encoded union, or difference (a without b), of two sets.  Returns false and appends nothing if a
+ * and b are not sets of one type, or if the difference is empty, because there are no empty sets.
  */
 bool item_edit_union(struct buf *out, struct value a, struct value b);
 bool item_edit_minus(struct buf *out, struct value a, struct value b);

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* Written as a macro of the compiler's type, as the house has no typedefs. */
+/* A macro, because the house style has no typedefs. */
 #define u128 unsigned __int128
 
 #define TEN19 10000000000000000000ull
@@ -16,47 +16,17 @@
 #define PAIRS_MAX 20  /* 38 digits, not aligned to pairs */
 #define SCALE_BIAS 64 /* scale, the magnitude in pairs, runs from -64 to 63 */
 
+/* clang-format off */
 static const u128 power[NUM_DIGITS_MAX + 1] = {
-	1,
-	10,
-	100,
-	1000,
-	10000,
-	100000,
-	1000000,
-	10000000,
-	100000000,
-	1000000000,
-	10000000000,
-	100000000000,
-	1000000000000,
-	10000000000000,
-	100000000000000,
-	1000000000000000,
-	10000000000000000,
-	100000000000000000,
-	TEN18,
-	TEN19,
-	(u128)TEN18 * 100,
-	(u128)TEN18 * 1000,
-	(u128)TEN18 * 10000,
-	(u128)TEN18 * 100000,
-	(u128)TEN18 * 1000000,
-	(u128)TEN18 * 10000000,
-	(u128)TEN18 * 100000000,
-	(u128)TEN18 * 1000000000,
-	(u128)TEN18 * 10000000000,
-	(u128)TEN18 * 100000000000,
-	(u128)TEN18 * 1000000000000,
-	(u128)TEN18 * 10000000000000,
-	(u128)TEN18 * 100000000000000,
-	(u128)TEN18 * 1000000000000000,
-	(u128)TEN18 * 10000000000000000,
-	(u128)TEN18 * 100000000000000000,
-	(u128)TEN18 *TEN18,
-	(u128)TEN18 *TEN19,
-	(u128)TEN18 *TEN19 * 10,
+	1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000, 10000000000, 100000000000,
+	1000000000000, 10000000000000, 100000000000000, 1000000000000000, 10000000000000000, 100000000000000000, TEN18,
+	TEN19, (u128)TEN18 * 100, (u128)TEN18 * 1000, (u128)TEN18 * 10000, (u128)TEN18 * 100000, (u128)TEN18 * 1000000,
+	(u128)TEN18 * 10000000, (u128)TEN18 * 100000000, (u128)TEN18 * 1000000000, (u128)TEN18 * 10000000000,
+	(u128)TEN18 * 100000000000, (u128)TEN18 * 1000000000000, (u128)TEN18 * 10000000000000,
+	(u128)TEN18 * 100000000000000, (u128)TEN18 * 1000000000000000, (u128)TEN18 * 10000000000000000,
+	(u128)TEN18 * 100000000000000000, (u128)TEN18 * TEN18, (u128)TEN18 * TEN19, (u128)TEN18 * TEN19 * 10,
 };
+/* clang-format on */
 
 static int count_digits(u128 v)
 {
@@ -72,7 +42,7 @@ static int magnitude(const struct num *n)
 	return n->exponent + count_digits(n->digits);
 }
 
-/* Trims v, which may be up to the type's maximum, and checks it against what a number may be. */
+/* Remove the trailing zeros of v, which may have any value, and check the precision and range of the result. */
 static enum num_result make(struct num *out, bool negative, u128 v, int exponent)
 {
 	struct num n = { 0, 0, false };
@@ -304,9 +274,9 @@ enum num_result num_add(struct num *out, const struct num *a, const struct num *
 	if (a->exponent < b->exponent)
 		return num_add(out, b, a);
 	/*
-	 * Both in units of b's last place.  If a's is higher, b's last digit is the sum's last digit, so a sum of more
-	 * than 38 digits cannot be trimmed.  That is certain when a alone takes 39 and starts with 2 or more; below,
-	 * everything fits 128 bits.
+	 * Align both to b's last digit.  If a's exponent is higher, b's last digit is the sum's last digit, so a sum of
+	 * more than 38 digits has no trailing zeros to remove.  The sum is certainly too long when a alone has 39
+	 * digits and starts with 2 or more; below that, everything fits 128 bits.
 	 */
 	gap = a->exponent - b->exponent;
 	high = a->digits;

@@ -45,8 +45,8 @@ enum num_result num_parse(struct num *out, struct bytes text);
 enum num_result num_parse_32(struct num *out, struct bytes text);
 
 /*
- * The API's message, a ValidationException's, for a result other than NUM_OK.  To NUM_MALFORMED's the service appends
- * ": " and the text.
+ * The message of the ValidationException for a result other than NUM_OK.  For NUM_MALFORMED, DynamoDB appends ": " and
+ * the text.
  */
 const char *num_message(enum num_result r);
 

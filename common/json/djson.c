@@ -12,9 +12,9 @@ struct reading {
 	struct item_build *b;
 	struct djson_error *e;
 	enum djson_words words;
-	bool stored;       /* djson_stored */
+	bool stored;       /* called by djson_stored */
 	struct buf binary; /* an element of a BS, decoded */
-	unsigned depth;    /* lists and maps around the value at hand */
+	unsigned depth;    /* lists and maps around the current value */
 };
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
@@ -25,7 +25,7 @@ static void vset_error(struct djson_error *e, enum djson_result result, const ch
 	size_t kept = strlen(e->message);
 
 	e->result = result;
-	if (n >= (int)sizeof e->message) /* cut, so perhaps inside a character */
+	if (n >= (int)sizeof e->message) /* truncated, perhaps inside a character */
 		while (kept > 0 && !bytes_utf8((struct bytes){ (const uint8_t *)e->message, kept }))
 			e->message[--kept] = '\0';
 }
@@ -136,7 +136,7 @@ enum djson_result djson_skip(struct json_read *r, struct djson_error *e)
 	return json_read_skip(r) ? DJSON_OK : djson_mismatch(e, JSON_ERROR, JSON_OBJECT);
 }
 
-/* Is the current token the wanted one?  If not, the reading is over. */
+/* Is the current token the wanted one?  If not, reading ends with an error. */
 static bool want(struct reading *x, enum json_token token)
 {
 	if (x->r->token == (token == JSON_KEY ? JSON_OBJECT : token))
@@ -386,14 +386,16 @@ static bool too_deep(struct reading *x)
 	return x->r->token != JSON_ERROR;
 }
 
-/* What stands behind the type's name. */
+/* Read the value that follows the type's name. */
 static bool read_typed(struct reading *x, uint8_t tag)
 {
+	/* clang-format off */
 	static const uint8_t wanted[] = {
 		[ITEM_S] = JSON_STRING,  [ITEM_N] = JSON_STRING,  [ITEM_B] = JSON_STRING, [ITEM_SS] = JSON_ARRAY,
 		[ITEM_NS] = JSON_ARRAY,  [ITEM_BS] = JSON_ARRAY,  [ITEM_L] = JSON_ARRAY,  [ITEM_M] = JSON_KEY,
 		[ITEM_TRUE] = JSON_TRUE, [ITEM_NULL] = JSON_TRUE,
 	};
+	/* clang-format on */
 	bool truth = false;
 	struct num n;
 

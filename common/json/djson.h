@@ -42,7 +42,7 @@ struct djson_error {
  */
 enum djson_result djson_item(struct json_read *r, struct item_build *b, struct djson_error *e);
 enum djson_result djson_value(struct json_read *r, struct item_build *b, struct djson_error *e);
-/* These two have the current words; the same with a choice: */
+/* The two above use DJSON_CURRENT.  These let the caller choose the wording. */
 enum djson_result djson_item_as(enum djson_words words, struct json_read *r, struct item_build *b,
                                 struct djson_error *e);
 enum djson_result djson_value_as(enum djson_words words, struct json_read *r, struct item_build *b,
@@ -70,8 +70,9 @@ enum djson_result djson_bool(const struct json_read *r, bool *out, struct djson_
  * error.
  */
 bool djson_more(struct json_read *r);
-enum djson_result djson_ended(const struct json_read *r, struct djson_error *e); /* which of the two it was */
-enum djson_result djson_skip(struct json_read *r, struct djson_error *e);        /* over the value that begins here */
+/* after djson_more has returned false: OK at the end, else SYNTAX */
+enum djson_result djson_ended(const struct json_read *r, struct djson_error *e);
+enum djson_result djson_skip(struct json_read *r, struct djson_error *e); /* skip the value that begins here */
 
 /* Write an item as an attribute map, one value as an AttributeValue. */
 void djson_write_item(struct json_write *w, struct bytes item);

@@ -5,11 +5,11 @@
 #include "base/mem.h"
 
 struct member {
-	struct bytes text, bytes; /* as sent, and what that stands for */
-	size_t at;                /* its place in the request */
+	struct bytes text, bytes; /* as sent, and decoded */
+	size_t at;                /* its position in the request */
 };
 
-static int by_place(const void *x, const void *y)
+static int by_position(const void *x, const void *y)
 {
 	const struct member *a = x, *b = y;
 
@@ -21,7 +21,7 @@ static int by_bytes(const void *x, const void *y)
 	const struct member *a = x, *b = y;
 	int c = bytes_cmp(a->bytes, b->bytes);
 
-	return c != 0 ? c : by_place(a, b);
+	return c != 0 ? c : by_position(a, b);
 }
 
 static void sort_before_repeat(struct member *m, size_t n)
@@ -32,7 +32,7 @@ static void sort_before_repeat(struct member *m, size_t n)
 	for (size_t i = 1; i < n; i++)
 		if (m[i].at < repeat && bytes_eq(m[i].bytes, m[i - 1].bytes))
 			repeat = m[i].at;
-	qsort(m, n, sizeof *m, by_place);
+	qsort(m, n, sizeof *m, by_position);
 	qsort(m, repeat, sizeof *m, by_bytes);
 }
 

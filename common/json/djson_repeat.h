@@ -1,4 +1,4 @@
-/* djson_repeat: the list of members in the message about a string set or binary set that has one twice. */
+/* djson_repeat: formats the members of a string set or binary set for the message about duplicates. */
 #ifndef COMMON_JSON_DJSON_REPEAT_H
 #define COMMON_JSON_DJSON_REPEAT_H
 

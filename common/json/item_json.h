@@ -1,8 +1,8 @@
 /*
- * item_json: items and values as JSON, in either of two forms.
- *   typed  DynamoDB's own: {"S":"x"}, numbers as strings
- *   plain  strings, numbers, true, null; sets as arrays and binary as base64 strings, so that way loses their types
- * Does not: read (djson.h, pjson.h).
+ * item_json: writes items and values as JSON, in either of two forms.
+ *   typed  DynamoDB's own: {"S":"x"}, with numbers as strings
+ *   plain  strings, numbers, true, null.  Sets become arrays and binary becomes base64, so these lose their types
+ * Does not: read JSON (djson.h and pjson.h do).
  */
 #ifndef COMMON_JSON_ITEM_JSON_H
 #define COMMON_JSON_ITEM_JSON_H

@@ -74,10 +74,7 @@ enum json_token json_read_next(struct json_read *r);
 
 /* Consumes the value that r->token starts; false on an error. */
 bool json_read_skip(struct json_read *r);
-/*
- * The value whose first token began at that byte (json_read_where), once its last token was read: as it stands in the
- * text.
- */
+/* The verbatim text of the value that began at byte `from` (json_read_where).  Call it after the value's last token. */
 struct bytes json_read_text(const struct json_read *r, size_t from);
 /* How many bytes of the text were read: up to the end of the last token. */
 size_t json_read_done(const struct json_read *r);
@@ -89,8 +86,8 @@ bool json_read_finish(struct json_read *r);
 bool json_read_raw(struct json_read *r, struct bytes *out);
 
 /*
- * The writer appends to a buf; commas and colons are its own.  A zeroed struct with b set is ready.
- * The caller pairs begins with ends and gives a key before each value in an object.
+ * The writer appends to a buf, and inserts the commas and colons.  A zeroed struct with b set is ready.
+ * The caller pairs begins with ends, and gives a key before each value in an object.
  */
 struct json_write {
 	struct buf *b;

@@ -6,7 +6,7 @@
 #include "json/json.h"
 #include "json/json_scan.h"
 
-#define FEW_KEYS 16 /* compared with one another; more are sorted */
+#define FEW_KEYS 16 /* so many keys are compared pairwise; more are sorted */
 
 struct json_level {
 	size_t keys; /* the object's first key in r->keys */

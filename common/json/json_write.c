@@ -60,7 +60,10 @@ static void put_escape(struct buf *b, uint8_t c)
 	}
 }
 
-/* Comma if due, the quoted string, and what follows it: the usual string in one piece. */
+/*
+ * Write a comma if one is due, the quoted string, and what follows it.  A string without escapes is copied in one
+ * piece.
+ */
 static void put_string(struct json_write *w, struct bytes s, const char *after, size_t after_n)
 {
 	const uint8_t *start = s.p, *end = s.p + s.n, *p;

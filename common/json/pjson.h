@@ -3,8 +3,8 @@
  *
  *   string S, number N (verbatim, never through a double), true false BOOL, null NULL, array L, object M
  *
- * Back, sets print as arrays and binary as base64 strings, so that way loses their types: `ddb --typed` (djson.h) is
- * lossless.  Numbers print in canonical plain digits.
+ * On output, sets become arrays and binary becomes base64 strings, so these lose their types; `ddb --typed` (djson.h)
+ * is lossless.  Numbers are printed as canonical plain digits.
  */
 #ifndef COMMON_JSON_PJSON_H
 #define COMMON_JSON_PJSON_H

@@ -18,8 +18,8 @@
 #include "tls/tls.h"
 
 #define ACCEPTS_A_TURN 64
-#define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, and heartbeats must not wait for many */
-#define ACCEPT_PAUSE_MS 100  /* without descriptors a ready listener would spin */
+#define TLS_ACCEPTS_A_TURN 4 /* a handshake may take milliseconds, so more would delay heartbeats */
+#define ACCEPT_PAUSE_MS 100  /* when descriptors have run out, a ready listener would spin */
 
 /* --- the process's net */
 
@@ -195,9 +195,9 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_GAUGE("ddb_net_requests", NULL, "requests sent and not answered", &calls),
 		METRICS_COUNT("ddb_net_requests_ended_total", "how=\"lost\"", "requests without an answer", &lost),
 		METRICS_COUNT("ddb_net_requests_ended_total", "how=\"unsent\"", NULL, &unsent),
-		METRICS_COUNT("ddb_net_late_total", NULL, "answers behind their deadline", &late),
+		METRICS_COUNT("ddb_net_late_total", NULL, "answers that came after their deadline", &late),
 		METRICS_COUNT("ddb_net_refused_total", NULL, "greetings refused", &refused),
-		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections that broke the rules", &bad),
+		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped for protocol violations", &bad),
 		METRICS_COUNT("ddb_net_oversized_total", NULL, "frames too large to be sent", &oversized),
 	};
 
@@ -235,7 +235,7 @@ static bool accept_one(struct net_server *s)
 		return errno == ECONNABORTED || errno == EINTR;
 	if (n->conns_n >= NET_CONNS_MAX || !net_addr_trusts(&s->addr, fd)) {
 		if (n->conns_n < NET_CONNS_MAX)
-			log_warn("%s: dropped a client: another user", s->addr.text);
+			log_warn("%s: dropped a client that runs as another user", s->addr.text);
 		n->bad++;
 		close(fd);
 		return true;
@@ -369,7 +369,7 @@ void net_expect(struct net_peer *p, enum net_role role)
 
 void net_elsewhere(struct net_peer *p)
 {
-	if (p->conn == NULL || p->places_n < 2 || p->calls_n > 0)
+	if (p->conn == NULL || p->addrs_n < 2 || p->calls_n > 0)
 		return;
 	p->retry_ms = NET_ELSEWHERE_MS;
 	net_link_break(p->conn, 0, NULL);

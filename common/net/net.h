@@ -1,18 +1,20 @@
 /*
  * net: framed connections between the processes of a cluster, on a libuv loop.  Format: ddb-protocol(5).
- * Addresses: unix:path, tcp:host:port, tls:host:port (names are resolved once, at start).  The first frame each way is
- * hello / welcome or refuse: cluster id and protocol version must fit.  On unix: the peer's uid must be ours
- * (SO_PEERCRED); tcp: takes only loopback addresses.  On tls: both sides show certificates (cert.h), and each must
- * permit what its owner says it is.  A new certificate in the directory counts from the next connection on.
- * Writes of one turn of the loop leave in one system call: they go when the prepare handles of the loop run.  Prepare
- * handles started after net_new may still write; those started before must not.
- * With "net" in the environment's DDB_TRACE every frame is printed to stderr.
+ * The first frames are hello, and welcome or refuse: cluster id and protocol version must match.
+ * Host names are resolved once, at start.  The addresses are:
+ *   unix:path       the peer's uid must be ours (SO_PEERCRED)
+ *   tcp:host:port   only loopback
+ *   tls:host:port   both sides show certificates (tls/cert.h), which must permit the roles that they claim.  A new
+ *                   certificate in the directory is used from the next connection on
+ * The writes of one turn of the loop leave in one system call, when the loop runs its prepare handles.  Prepare handles
+ * started after net_new may still write; those started before must not.
+ * If the environment's DDB_TRACE contains "net", every frame is printed to stderr.
  * Does not: retry a request, start threads.
  *
- * Bounds: NET_FRAME_BYTES_MAX; NET_QUEUE_BYTES_MAX waiting to be written a connection (then net_answer, net_send and
- * net_request refuse); NET_REQUESTS_MAX outstanding a peer; NET_CONNS_MAX.  A peer that breaks the rules is dropped and
- * counted, never asserted on.  A frame that outgrows NET_FRAME_BYTES_MAX is logged and not sent: an answer is then
- * missing, a request ends as NET_UNSENT.
+ * Bounds: NET_FRAME_BYTES_MAX; NET_QUEUE_BYTES_MAX of unsent bytes for each connection (beyond it net_answer, net_send
+ * and net_request refuse); NET_REQUESTS_MAX outstanding requests for each peer; NET_CONNS_MAX.  A peer that violates
+ * the protocol is dropped and counted, never asserted on.  A frame that outgrows NET_FRAME_BYTES_MAX is logged and not
+ * sent: an answer is then missing, and a request ends as NET_UNSENT.
  */
 #ifndef COMMON_NET_NET_H
 #define COMMON_NET_NET_H
@@ -31,31 +33,30 @@
 
 enum net_role { NET_NODE = 1, NET_ROUTER, NET_MEMDS, NET_AUTOADMIN, NET_TOOL, NET_GAC };
 
-struct net;        /* one a process */
+struct net;        /* one for each process */
 struct net_server; /* a listening address */
-struct net_peer;   /* somebody we dial, again and again until net_hangup */
+struct net_peer;   /* a process that we dial, and redial until net_hangup */
 struct net_conn;   /* an accepted connection; valid during a callback */
 
 struct net_identity {
 	uint8_t cluster[16];
 	enum net_role role;
 	uint32_t incarnation; /* of a node; 0: none or none yet */
-	const char *name;     /* at most NET_NAME_MAX bytes count; of a node "node-" and its name */
+	const char *name;     /* at most NET_NAME_MAX bytes count; for a node, "node-" and its name */
 	const char *tls;      /* directory with ca.pem and host.pem, for tls:; NULL: none */
 };
 
 struct net *net_new(uv_loop_t *loop, const struct net_identity *id);
 /*
- * Writes what the kernel takes and closes everything.  Outstanding requests end from inside this call, so whatever
- * their arg points to must still be there; then nothing of net is called any more.  The loop must run once more to give
- * back the memory.
+ * Write what the kernel accepts, and close everything.  Outstanding requests end inside this call, so their args must
+ * still be valid.  No callback runs after it.  The loop must run once more to free the memory.
  */
 void net_free(struct net *n);
 void net_set_incarnation(struct net *n, uint32_t incarnation); /* for later hellos and welcomes */
 
 /*
- * Any process answers MSG_metrics with what print appends, the connections' own metrics and the process's.
- * net_metrics appends the connections' own alone.
+ * Every process answers MSG_metrics with what print appends, the metrics of its connections, and those of the process.
+ * net_metrics appends only those of the connections.
  */
 void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
 void net_metrics(struct net *n, struct buf *out);
@@ -65,7 +66,7 @@ void net_flush(struct net *n); /* send now what would leave at the end of the tu
 /* --- serving */
 
 /*
- * Listen on addr.  NULL after saying why (address in use, path too long, ...).  A stale unix socket file that nobody
+ * Listen on addr.  NULL after logging why (address in use, path too long, ...).  A stale unix socket file that nobody
  * listens on is replaced.
  *   handler  one request or message arrived; body is valid during the call.  To answer now or later, keep
  *            net_conn_id() and rid; rid 0 wants no answer.
@@ -75,8 +76,8 @@ struct net_server *net_listen(struct net *n, const char *addr,
                                               struct bytes body),
                               void *arg);
 /*
- * The process is about to end.  Nothing that clients send is read any more, and they learn which of their requests
- * never were, so that they can send these again.
+ * Begin a graceful shutdown.  No more requests are read.  Each client is told which of its requests were read, so that
+ * it can safely send the others again.
  */
 void net_leave(struct net *n);
 void net_unlisten(struct net_server *s);        /* stop accepting, unlink the socket; connections go on */
@@ -86,7 +87,7 @@ uint32_t net_conn_incarnation(const struct net_conn *c); /* of a node that diall
 /* of a node that dialled us over tls:, as its certificate says; else 0 */
 uint32_t net_conn_number(const struct net_conn *c);
 unsigned net_conn_version(const struct net_conn *c);     /* protocol version agreed on, for msg_get and msg_put */
-void net_conn_drop(struct net_conn *c, const char *why); /* it broke the rules: count, log, close */
+void net_conn_drop(struct net_conn *c, const char *why); /* for a protocol violation: count, log, close */
 /* Begin a frame to a connection; write the body into the buffer; finish.  NULL if it is gone or its queue is full. */
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
 void net_answered(struct net *n, uint64_t conn); /* finish the frame begun by net_answer */
@@ -94,34 +95,36 @@ void net_answered(struct net *n, uint64_t conn); /* finish the frame begun by ne
 /* --- dialling */
 
 /*
- * Connect to addr and keep connecting when that breaks, after 10 ms .. 1 s.  NULL after saying why (a bad address).
+ * Connect to addr and keep connecting when that breaks, after 10 ms .. 1 s.  NULL after logging why (a bad address).
  *   up   NULL, or called from the loop whenever net_is_up changes, except by net_hangup and net_free
  */
 struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
 /*
- * Right after net_dial: what answers there is to be such a process, as its certificate says if there is one.  NULL is
- * harmless.
+ * Call it right after net_dial: the peer must have this role, which its certificate must confirm if it has one.  NULL
+ * is harmless.
  */
 void net_expect(struct net_peer *p, enum net_role role);
 /*
- * The same service is at another address, too, as memds on several hosts.  When p cannot be reached where it was last
- * tried, the next address gets its turn.  False after saying why (a bad address).
+ * Add another address of the same service, such as memds on several hosts.  When p is unreachable at one address, the
+ * next is tried.  False after logging why (a bad address).
  */
 bool net_also(struct net_peer *p, const char *addr);
-/*
- * p answers, but somebody else is in charge: dial the next address, unless there is none or a request is outstanding.
- */
+/* p is reachable, but is a standby: dial the next address, unless there is none or a request is outstanding. */
 void net_elsewhere(struct net_peer *p);
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */
 bool net_is_up(const struct net_peer *p);                /* connected and welcomed */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* as net_conn_version; while down the lowest */
 
-uint64_t net_peer_heard(const struct net_peer *p); /* how many answers have come from it: from one that hangs, none */
+/* how many answers it has sent; the count stands still if it hangs */
+uint64_t net_peer_heard(const struct net_peer *p);
 /* Give the connection up and dial again.  Outstanding requests end from the loop, as NET_UNSENT or NET_LOST. */
 void net_redial(struct net_peer *p);
 
-/* One way.  Frames sent while down are dropped: NULL.  Else as net_answer: write the body, then net_sent. */
+/*
+ * Send a one-way message: as net_answer, write the body, then call net_sent.  NULL while p is down: the message is
+ * dropped.
+ */
 struct buf *net_send(struct net_peer *p, unsigned type);
 void net_sent(struct net_peer *p);
 
@@ -144,9 +147,9 @@ struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg);
 void net_requested(struct net_peer *p);
 /*
- * In the place of net_requested, if nobody waits for the answer.  While NET_BUSY_REQUESTS requests to other peers are
- * outstanding, such requests gather, and leave together: when they are NET_GATHERED_MAX, with the next ordinary frame
- * to p, or within 40 ms.
+ * Use this instead of net_requested if no client waits for the answer.  While NET_BUSY_REQUESTS requests to other peers
+ * are outstanding, such requests are batched.  A batch leaves when it has NET_GATHERED_MAX requests, with the next
+ * ordinary frame to p, or within 40 ms.
  */
 void net_requested_lazily(struct net_peer *p);
 

@@ -98,8 +98,8 @@ void net_addr_fini(struct net_addr *a)
 }
 
 /*
- * A path that does not fit sun_path goes by way of its open directory.  Returns that directory's descriptor, to be
- * closed after the address was used, -1 if none was needed, or -2 with errno.
+ * A path that does not fit sun_path is reached through a descriptor of its directory.  Returns that descriptor, to be
+ * closed after the address was used; -1 if none was needed; or -2 with errno.
  */
 static int unix_addr(const char *path, struct sockaddr_un *sun, socklen_t *n)
 {
@@ -254,7 +254,7 @@ bool net_addr_trusts(const struct net_addr *a, int fd)
 	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &n) == 0 && n == sizeof cred && cred.uid == geteuid();
 }
 
-/* Port 0, so that it does not matter who listens there. */
+/* Binds to port 0, so that it does not matter whether the real port is in use. */
 bool net_addr_is_here(const struct net_addr *a)
 {
 	struct sockaddr_storage sock = a->sock;

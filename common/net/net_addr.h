@@ -25,21 +25,25 @@ struct net_addr {
 	socklen_t sock_n;
 };
 
-/* 0, or -1 after saying why.  Resolves names, and blocks for that. */
+/* 0, or -1 after logging why.  Resolves names, and blocks for that. */
 int net_addr_init(struct net_addr *a, const char *text);
 void net_addr_fini(struct net_addr *a);
 
-/* A socket on its way to the address (poll it for writing), or -1 with errno; nothing is logged. */
+/* A socket that is connecting to the address (poll it for writing), or -1 with errno; nothing is logged. */
 int net_addr_connect(const struct net_addr *a);
 
 /*
- * A listening socket, or -1 after saying why.  A unix socket gets mode 0600; one that nobody listens on is replaced,
+ * A listening socket, or -1 after logging why.  A unix socket gets mode 0600; one that nobody listens on is replaced,
  * and file tells which file was made.
  */
 int net_addr_listen(const struct net_addr *a, struct stat *file);
-void net_addr_unlink(const struct net_addr *a, const struct stat *file); /* if it is still that file */
+/* remove the socket file, unless another has replaced it */
+void net_addr_unlink(const struct net_addr *a, const struct stat *file);
 
-/* May the process at the other end of this connected socket be spoken to?  unix: its uid is ours.  Others: yes. */
+/*
+ * Is the process at the other end of this connected socket trusted?  On a Unix socket its uid must be ours; other
+ * sockets always pass.
+ */
 bool net_addr_trusts(const struct net_addr *a, int fd);
 
 bool net_addr_is_here(const struct net_addr *a); /* can this machine listen there?  Another process may already do so */

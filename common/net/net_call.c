@@ -6,10 +6,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "net/net_core.h"
 
 #define INDEX_BITS 16  /* of a request id; the rest is a serial number */
-#define STEADY_MS 1000 /* a connection that lived so long is retried at once again */
+#define STEADY_MS 1000 /* a connection that lasted so long resets the backoff */
 
 _Static_assert(NET_REQUESTS_MAX <= 1 << INDEX_BITS, "a request id has room for every index");
 
@@ -159,8 +160,8 @@ static void on_retry(struct net_timer *t)
 {
 	struct net_peer *p = NET_OF(t, struct net_peer, retry);
 
-	p->place = (p->place + 1) % p->places_n;
-	p->addr = p->places[p->place];
+	p->current = (p->current + 1) % p->addrs_n;
+	p->addr = p->addrs[p->current];
 	dial(p);
 }
 
@@ -169,15 +170,15 @@ static void retry_later(struct net_peer *p, const char *why)
 	unsigned wait = p->retry_ms / 2 + (unsigned)(net_random(p->net) % (p->retry_ms / 2 + 1));
 
 	/*
-	 * While processes start, they cannot be reached for a moment.  That is not logged.  A tool says by itself what
-	 * it could not do.
+	 * Processes are briefly unreachable while they start, which is not logged.  A tool logs it only as information,
+	 * because it reports its own failures.
 	 */
 	if (p->retry_ms == NET_RETRY_MS_MAX && !p->said) {
 		p->said = true;
-		(p->net->id.role == NET_TOOL ? log_info : log_warn)("%s: cannot connect: %s; going on trying",
-		                                                    p->addr.text, why);
+		(p->net->id.role == NET_TOOL ? log_info : log_warn)("%s: cannot connect: %s; retrying", p->addr.text,
+		                                                    why);
 	}
-	p->retry_ms = 2 * p->retry_ms < NET_RETRY_MS_MAX ? 2 * p->retry_ms : NET_RETRY_MS_MAX;
+	p->retry_ms = (unsigned)wait_backoff(p->retry_ms, NET_RETRY_MS_MAX, 1);
 	net_set_timer(p->net, &p->retry, clock_ms() + wait, on_retry);
 }
 
@@ -195,14 +196,14 @@ bool net_also(struct net_peer *p, const char *addr)
 {
 	struct net_addr a;
 
-	assert(p->places_n < NET_PLACES_MAX);
+	assert(p->addrs_n < NET_ADDRS_MAX);
 	if (net_addr_init(&a, addr) != 0)
 		return false;
 	if (!net_can_use(p->net, &a)) {
 		net_addr_fini(&a);
 		return false;
 	}
-	MEM_PUSH(p->places, p->places_n, a);
+	MEM_PUSH(p->addrs, p->addrs_n, a);
 	return true;
 }
 
@@ -215,7 +216,7 @@ struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *
 		free(p);
 		return NULL;
 	}
-	p->addr = p->places[0];
+	p->addr = p->addrs[0];
 	p->up = up;
 	p->arg = arg;
 	p->retry_ms = NET_RETRY_MS_MIN;
@@ -267,9 +268,9 @@ void net_call_bury(struct net_peer *p)
 {
 	assert(p->conn == NULL && p->calls_n == 0);
 	LIST_REMOVE(p, link);
-	for (size_t i = 0; i < p->places_n; i++)
-		net_addr_fini(&p->places[i]);
-	free(p->places);
+	for (size_t i = 0; i < p->addrs_n; i++)
+		net_addr_fini(&p->addrs[i]);
+	free(p->addrs);
 	free(p->calls);
 	free(p->vacant);
 	free(p);

@@ -16,8 +16,8 @@
 #define NET_GREETING_BYTES_MAX 4096
 #define NET_RETRY_MS_MIN 10
 #define NET_RETRY_MS_MAX 1000
-#define NET_ELSEWHERE_MS 100 /* so long at most until the next address is dialled */
-#define NET_PLACES_MAX 64    /* addresses of a peer */
+#define NET_ELSEWHERE_MS 100 /* the longest wait before the next address is dialled */
+#define NET_ADDRS_MAX 64     /* addresses of a peer */
 
 #define NET_FROM_MAX 64 /* "[IPv6]:PORT" */
 
@@ -26,7 +26,7 @@
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 
 struct net_conn {
-	struct net_stream stream; /* first */
+	struct net_stream stream; /* must be the first field */
 	struct net *net;
 	uint64_t id;           /* 0: not in the table any more */
 	struct net_peer *peer; /* dialled; NULL: accepted */
@@ -40,10 +40,10 @@ struct net_conn {
 	char name[NET_NAME_MAX + 1]; /* of the other side, for logs */
 	char from[NET_FROM_MAX];     /* accepted over tls: its address, for logs */
 	struct net_timer greeting;
-	uint64_t read;      /* accepted: the highest request that was read */
+	uint64_t read;      /* accepted: the highest request id that was read */
 	uint64_t frame_rid; /* of the frame under construction */
 	unsigned frame_type;
-	bool frame_lazy;            /* it may wait for others */
+	bool frame_lazy;            /* the frame may be batched with later ones */
 	unsigned gathered;          /* lazy frames since the last flush */
 	struct net_timer gathering; /* set while there are some */
 	bool dirty;                 /* in net.dirty */
@@ -63,16 +63,16 @@ struct net_call {
 
 struct net_peer {
 	struct net *net;
-	struct net_addr addr;    /* that is being tried: a copy of places[place] */
-	struct net_addr *places; /* owned */
-	size_t place, places_n;
+	struct net_addr addr;   /* the address being tried: a copy of addrs[current] */
+	struct net_addr *addrs; /* owned */
+	size_t current, addrs_n;
 	enum net_role expected; /* 0: any */
 	void (*up)(void *arg, bool up);
 	void *arg;
 	struct net_conn *conn; /* NULL: waiting to retry */
 	bool is_up;
-	bool said;      /* that it cannot be reached */
-	uint64_t up_ms; /* since when */
+	bool said;      /* it was logged as unreachable */
+	uint64_t up_ms; /* when the connection came up */
 	unsigned retry_ms;
 	struct net_timer retry;
 	struct net_call **calls; /* by the low bits of the request id */
@@ -129,7 +129,7 @@ struct net {
 uint64_t net_random(struct net *n); /* for jitter alone */
 void net_handle_closed(struct net *n);
 
-bool net_can_use(struct net *n, const struct net_addr *a); /* false after saying which certificate is missing */
+bool net_can_use(struct net *n, const struct net_addr *a); /* false after logging which certificate is missing */
 
 /* net_link.c */
 /* p: who is dialled; NULL: accepted at the address `at`. */
@@ -139,20 +139,21 @@ void net_link_break(struct net_conn *c, int error, const char *why);
 struct buf *net_link_begin(struct net_conn *c, uint64_t rid, unsigned type);
 bool net_link_end(struct net_conn *c);
 void net_link_flush(struct net_conn *c);
-void net_link_leave(struct net_conn *c); /* tell the client what was read; no more is */
+void net_link_leave(struct net_conn *c); /* tell the client which requests were read, and read no more */
 
 /* net_call.c */
 struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
-void net_call_free(struct net_peer *p); /* at the end of the turn */
-void net_call_bury(struct net_peer *p); /* now */
+void net_call_free(struct net_peer *p); /* frees it at the end of the turn */
+void net_call_bury(struct net_peer *p); /* frees it now */
 void net_call_welcomed(struct net_peer *p);
 void net_call_broken(struct net_peer *p, const char *why);
-void net_call_left(struct net_peer *p, uint64_t read); /* it ends, and has read requests up to this one */
+/* the peer is shutting down, and has read the requests up to this one */
+void net_call_left(struct net_peer *p, uint64_t read);
 void net_call_answered(struct net_peer *p, const struct net_frame *f);
 struct buf *net_call_begin(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                            void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body),
                            void *arg);
 void net_call_end(struct net_peer *p);
-void net_call_deliver(struct net *n); /* ended requests learn of it */
+void net_call_deliver(struct net *n); /* call done for the requests that have ended */
 
 #endif

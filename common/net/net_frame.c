@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <libdeflate.h>
 
-#define SUMMED 8u /* the checksum covers what stands behind these bytes */
+#define SUMMED 8u /* the checksum covers everything after these bytes */
 
 static uint32_t sum(const uint8_t *p, size_t n)
 {

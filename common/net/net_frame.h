@@ -18,7 +18,7 @@
 struct net_frame {
 	uint64_t rid;
 	uint16_t type;
-	struct bytes body; /* points into what was taken from */
+	struct bytes body; /* points into the input */
 };
 
 enum net_frame_result { NET_FRAME_WHOLE, NET_FRAME_SHORT, NET_FRAME_BAD };

@@ -32,7 +32,7 @@ static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
 	return text;
 }
 
-#define who(c) who_in(c, (char[WHO_BYTES]){ 0 }) /* lives as long as the block around it */
+#define who(c) who_in(c, (char[WHO_BYTES]){ 0 }) /* the text lives as long as the enclosing block */
 
 static void trace(const struct net_conn *c, char way, uint64_t rid, unsigned type, struct bytes body)
 {
@@ -153,7 +153,7 @@ void net_link_leave(struct net_conn *c)
 
 /* --- greeting */
 
-static void say_hello(struct net_conn *c)
+static void send_hello(struct net_conn *c)
 {
 	const struct net_identity *id = &c->net->id;
 	struct msg_hello m = {
@@ -169,7 +169,7 @@ static void say_hello(struct net_conn *c)
 	net_link_end(c);
 }
 
-static void say_welcome(struct net_conn *c)
+static void send_welcome(struct net_conn *c)
 {
 	struct msg_welcome m = { .version = c->version,
 		                 .incarnation = c->net->id.incarnation,
@@ -179,7 +179,7 @@ static void say_welcome(struct net_conn *c)
 	net_link_end(c);
 }
 
-static void say_refuse(struct net_conn *c, const char *why)
+static void send_refuse(struct net_conn *c, const char *why)
 {
 	struct msg_refuse m = { .result = RESULT_INVALID, .text = bytes_str(why) };
 
@@ -193,18 +193,20 @@ static void say_refuse(struct net_conn *c, const char *why)
 static void refuse(struct net_conn *c, const char *why)
 {
 	log_warn("refused %s: %s", who(c), why);
-	say_refuse(c, why);
+	send_refuse(c, why);
 }
 
 /* --- certificates */
 
-/* NULL, or why the other side's certificate does not let it be what it says it is.  name is that of its greeting. */
+/* NULL, or why the other side's certificate does not permit the role that it claims.  name is from its greeting. */
 static const char *forbids(struct net_conn *c, enum net_role role, struct bytes name)
 {
+	/* clang-format off */
 	static const char *const roles[] = {
 		[NET_NODE] = "node",           [NET_ROUTER] = "router", [NET_MEMDS] = "memds",
-		[NET_AUTOADMIN] = "autoadmin", [NET_TOOL] = "tool",     [NET_GAC] = "gac"
+		[NET_AUTOADMIN] = "autoadmin", [NET_TOOL] = "tool",     [NET_GAC] = "gac",
 	};
+	/* clang-format on */
 	static const char *const why[] = {
 		[NET_NODE] = "the certificate is not for a node of this name",
 		[NET_ROUTER] = "the certificate is not for a router",
@@ -267,7 +269,7 @@ static void on_hello(struct net_conn *c, const struct net_frame *f)
 		c->version = m.version_max < MSG_VERSION ? m.version_max : MSG_VERSION;
 		c->role = m.role;
 		c->incarnation = m.incarnation;
-		say_welcome(c);
+		send_welcome(c);
 		opened(c);
 	}
 }
@@ -296,7 +298,7 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 	forbidden = forbids(c, c->peer->expected, w.name);
 	if (forbidden != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
-		say_refuse(c, forbidden);
+		send_refuse(c, forbidden);
 		net_stream_flush(&c->stream);
 		if (!c->stream.closed)
 			net_link_break(c, 0, forbidden);
@@ -328,7 +330,7 @@ static void answer_metrics(struct net_conn *c, uint64_t rid)
 	buf_fini(&text);
 }
 
-/* Whoever dialled does not like this process's certificate. */
+/* The dialling side has rejected this process's certificate. */
 static void on_refused(struct net_conn *c, const struct net_frame *f)
 {
 	struct msg_refuse r;
@@ -379,7 +381,7 @@ static void on_connected(struct net_stream *s)
 		net_link_break(c, 0, "its socket belongs to another user");
 		return;
 	}
-	say_hello(c);
+	send_hello(c);
 }
 
 static void on_broken(struct net_stream *s, int error, const char *why)
@@ -409,7 +411,7 @@ static void on_greeting_late(struct net_timer *t)
 	struct net_conn *c = NET_OF(t, struct net_conn, greeting);
 
 	if (c->peer != NULL)
-		net_link_break(c, ETIMEDOUT, NULL); /* it hangs: no rule is broken */
+		net_link_break(c, ETIMEDOUT, NULL); /* a hang is not a protocol violation */
 	else
 		net_link_break(c, 0, "no greeting");
 }
@@ -422,7 +424,7 @@ static struct tls *begin_tls(struct net *n, const struct net_peer *p, const stru
 	return p != NULL ? tls_dial(n->tls, at->host) : tls_new(n->tls);
 }
 
-static void say_from(int fd, char out[NET_FROM_MAX])
+static void set_remote_address(int fd, char out[NET_FROM_MAX])
 {
 	struct sockaddr_storage sock = { 0 };
 	const struct sockaddr_in *four = (const struct sockaddr_in *)&sock;
@@ -451,7 +453,7 @@ struct net_conn *net_link_new(struct net *n, int fd, struct net_peer *p, const s
 	struct net_conn *c = mem_new(sizeof *c);
 
 	if (p == NULL && at->host != NULL)
-		say_from(fd, c->from);
+		set_remote_address(fd, c->from);
 	net_stream_open(&c->stream, n->loop, fd, begin_tls(n, p, at), p != NULL, p == NULL, &ops, &n->totals);
 	c->stream.frame_max = NET_GREETING_BYTES_MAX;
 	c->net = n;

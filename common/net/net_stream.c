@@ -12,11 +12,11 @@
 #include "tls/tls.h"
 
 #define IN_BYTES ((size_t)64 << 10) /* of the receive buffer, unless a frame needs more */
-/* a receive buffer that a frame needed stays up to this size: more such may come */
+/* a receive buffer that has grown is kept up to this size, because more large frames may come */
 #define IN_BYTES_KEPT ((size_t)256 << 10)
 #define OUT_BYTES_KEPT ((size_t)1 << 20) /* an empty send buffer larger than this is given back */
-#define CODED_BYTES ((size_t)256 << 10)  /* that are encrypted at a time */
-#define READS_A_TURN 8                   /* then others have theirs */
+#define CODED_BYTES ((size_t)256 << 10)  /* bytes encrypted at a time */
+#define READS_A_TURN 8                   /* then other sockets are served */
 
 static void on_poll(uv_poll_t *handle, int status, int events);
 
@@ -62,8 +62,8 @@ void net_stream_open(struct net_stream *s, uv_loop_t *loop, int fd, struct tls *
 		.in_cap = IN_BYTES,
 	};
 	/*
-	 * A frame may always be begun below the queue's limit and then grow to its own.  As much again may be sent and
-	 * not forgotten yet.
+	 * A frame may be begun below the queue's limit, and then grow to its own limit.  The buffer may hold as much
+	 * again that was sent but not yet discarded.
 	 */
 	buf_init(&s->out, 2 * (NET_STREAM_QUEUE_BYTES_MAX + NET_FRAME_BYTES_MAX) + 1);
 	uv_poll_init(loop, &s->poll, fd);
@@ -138,10 +138,7 @@ static void forget_sent(struct net_stream *s)
 	}
 }
 
-/*
- * What the socket is to have next.  Frames wait while the handshake lasts, or after a failure that tls_read will
- * report.
- */
+/* The next bytes for the socket.  Frames wait during the handshake, and after a failure that tls_read will report. */
 static struct bytes next(struct net_stream *s)
 {
 	size_t n = plain_waiting(s);
@@ -158,7 +155,10 @@ static struct bytes next(struct net_stream *s)
 	return buf_view(tls_out(s->tls));
 }
 
-/* Of what was encrypted at a time, the other side may be able to read some when any of it has left. */
+/*
+ * Once any byte of an encrypted chunk has left, the whole chunk counts as sent, because the other side may be able to
+ * read some of it.
+ */
 static void sent(struct net_stream *s, size_t n)
 {
 	if (s->tls == NULL) {
@@ -271,7 +271,7 @@ static ssize_t receive_some(struct net_stream *s, uint8_t *p, size_t room)
 	return n;
 }
 
-/* The reason that the other side is told goes out if the socket takes it at once. */
+/* Send the TLS alert with the reason, if the socket takes it at once. */
 static void refuse(struct net_stream *s)
 {
 	struct bytes v = buf_view(tls_out(s->tls));
@@ -300,7 +300,7 @@ static bool decode(struct net_stream *s)
 	return n == 0 && !s->closed;
 }
 
-/* False after an end or an error: broken was called, unless there is just nothing to receive. */
+/* Did recv bring data?  If not, broken was called, unless there is just nothing to receive yet. */
 static bool has_come(struct net_stream *s, ssize_t n)
 {
 	if (n <= 0 && !(n < 0 && errno == EAGAIN))
@@ -349,7 +349,7 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 {
 	struct net_stream *s = (struct net_stream *)handle;
 
-	/* Who refuses a certificate says why and closes.  That may arrive as data and an error at once. */
+	/* A peer that rejects a certificate sends an alert and closes.  Data and error may then arrive together. */
 	if (status < 0 && !s->connecting && s->tls != NULL && !s->held)
 		receive(s);
 	if (s->closed)

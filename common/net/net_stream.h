@@ -1,11 +1,10 @@
 /*
- * net_stream: frames in and out of one connected socket, on a libuv loop.
- * Frames are handed out where they were received, and collected where they will be sent from: neither way is a frame
- * copied.  What was collected leaves at the next net_stream_flush in one system call.
- * With a struct tls the bytes of the frames are encrypted on their way.
+ * net_stream: sends and receives frames on one connected socket, on a libuv loop.
+ * Frames are parsed in the receive buffer and built in the send buffer, so no frame is copied.  The frames that were
+ * built leave at the next net_stream_flush, in one system call.  With a struct tls, they are encrypted.
  * Does not: know what frames mean or who sends them, reconnect, close by itself.
  *
- * Invariant: sent <= ended <= sent + coded + out.n; all but the last two count bytes since the stream was opened.
+ * Invariant: sent <= ended <= sent + coded + out.n.  sent and ended count bytes since the stream was opened.
  */
 #ifndef COMMON_NET_NET_STREAM_H
 #define COMMON_NET_NET_STREAM_H
@@ -15,7 +14,8 @@
 #include "net/net_frame.h"
 
 #define NET_STREAM_QUEUE_BYTES_MAX ((size_t)64 << 20) /* collected and not yet sent */
-#define NET_STREAM_PAUSE_BYTES ((size_t)8 << 20)      /* one that may be paused hands out no more from here on */
+/* with so many unsent bytes, a stream that may pause stops delivering frames */
+#define NET_STREAM_PAUSE_BYTES ((size_t)8 << 20)
 
 struct net_stream;
 struct tls;
@@ -24,12 +24,15 @@ struct net_stream_ops {
 	void (*connected)(struct net_stream *s);
 	/* One frame; its body is valid during the call.  May close the stream. */
 	void (*frame)(struct net_stream *s, const struct net_frame *f);
-	/* The peer closed (0, NULL), a call failed (error > 0) or the rules were broken (why).  To be closed now. */
+	/*
+	 * The peer closed (0, NULL), a call failed (error > 0), or the protocol was violated (why).  The callback must
+	 * close the stream.
+	 */
 	void (*broken)(struct net_stream *s, int error, const char *why);
-	void (*closed)(struct net_stream *s); /* the memory may go */
+	void (*closed)(struct net_stream *s); /* the stream's memory may be freed */
 };
 
-struct net_stream_totals { /* one a process, shared by its streams */
+struct net_stream_totals { /* one for each process, shared by its streams */
 	uint64_t frames_in, frames_out, bytes_in, bytes_out, reads, writes;
 };
 
@@ -43,16 +46,16 @@ struct net_stream {
 	bool full; /* the kernel took no more */
 	bool may_pause;
 	bool held;        /* frames received and not handed out yet */
-	size_t frame_max; /* that is accepted; may be changed at any time */
+	size_t frame_max; /* the largest frame that is accepted; may be changed at any time */
 	uint8_t *in;
 	size_t in_n, in_cap;
 	struct buf out; /* bytes since `sent`, from out_at on */
 	size_t out_at;
-	size_t out_bytes; /* that a large buffer had when it was given back: so many the next one has room for */
-	uint64_t sent;    /* bytes handed to the kernel; encrypted ones count from their first on */
+	size_t out_bytes; /* the size of the last large buffer that was freed; the next one reserves as much */
+	uint64_t sent;    /* bytes passed to the kernel; an encrypted chunk counts once its first byte is passed */
 	struct tls *tls;  /* NULL: frames travel as they are */
 	size_t coded;     /* encrypted, and none of them sent */
-	uint64_t ended;   /* stream offset behind the last frame collected */
+	uint64_t ended;   /* the stream offset after the last finished frame */
 	size_t frame_at;  /* in out: the frame under construction */
 	bool building;
 };
@@ -69,7 +72,8 @@ void net_stream_close(struct net_stream *s); /* ops->closed follows from the loo
 size_t net_stream_waiting(const struct net_stream *s); /* bytes collected and not sent */
 /* Begin a frame: the buffer to append the body to, until net_stream_end.  NULL if the queue is full or s is closed. */
 struct buf *net_stream_begin(struct net_stream *s);
-bool net_stream_end(struct net_stream *s, uint64_t rid, unsigned type); /* false: too large, and forgotten */
-void net_stream_flush(struct net_stream *s);                            /* may call ops->broken */
+/* false: the frame was too large, and is discarded */
+bool net_stream_end(struct net_stream *s, uint64_t rid, unsigned type);
+void net_stream_flush(struct net_stream *s); /* may call ops->broken */
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * net_timer: a timer of net's wheel, for whoever sets one with every request and hardly ever needs it.  It costs less
- * than one of libuv, and fires up to NET_WHEEL_STEP_MS late.
+ * net_timer: a cheap timer on net's timing wheel, for timeouts that are set for every request and hardly ever fire.  It
+ * costs less than a libuv timer, and fires up to NET_WHEEL_STEP_MS late.
  */
 #ifndef COMMON_NET_NET_TIMER_H
 #define COMMON_NET_NET_TIMER_H

@@ -35,7 +35,7 @@ void net_wheel_unset(struct net_wheel *w, struct net_timer *t)
 	w->n--;
 }
 
-/* A slot has timers of this turn of the wheel and of later ones; the later ones are put back. */
+/* A slot has timers of this revolution of the wheel and of later ones; the later ones are put back. */
 static void run_slot(struct net_wheel *w, struct net_timer_list *slot, uint64_t step)
 {
 	struct net_timer_list due = *slot;

@@ -1,6 +1,6 @@
 /*
- * net_wheel: many coarse timers behind one.
- * A timer never fires before its time, and at most one step after it if runs come every step.  Setting, unsetting and
+ * net_wheel: a timing wheel, which drives many coarse timers from one real timer.
+ * A timer never fires early, and at most one step late if net_wheel_run is called every step.  Setting, unsetting and
  * firing cost O(1).
  * Does not: read a clock, own its timers.
  */

@@ -292,7 +292,8 @@ void entry_json(struct bytes raw, struct buf *out)
 }
 
 /*
- * To fetch SHA-256 from OpenSSL costs more than to hash an entry.  So the first thread that needs it fetches it once.
+ * Fetching SHA-256 from OpenSSL costs more than hashing an entry.  So the first thread that needs it fetches it for
+ * all.
  */
 static const EVP_MD *sha256(void)
 {

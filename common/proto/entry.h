@@ -1,23 +1,28 @@
 /*
  * entry: the content of a slot in a group's log, byte for byte the same on every replica (DESIGN, D6).
- * On disk it is the body of a record, which also has the ballot and checksums: common/proto/wal_segment.h.
+ * On disk it is the body of a WAL record, which adds the ballot and checksums (wal_segment.h).
  *
- * Bytes: u8 format version (1 or 2), u8 type, u64 timestamp (hybrid clock, microseconds since 1970, monotone in a
- * group's log), u64 origin (ballot of the leader that proposed it first), then in version 2, which only a WRITE has
- * that commits a transaction: u64 commit timestamp, not 0 and earlier than the entry's.  Then
- *   NOOP    u64 before: the origin of the entry in the slot before
- *   WRITE   varint rows (1..ENTRY_ROWS_MAX), then each: u8 flags, key, [new image], [old image], [lock]  (varint length
- *   + bytes)
- *           rows of items, each followed by its rows in local indexes; system rows (ddb-stream(5))
- *   CONFIG  varint members (1..7), then each: u32 replica, u8 role
- *   BARRIER nothing: all replicas keep the state at this slot for a while, so that they can be compared
- *   SPLIT   u64 child, its first key, the first key behind it (varint length + bytes; empty: to the end), members as of
- *           CONFIG: from here on the group `child` has these keys, on these replicas.  Its log goes on behind this
- *           slot; the entry's origin is its first ballot
- * The first entry of a leader is a NOOP.  So an entry of another type always follows, in the slot before, an entry of
- * the same origin.  If a replica has an entry of another origin in that slot, the leader has lost the slot, and the
- * entry behind it was never chosen.  The other types are reserved, so that their numbers are never used for something
- * else; a reader refuses them.
+ * An entry begins with:
+ *   u8   format version, 1 or 2
+ *   u8   type
+ *   u64  timestamp: hybrid clock, microseconds since 1970, monotonic in a group's log
+ *   u64  origin: the ballot of the leader that proposed it first
+ *   u64  only in version 2, a WRITE that commits a transaction: the commit timestamp, not 0 and earlier than the
+ *        entry's
+ * The rest depends on the type.  Keys, images and locks are a varint length and bytes.
+ *   NOOP     u64 before: the origin of the entry in the previous slot
+ *   WRITE    varint rows (1..ENTRY_ROWS_MAX), each: u8 flags, key, [new image], [old image], [lock].  The rows are
+ *            those of items, each followed by its rows in local indexes, and system rows (ddb-stream(5))
+ *   CONFIG   varint members (1..7), each: u32 replica, u8 role
+ *   BARRIER  nothing.  All replicas keep their state at this slot for a while, so that it can be compared
+ *   SPLIT    u64 child, its first key, the first key after it (empty: no end), members as in CONFIG.  From here on the
+ *            group `child` has these keys, on these replicas.  Its log continues after this slot, and the entry's
+ *            origin is its first ballot
+ * The other types are reserved, so that their numbers are never reused; a reader refuses them.
+ *
+ * The first entry of a leader is a NOOP.  So an entry of another type always follows an entry of the same origin.  If a
+ * replica has an entry of another origin in the previous slot, the leader has lost that slot, and the entry after it
+ * was never chosen.
  */
 #ifndef COMMON_PROTO_ENTRY_H
 #define COMMON_PROTO_ENTRY_H
@@ -28,7 +33,7 @@
 #define ENTRY_VERSION 1
 #define ENTRY_VERSION_COMMIT 2  /* needs FORMAT_LEVEL_COMMIT_TIMES */
 #define ENTRY_OPS_MAX 100       /* changes of items that one entry makes */
-#define ENTRY_INDEX_ROWS_MAX 10 /* of an item: an old row and a new one in each local index */
+#define ENTRY_INDEX_ROWS_MAX 10 /* for each item: an old row and a new one in each local index */
 #define ENTRY_ROWS_MAX (ENTRY_OPS_MAX * (1 + ENTRY_INDEX_ROWS_MAX) + 2) /* and two system rows */
 #define ENTRY_BYTES_MAX (5u << 20)                                      /* 100 rows of a transaction are at most 4 MB */
 #define ENTRY_KEY_BYTES_MAX 32768                                       /* KEY_BYTES_MAX */
@@ -43,12 +48,12 @@ enum entry_type {
 	ENTRY_PREPARE = 7, /* reserved; transactions prepare by a WRITE of rows with locks */
 	ENTRY_COMMIT = 8,  /* reserved; they commit by a WRITE of the new images, without locks */
 	ENTRY_ABORT = 9,   /* reserved; they cancel by a WRITE of the old images */
-	ENTRY_INDEX = 10,  /* reserved; changes of indexes are rows of a WRITE (DESIGN, Indexes) */
+	ENTRY_INDEX = 10,  /* reserved; changes of indexes are rows of a WRITE (cmd/ddb-node/service/DESIGN, Indexes) */
 };
 
 /*
- * Row flags.  OLD: the old image follows.  EXPIRED, with DELETE: the item expired, and no client deleted it.  LOCK,
- * with PUT: the new lock of the row (lock.h) follows.
+ * Row flags.  OLD: the old image follows.  EXPIRED, with DELETE: time to live deleted the item, and not a client.
+ * LOCK, with PUT: the new lock of the row (data/tx_lock.h) follows.
  */
 enum { ENTRY_ROW_PUT = 1, ENTRY_ROW_DELETE = 2, ENTRY_ROW_OLD = 4, ENTRY_ROW_EXPIRED = 8, ENTRY_ROW_LOCK = 16 };
 
@@ -89,7 +94,8 @@ void entry_put_barrier(struct buf *b, uint64_t timestamp);
 void entry_put_config(struct buf *b, uint64_t timestamp, const struct entry_member *m, uint32_t n);
 void entry_put_split(struct buf *b, uint64_t timestamp, uint64_t child, struct bytes low, struct bytes high,
                      const struct entry_member *m, uint32_t n);
-void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows); /* then nrows of: */
+/* the head; then call entry_put_row nrows times */
+void entry_put_write(struct buf *b, uint64_t timestamp, uint32_t nrows);
 void entry_put_row(struct buf *b, const struct entry_row *row);
 /*
  * The same when the number of rows was not known before: b has ENTRY_WRITE_ROOM unused bytes, then nrows rows.  Returns

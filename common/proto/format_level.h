@@ -1,8 +1,8 @@
 /*
- * format_level: which formats a cluster may write, so that the version before can still read them (DESIGN, Upgrades).
- * Each program knows the highest level that it can do, and says so in its greeting, as the version of the protocol
- * (msg.h).  The level of a cluster is in the catalogue; `ddb upgrade finish` raises it.  Whoever wants to write a
- * format that began with a level asks for that level first.
+ * format_level: which formats a cluster may write, so that the previous version can still read them (DESIGN, Upgrades).
+ * Each program announces the highest level that it supports in its greeting, as its protocol version (msg.h).  The
+ * level of a cluster is in the catalogue, and `ddb upgrade finish` raises it.  Code that writes a format which was
+ * introduced with a level checks that level first.
  */
 #ifndef COMMON_PROTO_FORMAT_LEVEL_H
 #define COMMON_PROTO_FORMAT_LEVEL_H
@@ -10,13 +10,13 @@
 #include "proto/msg.h"
 
 #define FORMAT_LEVEL_FIRST 1u
-#define FORMAT_LEVEL_LOG_REPLICAS 2u /* logs of replicas without rows */
+#define FORMAT_LEVEL_LOG_REPLICAS 2u /* log replicas, which have a log and no rows */
 #define FORMAT_LEVEL_COMMIT_TIMES 3u /* entries that finish a transaction have its commit timestamp (entry.h) */
-/* groups of deleted tables stay for their streams; an earlier node would take writes for them */
+/* the groups of deleted tables are kept for their streams; an earlier node would accept writes for them */
 #define FORMAT_LEVEL_DELETED_STREAMS 3u
-/* ids of a new stream's shards have milliseconds; an earlier router would list other ids */
+/* the shard ids of a new stream contain milliseconds; an earlier router would list other ids */
 #define FORMAT_LEVEL_SHARD_MS 4u
 
-#define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program can do */
+#define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 
 #endif

@@ -1,10 +1,13 @@
-/* hot: what people are told of a partition that uses nearly all that it may, and is not split. */
+/* hot: explains to users why a hot partition is not split. */
 #ifndef COMMON_PROTO_HOT_H
 #define COMMON_PROTO_HOT_H
 
 #include "proto/msg.h"
 
-/* Append why a split would not help: "one item has 83 % of its load".  Nothing if it would, or if nobody knows. */
+/*
+ * Append why a split would not help: "one item has 83 % of its load".  Appends nothing if it would help, or if that is
+ * unknown.
+ */
 void hot_why(const struct msg_hot_group *m, struct buf *out);
 
 #endif

@@ -26,20 +26,20 @@ enum msg_returns {
 };
 
 /*
- * get.consistent and scan.consistent.  LAST_RESORT: eventually consistent, and only to a replica that has passed the
- * same read on.
+ * Values of get.consistent and scan.consistent.  LAST_RESORT is an eventually consistent read that is sent again to a
+ * replica which has refused it as possibly stale.
  */
 enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
-/* and a number: the text with which a replica passes an eventually consistent read on */
+/* followed by a number: the text with which a possibly stale replica refuses an eventually consistent read */
 #define MSG_PASSED_ON "may be behind, at slot "
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
-enum msg_hot_advice {                   /* for a partition that uses nearly all that it may */
+enum msg_hot_advice {                   /* for a partition that is near its throughput limit */
 	              MSG_HOT_UNKNOWN,  /* too little is known of its keys */
-	              MSG_HOT_SPLIT,    /* a split makes it cooler */
-	              MSG_HOT_ONE_ITEM, /* it does not: one item has most of the load, or */
-	              MSG_HOT_GROWING,  /* one partition key, to which items with ever higher sort keys are added, or */
-	              MSG_HOT_ONE_KEY,  /* one partition key otherwise */
+	              MSG_HOT_SPLIT,    /* a split would spread the load */
+	              MSG_HOT_ONE_ITEM, /* a split would not help: one item has most of the load */
+	              MSG_HOT_GROWING,  /* likewise: one partition key, which gets items with ever higher sort keys */
+	              MSG_HOT_ONE_KEY,  /* likewise: one partition key, with another pattern */
 };
 enum msg_clock_verdict {
 	MSG_CLOCK_GOOD, /* the node's wall clock agrees with the majority's, or it knows no other one */

@@ -20,10 +20,10 @@ struct result_info {
 	uint16_t http;
 	enum result_applied applied;
 	enum result_retry retry;
-	const char *message; /* NULL: the answer brings its own */
+	const char *message; /* NULL: the answer has its own text */
 };
 
-/* Of any wire value: unknown ones are answered like INTERNAL. */
+/* For any wire value; an unknown one is treated as INTERNAL. */
 const struct result_info *result_info(unsigned r);
 
 #endif

@@ -122,7 +122,7 @@ enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t
 {
 	if (raw.n < WAL_SEGMENT_RECORD_BYTES)
 		return WAL_SEGMENT_SHORT;
-	/* Cheap comparisons first: a scan of an unused tail asks this of every block. */
+	/* Cheap comparisons come first, because a scan of an unused tail checks every block. */
 	if (load_u32(raw.p + R_MAGIC) != RECORD_MAGIC || (salt != NULL && load_u64(raw.p + R_SALT) != *salt) ||
 	    (position != NULL && load_u64(raw.p + R_POSITION) != *position) ||
 	    load_u32(raw.p + R_CRC) != checksum(0, raw.p, R_CRC))
@@ -209,7 +209,7 @@ uint64_t wal_segment_proven(struct bytes image, const struct wal_segment_header 
 		struct bytes raw = from(image, w.off);
 		uint64_t position = wal_segment_walk_position(&w);
 
-		/* Headers alone prove it: bodies need no look. */
+		/* The record headers are proof enough, so bodies are not checked. */
 		if (wal_segment_record_get(raw, &w.salt, &position, &r) != WAL_SEGMENT_OK) {
 			if (!wal_segment_walk_skip(&w))
 				return proven;

@@ -1,27 +1,27 @@
 /*
- * wal_segment: the bytes of a log segment: header and records (man page ddb-wal(5)).
+ * wal_segment: the format of a segment of the write-ahead log: its header and its records.  See ddb-wal(5).
  * Does not: do I/O.
  *
- * A segment is a 4 KiB header and then batches, each padded to a multiple of WAL_SEGMENT_BLOCK with a PAD record.  All
- * integers little-endian.  A record's position is first_position + its offset in the file - WAL_SEGMENT_HEADER_BYTES.
- * A segment's first position is where the segment before ends: records that the older segment has from that position on
- * are invalid (a torn tail, or an older use of the file).
+ * A segment is a 4 KiB header and then batches, each padded to a multiple of WAL_SEGMENT_BLOCK with a PAD record.
+ * Integers are little-endian.  A record's position is first_position + its offset in the file -
+ * WAL_SEGMENT_HEADER_BYTES.  A segment's first position is where the previous segment ends.  Records of that segment
+ * from this position on are invalid: a torn tail, or an older use of the file.
  *
- * Header: magic "ddbwal1\n", u32 format version, u32 minimum reader version, cluster id 16, u32 node, u32 incarnation,
- * u64 sequence,
- *   u64 first position, u64 salt, u32 chain (the last value of the segment before), u32 checksum of all before; zeros
- *   to 4 KiB.
- * Record: 72 bytes of header and a body, padded with zeros to a multiple of 8:
+ * Header, padded with zeros to 4 KiB:
+ *   magic "ddbwal1\n", u32 format version, u32 minimum reader version, cluster id (16 bytes), u32 node,
+ *   u32 incarnation, u64 sequence, u64 first position, u64 salt, u32 chain (the last value of the previous segment),
+ *   u32 checksum of all before it
+ * Record, 72 bytes of header and a body, padded with zeros to a multiple of 8:
  *   u32 magic, u8 kind, u8 flags, u16 zero, u32 body length, u32 body checksum, u64 position, u64 group, u64 ballot,
- *   u64 slot, u64 salt, u64 durable (the highest position known to be synced when this was written), u32 chain, u32
- *   header checksum
+ *   u64 slot, u64 salt, u64 durable (the highest position known to be synced when this was written), u32 chain,
+ *   u32 header checksum
  * chain = crc32(previous chain value, this header up to chain).  Checksums are zlib's crc32.
- * A batch is written only when the batch before it is synced.  So a valid record that begins a batch proves that all
+ * A batch is written only when the previous batch is synced.  So a valid record that begins a batch proves that all
  * positions before its own were synced.  The durable field of a valid record proves it for all positions below that.
  *
  * A record is valid if and only if its magic, its salt (that of its segment), its position (where it stands) and its
- * header checksum are right; then its length can be trusted.  It is sound if also its body checksum and its chain are
- * right.
+ * header checksum are right; then its length can be trusted.  It is sound if its body checksum and its chain are right,
+ * too.
  */
 #ifndef COMMON_PROTO_WAL_SEGMENT_H
 #define COMMON_PROTO_WAL_SEGMENT_H
@@ -39,11 +39,13 @@ enum wal_segment_kind {
 	WAL_SEGMENT_ENTRY = 2,   /* accepted: group, ballot, slot, entry */
 	WAL_SEGMENT_PROMISE = 3, /* group, ballot */
 	WAL_SEGMENT_GROUP = 4,   /* a group exists here from now on; body: its description */
-	/* promise and configuration of a group, written again before its older records are deleted; body */
+	/* body: a group's promise and configuration, written again before its older records are deleted */
 	WAL_SEGMENT_STATE = 5,
-	WAL_SEGMENT_INSTALLED =
-		6, /* a snapshot up to slot is about to replace the store.  If the store has that slot, earlier records of
-	                              * entries up to it are invalid; body */
+	/*
+	 * A snapshot up to slot is about to replace the group's rows; with a body.  If the store has that slot, earlier
+	 * records of entries up to it are invalid.
+	 */
+	WAL_SEGMENT_INSTALLED = 6,
 	WAL_SEGMENT_DROPPED = 7, /* the group was dropped on this node */
 	WAL_SEGMENT_CHOSEN = 8,  /* hint: slots up to slot are chosen */
 	WAL_SEGMENT_NODE = 9,    /* node-wide state: fencing epoch, clean stop with the lease still granted; body */
@@ -71,7 +73,7 @@ enum wal_segment_verdict {
 	WAL_SEGMENT_BAD_HEADER, /* not a header, or not the one that belongs here */
 	WAL_SEGMENT_BAD_BODY,   /* a valid record; its body is not what was written */
 	WAL_SEGMENT_BAD_CHAIN,  /* a valid record, but the records before it are not those that were written there */
-	WAL_SEGMENT_SHORT,      /* the bytes end */
+	WAL_SEGMENT_SHORT,      /* the input ends too early */
 	WAL_SEGMENT_NEWER,      /* a segment header that asks for a newer reader */
 };
 
@@ -100,16 +102,16 @@ uint32_t wal_segment_chain(uint32_t before, const uint8_t raw[WAL_SEGMENT_RECORD
 struct wal_segment_walk {
 	struct bytes image;
 	uint64_t salt, first;
-	uint64_t off;   /* of the record that next gives */
+	uint64_t off;   /* of the next record */
 	uint32_t chain; /* before that record */
-	bool chained;   /* chain is known; false behind a gap */
+	bool chained;   /* chain is known; false after a gap */
 };
 
 void wal_segment_walk_init(struct wal_segment_walk *w, struct bytes image, const struct wal_segment_header *h);
 uint64_t wal_segment_walk_position(const struct wal_segment_walk *w);
 /*
- * The next record, PAD included.  WAL_SEGMENT_OK, WAL_SEGMENT_BAD_BODY and WAL_SEGMENT_BAD_CHAIN give r and body and go
- * on behind it.  WAL_SEGMENT_BAD_HEADER and WAL_SEGMENT_SHORT stay where they are.
+ * The next record, PAD included.  WAL_SEGMENT_OK, WAL_SEGMENT_BAD_BODY and WAL_SEGMENT_BAD_CHAIN set r and body, and
+ * advance past the record.  WAL_SEGMENT_BAD_HEADER and WAL_SEGMENT_SHORT do not advance.
  */
 enum wal_segment_verdict wal_segment_walk_next(struct wal_segment_walk *w, struct wal_segment_record *r,
                                                struct bytes *body);

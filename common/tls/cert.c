@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-#define EARLY_S 86400 /* valid since yesterday: clocks differ */
+#define EARLY_S 86400 /* certificates are backdated by a day, because clocks differ */
 #define DAY_S 86400
 #define SERIAL_BYTES 16
 #define PREFIX "ddb:"
@@ -69,7 +69,7 @@ static X509 *begin(EVP_PKEY *key, const char *unit, const char *name, unsigned d
 	assert(X509_time_adj_ex(X509_getm_notAfter(x), (int)days, 0, NULL) != NULL);
 	subject = X509_get_subject_name(x);
 	assert(X509_NAME_add_entry_by_txt(subject, "OU", MBSTRING_UTF8, (const unsigned char *)unit, -1, -1, 0) == 1);
-	/* A common name has 64 bytes at most.  Nobody compares it. */
+	/* A common name has 64 bytes at most.  It is never compared. */
 	assert(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)name,
 	                                  (int)strnlen(name, 64), -1, 0) == 1);
 	return x;
@@ -131,7 +131,7 @@ static X509 *get_cert(struct bytes pem)
 	return x;
 }
 
-/* An encrypted key is none: nobody is there to be asked. */
+/* Refuse an encrypted key, because there is no user to ask for the password. */
 static int no_password(char *out, int size, int writing, void *arg)
 {
 	(void)out, (void)size, (void)writing, (void)arg;
@@ -148,7 +148,7 @@ static EVP_PKEY *get_key(struct bytes pem)
 	return k;
 }
 
-/* Names and roles as OpenSSL's notation has them; all have been checked, so none has a comma. */
+/* Names and roles in OpenSSL's notation.  All have been validated, so none has a comma. */
 static void put_names(const uint8_t cluster[16], const struct cert_host *h, struct buf *out)
 {
 	char uri[PREFIX_BYTES + 1];
@@ -188,8 +188,8 @@ static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf 
 	return why->n == 0;
 }
 
-/* Not longer than the authority's own: nobody would believe it. */
-static void shorten(X509 *x, const X509 *ca)
+/* A certificate must not outlive its authority's: no peer would accept it. */
+static void cap_validity(X509 *x, const X509 *ca)
 {
 	if (ASN1_TIME_compare(X509_get0_notAfter(x), X509_get0_notAfter(ca)) > 0)
 		assert(X509_set1_notAfter(x, X509_get0_notAfter(ca)) == 1);
@@ -210,7 +210,7 @@ bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_
 		assert(key != NULL);
 		put_names(cluster, h, &names);
 		x = begin(key, "host of a ddb cluster", h->names[0], days);
-		shorten(x, ca);
+		cap_validity(x, ca);
 		assert(X509_set_issuer_name(x, X509_get_subject_name(ca)) == 1);
 		extend(x, ca, NID_basic_constraints, "critical,CA:FALSE");
 		extend(x, ca, NID_key_usage, "critical,digitalSignature");

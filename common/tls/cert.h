@@ -1,11 +1,11 @@
 /*
  * cert: the certificates of a cluster's hosts.
- * The cluster's own authority issues them.  The certificate of a host names the host, as names and addresses, and says
- * which processes of which cluster may run there, as URIs:
- *	ddb:CLUSTER/node/NUMBER/NAME    ddb:CLUSTER/memds    ddb:CLUSTER/autoadmin    ddb:CLUSTER/router
- *      ddb:CLUSTER/gac ddb:CLUSTER/tool
- * CLUSTER is the cluster's identity, 32 hexadecimal digits.  A certificate and its key are in one text of PEM, so that
- * a file with both is replaced as a whole.
+ * The cluster's own authority issues them.  The certificate of a host has its names and addresses.  It also lists which
+ * processes of which cluster may run there, as URIs:
+ *   ddb:CLUSTER/node/NUMBER/NAME   ddb:CLUSTER/memds   ddb:CLUSTER/autoadmin
+ *   ddb:CLUSTER/router             ddb:CLUSTER/gac     ddb:CLUSTER/tool
+ * CLUSTER is the cluster's identity, 32 hexadecimal digits.  A certificate and its key are in one PEM text, so that one
+ * rename replaces both.
  * Does not: read or write files, check signatures (tls.h does).
  */
 #ifndef COMMON_TLS_CERT_H
@@ -31,8 +31,8 @@ bool cert_name_ok(const char *name); /* an IP address, or a name made of letters
 void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, struct buf *key);
 
 /*
- * Append the certificate of a host and its new key to pem.  False, with a reason in why, if the authority's own are not
- * what cert_authority has made, or the certificate is another cluster's.
+ * Append the certificate of a host and its new key to pem.  False, with a reason in why, if the authority's certificate
+ * and key are not as cert_authority makes them, or belong to another cluster.
  */
 bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16],
                 const struct cert_host *h, unsigned days, struct buf *pem, struct buf *why);
@@ -49,14 +49,14 @@ bool cert_read(struct bytes pem, struct cert *out);
 void cert_fini(struct cert *c);
 
 /*
- * May a process of this role run where the certificate belongs?
- *   role    "router"; "node" for a node
- *   name    of the node, without which any will do; NULL for others
+ * Does the certificate permit a process of this role?
+ *   role    such as "router"; "node" for a node
+ *   name    of the node, or NULL for any node; NULL for other roles
  *   number  NULL, or gets the node's number
  */
 bool cert_permits(const struct x509_st *x, const uint8_t cluster[16], const char *role, const char *name,
                   uint32_t *number);
-/* Does it say anything of this cluster? */
+/* Does the certificate have any role in this cluster? */
 bool cert_is_of(const struct x509_st *x, const uint8_t cluster[16]);
 
 #endif

@@ -17,24 +17,24 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-#define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever gathers */
-#define CHAIN_BYTES_MAX 16384              /* that a stranger may send as its certificate */
+#define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever buffers */
+#define CHAIN_BYTES_MAX 16384              /* the largest certificate chain that an unauthenticated peer may send */
 #define RECORD_BYTES 16384
 #define KEY_RECORDS_MAX (1u << 23) /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
-#define SOON_S (30 * 86400)        /* a certificate that ends within this time is warned of */
+#define SOON_S (30 * 86400)        /* warn of a certificate that expires within this time */
 
 struct tls_ctx {
 	SSL_CTX *ssl;
 	char *cert, *key, *password; /* files; password may be NULL */
 	char *authority;             /* file; NULL: a server for HTTPS */
-	struct stat seen[2];         /* cert and authority, at the last look */
+	struct stat seen[2];         /* of cert and authority, at the last check */
 };
 
 struct tls {
 	SSL *ssl;
 	BIO *in, *out; /* owned by ssl */
 	struct buf cipher;
-	uint64_t records; /* sent under the present key, about */
+	uint64_t records; /* the approximate number sent under the current key */
 	char why[160];
 };
 
@@ -47,7 +47,7 @@ static const char *reason(void)
 	return text != NULL ? text : "unknown error";
 }
 
-/* HTTP/2 is not spoken here: a client that offers only that gets no answer to its offer. */
+/* ALPN.  HTTP/2 is not supported, so a client that offers only that gets no protocol selected. */
 static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_n, const unsigned char *in,
                            unsigned in_n, void *arg)
 {
@@ -59,14 +59,14 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *o
 	return rc == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
-/* Of an encrypted key. */
+/* The password of an encrypted key. */
 struct password {
 	char text[PEM_BUFSIZE]; /* as long as OpenSSL takes them */
 	size_t n;
 	bool asked;
 };
 
-/* OpenSSL's own way is to ask on the terminal, where nobody may be. */
+/* By default OpenSSL would prompt on the terminal, which a daemon may not have. */
 static int on_password(char *out, int size, int writing, void *arg)
 {
 	struct password *p = arg;
@@ -79,7 +79,7 @@ static int on_password(char *out, int size, int writing, void *arg)
 	return (int)p->n;
 }
 
-/* The first line of the file.  False after saying what is wrong. */
+/* The first line of the file.  False after logging what is wrong. */
 static bool read_password(const char *path, struct password *p)
 {
 	FILE *f = fopen(path, "re");
@@ -88,7 +88,7 @@ static bool read_password(const char *path, struct password *p)
 	if (f == NULL || ferror(f))
 		log_err("%s: %m", path);
 	else if (!ok)
-		log_err("%s: there is no password in it", path);
+		log_err("%s: the file has no password", path);
 	if (f != NULL)
 		fclose(f);
 	p->n = ok ? strcspn(p->text, "\r\n") : 0;
@@ -140,7 +140,7 @@ static SSL_CTX *load_https(const char *cert, const char *key, const char *passwo
 
 /* --- between processes -------------------------------------------------------------------------------------------- */
 
-static void say_date(const ASN1_TIME *t, char *out, size_t n)
+static void format_date(const ASN1_TIME *t, char *out, size_t n)
 {
 	struct tm tm;
 
@@ -148,7 +148,7 @@ static void say_date(const ASN1_TIME *t, char *out, size_t n)
 		snprintf(out, n, "an unknown time");
 }
 
-/* OpenSSL asks for each certificate of the chain.  What is wrong is noted in words, and its verdict stays. */
+/* OpenSSL calls this for each certificate of the chain.  Record the error in words, and leave the verdict unchanged. */
 static int on_verdict(int ok, X509_STORE_CTX *s)
 {
 	SSL *ssl = X509_STORE_CTX_get_ex_data(s, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -161,11 +161,11 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 		return ok;
 	switch (error) {
 	case X509_V_ERR_CERT_HAS_EXPIRED:
-		say_date(X509_get0_notAfter(x), date, sizeof date);
+		format_date(X509_get0_notAfter(x), date, sizeof date);
 		snprintf(t->why, sizeof t->why, "its certificate expired at %s", date);
 		break;
 	case X509_V_ERR_CERT_NOT_YET_VALID:
-		say_date(X509_get0_notBefore(x), date, sizeof date);
+		format_date(X509_get0_notBefore(x), date, sizeof date);
 		snprintf(t->why, sizeof t->why, "its certificate is not valid before %s: is a clock wrong?", date);
 		break;
 	case X509_V_ERR_HOSTNAME_MISMATCH:
@@ -226,7 +226,7 @@ int64_t tls_ctx_end(const struct tls_ctx *c)
 	                                                                                       : 0;
 }
 
-static void look(struct tls_ctx *c, struct stat seen[2])
+static void stat_files(struct tls_ctx *c, struct stat seen[2])
 {
 	const char *const files[] = { c->cert, c->authority };
 
@@ -249,7 +249,7 @@ int tls_ctx_reload(struct tls_ctx *c)
 	left = tls_ctx_end(c) - (int64_t)time(NULL);
 	if (c->authority != NULL && left < SOON_S)
 		log_warn("%s: the certificate %s; `ddb cert host` renews it", c->cert,
-		         left < 0 ? "has expired, nobody will accept it" : "ends within 30 days");
+		         left < 0 ? "has expired, so other hosts refuse it" : "expires within 30 days");
 	return 0;
 }
 
@@ -261,7 +261,7 @@ static struct tls_ctx *new_ctx(const char *cert, const char *key, const char *pa
 	c->key = key != NULL ? mem_str(key) : NULL;
 	c->password = password != NULL ? mem_str(password) : NULL;
 	c->authority = authority != NULL ? mem_str(authority) : NULL;
-	look(c, c->seen);
+	stat_files(c, c->seen);
 	if (tls_ctx_reload(c) == 0)
 		return c;
 	tls_ctx_free(c);
@@ -283,7 +283,7 @@ void tls_ctx_look(struct tls_ctx *c)
 	struct stat now[2];
 	bool same = true;
 
-	look(c, now);
+	stat_files(c, now);
 	for (size_t i = 0; i < 2; i++)
 		same &= now[i].st_ino == c->seen[i].st_ino && now[i].st_size == c->seen[i].st_size &&
 		        now[i].st_mtim.tv_sec == c->seen[i].st_mtim.tv_sec &&
@@ -292,7 +292,7 @@ void tls_ctx_look(struct tls_ctx *c)
 		return;
 	memcpy(c->seen, now, sizeof now); /* a bad file is reported once */
 	if (tls_ctx_reload(c) == 0)
-		log_info("%s: has a new certificate", c->cert);
+		log_info("%s: loaded a new certificate", c->cert);
 }
 
 void tls_ctx_free(struct tls_ctx *c)
@@ -361,8 +361,10 @@ void tls_feed(struct tls *t, struct bytes cipher)
 	assert(n == (int)cipher.n);
 }
 
-/* The other side's verdict comes as an alert (RFC 8446, 6.2); everything else is a mistake in its bytes. */
-static const char *say(unsigned long e)
+/*
+ * The other side's rejection arrives as an alert (RFC 8446, 6.2); any other error means that its bytes are malformed.
+ */
+static const char *error_text(unsigned long e)
 {
 	switch (ERR_GET_REASON(e)) {
 	case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_EXPIRED:
@@ -379,16 +381,16 @@ static const char *say(unsigned long e)
 	return NULL;
 }
 
-static void note(struct tls *t)
+static void record_error(struct tls *t)
 {
 	unsigned long e = ERR_peek_last_error();
-	const char *text = say(e);
+	const char *text = error_text(e);
 
 	if (t->why[0] != '\0')
 		return;
 	if (text == NULL)
 		text = e != 0 ? ERR_reason_error_string(e) : NULL;
-	snprintf(t->why, sizeof t->why, "%s%s", say(e) != NULL ? "" : "TLS: ", text != NULL ? text : "broken");
+	snprintf(t->why, sizeof t->why, "%s%s", error_text(e) != NULL ? "" : "TLS: ", text != NULL ? text : "broken");
 }
 
 int tls_read(struct tls *t, uint8_t *p, size_t n)
@@ -399,7 +401,7 @@ int tls_read(struct tls *t, uint8_t *p, size_t n)
 		return got;
 	why = SSL_get_error(t->ssl, got);
 	if (why != SSL_ERROR_ZERO_RETURN && why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE)
-		note(t);
+		record_error(t);
 	ERR_clear_error();
 	if (why == SSL_ERROR_ZERO_RETURN)
 		return TLS_CLOSED;
@@ -432,7 +434,7 @@ int tls_write(struct tls *t, struct bytes plain)
 	}
 	if (SSL_write(t->ssl, plain.p, (int)plain.n) == (int)plain.n)
 		return 0;
-	note(t);
+	record_error(t);
 	ERR_clear_error();
 	return -1;
 }

@@ -1,9 +1,9 @@
 /*
- * tls: TLS as a filter between bytes and bytes (OpenSSL over memory).  Two kinds:
+ * tls: TLS as a filter from bytes to bytes (OpenSSL with memory BIOs).  There are two kinds:
  *   - a server for HTTPS, TLS 1.2 and 1.3, which asks clients for no certificate
- *   - both ends between the processes of a cluster, TLS 1.3 alone: each shows a certificate of the same authority, and
- *     whoever dials checks that the other one's names the host
- * Does not: I/O on sockets; renegotiate; resume sessions between processes, so that certificates are always checked.
+ *   - mutual TLS 1.3 between the processes of a cluster.  Each side shows a certificate of the same authority, and the
+ *     dialling side checks that the other's certificate names the host
+ * Does not: do I/O on sockets, renegotiate, or resume sessions between processes (so certificates are always checked).
  */
 #ifndef COMMON_TLS_TLS_H
 #define COMMON_TLS_TLS_H
@@ -29,8 +29,8 @@ struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *passw
 struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own);
 /* Read the files again.  0, or -1 after logging: the old ones stay.  Connections keep what they began with. */
 int tls_ctx_reload(struct tls_ctx *c);
-void tls_ctx_look(struct tls_ctx *c);         /* the same, if a file is another one than at the last look */
-int64_t tls_ctx_end(const struct tls_ctx *c); /* when this side's certificate ends, in seconds since 1970 */
+void tls_ctx_look(struct tls_ctx *c);         /* the same, but only if a file has changed since the last call */
+int64_t tls_ctx_end(const struct tls_ctx *c); /* when this side's certificate expires, in seconds since 1970 */
 void tls_ctx_free(struct tls_ctx *c);
 
 struct tls *tls_new(struct tls_ctx *c); /* the accepting end */
@@ -41,8 +41,8 @@ void tls_free(struct tls *t);
 void tls_feed(struct tls *t, struct bytes cipher); /* what came from the socket */
 enum { TLS_CLOSED = -1, TLS_BROKEN = -2 };
 /*
- * Plain bytes into p.  How many; 0 if more must be fed first; TLS_CLOSED if the peer sends no more, but may still read;
- * TLS_BROKEN if it broke the protocol.
+ * Decrypt into p.  Returns the number of bytes; 0 if more must be fed first; TLS_CLOSED if the peer sends no more, but
+ * may still read; TLS_BROKEN if it violated the protocol.
  */
 int tls_read(struct tls *t, uint8_t *p, size_t n);
 const char *tls_why(const struct tls *t);      /* after TLS_BROKEN: what is wrong, for logs */
@@ -50,7 +50,7 @@ bool tls_is_open(const struct tls *t);         /* the handshake is done, as far 
 struct x509_st *tls_peer(const struct tls *t); /* the other side's certificate; valid as long as t; NULL: none yet */
 /* Only when tls_is_open, as it is after tls_read gave something.  0, or -1 if the connection is broken. */
 int tls_write(struct tls *t, struct bytes plain);
-void tls_close(struct tls *t);      /* say goodbye: one more record in tls_out */
+void tls_close(struct tls *t);      /* appends close_notify to tls_out */
 struct buf *tls_out(struct tls *t); /* what must go to the socket; the caller empties it */
 
 #endif

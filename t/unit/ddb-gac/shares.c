@@ -249,7 +249,7 @@ TEST(idle_limits_are_forgotten)
 	run(5, 0);
 	for (size_t i = 0; i < ROUTERS; i++)
 		CHECK(quota_none(fleet.router[i]));
-	shares_sweep(fleet.shares, fleet.now_ms + 300000);
+	shares_expire(fleet.shares, fleet.now_ms + 300000);
 	CHECK_INT(shares_count(fleet.shares), 0);
 	fleet_fini();
 }

@@ -200,7 +200,7 @@ TEST(a_renewed_certificate_counts_from_the_next_connection_on)
 	WAIT(t.w, has_said(&t, "cannot connect: the certificate is not for a node"));
 	put_certificates(t.there, here_id.cluster, own_host(), both, 2, &t.ca, &t.key);
 	WAIT(t.w, t.w->ups == 1);
-	CHECK(has_said(&t, "has a new certificate"));
+	CHECK(has_said(&t, "loaded a new certificate"));
 	trust_fini(&t);
 }
 
