@@ -1,5 +1,5 @@
 /*
- * rpc_impl: the state that rpc.c and rpc_admin.c share.
+ * rpc_impl: the state that rpc.c and rpc_admin_call.c share.
  */
 #ifndef COMMON_CLUSTER_RPC_IMPL_H
 #define COMMON_CLUSTER_RPC_IMPL_H
