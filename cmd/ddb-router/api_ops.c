@@ -17,35 +17,29 @@
 #include "op/table/op_ttl.h"
 #include "op/tx/op_tx.h"
 
-#define BUILT(name, kind, op)                                                     \
-	{                                                                         \
-		name, API_OP_##kind, op_##op, op_##op##_members, NULL, NULL, NULL \
-	}
-#define READS(name, kind, op, read)                                               \
-	{                                                                         \
-		name, API_OP_##kind, op_##op, op_##op##_members, read, NULL, NULL \
-	}
-#define TESTS(name, kind, op, read, test)                                         \
-	{                                                                         \
-		name, API_OP_##kind, op_##op, op_##op##_members, read, test, NULL \
-	}
-#define NONE(name, list)                                                                   \
-	{                                                                                  \
-		name, API_OP_CONTROL, op_info_none, op_info_none_members, NULL, NULL, list \
-	}
-#define LATER(name)                                                \
-	{                                                          \
-		name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL \
-	}
+/*
+ * BUILT   has a function op_OP, and a list op_OP_members
+ * READS   also reads members of kind OWN
+ * CHECKS  also validates them
+ * NONE    answers with an empty list of this name
+ * LATER   is not implemented: UnknownOperationException says so
+ */
+/* clang-format off */
+#define CHECKS(name, kind, op, read, validate) { name, API_OP_##kind, op_##op, op_##op##_members, read, validate, NULL }
+#define READS(name, kind, op, read)            CHECKS(name, kind, op, read, NULL)
+#define BUILT(name, kind, op)                  CHECKS(name, kind, op, NULL, NULL)
+#define NONE(name, list) { name, API_OP_CONTROL, op_info_none, op_info_none_members, NULL, NULL, list }
+#define LATER(name)      { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL }
+/* clang-format on */
 
 static const struct api_op rows[] = {
-	TESTS("BatchExecuteStatement", CONTROL, partiql_batch, op_partiql_read, op_partiql_test),
+	CHECKS("BatchExecuteStatement", CONTROL, partiql_batch, op_partiql_read, op_partiql_validate),
 	READS("BatchGetItem", GETS, batch_get, op_batch_read),
 	READS("BatchWriteItem", WRITES, batch_write, op_batch_read),
 	LATER("CancelBulkOperation"),
 	BUILT("CreateBackup", CONTROL, backup_create),
 	LATER("CreateGlobalTable"),
-	TESTS("CreateTable", CONTROL, table_create, op_table_spec_read, op_table_spec_test),
+	CHECKS("CreateTable", CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
 	BUILT("DeleteBackup", CONTROL, backup_delete),
 	BUILT("DeleteItem", DELETE, item_delete),
 	LATER("DeleteResourcePolicy"),
@@ -61,21 +55,21 @@ static const struct api_op rows[] = {
 	BUILT("DescribeImport", CONTROL, import_describe),
 	BUILT("DescribeKinesisStreamingDestination", CONTROL, info_kinesis),
 	BUILT("DescribeLimits", CONTROL, info_limits),
-	TESTS("DescribeStream", STREAMS, stream_describe, op_stream_read, op_stream_test),
+	CHECKS("DescribeStream", STREAMS, stream_describe, op_stream_read, op_stream_validate),
 	BUILT("DescribeTable", CONTROL, table_describe),
 	LATER("DescribeTableReplicaAutoScaling"),
 	BUILT("DescribeTimeToLive", CONTROL, ttl_describe),
 	LATER("DisableKinesisStreamingDestination"),
 	LATER("EnableKinesisStreamingDestination"),
-	TESTS("ExecuteStatement", CONTROL, partiql, op_partiql_read, op_partiql_test),
-	TESTS("ExecuteTransaction", CONTROL, partiql_tx, op_partiql_read, op_partiql_test),
-	TESTS("ExportTableToPointInTime", CONTROL, export, op_export_read, op_export_test),
+	CHECKS("ExecuteStatement", CONTROL, partiql, op_partiql_read, op_partiql_validate),
+	CHECKS("ExecuteTransaction", CONTROL, partiql_tx, op_partiql_read, op_partiql_validate),
+	CHECKS("ExportTableToPointInTime", CONTROL, export, op_export_read, op_export_validate),
 	BUILT("GetItem", GET, item_get),
 	BUILT("GetRecords", STREAMS, stream_records),
 	BUILT("GetResourcePolicy", CONTROL, info_policy),
 	BUILT("GetShardIterator", STREAMS, stream_iterator),
-	TESTS("ImportTable", CONTROL, import, op_import_read, op_import_test),
-	TESTS("ListBackups", LIST, backup_list, NULL, op_backup_list_test),
+	CHECKS("ImportTable", CONTROL, import, op_import_read, op_import_validate),
+	CHECKS("ListBackups", LIST, backup_list, NULL, op_backup_list_validate),
 	LATER("ListBulkOperations"),
 	NONE("ListContributorInsights", "ContributorInsightsSummaries"),
 	BUILT("ListExports", CONTROL, export_list),
@@ -87,8 +81,8 @@ static const struct api_op rows[] = {
 	BUILT("PutItem", PUT, item_put),
 	LATER("PutResourcePolicy"),
 	BUILT("Query", QUERY, query),
-	TESTS("RestoreTableFromBackup", CONTROL, restore_backup, op_table_spec_read, op_restore_test),
-	TESTS("RestoreTableToPointInTime", CONTROL, restore_time, op_table_spec_read, op_restore_test),
+	CHECKS("RestoreTableFromBackup", CONTROL, restore_backup, op_table_spec_read, op_restore_validate),
+	CHECKS("RestoreTableToPointInTime", CONTROL, restore_time, op_table_spec_read, op_restore_validate),
 	BUILT("Scan", SCAN, query_scan),
 	LATER("SearchVectors"),
 	LATER("StartBulkPutItems"),
@@ -96,15 +90,15 @@ static const struct api_op rows[] = {
 	READS("TransactGetItems", GETS, tx_get, op_tx_read),
 	READS("TransactWriteItems", WRITES, tx_write, op_tx_read),
 	READS("UntagResource", CONTROL, tag_remove, op_table_spec_read),
-	TESTS("UpdateContinuousBackups", CONTROL, recovery_update, op_table_spec_read, op_recovery_test),
+	CHECKS("UpdateContinuousBackups", CONTROL, recovery_update, op_table_spec_read, op_recovery_validate),
 	LATER("UpdateContributorInsights"),
 	LATER("UpdateGlobalTable"),
 	LATER("UpdateGlobalTableSettings"),
 	BUILT("UpdateItem", UPDATE, item_update),
 	LATER("UpdateKinesisStreamingDestination"),
-	TESTS("UpdateTable", CONTROL, table_update, op_table_spec_read, op_table_spec_test),
+	CHECKS("UpdateTable", CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
 	LATER("UpdateTableReplicaAutoScaling"),
-	TESTS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_test),
+	CHECKS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
 };
 
 const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };

@@ -12,7 +12,7 @@
 #include "route/hot_keys.h"
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
-static bool parse(const char *where, struct http_options *o, struct endpoint *e)
+static bool parse_address(const char *where, struct http_options *o, struct endpoint *e)
 {
 	if (strncmp(where, "unix:", 5) == 0) {
 		o->path = where + 5;
@@ -25,7 +25,7 @@ static bool parse(const char *where, struct http_options *o, struct endpoint *e)
 	return true;
 }
 
-/* For scripts: whole or not at all, and there before the program says that it is ready. */
+/* Scripts read this file.  It is written atomically, before the router reports that it is ready. */
 static bool write_port(const char *path, int port)
 {
 	char *temp = mem_fmt("%s.%ld", path, (long)getpid());
@@ -49,15 +49,15 @@ bool listen_ok(const char *where)
 	struct http_options o = { 0 };
 	struct endpoint e;
 
-	return parse(where, &o, &e);
+	return parse_address(where, &o, &e);
 }
 
-bool listen_guard_ok(const char *where, const struct origin_check *g, struct buf *why)
+bool listen_origin_ok(const char *where, const struct origin_check *g, struct buf *why)
 {
 	struct http_options o = { 0 };
 	struct endpoint e;
 
-	return parse(where, &o, &e) && origin_check_validate(g, o.path != NULL ? NULL : &e, why);
+	return parse_address(where, &o, &e) && origin_check_validate(g, o.path != NULL ? NULL : &e, why);
 }
 
 struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
@@ -71,7 +71,7 @@ struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
 	struct http_server *s = NULL;
 	struct endpoint e;
 
-	if (parse(o->where, &h, &e))
+	if (parse_address(o->where, &h, &e))
 		s = http_listen(loop, &h, handler, arg);
 	if (s != NULL && h.path == NULL && !write_port(o->port_file, http_port(s))) {
 		http_free(s);
@@ -87,7 +87,7 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
 	return daemon_dial(d, addrs, role);
 }
 
-/* Tools ask what is hot; net answers requests for metrics. */
+/* Tools ask for hot keys here.  Requests for metrics are answered by net itself. */
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	struct router *r = arg;
@@ -101,7 +101,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	b = net_answer(r->net, net_conn_id(c), rid, MSG_heat);
 	if (b == NULL)
 		return;
-	hot_keys_print(r->heat, m.table, clock_ms(), &keys, &groups);
+	hot_keys_print(r->hot_keys, m.table, clock_ms(), &keys, &groups);
 	msg_put_heat(b, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) },
 	             net_conn_version(c));
 	net_answered(r->net, net_conn_id(c));

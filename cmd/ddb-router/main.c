@@ -1,4 +1,4 @@
-/* ddb-router: the front door.  See ddb-router(8). */
+/* ddb-router: the request router, which serves DynamoDB's API over HTTP.  See ddb-router(8). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@
 #include "route/hot_keys.h"
 #include "throttle/throttle.h"
 
-#define RELOAD_MS 2000 /* how often the credentials are looked at, and tails of streams */
+#define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
@@ -32,10 +32,10 @@ static const struct opt opts[] = {
 	OPT_STR(0, "port-file", "FILE", "write the bound port there (HOME/port)", &port_file),
 	OPT_STR(0, "credentials", "FILE", "access keys, in AWS's format (HOME/credentials)", &credentials),
 	OPT_STR(0, "region", "NAME", "region that requests must name (the cluster's)", &region),
-	ORIGIN_CHECK_OPTS(router.guard),
-	ORIGIN_CHECK_LOCAL_OPTS(router.guard),
+	ORIGIN_CHECK_OPTS(router.origin_check),
+	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
 	OPT_FLAG(0, "no-throttle", "let tables have more than their throughput", &no_throttle),
-	THROUGHPUT_LIMITS_OPTS(router.figures),
+	THROUGHPUT_LIMITS_OPTS(router.limits),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
 	OPT_STR(0, "tls-key", "FILE", "its private key, PEM", &tls_key),
 	OPT_STR(0, "tls-password", "FILE", "the first line decrypts the private key", &tls_password),
@@ -57,14 +57,14 @@ static struct http_server *server;
 static struct ready *ready;
 static uv_check_t input_read;
 static uv_signal_t hup;
-static uv_timer_t look, linger;
+static uv_timer_t tick, linger;
 
 static void reload(void)
 {
 	api_reload(router.api);
 }
 
-static void on_look(uv_timer_t *t)
+static void on_tick(uv_timer_t *t)
 {
 	(void)t;
 	reload();
@@ -99,10 +99,10 @@ static void on_probe(void *arg, enum result result, struct route_table *t)
 	}
 	daemon_ready(&d);
 	log_info("serves at %s%s", where,
-	         router.guard.any_key ? ", requests of any key and region, signed or not (--any-key)" : "");
+	         router.origin_check.any_key ? ", requests of any key and region, signed or not (--any-key)" : "");
 }
 
-static void idle(struct router *r)
+static void on_tx_idle(struct router *r)
 {
 	(void)r;
 	daemon_end(&d, 0);
@@ -112,32 +112,32 @@ static void idle(struct router *r)
  * All requests are answered, so no transaction can begin.  Wait until the answered ones are marked as done in the
  * ledger.
  */
-static void drained(void *arg)
+static void on_drained(void *arg)
 {
 	(void)arg;
 	http_free(server);
 	server = NULL;
-	router.tx_idle = idle;
+	router.tx_idle = on_tx_idle;
 	if (router.tx_behind == 0)
-		idle(&router);
+		on_tx_idle(&router);
 }
 
 static void stop_serving(uv_timer_t *t)
 {
 	uv_close((uv_handle_t *)t, NULL);
 	uv_close((uv_handle_t *)&hup, NULL);
-	uv_close((uv_handle_t *)&look, NULL);
+	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
-	http_drain(server, drained, NULL);
+	http_drain(server, on_drained, NULL);
 }
 
-/* Load balancers look at GET /ready every few seconds.  Until they have, requests still come. */
+/* Load balancers poll GET /ready every few seconds, and keep sending requests until they see the 503. */
 static void drain(void *arg)
 {
 	(void)arg;
 	if (drain_wait_ms > 0)
 		log_info("serves for %.1f s more, and says at GET / that it leaves", (double)drain_wait_ms / 1000);
-	api_leaves(router.api);
+	api_drain(router.api);
 	daemon_linger(&d, drain_wait_ms);
 	uv_timer_init(&d.loop, &linger);
 	uv_timer_start(&linger, stop_serving, drain_wait_ms, 0);
@@ -174,7 +174,7 @@ static bool open_server(void)
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
 		                    .connections = (unsigned)connections,
-		                    .guard = &router.guard };
+		                    .guard = &router.origin_check };
 
 	server = listen_open(&d.loop, &o, api_handle, router.api);
 	free((char *)o.port_file);
@@ -182,8 +182,8 @@ static bool open_server(void)
 }
 
 /*
- * Every router has to ask the same ddb-gac, or each would have the whole of a table.  So they take the first one of the
- * file that can be reached, not the nearest.
+ * All routers must use the same ddb-gac, or each would be granted a table's whole throughput.  So a router uses the
+ * first reachable one in the cluster file, not the nearest.
  */
 static struct net_peer *dial_gac(void)
 {
@@ -202,7 +202,7 @@ static struct net_peer *dial_gac(void)
 	return p;
 }
 
-/* New requests leave before the answers to clients are written, so the nodes work meanwhile. */
+/* Send new requests to the nodes before writing answers to clients, so that the nodes work meanwhile. */
 static void on_input_read(uv_check_t *h)
 {
 	(void)h;
@@ -228,20 +228,20 @@ static int serve(void)
 		return DDB_EXIT_USAGE;
 	if (!open_server())
 		return DDB_EXIT_IO;
-	if (d.cluster.gac.n > 0 && !no_throttle && !router.guard.any_key)
+	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
 		throttle_open(&router, dial_gac());
 	net_on_metrics(d.net, print_metrics, NULL);
 	uv_check_init(&d.loop, &input_read);
-	/* after the server's: libuv runs the handle first that was started last */
+	/* Start it after the server's check handle: libuv runs the most recently started handle first. */
 	uv_check_start(&input_read, on_input_read);
-	router.heat = hot_keys_new();
+	router.hot_keys = hot_keys_new();
 	router.tails = op_stream_tails_new();
 	router.readers = op_stream_queue_new(&d.loop, http_counts(server));
 	listen_control(&d, &router);
 	uv_signal_init(&d.loop, &hup);
 	uv_signal_start(&hup, on_hup, SIGHUP);
-	uv_timer_init(&d.loop, &look);
-	uv_timer_start(&look, on_look, RELOAD_MS, RELOAD_MS);
+	uv_timer_init(&d.loop, &tick);
+	uv_timer_start(&tick, on_tick, RELOAD_MS, RELOAD_MS);
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
 	code = daemon_run(&d, drain, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
@@ -253,7 +253,7 @@ int main(int argc, char **argv)
 	struct buf why = { 0 };
 	int code;
 
-	mem_keep((size_t)32 << 20); /* large answers */
+	mem_keep((size_t)32 << 20); /* keep freed memory for large answers */
 	log_open("ddb-router");
 	opt_parse(&usage, argc, argv);
 	if ((tls_cert == NULL) != (tls_key == NULL))
@@ -262,7 +262,7 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "--tls-password is for --tls-key");
 	if (!listen_ok(where))
 		opt_fail(&usage, "--listen %s: neither HOST:PORT nor unix:PATH", where);
-	if (!listen_guard_ok(where, &router.guard, &why))
+	if (!listen_origin_ok(where, &router.origin_check, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
 	if (code == 0)
@@ -272,7 +272,7 @@ int main(int argc, char **argv)
 	api_free(router.api);
 	ready_free(ready);
 	throttle_free(router.throttle);
-	hot_keys_free(router.heat);
+	hot_keys_free(router.hot_keys);
 	op_stream_tails_free(router.tails);
 	op_stream_queue_free(router.readers);
 	return code;

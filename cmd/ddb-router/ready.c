@@ -1,5 +1,4 @@
 #include "ready.h"
-#include "route/route.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,9 +6,10 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "route/route.h"
 
-#define REPLICAS 3          /* of a partition, each in another zone */
-#define NO_GROUP UINT64_MAX /* no node has it, so each refuses at once, without its disk */
+#define REPLICAS 3          /* of a partition, each in a different zone */
+#define NO_GROUP UINT64_MAX /* no node has this group, so each refuses at once, without disk I/O */
 
 struct zone {
 	struct check *check;
@@ -83,7 +83,7 @@ static void give_verdict(struct check *c)
 	free(y->why);
 	y->why = why;
 	y->kept_until_ms = clock_ms() + READY_KEPT_MS;
-	y->waiting = NULL; /* an answer may bring the next request of its connection */
+	y->waiting = NULL; /* answering may start the connection's next request, and so re-enter ready_answer */
 	y->nwaiting = 0;
 	c->ready = NULL;
 	for (size_t i = 0; i < n; i++)
@@ -92,7 +92,7 @@ static void give_verdict(struct check *c)
 }
 
 /* A node that hangs does not delay the verdict if the others are enough. */
-static void go_on(struct check *c)
+static void advance_check(struct check *c)
 {
 	if (c->memds_due)
 		return;
@@ -112,7 +112,7 @@ static void on_node(void *arg, enum net_outcome outcome, unsigned type, struct b
 		z->check->answered++;
 	}
 	z->check->nodes_due--;
-	go_on(z->check);
+	advance_check(z->check);
 }
 
 static struct zone *zone_of(struct check *c, uint64_t id)
@@ -145,7 +145,7 @@ static void on_memds(void *arg, enum result result, struct route_table *t)
 	(void)t;
 	c->memds_due = false;
 	c->memds_answered = result != RESULT_UNAVAILABLE;
-	go_on(c);
+	advance_check(c);
 }
 
 static void begin_check(struct ready *y)

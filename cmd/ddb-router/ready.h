@@ -1,9 +1,9 @@
 /*
- * ready: GET /ready, for load balancers.  The router is ready if memds answers from a complete map, and nodes of two
- * zones answer (of one, if there is only one).  Each partition has one replica in a zone, so with fewer zones no
- * partition has a quorum that this router can reach.
- * The router asks them, because a connection that is cut looks open for minutes.  Requests need no signature, so they
- * share one check, and its verdict holds for READY_KEPT_MS: many requests cost the cluster no more than a few.
+ * ready: GET /ready, for load balancers.  The router is ready if memds answers from a complete map, and nodes in two
+ * zones answer (in one, if there is only one).  A partition has one replica in each zone, so with fewer zones the
+ * router can reach no quorum.  The router sends real requests, because a broken connection looks open for minutes.  GET
+ * /ready needs no signature.  So all such requests share one check, whose result is cached for READY_KEPT_MS; many cost
+ * the cluster no more than a few.
  */
 #ifndef ROUTER_READY_H
 #define ROUTER_READY_H

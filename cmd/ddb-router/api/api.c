@@ -17,7 +17,7 @@
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
-static const struct api_op *target_of(const struct api *a, struct bytes v)
+static const struct api_op *op_of_target(const struct api *a, struct bytes v)
 {
 	const char *start = bytes_starts(v, BYTES_LIT(TARGET)) ? TARGET : TARGET_STREAMS;
 	size_t n = strlen(start);
@@ -25,7 +25,7 @@ static const struct api_op *target_of(const struct api *a, struct bytes v)
 	return bytes_starts(v, bytes_str(start)) ? api_op_find(&a->ops, (struct bytes){ v.p + n, v.n - n }) : NULL;
 }
 
-static void unknown(struct api *a, struct http_req *http, const struct api_op *op, int status)
+static void refuse_unknown_op(struct api *a, struct http_req *http, const struct api_op *op, int status)
 {
 	char text[128];
 
@@ -37,12 +37,12 @@ static void unknown(struct api *a, struct http_req *http, const struct api_op *o
 	api_answer_error(a, http, status, API_SPACE_SERVICE, "UnknownOperationException", op != NULL ? text : NULL);
 }
 
-static bool at_door(struct api *a, struct http_req *http)
+static bool admit_request(struct api *a, struct http_req *http)
 {
 	const struct httpmsg *m = http_msg(http);
 	char text[128];
 
-	if (!auth_guard(a, http))
+	if (!auth_check_origin(a, http))
 		return false;
 	if ((bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")) && bytes_is(m->path, "/") && m->query.n == 0) {
 		snprintf(text, sizeof text, "%s: dynamodb.%s.amazonaws.com ", a->leaving ? "leaving" : "healthy",
@@ -65,7 +65,7 @@ static bool at_door(struct api *a, struct http_req *http)
 		                 result_info(RESULT_OVERLOADED)->message);
 		return false;
 	}
-	return auth_check(a, http);
+	return auth_check_signature(a, http);
 }
 
 void api_handle(struct http_req *http, void *arg)
@@ -78,12 +78,12 @@ void api_handle(struct http_req *http, void *arg)
 	struct bytes body;
 	int bad;
 
-	if (!at_door(a, http))
+	if (!admit_request(a, http))
 		return;
-	op = target_of(a, httpmsg_header(m, "x-amz-target", NULL));
-	/* Any path will do: that of an endpoint's URL is where a proxy stands, or what other emulators want. */
+	op = op_of_target(a, httpmsg_header(m, "x-amz-target", NULL));
+	/* The path is ignored: an endpoint's URL may have one for a proxy, or because another emulator needs it. */
 	if (op == NULL || op->run == NULL || !bytes_is(m->method, "POST")) {
-		unknown(a, http, op, bytes_is(m->method, "POST") ? 400 : 404);
+		refuse_unknown_op(a, http, op, bytes_is(m->method, "POST") ? 400 : 404);
 		return;
 	}
 	bad = httpmsg_unpack(m, &body);
@@ -159,7 +159,7 @@ void api_free(struct api *a)
 	free(a);
 }
 
-void api_leaves(struct api *a)
+void api_drain(struct api *a)
 {
 	a->leaving = true;
 }
@@ -175,22 +175,22 @@ void api_reload(struct api *a)
 		log_info("read %zu access keys", cred_count(a->keys));
 }
 
-static int64_t inflight(void *arg)
+static int64_t read_inflight(void *arg)
 {
 	return ((struct api *)arg)->inflight;
 }
 
-static int64_t any_key(void *arg)
+static int64_t read_any_key(void *arg)
 {
-	return ((struct api *)arg)->r->guard.any_key;
+	return ((struct api *)arg)->r->origin_check.any_key;
 }
 
-static int64_t behind(void *arg)
+static int64_t read_tx_behind(void *arg)
 {
 	return ((struct api *)arg)->r->tx_behind;
 }
 
-/* Only operations that were ever asked for: the others would be 3,000 lines of zeros. */
+/* Print only operations that have been requested: the others would be 3,000 lines of zeros. */
 static void print_ops(const struct api *a, struct buf *out)
 {
 	struct metrics_row *counts = mem_new(a->ops.n * API_CLASSES * sizeof *counts),
@@ -233,13 +233,13 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"cancelled\"", NULL, &m->tx_cancelled),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"repeated\"", NULL, &m->tx_repeated),
 		METRICS_CALL("ddb_router_transactions_behind", NULL, "answered, and not marked as done in the ledger",
-		             behind, a),
+		             read_tx_behind, a),
 		METRICS_COUNT("ddb_router_refused_total", NULL, "requests that were not authentic", &a->refused),
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
 		METRICS_COUNT("ddb_router_unknown_operations_total", NULL, "requests for operations we do not have",
 		              &a->unknown),
-		METRICS_CALL("ddb_router_inflight", NULL, "requests in hand", inflight, a),
-		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", any_key, a),
+		METRICS_CALL("ddb_router_inflight", NULL, "requests in hand", read_inflight, a),
+		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", read_any_key, a),
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);

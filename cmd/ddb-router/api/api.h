@@ -18,20 +18,19 @@ struct api;
 
 struct api_options {
 	const struct api_op_table *ops;                     /* not copied */
-	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: there is no such route */
+	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: that path is not served */
 	const char *credentials;                            /* path */
 	unsigned inflight_max;                              /* 0: API_INFLIGHT_DEFAULT */
 };
 
-struct api *api_new(struct router *r, const struct api_options *o); /* NULL after saying why */
+struct api *api_new(struct router *r, const struct api_options *o); /* logs the reason and returns NULL on failure */
 void api_free(struct api *a);
-void api_handle(struct http_req *req, void *arg); /* http's handler; arg is the api */
-void api_reload(struct api *a);                   /* the credentials, if they changed */
+void api_handle(struct http_req *req, void *arg); /* the HTTP server's handler; arg is the api */
+void api_reload(struct api *a);                   /* reads the credentials again if the file has changed */
 /*
- * From now on GET / answers 503, so that load balancers send requests elsewhere.  Those that come are carried out all
- * the same.
+ * From now on GET / answers 503, so that load balancers stop sending requests.  Requests that still arrive are served.
  */
-void api_leaves(struct api *a);
+void api_drain(struct api *a);
 void api_metrics(struct api *a, struct buf *out);
 
 #endif

@@ -1,7 +1,4 @@
-/*
- * Questions to the control plane, and to ddb-archive.  Only the active autoadmin answers; another one, or none at the
- * moment, is asked again.
- */
+/* Only the active autoadmin answers.  If a standby autoadmin refuses, or none is reachable, the request is retried. */
 #include <stdlib.h>
 
 #include "api/api_admin.h"
@@ -12,21 +9,21 @@
 #include "route/pause.h"
 
 #define RETRY_MS 25
-#define ARCHIVE_MS 2000 /* so long ddb-archive may take to start again */
+#define ARCHIVE_MS 2000 /* time that ddb-archive may need to restart */
 
 struct admin {
 	struct api_req *q;
 	struct net_peer *peer;
-	uint64_t by_ms;         /* until then it is asked again */
-	const char *missing;    /* what to say if it never answers; NULL: the usual text */
-	enum result unanswered; /* the result then */
+	uint64_t by_ms;         /* deadline for retries */
+	const char *missing;    /* error text if the peer never answers; NULL: the default text */
+	enum result unanswered; /* result if the peer never answers */
 	const char *verb;
 	struct bytes name, body; /* owned */
 	uint32_t limit;
 	void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 };
 
-static void ask(void *admin);
+static void send_request(void *admin);
 
 static void finish(struct admin *x, enum result result, const struct msg_admin_done *m)
 {
@@ -40,15 +37,15 @@ static void finish(struct admin *x, enum result result, const struct msg_admin_d
 	free(x);
 }
 
-static void later(struct admin *x)
+static void retry_or_give_up(struct admin *x)
 {
 	if (clock_ms() + RETRY_MS >= x->by_ms)
 		finish(x, x->unanswered, NULL);
 	else
-		pause_for(x->q->r->loop, RETRY_MS, ask, x);
+		pause_for(x->q->r->loop, RETRY_MS, send_request, x);
 }
 
-static void answered(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct admin *x = arg;
 	struct msg_admin_done m;
@@ -56,32 +53,33 @@ static void answered(void *arg, enum net_outcome outcome, unsigned type, struct 
 	if (outcome == NET_LOST) {
 		finish(x, RESULT_UNKNOWN, NULL);
 	} else if (outcome == NET_UNSENT) {
-		later(x);
+		retry_or_give_up(x);
 	} else if (type != MSG_admin_done || !msg_get_admin_done(body, &m, MSG_VERSION)) {
 		finish(x, RESULT_INTERNAL, NULL);
 	} else if (m.result == RESULT_NOT_READY) {
 		net_elsewhere(x->peer); /* another autoadmin may be the active one */
-		later(x);
+		retry_or_give_up(x);
 	} else {
 		finish(x, m.result < RESULT_COUNT ? (enum result)m.result : RESULT_INTERNAL, &m);
 	}
 }
 
-static void ask(void *admin)
+static void send_request(void *admin)
 {
 	struct admin *x = admin;
-	struct buf *b = net_request(x->peer, MSG_admin, x->q->deadline_ms, answered, x);
+	struct buf *b = net_request(x->peer, MSG_admin, x->q->deadline_ms, on_answer, x);
 
 	if (b == NULL) {
-		later(x);
+		retry_or_give_up(x);
 		return;
 	}
 	msg_put_admin(b, &(struct msg_admin){ bytes_str(x->verb), x->name, x->body, x->limit }, MSG_VERSION);
 	net_requested(x->peer);
 }
 
-static struct admin *begin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
-                           void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+static struct admin *admin_new(struct api_req *q, const char *verb, struct bytes name, struct bytes body,
+                               uint32_t limit,
+                               void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct admin *x = mem_new(sizeof *x);
 
@@ -100,13 +98,13 @@ static struct admin *begin(struct api_req *q, const char *verb, struct bytes nam
 void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	ask(begin(q, verb, name, body, limit, done));
+	send_request(admin_new(q, verb, name, body, limit, done));
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
-	struct admin *x = begin(q, verb, name, body, limit, done);
+	struct admin *x = admin_new(q, verb, name, body, limit, done);
 	uint64_t by_ms = clock_ms() + ARCHIVE_MS;
 
 	x->peer = q->r->archive;
@@ -121,7 +119,7 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 			     "\"archive s3://BUCKET\" to the cluster file of each host, and start ddb again; see "
 			     "ddb-cluster(7)";
 	}
-	ask(x);
+	send_request(x);
 }
 
 uint64_t api_admin_u64(struct bytes item, const char *name)

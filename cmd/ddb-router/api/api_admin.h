@@ -5,14 +5,15 @@
 #include "api/api_req.h"
 
 /*
- * Send a verb to autoadmin (messages.def), again and again while no autoadmin is active.  verb is not copied.
- *   done  called once, later; m is empty unless autoadmin answered
+ * Send a verb to autoadmin (messages.def), and retry until the request's deadline while no autoadmin is active.
+ *   verb  is not copied
+ *   done  called once; m is empty unless autoadmin answered
  */
 void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 /*
- * The same for ddb-archive (cmd/ddb-archive/agent/agent.h).  If nobody answers for 2 s, the result is UNAVAILABLE, and
- * m has a text; in a cluster without an archive it is NO_BACKUPS, at once.
+ * The same for ddb-archive (cmd/ddb-archive/agent/agent.h).  If it is unreachable for 2 s, the result is UNAVAILABLE.
+ * In a cluster without an archive the result is NO_BACKUPS, at once.  In both cases m->text tells the user what to do.
  */
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));

@@ -1,4 +1,4 @@
-/* Source: the API's models, for the types' prefixes. */
+/* Source: the API's models, for the namespaces of error types. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,7 @@ static void send_json(struct http_req *http, int status, struct bytes body)
 	            body);
 }
 
-/* Messages quote what the client sent, cut anywhere; JSON is UTF-8. */
+/* An error message may quote the client's bytes, truncated anywhere.  JSON must be valid UTF-8. */
 static void write_text(struct json_write *w, const char *text)
 {
 	struct bytes t = bytes_str(text);
@@ -35,7 +35,7 @@ static void write_text(struct json_write *w, const char *text)
 	json_write_str(w, copy);
 }
 
-static struct json_write *begin(struct api *a)
+static struct json_write *begin_object(struct api *a)
 {
 	buf_clear(&a->out);
 	a->w = (struct json_write){ .b = &a->out };
@@ -45,7 +45,7 @@ static struct json_write *begin(struct api *a)
 
 static void write_error(struct api *a, const char *space, const char *type, const char *name, const char *message)
 {
-	struct json_write *w = begin(a);
+	struct json_write *w = begin_object(a);
 	char whole[160];
 
 	snprintf(whole, sizeof whole, "%s%s", space, type);
@@ -70,14 +70,14 @@ void api_answer_text(struct http_req *http, int status, struct bytes text)
 	http_answer(http, status, "text/plain", text);
 }
 
-/* --- of a request ------------------------------------------------------------------------------------------------- */
+/* --- answers to a parsed request ---------------------------------------------------------------------------------- */
 
 struct json_write *api_begin(struct api_req *q)
 {
-	return begin(q->api);
+	return begin_object(q->api);
 }
 
-static void end(struct api_req *q, int status)
+static void send_and_end(struct api_req *q, int status)
 {
 	struct api *a = q->api;
 
@@ -93,7 +93,7 @@ static void end(struct api_req *q, int status)
 
 void api_end(struct api_req *q)
 {
-	end(q, 200);
+	send_and_end(q, 200);
 }
 
 void api_answer_json(struct api_req *q, struct bytes body)
@@ -119,7 +119,7 @@ void api_answer_time(struct json_write *w, const char *name, uint64_t us)
 void api_error(struct api_req *q, int status, const char *type, const char *message)
 {
 	write_error(q->api, API_SPACE_SERVICE, type, "Message", message);
-	end(q, status);
+	send_and_end(q, status);
 }
 
 /* Source: API reference, ThrottlingReason. */
@@ -186,43 +186,45 @@ void api_refuse(struct api_req *q, enum result result, const char *fmt, ...)
 	va_start(ap, fmt);
 	n = vsnprintf(text, MESSAGE_MAX, fmt, ap);
 	va_end(ap);
-	if (q->told != NULL) {
-		api_told(q, &(struct api_outcome){ .result = result, .text = n < 0 ? BYTES_NONE : bytes_str(text) });
+	if (q->on_outcome != NULL) {
+		api_inner_end(q,
+		              &(struct api_outcome){ .result = result, .text = n < 0 ? BYTES_NONE : bytes_str(text) });
 		return;
 	}
 	write_result(q, result, n < 0 ? NULL : text);
-	end(q, result_info(result)->http);
+	send_and_end(q, result_info(result)->http);
 }
 
 void api_fail(struct api_req *q, enum result result, struct bytes text)
 {
 	struct buf *b = &q->api->scratch;
 
-	if (q->told != NULL) {
-		api_told(q, &(struct api_outcome){ .result = result,
-		                                   .text = text,
-		                                   .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
+	if (q->on_outcome != NULL) {
+		api_inner_end(q,
+		              &(struct api_outcome){ .result = result,
+		                                     .text = text,
+		                                     .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
 		return;
 	}
 	buf_clear(b);
 	buf_put(b, text.p, text.n < MESSAGE_MAX ? text.n : MESSAGE_MAX);
 	buf_u8(b, 0);
 	write_result(q, result, (const char *)b->p);
-	end(q, result_info(result)->http);
+	send_and_end(q, result_info(result)->http);
 }
 
 void api_fail_item(struct api_req *q, enum result result, struct bytes item)
 {
-	if (q->told != NULL) {
+	if (q->on_outcome != NULL) {
 		buf_clear(&q->api->scratch);
 		buf_lenbytes(&q->api->scratch, item);
-		api_told(q, &(struct api_outcome){ .result = result, .items = buf_view(&q->api->scratch) });
+		api_inner_end(q, &(struct api_outcome){ .result = result, .items = buf_view(&q->api->scratch) });
 		return;
 	}
 	write_result(q, result, NULL);
 	json_write_name(&q->api->w, "Item");
 	djson_write_item(&q->api->w, item);
-	end(q, result_info(result)->http);
+	send_and_end(q, result_info(result)->http);
 }
 
 struct json_write *api_begin_error(struct api_req *q, const char *type, struct bytes message)
@@ -238,5 +240,5 @@ struct json_write *api_begin_error(struct api_req *q, const char *type, struct b
 
 void api_end_error(struct api_req *q)
 {
-	end(q, 400);
+	send_and_end(q, 400);
 }

@@ -1,7 +1,4 @@
-/*
- * ARNs: arn:aws:dynamodb:REGION:ACCOUNT:table/NAME.  The messages are the service's; which part it looks at first as
- * well.
- */
+/* An ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME.  The messages and the order of the checks are DynamoDB's. */
 #include <string.h>
 
 #include "api/api_arn.h"
@@ -18,7 +15,7 @@ struct arn {
 	struct bytes partition, service, region, account, resource;
 };
 
-static bool split(struct bytes v, struct arn *out)
+static bool split_arn(struct bytes v, struct arn *out)
 {
 	struct bytes *const part[] = { NULL, &out->partition, &out->service, &out->region, &out->account };
 	const uint8_t *p = v.p, *end = v.p + v.n;
@@ -36,12 +33,12 @@ static bool split(struct bytes v, struct arn *out)
 	return true;
 }
 
-static struct bytes name_in(const struct arn *a)
+static struct bytes table_name_in(const struct arn *a)
 {
 	return (struct bytes){ a->resource.p + 6, a->resource.n - 6 };
 }
 
-static enum result say(struct buf *text, enum result r, const char *what, struct bytes arn, const char *end)
+static enum result arn_error(struct buf *text, enum result r, const char *what, struct bytes arn, const char *end)
 {
 	buf_str(text, what);
 	buf_bytes(text, arn);
@@ -49,7 +46,7 @@ static enum result say(struct buf *text, enum result r, const char *what, struct
 	return r;
 }
 
-static enum result denied(struct buf *text, const char *op, struct bytes arn)
+static enum result access_denied(struct buf *text, const char *op, struct bytes arn)
 {
 	buf_fmt(text,
 	        "User: arn:aws:iam::" API_ACCOUNT ":root is not authorized to perform: dynamodb:%s on resource: ", op);
@@ -60,7 +57,7 @@ static enum result denied(struct buf *text, const char *op, struct bytes arn)
 
 const char *api_arn_region(const struct api_req *q)
 {
-	return q->r->guard.any_key ? NULL : q->r->region;
+	return q->r->origin_check.any_key ? NULL : q->r->region;
 }
 
 enum result api_arn_table(struct bytes v, const char *op, const char *region, struct buf *text)
@@ -69,17 +66,19 @@ enum result api_arn_table(struct bytes v, const char *op, const char *region, st
 
 	if (!bytes_starts(v, BYTES_LIT("arn:")))
 		return RESULT_OK; /* no ARN; whether it is a valid name is checked elsewhere */
-	if (!split(v, &a) || !bytes_is(a.service, "dynamodb"))
-		return say(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
+	if (!split_arn(v, &a) || !bytes_is(a.service, "dynamodb"))
+		return arn_error(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
 	if (region != NULL && !bytes_is(a.partition, "aws"))
-		return say(text, RESULT_INVALID, "1 validation error detected: Invalid AWS partition in '", v, "'");
+		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid AWS partition in '", v,
+		                 "'");
 	if (region != NULL && !bytes_is(a.region, region))
-		return say(text, RESULT_INVALID, "1 validation error detected: Invalid AWS region in '", v, "'");
+		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid AWS region in '", v, "'");
 	if (!bytes_starts(a.resource, BYTES_LIT("table/")))
-		return say(text, RESULT_INVALID, "1 validation error detected: Invalid resource type in '", v, "'");
-	if (!table_name_ok(name_in(&a)))
-		return say(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
-	return region == NULL || bytes_is(a.account, API_ACCOUNT) ? RESULT_OK : denied(text, op, v);
+		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid resource type in '", v,
+		                 "'");
+	if (!table_name_ok(table_name_in(&a)))
+		return arn_error(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
+	return region == NULL || bytes_is(a.account, API_ACCOUNT) ? RESULT_OK : access_denied(text, op, v);
 }
 
 enum result api_arn_resource(struct bytes v, const char *op, const char *region, struct buf *text)
@@ -87,20 +86,25 @@ enum result api_arn_resource(struct bytes v, const char *op, const char *region,
 	struct arn a;
 
 	if (!bytes_starts(v, BYTES_LIT("arn:")))
-		return say(text, RESULT_INVALID, DJSON_PREFIX "ARNs must start with 'arn:': ", v, "");
-	if (!split(v, &a) || !bytes_is(a.service, "dynamodb") || (region != NULL && !bytes_is(a.account, API_ACCOUNT)))
-		return denied(text, op, v);
+		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "ARNs must start with 'arn:': ", v, "");
+	if (!split_arn(v, &a) || !bytes_is(a.service, "dynamodb") ||
+	    (region != NULL && !bytes_is(a.account, API_ACCOUNT)))
+		return access_denied(text, op, v);
 	if (!bytes_starts(a.resource, BYTES_LIT("table/")))
-		return say(text, RESULT_INVALID, DJSON_PREFIX "Provided Arn is not a DynamoDB resource arn: ", v, "");
+		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "Provided Arn is not a DynamoDB resource arn: ", v,
+		                 "");
 	if (region != NULL && (!bytes_is(a.region, region) || !bytes_is(a.partition, "aws")))
-		return say(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v, "");
-	if (memchr(name_in(&a).p, '/', name_in(&a).n) != NULL)
-		return say(text, RESULT_INVALID,
-		           DJSON_PREFIX "Invalid resource arn provided, only table or stream is accepted. Provided "
-		                        "resource arn: ",
-		           v, "");
-	if (!table_name_ok(name_in(&a)))
-		return say(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v, "");
+		return arn_error(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v,
+		                 "");
+	if (memchr(table_name_in(&a).p, '/', table_name_in(&a).n) != NULL)
+		return arn_error(text, RESULT_INVALID,
+		                 DJSON_PREFIX
+		                 "Invalid resource arn provided, only table or stream is accepted. Provided "
+		                 "resource arn: ",
+		                 v, "");
+	if (!table_name_ok(table_name_in(&a)))
+		return arn_error(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v,
+		                 "");
 	return RESULT_OK;
 }
 

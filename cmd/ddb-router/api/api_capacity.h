@@ -4,35 +4,37 @@
 
 #include "api/api_req.h"
 
-/* What was consumed of a table and of its indexes, in halves: 1 = 0.5. */
+/* Capacity consumed in a table and its indexes, in half units: 1 means 0.5 capacity units. */
 struct api_units {
 	uint64_t table;
 	uint64_t *index; /* owned; one number for each index of the table's set; NULL: no index was used */
 };
 
 void api_units_fini(struct api_units *u);
-/* An index that is not in s is ignored: the router's cache does not have it yet. */
+/*
+ * Add to the units of the index `id`.  An index that is not in s is ignored: the router's cache does not have it yet.
+ */
 void api_units_index(struct api_units *u, const struct index_set *s, uint32_t id, uint64_t half_units);
-/* What writing cost in the indexes, in transactions as outside of them; list is of index_units. */
+/* Add what a write has consumed in the indexes.  list: the index_units of the node's answer. */
 void api_units_written(struct api_units *u, const struct index_set *s, struct bytes list);
 
 bool api_wants_capacity(const struct api_req *q);
-/* ConsumedCapacity, if the request wants it. */
+/* Write the member ConsumedCapacity, if the request asks for it. */
 void api_consumed(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                   const struct api_units *u);
 /*
- * Only the object, without its name.  kind: NULL, or for transactions "ReadCapacityUnits" or "WriteCapacityUnits",
- * beside CapacityUnits.
+ * Write only its value.  kind: NULL, or for transactions "ReadCapacityUnits" or "WriteCapacityUnits", which is written
+ * in addition to CapacityUnits.
  */
 void api_consumed_value(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                         const struct api_units *u, const char *kind);
 
-/* Is ReturnItemCollectionMetrics SIZE, and has t item collections?  Only tables with local indexes have them. */
+/* True if ReturnItemCollectionMetrics is SIZE and t has item collections, which means that it has local indexes. */
 bool api_wants_collection(const struct api_req *q, const struct route_table *t);
 /*
- * Write the object with the partition key of an item's collection and an estimate of its size.
- *   item   or a Key
- *   bytes  size of the partition with the collection; the collection has at most so many
+ * Write the partition key of an item's collection and an estimate of the collection's size.
+ *   item   an Item or a Key
+ *   bytes  size of the partition, which is an upper bound for the collection
  */
 void api_collection(struct json_write *w, const struct route_table *t, struct bytes item, uint64_t bytes);
 

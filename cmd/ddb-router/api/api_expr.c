@@ -1,4 +1,4 @@
-/* The expressions of a request.  Checked in the order in which the service complains. */
+/* Expressions are checked in the order in which DynamoDB reports their errors. */
 #include "api/api_answer.h"
 #include "api/api_expr.h"
 #include "api/api_key.h"
@@ -8,28 +8,24 @@
 
 /* In the order of compilation; a key condition has no program. */
 /* clang-format off */
-/* clang-format off */
 static const enum api_member texts[] = {
 	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION,    API_KEY_CONDITION_EXPRESSION,
 	API_UPDATE_EXPRESSION,     API_CONDITION_EXPRESSION,
 };
 /* clang-format on */
-/* clang-format on */
 #define TEXTS_N (ARRAY_LEN(texts))
 
 /* In the order in which messages name them. */
-/* clang-format off */
 /* clang-format off */
 static const enum api_member legacy[] = {
 	API_ATTRIBUTES_TO_GET, API_ATTRIBUTE_UPDATES,    API_EXPECTED,       API_QUERY_FILTER,
 	API_SCAN_FILTER,       API_CONDITIONAL_OPERATOR, API_KEY_CONDITIONS,
 };
 /* clang-format on */
-/* clang-format on */
 #define LEGACY_N (ARRAY_LEN(legacy))
 
-/* "{A, B}" of those that are given. */
-static void list(const struct api_req *q, const enum api_member *m, size_t n, struct buf *out)
+/* Append "{A, B}": those of the members that the request has. */
+static void list_given(const struct api_req *q, const enum api_member *m, size_t n, struct buf *out)
 {
 	unsigned shown = 0;
 
@@ -42,8 +38,8 @@ static void list(const struct api_req *q, const enum api_member *m, size_t n, st
 	buf_str(out, "}");
 }
 
-/* ": UpdateExpression and ConditionExpression are null" of those that could have been given. */
-static void absent(const struct api_req *q, struct buf *out)
+/* Append ": UpdateExpression and ConditionExpression are null", naming the expressions that the operation accepts. */
+static void list_absent(const struct api_req *q, struct buf *out)
 {
 	unsigned shown = 0;
 
@@ -58,7 +54,7 @@ static void absent(const struct api_req *q, struct buf *out)
 	buf_str(out, shown > 1 ? " are null" : " is null");
 }
 
-static unsigned given(const struct api_req *q, const enum api_member *m, size_t n)
+static unsigned count_given(const struct api_req *q, const enum api_member *m, size_t n)
 {
 	unsigned count = 0;
 
@@ -68,25 +64,25 @@ static unsigned given(const struct api_req *q, const enum api_member *m, size_t 
 }
 
 /* KeyConditions may be used together with any expression except KeyConditionExpression. */
-bool api_unmixed(struct api_req *q)
+bool api_expr_unmixed(struct api_req *q)
 {
 	size_t n = q->m[API_KEY_CONDITION_EXPRESSION].given ? LEGACY_N : LEGACY_N - 1;
-	unsigned new = given(q, texts, TEXTS_N);
+	unsigned new = count_given(q, texts, TEXTS_N);
 	struct buf *err = &q->failed;
 
 	buf_clear(err);
-	if (new > 0 && given(q, legacy, n) > 0) {
+	if (new > 0 && count_given(q, legacy, n) > 0) {
 		buf_str(err, "Can not use both expression and non-expression parameters in the same request: "
 		             "Non-expression parameters: ");
-		list(q, legacy, n, err);
+		list_given(q, legacy, n, err);
 		buf_str(err, " Expression parameters: ");
-		list(q, texts, TEXTS_N, err);
+		list_given(q, texts, TEXTS_N, err);
 	} else if (new == 0 && q->m[API_EXPRESSION_NAMES].given) {
 		buf_str(err, "ExpressionAttributeNames can only be specified when using expressions");
 	} else if (q->m[API_EXPRESSION_VALUES].given && new == q->m[API_PROJECTION_EXPRESSION].given) {
 		buf_str(err, "ExpressionAttributeValues can only be specified when using expressions");
 		if (!api_words_counted(q))
-			absent(q, err);
+			list_absent(q, err);
 	}
 	if (err->n == 0)
 		return true;
@@ -94,7 +90,7 @@ bool api_unmixed(struct api_req *q)
 	return false;
 }
 
-static bool compile(struct api_req *q, enum api_member m, const struct key_schema *schema, struct buf *err)
+static bool compile_expression(struct api_req *q, enum api_member m, const struct key_schema *schema, struct buf *err)
 {
 	struct expr_subst *s = &q->subst;
 	bool query = api_op_takes(q->op, API_KEY_CONDITION_EXPRESSION) || q->m[API_KEY_CONDITION_EXPRESSION].given;
@@ -121,7 +117,7 @@ static bool compile(struct api_req *q, enum api_member m, const struct key_schem
 	return ok;
 }
 
-/* Compile the older parameters into the programs for which there is no expression. */
+/* Compile the legacy parameters into the same programs as expressions. */
 static bool compile_legacy(struct api_req *q, const struct key_schema *schema, struct buf *err)
 {
 	bool any = api_is(q, API_CONDITIONAL_OPERATOR, "OR");
@@ -170,14 +166,14 @@ static bool compile_all(struct api_req *q, const struct key_schema *schema, stru
 
 	for (size_t i = 0; ok && i < TEXTS_N; i++)
 		if (q->m[texts[i]].given)
-			ok = compile(q, texts[i], schema, err);
+			ok = compile_expression(q, texts[i], schema, err);
 	return ok && expr_unused(s, err) && compile_legacy(q, schema, err) &&
 	       (!q->m[API_ATTRIBUTES_TO_GET].given || compile_names(q, err));
 }
 
 /*
- * Mistakes are reported in this order, as the service does: those that can be seen without the table, a malformed Key,
- * and what the table's key forbids.
+ * As in DynamoDB, errors are reported in this order: those that can be found without the table, a malformed Key, and
+ * what the table's key schema forbids.
  */
 bool api_compile(struct api_req *q, const struct key_schema *schema)
 {

@@ -5,10 +5,10 @@
 #include "api/api_req.h"
 
 /*
- * Refuse a request that mixes older parameters with expressions, or has names or values without an expression.  False
+ * Refuse a request that mixes legacy parameters with expressions, or has names or values without an expression.  False
  * after refusing.
  */
-bool api_unmixed(struct api_req *q);
+bool api_expr_unmixed(struct api_req *q);
 /*
  * Compile the request's expressions into q->prog and q->key_condition; schema may be NULL (see expr.h).  False after
  * refusing.

@@ -1,4 +1,4 @@
-/* api_impl: what the files api_*.c and auth.c share among themselves. */
+/* api_impl: the state of the api, which only the modules of api/ may see. */
 #ifndef ROUTER_API_API_IMPL_H
 #define ROUTER_API_API_IMPL_H
 
@@ -8,7 +8,7 @@
 #include "aws/sigv4.h"
 
 #define API_POOL_MAX 256                      /* idle requests kept with their memory */
-#define API_KEEP_BYTES_MAX ((size_t)64 << 10) /* larger buffers are given back when a request ends */
+#define API_KEEP_BYTES_MAX ((size_t)64 << 10) /* a request with larger buffers is freed, not pooled */
 
 enum api_class { API_2XX, API_4XX, API_5XX, API_CLASSES };
 
@@ -24,25 +24,25 @@ struct api {
 	struct sigv4 *sigv4;
 	struct api_req *pool;
 	unsigned pooled, inflight, inflight_max;
-	struct buf out, scratch; /* the answer; a message's text or a list of operations */
+	struct buf out, scratch; /* out: the answer; scratch: see api_scratch */
 	struct json_write w;
 	struct api_op_table ops;
 	struct api_op_metrics *op_metrics; /* one for each row of ops */
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
-	bool leaving;                                      /* api_leaves */
-	bool stranger_said;                                /* a refusal of auth_guard is in the log */
-	struct metrics_count refused, overloaded, unknown; /* at the door: not authentic, no room, no such operation */
-	struct metrics_gauge inflight_now;
+	bool leaving;         /* api_drain was called */
+	bool stranger_logged; /* a refusal by auth_check_origin has been logged */
+	/* requests refused early: not authentic, over --inflight, unknown operation */
+	struct metrics_count refused, overloaded, unknown;
 };
 
-/* Answers without a request from the pool. */
+/* Answer before a struct api_req exists. */
 void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
                       const char *message);
 void api_answer_text(struct http_req *http, int status, struct bytes text);
 struct api_req *api_req_new(struct api *a); /* from the pool, if that has one */
 void api_req_free(struct api_req *q);       /* frees a request of the pool */
-/* The request was answered with this status: count it, and free or reuse all that it had. */
+/* Count a request that was answered with this status, and release it. */
 void api_ended(struct api_req *q, int status);
 
 #define API_SPACE_SERVICE "com.amazon.coral.service#"

@@ -1,4 +1,4 @@
-/* api_member: the top-level members of all requests, each with its name and JSON type. */
+/* api_member: the members of all requests, each with its name and JSON type. */
 #ifndef ROUTER_API_API_MEMBER_H
 #define ROUTER_API_API_MEMBER_H
 
@@ -9,7 +9,7 @@ enum api_kind {
 	API_KIND_BOOL,    /* .i: 0 or 1 */
 	API_KIND_INT,     /* .i */
 	API_KIND_TIME,    /* .i: microseconds since 1970 */
-	API_KIND_ITEM,    /* .s: a binary item; .i: 0, or its size.  No operation knows two such members */
+	API_KIND_ITEM,    /* .s: a binary item; .i: 0, or its size.  An operation has at most one such member */
 	API_KIND_NAMES,   /* into q->subst */
 	API_KIND_VALUES,  /* into q->subst */
 	API_KIND_STRINGS, /* q->names: AttributesToGet */
@@ -149,10 +149,10 @@ enum api_member {
 	API_MEMBERS_N,
 };
 /* clang-format on */
-#define API_REQUIRED 0x80 /* in a list: "Member must not be null" */
+#define API_REQUIRED 0x80 /* flag in a list of members: "Member must not be null" */
 
 struct api_value {
-	bool given; /* and not null */
+	bool given; /* present and not null */
 	struct bytes s;
 	int64_t i;
 };

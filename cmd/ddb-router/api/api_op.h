@@ -11,7 +11,7 @@ struct api_req;
 /* The kind of an operation, for code that several operations share. */
 enum api_op_kind {
 	API_OP_CONTROL, /* tables, their settings and tags, the account */
-	API_OP_LIST,    /* something of one table, or of all if there is no TableName */
+	API_OP_LIST,    /* lists something of one table, or of all tables if there is no TableName */
 	API_OP_GET,     /* one item */
 	API_OP_PUT,
 	API_OP_UPDATE,
@@ -20,21 +20,24 @@ enum api_op_kind {
 	API_OP_SCAN,
 	API_OP_GETS, /* several items: a batch or a transaction */
 	API_OP_WRITES,
-	API_OP_STREAMS, /* of DynamoDB Streams, which has no values in its constraint messages */
+	API_OP_STREAMS, /* DynamoDB Streams, whose constraint messages do not quote values */
 };
 
 struct api_op {
 	const char *name; /* "PutItem" */
 	enum api_op_kind kind;
-	void (*run)(struct api_req *q); /* NULL: known to the real service, not to this one */
-	const uint8_t *members; /* of its requests, in the order of the constraint messages; ends with API_NO_MEMBER */
+	void (*run)(struct api_req *q); /* NULL: DynamoDB has the operation, but ddb does not */
+	/* the request's members, in the order of the constraint messages; ends with API_NO_MEMBER */
+	const uint8_t *members;
 	/*
-	 * Reads the value of a member of kind OWN: r->token is its first token, and its last afterwards.  Serialisation
-	 * errors are returned with e filled in; constraint errors go to api_constraint, others to api_invalid.
+	 * Reads the value of a member of kind OWN.  r->token is the value's first token on entry, and its last on
+	 * return.  Serialisation errors are returned with e filled in.  Failed constraints go to api_constraint, other
+	 * errors to api_invalid.
 	 */
 	enum djson_result (*read)(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
-	void (*test)(struct api_req *q); /* or NULL: checks the values from read, and reports to api_constraint */
-	const char *list;                /* for op_info_none: the name of the empty list in the answer */
+	/* or NULL: checks the values that `read` has read, and reports to api_constraint */
+	void (*validate)(struct api_req *q);
+	const char *list; /* for op_info_none: the name of the empty list in the answer */
 };
 
 /* All operations that a router knows, sorted by name. */

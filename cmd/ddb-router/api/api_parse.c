@@ -1,6 +1,6 @@
 /*
- * The service deserialises the whole request first, then tests the constraints of its model and reports
- * all that fail together, then looks at values; so here.
+ * Like DynamoDB, the router first deserialises the whole request, then checks the model's constraints and reports all
+ * failures together, and only then looks at values.
  */
 #include "api/api_answer.h"
 #include "api/api_expr.h"
@@ -117,12 +117,15 @@ bool api_parse(struct api_req *q, struct bytes body)
 	json_read_next(r);
 	ok = api_read_inner(q, q->op->members, r, &e) == DJSON_OK && json_read_next(r) == JSON_END;
 	if (!ok) {
-		/* A syntax error further on outranks what is wrong with a value: the service parses first. */
+		/*
+		 * A syntax error later in the body takes precedence over a value of the wrong type: DynamoDB parses
+		 * first.
+		 */
 		bool told = e.result == DJSON_SERIALIZATION && json_read_finish(r);
 
 		api_error(q, 400, "SerializationException", told ? e.message : NULL);
 		return false;
 	}
 	api_validate(q);
-	return (q->constraints > 0 || q->invalid_as != RESULT_OK || api_unmixed(q)) && api_settled(q);
+	return (q->constraints > 0 || q->invalid_as != RESULT_OK || api_expr_unmixed(q)) && api_valid_or_refuse(q);
 }

@@ -4,15 +4,9 @@
 
 #include "api/api_req.h"
 
-/*
- * Read the body into q->m and the rest.  False after answering: a serialisation error, failed constraints, invalid
- * values.
- */
+/* Read the body into q and validate it.  False after answering with a serialisation or validation error. */
 bool api_parse(struct api_req *q, struct bytes body);
-/*
- * For op->read: an object in the request.  Its members are read as if they were the request's own; list: like
- * op->members.
- */
+/* For op->read: read a nested object, as if its members were the request's own.  list: as op->members. */
 enum djson_result api_read_inner(struct api_req *q, const uint8_t *list, struct json_read *r, struct djson_error *e);
 
 #endif

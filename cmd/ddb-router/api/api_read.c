@@ -28,8 +28,8 @@ enum djson_result api_read_bool(struct json_read *r, bool *out, bool *given, str
 	return *given ? djson_bool(r, out, e) : DJSON_OK;
 }
 
-/* Fractions are cut off, and numbers that are too large become the largest of the type, as in the service. */
-static int64_t integer(struct bytes digits)
+/* As in DynamoDB, fractions are truncated, and numbers that are too large saturate. */
+static int64_t parse_integer(struct bytes digits)
 {
 	char text[64];
 	size_t n = digits.n < sizeof text ? digits.n : sizeof text - 1;
@@ -47,7 +47,7 @@ enum djson_result api_read_int(struct json_read *r, const char *type, int64_t *o
 {
 	*given = r->token == JSON_NUMBER;
 	if (*given)
-		*out = integer(r->str);
+		*out = parse_integer(r->str);
 	else if (r->token != JSON_NULL)
 		return djson_mismatch_number(e, r->token, type);
 	return DJSON_OK;

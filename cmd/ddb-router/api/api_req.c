@@ -43,7 +43,7 @@ void api_req_free(struct api_req *q)
 	free(q);
 }
 
-static bool modest(const struct api_req *q)
+static bool is_small(const struct api_req *q)
 {
 	size_t n = q->item.out.cap + q->item.spare.cap + q->value.out.cap + q->value.spare.cap + q->values.cap +
 	           q->failed.cap;
@@ -53,9 +53,9 @@ static bool modest(const struct api_req *q)
 	return n + q->subst.names_cap * sizeof *q->subst.names <= API_KEEP_BYTES_MAX;
 }
 
-static void give(struct api *a, struct api_req *q)
+static void return_to_pool(struct api *a, struct api_req *q)
 {
-	if (a->pooled == API_POOL_MAX || !modest(q)) {
+	if (a->pooled == API_POOL_MAX || !is_small(q)) {
 		api_req_free(q);
 		return;
 	}
@@ -77,10 +77,9 @@ static void give(struct api *a, struct api_req *q)
 	a->pooled++;
 }
 
-/* Free or reuse all that it had. */
-static void forget(struct api_req *q)
+static void release_request(struct api_req *q)
 {
-	if (q->refresh_due) /* it was refused before its key was known */
+	if (q->refresh_due) /* the request was refused before its key was known */
 		route_refresh(q->r, q->table, BYTES_NONE);
 	route_release(q->table);
 	q->table = NULL;
@@ -90,13 +89,13 @@ static void forget(struct api_req *q)
 	q->own_free = NULL;
 	legacy_free(q->legacy);
 	q->legacy = NULL;
-	q->told = NULL;
+	q->on_outcome = NULL;
 	buf_clear(&q->throttled.resource);
 	q->page_bytes = 0;
-	give(q->api, q);
+	return_to_pool(q->api, q);
 }
 
-void api_for(struct api_req *q, const struct route_table *t)
+void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	uint16_t of = (uint16_t)traffic_of(q->api->traffic, t->table.name, q->start_us / 1000);
 
@@ -133,11 +132,11 @@ void api_ended(struct api_req *q, int status)
 	metrics_observe(&m->us, us);
 	count_tables(q, status, us);
 	a->inflight--;
-	forget(q);
+	release_request(q);
 }
 
-struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(void *arg, const struct api_outcome *o),
-                          void *arg)
+struct api_req *api_inner(struct api_req *outer, const char *op,
+                          void (*on_outcome)(void *arg, const struct api_outcome *o), void *arg)
 {
 	struct api_req *q = api_req_new(outer->api);
 
@@ -146,13 +145,13 @@ struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(vo
 	q->region = outer->region;
 	q->start_us = outer->start_us;
 	q->deadline_ms = outer->deadline_ms;
-	q->told = told;
-	q->told_arg = arg;
+	q->on_outcome = on_outcome;
+	q->outcome_arg = arg;
 	return q;
 }
 
-void api_told(struct api_req *q, const struct api_outcome *o)
+void api_inner_end(struct api_req *q, const struct api_outcome *o)
 {
-	q->told(q->told_arg, o);
-	forget(q);
+	q->on_outcome(q->outcome_arg, o);
+	release_request(q);
 }

@@ -10,7 +10,7 @@
 #include "proto/msg.h"
 #include "route/route.h"
 
-#define API_ACCOUNT "000000000000"    /* of everybody */
+#define API_ACCOUNT "000000000000"    /* the account id in all ARNs */
 #define API_NAMES_MAX 255             /* AttributesToGet of a request */
 #define API_TABLES_MAX 100            /* of a request: as many as items in a batch or a transaction */
 #define API_PAGE_BYTES_MAX (1u << 20) /* of a Query or Scan page, as the API counts */
@@ -23,20 +23,18 @@ enum api_prog { API_PROG_CONDITION, API_PROG_FILTER, API_PROG_PROJECTION, API_PR
 
 struct api_outcome;
 
-/*
- * What has refused a request for lack of throughput.  It decides the error's type, and is named in ThrottlingReasons.
- */
+/* The limit that has throttled a request.  It decides the error's type, and is named in ThrottlingReasons. */
 enum api_limit {
 	API_LIMIT_PROVISIONED,
 	API_LIMIT_MAX,       /* OnDemandThroughput */
-	API_LIMIT_ACCOUNT,   /* for every table on demand: --table-read-units, --table-write-units */
-	API_LIMIT_PARTITION, /* of one partition: throttle_cap */
+	API_LIMIT_ACCOUNT,   /* default limit of on-demand tables: --table-read-units, --table-write-units */
+	API_LIMIT_PARTITION, /* the cap of one partition: throttle_cap */
 };
 
 struct api_throttled {
 	enum api_limit limit;
 	bool index, write;
-	struct buf resource; /* the ARN of the table or index; empty: nothing has refused it */
+	struct buf resource; /* the ARN of the table or index; empty: the request was not throttled */
 };
 
 struct api_req {
@@ -45,19 +43,19 @@ struct api_req {
 	struct http_req *http;
 	const struct api_op *op;
 	uint64_t start_us, deadline_ms;
-	const char *region; /* what ARNs say: the cluster's; with --any-key the one that the request names */
+	const char *region; /* for ARNs: the cluster's region, or with --any-key the one that the request names */
 	char named_region[CLUSTER_NAME_MAX + 1];
 
 	struct api_value m[API_MEMBERS_N];
-	struct bytes *names; /* AttributesToGet, API_NAMES_MAX of room once used */
+	struct bytes *names; /* AttributesToGet; has room for API_NAMES_MAX once it is allocated */
 	size_t names_n;
 	struct expr_subst subst;
-	struct legacy *legacy; /* the older parameters; NULL: none is given */
-	unsigned constraints;  /* how many failed */
-	/* "tableCreationParameters.": the members that are being checked stand there; NULL: at the top */
+	struct legacy *legacy; /* the legacy parameters; NULL: none is given */
+	unsigned constraints;  /* number of failed constraints */
+	/* path of the members that are being validated, as "tableCreationParameters."; NULL: top level */
 	const char *within;
 
-	/* From api_table on. */
+	/* Valid from api_table on. */
 	struct bytes table_name;
 	struct route_table *table; /* held */
 	void (*routed)(struct api_req *q);
@@ -69,25 +67,27 @@ struct api_req {
 	void *own;
 	void (*own_free)(void *own);
 
-	uint16_t for_table[API_TABLES_MAX]; /* counters of traffic.h */
+	uint16_t for_table[API_TABLES_MAX]; /* the tables whose metrics count this request (traffic.h) */
 	unsigned for_tables;
 
-	/* Of a request inside another one (api_inner): it is not answered, but told to this function. */
-	void (*told)(void *arg, const struct api_outcome *o);
-	void *told_arg;
+	/* An inner request (api_inner) sends no answer.  This function gets its outcome. */
+	void (*on_outcome)(void *arg, const struct api_outcome *o);
+	void *outcome_arg;
 	struct api_throttled throttled;
-	uint64_t page_bytes; /* that others have read for the page to which this one adds */
+	uint64_t page_bytes; /* bytes that earlier inner requests have read for the same page */
 
 	/*
-	 * Memory kept from request to request; private to api_*.c, but op->read may use item, value, json and invalid.
+	 * Buffers that stay allocated while the request is in the pool.  They belong to api/, but op->read may use
+	 * item, value, json and invalid.
 	 */
 	struct json_read json;
-	struct item_build item, value; /* Item, Key or ExclusiveStartKey; one value at a time */
+	struct item_build item, value; /* item: Item, Key or ExclusiveStartKey; value: one value at a time */
 	struct buf values, progs[API_PROGS];
-	/* failed constraints; the first other ValidationException, which is reported after them */
+	/* failed: the failed constraints; invalid: the first other ValidationException, reported if none failed */
 	struct buf failed, invalid;
-	enum result invalid_as; /* the result for `invalid`, if that outranks other mistakes; else RESULT_OK */
-	struct api_req *next;   /* in the pool */
+	/* the result for `invalid`, if that takes precedence over all other errors; else RESULT_OK */
+	enum result invalid_as;
+	struct api_req *next; /* in the pool */
 	bool refresh_due;
 };
 
@@ -103,35 +103,36 @@ static inline bool api_true(const struct api_req *q, enum api_member m, bool oth
 	return q->m[m].given ? q->m[m].i != 0 : otherwise;
 }
 
-/* The request is for this table, too: it counts in the table's metrics.  Saying so twice does no harm. */
-void api_for(struct api_req *q, const struct route_table *t);
+/* Count the request in this table's metrics.  A second call for the same table has no effect. */
+void api_count_table(struct api_req *q, const struct route_table *t);
 /* A buffer for building a part of a message.  All requests share it, so its content is gone when the caller returns. */
 struct buf *api_scratch(struct api_req *q);
 
-/* --- requests inside others --------------------------------------------------------------------------------------- */
+/* --- inner requests: PartiQL runs a statement as requests to other operations ------------------------------------- */
 
-/* What such a request has come to.  All views are valid until told returns. */
+/* The outcome of an inner request.  All views are valid until on_outcome returns. */
 struct api_outcome {
 	enum result result;
-	struct bytes text;                     /* of a refusal; empty: the message that result.def has */
-	const struct api_throttled *throttled; /* what has refused it, or NULL */
-	struct bytes items, more; /* one after the other: each item with its length; also one that failed a condition */
-	uint32_t looked_at;       /* items, before the filter */
-	uint64_t read_bytes;      /* of them, as they count for API_PAGE_BYTES_MAX */
-	struct bytes last_key;    /* of the last item that was looked at, as an item; empty: there is none */
-	bool unfinished;          /* the page ends here, and the range does not */
-	const struct api_units *units; /* NULL with a refusal */
+	struct bytes text;                     /* error message; empty: the one from result.def */
+	const struct api_throttled *throttled; /* the limit that has throttled it, or NULL */
+	/* two consecutive lists of items, each item with its length; or the item that failed a condition */
+	struct bytes items, more;
+	uint32_t looked_at;            /* number of items read, before the filter */
+	uint64_t read_bytes;           /* their size, as it counts for API_PAGE_BYTES_MAX */
+	struct bytes last_key;         /* key of the last item read, as an item; empty: none was read */
+	bool unfinished;               /* the page is full, and the range has more */
+	const struct api_units *units; /* NULL after an error */
 };
 
 /*
- * A request to `op` that is carried out for outer, which waits for it.  The caller fills in m, prog and key_condition,
- * sets table (held by it) and refresh_due, and calls op->run.  Then told is called once, now or later.
- * RESULT_STALE_SCHEMA: the table has changed, and nothing was carried out.
- *   op  GetItem, PutItem, UpdateItem, DeleteItem, Query, Scan
+ * Make a request that runs on behalf of `outer`, which waits for it.  The caller fills in m, prog, key_condition, table
+ * (with a reference) and refresh_due, and calls op->run.  Then on_outcome is called once, now or later.  The result
+ * RESULT_STALE_SCHEMA means that the table has changed and nothing was executed.
+ *   op  GetItem, PutItem, UpdateItem, DeleteItem, Query or Scan
  */
-struct api_req *api_inner(struct api_req *outer, const char *op, void (*told)(void *arg, const struct api_outcome *o),
-                          void *arg);
-/* For these operations: the end of a request that has told set. */
-void api_told(struct api_req *q, const struct api_outcome *o);
+struct api_req *api_inner(struct api_req *outer, const char *op,
+                          void (*on_outcome)(void *arg, const struct api_outcome *o), void *arg);
+/* End an inner request.  These operations call it instead of answering if q->on_outcome is set. */
+void api_inner_end(struct api_req *q, const struct api_outcome *o);
 
 #endif

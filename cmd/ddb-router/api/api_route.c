@@ -1,6 +1,4 @@
-/*
- * Source: DESIGN, D9 and D10.  memds hears of every request once: by a lookup, or by a refresh of a table in the cache.
- */
+/* memds sees each request once: as a lookup, or as the refresh of a cached table.  See DESIGN, D9. */
 #include "api/api_answer.h"
 #include "api/api_expr.h"
 #include "api/api_route.h"
@@ -9,7 +7,7 @@
 
 /*
  * Key conditions and filters are checked against the key of the table or index that is read.  An unknown index is
- * refused later, because the service reports mistakes in expressions first.
+ * refused later, because DynamoDB reports errors in expressions first.
  */
 static bool compile_keyed(struct api_req *q, const struct route_table *t)
 {
@@ -26,7 +24,7 @@ static bool compile_keyed(struct api_req *q, const struct route_table *t)
 	return api_compile(q, &own);
 }
 
-static bool compile(struct api_req *q, const struct route_table *t)
+static bool compile_for_table(struct api_req *q, const struct route_table *t)
 {
 	if (!compile_keyed(q, t))
 		return false;
@@ -39,7 +37,7 @@ static bool compile(struct api_req *q, const struct route_table *t)
 	return false;
 }
 
-static void fetched(void *arg, enum result result, struct route_table *t)
+static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 
@@ -50,9 +48,9 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 		return;
 	}
 	q->table = route_hold(t);
-	api_for(q, t);
-	/* What depends on the key could not be seen before. */
-	if (compile(q, t))
+	api_count_table(q, t);
+	/* Compile again, now with the checks that need the key schema. */
+	if (compile_for_table(q, t))
 		q->routed(q);
 }
 
@@ -62,27 +60,27 @@ void api_table(struct api_req *q, void (*next)(struct api_req *q))
 
 	q->table_name = q->m[API_TABLE_NAME].s;
 	q->routed = next;
-	if (q->table != NULL) { /* of a request inside another one */
-		if (compile(q, q->table))
+	if (q->table != NULL) { /* an inner request brings its table */
+		if (compile_for_table(q, q->table))
 			next(q);
 		return;
 	}
 	t = route_cached(q->r, q->table_name);
 	if (t != NULL && route_serves(t)) {
 		q->table = route_hold(t);
-		api_for(q, t);
+		api_count_table(q, t);
 		q->refresh_due = true;
-		if (compile(q, t))
+		if (compile_for_table(q, t))
 			next(q);
 		return;
 	}
 	if (api_compile(q, NULL))
-		route_fetch(q->r, q->table_name, BYTES_NONE, fetched, q);
+		route_fetch(q->r, q->table_name, BYTES_NONE, on_table_fetched, q);
 }
 
-void api_again(struct api_req *q)
+void api_reroute(struct api_req *q)
 {
-	if (q->told != NULL) {
+	if (q->on_outcome != NULL) {
 		api_fail(q, RESULT_STALE_SCHEMA, BYTES_NONE);
 		return;
 	}
@@ -92,10 +90,10 @@ void api_again(struct api_req *q)
 	}
 	route_release(q->table);
 	q->table = NULL;
-	route_fetch(q->r, q->table_name, BYTES_NONE, fetched, q);
+	route_fetch(q->r, q->table_name, BYTES_NONE, on_table_fetched, q);
 }
 
-void api_routed(struct api_req *q, struct bytes key)
+void api_refresh_route(struct api_req *q, struct bytes key)
 {
 	if (q->refresh_due)
 		route_refresh(q->r, q->table, key);

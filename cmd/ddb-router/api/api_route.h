@@ -5,19 +5,19 @@
 #include "api/api_req.h"
 
 /*
- * Compile the request's expressions, find its table (q->m[API_TABLE_NAME], a name or an ARN), and go on with next;
- * q->table is then an active table.  Refuses what is wrong.
+ * Compile the request's expressions, find its table (q->m[API_TABLE_NAME]), and call next.  q->table is then an active
+ * table.  Refuses the request if one of these steps fails.
  */
 void api_table(struct api_req *q, void (*next)(struct api_req *q));
 /*
- * Ask memds about this request, if the table came from the cache.  api_table's next calls this once, when it knows the
- * key.
+ * Send this request's lookup to memds, if the table came from the cache.  api_table's `next` calls this once, when it
+ * knows the key.
  */
-void api_routed(struct api_req *q, struct bytes key);
+void api_refresh_route(struct api_req *q, struct bytes key);
 /*
- * Find the table again, because the cache was outdated: a call ended with RESULT_STALE_SCHEMA, so nothing was carried
- * out.  Goes on with the function given to api_table.
+ * Fetch the table again, and call api_table's `next` again.  For use after RESULT_STALE_SCHEMA, which means that the
+ * cache was outdated and nothing was executed.
  */
-void api_again(struct api_req *q);
+void api_reroute(struct api_req *q);
 
 #endif

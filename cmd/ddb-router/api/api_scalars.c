@@ -1,7 +1,7 @@
 #include "api/api_scalars.h"
 
-static bool scalars(const struct key_schema *s, size_t n, const char *what, struct bytes prog, enum expr_kind kind,
-                    struct buf *err)
+static bool check_key_parts(const struct key_schema *s, size_t n, const char *what, struct bytes prog,
+                            enum expr_kind kind, struct buf *err)
 {
 	for (size_t i = 0; i < n; i++)
 		if (expr_within(prog, kind, s->part[i].name)) {
@@ -21,8 +21,8 @@ bool api_scalars(const struct route_table *t, struct bytes prog, enum expr_kind 
 
 	if (prog.n == 0 || !expr_within(prog, kind, BYTES_NONE))
 		return true;
-	ok = scalars(&t->table.key, t->table.key.n, "Key", prog, kind, err);
+	ok = check_key_parts(&t->table.key, t->table.key.n, "Key", prog, kind, err);
 	for (size_t i = 0; ok && i < t->indexes.n; i++)
-		ok = scalars(&t->indexes.v[i].key, t->indexes.v[i].own, "IndexKey", prog, kind, err);
+		ok = check_key_parts(&t->indexes.v[i].key, t->indexes.v[i].own, "IndexKey", prog, kind, err);
 	return ok;
 }

@@ -5,8 +5,8 @@
 #include "api/api_req.h"
 
 /*
- * Keys of a table and of its indexes are scalars.  If the program looks into one, as a.b does: false,
- * and the API's text is appended to err.  Conditions of writes may do that, because the service does not refuse them.
+ * Keys of a table and of its indexes are scalars.  If the program has a path into one, such as key.b, append DynamoDB's
+ * message to err and return false.  Do not call this for the condition of a write: DynamoDB accepts such paths there.
  */
 bool api_scalars(const struct route_table *t, struct bytes prog, enum expr_kind kind, struct buf *err);
 

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 
-#define CONSTRAINTS_MAX 10 /* the service stops there too */
+#define CONSTRAINTS_MAX 10 /* DynamoDB reports no more either */
 #define NAME_PATTERN "[a-zA-Z0-9_.-]+"
 
 struct rule {
@@ -96,7 +96,7 @@ void api_invalid(struct api_req *q, const char *fmt, ...)
 }
 
 /* "TableName" is 'tableName' in these messages. */
-static const char *where_of(enum api_member m, char out[64])
+static const char *path_of(enum api_member m, char out[64])
 {
 	snprintf(out, 64, "%s", api_members[m].name);
 	out[0] = (char)(out[0] | 0x20);
@@ -115,7 +115,7 @@ static bool in_set(const char *set, struct bytes v)
 	return false;
 }
 
-static void test_range(struct api_req *q, const struct rule *rule, int64_t n, struct bytes value, const char *what)
+static void check_range(struct api_req *q, const struct rule *rule, int64_t n, struct bytes value, const char *what)
 {
 	bool small = n < rule->min;
 	char where[64], text[96];
@@ -124,11 +124,12 @@ static void test_range(struct api_req *q, const struct rule *rule, int64_t n, st
 		return;
 	snprintf(text, sizeof text, "Member must have %s %s than or equal to %lld", what, small ? "greater" : "less",
 	         (long long)(small ? rule->min : rule->max));
-	api_constraint(q, where_of(rule->member, where), value, text);
+	api_constraint(q, path_of(rule->member, where), value, text);
 }
 
 /*
- * A name that passes is ASCII, so the unit matters only for the message.  The other maxima guard memory, and are bytes.
+ * A valid name is ASCII, so the unit of length matters only for the message.  The other maxima protect memory, and
+ * count bytes.
  */
 static size_t length_of(const struct rule *rule, struct bytes v, bool misspelt)
 {
@@ -137,7 +138,7 @@ static size_t length_of(const struct rule *rule, struct bytes v, bool misspelt)
 	return !misspelt ? v.n : api_words_length(v, characters ? API_LENGTH_CHARACTERS : API_LENGTH_UTF16);
 }
 
-static void test(struct api_req *q, const struct rule *rule)
+static void check_rule(struct api_req *q, const struct rule *rule)
 {
 	const struct api_value *v = &q->m[rule->member];
 	bool misspelt = rule->name && v->s.n > 0 && !table_name_like(v->s);
@@ -146,23 +147,23 @@ static void test(struct api_req *q, const struct rule *rule)
 	if (api_members[rule->member].kind == API_KIND_INT) {
 		int n = snprintf(text, sizeof text, "%lld", (long long)v->i);
 
-		test_range(q, rule, v->i, (struct bytes){ (uint8_t *)text, (size_t)n }, "value");
+		check_range(q, rule, v->i, (struct bytes){ (uint8_t *)text, (size_t)n }, "value");
 		return;
 	}
 	if (rule->set != NULL && !in_set(rule->set, v->s)) {
 		snprintf(text, sizeof text, "Member must satisfy enum value set: %s", rule->set);
-		api_constraint(q, where_of(rule->member, where), v->s, text);
+		api_constraint(q, path_of(rule->member, where), v->s, text);
 	}
 	if (rule->max > 0)
-		test_range(q, rule, (int64_t)length_of(rule, v->s, misspelt), v->s.p != NULL ? v->s : BYTES_LIT(""),
-		           "length");
+		check_range(q, rule, (int64_t)length_of(rule, v->s, misspelt), v->s.p != NULL ? v->s : BYTES_LIT(""),
+		            "length");
 	if (misspelt)
-		api_constraint(q, where_of(rule->member, where), v->s,
+		api_constraint(q, path_of(rule->member, where), v->s,
 		               "Member must satisfy regular expression pattern: " NAME_PATTERN);
 }
 
-/* This is the answer, in place of all that was found so far. */
-static void outrank(struct api_req *q, enum result result, struct bytes text)
+/* Make this the request's only error. */
+static void replace_errors(struct api_req *q, enum result result, struct bytes text)
 {
 	if (q->invalid_as != RESULT_OK)
 		return;
@@ -179,23 +180,24 @@ bool api_arn_ok(struct api_req *q, struct bytes name)
 	enum result r = api_arn_table(name, q->op->name, api_arn_region(q), &text);
 
 	if (r != RESULT_OK)
-		outrank(q, r, buf_view(&text));
+		replace_errors(q, r, buf_view(&text));
 	buf_fini(&text);
 	return r == RESULT_OK;
 }
 
-static bool requires(const struct api_op *op, enum api_member m)
+static bool is_required(const struct api_op *op, enum api_member m)
 {
 	return strchr((const char *)op->members, (int)m | API_REQUIRED) != NULL;
 }
 
 /*
- * An empty or bad table name is reported alone.  Operations that do not mark the name as required have another message.
+ * An empty or invalid table name is reported alone.  Operations that do not mark the name as required have a different
+ * message.
  */
 static bool table_name_bad(struct api_req *q)
 {
 	struct rule rule = { API_TABLE_NAME, TABLE_NAME_MIN, TABLE_NAME_MAX, true, NULL };
-	bool required = requires(q->op, API_TABLE_NAME);
+	bool required = is_required(q->op, API_TABLE_NAME);
 	struct api_value *v = &q->m[API_TABLE_NAME];
 
 	if (!v->given && (required || q->op->kind == API_OP_LIST || q->op->kind == API_OP_STREAMS))
@@ -210,7 +212,7 @@ static bool table_name_bad(struct api_req *q)
 	v->s = api_table_name(v->s);
 	if (required && v->s.n == 0)
 		rule.min = 1;
-	test(q, &rule);
+	check_rule(q, &rule);
 	return q->constraints > 0;
 }
 
@@ -240,7 +242,7 @@ void api_names_check(struct api_req *q, const struct bytes *names, size_t n)
 	}
 }
 
-static void test_members(struct api_req *q, const uint8_t *list)
+static void check_members(struct api_req *q, const uint8_t *list)
 {
 	char where[64];
 
@@ -248,27 +250,27 @@ static void test_members(struct api_req *q, const uint8_t *list)
 		enum api_member m = (enum api_member)(*p & ~API_REQUIRED);
 
 		if (!q->m[m].given && (*p & API_REQUIRED) != 0)
-			api_constraint(q, where_of(m, where), BYTES_NONE, "Member must not be null");
+			api_constraint(q, path_of(m, where), BYTES_NONE, "Member must not be null");
 		if (!q->m[m].given)
 			continue;
-		if (m == API_TABLE_NAME && q->within == NULL) { /* the rest is for table_name_bad */
+		if (m == API_TABLE_NAME && q->within == NULL) { /* table_name_bad checks the rest */
 			if (q->m[m].s.n == 0)
 				api_constraint(q, "tableName", BYTES_LIT(""),
 				               "Member must have length greater than or equal to 1");
 			continue;
 		}
 		if (m == API_LIMIT && q->op->kind == API_OP_QUERY)
-			continue; /* it has words of its own for that */
+			continue; /* Query has its own message for Limit */
 		for (size_t i = 0; i < ARRAY_LEN(rules); i++)
 			if (rules[i].member == m)
-				test(q, &rules[i]);
+				check_rule(q, &rules[i]);
 	}
 }
 
-void api_test_inner(struct api_req *q, const char *where, const uint8_t *list, void (*more)(struct api_req *q))
+void api_validate_inner(struct api_req *q, const char *where, const uint8_t *list, void (*more)(struct api_req *q))
 {
 	q->within = where;
-	test_members(q, list);
+	check_members(q, list);
 	if (more != NULL)
 		more(q);
 	q->within = NULL;
@@ -280,20 +282,20 @@ void api_validate(struct api_req *q)
 	const char *first;
 
 	if (order != NULL)
-		test_members(q, order);
+		check_members(q, order);
 	if (order != NULL && q->constraints > 0)
 		return;
 	if (api_op_takes(q->op, API_TABLE_NAME) && table_name_bad(q))
 		return;
-	test_members(q, q->op->members);
-	if (q->op->test != NULL)
-		q->op->test(q);
+	check_members(q, q->op->members);
+	if (q->op->validate != NULL)
+		q->op->validate(q);
 	first = api_words_first(q);
 	if (first != NULL)
-		outrank(q, RESULT_INVALID, bytes_str(first));
+		replace_errors(q, RESULT_INVALID, bytes_str(first));
 }
 
-bool api_settled(struct api_req *q)
+bool api_valid_or_refuse(struct api_req *q)
 {
 	struct bytes text;
 

@@ -1,5 +1,5 @@
 /*
- * The service has two front ends, which refuse the same requests in different words.  The current one reads the
+ * DynamoDB has two front ends, which refuse the same requests in different words.  The current one reads the
  * operations on items, and Query.  It hands a request to the older one if it cannot parse it.
  */
 #include "api/api_answer.h"
@@ -23,14 +23,14 @@ enum djson_words api_words(const struct api_req *q)
 
 bool api_words_counted(const struct api_req *q)
 {
-	return writes_one(q) && q->told == NULL && api_words(q) == DJSON_CURRENT;
+	return writes_one(q) && q->on_outcome == NULL && api_words(q) == DJSON_CURRENT;
 }
 
 void api_words_refuse(struct api_req *q, struct bytes text)
 {
 	struct buf whole = { 0 };
 
-	/* The size of an item has the same words whether it is found while reading, or later. */
+	/* An oversized item has the same message whether it is found while parsing or later. */
 	if (api_words_counted(q) && !bytes_is(text, ITEM_TOO_LARGE))
 		buf_str(&whole, API_ONE_ERROR);
 	buf_bytes(&whole, text);

@@ -7,18 +7,22 @@
 #define API_ONE_ERROR "1 validation error detected: "
 #define API_OLD_OR_NONE "ReturnValues can only be ALL_OLD or NONE"
 
-/* The wording for this request, as far as it has been read: one that is nested too deeply has the older. */
+/*
+ * Which of DynamoDB's two wordings applies, judging by what has been parsed so far.  A request that is nested too
+ * deeply gets the older wording.
+ */
 enum djson_words api_words(const struct api_req *q);
 /*
- * Refuse for a mistake that can be seen without the table.  PutItem, UpdateItem and DeleteItem put API_ONE_ERROR before
- * it.
+ * Refuse because of an error that can be found without the table.  PutItem, UpdateItem and DeleteItem prefix the text
+ * with API_ONE_ERROR.
  */
 void api_words_refuse(struct api_req *q, struct bytes text);
 
 enum api_length { API_LENGTH_CHARACTERS, API_LENGTH_UTF16 };
 
 size_t api_words_length(struct bytes name, enum api_length unit); /* name is UTF-8 */
-int api_words_shown(struct bytes v, size_t max); /* bytes of v that a message quotes: whole characters */
+/* how many bytes of v a message quotes: at most max, and whole characters */
+int api_words_shown(struct bytes v, size_t max);
 
 /*
  *   api_words_counted  does api_words_refuse put API_ONE_ERROR before the text?

@@ -8,7 +8,7 @@
 
 #define SHOWN_BYTES_MAX 200 /* of a name that a client gave */
 
-static struct sigv4_req signed_of(const struct httpmsg *m)
+static struct sigv4_req signed_parts(const struct httpmsg *m)
 {
 	return (struct sigv4_req){ .method = m->method,
 		                   .path = m->path,
@@ -17,23 +17,25 @@ static struct sigv4_req signed_of(const struct httpmsg *m)
 		                   .headers_n = m->headers_n };
 }
 
-/* A browser hardly says why a page's request fails.  So the first refusal is logged, too. */
-static bool refuse(struct api *a, struct http_req *http, const char *before, struct bytes given, const char *after)
+/* Browsers hide why a page's request has failed, so the first refusal is also logged. */
+static bool refuse_stranger(struct api *a, struct http_req *http, const char *before, struct bytes given,
+                            const char *after)
 {
 	char text[SHOWN_BYTES_MAX + 256];
 	int n = given.n < SHOWN_BYTES_MAX ? (int)given.n : SHOWN_BYTES_MAX;
 
 	snprintf(text, sizeof text, "%s %.*s%s", before, n, (const char *)given.p, after);
-	if (!a->stranger_said)
+	if (!a->stranger_logged)
 		log_warn("refused a request: %s", text);
-	a->stranger_said = true;
+	a->stranger_logged = true;
 	metrics_add(&a->refused, 1);
 	api_answer_error(a, http, 403, API_SPACE_SERVICE, result_info(RESULT_ACCESS_DENIED)->api, text);
 	return false;
 }
 
 /*
- * DynamoDB Local refuses a plain GET for its lack of a key.  Programs that wait for it to start wait for that refusal.
+ * DynamoDB Local refuses a plain GET because it has no access key.  Programs that wait for it to start poll for that
+ * refusal.
  */
 static bool passes_like_local(struct api *a, struct http_req *http)
 {
@@ -48,9 +50,9 @@ static bool passes_like_local(struct api *a, struct http_req *http)
 	return false;
 }
 
-bool auth_guard(struct api *a, struct http_req *http)
+bool auth_check_origin(struct api *a, struct http_req *http)
 {
-	const struct origin_check *g = &a->r->guard;
+	const struct origin_check *g = &a->r->origin_check;
 	struct bytes host, origin;
 
 	if (!g->any_key)
@@ -59,37 +61,39 @@ bool auth_guard(struct api *a, struct http_req *http)
 	origin = httpmsg_header(http_msg(http), "origin", NULL);
 	/* Health checks of load balancers speak HTTP/1.0 and name no host; browsers always do. */
 	if (host.n > 0 && !origin_check_name_ok(g, host))
-		return refuse(a, http, "Not served under the name", host,
-		              ": with --any-key this server answers to addresses, names without a dot, names under "
-		              ".localhost, .internal, .svc "
-		              "and .cluster.local, and what --host-name gives");
+		return refuse_stranger(
+			a, http, "Not served under the name", host,
+			": with --any-key this server answers to addresses, names without a dot, names under "
+			".localhost, .internal, .svc "
+			"and .cluster.local, and what --host-name gives");
 	/*
-	 * It is not enough to make the answer unreadable for the page: the browser may remember, from an earlier server
-	 * at this port, that every page may send requests.
+	 * Withholding CORS headers from the answer is not enough: the browser may have cached a preflight of an earlier
+	 * server on this port, which allowed every page.
 	 */
 	if (origin.n > 0 && !origin_check_origin_ok(g, origin))
-		return refuse(a, http, "Not served to pages of", origin,
-		              ": with --any-key only those of this machine and of what --origin (in ddb local, -cors) "
-		              "gives are");
+		return refuse_stranger(
+			a, http, "Not served to pages of", origin,
+			": with --any-key only those of this machine and of what --origin (in ddb local, -cors) "
+			"gives are");
 	return !g->like_local || passes_like_local(a, http);
 }
 
-/* Does the request look like one for an emulator, with a key or a region that only --any-key takes? */
-static bool is_an_emulators(const struct api *a, enum sigv4_result result, const struct sigv4_req *r)
+/* True if the request has an access key or a region that only --any-key accepts. */
+static bool is_meant_for_emulator(const struct api *a, enum sigv4_result result, const struct sigv4_req *r)
 {
 	return result == SIGV4_MISSING || result == SIGV4_UNKNOWN_KEY ||
 	       (result == SIGV4_BAD_SCOPE && !bytes_is(sigv4_region(r), a->r->region));
 }
 
-bool auth_check(struct api *a, struct http_req *http)
+bool auth_check_signature(struct api *a, struct http_req *http)
 {
 	const struct httpmsg *m = http_msg(http);
 	char hash[SIGV4_HASH_BYTES], text[SIGV4_MESSAGE_MAX + 100];
-	struct sigv4_req r = signed_of(m);
+	struct sigv4_req r = signed_parts(m);
 	struct sigv4_verdict v;
 	enum sigv4_result result;
 
-	if (a->r->guard.any_key)
+	if (a->r->origin_check.any_key)
 		return true;
 	sigv4_hash(a->sigv4, m->body, hash);
 	r.body_hash = bytes_str(hash);
@@ -100,15 +104,16 @@ bool auth_check(struct api *a, struct http_req *http)
 		return true;
 	metrics_add(&a->refused, 1);
 	snprintf(text, sizeof text, "%s%s", v.message,
-	         is_an_emulators(a, result, &r) ? " (`ddb up --any-key` takes any key and region, for tests)" : "");
+	         is_meant_for_emulator(a, result, &r) ? " (`ddb up --any-key` takes any key and region, for tests)"
+	                                              : "");
 	api_answer_error(a, http, 400, API_SPACE_SERVICE, sigv4_exception(result), text);
 	return false;
 }
 
 void auth_region(struct api_req *q)
 {
-	struct sigv4_req r = signed_of(http_msg(q->http));
-	struct bytes named = q->r->guard.any_key ? sigv4_region(&r) : BYTES_NONE;
+	struct sigv4_req r = signed_parts(http_msg(q->http));
+	struct bytes named = q->r->origin_check.any_key ? sigv4_region(&r) : BYTES_NONE;
 
 	q->region = q->r->region;
 	if (named.n == 0)

@@ -6,12 +6,12 @@
 #include "api/api_req.h"
 
 /*
- * True if the request may go on; else it was answered.
- *   auth_guard  with --any-key, who must not use the server at all: guard.h
- *   auth_check  is it authentic?  Reads the clock
+ * Both return true if the request may proceed, and have answered it otherwise.
+ *   auth_check_origin     with --any-key: checks the headers Host and Origin (http/origin_check.h)
+ *   auth_check_signature  without --any-key: checks the SigV4 signature.  Reads the clock
  */
-bool auth_guard(struct api *a, struct http_req *http);
-bool auth_check(struct api *a, struct http_req *http);
+bool auth_check_origin(struct api *a, struct http_req *http);
+bool auth_check_signature(struct api *a, struct http_req *http);
 void auth_region(struct api_req *q); /* sets q->region */
 
 #endif

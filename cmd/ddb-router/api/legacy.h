@@ -1,13 +1,13 @@
 /*
- * legacy: the parameters that are older than expressions: Expected, AttributeUpdates, KeyConditions, QueryFilter,
- * ScanFilter.
+ * legacy: the parameters that predate expressions: Expected, AttributeUpdates, KeyConditions, QueryFilter, ScanFilter.
  *
- *   legacy_read.c  reads them, in the one pass of api_parse.c      legacy_check.c  what is wrong with them
- *   legacy_code.c  makes of them what expressions compile to, so that nobody else knows that they exist
+ *   legacy_read.c   reads them, in the one pass of api_parse.c
+ *   legacy_check.c  validates them
+ *   legacy_code.c   compiles them into the same programs as expressions, so that no other code needs to know them
  *
  * Source: Amazon DynamoDB Developer Guide, "Legacy conditional parameters"; botocore's service model for the shapes.
  * Where the guide is silent, a comment or a test names another source, or says "unconfirmed".
- * Does not: know ConditionalOperator's spelling, AttributesToGet (a projection of names), or who may be mixed with whom
+ * Does not: validate ConditionalOperator's value, handle AttributesToGet, or check which parameters may be combined
  * (api_expr.c).
  */
 #ifndef ROUTER_API_LEGACY_H
@@ -15,7 +15,7 @@
 
 #include "api/api_req.h"
 
-/* Our own limits: what passes them fits a program (EXPR_PROG_CODE_MAX), as expr_code.c writes it. */
+/* ddb's own limits.  They make sure that the program fits into EXPR_PROG_CODE_MAX. */
 #define LEGACY_ENTRIES_MAX 2048               /* attributes of one parameter */
 #define LEGACY_VALUES_MAX 4096                /* values of a request */
 #define LEGACY_BYTES_MAX EXPR_SUBST_BYTES_MAX /* names and values of a request */
@@ -48,7 +48,7 @@ struct legacy_entry {
 	enum legacy_op op;
 	enum legacy_action action;
 	bool value_given, list_given, exists_given, exists;
-	size_t first, n; /* its values: those of both members, if both are given */
+	size_t first, n; /* its values in legacy.value; those of Value and of AttributeValueList, if both are given */
 };
 
 struct legacy {
@@ -58,7 +58,7 @@ struct legacy {
 	} map[LEGACY_MAPS];
 	struct {
 		size_t at, n;
-	} * value; /* in bytes, encoded as item.h has them */
+	} * value; /* offsets into `bytes`; values are encoded as in item.h */
 	size_t values_n, values_cap, names_bytes;
 	struct buf bytes;
 	struct buf invalid; /* message about the first invalid value; empty: all are good */
@@ -71,8 +71,8 @@ const char *legacy_op_name(enum legacy_op op);
 struct value legacy_value(const struct legacy *l, const struct legacy_entry *e, size_t i);
 
 /*
- * Read the value of member m into q->legacy, which is made when first needed; as op->read (api.h).  Failed constraints
- * are reported, wrong values kept for legacy_check.
+ * Read the value of member m into q->legacy, which is allocated on first use; otherwise as op->read (api_op.h).  Failed
+ * constraints are reported at once.  Invalid values are kept for legacy_check.
  */
 enum djson_result legacy_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
@@ -80,21 +80,24 @@ enum djson_result legacy_read(struct api_req *q, enum api_member m, struct json_
  * All checks that do not need the table.
  *   l   NULL: none of these parameters is given
  *   op  is there a ConditionalOperator?
- * False with the message of the ValidationException.
+ * On failure: false, with the message in err of the ValidationException.
  */
 bool legacy_check(const struct legacy *l, bool op, struct buf *err);
 
 /*
- * The programs, for what legacy_check found good: appended to prog, or nothing if the parameter has no entries.
- *   map     LEGACY_EXPECTED, LEGACY_FILTER
+ * Append the program for a parameter that has passed legacy_check to prog; nothing if the parameter has no entries.
+ *   map     LEGACY_EXPECTED or LEGACY_FILTER
  *   any     ConditionalOperator is OR
- *   schema  NULL while the table is not known; for a filter also if it may name key attributes (Scan)
- * False with the message.
+ *   schema  NULL while the table is unknown, and for a filter that may name key attributes (Scan)
+ * On failure: false, with the message in err.
  */
 bool legacy_condition(const struct legacy *l, enum legacy_map map, bool any, const struct key_schema *schema,
                       struct buf *prog, struct buf *err);
 bool legacy_update(struct legacy *l, const struct key_schema *schema, struct buf *prog, struct buf *err);
-/* KeyConditions as the range that expr_compile_key_condition gives; nothing without a schema.  Its values are l's. */
+/*
+ * Compile KeyConditions into the range that expr_compile_key_condition would give.  Does nothing without a schema.  The
+ * range points into l.
+ */
 bool legacy_range(const struct legacy *l, const struct key_schema *schema, struct expr_key_condition *out,
                   struct buf *err);
 

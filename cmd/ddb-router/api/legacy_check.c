@@ -1,5 +1,5 @@
 /*
- * Only the first mistake is reported.  Each parameter is checked attribute by attribute, in the order of the request.
+ * Only the first error is reported.  Each parameter is checked attribute by attribute, in the order of the request.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -52,7 +52,7 @@ static uint8_t type_of(struct value v)
 }
 
 /* Number, types and order of the arguments. */
-static bool arguments(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
+static bool check_arguments(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
 {
 	const char *op = legacy_op_name(e->op);
 	uint8_t type;
@@ -75,40 +75,40 @@ static bool arguments(const struct legacy *l, const struct legacy_entry *e, stru
 	return true;
 }
 
-static bool misused(const struct legacy_entry *e, const char *what, struct buf *err)
+static bool fail_for_attribute(const struct legacy_entry *e, const char *what, struct buf *err)
 {
 	fail(err, DJSON_PREFIX "%s for Attribute: ", what);
 	expr_text_quote(e->name, err);
 	return false;
 }
 
-/* Value with a ComparisonOperator is its one argument: the guide forbids it, the service takes it. */
-static bool expected(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
+/* With a ComparisonOperator, Value is its only argument.  The guide forbids that, but DynamoDB accepts it. */
+static bool check_expected(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
 {
 	char what[128];
 
 	if (e->value_given && e->list_given)
-		return misused(e, "Value and AttributeValueList cannot be used together", err);
+		return fail_for_attribute(e, "Value and AttributeValueList cannot be used together", err);
 	if (e->op == LEGACY_NO_OP && e->list_given)
-		return misused(e, "AttributeValueList can only be used with a ComparisonOperator", err);
+		return fail_for_attribute(e, "AttributeValueList can only be used with a ComparisonOperator", err);
 	if (e->op != LEGACY_NO_OP && e->exists_given)
-		return misused(e, "Exists and ComparisonOperator cannot be used together", err);
+		return fail_for_attribute(e, "Exists and ComparisonOperator cannot be used together", err);
 	if (e->op != LEGACY_NO_OP) {
 		if (rules[e->op].max == 0 || e->value_given || e->list_given)
-			return arguments(l, e, err);
+			return check_arguments(l, e, err);
 		snprintf(what, sizeof what, "Value or AttributeValueList must be used with ComparisonOperator: %s",
 		         legacy_op_name(e->op));
-		return misused(e, what, err);
+		return fail_for_attribute(e, what, err);
 	}
 	if (e->exists_given && !e->exists)
-		return !e->value_given || misused(e, "Value cannot be used when Exists is false", err);
+		return !e->value_given || fail_for_attribute(e, "Value cannot be used when Exists is false", err);
 	if (e->value_given)
 		return true;
 	snprintf(what, sizeof what, "Value must be provided when Exists is %s", e->exists_given ? "true" : "null");
-	return misused(e, what, err);
+	return fail_for_attribute(e, what, err);
 }
 
-static bool operator(const struct legacy *l, bool op, struct buf *err)
+static bool check_conditional_operator(const struct legacy *l, bool op, struct buf *err)
 {
 	size_t n = l != NULL ? l->map[LEGACY_EXPECTED].n + l->map[LEGACY_FILTER].n : 0;
 
@@ -121,8 +121,8 @@ static bool operator(const struct legacy *l, bool op, struct buf *err)
 
 /* --- updates ------------------------------------------------------------------------------------------------------ */
 
-/* ADD takes lists, which the guide does not say: they are appended to. */
-static bool action(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
+/* ADD also accepts a list, and appends it.  The guide does not say so. */
+static bool check_action(const struct legacy *l, const struct legacy_entry *e, struct buf *err)
 {
 	uint8_t type;
 
@@ -141,8 +141,8 @@ static bool action(const struct legacy *l, const struct legacy_entry *e, struct 
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-static bool each(const struct legacy *l, enum legacy_map map, struct buf *err,
-                 bool (*check)(const struct legacy *, const struct legacy_entry *, struct buf *))
+static bool check_each(const struct legacy *l, enum legacy_map map, struct buf *err,
+                       bool (*check)(const struct legacy *, const struct legacy_entry *, struct buf *))
 {
 	for (size_t i = 0; i < l->map[map].n; i++)
 		if (!check(l, &l->map[map].entry[i], err))
@@ -156,10 +156,11 @@ bool legacy_check(const struct legacy *l, bool op, struct buf *err)
 		buf_bytes(err, buf_view(&l->invalid));
 		return false;
 	}
-	if (l != NULL && !each(l, LEGACY_UPDATES, err, action))
+	if (l != NULL && !check_each(l, LEGACY_UPDATES, err, check_action))
 		return false;
-	if (!operator(l, op, err))
+	if (!check_conditional_operator(l, op, err))
 		return false;
-	return l == NULL || (each(l, LEGACY_EXPECTED, err, expected) && each(l, LEGACY_FILTER, err, arguments) &&
-	                     each(l, LEGACY_KEYS, err, arguments));
+	return l == NULL ||
+	       (check_each(l, LEGACY_EXPECTED, err, check_expected) &&
+	        check_each(l, LEGACY_FILTER, err, check_arguments) && check_each(l, LEGACY_KEYS, err, check_arguments));
 }

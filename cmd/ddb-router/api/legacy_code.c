@@ -1,6 +1,6 @@
 /*
- * Makes the syntax trees that the parser would make of equal expressions.  The limits on the length of a text do not
- * apply.
+ * Builds the syntax trees that the parser would build for equivalent expressions.  The limits on an expression's length
+ * do not apply.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -19,26 +19,26 @@ struct builder {
 	const struct legacy *l;
 	const struct legacy_entry *entry;
 	size_t n;
-	struct expr_alias *alias; /* of each entry's name, so that a program has it once */
+	struct expr_alias *alias; /* one for each entry's name, so that a program stores the name once */
 	struct expr_ast a;
 };
 
-static void begin(struct builder *b, const struct legacy *l, enum legacy_map map)
+static void builder_init(struct builder *b, const struct legacy *l, enum legacy_map map)
 {
 	*b = (struct builder){ .l = l, .entry = l->map[map].entry, .n = l->map[map].n };
 	b->alias = mem_new((b->n + 1) * sizeof *b->alias);
 	for (size_t i = 0; i < b->n; i++)
-		b->alias[i].rank = (uint32_t)i; /* right for sorted entries, which only updates need */
+		b->alias[i].rank = (uint32_t)i; /* correct only for sorted entries, but only updates need the rank */
 	expr_ast_init(&b->a);
 }
 
-static void end(struct builder *b)
+static void builder_fini(struct builder *b)
 {
 	free(b->alias);
 	expr_ast_fini(&b->a);
 }
 
-static uint16_t path(struct builder *b, size_t i)
+static uint16_t path_node(struct builder *b, size_t i)
 {
 	uint16_t node = expr_ast_node(&b->a, EXPR_N_PATH, BYTES_NONE);
 
@@ -48,7 +48,7 @@ static uint16_t path(struct builder *b, size_t i)
 	return node;
 }
 
-static uint16_t value(struct builder *b, struct bytes raw)
+static uint16_t value_node(struct builder *b, struct bytes raw)
 {
 	uint16_t node = expr_ast_node(&b->a, EXPR_N_VALUE, BYTES_NONE);
 
@@ -56,13 +56,13 @@ static uint16_t value(struct builder *b, struct bytes raw)
 	return node;
 }
 
-static uint16_t argument(struct builder *b, size_t i, size_t which)
+static uint16_t argument_node(struct builder *b, size_t i, size_t which)
 {
-	return value(b, legacy_value(b->l, &b->entry[i], which).raw);
+	return value_node(b, legacy_value(b->l, &b->entry[i], which).raw);
 }
 
-/* A node over one or two others; y 0: one. */
-static uint16_t over(struct builder *b, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
+/* A node with the children x and y; y 0: only x. */
+static uint16_t parent_node(struct builder *b, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
 {
 	uint16_t node = expr_ast_node(&b->a, kind, bytes_str(text));
 
@@ -75,69 +75,69 @@ static uint16_t over(struct builder *b, enum expr_node_kind kind, const char *te
 
 static uint16_t join(struct builder *b, enum expr_node_kind kind, uint16_t x, uint16_t y)
 {
-	return over(b, kind, kind == EXPR_N_AND ? "AND" : "OR", x, y);
+	return parent_node(b, kind, kind == EXPR_N_AND ? "AND" : "OR", x, y);
 }
 
 /* --- conditions --------------------------------------------------------------------------------------------------- */
 
 static uint16_t compare(struct builder *b, size_t i, enum expr_token op)
 {
-	uint16_t left = path(b, i), node = over(b, EXPR_N_COMPARE, "", left, argument(b, i, 0));
+	uint16_t left = path_node(b, i), node = parent_node(b, EXPR_N_COMPARE, "", left, argument_node(b, i, 0));
 
 	b->a.nodes[node].op = (uint8_t)op;
 	return node;
 }
 
 /* Values first..last of entry i. */
-static uint16_t list(struct builder *b, enum expr_node_kind kind, size_t i, size_t first, size_t last)
+static uint16_t list_node(struct builder *b, enum expr_node_kind kind, size_t i, size_t first, size_t last)
 {
-	uint16_t left = path(b, i), kid[EXPR_IN_MAX], node;
+	uint16_t left = path_node(b, i), kid[EXPR_IN_MAX], node;
 	size_t n = last - first + 1;
 
 	assert(n >= 1 && n <= EXPR_IN_MAX);
 	for (size_t j = 0; j < n; j++)
-		kid[j] = argument(b, i, first + j);
-	node = over(b, kind, kind == EXPR_N_IN ? "IN" : "BETWEEN", left, 0);
+		kid[j] = argument_node(b, i, first + j);
+	node = parent_node(b, kind, kind == EXPR_N_IN ? "IN" : "BETWEEN", left, 0);
 	for (size_t j = 0; j < n; j++)
 		expr_ast_child(&b->a, node, kid[j]);
 	return node;
 }
 
-/* A program's IN takes EXPR_IN_MAX values, this one any number (unconfirmed). */
-static uint16_t in(struct builder *b, size_t i)
+/* IN of a program has at most EXPR_IN_MAX values.  The legacy IN has any number (unconfirmed). */
+static uint16_t in_node(struct builder *b, size_t i)
 {
 	size_t n = b->entry[i].n;
 	uint16_t node = 0;
 
 	for (size_t first = 0; first < n; first += EXPR_IN_MAX) {
 		size_t last = n - first > EXPR_IN_MAX ? first + EXPR_IN_MAX - 1 : n - 1;
-		uint16_t part = list(b, EXPR_N_IN, i, first, last);
+		uint16_t part = list_node(b, EXPR_N_IN, i, first, last);
 
 		node = node == 0 ? part : join(b, EXPR_N_OR, node, part);
 	}
 	return node;
 }
 
-static uint16_t function(struct builder *b, size_t i, const char *name)
+static uint16_t function_node(struct builder *b, size_t i, const char *name)
 {
-	uint16_t left = path(b, i);
+	uint16_t left = path_node(b, i);
 
-	return over(b, EXPR_N_FUNCTION, name, left, b->entry[i].n > 0 ? argument(b, i, 0) : 0);
+	return parent_node(b, EXPR_N_FUNCTION, name, left, b->entry[i].n > 0 ? argument_node(b, i, 0) : 0);
 }
 
 /*
- * What is not there contains nothing, and yet is not NOT_CONTAINS (so has scylladb's Alternator it, which is tested
- * against the service); it is NE, as in expressions.
+ * A missing attribute does not satisfy NOT_CONTAINS, although it satisfies NE as in expressions.  ScyllaDB's
+ * Alternator, which is tested against DynamoDB, does the same.
  */
 static uint16_t not_contains(struct builder *b, size_t i)
 {
-	uint16_t left = path(b, i), exists = over(b, EXPR_N_FUNCTION, "attribute_exists", left, 0);
-	uint16_t contains = function(b, i, "contains");
+	uint16_t left = path_node(b, i), exists = parent_node(b, EXPR_N_FUNCTION, "attribute_exists", left, 0);
+	uint16_t contains = function_node(b, i, "contains");
 
-	return join(b, EXPR_N_AND, exists, over(b, EXPR_N_NOT, "NOT", contains, 0));
+	return join(b, EXPR_N_AND, exists, parent_node(b, EXPR_N_NOT, "NOT", contains, 0));
 }
 
-static uint16_t test(struct builder *b, size_t i)
+static uint16_t condition_node(struct builder *b, size_t i)
 {
 	static const enum expr_token tokens[] = {
 		[LEGACY_EQ] = EXPR_T_EQ, [LEGACY_NE] = EXPR_T_NE, [LEGACY_LT] = EXPR_T_LT,
@@ -147,36 +147,36 @@ static uint16_t test(struct builder *b, size_t i)
 
 	switch (e->op) {
 	case LEGACY_NO_OP: /* Exists, Value */
-		return e->n > 0 ? compare(b, i, EXPR_T_EQ) : function(b, i, "attribute_not_exists");
+		return e->n > 0 ? compare(b, i, EXPR_T_EQ) : function_node(b, i, "attribute_not_exists");
 	case LEGACY_BETWEEN:
-		return list(b, EXPR_N_BETWEEN, i, 0, 1);
+		return list_node(b, EXPR_N_BETWEEN, i, 0, 1);
 	case LEGACY_IN:
-		return in(b, i);
+		return in_node(b, i);
 	case LEGACY_NOT_NULL:
-		return function(b, i, "attribute_exists");
+		return function_node(b, i, "attribute_exists");
 	case LEGACY_NULL:
-		return function(b, i, "attribute_not_exists");
+		return function_node(b, i, "attribute_not_exists");
 	case LEGACY_CONTAINS:
-		return function(b, i, "contains");
+		return function_node(b, i, "contains");
 	case LEGACY_NOT_CONTAINS:
 		return not_contains(b, i);
 	case LEGACY_BEGINS_WITH:
-		return function(b, i, "begins_with");
+		return function_node(b, i, "begins_with");
 	default:
 		return compare(b, i, tokens[e->op]);
 	}
 }
 
-/* Halves, and halves of these, so that nothing that walks the tree goes deep. */
-static uint16_t all(struct builder *b, enum expr_node_kind kind, size_t from, size_t to)
+/* The tree is balanced, so that recursion over it stays shallow. */
+static uint16_t balanced_tree(struct builder *b, enum expr_node_kind kind, size_t from, size_t to)
 {
 	size_t mid = from + (to - from) / 2;
 	uint16_t left;
 
 	if (to - from == 1)
-		return test(b, from);
-	left = all(b, kind, from, mid);
-	return join(b, kind, left, all(b, kind, mid, to));
+		return condition_node(b, from);
+	left = balanced_tree(b, kind, from, mid);
+	return join(b, kind, left, balanced_tree(b, kind, mid, to));
 }
 
 bool legacy_condition(const struct legacy *l, enum legacy_map map, bool any, const struct key_schema *schema,
@@ -188,12 +188,12 @@ bool legacy_condition(const struct legacy *l, enum legacy_map map, bool any, con
 
 	if (l->map[map].n == 0)
 		return true;
-	begin(&b, l, map);
-	b.a.root = all(&b, any ? EXPR_N_OR : EXPR_N_AND, 0, b.n);
+	builder_init(&b, l, map);
+	b.a.root = balanced_tree(&b, any ? EXPR_N_OR : EXPR_N_AND, 0, b.n);
 	ok = expr_compile_without_key(&b.a, schema, "QueryFilter", err);
 	if (ok)
 		expr_code_condition(&b.a, &none, prog);
-	end(&b);
+	builder_fini(&b);
 	return ok;
 }
 
@@ -205,29 +205,29 @@ static int by_name(const void *x, const void *y)
 }
 
 /* SET name = list_append(if_not_exists(name, []), value) */
-static uint16_t appended(struct builder *b, size_t i)
+static uint16_t append_node(struct builder *b, size_t i)
 {
-	uint16_t old = path(b, i), empty = value(b, EMPTY_LIST);
-	uint16_t list_or_empty = over(b, EXPR_N_FUNCTION, "if_not_exists", old, empty);
+	uint16_t old = path_node(b, i), empty = value_node(b, EMPTY_LIST);
+	uint16_t list_or_empty = parent_node(b, EXPR_N_FUNCTION, "if_not_exists", old, empty);
 
-	return over(b, EXPR_N_FUNCTION, "list_append", list_or_empty, argument(b, i, 0));
+	return parent_node(b, EXPR_N_FUNCTION, "list_append", list_or_empty, argument_node(b, i, 0));
 }
 
-static void act(struct builder *b, size_t i)
+static void add_action(struct builder *b, size_t i)
 {
 	const struct legacy_entry *e = &b->entry[i];
-	uint16_t target = path(b, i);
+	uint16_t target = path_node(b, i);
 
 	if (!e->value_given)
 		expr_ast_action(&b->a, EXPR_A_REMOVE, target, 0);
 	else if (e->action == LEGACY_PUT)
-		expr_ast_action(&b->a, EXPR_A_SET, target, argument(b, i, 0));
+		expr_ast_action(&b->a, EXPR_A_SET, target, argument_node(b, i, 0));
 	else if (e->action == LEGACY_DELETE)
-		expr_ast_action(&b->a, EXPR_A_DELETE, target, argument(b, i, 0));
+		expr_ast_action(&b->a, EXPR_A_DELETE, target, argument_node(b, i, 0));
 	else if (legacy_value(b->l, e, 0).tag == ITEM_L)
-		expr_ast_action(&b->a, EXPR_A_SET, target, appended(b, i));
+		expr_ast_action(&b->a, EXPR_A_SET, target, append_node(b, i));
 	else
-		expr_ast_action(&b->a, EXPR_A_ADD, target, argument(b, i, 0));
+		expr_ast_action(&b->a, EXPR_A_ADD, target, argument_node(b, i, 0));
 }
 
 bool legacy_update(struct legacy *l, const struct key_schema *schema, struct buf *prog, struct buf *err)
@@ -240,13 +240,13 @@ bool legacy_update(struct legacy *l, const struct key_schema *schema, struct buf
 	if (list->n == 0)
 		return true;
 	qsort(list->entry, list->n, sizeof *list->entry, by_name);
-	begin(&b, l, LEGACY_UPDATES);
+	builder_init(&b, l, LEGACY_UPDATES);
 	for (size_t i = 0; i < b.n; i++)
-		act(&b, i);
+		add_action(&b, i);
 	ok = expr_compile_keeps_key(&b.a, schema, err);
 	if (ok)
 		expr_code_update(&b.a, &none, prog);
-	end(&b);
+	builder_fini(&b);
 	return ok;
 }
 
@@ -261,7 +261,7 @@ static bool indexable(enum legacy_op op)
  * Refuse operators that are not allowed for keys, in the order of the key.  True if the partition key is missing: that
  * is reported first.
  */
-static bool operators(const struct builder *b, const struct key_schema *schema, struct buf *err)
+static bool check_key_operators(const struct builder *b, const struct key_schema *schema, struct buf *err)
 {
 	for (size_t part = 0; part < schema->n; part++) {
 		size_t i = 0;
@@ -279,14 +279,14 @@ static bool operators(const struct builder *b, const struct key_schema *schema, 
 }
 
 /* A condition on an attribute that is not in the key is refused later, so any comparison will do for it. */
-static uint16_t key_test(struct builder *b, size_t i)
+static uint16_t key_condition_node(struct builder *b, size_t i)
 {
 	uint16_t left, node;
 
 	if (indexable(b->entry[i].op))
-		return test(b, i);
-	left = path(b, i);
-	node = over(b, EXPR_N_COMPARE, "", left, value(b, EMPTY_LIST));
+		return condition_node(b, i);
+	left = path_node(b, i);
+	node = parent_node(b, EXPR_N_COMPARE, "", left, value_node(b, EMPTY_LIST));
 	b->a.nodes[node].op = EXPR_T_EQ;
 	return node;
 }
@@ -303,14 +303,14 @@ bool legacy_range(const struct legacy *l, const struct key_schema *schema, struc
 	}
 	if (schema == NULL)
 		return true;
-	begin(&b, l, LEGACY_KEYS);
-	b.a.root = key_test(&b, 0);
+	builder_init(&b, l, LEGACY_KEYS);
+	b.a.root = key_condition_node(&b, 0);
 	for (size_t i = 1; i < b.n; i++) {
 		uint16_t left = b.a.root;
 
-		b.a.root = join(&b, EXPR_N_AND, left, key_test(&b, i));
+		b.a.root = join(&b, EXPR_N_AND, left, key_condition_node(&b, i));
 	}
-	ok = operators(&b, schema, err) && expr_compile_range(&b.a, schema, out, err);
-	end(&b);
+	ok = check_key_operators(&b, schema, err) && expr_compile_range(&b.a, schema, out, err);
+	builder_fini(&b);
 	return ok;
 }

@@ -22,7 +22,7 @@ struct reading {
 	bool op_bad, action_bad;   /* reported */
 };
 
-static void invalid(struct reading *x, const char *message)
+static void note_invalid(struct reading *x, const char *message)
 {
 	if (x->l->invalid.n == 0)
 		buf_str(&x->l->invalid, message);
@@ -37,14 +37,14 @@ static enum djson_result read_value(struct reading *x)
 	struct bytes v;
 
 	if (result == DJSON_VALIDATION) {
-		invalid(x, x->e->message);
+		note_invalid(x, x->e->message);
 		return DJSON_OK;
 	}
 	if (result != DJSON_OK)
 		return result;
 	v = item_build_view(&x->q->value);
 	if (l->values_n == LEGACY_VALUES_MAX || l->bytes.n + l->names_bytes + v.n > LEGACY_BYTES_MAX) {
-		invalid(x, TOO_MANY);
+		note_invalid(x, TOO_MANY);
 		return DJSON_OK;
 	}
 	if (l->values_n == l->values_cap) {
@@ -92,8 +92,8 @@ const char *legacy_op_name(enum legacy_op op)
 	return names[op];
 }
 
-/* what "comparisonOperator": at "expected.NAME.member.comparisonOperator" */
-static void constraint(struct reading *x, const char *what, struct bytes value, const char *rule)
+/* Report a failed constraint at "expected.NAME.member.WHAT". */
+static void fail_constraint(struct reading *x, const char *what, struct bytes value, const char *rule)
 {
 	int shown = x->entry.name.n < WHERE_MAX / 2 ? (int)x->entry.name.n : WHERE_MAX / 2;
 	char where[WHERE_MAX];
@@ -114,9 +114,9 @@ static enum djson_result read_op(struct reading *x)
 			x->entry.op = op;
 	x->op_bad = x->entry.op == LEGACY_NO_OP;
 	if (x->op_bad)
-		constraint(x, "comparisonOperator", s.p != NULL ? s : BYTES_LIT(""),
-		           "Member must satisfy enum value set: [IN, NULL, BETWEEN, LT, NOT_CONTAINS, EQ, GT, "
-		           "NOT_NULL, NE, LE, BEGINS_WITH, GE, CONTAINS]");
+		fail_constraint(x, "comparisonOperator", s.p != NULL ? s : BYTES_LIT(""),
+		                "Member must satisfy enum value set: [IN, NULL, BETWEEN, LT, NOT_CONTAINS, EQ, GT, "
+		                "NOT_NULL, NE, LE, BEGINS_WITH, GE, CONTAINS]");
 	return DJSON_OK;
 }
 
@@ -135,8 +135,8 @@ static enum djson_result read_action(struct reading *x)
 		known = true;
 	}
 	if (!known)
-		constraint(x, "action", s.p != NULL ? s : BYTES_LIT(""),
-		           "Member must satisfy enum value set: [ADD, PUT, DELETE]");
+		fail_constraint(x, "action", s.p != NULL ? s : BYTES_LIT(""),
+		                "Member must satisfy enum value set: [ADD, PUT, DELETE]");
 	return DJSON_OK;
 }
 
@@ -164,19 +164,19 @@ static enum djson_result read_member(struct reading *x, struct bytes name)
 	return djson_skip(x->r, x->e);
 }
 
-static void add(struct reading *x)
+static void add_entry(struct reading *x)
 {
 	struct legacy_list *list = &x->l->map[x->map];
 
 	x->l->names_bytes += x->entry.name.n;
 	if (list->n == LEGACY_ENTRIES_MAX || x->l->bytes.n + x->l->names_bytes > LEGACY_BYTES_MAX) {
-		invalid(x, TOO_MANY);
+		note_invalid(x, TOO_MANY);
 		return;
 	}
 	if (x->entry.name.n == 0)
-		invalid(x, ITEM_NAME_EMPTY);
+		note_invalid(x, ITEM_NAME_EMPTY);
 	else if (x->entry.name.n > ITEM_NAME_MAX)
-		invalid(x, ITEM_NAME_TOO_LARGE);
+		note_invalid(x, ITEM_NAME_TOO_LARGE);
 	if (list->n == list->cap) {
 		list->cap = list->cap > 0 ? 2 * list->cap : 4;
 		list->entry = mem_resize(list->entry, list->cap * sizeof *list->entry);
@@ -184,7 +184,7 @@ static void add(struct reading *x)
 	list->entry[list->n++] = x->entry;
 }
 
-/* One attribute of the map, its name just read.  null stands for nothing. */
+/* Read one attribute of the map, whose name has just been read.  null is ignored. */
 static enum djson_result read_entry(struct reading *x)
 {
 	x->entry = (struct legacy_entry){ .name = x->r->str, .first = x->l->values_n };
@@ -204,8 +204,8 @@ static enum djson_result read_entry(struct reading *x)
 	if (x->r->token == JSON_ERROR)
 		return djson_mismatch(x->e, JSON_ERROR, JSON_OBJECT);
 	if (x->entry.op == LEGACY_NO_OP && !x->op_bad && (x->map == LEGACY_KEYS || x->map == LEGACY_FILTER))
-		constraint(x, "comparisonOperator", BYTES_NONE, "Member must not be null");
-	add(x);
+		fail_constraint(x, "comparisonOperator", BYTES_NONE, "Member must not be null");
+	add_entry(x);
 	return DJSON_OK;
 }
 

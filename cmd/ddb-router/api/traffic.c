@@ -11,7 +11,7 @@
 struct counters {
 	UT_hash_handle hh;
 	struct bytes name; /* owned */
-	unsigned of;       /* the place in traffic.table */
+	unsigned of;       /* index in traffic.table */
 	uint64_t used_ms;
 	struct metrics_count ended[TRAFFIC_ENDS], us;
 };
@@ -20,7 +20,7 @@ struct traffic {
 	struct counters *by_name;
 	struct counters *table[TRAFFIC_TABLES + 1]; /* [TRAFFIC_OTHERS] is not in by_name */
 	unsigned n;                                 /* tables that have counters */
-	unsigned next;                              /* whose counters are looked at when another table needs some */
+	unsigned next;                              /* the next candidate for eviction */
 };
 
 static struct counters *counters_new(struct bytes name)
@@ -55,8 +55,8 @@ void traffic_free(struct traffic *t)
 	free(t);
 }
 
-/* Counters for one more table.  If all are taken, one table is looked at: does somebody use it? */
-static unsigned room(struct traffic *t, uint64_t now_ms)
+/* Find counters for one more table.  If all are in use, check one table, and evict it if it is idle. */
+static unsigned allocate_counters(struct traffic *t, uint64_t now_ms)
 {
 	struct counters *c;
 
@@ -78,7 +78,7 @@ unsigned traffic_of(struct traffic *t, struct bytes table, uint64_t now_ms)
 
 	HASH_FIND(hh, t->by_name, table.p, table.n, c);
 	if (c == NULL) {
-		i = room(t, now_ms);
+		i = allocate_counters(t, now_ms);
 		if (i == TRAFFIC_OTHERS)
 			return i;
 		c = t->table[i] = counters_new(table);

@@ -21,9 +21,7 @@ struct traffic;
 
 struct traffic *traffic_new(void);
 void traffic_free(struct traffic *t); /* NULL is harmless */
-/*
- * Which counters are those of a table: 1 to TRAFFIC_TABLES, or TRAFFIC_OTHERS.  They are its own for TRAFFIC_IDLE_MS.
- */
+/* The index of a table's counters: 1 to TRAFFIC_TABLES, or TRAFFIC_OTHERS.  It stays valid for TRAFFIC_IDLE_MS. */
 unsigned traffic_of(struct traffic *t, struct bytes table, uint64_t now_ms);
 void traffic_ended(struct traffic *t, unsigned of, enum traffic_end end, uint64_t us);
 void traffic_metrics(const struct traffic *t, struct buf *out);

@@ -1,17 +1,17 @@
 /*
- * Conditions, paths and the right sides of SET, by precedence: OR, AND, NOT, comparisons, + and -.  An operand may
- * stand in parentheses, so what is in them is known only behind them.
+ * Parses conditions, paths and the right sides of SET, by precedence: OR, AND, NOT, comparisons, + and -.  Parentheses
+ * may contain an operand or a condition; the parser knows which only after the closing one.
  */
 #include "base/mem.h"
 #include "expr/expr_lex.h"
 #include "expr/expr_paths.h"
 #include "partiql/partiql_impl.h"
 
-/* The text alone makes fewer than two nodes a character.  Only IN makes more, from a parameter, and see list_add. */
+/* The text alone makes fewer than two nodes a character.  Only IN with a list parameter makes more; see list_add. */
 _Static_assert(2 * PARTIQL_TEXT_MAX + (EXPR_OPERATORS_MAX + 1) * EXPR_IN_MAX < EXPR_AST_NODES_MAX,
                "a statement fits in a tree");
 
-static uint16_t over(struct expr_ast *a, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
+static uint16_t parent_node(struct expr_ast *a, enum expr_node_kind kind, const char *text, uint16_t x, uint16_t y)
 {
 	uint16_t node = expr_ast_node(a, kind, bytes_str(text));
 
@@ -24,9 +24,9 @@ static uint16_t over(struct expr_ast *a, enum expr_node_kind kind, const char *t
 	return node;
 }
 
-static uint16_t not(struct expr_ast * a, uint16_t node)
+static uint16_t negate(struct expr_ast *a, uint16_t node)
 {
-	return node != 0 ? over(a, EXPR_N_NOT, "NOT", node, 0) : 0;
+	return node != 0 ? parent_node(a, EXPR_N_NOT, "NOT", node, 0) : 0;
 }
 
 static uint16_t value_node(struct expr_ast *a, struct bytes raw)
@@ -48,7 +48,7 @@ static bool is_condition(const struct expr_ast *a, uint16_t node)
 
 /* --- paths -------------------------------------------------------------------------------------------------------- */
 
-static bool name(struct partiql_reader *r, const char *otherwise, struct bytes *out)
+static bool parse_name(struct partiql_reader *r, const char *otherwise, struct bytes *out)
 {
 	if (!partiql_is_name(r))
 		return otherwise != NULL ? partiql_malformed(r, otherwise) : partiql_no_term(r);
@@ -76,8 +76,8 @@ static bool is_index(struct bytes number)
 	return true;
 }
 
-/* Behind [ */
-static bool element(struct partiql_reader *r, struct expr_step *step)
+/* Called after the [. */
+static bool parse_list_index(struct partiql_reader *r, struct expr_step *step)
 {
 	struct partiql_lex *l = &r->lex;
 
@@ -93,7 +93,7 @@ uint16_t partiql_expr_path(struct partiql_reader *r, struct expr_ast *a)
 	struct expr_step step = { 0 };
 	uint16_t first, node, steps = 0;
 
-	if (!name(r, NULL, &step.name))
+	if (!parse_name(r, NULL, &step.name))
 		return 0;
 	first = expr_ast_step(a, step);
 	for (steps = 1; r->lex.token == PARTIQL_T_DOT || r->lex.token == PARTIQL_T_LBRACKET; steps++) {
@@ -101,7 +101,7 @@ uint16_t partiql_expr_path(struct partiql_reader *r, struct expr_ast *a)
 
 		partiql_lex_next(&r->lex);
 		step = (struct expr_step){ 0 };
-		if (!(dot ? name(r, "Invalid path dot component", &step.name) : element(r, &step)))
+		if (!(dot ? parse_name(r, "Invalid path dot component", &step.name) : parse_list_index(r, &step)))
 			return 0;
 		expr_ast_step(a, step);
 	}
@@ -113,12 +113,10 @@ uint16_t partiql_expr_path(struct partiql_reader *r, struct expr_ast *a)
 
 /* --- functions ---------------------------------------------------------------------------------------------------- */
 
-static uint16_t joined(struct partiql_reader *r, struct expr_ast *a, bool by_or);
-static uint16_t term(struct partiql_reader *r, struct expr_ast *a);
+static uint16_t parse_logical(struct partiql_reader *r, struct expr_ast *a, bool by_or);
+static uint16_t parse_term(struct partiql_reader *r, struct expr_ast *a);
 
-/*
- * The parser calls itself for parentheses, functions and NOT.  False, with the message, if that has happened too often.
- */
+/* The parser recurses for parentheses, functions and NOT.  Fails with a message if it is nested too deeply. */
 static bool descend(struct partiql_reader *r)
 {
 	if (r->depth++ < PARTIQL_DEPTH_MAX)
@@ -182,13 +180,13 @@ static const char *function_name(const struct partiql_lex *l, bool where)
 }
 
 /*
- * From behind the parenthesis.  The arguments are chained in call, because the function's own node is to come after
- * theirs.
+ * Called after the opening parenthesis.  The arguments are chained in `call`, because the function's own node must come
+ * after theirs.
  */
-static bool arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_node *call)
+static bool parse_arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_node *call)
 {
 	while (!partiql_accept(r, PARTIQL_T_RPAREN)) {
-		uint16_t node = term(r, a);
+		uint16_t node = parse_term(r, a);
 
 		if (node == 0)
 			return false;
@@ -204,7 +202,7 @@ static bool arguments(struct partiql_reader *r, struct expr_ast *a, struct expr_
 	return true;
 }
 
-static uint16_t function(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_call(struct partiql_reader *r, struct expr_ast *a)
 {
 	bool where = a == &r->s->where;
 	const char *name = function_name(&r->lex, where);
@@ -214,14 +212,15 @@ static uint16_t function(struct partiql_reader *r, struct expr_ast *a)
 
 	if (name == NULL) {
 		partiql_invalid_call(r, "Unrecognized function: ", "");
-		buf_bytes(r->err, buf_view(&r->invalid)); /* not later: nothing tells whether it is a condition */
+		/* fail now: the parser cannot know whether the call is a condition */
+		buf_bytes(r->err, buf_view(&r->invalid));
 		return 0;
 	}
 	call.text = bytes_str(name);
 	call.condition = where && !bytes_is(call.text, "size");
 	partiql_lex_next(&r->lex);
 	partiql_lex_next(&r->lex);
-	ok = descend(r) && arguments(r, a, &call);
+	ok = descend(r) && parse_arguments(r, a, &call);
 	r->depth--;
 	if (!ok)
 		return 0;
@@ -232,12 +231,12 @@ static uint16_t function(struct partiql_reader *r, struct expr_ast *a)
 
 /* --- conditions --------------------------------------------------------------------------------------------------- */
 
-static uint16_t operand(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_operand(struct partiql_reader *r, struct expr_ast *a)
 {
 	struct bytes raw;
 
 	if (partiql_expr_calls(r))
-		return function(r, a);
+		return parse_call(r, a);
 	if (!partiql_value_begins(r))
 		return partiql_expr_path(r, a);
 	raw = partiql_value(r);
@@ -245,34 +244,34 @@ static uint16_t operand(struct partiql_reader *r, struct expr_ast *a)
 }
 
 /* An operand, or anything in parentheses. */
-static uint16_t term(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_term(struct partiql_reader *r, struct expr_ast *a)
 {
 	uint16_t node;
 
 	if (!partiql_accept(r, PARTIQL_T_LPAREN))
-		return operand(r, a);
-	node = descend(r) ? joined(r, a, true) : 0;
+		return parse_operand(r, a);
+	node = descend(r) ? parse_logical(r, a, true) : 0;
 	r->depth--;
 	return node != 0 && partiql_expect(r, PARTIQL_T_RPAREN, "RIGHT_PAREN") ? node : 0;
 }
 
-static bool goes_on(struct partiql_reader *r)
+static bool expect_more(struct partiql_reader *r)
 {
 	return r->lex.token != PARTIQL_T_END ||
 	       partiql_malformed(r, "Missing right-hand side expression of infix operator");
 }
 
 /* The right side of an operator, which must not be a condition. */
-static uint16_t right(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_right_operand(struct partiql_reader *r, struct expr_ast *a)
 {
-	uint16_t node = goes_on(r) ? term(r, a) : 0;
+	uint16_t node = expect_more(r) ? parse_term(r, a) : 0;
 
 	if (node != 0 && is_condition(a, node))
 		return partiql_malformed(r, "Unexpected term");
 	return node;
 }
 
-/* f(x) = true is f(x), and f(x) = false is NOT f(x).  Only the first has been seen of the service. */
+/* f(x) = true is f(x), and f(x) = false is NOT f(x).  Only the first is confirmed for DynamoDB. */
 static uint16_t compare_truth(struct partiql_reader *r, struct expr_ast *a, enum partiql_token op, uint16_t call,
                               uint16_t other)
 {
@@ -285,38 +284,40 @@ static uint16_t compare_truth(struct partiql_reader *r, struct expr_ast *a, enum
 		                "The result of a function that is a condition can only be compared with true or false; "
 		                "function: %.*s",
 		                BYTES_ARG(a->nodes[call].text));
-	return (op == PARTIQL_T_EQ) == (tag == ITEM_TRUE) ? call : not(a, call);
+	return (op == PARTIQL_T_EQ) == (tag == ITEM_TRUE) ? call : negate(a, call);
 }
 
-static uint16_t compare(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
+static uint16_t parse_comparison(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 {
 	static const uint8_t tokens[] = {
 		[PARTIQL_T_EQ] = EXPR_T_EQ, [PARTIQL_T_NE] = EXPR_T_NE, [PARTIQL_T_LT] = EXPR_T_LT,
 		[PARTIQL_T_LE] = EXPR_T_LE, [PARTIQL_T_GT] = EXPR_T_GT, [PARTIQL_T_GE] = EXPR_T_GE,
 	};
+	/* clang-format off */
 	static const char *const texts[] = {
 		[PARTIQL_T_EQ] = "=",  [PARTIQL_T_NE] = "<>", [PARTIQL_T_LT] = "<",
 		[PARTIQL_T_LE] = "<=", [PARTIQL_T_GT] = ">",  [PARTIQL_T_GE] = ">=",
 	};
+	/* clang-format on */
 	enum partiql_token op = r->lex.token;
 	uint16_t other, node;
 
 	partiql_lex_next(&r->lex);
-	other = goes_on(r) ? term(r, a) : 0;
+	other = expect_more(r) ? parse_term(r, a) : 0;
 	if (other == 0)
 		return 0;
 	if (is_condition(a, left))
 		return compare_truth(r, a, op, left, other);
 	if (is_condition(a, other))
 		return compare_truth(r, a, op, other, left);
-	node = over(a, EXPR_N_COMPARE, texts[op], left, other);
+	node = parent_node(a, EXPR_N_COMPARE, texts[op], left, other);
 	a->nodes[node].op = tokens[op];
 	return node;
 }
 
-static uint16_t between(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
+static uint16_t parse_between(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 {
-	uint16_t low = right(r, a), high, node;
+	uint16_t low = parse_right_operand(r, a), high, node;
 
 	if (low == 0)
 		return 0;
@@ -324,10 +325,10 @@ static uint16_t between(struct partiql_reader *r, struct expr_ast *a, uint16_t l
 		return partiql_malformed(r, "Expected AND keyword");
 	if (r->lex.token == PARTIQL_T_END)
 		return partiql_malformed(r, "Expected expression after AND");
-	high = right(r, a);
+	high = parse_right_operand(r, a);
 	if (high == 0)
 		return 0;
-	node = over(a, EXPR_N_BETWEEN, "BETWEEN", left, low);
+	node = parent_node(a, EXPR_N_BETWEEN, "BETWEEN", left, low);
 	expr_ast_child(a, node, high);
 	return node;
 }
@@ -338,8 +339,8 @@ struct list {
 };
 
 /*
- * A statement with too many operands or operators will be refused.  What it has too many is only counted, so that the
- * tree stays small.
+ * A statement with too many operands or operators will be refused.  The excess is only counted, so that the tree stays
+ * small.
  */
 static void list_add(struct list *l, struct expr_ast *a, struct bytes raw)
 {
@@ -348,7 +349,7 @@ static void list_add(struct list *l, struct expr_ast *a, struct bytes raw)
 	l->n++;
 }
 
-/* IN (1, 2): behind the parenthesis. */
+/* IN (1, 2); called after the opening parenthesis. */
 static bool list_in_parentheses(struct partiql_reader *r, struct expr_ast *a, struct list *l)
 {
 	do {
@@ -381,15 +382,15 @@ static bool list_as_value(struct partiql_reader *r, struct expr_ast *a, struct l
 	return true;
 }
 
-static uint16_t in(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
+static uint16_t parse_in(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 {
 	struct list l = { .n = 0 };
 	uint16_t node;
 
-	if (!goes_on(r) ||
+	if (!expect_more(r) ||
 	    !(partiql_accept(r, PARTIQL_T_LPAREN) ? list_in_parentheses(r, a, &l) : list_as_value(r, a, &l)))
 		return 0;
-	node = over(a, EXPR_N_IN, "IN", left, 0);
+	node = parent_node(a, EXPR_N_IN, "IN", left, 0);
 	for (size_t i = 0; i < l.kept; i++)
 		expr_ast_child(a, node, l.node[i]);
 	if (l.n == 0 || l.n > EXPR_IN_MAX)
@@ -452,10 +453,10 @@ static uint16_t has_type(struct partiql_reader *r, struct expr_ast *a, uint16_t 
 	buf_lenbytes(&raw, name);
 	node = value_node(a, partiql_own(r->s, buf_view(&raw)));
 	buf_fini(&raw);
-	return over(a, EXPR_N_FUNCTION, "attribute_type", again, node);
+	return parent_node(a, EXPR_N_FUNCTION, "attribute_type", again, node);
 }
 
-static uint16_t is(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
+static uint16_t parse_is(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 {
 	const char *type;
 	uint16_t node;
@@ -463,7 +464,7 @@ static uint16_t is(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 	if (a->nodes[left].kind != EXPR_N_PATH)
 		return partiql_malformed(r, "Unexpected term");
 	if (partiql_accept_word(r, "missing"))
-		return over(a, EXPR_N_FUNCTION, "attribute_not_exists", left, 0);
+		return parent_node(a, EXPR_N_FUNCTION, "attribute_not_exists", left, 0);
 	type = type_name(r);
 	if (type == NULL && !foreign_type(r))
 		return partiql_malformed(r, "Expected type name");
@@ -474,14 +475,14 @@ static uint16_t is(struct partiql_reader *r, struct expr_ast *a, uint16_t left)
 	node = has_type(r, a, left, type);
 	if (type[1] != 'S')
 		return node;
-	node = over(a, EXPR_N_OR, "OR", node, has_type(r, a, left, "NS"));
-	return over(a, EXPR_N_OR, "OR", node, has_type(r, a, left, "BS"));
+	node = parent_node(a, EXPR_N_OR, "OR", node, has_type(r, a, left, "NS"));
+	return parent_node(a, EXPR_N_OR, "OR", node, has_type(r, a, left, "BS"));
 }
 
 bool partiql_expr_is_type(struct partiql_reader *r)
 {
 	size_t said = r->err->n;
-	bool is_type = term(r, &r->s->where) != 0 && partiql_accept_word(r, "is") &&
+	bool is_type = parse_term(r, &r->s->where) != 0 && partiql_accept_word(r, "is") &&
 	               (partiql_accept_word(r, "missing") || type_name(r) != NULL || foreign_type(r));
 
 	r->err->n = said;
@@ -490,7 +491,7 @@ bool partiql_expr_is_type(struct partiql_reader *r)
 }
 
 /* Is it NOT before IN or BETWEEN? */
-static bool negated(struct partiql_reader *r)
+static bool accept_infix_not(struct partiql_reader *r)
 {
 	struct partiql_lex ahead = r->lex;
 
@@ -503,57 +504,58 @@ static bool negated(struct partiql_reader *r)
 	return true;
 }
 
-static uint16_t test(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_predicate(struct partiql_reader *r, struct expr_ast *a)
 {
-	uint16_t left = term(r, a), node;
+	uint16_t left = parse_term(r, a), node;
 	bool no;
 
 	if (left != 0 && r->lex.token >= PARTIQL_T_EQ && r->lex.token <= PARTIQL_T_GE)
-		return compare(r, a, left);
+		return parse_comparison(r, a, left);
 	if (left == 0 || is_condition(a, left))
 		return left;
 	if (partiql_accept_word(r, "is")) {
 		no = partiql_accept_word(r, "not");
-		node = is(r, a, left);
-		return no ? not(a, node) : node;
+		node = parse_is(r, a, left);
+		return no ? negate(a, node) : node;
 	}
-	no = negated(r);
+	no = accept_infix_not(r);
 	if (partiql_accept_word(r, "in"))
-		node = in(r, a, left);
+		node = parse_in(r, a, left);
 	else if (partiql_accept_word(r, "between"))
-		node = between(r, a, left);
+		node = parse_between(r, a, left);
 	else
 		return left;
-	return no ? not(a, node) : node;
+	return no ? negate(a, node) : node;
 }
 
-static uint16_t conjunct(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_conjunct(struct partiql_reader *r, struct expr_ast *a)
 {
 	uint16_t node;
 
 	if (!partiql_accept_word(r, "not"))
-		return test(r, a);
-	node = descend(r) ? conjunct(r, a) : 0;
+		return parse_predicate(r, a);
+	node = descend(r) ? parse_conjunct(r, a) : 0;
 	r->depth--;
 	if (node != 0 && !is_condition(a, node))
 		return partiql_malformed(r, "Unexpected term");
-	return not(a, node);
+	return negate(a, node);
 }
 
-/* Conditions joined by OR, each of which is some joined by AND. */
-static uint16_t joined(struct partiql_reader *r, struct expr_ast *a, bool by_or)
+/* Parse a disjunction (by_or) or a conjunction. */
+static uint16_t parse_logical(struct partiql_reader *r, struct expr_ast *a, bool by_or)
 {
-	uint16_t left = by_or ? joined(r, a, false) : conjunct(r, a), other;
+	uint16_t left = by_or ? parse_logical(r, a, false) : parse_conjunct(r, a), other;
 
 	while (left != 0 && partiql_accept_word(r, by_or ? "or" : "and")) {
-		if (!goes_on(r))
+		if (!expect_more(r))
 			return 0;
-		other = by_or ? joined(r, a, false) : conjunct(r, a);
+		other = by_or ? parse_logical(r, a, false) : parse_conjunct(r, a);
 		if (other == 0)
 			return 0;
 		if (!is_condition(a, left) || !is_condition(a, other))
 			return partiql_malformed(r, "Unexpected term");
-		left = by_or ? over(a, EXPR_N_OR, "OR", left, other) : over(a, EXPR_N_AND, "AND", left, other);
+		left = by_or ? parent_node(a, EXPR_N_OR, "OR", left, other)
+		             : parent_node(a, EXPR_N_AND, "AND", left, other);
 	}
 	return left;
 }
@@ -562,24 +564,24 @@ bool partiql_expr_where(struct partiql_reader *r)
 {
 	struct expr_ast *a = &r->s->where;
 
-	a->root = joined(r, a, true);
+	a->root = parse_logical(r, a, true);
 	return a->root != 0 && (is_condition(a, a->root) || partiql_malformed(r, "Unexpected term"));
 }
 
 /* --- SET ---------------------------------------------------------------------------------------------------------- */
 
-static uint16_t sum(struct partiql_reader *r, struct expr_ast *a)
+static uint16_t parse_sum(struct partiql_reader *r, struct expr_ast *a)
 {
-	uint16_t left = right(r, a), other;
+	uint16_t left = parse_right_operand(r, a), other;
 
 	while (left != 0 && (r->lex.token == PARTIQL_T_PLUS || r->lex.token == PARTIQL_T_MINUS)) {
 		bool plus = r->lex.token == PARTIQL_T_PLUS;
 
 		partiql_lex_next(&r->lex);
-		other = right(r, a);
+		other = parse_right_operand(r, a);
 		if (other == 0)
 			return 0;
-		left = over(a, EXPR_N_ARITH, plus ? "+" : "-", left, other);
+		left = parent_node(a, EXPR_N_ARITH, plus ? "+" : "-", left, other);
 		a->nodes[left].op = plus ? EXPR_T_PLUS : EXPR_T_MINUS;
 	}
 	return left;
@@ -592,7 +594,7 @@ static bool is_set(const struct expr_node *n)
 	return tag == ITEM_SS || tag == ITEM_NS || tag == ITEM_BS;
 }
 
-/* SET a = set_add(a, <<1>>) is ADD a <<1>>.  at: the first token behind the = */
+/* SET a = set_add(a, <<1>>) is ADD a <<1>>.  at: the first token after the = */
 static void change_set(struct partiql_reader *r, struct partiql_lex at, uint16_t path, uint16_t function)
 {
 	struct expr_ast *a = &r->s->what;
@@ -607,7 +609,7 @@ static void change_set(struct partiql_reader *r, struct partiql_lex at, uint16_t
 	} else if (first->kind != EXPR_N_PATH || expr_paths_cmp(a, first, &a->nodes[path]) != 0) {
 		partiql_invalid(r, &at, "The first argument to %s must equal the assignment value", name);
 	} else if (!is_set(&a->nodes[f->last])) {
-		partiql_lex_next(&at); /* the service points to the first argument */
+		partiql_lex_next(&at); /* DynamoDB points to the first argument */
 		partiql_lex_next(&at);
 		partiql_invalid(r, &at, "The second argument to %s must be a value with type SET", name);
 	} else {
@@ -628,7 +630,7 @@ bool partiql_expr_assign(struct partiql_reader *r)
 	if (!partiql_accept(r, PARTIQL_T_EQ))
 		return partiql_malformed(r, "Expected assignment for SET");
 	at = r->lex;
-	value = sum(r, a);
+	value = parse_sum(r, a);
 	if (value == 0)
 		return false;
 	if (a->nodes[value].kind == EXPR_N_FUNCTION && !bytes_is(a->nodes[value].text, "list_append"))

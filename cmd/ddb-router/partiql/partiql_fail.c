@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "partiql/partiql_impl.h"
 
-#define MESSAGE_MAX 256 /* of what a format gives: no name of the statement is in it */
+#define MESSAGE_MAX 256 /* of a formatted message, which never contains a name from the statement */
 
 bool partiql_malformed(struct partiql_reader *r, const char *what)
 {
@@ -17,7 +17,7 @@ bool partiql_malformed(struct partiql_reader *r, const char *what)
 static bool is_operator(const struct partiql_lex *l)
 {
 	static const char *const words[] = {
-		"and", "between", "except", "in", "intersect", "is", "like", "or", "union"
+		"and", "between", "except", "in", "intersect", "is", "like", "or", "union",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
@@ -45,7 +45,7 @@ void partiql_invalid(struct partiql_reader *r, const struct partiql_lex *at, con
 	va_end(ap);
 	buf_str(&r->invalid, text);
 	if (at != NULL)
-		partiql_lex_place(at, &r->invalid);
+		partiql_lex_position(at, &r->invalid);
 }
 
 void partiql_invalid_call(struct partiql_reader *r, const char *before, const char *after)
@@ -58,5 +58,5 @@ void partiql_invalid_call(struct partiql_reader *r, const char *before, const ch
 	for (size_t i = 0; i < name.n; i++)
 		buf_u8(&r->invalid, name.p[i] >= 'A' && name.p[i] <= 'Z' ? name.p[i] | 0x20 : name.p[i]);
 	buf_str(&r->invalid, after);
-	partiql_lex_place(&r->lex, &r->invalid);
+	partiql_lex_position(&r->lex, &r->invalid);
 }

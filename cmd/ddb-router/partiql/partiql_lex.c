@@ -4,36 +4,36 @@
 
 #include "base/mem.h"
 
-static bool letter(uint8_t c)
+static bool is_letter(uint8_t c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$';
 }
 
-static bool digit(uint8_t c)
+static bool is_digit(uint8_t c)
 {
 	return c >= '0' && c <= '9';
 }
 
-/* The character at i, or 0 behind the end. */
-static uint8_t at(const struct partiql_lex *l, size_t i)
+/* The character at i, or 0 after the end. */
+static uint8_t char_at(const struct partiql_lex *l, size_t i)
 {
 	return i < l->text.n ? l->text.p[i] : 0;
 }
 
-/* Behind blanks and comments; false if a comment does not end. */
-static bool skip(struct partiql_lex *l)
+/* Skip blanks and comments.  False if a comment does not end. */
+static bool skip_blanks(struct partiql_lex *l)
 {
 	size_t i = l->next;
 
 	for (;;) {
-		uint8_t c = at(l, i);
+		uint8_t c = char_at(l, i);
 
 		if (c == ' ' || (c >= '\t' && c <= '\r')) {
 			i++;
-		} else if (c == '-' && at(l, i + 1) == '-') {
+		} else if (c == '-' && char_at(l, i + 1) == '-') {
 			while (i < l->text.n && l->text.p[i] != '\n' && l->text.p[i] != '\r')
 				i++;
-		} else if (c == '/' && at(l, i + 1) == '*') {
+		} else if (c == '/' && char_at(l, i + 1) == '*') {
 			const uint8_t *end = memmem(l->text.p + i + 2, l->text.n - i - 2, "*/", 2);
 
 			if (end == NULL)
@@ -46,7 +46,7 @@ static bool skip(struct partiql_lex *l)
 	}
 }
 
-static void take(struct partiql_lex *l, enum partiql_token token, size_t n)
+static void emit_token(struct partiql_lex *l, enum partiql_token token, size_t n)
 {
 	l->token = token;
 	l->word = (struct bytes){ l->text.p + l->next, n };
@@ -55,15 +55,15 @@ static void take(struct partiql_lex *l, enum partiql_token token, size_t n)
 }
 
 /* A quote inside is written twice. */
-static void quoted(struct partiql_lex *l, enum partiql_token token)
+static void lex_quoted(struct partiql_lex *l, enum partiql_token token)
 {
 	size_t start = l->next + 1, i = start;
 	uint8_t quote = l->text.p[l->next];
 
-	while (i < l->text.n && (l->text.p[i] != quote || at(l, i + 1) == quote))
+	while (i < l->text.n && (l->text.p[i] != quote || char_at(l, i + 1) == quote))
 		i += l->text.p[i] == quote ? 2 : 1;
 	if (i >= l->text.n) {
-		take(l, PARTIQL_T_BAD, l->text.n - l->next);
+		emit_token(l, PARTIQL_T_BAD, l->text.n - l->next);
 		return;
 	}
 	l->token = token;
@@ -72,51 +72,51 @@ static void quoted(struct partiql_lex *l, enum partiql_token token)
 	l->next = i + 1;
 }
 
-static size_t digits(const struct partiql_lex *l, size_t i)
+static size_t skip_digits(const struct partiql_lex *l, size_t i)
 {
-	while (digit(at(l, i)))
+	while (is_digit(char_at(l, i)))
 		i++;
 	return i;
 }
 
 /*
- * From behind the e to behind the digits.  False if there are none, or if the exponent or the number's scale has more
- * than 32 bits.
+ * Advance *i from after the e to after the digits.  False if there are none, or if the exponent or the number's scale
+ * has more than 32 bits.
  */
-static bool exponent(const struct partiql_lex *l, size_t *i, size_t decimals)
+static bool lex_exponent(const struct partiql_lex *l, size_t *i, size_t decimals)
 {
-	bool negative = at(l, *i) == '-';
-	size_t first = *i + (negative || at(l, *i) == '+');
+	bool negative = char_at(l, *i) == '-';
+	size_t first = *i + (negative || char_at(l, *i) == '+');
 	int64_t v = 0;
 
-	for (*i = first; digit(at(l, *i)); ++*i)
-		v = v > INT32_MAX ? v : v * 10 + at(l, *i) - '0';
+	for (*i = first; is_digit(char_at(l, *i)); ++*i)
+		v = v > INT32_MAX ? v : v * 10 + char_at(l, *i) - '0';
 	return *i > first && (negative ? (int64_t)decimals + v : v) <= INT32_MAX;
 }
 
-static void number(struct partiql_lex *l)
+static void lex_number(struct partiql_lex *l)
 {
-	size_t i = digits(l, l->next), decimals = 0;
+	size_t i = skip_digits(l, l->next), decimals = 0;
 	bool ok = true;
 
-	if (at(l, i) == '.') {
-		decimals = digits(l, i + 1) - (i + 1);
+	if (char_at(l, i) == '.') {
+		decimals = skip_digits(l, i + 1) - (i + 1);
 		i += 1 + decimals;
 	}
-	if (at(l, i) == 'e' || at(l, i) == 'E') {
+	if (char_at(l, i) == 'e' || char_at(l, i) == 'E') {
 		i++;
-		ok = exponent(l, &i, decimals);
+		ok = lex_exponent(l, &i, decimals);
 	}
-	take(l, ok && !letter(at(l, i)) ? PARTIQL_T_NUMBER : PARTIQL_T_BAD, i - l->next);
+	emit_token(l, ok && !is_letter(char_at(l, i)) ? PARTIQL_T_NUMBER : PARTIQL_T_BAD, i - l->next);
 }
 
-static void word(struct partiql_lex *l)
+static void lex_word(struct partiql_lex *l)
 {
 	size_t i = l->next;
 
-	while (letter(at(l, i)) || digit(at(l, i)))
+	while (is_letter(char_at(l, i)) || is_digit(char_at(l, i)))
 		i++;
-	take(l, PARTIQL_T_WORD, i - l->next);
+	emit_token(l, PARTIQL_T_WORD, i - l->next);
 	if (partiql_words_has(l->word))
 		l->token = PARTIQL_T_KEYWORD;
 }
@@ -137,37 +137,37 @@ static const struct {
 	{ "/", PARTIQL_T_OPERATOR },  { "%", PARTIQL_T_OPERATOR },  { "@", PARTIQL_T_OPERATOR },
 };
 
-static void sign(struct partiql_lex *l)
+static void lex_sign(struct partiql_lex *l)
 {
-	char first = (char)at(l, l->next), second = (char)at(l, l->next + 1);
+	char first = (char)char_at(l, l->next), second = (char)char_at(l, l->next + 1);
 
 	for (size_t i = 0; i < ARRAY_LEN(signs); i++)
 		if (signs[i].text[0] == first && (signs[i].text[1] == '\0' || signs[i].text[1] == second)) {
-			take(l, signs[i].token, strlen(signs[i].text));
+			emit_token(l, signs[i].token, strlen(signs[i].text));
 			return;
 		}
-	take(l, PARTIQL_T_BAD, 1);
+	emit_token(l, PARTIQL_T_BAD, 1);
 }
 
 void partiql_lex_next(struct partiql_lex *l)
 {
 	uint8_t c;
 
-	if (!skip(l)) {
-		take(l, PARTIQL_T_BAD, l->text.n - l->next);
+	if (!skip_blanks(l)) {
+		emit_token(l, PARTIQL_T_BAD, l->text.n - l->next);
 		return;
 	}
-	c = at(l, l->next);
+	c = char_at(l, l->next);
 	if (l->next == l->text.n)
-		take(l, PARTIQL_T_END, 0);
-	else if (letter(c))
-		word(l);
-	else if (digit(c) || (c == '.' && digit(at(l, l->next + 1))))
-		number(l);
+		emit_token(l, PARTIQL_T_END, 0);
+	else if (is_letter(c))
+		lex_word(l);
+	else if (is_digit(c) || (c == '.' && is_digit(char_at(l, l->next + 1))))
+		lex_number(l);
 	else if (c == '"' || c == '\'')
-		quoted(l, c == '"' ? PARTIQL_T_QUOTED : PARTIQL_T_STRING);
+		lex_quoted(l, c == '"' ? PARTIQL_T_QUOTED : PARTIQL_T_STRING);
 	else
-		sign(l);
+		lex_sign(l);
 }
 
 void partiql_lex_init(struct partiql_lex *l, struct bytes text)
@@ -176,14 +176,14 @@ void partiql_lex_init(struct partiql_lex *l, struct bytes text)
 	partiql_lex_next(l);
 }
 
-void partiql_lex_place(const struct partiql_lex *l, struct buf *out)
+void partiql_lex_position(const struct partiql_lex *l, struct buf *out)
 {
 	size_t line = 1, column = 1, length = 0;
 
 	for (size_t i = 0; i < l->next; i++) {
 		uint8_t c = l->text.p[i];
 
-		if ((c & 0xc0) == 0x80 || (c == '\r' && at(l, i + 1) == '\n'))
+		if ((c & 0xc0) == 0x80 || (c == '\r' && char_at(l, i + 1) == '\n'))
 			continue;
 		if (i >= l->start) {
 			length++;

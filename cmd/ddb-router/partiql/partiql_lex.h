@@ -1,6 +1,6 @@
 /*
- * partiql_lex: a statement's text as tokens.  Comments are -- to the end of the line, and between slashes and stars.
- * Does not: decode what is quoted, know the grammar.
+ * partiql_lex: splits a statement into tokens.  It skips SQL comments (--) and C comments.
+ * Does not: unquote, know the grammar.
  */
 #ifndef ROUTER_PARTIQL_PARTIQL_LEX_H
 #define ROUTER_PARTIQL_PARTIQL_LEX_H
@@ -48,11 +48,11 @@ struct partiql_lex {
 	struct bytes word; /* the token's text; of QUOTED and STRING what is between the quotes */
 };
 
-void partiql_lex_init(struct partiql_lex *l, struct bytes text); /* stands on the first token */
+void partiql_lex_init(struct partiql_lex *l, struct bytes text); /* reads the first token */
 void partiql_lex_next(struct partiql_lex *l);
 bool partiql_lex_is(const struct partiql_lex *l, const char *word); /* this word, in any case; word is in lower case */
-/* Append the token's place as " at LINE:COLUMN:LENGTH", in characters, from 1. */
-void partiql_lex_place(const struct partiql_lex *l, struct buf *out);
+/* Append the token's position as " at LINE:COLUMN:LENGTH", in characters, from 1. */
+void partiql_lex_position(const struct partiql_lex *l, struct buf *out);
 
 /* partiql_words.c: a keyword of PartiQL, in any case? */
 bool partiql_words_has(struct bytes word);

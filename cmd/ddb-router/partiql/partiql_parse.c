@@ -1,6 +1,6 @@
 /*
- * A statement is read to its end first.  Then come its parameters, its values, the rules of expressions and the limits
- * of programs.
+ * A statement is parsed to its end first.  Then its parameters, its values, the rules of expressions and the limits of
+ * programs are checked, in this order.
  */
 #include "partiql/partiql_impl.h"
 
@@ -81,7 +81,7 @@ static bool refuse(struct partiql_reader *r, const char *message)
 }
 
 /* table, or table.index */
-static bool table_path(struct partiql_reader *r)
+static bool parse_table_path(struct partiql_reader *r)
 {
 	struct partiql *s = r->s;
 	size_t n = 0;
@@ -104,11 +104,11 @@ static bool table_path(struct partiql_reader *r)
 	return true;
 }
 
-static bool table(struct partiql_reader *r)
+static bool parse_table(struct partiql_reader *r)
 {
 	const struct partiql_lex *l = &r->lex;
 
-	if (!table_path(r))
+	if (!parse_table_path(r))
 		return false;
 	if (partiql_is_name(r) && r->s->kind == PARTIQL_INSERT)
 		return partiql_malformed(r, "Unexpected token after expression");
@@ -118,14 +118,14 @@ static bool table(struct partiql_reader *r)
 	return true;
 }
 
-static bool where(struct partiql_reader *r)
+static bool parse_where(struct partiql_reader *r)
 {
 	if (!partiql_accept_word(r, "where"))
 		return true;
 	return partiql_expr_where(r);
 }
 
-static bool returning(struct partiql_reader *r)
+static bool parse_returning(struct partiql_reader *r)
 {
 	static const char *const names[2][2] = { { "ALL_OLD", "ALL_NEW" }, { "UPDATED_OLD", "UPDATED_NEW" } };
 	bool modified, new;
@@ -147,7 +147,7 @@ static bool returning(struct partiql_reader *r)
 	return partiql_expect(r, PARTIQL_T_STAR, "STAR");
 }
 
-static bool order(struct partiql_reader *r)
+static bool parse_order_by(struct partiql_reader *r)
 {
 	struct partiql *s = r->s;
 
@@ -170,8 +170,8 @@ static bool order(struct partiql_reader *r)
 
 /* --- statements --------------------------------------------------------------------------------------------------- */
 
-/* One of a SELECT's list, or of REMOVE's. */
-static bool listed_path(struct partiql_reader *r)
+/* One path in the list of a SELECT or of REMOVE. */
+static bool parse_listed_path(struct partiql_reader *r)
 {
 	uint16_t path;
 
@@ -186,7 +186,7 @@ static bool listed_path(struct partiql_reader *r)
 }
 
 /* One or more, with commas between them. */
-static bool several(struct partiql_reader *r, bool (*one)(struct partiql_reader *r))
+static bool parse_list(struct partiql_reader *r, bool (*one)(struct partiql_reader *r))
 {
 	do {
 		if (!one(r))
@@ -195,15 +195,16 @@ static bool several(struct partiql_reader *r, bool (*one)(struct partiql_reader 
 	return true;
 }
 
-static bool paths(struct partiql_reader *r)
+static bool parse_columns(struct partiql_reader *r)
 {
 	if (partiql_accept(r, PARTIQL_T_STAR))
 		return true;
-	return several(r, listed_path) && (!partiql_lex_is(&r->lex, "as") || refuse(r, "Aliasing is not supported"));
+	return parse_list(r, parse_listed_path) &&
+	       (!partiql_lex_is(&r->lex, "as") || refuse(r, "Aliasing is not supported"));
 }
 
 /* Clauses that PartiQL has, and DynamoDB has not. */
-static bool supported(struct partiql_reader *r)
+static bool check_clauses(struct partiql_reader *r)
 {
 	static const char *const clauses[][2] = { { "limit", "LIMIT" },
 		                                  { "group", "GROUP BY" },
@@ -217,16 +218,16 @@ static bool supported(struct partiql_reader *r)
 	return true;
 }
 
-static bool select_paths(struct partiql_reader *r)
+static bool parse_select(struct partiql_reader *r)
 {
-	if (!paths(r))
+	if (!parse_columns(r))
 		return false;
 	if (!partiql_accept_word(r, "from"))
 		return partiql_malformed(r, "Expected FROM after SELECT list");
-	return table(r) && where(r) && order(r) && supported(r);
+	return parse_table(r) && parse_where(r) && parse_order_by(r) && check_clauses(r);
 }
 
-static bool insert(struct partiql_reader *r)
+static bool parse_insert(struct partiql_reader *r)
 {
 	struct value v;
 	struct bytes raw;
@@ -234,7 +235,7 @@ static bool insert(struct partiql_reader *r)
 	r->s->kind = PARTIQL_INSERT;
 	if (!partiql_accept_word(r, "into"))
 		return partiql_malformed(r, "Unexpected keyword");
-	if (!table(r))
+	if (!parse_table(r))
 		return false;
 	if (!partiql_accept_word(r, "value"))
 		return partiql_no_term(r);
@@ -249,72 +250,72 @@ static bool insert(struct partiql_reader *r)
 }
 
 /* SET and REMOVE, at least one, in any order. */
-static bool changes(struct partiql_reader *r)
+static bool parse_changes(struct partiql_reader *r)
 {
 	for (bool any = false;; any = true) {
 		bool set = partiql_accept_word(r, "set");
 
 		if (!set && !partiql_accept_word(r, "remove"))
 			return any || partiql_malformed(r, "Expected data manipulation");
-		if (!several(r, set ? partiql_expr_assign : listed_path))
+		if (!parse_list(r, set ? partiql_expr_assign : parse_listed_path))
 			return false;
 	}
 }
 
-static bool update(struct partiql_reader *r)
+static bool parse_update(struct partiql_reader *r)
 {
 	r->s->kind = PARTIQL_UPDATE;
-	return table(r) && changes(r) && where(r) && returning(r);
+	return parse_table(r) && parse_changes(r) && parse_where(r) && parse_returning(r);
 }
 
 /* FROM t WHERE .. SET .. */
-static bool update_from(struct partiql_reader *r)
+static bool parse_update_from(struct partiql_reader *r)
 {
 	r->s->kind = PARTIQL_UPDATE;
-	return table(r) && where(r) && changes(r) && returning(r);
+	return parse_table(r) && parse_where(r) && parse_changes(r) && parse_returning(r);
 }
 
-static bool delete (struct partiql_reader *r)
+static bool parse_delete(struct partiql_reader *r)
 {
 	r->s->kind = PARTIQL_DELETE;
 	if (!partiql_accept_word(r, "from"))
 		return partiql_malformed(r, "Expected FROM after DELETE");
-	return table(r) && where(r) && returning(r);
+	return parse_table(r) && parse_where(r) && parse_returning(r);
 }
 
-static bool exists(struct partiql_reader *r)
+static bool parse_exists(struct partiql_reader *r)
 {
 	if (!partiql_expect(r, PARTIQL_T_LPAREN, "LEFT_PAREN"))
 		return false;
 	if (!partiql_accept_word(r, "select"))
 		return partiql_no_term(r);
-	if (!select_paths(r) || !partiql_expect(r, PARTIQL_T_RPAREN, "RIGHT_PAREN"))
+	if (!parse_select(r) || !partiql_expect(r, PARTIQL_T_RPAREN, "RIGHT_PAREN"))
 		return false;
 	r->s->kind = PARTIQL_EXISTS;
 	return true;
 }
 
-static bool statement(struct partiql_reader *r)
+static bool parse_statement(struct partiql_reader *r)
 {
 	if (partiql_accept_word(r, "select"))
-		return select_paths(r);
+		return parse_select(r);
 	if (partiql_accept_word(r, "insert"))
-		return insert(r);
+		return parse_insert(r);
 	if (partiql_accept_word(r, "update"))
-		return update(r);
+		return parse_update(r);
 	if (partiql_accept_word(r, "from"))
-		return update_from(r);
+		return parse_update_from(r);
 	if (partiql_accept_word(r, "delete"))
-		return delete (r);
+		return parse_delete(r);
 	if (partiql_accept_word(r, "exists"))
-		return exists(r);
+		return parse_exists(r);
 	if (partiql_expr_is_type(r))
 		return refuse(r, PARTIQL_IS_TYPE);
 	return partiql_malformed(r, "Expected data manipulation");
 }
 
-/* Can it be read at all?  That comes first. */
-static bool legible(struct partiql_reader *r, struct bytes text)
+/* Lexical errors are reported before all others. */
+static bool check_tokens(struct partiql_reader *r, struct bytes text)
 {
 	partiql_lex_init(&r->lex, text);
 	while (r->lex.token != PARTIQL_T_END && r->lex.token != PARTIQL_T_BAD)
@@ -325,15 +326,15 @@ static bool legible(struct partiql_reader *r, struct bytes text)
 	return true;
 }
 
-static bool whole(struct partiql_reader *r, struct bytes text)
+static bool parse_text(struct partiql_reader *r, struct bytes text)
 {
-	if (!legible(r, text) || !statement(r))
+	if (!check_tokens(r, text) || !parse_statement(r))
 		return false;
 	partiql_accept(r, PARTIQL_T_SEMICOLON);
 	return r->lex.token == PARTIQL_T_END || partiql_malformed(r, "Unexpected token after expression");
 }
 
-static bool valid(struct partiql_reader *r)
+static bool check_semantics(struct partiql_reader *r)
 {
 	struct partiql *s = r->s;
 
@@ -353,7 +354,7 @@ static bool valid(struct partiql_reader *r)
 }
 
 /* The programs are written later, when the table is known, and that must not fail. */
-static bool fits(struct partiql_reader *r)
+static bool check_program_limits(struct partiql_reader *r)
 {
 	const struct partiql *s = r->s;
 	struct expr_subst none = { 0 };
@@ -374,7 +375,7 @@ bool partiql_parse(struct partiql *s, struct bytes text, const struct bytes *val
 	expr_ast_init(&s->what);
 	item_build_init(&r.build);
 	item_build_init(&r.element);
-	ok = whole(&r, text) && valid(&r) && fits(&r);
+	ok = parse_text(&r, text) && check_semantics(&r) && check_program_limits(&r);
 	item_build_fini(&r.build);
 	item_build_fini(&r.element);
 	buf_fini(&r.invalid);

@@ -1,13 +1,11 @@
 /*
- * WHERE as ranges of keys.  Each condition allows some boxes: a box has a test, or none, for each attribute of the key.
- * AND combines boxes, OR collects them.  What cannot be said by a box is left out, and the whole condition then filters
- * what is read.
+ * Translates WHERE into key ranges.  Each condition allows some boxes.  A box has at most one test for each key
+ * attribute.  AND intersects boxes, and OR unites them.  What a box cannot express is left out, and then the whole
+ * condition filters what is read.  No list has more than PARTIQL_READS_MAX boxes, and each of the at most
+ * EXPR_OPERATORS_MAX operators makes one list.  That bounds time and memory.
  *
- * No list has more than PARTIQL_READS_MAX boxes, and each of the at most EXPR_OPERATORS_MAX operators makes one list.
- * That bounds time and memory.
- *
- * The service refuses an OR whose branches overlap in a partition, unless WHERE negates a test of the sort key, or has
- * two for one row.  It seems to scan the table then.  Here such branches are answered by one read of their partition.
+ * DynamoDB refuses an OR whose branches overlap in a partition, unless WHERE negates a test of the sort key, or has two
+ * for one row.  It seems to scan the table then.  ddb answers such branches by one read of their partition.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,9 +18,9 @@
 #define TOO_MANY "Too many decomposed read operations for a given query."
 #define OVERLAP "Overlapping conditions with range keys are not supported in where clause"
 
-/* What a condition has in it. */
+/* The kinds of tests in a condition. */
 enum {
-	HAS_HASH = 1,     /* a test of the partition key that a box can say */
+	HAS_HASH = 1,     /* a test of the partition key that a box can express */
 	HAS_SORT = 2,     /* the same of the sort key */
 	HAS_NOT_SORT = 4, /* NOT over a test of the sort key */
 	HAS_OTHER = 8,    /* any other test */
@@ -51,7 +49,10 @@ struct planner {
 	struct buf *err;
 	bool exact;
 
-	/* What was seen on the way.  It is judged at the end, when it is known whether the table is scanned. */
+	/*
+	 * Facts collected from the condition.  They are evaluated at the end, when it is known whether the table is
+	 * scanned.
+	 */
 	bool may_overlap;   /* a test of the sort key is negated, or ANDed with another one */
 	bool hash_twice;    /* two tests of the partition key are ANDed, which makes equal boxes of one branch */
 	bool closed;        /* two tests bound the sort key from both sides */
@@ -146,7 +147,7 @@ static bool value_fits(struct planner *p, size_t part, struct value v)
 }
 
 /* Does this value for a part of the partition key have another type?  The first such one is noted. */
-static bool misfits(struct planner *p, size_t part, struct value v)
+static bool note_misfit(struct planner *p, size_t part, struct value v)
 {
 	if (part >= p->key->hash_n || v.tag == p->key->part[part].tag)
 		return false;
@@ -163,7 +164,7 @@ static bool is_mirrored(const struct expr_node *nodes, const struct expr_node *n
 }
 
 /* The attribute of the key that a test is about; key->n: none. */
-static size_t subject(const struct planner *p, const struct expr_node *n)
+static size_t tested_key_part(const struct planner *p, const struct expr_node *n)
 {
 	return part_of(p, &p->a->nodes[is_mirrored(p->a->nodes, n) ? n->last : n->first]);
 }
@@ -182,11 +183,11 @@ static bool compares_sort(const struct planner *p, uint16_t node)
 		return compares_sort(p, n->first);
 	if (n->kind == EXPR_N_AND || n->kind == EXPR_N_OR)
 		return compares_sort(p, n->first) || compares_sort(p, n->last);
-	return is_sort(p, subject(p, n)) && (n->kind == EXPR_N_COMPARE || op_of(n, false) != 0);
+	return is_sort(p, tested_key_part(p, n)) && (n->kind == EXPR_N_COMPARE || op_of(n, false) != 0);
 }
 
 /* The one box of a condition that is left to the filter. */
-static bool everything(struct planner *p, unsigned has, struct boxes *out)
+static bool unbounded_box(struct planner *p, unsigned has, struct boxes *out)
 {
 	p->exact = false;
 	*out = boxes_new(1);
@@ -195,16 +196,16 @@ static bool everything(struct planner *p, unsigned has, struct boxes *out)
 }
 
 /* The boxes of a test of a key attribute; any other allows everything. */
-static bool test(struct planner *p, uint16_t node, struct boxes *out)
+static bool boxes_of_test(struct planner *p, uint16_t node, struct boxes *out)
 {
 	const struct expr_node *nodes = p->a->nodes, *n = &nodes[node];
 	bool mirrored = is_mirrored(nodes, n), hash;
-	size_t part = subject(p, n);
+	size_t part = tested_key_part(p, n);
 	uint16_t kid = mirrored ? n->first : nodes[n->first].next;
 	enum expr_op op = part < p->key->n ? op_of(n, mirrored) : 0;
 
 	for (uint16_t k = kid, left = n->kids; left > 1 && op != 0; k = nodes[k].next, left--) {
-		if (nodes[k].kind != EXPR_N_VALUE || misfits(p, part, item_value(nodes[k].to)))
+		if (nodes[k].kind != EXPR_N_VALUE || note_misfit(p, part, item_value(nodes[k].to)))
 			op = 0;
 		else if (!value_fits(p, part, item_value(nodes[k].to)))
 			return false;
@@ -214,7 +215,7 @@ static bool test(struct planner *p, uint16_t node, struct boxes *out)
 		return refuse(p->err, TOO_MANY);
 	p->may_overlap |= is_sort(p, part) && n->kind == EXPR_N_COMPARE && n->op == EXPR_T_NE;
 	if (op == 0 || (hash && op != EXPR_OP_EQ))
-		return everything(p, HAS_OTHER, out);
+		return unbounded_box(p, HAS_OTHER, out);
 	*out = boxes_new(n->kind == EXPR_N_IN ? n->kids - 1u : 1);
 	out->has = hash ? HAS_HASH : HAS_SORT;
 	for (size_t i = 0; i < out->n; i++, kid = nodes[kid].next) {
@@ -255,7 +256,7 @@ static struct test narrower(struct planner *p, const struct test *x, const struc
 	return y->op == EXPR_OP_EQ ? *y : *x;
 }
 
-static struct box both(struct planner *p, const struct box *x, const struct box *y)
+static struct box intersect_boxes(struct planner *p, const struct box *x, const struct box *y)
 {
 	struct box out = *x;
 
@@ -275,12 +276,12 @@ static bool intersect(struct planner *p, const struct boxes *x, const struct box
 	*out = boxes_new(x->n * y->n);
 	out->has = x->has | y->has;
 	for (size_t i = 0; i < out->n; i++)
-		out->v[i] = both(p, &x->v[i / y->n], &y->v[i % y->n]);
+		out->v[i] = intersect_boxes(p, &x->v[i / y->n], &y->v[i % y->n]);
 	return true;
 }
 
 /* Is there a box that allows every key? */
-static bool all(const struct planner *p, const struct boxes *b)
+static bool has_unbounded_box(const struct planner *p, const struct boxes *b)
 {
 	for (size_t i = 0; i < b->n; i++) {
 		size_t part = 0;
@@ -297,9 +298,9 @@ static bool unite(struct planner *p, const struct boxes *x, const struct boxes *
 {
 	unsigned has = x->has | y->has;
 
-	if (all(p, x) || all(p, y)) {
+	if (has_unbounded_box(p, x) || has_unbounded_box(p, y)) {
 		p->covered |= (has & HAS_SORT) != 0;
-		return everything(p, has, out);
+		return unbounded_box(p, has, out);
 	}
 	if (x->n + y->n > PARTIQL_READS_MAX)
 		return refuse(p->err, TOO_MANY);
@@ -312,10 +313,10 @@ static bool unite(struct planner *p, const struct boxes *x, const struct boxes *
 }
 
 /*
- * As deep as there are operators: at most EXPR_OPERATORS_MAX.
- *   top  only ANDs stand above the node
+ * Recurses at most EXPR_OPERATORS_MAX deep.
+ *   top  all ancestors of the node are ANDs
  */
-static bool collect(struct planner *p, uint16_t node, bool top, struct boxes *out)
+static bool collect_boxes(struct planner *p, uint16_t node, bool top, struct boxes *out)
 {
 	const struct expr_node *n = &p->a->nodes[node];
 	struct boxes x = { .v = NULL }, y = { .v = NULL };
@@ -325,11 +326,11 @@ static bool collect(struct planner *p, uint16_t node, bool top, struct boxes *ou
 		bool sort = compares_sort(p, node);
 
 		p->may_overlap |= sort;
-		return everything(p, sort ? HAS_NOT_SORT : HAS_OTHER, out);
+		return unbounded_box(p, sort ? HAS_NOT_SORT : HAS_OTHER, out);
 	}
 	if (!and&&n->kind != EXPR_N_OR)
-		return test(p, node, out);
-	ok = collect(p, n->first, top && and, &x) && collect(p, n->last, top && and, &y) &&
+		return boxes_of_test(p, node, out);
+	ok = collect_boxes(p, n->first, top && and, &x) && collect_boxes(p, n->last, top && and, &y) &&
 	     (and? intersect : unite)(p, &x, &y, out);
 	p->sort_filter |= ok && top && !and&&out->has == (HAS_NOT_SORT | HAS_OTHER);
 	free(x.v);
@@ -338,13 +339,13 @@ static bool collect(struct planner *p, uint16_t node, bool top, struct boxes *ou
 }
 
 /*
- * The boxes of WHERE; without it, none.  Beside a closed range the service takes a partition key of any type, and finds
- * nothing.
+ * The boxes of WHERE; none if there is no WHERE.  Together with a closed range on the sort key, DynamoDB accepts a
+ * partition key of any type, and finds nothing.
  */
 static bool boxes_of(struct planner *p, struct boxes *out)
 {
 	*out = (struct boxes){ .v = NULL };
-	if (p->a->root != 0 && !collect(p, p->a->root, true, out))
+	if (p->a->root != 0 && !collect_boxes(p, p->a->root, true, out))
 		return false;
 	return p->misfit.part == NULL || p->closed || refuse_misfit(p);
 }
@@ -352,7 +353,7 @@ static bool boxes_of(struct planner *p, struct boxes *out)
 /* --- reads -------------------------------------------------------------------------------------------------------- */
 
 /* Where the rows of the range begin and end within the partition, as bytes; no end: high is empty. */
-static void span(struct partiql_read *r)
+static void set_span(struct partiql_read *r)
 {
 	const struct expr_key_condition *c = &r->range;
 	struct buf prefix = { 0 }, key = { 0 };
@@ -406,10 +407,10 @@ static void read_of(struct planner *p, const struct box *box, struct partiql_rea
 	}
 	r->whole = p->key->hash_n + r->range.range_n == p->key->n &&
 	           (r->range.range_n == 0 || r->range.range[r->range.range_n - 1].op == EXPR_OP_EQ);
-	span(r);
+	set_span(r);
 }
 
-static int compare(const void *x, const void *y)
+static int compare_reads(const void *x, const void *y)
 {
 	const struct partiql_read *a = x, *b = y;
 	int c = bytes_cmp(buf_view(&a->hash), buf_view(&b->hash));
@@ -447,8 +448,8 @@ static void widen(struct partiql_read *r)
 }
 
 /*
- * Add r, which does not sort before them, to the reads of the plan, so that no row is read twice.  Takes ownership of
- * r.  False if the service refuses the overlap.
+ * Add r to the reads of the plan, so that no row is read twice.  r must not sort before them.  Takes ownership of r.
+ * False if DynamoDB refuses the overlap.
  */
 static bool add_read(struct planner *p, struct partiql_plan *plan, struct partiql_read *r)
 {
@@ -459,7 +460,7 @@ static bool add_read(struct planner *p, struct partiql_plan *plan, struct partiq
 		plan->read[plan->n++] = *r;
 		return true;
 	}
-	same = compare(last, r) == 0;
+	same = compare_reads(last, r) == 0;
 	read_fini(r);
 	if (same)
 		return p->may_overlap || p->hash_twice || !p->branch_filter || !sorted;
@@ -478,7 +479,7 @@ static bool names_partition(const struct planner *p, const struct box *box)
 	return true;
 }
 
-static bool reads(struct planner *p, const struct boxes *boxes, struct partiql_plan *out)
+static bool plan_reads(struct planner *p, const struct boxes *boxes, struct partiql_plan *out)
 {
 	bool ok = !p->covered || p->may_overlap;
 	size_t n = 0;
@@ -486,7 +487,7 @@ static bool reads(struct planner *p, const struct boxes *boxes, struct partiql_p
 	for (size_t i = 0; i < boxes->n; i++)
 		if (!names_partition(p, &boxes->v[i])) {
 			p->exact = false;
-			return true; /* one that names no partition needs them all */
+			return true; /* a box without a partition key needs a scan */
 		}
 	if (p->sort_filter) {
 		buf_str(p->err,
@@ -498,7 +499,7 @@ static bool reads(struct planner *p, const struct boxes *boxes, struct partiql_p
 	for (size_t i = 0; i < boxes->n; i++)
 		if (!boxes->v[i].repeat)
 			read_of(p, &boxes->v[i], &out->read[n++]);
-	qsort(out->read, n, sizeof *out->read, compare);
+	qsort(out->read, n, sizeof *out->read, compare_reads);
 	for (size_t i = 0; i < n; i++) /* in place: out->n <= i */
 		ok &= add_read(p, out, &out->read[i]);
 	return ok || refuse(p->err, OVERLAP);
@@ -517,8 +518,8 @@ static void reverse(struct partiql_read *r, size_t n)
 }
 
 /* The directions of partitions and of rows in them; false with a message. */
-static bool directions(const struct partiql *s, const struct key_schema *key, bool several, bool out[2],
-                       struct buf *err)
+static bool order_directions(const struct partiql *s, const struct key_schema *key, bool several, bool out[2],
+                             struct buf *err)
 {
 	bool given[2] = { false, false };
 
@@ -548,7 +549,8 @@ static bool directions(const struct partiql *s, const struct key_schema *key, bo
 	return true;
 }
 
-static bool ordered(const struct partiql *s, const struct key_schema *key, struct partiql_plan *plan, struct buf *err)
+static bool apply_order(const struct partiql *s, const struct key_schema *key, struct partiql_plan *plan,
+                        struct buf *err)
 {
 	bool descending[2] = { false, false };
 	size_t from = 0;
@@ -560,7 +562,7 @@ static bool ordered(const struct partiql *s, const struct key_schema *key, struc
 	if (plan->n == 0)
 		return refuse(err, "Must have at least one non-optional hash key condition in WHERE clause when using "
 		                   "ORDER BY clause.");
-	if (!directions(s, key, !same_partition(&plan->read[0], &plan->read[plan->n - 1]), descending, err))
+	if (!order_directions(s, key, !same_partition(&plan->read[0], &plan->read[plan->n - 1]), descending, err))
 		return false;
 	plan->reverse = descending[1];
 	if (descending[0])
@@ -582,10 +584,10 @@ bool partiql_plan(const struct partiql *s, const struct key_schema *key, struct 
 	bool ok;
 
 	*out = (struct partiql_plan){ .read = NULL };
-	ok = boxes_of(&p, &boxes) && (boxes.n == 0 || reads(&p, &boxes, out));
+	ok = boxes_of(&p, &boxes) && (boxes.n == 0 || plan_reads(&p, &boxes, out));
 	free(boxes.v);
 	out->exact = p.exact;
-	return ok && ordered(s, key, out, err);
+	return ok && apply_order(s, key, out, err);
 }
 
 void partiql_plan_fini(struct partiql_plan *plan)
@@ -601,14 +603,14 @@ bool partiql_plan_is_get(const struct partiql_plan *plan)
 	return plan->n == 1 && plan->read[0].whole && plan->exact;
 }
 
-/* Has the condition, or one of those that it joins by AND, = or IN on this attribute of the key? */
-static bool pins(const struct planner *p, uint16_t node, size_t part)
+/* True if the condition, or one of its conjuncts, has = or IN on this key attribute. */
+static bool has_equality(const struct planner *p, uint16_t node, size_t part)
 {
 	const struct expr_node *nodes = p->a->nodes, *n = &nodes[node];
 
 	if (n->kind == EXPR_N_AND)
-		return pins(p, n->first, part) || pins(p, n->last, part);
-	return op_of(n, false) == EXPR_OP_EQ && subject(p, n) == part &&
+		return has_equality(p, n->first, part) || has_equality(p, n->last, part);
+	return op_of(n, false) == EXPR_OP_EQ && tested_key_part(p, n) == part &&
 	       nodes[is_mirrored(nodes, n) ? n->first : n->last].kind == EXPR_N_VALUE;
 }
 
@@ -618,7 +620,7 @@ bool partiql_plan_is_keyed(const struct partiql *s, const struct key_schema *key
 	bool keyed = s->where.root != 0;
 
 	for (size_t i = 0; keyed && i < key->hash_n; i++)
-		keyed = pins(&p, s->where.root, i);
+		keyed = has_equality(&p, s->where.root, i);
 	return keyed;
 }
 
@@ -635,15 +637,15 @@ static bool is_of_box(uint16_t node, const struct box *box, size_t n)
 /*
  * The condition without the tests that the key has made needless; 0: nothing is left.  Its ANDs are changed in place.
  */
-static uint16_t rest(struct expr_ast *a, uint16_t node, const struct box *box, size_t n)
+static uint16_t remove_key_tests(struct expr_ast *a, uint16_t node, const struct box *box, size_t n)
 {
 	struct expr_node *and = &a->nodes[node];
 	uint16_t left, right;
 
 	if (and->kind != EXPR_N_AND)
 		return is_of_box(node, box, n) ? 0 : node;
-	left = rest(a, and->first, box, n);
-	right = rest(a, and->last, box, n);
+	left = remove_key_tests(a, and->first, box, n);
+	right = remove_key_tests(a, and->last, box, n);
 	if (left == 0 || right == 0)
 		return left != 0 ? left : right;
 	and->first = left;
@@ -673,7 +675,7 @@ bool partiql_key(struct partiql *s, const struct key_schema *key, struct item_bu
 		}
 		item_build_close(b);
 		if (s->kind != PARTIQL_UPDATE && s->kind != PARTIQL_EXISTS)
-			s->where.root = rest(&s->where, s->where.root, &boxes.v[0], key->n);
+			s->where.root = remove_key_tests(&s->where, s->where.root, &boxes.v[0], key->n);
 	}
 	free(boxes.v);
 	return ok;

@@ -30,7 +30,7 @@ size_t partiql_names(const struct partiql *s, struct bytes *names)
 	return distinct;
 }
 
-static struct value follow(const struct expr_ast *a, const struct expr_node *path, struct bytes item)
+static struct value follow_path(const struct expr_ast *a, const struct expr_node *path, struct bytes item)
 {
 	struct value v = { .tag = ITEM_M, .body = item };
 
@@ -98,7 +98,7 @@ void partiql_project(const struct partiql *s, struct bytes item, struct buf *out
 	item_build_item(&b);
 	for (size_t i = 0; i < a->actions_n; i++) {
 		const struct expr_node *path = &a->nodes[a->actions[i].path];
-		struct value v = follow(a, path, item);
+		struct value v = follow_path(a, path, item);
 
 		if (v.tag == ITEM_NONE)
 			continue;

@@ -1,6 +1,6 @@
 /*
- * Literals.  The rules for values are those of AttributeValue; a statement is checked to its end before one of them is
- * reported.
+ * Literals.  The rules for values are those of AttributeValue.  An invalid value is reported only after the whole
+ * statement has been parsed.
  */
 #include "expr/expr_text.h"
 #include "item/num.h"
@@ -10,9 +10,9 @@
 #define NOTHING BYTES_LIT("\x04") /* NULL, in place of a value that is wrong or missing */
 _Static_assert(ITEM_NULL == 4, "NOTHING");
 
-/* Where a value stands in the lists and maps around it.  NULL: in none. */
-struct place {
-	const struct place *up;
+/* The position of a value in its enclosing lists and maps.  A NULL pointer means the top level. */
+struct position {
+	const struct position *up;
 	struct bytes name; /* p NULL: in a list */
 	size_t index;
 	unsigned depth; /* from 1 */
@@ -37,7 +37,7 @@ bool partiql_value_begins(const struct partiql_reader *r)
 	}
 }
 
-static struct bytes parameter(struct partiql_reader *r)
+static struct bytes next_parameter(struct partiql_reader *r)
 {
 	partiql_lex_next(&r->lex);
 	return r->used++ < r->values_n ? r->values[r->used - 1] : NOTHING;
@@ -45,12 +45,12 @@ static struct bytes parameter(struct partiql_reader *r)
 
 /* --- scalars ------------------------------------------------------------------------------------------------------ */
 
-/* As .a[1].  The path begins inside an attribute, and the outermost map of an INSERT is the item. */
-static void say_place(struct partiql_reader *r, const struct place *at)
+/* Append a path such as .a[1].  The path begins inside an attribute; the outermost map of an INSERT is the item. */
+static void append_path(struct partiql_reader *r, const struct position *at)
 {
 	if (at == NULL || (at->up == NULL && r->s->kind == PARTIQL_INSERT))
 		return;
-	say_place(r, at->up);
+	append_path(r, at->up);
 	if (at->name.p == NULL) {
 		buf_fmt(&r->invalid, "[%zu]", at->index);
 	} else {
@@ -59,7 +59,7 @@ static void say_place(struct partiql_reader *r, const struct place *at)
 	}
 }
 
-static bool build_number(struct partiql_reader *r, struct item_build *b, const struct place *at)
+static bool build_number(struct partiql_reader *r, struct item_build *b, const struct position *at)
 {
 	bool negative = partiql_accept(r, PARTIQL_T_MINUS);
 	struct num n;
@@ -72,7 +72,7 @@ static bool build_number(struct partiql_reader *r, struct item_build *b, const s
 	result = num_parse(&n, r->lex.word);
 	if (result != NUM_OK && r->invalid.n == 0) {
 		partiql_invalid(r, NULL, "%s under root", num_message(result));
-		say_place(r, at);
+		append_path(r, at);
 	}
 	if (result != NUM_OK)
 		n = (struct num){ 0 };
@@ -83,7 +83,7 @@ static bool build_number(struct partiql_reader *r, struct item_build *b, const s
 }
 
 /* Anything but the literal of a list, a map or a set. */
-static bool build_simple(struct partiql_reader *r, struct item_build *b, const struct place *at)
+static bool build_simple(struct partiql_reader *r, struct item_build *b, const struct position *at)
 {
 	enum partiql_token token = r->lex.token;
 
@@ -95,7 +95,7 @@ static bool build_simple(struct partiql_reader *r, struct item_build *b, const s
 		return partiql_expr_skip_call(r);
 	}
 	if (token == PARTIQL_T_PARAMETER)
-		item_build_raw(b, parameter(r));
+		item_build_raw(b, next_parameter(r));
 	else if (token == PARTIQL_T_STRING)
 		item_build_s(b, partiql_take(r));
 	else if (partiql_accept_word(r, "null"))
@@ -109,8 +109,8 @@ static bool build_simple(struct partiql_reader *r, struct item_build *b, const s
 	return true;
 }
 
-/* Behind an element: a comma, or the closing token, which stays. */
-static bool separated(struct partiql_reader *r, enum partiql_token close, const char *what)
+/* After an element: consume a comma, or stop at the closing token. */
+static bool expect_separator(struct partiql_reader *r, enum partiql_token close, const char *what)
 {
 	return r->lex.token == close || partiql_accept(r, PARTIQL_T_COMMA) || partiql_expect(r, close, what);
 }
@@ -139,7 +139,7 @@ static void set_add(struct partiql_reader *r, struct set *set, struct value v)
 		buf_lenbytes(&set->written, v.body);
 }
 
-static void say_base64(struct bytes v, struct buf *out)
+static void append_base64(struct bytes v, struct buf *out)
 {
 	struct buf quoted = { 0 };
 
@@ -148,7 +148,7 @@ static void say_base64(struct bytes v, struct buf *out)
 	buf_fini(&quoted);
 }
 
-static void say_duplicates(struct partiql_reader *r, const struct set *set)
+static void report_duplicates(struct partiql_reader *r, const struct set *set)
 {
 	struct cur c = cur_of(buf_view(&set->written));
 	char text[NUM_PRINT_MAX];
@@ -165,24 +165,25 @@ static void say_duplicates(struct partiql_reader *r, const struct set *set)
 		else if (set->tag == ITEM_N && num_decode(element, &n))
 			buf_put(&r->invalid, text, num_print(text, &n));
 		else
-			say_base64(element, &r->invalid);
+			append_base64(element, &r->invalid);
 	}
 	buf_str(&r->invalid, set->tag == ITEM_B ? "]of type BS contains duplicates." : "] contains duplicates.");
 }
 
-static bool set_elements(struct partiql_reader *r, struct set *set, const struct place *at)
+static bool set_elements(struct partiql_reader *r, struct set *set, const struct position *at)
 {
 	while (!partiql_accept(r, PARTIQL_T_RBAG)) {
 		item_build_reset(&r->element);
-		if (!build_simple(r, &r->element, at) || !separated(r, PARTIQL_T_RBAG, "RIGHT_DOUBLE_ANGLE_BRACKET"))
+		if (!build_simple(r, &r->element, at) ||
+		    !expect_separator(r, PARTIQL_T_RBAG, "RIGHT_DOUBLE_ANGLE_BRACKET"))
 			return false;
 		set_add(r, set, item_value(item_build_view(&r->element)));
 	}
 	return true;
 }
 
-/* Behind << */
-static bool build_set(struct partiql_reader *r, const struct place *at)
+/* Called after the <<. */
+static bool build_set(struct partiql_reader *r, const struct position *at)
 {
 	struct set set = { .tag = ITEM_NONE };
 	bool ok = set_elements(r, &set, at);
@@ -191,7 +192,7 @@ static bool build_set(struct partiql_reader *r, const struct place *at)
 		partiql_invalid(r, NULL, "Empty bags are not supported");
 		item_build_null(&r->build);
 	} else if (ok && !item_build_close(&r->build) && r->invalid.n == 0) {
-		say_duplicates(r, &set);
+		report_duplicates(r, &set);
 	}
 	buf_fini(&set.written);
 	return ok;
@@ -199,9 +200,9 @@ static bool build_set(struct partiql_reader *r, const struct place *at)
 
 /* --- lists and maps ----------------------------------------------------------------------------------------------- */
 
-static bool build(struct partiql_reader *r, const struct place *at);
+static bool build_value(struct partiql_reader *r, const struct position *at);
 
-static bool build_name(struct partiql_reader *r, struct place *at)
+static bool build_name(struct partiql_reader *r, struct position *at)
 {
 	if (r->lex.token != PARTIQL_T_STRING)
 		return partiql_no_term(r);
@@ -212,11 +213,11 @@ static bool build_name(struct partiql_reader *r, struct place *at)
 	return partiql_expect(r, PARTIQL_T_COLON, "COLON");
 }
 
-/* Behind [ or { */
-static bool build_container(struct partiql_reader *r, const struct place *up, bool map)
+/* Called after the [ or {. */
+static bool build_container(struct partiql_reader *r, const struct position *up, bool map)
 {
 	enum partiql_token close = map ? PARTIQL_T_RBRACE : PARTIQL_T_RBRACKET;
-	struct place at = { .up = up, .depth = up != NULL ? up->depth + 1 : 1 };
+	struct position at = { .up = up, .depth = up != NULL ? up->depth + 1 : 1 };
 
 	if (at.depth > ITEM_DEPTH_MAX) {
 		buf_str(r->err, ITEM_TOO_DEEP);
@@ -224,15 +225,15 @@ static bool build_container(struct partiql_reader *r, const struct place *up, bo
 	}
 	item_build_open(&r->build, map ? ITEM_M : ITEM_L);
 	for (; !partiql_accept(r, close); at.index++)
-		if ((map && !build_name(r, &at)) || !build(r, &at) ||
-		    !separated(r, close, map ? "RIGHT_CURLY" : "RIGHT_BRACKET"))
+		if ((map && !build_name(r, &at)) || !build_value(r, &at) ||
+		    !expect_separator(r, close, map ? "RIGHT_CURLY" : "RIGHT_BRACKET"))
 			return false;
 	if (!item_build_close(&r->build))
 		partiql_invalid(r, NULL, DJSON_PREFIX "Duplicate attribute name");
 	return true;
 }
 
-static bool build(struct partiql_reader *r, const struct place *at)
+static bool build_value(struct partiql_reader *r, const struct position *at)
 {
 	if (partiql_accept(r, PARTIQL_T_LBAG))
 		return build_set(r, at);
@@ -245,10 +246,10 @@ static bool build(struct partiql_reader *r, const struct place *at)
 
 struct bytes partiql_value(struct partiql_reader *r)
 {
-	if (r->lex.token == PARTIQL_T_PARAMETER) /* may be large, and lives long enough */
-		return parameter(r);
+	if (r->lex.token == PARTIQL_T_PARAMETER) /* not copied: it may be large, and lives long enough */
+		return next_parameter(r);
 	item_build_reset(&r->build);
-	if (!build(r, NULL))
+	if (!build_value(r, NULL))
 		return BYTES_NONE;
 	/* Parameters in a list may bring too many bytes, or too many levels. */
 	if (!item_build_ok(&r->build))

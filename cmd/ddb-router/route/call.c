@@ -1,14 +1,14 @@
 /*
  * Source: DESIGN, D10: a write whose outcome is unknown is never sent again.
  *
- * A node that hangs keeps its connections open and never answers.  So while a call waits, on_look asks memds every
- * LOOK_MS which node leads the partition, and checks whether the old node has answered any request in the meantime.  If
- * another node leads and the old one is silent, the router closes the connection to the old one.  Its calls then end as
- * if the node had died, and on_answer decides about each of them.
+ * A node that hangs keeps its connections open and never answers.  So while a call waits, on_hang_check asks memds
+ * every HANG_CHECK_MS which node leads the partition, and checks whether the old node has answered any request in the
+ * meantime.  If another node leads and the old one is silent, the router closes the connection to the old one.  Its
+ * calls then end as if the node had died, and on_answer decides about each of them.
  *
- * A replica that may be more than a second behind passes an eventually consistent read on (DESIGN, Eventually
- * consistent reads).  The read then makes a round without pauses: the leader, the other replicas, and as the last
- * resort the one that has most.
+ * A replica that may be more than a second behind refuses an eventually consistent read: it "passes it on"
+ * (cmd/ddb-node/replica/DESIGN, Eventually consistent reads).  The read then makes a round without pauses: the leader,
+ * the other replicas, and as the last resort the replica with the highest slot.
  */
 #include <stdlib.h>
 
@@ -25,35 +25,35 @@
 #define BACKOFF_MS_MAX 100
 #define FETCH_MS 1000
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
-#define LOOK_MS 250          /* how often a waiting call checks its node */
-#define SILENT_LOOKS_LED 2   /* checks without an answer after which a node hangs, if another one leads */
-#define SILENT_LOOKS_READ 6  /* the same for a read that any replica can answer alone */
+#define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
+#define SILENT_CHECKS_LED 2  /* silent checks after which a node counts as hung, if another one leads */
+#define SILENT_CHECKS_READ 6 /* the same for a read that any replica can answer alone */
 #define RARE_MS 100          /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
 struct round {
-	uint64_t group; /* after a split the key may be another one's, and a new round begins */
+	uint64_t group; /* after a split the key may be in another group, and a new round begins */
 	uint32_t asked[PX_MEMBERS_MAX], n;
-	uint32_t best; /* of those that have passed it on; 0: none has */
+	uint32_t best; /* the replica with the highest slot among those that passed the read on; 0: none did */
 	uint64_t best_slot;
-	bool last_resort; /* the last attempt was that */
+	bool last_resort; /* the last attempt was the last resort */
 };
 
 struct call {
-	struct net_timer look; /* first; set while it waits for an answer */
+	struct net_timer hang_check; /* must be first; set while the call waits for an answer */
 	struct router *r;
 	struct route_table *t; /* held */
 	struct call_request q; /* key owned */
 	uint32_t tried;        /* replica of the last attempt */
 	unsigned attempts;
 	bool lost;          /* the last attempt was never answered */
-	uint64_t ballot;    /* of the partition, as the last attempt was made */
-	uint64_t heard;     /* answers from that replica at the last look */
-	unsigned silent;    /* looks since its last answer */
+	uint64_t ballot;    /* of the partition, at the last attempt */
+	uint64_t heard;     /* that replica's count of answers at the last check */
+	unsigned silent;    /* checks since its last answer */
 	struct round round; /* of a READ_ANY */
 };
 
-static void try(void *call);
+static void next_attempt(void *call);
 static void send_to_one(struct call *c);
 
 static void finish(struct call *c, enum result result, struct bytes body)
@@ -65,7 +65,7 @@ static void finish(struct call *c, enum result result, struct bytes body)
 }
 
 /* Try again after a pause, if there is time; otherwise finish with `result`. */
-static void later(struct call *c, enum result result, struct bytes body)
+static void retry_or_finish(struct call *c, enum result result, struct bytes body)
 {
 	uint64_t pause = BACKOFF_MS_MIN << (c->attempts < 6 ? c->attempts : 6);
 
@@ -76,15 +76,15 @@ static void later(struct call *c, enum result result, struct bytes body)
 		return;
 	}
 	metrics_add(&c->r->metrics.retries, 1);
-	pause_for(c->r->loop, c->attempts == 1 && result == RESULT_NOT_LEADER ? 0 : pause, try, c);
+	pause_for(c->r->loop, c->attempts == 1 && result == RESULT_NOT_LEADER ? 0 : pause, next_attempt, c);
 }
 
-static void fetched(void *arg, enum result result, struct route_table *t)
+static void on_route_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct call *c = arg;
 
 	if (result == RESULT_UNAVAILABLE) { /* memds did not answer: keep the old route */
-		later(c, result, BYTES_NONE);
+		retry_or_finish(c, result, BYTES_NONE);
 		return;
 	}
 	if (result != RESULT_OK) {
@@ -92,7 +92,8 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 		return;
 	}
 	if (t->table.id != c->t->table.id || t->table.schema != c->t->table.schema) {
-		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE); /* a new table with the same name; its key may be another */
+		/* a new table has the same name, and may have another key schema */
+		finish(c, RESULT_STALE_SCHEMA, BYTES_NONE);
 		return;
 	}
 	if (t != c->t) {
@@ -100,7 +101,7 @@ static void fetched(void *arg, enum result result, struct route_table *t)
 		route_release(c->t);
 		c->t = t;
 	}
-	later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+	retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 }
 
 static void refetch(struct call *c)
@@ -108,7 +109,8 @@ static void refetch(struct call *c)
 	uint64_t by = clock_ms() + FETCH_MS;
 
 	metrics_add(&c->r->metrics.misroutes, 1);
-	route_fetch_by(c->r, c->t->table.name, c->q.key, by < c->q.deadline_ms ? by : c->q.deadline_ms, fetched, c);
+	route_fetch_by(c->r, c->t->table.name, c->q.key, by < c->q.deadline_ms ? by : c->q.deadline_ms,
+	               on_route_fetched, c);
 }
 
 /* True if the refusal's text says that the replica passes the read on. */
@@ -136,7 +138,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	enum result result;
 
 	(void)type;
-	net_unset_timer(c->r->net, &c->look);
+	net_unset_timer(c->r->net, &c->hang_check);
 	c->lost = outcome == NET_LOST;
 	if (outcome == NET_LOST && c->q.kind == CALL_WRITE) {
 		metrics_add(&c->r->metrics.unknown, 1);
@@ -144,7 +146,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		return;
 	}
 	if (outcome != NET_ANSWERED) {
-		later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+		retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
 	/* Every answer of a node begins alike: result, text, partition (messages.def). */
@@ -159,13 +161,13 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	}
 	if (route_learn(c->r, c->t, partition))
 		/* the partition was split: the next attempt goes where the key is now */
-		later(c, RESULT_NOT_LEADER, BYTES_NONE);
+		retry_or_finish(c, RESULT_NOT_LEADER, BYTES_NONE);
 	else if (!c->round.last_resort && note_passed_on(c, text))
 		send_to_one(c);
 	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || c->attempts % 8 == 0)
 		refetch(c);
 	else
-		later(c, result, BYTES_NONE);
+		retry_or_finish(c, result, BYTES_NONE);
 }
 
 /* The partition in the newest route; the cache may have replaced the table since the call began. */
@@ -177,7 +179,7 @@ static struct route_part *part_now(const struct call *c)
 }
 
 /* Closes the connection to a node that hangs.  Its calls end from the loop, as if the node had died. */
-static void leave(struct call *c, struct net_peer *peer)
+static void disconnect_hung(struct call *c, struct net_peer *peer)
 {
 	for (size_t i = 0; i < c->r->nnodes; i++)
 		if (c->r->node[i].peer == peer)
@@ -186,7 +188,7 @@ static void leave(struct call *c, struct net_peer *peer)
 	net_redial(peer);
 }
 
-static void on_look(struct net_timer *timer)
+static void on_hang_check(struct net_timer *timer)
 {
 	struct call *c = (struct call *)timer;
 	struct net_peer *peer = route_peer(c->r, c->tried);
@@ -194,16 +196,16 @@ static void on_look(struct net_timer *timer)
 	uint64_t heard;
 	bool moved;
 
-	net_set_timer(c->r->net, &c->look, clock_ms() + LOOK_MS, on_look);
+	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
 	if (peer == NULL || p == NULL)
 		return;
 	heard = net_peer_heard(peer);
 	c->silent = heard == c->heard ? c->silent + 1 : 0;
 	c->heard = heard;
 	moved = p->ballot > c->ballot && p->leader != 0 && p->leader != c->tried;
-	if (c->silent >= (moved ? SILENT_LOOKS_LED : SILENT_LOOKS_READ) && (moved || c->q.kind == CALL_READ_ANY)) {
-		leave(c, peer);
-	} else if (!moved && p->asked_ms + LOOK_MS <= clock_ms()) {
+	if (c->silent >= (moved ? SILENT_CHECKS_LED : SILENT_CHECKS_READ) && (moved || c->q.kind == CALL_READ_ANY)) {
+		disconnect_hung(c, peer);
+	} else if (!moved && p->asked_ms + HANG_CHECK_MS <= clock_ms()) {
 		p->asked_ms = clock_ms();
 		route_refresh(c->r, c->t, c->q.key);
 	}
@@ -216,7 +218,7 @@ static uint32_t choose_leader(struct call *c, const struct route_part *p)
 	    !(p->leader == c->tried && (c->lost || c->attempts > 2)))
 		return p->leader;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
-		uint32_t m = p->member[c->r->turn++ % p->nmembers];
+		uint32_t m = p->member[c->r->round_robin++ % p->nmembers];
 
 		if (route_peer(c->r, m) != NULL && (m != c->tried || p->nmembers == 1))
 			return m;
@@ -233,8 +235,8 @@ static bool may_ask(const struct call *c, uint32_t replica)
 }
 
 /*
- * A replica that is up and was not asked in this round; 0: there is none.  Other replicas than the leader are fresh
- * only while they are read.
+ * A replica that is up and was not asked in this round, or 0.  Followers stay fresh only while they get reads, so a
+ * rarely read partition is read at its leader.
  */
 static uint32_t next_of_round(struct call *c, const struct route_part *p)
 {
@@ -243,7 +245,7 @@ static uint32_t next_of_round(struct call *c, const struct route_part *p)
 	if ((c->round.best != 0 || p->read_ms + RARE_MS <= clock_ms()) && may_ask(c, p->leader))
 		return p->leader;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
-		uint32_t m = p->member[c->r->turn++ % p->nmembers];
+		uint32_t m = p->member[c->r->round_robin++ % p->nmembers];
 
 		if (may_ask(c, m))
 			return m;
@@ -291,17 +293,17 @@ static void encode_last_resort(const struct call *c, const struct route_part *p,
 }
 
 /* Transactions count their items themselves, because several share a message. */
-static void count(const struct call *c, const struct route_part *p)
+static void count_hot_key(const struct call *c, const struct route_part *p)
 {
 	if (c->attempts > 1 || c->round.n > 0)
 		return;
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
-		hot_keys_add(c->r->heat, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
+		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
 	else if (c->q.type == MSG_scan)
-		hot_keys_add(c->r->heat, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
+		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
 }
 
-static void parted(void *call)
+static void finish_split(void *call)
 {
 	finish(call, RESULT_NO_GROUP, BYTES_NONE);
 }
@@ -320,10 +322,10 @@ static void send_to_one(struct call *c)
 		return;
 	}
 	if (c->q.whole != NULL && !c->q.whole(c->q.arg, p)) {
-		pause_for(c->r->loop, 0, parted, c);
+		pause_for(c->r->loop, 0, finish_split, c);
 		return;
 	}
-	count(c, p);
+	count_hot_key(c, p);
 	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
 	if (c->round.last_resort && c->q.type == MSG_changes) {
 		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
@@ -335,7 +337,7 @@ static void send_to_one(struct call *c)
 		if (c->attempts % 8 == 0)
 			refetch(c);
 		else
-			later(c, RESULT_UNAVAILABLE, BYTES_NONE);
+			retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
 	if (c->round.last_resort)
@@ -346,10 +348,10 @@ static void send_to_one(struct call *c)
 	c->ballot = p->ballot;
 	c->heard = net_peer_heard(peer);
 	c->silent = 0;
-	net_set_timer(c->r->net, &c->look, clock_ms() + LOOK_MS, on_look);
+	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
 }
 
-static void try(void *call)
+static void next_attempt(void *call)
 {
 	struct call *c = call;
 
@@ -363,7 +365,7 @@ void call_start(struct router *r, struct route_table *t, const struct call_reque
 
 	c->r = r;
 	c->t = route_hold(t);
-	c->q = call_settle(r, t, q);
+	c->q = call_index_wait(r, t, q);
 	c->q.key = bytes_copy(q->key);
-	try(c);
+	next_attempt(c);
 }

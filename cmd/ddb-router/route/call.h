@@ -4,25 +4,24 @@
 
 #include "route/route.h"
 
-enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* READ_LEADER: also for writes that may be repeated */
+enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* CALL_READ_LEADER is also for idempotent writes */
 
 /*
- * One request to the partition that holds key.  Until the deadline it is sent again if it certainly was not carried
- * out, with a new route if the old one was wrong.
- *   encode  writes the message, in that version of the protocol; called at each attempt, because group and schema may
+ * One request to the partition that holds key.  While it is certain that the request was not executed, it is retried
+ * until the deadline, with a new route if the old one was wrong.
+ *   encode  writes the message, in that version of the protocol; called for each attempt, because group and schema may
  *           have changed
- *   whole   of a request with several keys: are all of them in this partition?  If not, since another request was made
- *           or sent the partition was split, nothing was carried out, and the result is RESULT_NO_GROUP.  NULL: there
- *           is one key
- *   done    called once, later, with the table as it is now.  RESULT_OK: body is the node's answer.  Other results:
- *           body is the refusing message, or empty if there was none.  RESULT_STALE_SCHEMA: nothing was carried out,
- *           because the name now belongs to another table
+ *   whole   for a request with several keys: are all of them in this partition?  If not, the partition was split,
+ *           nothing is executed, and the result is RESULT_NO_GROUP.  NULL: there is one key
+ *   done    called once, later, with the current table.  With RESULT_OK, body is the node's answer.  Otherwise it is
+ *           the node's refusal, or empty.  RESULT_STALE_SCHEMA: nothing was executed, because the name now belongs to
+ *           another table
  */
 struct call_request {
 	enum call_kind kind;
 	unsigned type;        /* MSG_get, MSG_write, MSG_scan */
 	struct bytes key;     /* copied */
-	uint32_t replica;     /* of a READ_ANY: asked first, if it is up; 0: any */
+	uint32_t replica;     /* for CALL_READ_ANY: asked first, if it is up; 0: any */
 	uint64_t deadline_ms; /* absolute, as clock_ms() */
 	void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
 	               struct buf *out);
@@ -31,17 +30,17 @@ struct call_request {
 	void *arg;
 };
 
-void call_start(struct router *r, struct route_table *t, const struct call_request *q); /* holds t */
+void call_start(struct router *r, struct route_table *t, const struct call_request *q); /* takes a reference to t */
 /*
- * call_settle.c: q, or with --any-key and for a write a request that is done when the table's global indexes have it,
- * too.
+ * For call_start.  With --any-key, wrap a write so that it completes only when the table's global indexes have it.
+ * Returns any other request unchanged.
  */
-struct call_request call_settle(struct router *r, const struct route_table *t, const struct call_request *q);
+struct call_request call_index_wait(struct router *r, const struct route_table *t, const struct call_request *q);
 
 /* Tests written for emulators expect every read to see what was written before. */
 static inline bool call_is_consistent(const struct router *r, bool asked)
 {
-	return asked || r->guard.any_key;
+	return asked || r->origin_check.any_key;
 }
 
 #endif

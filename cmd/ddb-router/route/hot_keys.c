@@ -5,8 +5,8 @@
 
 #include "base/mem.h"
 
-#define HALVES_MAX 20 /* after so many nothing is left */
-#define COLD 0.01     /* requests */
+#define HALVES_MAX 20 /* after this many halvings nothing is left */
+#define COLD 0.01     /* a count below this is dropped */
 
 struct counts {
 	double reads, writes;
@@ -16,7 +16,7 @@ struct hot_key {
 	UT_hash_handle hh;
 	struct bytes key; /* owned */
 	uint64_t group;
-	double left; /* until the counter is free */
+	double left; /* the Misra-Gries counter; the key is dropped when it reaches 0 */
 	struct counts n;
 };
 
@@ -82,9 +82,9 @@ void hot_keys_free(struct hot_keys *h)
 	free(h);
 }
 
-/* --- time */
+/* --- decay -------------------------------------------------------------------------------------------------------- */
 
-static void cool(struct counts *n, double by)
+static void scale_counts(struct counts *n, double by)
 {
 	n->reads *= by;
 	n->writes *= by;
@@ -95,8 +95,8 @@ static bool is_cold(const struct counts *n)
 	return n->reads + n->writes < COLD;
 }
 
-/* Halve what was counted as often as it is due. */
-static void pass(struct hot_table *t, uint64_t now_ms)
+/* Halve the counts once for each HOT_KEYS_HALF_MS that has passed. */
+static void decay(struct hot_table *t, uint64_t now_ms)
 {
 	uint64_t halves = now_ms > t->from_ms ? (now_ms - t->from_ms) / HOT_KEYS_HALF_MS : 0;
 	double by = halves < HALVES_MAX ? 1 / (double)(1u << halves) : 0;
@@ -108,12 +108,12 @@ static void pass(struct hot_table *t, uint64_t now_ms)
 	t->from_ms += halves * HOT_KEYS_HALF_MS;
 	HASH_ITER(hh, t->keys, k, next_key) {
 		k->left *= by;
-		cool(&k->n, by);
+		scale_counts(&k->n, by);
 		if (k->left < COLD)
 			drop_key(t, k);
 	}
 	HASH_ITER(hh, t->groups, g, next_group) {
-		cool(&g->n, by);
+		scale_counts(&g->n, by);
 		if (is_cold(&g->n))
 			drop_group(t, g);
 	}
@@ -127,12 +127,12 @@ static struct hot_table *table_of(struct hot_keys *h, uint64_t id, uint64_t now_
 
 	HASH_FIND(hh, h->tables, &id, sizeof id, t);
 	if (t != NULL) {
-		pass(t, now_ms);
+		decay(t, now_ms);
 		return t;
 	}
 	if (HASH_COUNT(h->tables) >= HOT_KEYS_TABLES)
 		HASH_ITER(hh, h->tables, t, next) {
-			pass(t, now_ms);
+			decay(t, now_ms);
 			if (t->groups == NULL)
 				drop_table(h, t);
 		}
@@ -186,7 +186,7 @@ static struct hot_key *key_of(struct hot_table *t, struct bytes key)
 	return k;
 }
 
-static void count(struct counts *n, bool write)
+static void count_request(struct counts *n, bool write)
 {
 	if (write)
 		n->writes++;
@@ -201,18 +201,18 @@ void hot_keys_add(struct hot_keys *h, uint64_t table, uint64_t group, struct byt
 
 	if (t == NULL)
 		return;
-	count(group_of(t, group), write);
+	count_request(group_of(t, group), write);
 	k = key.n > 0 ? key_of(t, key) : NULL;
 	if (k == NULL)
 		return;
 	k->group = group;
 	k->left++;
-	count(&k->n, write);
+	count_request(&k->n, write);
 }
 
-/* --- telling */
+/* --- reporting ---------------------------------------------------------------------------------------------------- */
 
-/* At a steady rate r, r * HOT_KEYS_HALF_MS are left when counts are halved, and twice as many before. */
+/* At a steady rate r, the count is r * HOT_KEYS_HALF_MS just after a halving, and twice that just before. */
 static uint64_t rate_of(double n, uint64_t ms)
 {
 	return (uint64_t)(n * 1000 * 1000 / (double)(HOT_KEYS_HALF_MS + ms));
@@ -226,7 +226,7 @@ void hot_keys_print(struct hot_keys *h, uint64_t table, uint64_t now_ms, struct 
 	HASH_FIND(hh, h->tables, &table, sizeof table, t);
 	if (t == NULL)
 		return;
-	pass(t, now_ms);
+	decay(t, now_ms);
 	ms = now_ms > t->from_ms ? now_ms - t->from_ms : 0;
 	for (struct hot_key *k = t->keys; k != NULL; k = k->hh.next) {
 		struct msg_hot m = { .key = k->key,

@@ -10,7 +10,7 @@ struct pause {
 	void *arg;
 };
 
-static void closed(uv_handle_t *h)
+static void on_closed(uv_handle_t *h)
 {
 	free(h->data);
 }
@@ -19,7 +19,7 @@ static void on_end(uv_timer_t *t)
 {
 	struct pause *p = t->data;
 
-	uv_close((uv_handle_t *)t, closed);
+	uv_close((uv_handle_t *)t, on_closed);
 	p->then(p->arg);
 }
 

@@ -1,6 +1,6 @@
 /*
- * pause: calls a function once, after some time.  What waits in ddb-router for another attempt waits here.
- * Does not: cancel.  Whoever pauses is there until the call.
+ * pause: calls a function once, after a delay.  The router's retries and polls wait here.
+ * Does not: cancel.  The argument must stay valid until the call.
  */
 #ifndef ROUTER_ROUTE_PAUSE_H
 #define ROUTER_ROUTE_PAUSE_H

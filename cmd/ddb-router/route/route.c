@@ -42,7 +42,7 @@ void route_release(struct route_table *t)
 	free(t);
 }
 
-static struct route_table *find(struct router *r, struct bytes name)
+static struct route_table *find_table(struct router *r, struct bytes name)
 {
 	struct route_table *t;
 
@@ -50,7 +50,7 @@ static struct route_table *find(struct router *r, struct bytes name)
 	return t;
 }
 
-static void forget(struct router *r, struct route_table *t)
+static void evict_table(struct router *r, struct route_table *t)
 {
 	HASH_DEL(r->tables, t);
 	route_release(t);
@@ -58,7 +58,7 @@ static void forget(struct router *r, struct route_table *t)
 
 struct route_table *route_cached(struct router *r, struct bytes name)
 {
-	return find(r, name);
+	return find_table(r, name);
 }
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
@@ -80,7 +80,7 @@ struct route_part *route_part(const struct route_table *t, struct bytes key)
 	return &t->part[lo - 1];
 }
 
-/* --- learning ----------------------------------------------------------------------------------------------------- */
+/* --- updating the cache ------------------------------------------------------------------------------------------- */
 
 static void set_members(struct route_part *p, const struct msg_partition *m)
 {
@@ -98,7 +98,7 @@ static void set_members(struct route_part *p, const struct msg_partition *m)
 	}
 }
 
-static bool newer(const struct msg_partition *m, const struct route_part *p)
+static bool is_newer(const struct msg_partition *m, const struct route_part *p)
 {
 	if (m->config_slot != p->config_slot)
 		return m->config_slot > p->config_slot;
@@ -114,17 +114,17 @@ static void end_at(struct route_part *p, struct bytes key)
 }
 
 /*
- * A partition that was split keeps its low, and its high becomes the low of the new one.  Whoever has not heard of that
- * tells the old high.
+ * A split partition keeps its `low`, and its `high` becomes the child's `low`.  A sender that does not know of the
+ * split still reports the old `high`.
  */
-static void insert(struct route_table *t, const struct msg_partition *m)
+static void insert_partition(struct route_table *t, const struct msg_partition *m)
 {
 	struct route_part *p;
 	size_t at = 0;
 
 	for (size_t i = 0; i < t->nparts; i++) {
 		if (t->part[i].group == m->group) {
-			if (newer(m, &t->part[i]))
+			if (is_newer(m, &t->part[i]))
 				set_members(&t->part[i], m);
 			return;
 		}
@@ -159,18 +159,18 @@ static bool has_group(const struct route_table *t, uint64_t group)
 
 bool route_learn(struct router *r, struct route_table *t, struct bytes partition)
 {
-	struct route_table *now = find(r, t->table.name);
+	struct route_table *now = find_table(r, t->table.name);
 	struct msg_partition m;
 	bool new;
 
 	if (partition.n == 0 || !msg_get_partition(partition, &m, MSG_VERSION))
 		return false;
 	new = !has_group(t, m.group);
-	if (new &&m.low.n == 0) /* no split makes a first partition */
+	if (new &&m.low.n == 0) /* a split never creates the first partition */
 		return false;
-	insert(t, &m);
+	insert_partition(t, &m);
 	if (now != NULL && now != t && now->table.id == t->table.id)
-		insert(now, &m);
+		insert_partition(now, &m);
 	return new;
 }
 
@@ -236,15 +236,15 @@ struct net_peer *route_peer(const struct router *r, uint32_t replica)
 }
 
 /* Puts an answer of memds into the cache; returns the table as it stands then. */
-static struct route_table *learn(struct router *r, struct bytes name, const struct msg_route *m)
+static struct route_table *learn_route(struct router *r, struct bytes name, const struct msg_route *m)
 {
-	struct route_table *t = find(r, name);
+	struct route_table *t = find_table(r, name);
 	struct bytes rest = m->partitions, part;
 
 	if (m->nodes.n > 0)
 		learn_nodes(r, m->nodes_version, m->nodes);
 	if (m->result == RESULT_NO_TABLE && t != NULL) {
-		forget(r, t);
+		evict_table(r, t);
 		t = NULL;
 	}
 	if (m->result != RESULT_OK)
@@ -263,36 +263,36 @@ static struct route_table *learn(struct router *r, struct bytes name, const stru
 		if (fresh->indexes.n == 0)
 			index_set_fini(&fresh->indexes); /* saves memory, because most tables have no indexes */
 		if (t != NULL)
-			forget(r, t);
+			evict_table(r, t);
 		else if (HASH_COUNT(r->tables) >= ROUTER_TABLES_MAX)
-			forget(r, r->tables); /* the oldest one in the cache */
+			evict_table(r, r->tables); /* the oldest one in the cache */
 		t = fresh;
 		HASH_ADD_KEYPTR(hh, r->tables, t->table.name.p, t->table.name.n, t);
 	}
-	if (t != NULL && m->table_version != t->version) /* the answer to an older question */
+	if (t != NULL && m->table_version != t->version) /* the answer is about another version of the table */
 		return t;
 	while (t != NULL && msg_list_next(&rest, &part)) {
 		struct msg_partition p;
 
 		if (msg_get_partition(part, &p, MSG_VERSION))
-			insert(t, &p);
+			insert_partition(t, &p);
 	}
 	return t;
 }
 
-/* --- asking ------------------------------------------------------------------------------------------------------- */
+/* --- lookups ------------------------------------------------------------------------------------------------------ */
 
-struct asking {
+struct lookup {
 	struct router *r;
 	struct bytes name, key; /* owned */
 	uint64_t deadline_ms, pause_ms;
-	void (*done)(void *arg, enum result, struct route_table *t); /* NULL: nobody waits */
+	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
 };
 
-static void ask(void *asking);
+static void send_lookup(void *lookup);
 
-static void finish(struct asking *a, enum result result, struct route_table *t)
+static void finish(struct lookup *a, enum result result, struct route_table *t)
 {
 	if (a->done != NULL)
 		a->done(a->arg, result, t);
@@ -301,7 +301,7 @@ static void finish(struct asking *a, enum result result, struct route_table *t)
 	free(a);
 }
 
-static void later(struct asking *a)
+static void retry_or_give_up(struct lookup *a)
 {
 	if (clock_ms() >= a->deadline_ms) {
 		finish(a, RESULT_UNAVAILABLE, NULL);
@@ -310,43 +310,43 @@ static void later(struct asking *a)
 	a->pause_ms = a->pause_ms == 0                      ? MISS_RETRY_MS_MIN
 	              : 2 * a->pause_ms < MISS_RETRY_MS_MAX ? 2 * a->pause_ms
 	                                                    : MISS_RETRY_MS_MAX;
-	pause_for(a->r->loop, a->pause_ms, ask, a);
+	pause_for(a->r->loop, a->pause_ms, send_lookup, a);
 }
 
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
-	struct asking *a = arg;
+	struct lookup *a = arg;
 	struct route_table *t;
 	struct msg_route m;
 
 	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
 	    m.result == RESULT_NOT_READY) {
-		later(a);
+		retry_or_give_up(a);
 		return;
 	}
-	t = learn(a->r, a->name, &m);
+	t = learn_route(a->r, a->name, &m);
 	if (t != NULL)
 		finish(a, RESULT_OK, t);
 	else if (m.result == RESULT_NO_TABLE)
 		finish(a, RESULT_NO_TABLE, NULL);
 	else
-		later(a);
+		retry_or_give_up(a);
 }
 
-/* The answer to route_refresh.  It does not have the table's name, so the question keeps its cache entry. */
-struct refreshing {
+/* State of a route_refresh.  The answer lacks the table's name, so this holds the cache entry. */
+struct refresh {
 	struct router *r;
 	struct route_table *t;
 };
 
 static void on_refreshed(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
-	struct refreshing *f = arg;
+	struct refresh *f = arg;
 	struct msg_route m;
 
 	if (outcome == NET_ANSWERED && type == MSG_route && msg_get_route(body, &m, MSG_VERSION) &&
 	    m.result != RESULT_NOT_READY)
-		learn(f->r, f->t->table.name, &m);
+		learn_route(f->r, f->t->table.name, &m);
 	route_release(f->t);
 	free(f);
 }
@@ -364,14 +364,14 @@ static void put_lookup(struct router *r, struct buf *b, struct bytes name, struc
 	               MSG_VERSION);
 }
 
-static void ask(void *asking)
+static void send_lookup(void *lookup)
 {
-	struct asking *a = asking;
-	struct route_table *t = find(a->r, a->name);
+	struct lookup *a = lookup;
+	struct route_table *t = find_table(a->r, a->name);
 	struct buf *b = net_request(a->r->memds, MSG_lookup, a->deadline_ms, on_route, a);
 
 	if (b == NULL) {
-		later(a);
+		retry_or_give_up(a);
 		return;
 	}
 	put_lookup(a->r, b, a->name, a->key, t != NULL ? t->version : 0, ROUTER_PARTITIONS_ASKED);
@@ -387,7 +387,7 @@ void route_fetch(struct router *r, struct bytes name, struct bytes key,
 void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint64_t deadline_ms,
                     void (*done)(void *arg, enum result, struct route_table *t), void *arg)
 {
-	struct asking *a = mem_new(sizeof *a);
+	struct lookup *a = mem_new(sizeof *a);
 
 	metrics_add(&r->metrics.lookups_missed, 1);
 	a->r = r;
@@ -396,18 +396,18 @@ void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint6
 	a->done = done;
 	a->arg = arg;
 	a->deadline_ms = deadline_ms;
-	ask(a);
+	send_lookup(a);
 }
 
 void route_refresh(struct router *r, struct route_table *t, struct bytes key)
 {
-	struct refreshing *f;
+	struct refresh *f;
 	struct buf *b;
 
 	f = mem_new(sizeof *f);
-	*f = (struct refreshing){ r, route_hold(t) };
+	*f = (struct refresh){ r, route_hold(t) };
 	b = net_request(r->memds, MSG_lookup, clock_ms() + LOOKUP_MS, on_refreshed, f);
-	if (b == NULL) { /* down: the cache goes on as it is */
+	if (b == NULL) { /* memds is down: keep the cache as it is */
 		route_release(t);
 		free(f);
 		return;
@@ -426,7 +426,7 @@ void route_fini(struct router *r)
 	struct route_table *t, *next;
 
 	HASH_ITER(hh, r->tables, t, next)
-		forget(r, t);
+		evict_table(r, t);
 	for (size_t i = 0; i < r->nnodes; i++)
 		free(r->node[i].addr);
 	key_hasher_free(r->hasher);

@@ -13,10 +13,10 @@ struct route_part {
 	struct bytes low, high; /* owned; high.n = 0: to the end */
 	uint64_t group, ballot, config_slot;
 	uint32_t leader;   /* replica; 0 = unknown */
-	uint64_t asked_ms; /* when memds was last asked about it because somebody waits */
-	uint64_t read_ms;  /* when it was last asked for an eventually consistent read */
+	uint64_t asked_ms; /* when a waiting call last asked memds about it */
+	uint64_t read_ms;  /* when it last got an eventually consistent read */
 	uint32_t nmembers;
-	uint32_t member[PX_MEMBERS_MAX]; /* those that hold data */
+	uint32_t member[PX_MEMBERS_MAX]; /* the storage replicas */
 };
 
 /* A table as memds described it.  References are counted, because the cache may replace a table at any time. */
@@ -26,7 +26,7 @@ struct route_table {
 	uint64_t version; /* of the map's entry */
 	struct table table;
 	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
-	struct route_part *part;  /* ascending; partitions that are missing must be asked for */
+	struct route_part *part;  /* ascending; may have gaps, which must be fetched */
 	size_t nparts;
 };
 
@@ -39,7 +39,7 @@ static inline bool route_serves(const struct route_table *t)
 struct route_table *route_hold(struct route_table *t);
 void route_release(struct route_table *t); /* NULL is harmless */
 
-/* From the cache, or NULL.  If it is not NULL, call route_refresh once, so that memds sees every request. */
+/* The cached table, or NULL.  After a hit, call route_refresh once, so that memds sees every request. */
 struct route_table *route_cached(struct router *r, struct bytes name);
 /*
  * Ask memds about the table and the partition that holds key.  The answer only updates the cache; no request waits for
@@ -47,9 +47,9 @@ struct route_table *route_cached(struct router *r, struct bytes name);
  */
 void route_refresh(struct router *r, struct route_table *t, struct bytes key);
 /*
- * Ask memds, then call done(arg, RESULT_OK, table), or done with NO_TABLE or UNAVAILABLE and NULL.  The table is valid
- * during done.
- *   key  the partition wanted and those behind it; empty = from the first
+ * Ask memds.  Then call done with RESULT_OK and the table, which is valid during the call, or with NO_TABLE or
+ * UNAVAILABLE and NULL.
+ *   key  fetch the partition with this key and those after it; empty: from the first
  */
 void route_fetch(struct router *r, struct bytes name, struct bytes key,
                  void (*done)(void *arg, enum result, struct route_table *t), void *arg);
@@ -59,8 +59,8 @@ void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint6
 /* The partition that holds key; NULL if the cache does not know it. */
 struct route_part *route_part(const struct route_table *t, struct bytes key);
 /*
- * Use a node's report about one of the table's partitions (a `partition` message).  True: it was not known, because
- * another one was split.
+ * Update the cache from a `partition` message in a node's answer.  True if that partition was unknown, because it comes
+ * from a split.
  */
 bool route_learn(struct router *r, struct route_table *t, struct bytes partition);
 struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL if unknown or down */

@@ -1,7 +1,7 @@
 /*
- * The whole of a table as memds has it at one moment.  The cache of route.c does not do for that: it learns partitions
- * one by one, from several answers and from nodes, so a partition may be there before the definition tells where it
- * came from.
+ * Fetches a table and all its partitions, all of one version.  The cache in route.c cannot give that.  It learns
+ * partitions one by one, from memds and from nodes, so it may have a partition whose split the definition does not show
+ * yet.
  */
 #include <stdlib.h>
 
@@ -14,17 +14,17 @@
 
 struct whole {
 	struct router *r;
-	struct bytes name; /* owned, as is: */
-	struct buf next;   /* key with which the partitions that are still missing begin */
+	struct bytes name; /* owned */
+	struct buf next;   /* the first key of the partitions that are still missing */
 	struct route_whole got;
 	uint64_t deadline_ms;
 	void (*done)(void *arg, enum result result, const struct route_whole *t);
 	void *arg;
 };
 
-static void ask(void *whole);
+static void send_lookup(void *whole);
 
-static void clear(struct route_whole *t)
+static void clear_whole(struct route_whole *t)
 {
 	for (size_t i = 0; i < t->n; i++) {
 		free((void *)t->part[i].low.p);
@@ -38,75 +38,75 @@ static void clear(struct route_whole *t)
 static void finish(struct whole *x, enum result result)
 {
 	x->done(x->arg, result, result == RESULT_OK ? &x->got : NULL);
-	clear(&x->got);
+	clear_whole(&x->got);
 	buf_fini(&x->next);
 	free((void *)x->name.p);
 	free(x);
 }
 
-static void later(struct whole *x)
+static void retry_or_give_up(struct whole *x)
 {
 	if (clock_ms() + RETRY_MS >= x->deadline_ms)
 		finish(x, RESULT_UNAVAILABLE);
 	else
-		pause_for(x->r->loop, RETRY_MS, ask, x);
+		pause_for(x->r->loop, RETRY_MS, send_lookup, x);
 }
 
-static void add(struct route_whole *t, const struct msg_partition *p)
+static void add_partition(struct route_whole *t, const struct msg_partition *p)
 {
 	MEM_PUSH(t->part, t->n, (struct route_range){ p->group, bytes_copy(p->low), bytes_copy(p->high) });
 }
 
-/* Takes the partitions of an answer.  True if there are more. */
-static bool take(struct whole *x, struct bytes partitions)
+/* Add the partitions of an answer.  True if there are more. */
+static bool add_partitions(struct whole *x, struct bytes partitions)
 {
 	struct msg_partition p = { 0 };
 	struct bytes part;
 
 	while (msg_list_next(&partitions, &part) && msg_get_partition(part, &p, MSG_VERSION))
-		add(&x->got, &p);
+		add_partition(&x->got, &p);
 	buf_clear(&x->next);
 	buf_bytes(&x->next, p.high);
 	return p.high.n > 0;
 }
 
-static void answered(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct whole *x = arg;
 	struct msg_route m;
 
 	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
 	    m.result == RESULT_NOT_READY) {
-		later(x);
+		retry_or_give_up(x);
 		return;
 	}
 	if (m.result != RESULT_OK || m.definition.n == 0 || m.partitions.n == 0) {
 		finish(x, m.result != RESULT_OK ? (enum result)m.result : RESULT_INTERNAL);
 		return;
 	}
-	if (x->got.n > 0 && x->got.version != m.table_version) { /* it has changed meanwhile: begin anew */
-		clear(&x->got);
+	if (x->got.n > 0 && x->got.version != m.table_version) { /* the table has changed meanwhile: start again */
+		clear_whole(&x->got);
 		buf_clear(&x->next);
-		later(x);
+		retry_or_give_up(x);
 		return;
 	}
 	if (x->got.n == 0) {
 		x->got.version = m.table_version;
 		x->got.definition = bytes_copy(m.definition);
 	}
-	if (take(x, m.partitions))
-		ask(x);
+	if (add_partitions(x, m.partitions))
+		send_lookup(x);
 	else
 		finish(x, item_check(x->got.definition) ? RESULT_OK : RESULT_INTERNAL);
 }
 
-static void ask(void *whole)
+static void send_lookup(void *whole)
 {
 	struct whole *x = whole;
-	struct buf *b = net_request(x->r->memds, MSG_lookup, x->deadline_ms, answered, x);
+	struct buf *b = net_request(x->r->memds, MSG_lookup, x->deadline_ms, on_route, x);
 
 	if (b == NULL) {
-		later(x);
+		retry_or_give_up(x);
 		return;
 	}
 	metrics_add(&x->r->metrics.lookups, 1);
@@ -125,5 +125,5 @@ void route_whole(struct router *r, struct bytes name, uint64_t deadline_ms,
 	struct whole *x = mem_new(sizeof *x);
 
 	*x = (struct whole){ .r = r, .name = bytes_copy(name), .deadline_ms = deadline_ms, .done = done, .arg = arg };
-	ask(x);
+	send_lookup(x);
 }

@@ -16,7 +16,7 @@
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
 #define ROUTER_DEADLINE_MS 10000    /* of a user's request, retries included */
-/* of items that wait for the rest of their answer, all requests together */
+/* memory of all items that wait for the rest of their answer */
 #define ROUTER_HELD_BYTES_MAX ((size_t)256 << 20)
 
 struct api;
@@ -35,35 +35,35 @@ struct route_node {
 	uint32_t incarnation;
 	char *addr;
 	struct net_peer *peer;
-	uint64_t zone; /* a hash of its name */
+	uint64_t zone; /* a hash of the zone's name */
 };
 
 struct router {
 	uv_loop_t *loop;
 	struct net *net;
 	struct net_peer *memds, *autoadmin, *archive;
-	bool no_archive;            /* the cluster has none, so `ddb up` starts no agent */
+	bool no_archive;            /* the cluster has no archive, so `ddb up` starts no agent */
 	struct route_table *tables; /* the cache, by name */
 	struct route_node node[ROUTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
-	uint32_t turn; /* round robin over replicas */
+	uint32_t round_robin; /* a counter for choosing replicas */
 	struct key_hasher *hasher;
 	const char *region;
-	struct origin_check guard; /* --any-key, and what goes with it */
-	struct throughput_limits figures;
+	struct origin_check origin_check; /* --any-key, and its related options */
+	struct throughput_limits limits;
 	uint64_t ttl_change_ms;            /* the time to live of a table changes at most this often */
-	size_t held_bytes;                 /* against ROUTER_HELD_BYTES_MAX */
+	size_t held_bytes;                 /* counts towards ROUTER_HELD_BYTES_MAX */
 	unsigned tx_behind;                /* answered transactions whose row in the ledger is not marked as done yet */
-	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; NULL: nobody waits */
+	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; may be NULL */
 	/* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
 	uint64_t ledger_us, ledger_at_us;
 	struct router_metrics metrics;
-	struct throttle *throttle;       /* holds tables to their provisioned throughput; NULL: nobody does */
-	struct hot_keys *heat;           /* NULL: nobody counts */
-	struct op_stream_tails *tails;   /* of streams; NULL: none are kept */
-	struct op_stream_queue *readers; /* of streams; NULL: they are not limited */
-	struct api *api;                 /* api.c's own */
+	struct throttle *throttle;       /* NULL: no throttling */
+	struct hot_keys *hot_keys;       /* NULL: not counted */
+	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
+	struct op_stream_queue *readers; /* admission control for streams; NULL: no limit */
+	struct api *api;                 /* opaque outside api/ */
 };
 
 #endif

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "data/token_bucket.h"
 
-#define DEMAND_MS 10000                                               /* demand is that of about so long */
-#define FULL_MS ((TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000) /* until any bucket is full */
+#define DEMAND_MS 10000                                               /* demand is averaged over about this long */
+#define FULL_MS ((TOKEN_BUCKET_BURST_S + TOKEN_BUCKET_DEBT_S) * 1000) /* after this long any token bucket is full */
 
 struct key {
 	uint64_t table;
@@ -26,22 +26,22 @@ struct limit {
 	uint64_t version, units;
 	struct bytes name, index_name; /* owned */
 	struct token_bucket bucket;
-	int64_t given;              /* tokens, by the last answer */
-	int64_t left;               /* of the whole limit, by the last answer; -1: there never was one */
-	bool alone;                 /* the last question had no answer, or there was none yet */
-	double demand, demand_then; /* units a second that are wanted here; and at the last answer */
-	uint64_t demand_ms;         /* of how long that is the average */
-	bool has_share;             /* since the last answer; else the whole limit is ours while nobody answers */
-	uint64_t share;             /* its rate */
-	struct counts since;        /* the last question */
+	int64_t given;              /* tokens in the last answer */
+	int64_t left;               /* tokens left of the whole limit, by the last answer; -1: no answer yet */
+	bool alone;                 /* the last request to ddb-gac had no answer, or there was none yet */
+	double demand, demand_then; /* units a second wanted at this router: now, and at the last answer */
+	uint64_t demand_ms;         /* the time over which demand is averaged */
+	bool has_share;             /* ddb-gac has given a share; otherwise this router may use the whole limit */
+	uint64_t share;             /* the share's rate */
+	struct counts since;        /* since the last request to ddb-gac */
 	uint64_t asked_ms, used_ms; /* asked_ms 0: never */
-	bool leaves;                /* the question under way gives it up */
-	bool resting;               /* given up.  The bucket is that of the whole limit, for when it is needed again */
+	bool leaves;                /* the request in progress releases the share */
+	bool released; /* released; the token bucket has the whole limit's rate, for when it is needed again */
 };
 
 struct quota {
 	struct limit *all;
-	struct limit *asked[QUOTA_ASKED_MAX]; /* in the order of the question under way */
+	struct limit *asked[QUOTA_ASKED_MAX]; /* in the order of the request in progress */
 	size_t nasked;
 };
 
@@ -52,7 +52,7 @@ struct quota *quota_new(void)
 	return mem_new(sizeof(struct quota));
 }
 
-static void forget(struct quota *l, struct limit *x)
+static void drop_limit(struct quota *l, struct limit *x)
 {
 	HASH_DEL(l->all, x);
 	free((void *)x->name.p);
@@ -67,21 +67,21 @@ void quota_free(struct quota *l)
 	if (l == NULL)
 		return;
 	HASH_ITER(hh, l->all, x, next)
-		forget(l, x);
+		drop_limit(l, x);
 	free(l);
 }
 
 bool quota_none(const struct quota *l)
 {
 	for (const struct limit *x = l->all; x != NULL; x = x->hh.next)
-		if (!x->resting)
+		if (!x->released)
 			return false;
 	return true;
 }
 
 /* --- requests */
 
-static struct limit *meet(struct quota *l, const struct quota_of *of, uint64_t now_ms)
+static struct limit *limit_of(struct quota *l, const struct quota_of *of, uint64_t now_ms)
 {
 	struct key key = { of->table, of->index, of->write };
 	struct limit *x;
@@ -101,21 +101,21 @@ static struct limit *meet(struct quota *l, const struct quota_of *of, uint64_t n
 	} else if (x->version < of->version) {
 		double times = (double)token_bucket_rate(of->units) / (double)token_bucket_rate(x->units);
 
-		/* The same part of the new limit, until ddb-gac says more. */
+		/* Keep the same fraction of the new limit, until ddb-gac answers. */
 		token_bucket_change(&x->bucket, (uint64_t)((double)x->bucket.rate * times), now_ms);
 		x->share = (uint64_t)((double)x->share * times);
 		x->version = of->version;
 		x->units = of->units;
 	}
 	x->used_ms = now_ms;
-	x->resting = false;
+	x->released = false;
 	token_bucket_refill(&x->bucket, now_ms);
 	return x;
 }
 
 bool quota_allow(struct quota *l, const struct quota_of *of, int64_t cost, uint64_t now_ms)
 {
-	struct limit *x = meet(l, of, now_ms);
+	struct limit *x = limit_of(l, of, now_ms);
 
 	if (x->bucket.level > 0)
 		return true;
@@ -126,7 +126,7 @@ bool quota_allow(struct quota *l, const struct quota_of *of, int64_t cost, uint6
 
 void quota_charge(struct quota *l, const struct quota_of *of, int64_t cost, uint64_t now_ms)
 {
-	struct limit *x = meet(l, of, now_ms);
+	struct limit *x = limit_of(l, of, now_ms);
 
 	token_bucket_charge(&x->bucket, cost);
 	x->since.used += cost;
@@ -142,7 +142,7 @@ static bool runs_short(const struct limit *x)
 
 static bool is_due(const struct limit *x, uint64_t now_ms)
 {
-	if (x->resting)
+	if (x->released)
 		return false;
 	return x->asked_ms == 0 || now_ms - x->asked_ms >= QUOTA_ASK_MS || (!x->alone && runs_short(x));
 }
@@ -152,8 +152,8 @@ static uint64_t positive(int64_t v)
 	return v > 0 ? (uint64_t)v : 0;
 }
 
-/* since: what was wanted since the last question. */
-static void measure(struct limit *x, uint64_t now_ms)
+/* Update the moving average of demand with x->since. */
+static void measure_demand(struct limit *x, uint64_t now_ms)
 {
 	uint64_t ms = x->asked_ms > 0 ? now_ms - x->asked_ms : 0;
 
@@ -195,13 +195,13 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 
 		token_bucket_refill(&x->bucket, now_ms);
 		if (x->alone && now_ms - x->used_ms >= FULL_MS) {
-			forget(l, x); /* nobody answers, and a limit never met is full, too */
+			drop_limit(l, x); /* a new limit starts with a full token bucket, too */
 			continue;
 		}
 		if (!is_due(x, now_ms) || l->nasked == QUOTA_ASKED_MAX)
 			continue;
 		x->leaves = idle;
-		measure(x, now_ms);
+		measure_demand(x, now_ms);
 		x->asked_ms = now_ms;
 		put_use(x, uses);
 		l->asked[l->nasked++] = x;
@@ -209,8 +209,8 @@ bool quota_ask(struct quota *l, uint64_t now_ms, struct buf *uses)
 	return l->nasked > 0;
 }
 
-/* Remember what is left: the next ddb-gac may know nothing of it. */
-static void rest(struct limit *x, int64_t left, uint64_t now_ms)
+/* Remember the tokens that are left, because a restarted ddb-gac does not know them. */
+static void release_limit(struct limit *x, int64_t left, uint64_t now_ms)
 {
 	x->bucket = token_bucket_full(token_bucket_rate(x->units), now_ms);
 	if (left < x->bucket.level)
@@ -218,20 +218,20 @@ static void rest(struct limit *x, int64_t left, uint64_t now_ms)
 	x->left = -1;
 	x->asked_ms = 0;
 	x->has_share = false;
-	x->alone = x->resting = true;
+	x->alone = x->released = true;
 }
 
-/* What was used since the question is taken from the new tokens. */
-static void take_share(struct limit *x, const struct msg_share *m, uint64_t now_ms)
+/* What was used since the request is subtracted from the new tokens. */
+static void apply_share(struct limit *x, const struct msg_share *m, uint64_t now_ms)
 {
 	if (x->leaves && x->since.wanted == 0 && x->since.refused == 0) {
-		rest(x, (int64_t)(m->left < INT64_MAX ? m->left : INT64_MAX), now_ms);
+		release_limit(x, (int64_t)(m->left < INT64_MAX ? m->left : INT64_MAX), now_ms);
 		return;
 	}
 	x->left = (int64_t)(m->left < INT64_MAX ? m->left : INT64_MAX);
 	x->alone = false;
 	if (x->leaves) {
-		x->asked_ms = 0; /* it is used again, and asks at once */
+		x->asked_ms = 0; /* the limit is in use again, so ask at once */
 		return;
 	}
 	x->has_share = true;
@@ -258,15 +258,15 @@ bool quota_told(struct quota *l, struct bytes shares, uint64_t now_ms)
 	for (size_t i = 0; i < n; i++) {
 		msg_list_next(&shares, &part);
 		msg_get_share(part, &m, MSG_VERSION);
-		take_share(l->asked[i], &m, now_ms);
+		apply_share(l->asked[i], &m, now_ms);
 	}
 	l->nasked = 0;
 	return true;
 }
 
 /*
- * The rate of a router that lives on its own.  If many more requests come to it than before, they have come from other
- * routers, which need so much less now.
+ * The rate of a router that cannot reach ddb-gac.  If its demand has grown a lot, it assumes that the requests have
+ * moved from other routers, which now need that much less.
  */
 static uint64_t rate_alone(const struct limit *x)
 {
@@ -280,8 +280,8 @@ static uint64_t rate_alone(const struct limit *x)
 }
 
 /*
- * What the question has told is forgotten: nobody will give back the tokens that were used, and the bucket has them
- * taken away already.
+ * The usage in the lost request is not reported again.  Those tokens are already gone from the token bucket, and
+ * ddb-gac would not refund them.
  */
 void quota_lost(struct quota *l, uint64_t now_ms)
 {
@@ -289,7 +289,7 @@ void quota_lost(struct quota *l, uint64_t now_ms)
 		struct limit *x = l->asked[i];
 
 		x->alone = true;
-		if (x->bucket.from_ms > now_ms) /* from now on it lives on its rate */
+		if (x->bucket.from_ms > now_ms) /* from now on the token bucket refills at its rate */
 			x->bucket.from_ms = now_ms;
 		if (x->has_share)
 			token_bucket_change(&x->bucket, rate_alone(x), now_ms);

@@ -8,8 +8,8 @@
 #include "data/token_bucket.h"
 #include "throttle/quota.h"
 
-#define ASK_MS 500   /* a ddb-gac that does not answer by then is none */
-#define SILENT_MAX 3 /* questions after which a connection to one that has not answered is given up */
+#define ASK_MS 500   /* timeout of a request to ddb-gac */
+#define SILENT_MAX 3 /* unanswered requests after which the connection is closed */
 
 struct throttle {
 	struct router *r;
@@ -17,7 +17,7 @@ struct throttle {
 	struct net_peer *gac;
 	uv_timer_t tick;
 	bool ticks, asking;
-	unsigned silent;                 /* questions since the last answer */
+	unsigned silent;                 /* requests since the last answer */
 	struct metrics_count refused[2]; /* by enum throttle_kind */
 	struct metrics_count asked, unanswered;
 };
@@ -39,7 +39,7 @@ static void on_shares(void *arg, enum net_outcome outcome, unsigned type, struct
 }
 
 /* A host that has lost its power leaves its connections open.  There may be a ddb-gac at the next address. */
-static void leave_silent(struct throttle *h)
+static void redial_if_silent(struct throttle *h)
 {
 	if (h->silent < SILENT_MAX)
 		return;
@@ -60,7 +60,7 @@ static void on_tick(uv_timer_t *t)
 	}
 	if (h->asking)
 		return;
-	leave_silent(h);
+	redial_if_silent(h);
 	if (!quota_ask(h->quota, now_ms, &uses))
 		return;
 	b = h->gac != NULL ? net_request(h->gac, MSG_shares_ask, now_ms + ASK_MS, on_shares, h) : NULL;
@@ -130,7 +130,7 @@ static uint64_t units_of(const struct router *r, const struct route_table *t, co
 {
 	uint64_t provisioned = write ? t->table.write_units : t->table.read_units,
 		 max = write ? t->table.max_write : t->table.max_read;
-	uint64_t account = write ? r->figures.table_write : r->figures.table_read;
+	uint64_t account = write ? r->limits.table_write : r->limits.table_read;
 
 	if (x != NULL) {
 		provisioned = write ? x->write_units : x->read_units;
@@ -160,12 +160,12 @@ static struct quota_of limit_of(const struct router *r, const struct route_table
 	return of;
 }
 
-bool throttle_holds(const struct router *r, const struct route_table *t)
+bool throttle_applies(const struct router *r, const struct route_table *t)
 {
 	if (r->throttle == NULL)
 		return false;
 	if (t->table.billing == TABLE_PROVISIONED || t->table.max_read > 0 || t->table.max_write > 0 ||
-	    r->figures.table_read > 0 || r->figures.table_write > 0)
+	    r->limits.table_read > 0 || r->limits.table_write > 0)
 		return true;
 	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++)
 		if (x->max_read > 0 || x->max_write > 0)
@@ -180,7 +180,7 @@ static int64_t cost_of(uint64_t halves)
 	return (int64_t)(halves * (TOKEN_BUCKET_UNIT / 2));
 }
 
-static bool is_left(struct throttle *h, const struct quota_of *of, uint64_t halves, uint64_t now_ms)
+static bool has_tokens(struct throttle *h, const struct quota_of *of, uint64_t halves, uint64_t now_ms)
 {
 	return of->units == 0 || quota_allow(h->quota, of, cost_of(halves), now_ms);
 }
@@ -192,7 +192,7 @@ static void charge(struct throttle *h, const struct quota_of *of, int64_t cost, 
 	quota_charge(h->quota, of, cost, now_ms);
 	if (h->ticks)
 		return;
-	h->ticks = true; /* the first question goes at once */
+	h->ticks = true; /* the first request to ddb-gac goes at once */
 	uv_timer_start(&h->tick, on_tick, 0, QUOTA_TICK_MS);
 }
 
@@ -206,28 +206,28 @@ static bool has_key(struct bytes item, const struct index *x)
 	return true;
 }
 
-static const struct index *short_index(struct throttle *h, const struct route_table *t, struct bytes item,
-                                       uint64_t now_ms)
+static const struct index *exhausted_index(struct throttle *h, const struct route_table *t, struct bytes item,
+                                           uint64_t now_ms)
 {
 	for (const struct index *x = t->indexes.v; x < t->indexes.v + t->indexes.n; x++) {
 		struct quota_of of = limit_of(h->r, t, x, THROTTLE_WRITE);
 
-		if (!x->local && (item.n == 0 || has_key(item, x)) && !is_left(h, &of, 2, now_ms))
+		if (!x->local && (item.n == 0 || has_key(item, x)) && !has_tokens(h, &of, 2, now_ms))
 			return x;
 	}
 	return NULL;
 }
 
-bool throttle_left(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
-                   struct bytes item, uint64_t halves, const struct index **by)
+bool throttle_has_capacity(struct router *r, const struct route_table *t, const struct index *x,
+                           enum throttle_kind kind, struct bytes item, uint64_t halves, const struct index **by)
 {
 	struct quota_of of = limit_of(r, t, x, kind);
 	uint64_t now_ms = clock_ms();
 
 	*by = x;
-	if (is_left(r->throttle, &of, halves, now_ms)) {
+	if (has_tokens(r->throttle, &of, halves, now_ms)) {
 		if (kind == THROTTLE_WRITE && t->indexes.n > t->indexes.locals)
-			*by = short_index(r->throttle, t, item, now_ms);
+			*by = exhausted_index(r->throttle, t, item, now_ms);
 		if (*by == x)
 			return true;
 	}
@@ -243,10 +243,10 @@ void throttle_pay(struct router *r, const struct route_table *t, const struct in
 	charge(r->throttle, &of, cost_of(halves), clock_ms());
 }
 
-bool throttle_take(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
-                   struct bytes item, uint64_t halves, const struct index **by)
+bool throttle_try_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                      struct bytes item, uint64_t halves, const struct index **by)
 {
-	bool ok = throttle_left(r, t, x, kind, item, halves, by);
+	bool ok = throttle_has_capacity(r, t, x, kind, item, halves, by);
 
 	if (ok)
 		throttle_pay(r, t, x, kind, halves);
@@ -263,8 +263,8 @@ void throttle_blame(struct api_req *q, const struct api_throttled *t)
 	q->throttled.resource = keep;
 }
 
-static void blame(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind,
-                  enum api_limit limit)
+static void blame_table(struct api_req *q, const struct route_table *t, const struct index *by, enum throttle_kind kind,
+                        enum api_limit limit)
 {
 	struct api_throttled why = { .limit = limit, .index = by != NULL, .write = kind == THROTTLE_WRITE };
 
@@ -287,13 +287,13 @@ static struct bytes provisioned_text(const struct index *by)
 	                 "indexes with the UpdateTable API");
 }
 
-struct bytes throttle_say(struct api_req *q, const struct route_table *t, const struct index *by,
-                          enum throttle_kind kind)
+struct bytes throttle_message(struct api_req *q, const struct route_table *t, const struct index *by,
+                              enum throttle_kind kind)
 {
 	enum api_limit limit;
 
 	units_of(q->r, t, by, kind == THROTTLE_WRITE, &limit);
-	blame(q, t, by, kind, limit);
+	blame_table(q, t, by, kind, limit);
 	if (limit == API_LIMIT_MAX)
 		return BYTES_LIT("Throughput exceeds the maximum OnDemandThroughput configured on table or index");
 	if (limit == API_LIMIT_ACCOUNT)
@@ -306,7 +306,7 @@ struct bytes throttle_say(struct api_req *q, const struct route_table *t, const 
 uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x,
                       const struct route_table *rows, enum throttle_kind kind)
 {
-	uint64_t cap = throughput_limits_partition(&r->figures, kind == THROTTLE_WRITE), part;
+	uint64_t cap = throughput_limits_partition(&r->limits, kind == THROTTLE_WRITE), part;
 	enum api_limit limit;
 
 	if (r->throttle == NULL || t->table.billing != TABLE_PROVISIONED)
@@ -317,7 +317,7 @@ uint32_t throttle_cap(const struct router *r, const struct route_table *t, const
 	return cap < UINT32_MAX ? (uint32_t)cap : UINT32_MAX;
 }
 
-const struct index *throttle_short(const struct route_table *t, struct bytes units)
+const struct index *throttle_exhausted_index(const struct route_table *t, struct bytes units)
 {
 	struct msg_index_units m;
 	struct bytes part;
@@ -327,10 +327,10 @@ const struct index *throttle_short(const struct route_table *t, struct bytes uni
 	               : NULL;
 }
 
-struct bytes throttle_say_cap(struct api_req *q, const struct route_table *t, const struct index *x,
-                              enum throttle_kind kind)
+struct bytes throttle_cap_message(struct api_req *q, const struct route_table *t, const struct index *x,
+                                  enum throttle_kind kind)
 {
-	blame(q, t, x, kind, API_LIMIT_PARTITION);
+	blame_table(q, t, x, kind, API_LIMIT_PARTITION);
 	return provisioned_text(x);
 }
 
@@ -340,7 +340,7 @@ void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle
 
 	if (q->r->throttle != NULL)
 		charge(q->r->throttle, &of, -cost_of(paid), clock_ms());
-	api_fail(q, RESULT_THROTTLED, throttle_say_cap(q, q->table, x, kind));
+	api_fail(q, RESULT_THROTTLED, throttle_cap_message(q, q->table, x, kind));
 }
 
 bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
@@ -348,9 +348,9 @@ bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind
 {
 	const struct index *by;
 
-	if (!throttle_holds(q->r, q->table) || throttle_take(q->r, q->table, x, kind, item, halves, &by))
+	if (!throttle_applies(q->r, q->table) || throttle_try_pay(q->r, q->table, x, kind, item, halves, &by))
 		return true;
-	api_fail(q, RESULT_THROTTLED, throttle_say(q, q->table, by, kind));
+	api_fail(q, RESULT_THROTTLED, throttle_message(q, q->table, by, kind));
 	return false;
 }
 
@@ -364,7 +364,7 @@ void throttle_settle(struct router *r, const struct route_table *t, const struct
 		const struct index *y = &t->indexes.v[i];
 
 		of = limit_of(r, t, y, kind);
-		if (y->local) /* they share the table's */
+		if (y->local) /* local indexes use the table's throughput */
 			table += u->index[i];
 		else
 			charge(r->throttle, &of, cost_of(u->index[i]) - (y == x ? cost_of(paid) : 0), now_ms);

@@ -1,13 +1,13 @@
 /*
- * throttle: holds tables and global indexes to their throughput: what is provisioned; or on demand OnDemandThroughput,
- * if it is set, and otherwise the figure of the account for every table, if that was given.
+ * throttle: limits tables and global indexes to their throughput.  That is the provisioned capacity.  For on-demand
+ * tables it is OnDemandThroughput if set, else the account's limit for a table if one was configured.
  *
- * Each request pays what it costs at least before anything is sent (throttle_take), and the rest when its whole cost is
- * known (throttle_settle).  Costs are those that the API reports as ConsumedCapacity, in halves of a unit.
- * A write costs something in the indexes that its item is in.  Which these are is known only afterwards, so while one
- * index has nothing left, all writes are refused, but for puts of items without its key.
- * A single partition of a table with provisioned throughput is held to throttle_cap by its leader.
- * Does not: answer requests, decide who gets what (quota.h, and ddb-gac).
+ * A request pays its minimum cost before anything is sent (throttle_try_pay), and the rest when its real cost is known
+ * (throttle_settle).  Costs are those that the API reports as ConsumedCapacity, in half units.  A write also consumes
+ * capacity in the indexes that have its item.  Which these are is known only afterwards.  So while one global index has
+ * no capacity left, all writes are refused, except puts of items without that index's key.  The leader of a partition
+ * of a provisioned table enforces that partition's cap (throttle_cap).
+ * Does not: divide throughput among routers (quota.h, and ddb-gac).
  */
 #ifndef ROUTER_THROTTLE_THROTTLE_H
 #define ROUTER_THROTTLE_THROTTLE_H
@@ -26,48 +26,49 @@ void throttle_free(struct throttle *h);
 void throttle_metrics(const struct router *r, struct buf *out);
 
 /* Has this table, or an index of it, any limit? */
-bool throttle_holds(const struct router *r, const struct route_table *t);
+bool throttle_applies(const struct router *r, const struct route_table *t);
 
 /*
- * Pay the least that a request costs, if there is anything left.  throttle_left only looks, and throttle_pay only pays:
- * a transaction pays nothing unless there is something left for each of its items.
+ * throttle_try_pay pays a request's minimum cost, if capacity is left.  throttle_has_capacity only checks, and
+ * throttle_pay only pays: a transaction pays nothing unless there is capacity for each of its items.
  *   x     the global index that is read; NULL: the table
- *   item  of a put; empty: what else is written
- * False: the request is to be refused with RESULT_THROTTLED.  *by is then the index that has nothing left, or NULL for
- * the table.
+ *   item  the item of a put; empty for other writes
+ * False: refuse the request with RESULT_THROTTLED.  *by is then the exhausted index, or NULL for the table.
  */
-bool throttle_take(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
-                   struct bytes item, uint64_t halves, const struct index **by);
-bool throttle_left(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
-                   struct bytes item, uint64_t halves, const struct index **by);
+bool throttle_try_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
+                      struct bytes item, uint64_t halves, const struct index **by);
+bool throttle_has_capacity(struct router *r, const struct route_table *t, const struct index *x,
+                           enum throttle_kind kind, struct bytes item, uint64_t halves, const struct index **by);
 void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                   uint64_t halves);
-/* The same for a request to q->table; true also if that has no limits.  False after refusing. */
+/* The same for a request to q->table; true also if that has no limits.  Refuses the request before it returns false. */
 bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
                     uint64_t halves);
 /* If q is refused as a whole, with RESULT_THROTTLED, the answer will name this limit; t is copied. */
 void throttle_blame(struct api_req *q, const struct api_throttled *t);
 /*
- * The most capacity units a second that a partition may use, for the node that has it; 0: any.  No less than its part
- * of what is provisioned.
- *   rows  the table whose partition it is: t, or that of the global index x
+ * The cap that a partition's leader is to enforce, in capacity units a second; 0: none.  It is at least the partition's
+ * part of the provisioned capacity.
+ *   rows  the table that the partition belongs to: t, or the hidden table of the global index x
  */
 uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x,
                       const struct route_table *rows, enum throttle_kind kind);
 /*
- * The global index whose partition made a node refuse a write, by the list of index_units in its answer; NULL: the
- * table's own did.
+ * The global index whose partition cap made a node refuse a write, from the index_units in its answer; NULL: it was the
+ * cap of the table's partition.
  */
-const struct index *throttle_short(const struct route_table *t, struct bytes units);
-/* As throttle_say, for a request that a node has refused because of that. */
-struct bytes throttle_say_cap(struct api_req *q, const struct route_table *t, const struct index *x,
-                              enum throttle_kind kind);
-/* Such a request costs nothing: give back what throttle_take got, for a write always for the table, and answer. */
+const struct index *throttle_exhausted_index(const struct route_table *t, struct bytes units);
+/* As throttle_message, for a request that a node has refused because of a partition cap. */
+struct bytes throttle_cap_message(struct api_req *q, const struct route_table *t, const struct index *x,
+                                  enum throttle_kind kind);
+/* Fail such a request, and refund `paid`.  A write's refund always goes to the table. */
 void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle_kind kind, uint64_t paid);
-/* What goes with RESULT_THROTTLED.  The answer of q will name the table or index, if q is refused as a whole. */
-struct bytes throttle_say(struct api_req *q, const struct route_table *t, const struct index *by,
-                          enum throttle_kind kind);
-/* The request has cost this.  paid: what throttle_take got for the table, or for x. */
+/*
+ * The text for RESULT_THROTTLED.  Also records the table or index, which the answer names if q is refused as a whole.
+ */
+struct bytes throttle_message(struct api_req *q, const struct route_table *t, const struct index *by,
+                              enum throttle_kind kind);
+/* Pay the rest of the real cost u.  paid: what throttle_try_pay has charged to the table, or to x. */
 void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                      const struct api_units *u, uint64_t paid);
 

@@ -1,6 +1,6 @@
 /*
- * CreateBackup, DescribeBackup, ListBackups, DeleteBackup.  ddb-archive has the backups; a backup has the definition of
- * its table, from which most of a description is made.  Source: the API reference.
+ * CreateBackup, DescribeBackup, ListBackups, DeleteBackup.  ddb-archive keeps the backups.  A backup includes its
+ * table's definition, which supplies most of its description.  Source: the API reference.
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -15,7 +15,7 @@
 #include "op/table/op_table_settings.h"
 
 #define LIST_MAX 100
-#define SYSTEM_DAYS 35 /* backups of deleted tables are kept for so long */
+#define SYSTEM_DAYS 35 /* retention of the backup of a deleted table */
 
 const uint8_t op_backup_create_members[] = { API_TABLE_NAME, API_BACKUP_NAME | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_backup_describe_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
@@ -25,9 +25,9 @@ const uint8_t op_backup_list_members[] = {
 	API_BACKUP_TYPE, API_NO_MEMBER,
 };
 
-bool op_backup_named(struct api_req *q)
+bool op_backup_arn_ok(struct api_req *q)
 {
-	return op_job_named(q, q->m[API_BACKUP_ARN].s, "backup", "Backup");
+	return op_job_arn_ok(q, q->m[API_BACKUP_ARN].s, "backup", "Backup");
 }
 
 struct bytes op_backup_definition(struct bytes backup)
@@ -147,7 +147,7 @@ static void write_features(struct json_write *w, struct bytes d)
 
 /* --- create ------------------------------------------------------------------------------------------------------- */
 
-static void created(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_created(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
@@ -161,7 +161,7 @@ static void created(struct api_req *q, enum result result, const struct msg_admi
 	api_end(q);
 }
 
-static void to_create(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void create_backup(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	bool creating = result == RESULT_OK && item_check(m->body) &&
 	                bytes_is(api_admin_string(m->body, "TableStatus"), "CREATING");
@@ -175,17 +175,17 @@ static void to_create(struct api_req *q, enum result result, const struct msg_ad
 	item_build_name(b, BYTES_LIT("BackupName")), item_build_s(b, q->m[API_BACKUP_NAME].s);
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, m->body);
 	item_build_close(b);
-	api_archive(q, "backup-create", name, item_build_view(b), 0, created);
+	api_archive(q, "backup-create", name, item_build_view(b), 0, on_created);
 }
 
 void op_backup_create(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, to_create);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, create_backup);
 }
 
 /* --- describe, delete --------------------------------------------------------------------------------------------- */
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
@@ -212,28 +212,28 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 
 void op_backup_describe(struct api_req *q)
 {
-	if (op_backup_named(q))
-		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
+	if (op_backup_arn_ok(q))
+		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, answer_description);
 }
 
-/* An autoadmin of an earlier version refuses the question. */
-static void to_delete(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/* An autoadmin of an earlier version refuses the verb.  Then the backup counts as unused. */
+static void delete_unless_in_use(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK && m->body.n > 0)
 		api_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being used to restore table: %.*s", BYTES_ARG(m->body));
 	else
-		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, described);
+		api_archive(q, "backup-delete", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, answer_description);
 }
 
 void op_backup_delete(struct api_req *q)
 {
-	if (op_backup_named(q))
-		api_admin(q, "restored-from", BYTES_NONE, q->m[API_BACKUP_ARN].s, 0, to_delete);
+	if (op_backup_arn_ok(q))
+		api_admin(q, "restored-from", BYTES_NONE, q->m[API_BACKUP_ARN].s, 0, delete_unless_in_use);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */
 
-void op_backup_list_test(struct api_req *q)
+void op_backup_list_validate(struct api_req *q)
 {
 	char text[32];
 
@@ -248,7 +248,7 @@ static void write_summary(struct json_write *w, struct bytes backup)
 	write_details(w, backup);
 }
 
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes last;
 	struct json_write *w;
@@ -266,7 +266,7 @@ static void listed(struct api_req *q, enum result result, const struct msg_admin
 	api_end(q);
 }
 
-/* In milliseconds, as backups have them; 0 would be no bound. */
+/* Backups have their times in milliseconds.  The bound is at least 1, because 0 would mean no bound. */
 static void put_bound(struct api_req *q, enum api_member m, const char *name)
 {
 	uint64_t ms = ((uint64_t)q->m[m].i + 999) / 1000;
@@ -295,5 +295,5 @@ void op_backup_list(struct api_req *q)
 	put_bound(q, API_TIME_UPPER, "Until");
 	item_build_close(b);
 	api_archive(q, "backup-list", q->m[API_EXCLUSIVE_START_BACKUP].s, item_build_view(b),
-	            q->m[API_LIMIT].given ? (uint32_t)q->m[API_LIMIT].i : LIST_MAX, listed);
+	            q->m[API_LIMIT].given ? (uint32_t)q->m[API_LIMIT].i : LIST_MAX, answer_list);
 }

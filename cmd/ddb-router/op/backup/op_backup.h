@@ -14,16 +14,16 @@ void op_backup_describe(struct api_req *q); /* DescribeBackup */
 void op_backup_list(struct api_req *q);     /* ListBackups */
 extern const uint8_t op_backup_create_members[], op_backup_delete_members[], op_backup_describe_members[],
 	op_backup_list_members[];
-void op_backup_list_test(struct api_req *q);
+void op_backup_list_validate(struct api_req *q);
 
-/* Is the request's BackupArn that of a backup?  If not, q has been answered. */
-bool op_backup_named(struct api_req *q);
-/* The definition of a backup's table, as it was then; ITEM_EMPTY: it is damaged. */
+/* True if BackupArn has the form of a backup's ARN.  Otherwise this function refuses the request. */
+bool op_backup_arn_ok(struct api_req *q);
+/* The table's definition at the time of the backup; ITEM_EMPTY if it is damaged. */
 struct bytes op_backup_definition(struct bytes backup);
 
 /*
- * Members of a description, from a definition: BillingMode and throughput; a list of indexes.  zeros: also what is on
- * demand has units.
+ * Write BillingMode and throughput, or a list of indexes, from a definition.  zeros: write ProvisionedThroughput for
+ * on-demand tables, too.
  */
 void op_backup_write_throughput(struct json_write *w, struct bytes definition, bool zeros);
 void op_backup_write_indexes(struct json_write *w, struct bytes definition, const char *name, bool global, bool zeros);

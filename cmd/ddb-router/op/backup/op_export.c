@@ -9,6 +9,7 @@
 #include "api/api_parse.h"
 #include "api/api_validate.h"
 #include "base/clock.h"
+#include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
 #include "op/backup/op_backup.h"
@@ -50,16 +51,14 @@ enum djson_result op_export_read(struct api_req *q, enum api_member m, struct js
 	return result;
 }
 
-void op_export_test(struct api_req *q)
+void op_export_validate(struct api_req *q)
 {
-	op_job_test_token(q);
-	op_job_test_bucket(q);
-	api_test_inner(q, "incrementalExportSpecification.", changes, NULL);
+	op_job_validate_token(q);
+	op_job_validate_bucket(q);
+	api_validate_inner(q, "incrementalExportSpecification.", changes, NULL);
 }
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
-
-#define N(list) (sizeof(list) / sizeof *(list))
 
 static void write_changes(struct json_write *w, struct bytes export)
 {
@@ -73,11 +72,11 @@ static void write_changes(struct json_write *w, struct bytes export)
 		return;
 	json_write_name(w, "IncrementalExportSpecification");
 	json_write_object(w);
-	op_job_write(w, export, members, N(members));
+	op_job_write(w, export, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 }
 
-/* As it was asked for. */
+/* The filter is shown as the client sent it. */
 static void write_filter(struct json_write *w, struct bytes export)
 {
 	struct bytes text = api_admin_string(export, "FilterSpecification");
@@ -87,8 +86,8 @@ static void write_filter(struct json_write *w, struct bytes export)
 }
 
 /*
- * What the client has left open.  An export without a time is as of its start, and tells the exact time when it is
- * done.
+ * Write defaults for what the client left out.  An export without a time shows its start time until it is done, and
+ * then the exact time.
  */
 static void write_defaults(struct json_write *w, struct bytes export)
 {
@@ -101,7 +100,7 @@ static void write_defaults(struct json_write *w, struct bytes export)
 			json_write_str(w, api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	static const struct op_job_member members[] = {
 		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
@@ -131,7 +130,7 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 	w = api_begin(q);
 	json_write_name(w, "ExportDescription");
 	json_write_object(w);
-	op_job_write(w, m->body, members, N(members));
+	op_job_write(w, m->body, members, ARRAY_LEN(members));
 	op_job_write_table(w, api_admin_string(m->body, "ExportArn"));
 	write_defaults(w, m->body);
 	write_changes(w, m->body);
@@ -142,11 +141,11 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 
 void op_export_describe(struct api_req *q)
 {
-	if (op_job_named(q, q->m[API_EXPORT_ARN].s, "export", "Export"))
-		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, described);
+	if (op_job_arn_ok(q, q->m[API_EXPORT_ARN].s, "export", "Export"))
+		api_archive(q, "export-get", q->m[API_EXPORT_ARN].s, BYTES_NONE, 0, answer_description);
 }
 
-static void summary(struct json_write *w, struct bytes export)
+static void write_summary(struct json_write *w, struct bytes export)
 {
 	static const struct op_job_member members[] = {
 		{ "ExportArn", "ExportArn", OP_JOB_VALUE },
@@ -154,19 +153,19 @@ static void summary(struct json_write *w, struct bytes export)
 		{ "Type", "ExportType", OP_JOB_VALUE },
 	};
 
-	op_job_write(w, export, members, N(members));
+	op_job_write(w, export, members, ARRAY_LEN(members));
 	if (api_admin_string(export, "Type").n == 0)
 		json_write_name(w, "ExportType"), json_write_str(w, "FULL_EXPORT");
 }
 
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	op_job_listed(q, result, m, "ExportSummaries", "ExportArn", summary);
+	op_job_listed(q, result, m, "ExportSummaries", "ExportArn", write_summary);
 }
 
 void op_export_list(struct api_req *q)
 {
-	op_job_list(q, "export-list", API_MAX_RESULTS, listed);
+	op_job_list(q, "export-list", API_MAX_RESULTS, answer_list);
 }
 
 /* --- export ------------------------------------------------------------------------------------------------------- */
@@ -176,7 +175,7 @@ static bool is_incremental(const struct api_req *q)
 	return api_is(q, API_EXPORT_TYPE, "INCREMENTAL_EXPORT");
 }
 
-static void create(struct api_req *q, struct bytes definition)
+static void start_export(struct api_req *q, struct bytes definition)
 {
 	static const struct {
 		enum api_member m;
@@ -202,7 +201,7 @@ static void create(struct api_req *q, struct bytes definition)
 
 	item_build_reset(b);
 	item_build_item(b);
-	for (size_t i = 0; i < N(given); i++)
+	for (size_t i = 0; i < ARRAY_LEN(given); i++)
 		op_job_put(q, b, given[i].m, given[i].name);
 	op_job_put_time(q, b, API_EXPORT_TIME, "Time");
 	op_job_put_time(q, b, API_EXPORT_FROM, "From");
@@ -215,12 +214,12 @@ static void create(struct api_req *q, struct bytes definition)
 		item_build_s(b,
 		             q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
 	}
-	for (size_t i = 0; i < N(programs); i++)
+	for (size_t i = 0; i < ARRAY_LEN(programs); i++)
 		if (q->prog[programs[i].prog].n > 0)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
 	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, api_admin_string(definition, "TableId"));
 	item_build_close(b);
-	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, described);
+	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_description);
 }
 
 /* 2026-10-09T00:41:50Z, and with milliseconds if there are some. */
@@ -231,8 +230,8 @@ static void put_time(struct buf *out, uint64_t us)
 	buf_u8(out, 'Z');
 }
 
-/* What is wrong with the times of an incremental export; nothing: they are fine. */
-static void test_period(const struct api_req *q, const struct op_recovery_window *w, struct buf *wrong)
+/* Append what is wrong with the times of an incremental export, if anything. */
+static void check_period(const struct api_req *q, const struct op_recovery_window *w, struct buf *wrong)
 {
 	uint64_t own = clock_wall_us(), now = own > w->latest ? own : w->latest,
 		 from = (uint64_t)q->m[API_EXPORT_FROM].i;
@@ -256,7 +255,7 @@ static void test_period(const struct api_req *q, const struct op_recovery_window
 	}
 }
 
-static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_window(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes definition = buf_view(&op_table_spec_of(q)->old);
 	struct op_table_pitr r = op_table_settings_pitr(definition);
@@ -271,23 +270,23 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		return;
 	}
 	if (is_incremental(q))
-		test_period(q, &w, &wrong);
+		check_period(q, &w, &wrong);
 	else if (time < w.earliest || (time > clock_wall_us() && time > w.latest))
 		buf_str(&wrong, "Export Time is invalid");
 	if (wrong.n == 0 && (w.latest == 0 || (!is_incremental(q) && time > w.latest)))
 		buf_str(&wrong, "Point in Time Recovery is not available for specified export time");
 	if (wrong.n == 0)
-		create(q, definition);
+		start_export(q, definition);
 	else
 		api_fail(q, RESULT_EXPORT_TIME, buf_view(&wrong));
 	buf_fini(&wrong);
 }
 
 /*
- * The expressions of the filter.  ddb-archive looks at each item, so a condition on the key is one like any other.
+ * Compile the filter's expressions.  ddb-archive tests every item, so a key condition becomes an ordinary condition.
  * False after refusing.
  */
-static bool compile(struct api_req *q, struct bytes definition)
+static bool compile_filter(struct api_req *q, struct bytes definition)
 {
 	struct buf *keys = &q->progs[API_PROG_CONDITION];
 	struct key_schema key;
@@ -309,24 +308,24 @@ static bool compile(struct api_req *q, struct bytes definition)
 	return ok;
 }
 
-static void found(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 
-	if (!op_recovery_table(q, q->m[API_TABLE_ARN].s, result, m) || !op_recovery_on(q, s->name, m->body) ||
-	    (q->m[API_EXPORT_FILTER].given && !compile(q, m->body)))
+	if (!op_recovery_table(q, q->m[API_TABLE_ARN].s, result, m) || !op_recovery_require(q, s->name, m->body) ||
+	    (q->m[API_EXPORT_FILTER].given && !compile_filter(q, m->body)))
 		return;
 	if (!q->m[API_EXPORT_TIME].given && !is_incremental(q)) {
-		create(q, m->body);
+		start_export(q, m->body);
 		return;
 	}
 	buf_clear(&s->old);
 	buf_bytes(&s->old, m->body);
-	api_archive(q, "window", s->name, BYTES_NONE, 0, looked);
+	api_archive(q, "window", s->name, BYTES_NONE, 0, on_window);
 }
 
-/* What does not fit together; NULL: nothing. */
-static const char *mistake(const struct api_req *q)
+/* The message for members that contradict each other, or NULL. */
+static const char *find_conflict(const struct api_req *q)
 {
 	bool changes_given = q->m[API_EXPORT_CHANGES].given;
 
@@ -348,7 +347,7 @@ static const char *mistake(const struct api_req *q)
 void op_export(struct api_req *q)
 {
 	struct bytes arn = q->m[API_TABLE_ARN].s;
-	const char *wrong = mistake(q);
+	const char *wrong = find_conflict(q);
 	enum result r = RESULT_INVALID;
 
 	if (wrong != NULL)
@@ -360,5 +359,5 @@ void op_export(struct api_req *q)
 		return;
 	}
 	op_table_spec_of(q)->name = api_table_name(arn);
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, found);
+	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_table_described);
 }

@@ -11,26 +11,23 @@
 #include "api/api_parse.h"
 #include "api/api_read.h"
 #include "api/api_validate.h"
+#include "base/mem.h"
 #include "json/pjson.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_import.h"
 #include "op/backup/op_job.h"
 
-#define AGAIN_MAX 25 /* imports of one table name among which a repeated request is looked for */
+#define AGAIN_MAX 25 /* how many imports of one table name are searched for a repeated request */
 #define HEADERS_MAX 255
 #define HEADER_BYTES_MAX 65536
 #define HEADERS_BYTES_MAX ((size_t)1 << 20) /* of all together; the model has no bound */
 
-/* clang-format off */
-/* clang-format off */
 /* clang-format off */
 const uint8_t op_import_members[] = {
 	API_CLIENT_TOKEN,  API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED,
 	API_INPUT_OPTIONS, API_INPUT_COMPRESSION,        API_CREATION | API_REQUIRED,
 	API_NO_MEMBER,
 };
-/* clang-format on */
-/* clang-format on */
 /* clang-format on */
 const uint8_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
 const uint8_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
@@ -61,7 +58,7 @@ static bool is_header(struct bytes v)
 	return true;
 }
 
-static void test_header(struct api_req *q, size_t number, struct bytes v)
+static void validate_header(struct api_req *q, size_t number, struct bytes v)
 {
 	char where[64];
 
@@ -75,7 +72,7 @@ static void test_header(struct api_req *q, size_t number, struct bytes v)
 		               "Member must satisfy regular expression pattern: [\\x20-\\x21\\x23-\\x2B\\x2D-\\x7E]*");
 }
 
-/* Into q->value, as a list. */
+/* Read HeaderList into q->value, as a list. */
 static enum djson_result read_headers(struct api_req *q, struct json_read *r, struct djson_error *e)
 {
 	static const char where[] = "inputFormatOptions.csv.headerList";
@@ -92,7 +89,7 @@ static enum djson_result read_headers(struct api_req *q, struct json_read *r, st
 
 		if (api_read_string(r, &s, &given, e) != DJSON_OK)
 			return e->result;
-		test_header(q, ++n, s);
+		validate_header(q, ++n, s);
 		bytes += s.n;
 		if (n <= HEADERS_MAX && bytes <= HEADERS_BYTES_MAX)
 			item_build_s(b, s);
@@ -127,7 +124,7 @@ enum djson_result op_import_read(struct api_req *q, enum api_member m, struct js
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-static void test_csv(struct api_req *q)
+static void validate_csv(struct api_req *q)
 {
 	struct bytes v = q->m[API_DELIMITER].s;
 
@@ -135,19 +132,17 @@ static void test_csv(struct api_req *q)
 		api_constraint(q, "delimiter", v, "Member must satisfy regular expression pattern: [,;:|\\t ]");
 }
 
-void op_import_test(struct api_req *q)
+void op_import_validate(struct api_req *q)
 {
-	op_job_test_token(q);
+	op_job_validate_token(q);
 	if (q->m[API_S3_SOURCE].given)
-		api_test_inner(q, "s3BucketSource.", source, op_job_test_bucket);
-	api_test_inner(q, "inputFormatOptions.csv.", csv, test_csv);
+		api_validate_inner(q, "s3BucketSource.", source, op_job_validate_bucket);
+	api_validate_inner(q, "inputFormatOptions.csv.", csv, validate_csv);
 	if (q->m[API_CREATION].given)
-		api_test_inner(q, "tableCreationParameters.", creation, op_table_spec_test);
+		api_validate_inner(q, "tableCreationParameters.", creation, op_table_spec_validate);
 }
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
-
-#define N(list) (sizeof(list) / sizeof *(list))
 
 static void write_bucket(struct json_write *w, struct bytes import)
 {
@@ -159,7 +154,7 @@ static void write_bucket(struct json_write *w, struct bytes import)
 
 	json_write_name(w, "S3BucketSource");
 	json_write_object(w);
-	op_job_write(w, import, members, N(members));
+	op_job_write(w, import, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 }
 
@@ -177,7 +172,7 @@ static void write_options(struct json_write *w, struct bytes import)
 	json_write_object(w);
 	json_write_name(w, "Csv");
 	json_write_object(w);
-	op_job_write(w, import, members, N(members));
+	op_job_write(w, import, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 	json_write_object_end(w);
 }
@@ -192,14 +187,14 @@ static void write_creation(struct json_write *w, struct bytes d)
 
 	json_write_name(w, "TableCreationParameters");
 	json_write_object(w);
-	op_job_write(w, d, members, N(members));
+	op_job_write(w, d, members, ARRAY_LEN(members));
 	op_backup_write_throughput(w, d, false);
 	if (item_get(d, BYTES_LIT("SSEDescription"), &v) && v.tag == ITEM_M) {
 		json_write_name(w, "SSESpecification");
 		json_write_object(w);
 		json_write_name(w, "Enabled");
 		json_write_bool(w, true);
-		op_job_write(w, v.body, encryption, N(encryption));
+		op_job_write(w, v.body, encryption, ARRAY_LEN(encryption));
 		json_write_object_end(w);
 	}
 	op_backup_write_indexes(w, d, "GlobalSecondaryIndexes", true, false);
@@ -213,12 +208,12 @@ static void write_zeros(struct json_write *w, struct bytes import)
 		                                "ImportedItemCount" };
 	struct value v;
 
-	for (size_t i = 0; i < N(counters) && !item_get(import, BYTES_LIT("Read"), &v); i++)
+	for (size_t i = 0; i < ARRAY_LEN(counters) && !item_get(import, BYTES_LIT("Read"), &v); i++)
 		json_write_name(w, counters[i]), json_write_u64(w, 0);
 }
 
-/* table: the definition of the table, if the import does not have it yet. */
-static void answer(struct api_req *q, struct bytes import, struct bytes table)
+/* table: the table's definition, if the import's record lacks the TableId so far. */
+static void answer_import(struct api_req *q, struct bytes import, struct bytes table)
 {
 	static const struct op_job_member members[] = {
 		{ "ImportArn", "ImportArn", OP_JOB_VALUE },
@@ -240,7 +235,7 @@ static void answer(struct api_req *q, struct bytes import, struct bytes table)
 
 	json_write_name(w, "ImportTableDescription");
 	json_write_object(w);
-	op_job_write(w, import, members, N(members));
+	op_job_write(w, import, members, ARRAY_LEN(members));
 	op_job_write_table(w, api_admin_string(import, "ImportArn"));
 	pjson_write_member(w, table.n > 0 ? table : d, "TableId", "TableId");
 	write_zeros(w, import);
@@ -251,40 +246,40 @@ static void answer(struct api_req *q, struct bytes import, struct bytes table)
 	api_end(q);
 }
 
-static void table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	answer(q, buf_view(&op_table_spec_of(q)->old),
-	       result == RESULT_OK && item_check(m->body) ? m->body : BYTES_NONE);
+	answer_import(q, buf_view(&op_table_spec_of(q)->old),
+	              result == RESULT_OK && item_check(m->body) ? m->body : BYTES_NONE);
 }
 
-/* The record learns the table's id only at the end. */
-static void show(struct api_req *q, struct bytes import)
+/* The import's record gets the table's id only at the end.  Until then autoadmin is asked for it. */
+static void describe_import(struct api_req *q, struct bytes import)
 {
 	struct buf *kept = &op_table_spec_of(q)->old;
 
 	if (!bytes_is(api_admin_string(import, "Status"), "IN_PROGRESS")) {
-		answer(q, import, BYTES_NONE);
+		answer_import(q, import, BYTES_NONE);
 		return;
 	}
 	buf_clear(kept);
 	buf_bytes(kept, import);
 	api_admin(q, "describe", api_admin_string(op_backup_definition(buf_view(kept)), "TableName"), BYTES_NONE, 0,
-	          table_described);
+	          on_table_described);
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_import_record(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (api_archive_ok(q, result, m))
-		show(q, m->body);
+		describe_import(q, m->body);
 }
 
 void op_import_describe(struct api_req *q)
 {
-	if (op_job_named(q, q->m[API_IMPORT_ARN].s, "import", "Import"))
-		api_archive(q, "import-get", q->m[API_IMPORT_ARN].s, BYTES_NONE, 0, described);
+	if (op_job_arn_ok(q, q->m[API_IMPORT_ARN].s, "import", "Import"))
+		api_archive(q, "import-get", q->m[API_IMPORT_ARN].s, BYTES_NONE, 0, on_import_record);
 }
 
-static void summary(struct json_write *w, struct bytes import)
+static void write_summary(struct json_write *w, struct bytes import)
 {
 	static const struct op_job_member members[] = {
 		{ "ImportArn", "ImportArn", OP_JOB_VALUE }, { "Status", "ImportStatus", OP_JOB_VALUE },
@@ -292,24 +287,24 @@ static void summary(struct json_write *w, struct bytes import)
 		{ "Ended", "EndTime", OP_JOB_MS },
 	};
 
-	op_job_write(w, import, members, N(members));
+	op_job_write(w, import, members, ARRAY_LEN(members));
 	op_job_write_table(w, api_admin_string(import, "ImportArn"));
 	write_bucket(w, import);
 }
 
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	op_job_listed(q, result, m, "ImportSummaryList", "ImportArn", summary);
+	op_job_listed(q, result, m, "ImportSummaryList", "ImportArn", write_summary);
 }
 
 void op_import_list(struct api_req *q)
 {
-	op_job_list(q, "import-list", API_PAGE_SIZE, listed);
+	op_job_list(q, "import-list", API_PAGE_SIZE, answer_list);
 }
 
 /* --- import ------------------------------------------------------------------------------------------------------- */
 
-static void create(struct api_req *q)
+static void start_import(struct api_req *q)
 {
 	static const struct {
 		enum api_member m;
@@ -322,7 +317,7 @@ static void create(struct api_req *q)
 
 	item_build_init(&b);
 	item_build_item(&b);
-	for (size_t i = 0; i < N(given); i++)
+	for (size_t i = 0; i < ARRAY_LEN(given); i++)
 		op_job_put(q, &b, given[i].m, given[i].name);
 	item_build_name(&b, BYTES_LIT("Compression"));
 	item_build_s(&b, q->m[API_INPUT_COMPRESSION].given ? q->m[API_INPUT_COMPRESSION].s : BYTES_LIT("NONE"));
@@ -330,12 +325,15 @@ static void create(struct api_req *q)
 		item_build_name(&b, BYTES_LIT("Headers")), item_build_raw(&b, item_build_view(&q->value));
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&q->item));
 	item_build_close(&b);
-	api_archive(q, "import-create", q->m[API_TABLE_NAME].s, item_build_view(&b), 0, described);
+	api_archive(q, "import-create", q->m[API_TABLE_NAME].s, item_build_view(&b), 0, on_import_record);
 	item_build_fini(&b);
 }
 
-/* The table exists.  If this request has made it, the client did not get the answer, and has sent the request again. */
-static void again(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/*
+ * The table exists.  If an import with the same ClientToken has made it, this request is a retry, and gets that
+ * import's description.
+ */
+static void find_repeated_request(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes name = q->m[API_TABLE_NAME].s, token = q->m[API_CLIENT_TOKEN].s;
 	struct cur c = cur_of(m->body);
@@ -346,25 +344,25 @@ static void again(struct api_req *q, enum result result, const struct msg_admin_
 		if (c.bad || !item_check(import))
 			break;
 		if (token.n > 0 && bytes_eq(api_admin_string(import, "ClientToken"), token)) {
-			show(q, import);
+			describe_import(q, import);
 			return;
 		}
 	}
 	api_refuse(q, RESULT_IN_USE, "Table already exists: %.*s", BYTES_ARG(name));
 }
 
-static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_checked(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct item_build *b = &q->item;
 
 	if (result == RESULT_NO_TABLE) {
-		create(q);
-	} else if (op_table_given(q, result, m)) {
+		start_import(q);
+	} else if (op_table_definition_ok(q, result, m)) {
 		item_build_reset(b);
 		item_build_item(b);
 		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TABLE_NAME].s);
 		item_build_close(b);
-		api_archive(q, "import-list", BYTES_NONE, item_build_view(b), AGAIN_MAX, again);
+		api_archive(q, "import-list", BYTES_NONE, item_build_view(b), AGAIN_MAX, find_repeated_request);
 	}
 }
 
@@ -374,7 +372,7 @@ void op_import(struct api_req *q)
 		api_refuse(q, RESULT_INVALID,
 		           DJSON_PREFIX "InputFormatOptions for Csv can only be specified when InputFormat is CSV");
 	else if (op_table_create_define(q))
-		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, looked);
+		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_checked);
 	else
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 }

@@ -1,4 +1,4 @@
-/* Source: the service's model, for patterns. */
+/* Source: DynamoDB's model, for patterns. */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "api/api_arn.h"
@@ -54,7 +54,7 @@ void op_job_put_time(struct api_req *q, struct item_build *b, enum api_member m,
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-bool op_job_named(struct api_req *q, struct bytes arn, const char *kind, const char *title)
+bool op_job_arn_ok(struct api_req *q, struct bytes arn, const char *kind, const char *title)
 {
 	size_t table = op_recovery_table_arn(arn).n;
 	char mark[16];
@@ -89,7 +89,7 @@ static bool is_account(struct bytes v)
 	return v.n == 12;
 }
 
-void op_job_test_bucket(struct api_req *q)
+void op_job_validate_bucket(struct api_req *q)
 {
 	if (q->m[API_S3_BUCKET].given && !is_bucket(q->m[API_S3_BUCKET].s))
 		api_constraint(q, "s3Bucket", q->m[API_S3_BUCKET].s,
@@ -100,7 +100,7 @@ void op_job_test_bucket(struct api_req *q)
 		               "Member must satisfy regular expression pattern: [0-9]{12}");
 }
 
-void op_job_test_token(struct api_req *q)
+void op_job_validate_token(struct api_req *q)
 {
 	struct bytes v = q->m[API_CLIENT_TOKEN].s;
 
@@ -110,7 +110,7 @@ void op_job_test_token(struct api_req *q)
 
 /* --- lists -------------------------------------------------------------------------------------------------------- */
 
-/* The token of a page is the last ARN of the page before, in the form that the service's model wants. */
+/* The token of a page is the last ARN of the page before, in the form that DynamoDB's model wants. */
 static void put_token(struct buf *out, struct bytes arn)
 {
 	buf_hex(out, arn);

@@ -1,7 +1,7 @@
 /*
- * DescribeContinuousBackups and UpdateContinuousBackups.  The setting is in the table's definition; ddb-archive sees it
- * there, and knows to which times the table can be restored.  Source: the API reference; the developer guide on
- * point-in-time recovery.
+ * DescribeContinuousBackups and UpdateContinuousBackups.  The setting is in the table's definition.  ddb-archive reads
+ * it there, and knows the window of times to which the table can be restored.  Source: the API reference; the developer
+ * guide on point-in-time recovery.
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -16,9 +16,9 @@
 
 #define SECOND ((uint64_t)1000000)
 #define DAY (86400 * SECOND)
-#define LOOK_MS 20     /* whether the first snapshot is there */
-#define FIRST_MS 8000  /* so long UpdateContinuousBackups waits for it */
-#define ANSWER_MS 2000 /* kept of the request's time */
+#define POLL_MS 20            /* interval for asking whether the first snapshot exists */
+#define SNAPSHOT_WAIT_MS 8000 /* UpdateContinuousBackups waits at most this long for it */
+#define ANSWER_MS 2000        /* time reserved before the request's deadline */
 
 const uint8_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
@@ -73,12 +73,12 @@ void op_recovery_ask(struct api_req *q, struct bytes definition, const char *fir
 bool op_recovery_table(struct api_req *q, struct bytes name, enum result result, const struct msg_admin_done *m)
 {
 	if (result != RESULT_NO_TABLE)
-		return op_table_given(q, result, m);
+		return op_table_definition_ok(q, result, m);
 	api_refuse(q, RESULT_NO_SUCH_TABLE, "Table not found: %.*s", BYTES_ARG(name));
 	return false;
 }
 
-bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definition)
+bool op_recovery_require(struct api_req *q, struct bytes name, struct bytes definition)
 {
 	if (op_table_settings_pitr(definition).enabled)
 		return true;
@@ -88,7 +88,8 @@ bool op_recovery_on(struct api_req *q, struct bytes name, struct bytes definitio
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
-static void answer(struct api_req *q, const struct op_table_pitr *r, const struct op_recovery_window *window)
+static void answer_description(struct api_req *q, const struct op_table_pitr *r,
+                               const struct op_recovery_window *window)
 {
 	struct json_write *w = api_begin(q);
 
@@ -114,24 +115,24 @@ static void answer(struct api_req *q, const struct op_table_pitr *r, const struc
 }
 
 /*
- * While nothing is archived, or ddb-archive does not say, the times are left out: each that is announced can be
+ * The times are left out while nothing is archived or ddb-archive does not answer, so every time that is shown can be
  * restored.
  */
-static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_with_window(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_pitr r = op_table_settings_pitr(buf_view(&op_table_spec_of(q)->old));
 	struct op_recovery_window w = op_recovery_window(&r, m->body, clock_wall_us());
 
-	answer(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
+	answer_description(q, &r, result == RESULT_OK && w.latest > 0 ? &w : NULL);
 }
 
-static void show_after(struct api_req *q, struct bytes definition, const char *first,
-                       void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+static void fetch_window(struct api_req *q, struct bytes definition, const char *first,
+                         void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct op_table_pitr r = op_table_settings_pitr(definition);
 
 	if (!r.enabled) {
-		answer(q, &r, NULL);
+		answer_description(q, &r, NULL);
 		return;
 	}
 	buf_clear(&op_table_spec_of(q)->old);
@@ -139,25 +140,25 @@ static void show_after(struct api_req *q, struct bytes definition, const char *f
 	op_recovery_ask(q, definition, first, done);
 }
 
-static void show(struct api_req *q, struct bytes definition)
+static void describe_pitr(struct api_req *q, struct bytes definition)
 {
-	show_after(q, definition, NULL, looked);
+	fetch_window(q, definition, NULL, answer_with_window);
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (op_recovery_table(q, q->m[API_TABLE_NAME].s, result, m))
-		show(q, m->body);
+		describe_pitr(q, m->body);
 }
 
 void op_recovery_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, described);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
 
-void op_recovery_test(struct api_req *q)
+void op_recovery_validate(struct api_req *q)
 {
 	static const char where[] = "pointInTimeRecoverySpecification.recoveryPeriodInDays";
 	const struct op_table_spec *s = op_table_spec_of(q);
@@ -176,7 +177,7 @@ void op_recovery_test(struct api_req *q)
 		api_constraint(q, where, bytes_str(days), "Member must have value less than or equal to 35");
 }
 
-static enum result change(struct api_req *q, struct bytes definition)
+static enum result change_definition(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	struct op_table_pitr old = op_table_settings_pitr(definition);
@@ -196,45 +197,45 @@ static enum result change(struct api_req *q, struct bytes definition)
 	return RESULT_OK;
 }
 
-static void look(void *arg);
+static void poll_window(void *arg);
 
-/* The archive begins with a snapshot, which is waited for.  That of a large table takes too long. */
-static void begun(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/* Archiving begins with a snapshot.  Wait for it, but not beyond wait_until_ms: a large table takes longer. */
+static void on_window_polled(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct op_table_pitr r = op_table_settings_pitr(buf_view(&s->old));
 
 	if (result == RESULT_OK && op_recovery_window(&r, m->body, clock_wall_us()).latest == 0 &&
 	    clock_ms() < s->wait_until_ms)
-		pause_for(q->r->loop, LOOK_MS, look, q);
+		pause_for(q->r->loop, POLL_MS, poll_window, q);
 	else
-		looked(q, result, m);
+		answer_with_window(q, result, m);
 }
 
-static void look(void *arg)
+static void poll_window(void *arg)
 {
-	op_recovery_ask(arg, buf_view(&op_table_spec_of(arg)->old), NULL, begun);
+	op_recovery_ask(arg, buf_view(&op_table_spec_of(arg)->old), NULL, on_window_polled);
 }
 
-static void begin(struct api_req *q, struct bytes definition)
+static void await_first_snapshot(struct api_req *q, struct bytes definition)
 {
-	uint64_t until_ms = clock_ms() + FIRST_MS;
+	uint64_t until_ms = clock_ms() + SNAPSHOT_WAIT_MS;
 
 	op_table_spec_of(q)->wait_until_ms = until_ms + ANSWER_MS < q->deadline_ms ? until_ms
 	                                                                           : q->deadline_ms - ANSWER_MS;
-	show_after(q, definition, "push", begun);
+	fetch_window(q, definition, "push", on_window_polled);
 }
 
-/* Recovery that nobody takes care of must fail now, and not on the day when a restore is needed. */
-static void reached(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/* If nothing can archive the table, enabling PITR must fail now, and not on the day when a restore is needed. */
+static void on_archive_probed(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		op_table_edit(q, q->m[API_TABLE_NAME].s, change, begin);
+		op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, await_first_snapshot);
 	else
 		api_fail(q, result, m->text);
 }
 
-static void to_update(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void update_pitr(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes name = q->m[API_TABLE_NAME].s;
 
@@ -244,9 +245,9 @@ static void to_update(struct api_req *q, enum result result, const struct msg_ad
 		api_refuse(q, RESULT_NO_BACKUPS, "Backups are being enabled for the table: %.*s. Please retry later",
 		           BYTES_ARG(name));
 	else if (op_table_spec_of(q)->recovery)
-		op_recovery_ask(q, m->body, "probe", reached);
+		op_recovery_ask(q, m->body, "probe", on_archive_probed);
 	else
-		op_table_edit(q, name, change, show);
+		op_table_edit(q, name, change_definition, describe_pitr);
 }
 
 void op_recovery_update(struct api_req *q)
@@ -258,5 +259,5 @@ void op_recovery_update(struct api_req *q)
 			q, RESULT_INVALID,
 			"Invalid Request: Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery.");
 	else
-		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, to_update);
+		api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, update_pitr);
 }

@@ -1,6 +1,6 @@
 /*
- * RestoreTableFromBackup and RestoreTableToPointInTime.  ddb-archive has autoadmin create the table, and fills it;
- * until it is full, the table is CREATING.  Source: the API reference; the order of the checks is the service's.
+ * RestoreTableFromBackup and RestoreTableToPointInTime.  ddb-archive has autoadmin create the table, and then loads it.
+ * The table is CREATING until the load is complete.  Source: the API reference; the order of the checks is DynamoDB's.
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -21,14 +21,14 @@ const uint8_t op_restore_time_members[] = {
 	OVERRIDES,      API_NO_MEMBER,
 };
 
-void op_restore_test(struct api_req *q)
+void op_restore_validate(struct api_req *q)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 
-	op_index_spec_test(q, "globalSecondaryIndexOverride", &s->global, OP_INDEX_SCHEMA_MAX);
-	op_index_spec_test(q, "localSecondaryIndexOverride", &s->local, 2);
-	op_table_model_test_units(q, "provisionedThroughputOverride", &s->t);
-	op_table_spec_test_sse(q, "sSESpecificationOverride");
+	op_index_spec_validate(q, "globalSecondaryIndexOverride", &s->global, OP_INDEX_SCHEMA_MAX);
+	op_index_spec_validate(q, "localSecondaryIndexOverride", &s->local, 2);
+	op_table_model_validate_units(q, "provisionedThroughputOverride", &s->t);
+	op_table_spec_validate_sse(q, "sSESpecificationOverride");
 }
 
 /* False after refusing. */
@@ -41,7 +41,7 @@ static bool is_supported(struct api_req *q)
 	return supported;
 }
 
-static void taken(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void refuse_existing_target(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes name = q->m[API_TARGET_TABLE].s;
 
@@ -52,13 +52,13 @@ static void taken(struct api_req *q, enum result result, const struct msg_admin_
 		api_fail(q, RESULT_TABLE_EXISTS, buf_view(&q->failed));
 }
 
-static void restored(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_restore_started(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
 	if (result == RESULT_TABLE_EXISTS) {
 		buf_bytes(&q->failed, m->text);
-		api_admin(q, "describe", q->m[API_TARGET_TABLE].s, BYTES_NONE, 0, taken);
+		api_admin(q, "describe", q->m[API_TARGET_TABLE].s, BYTES_NONE, 0, refuse_existing_target);
 		return;
 	}
 	if (!api_archive_ok(q, result, m))
@@ -70,7 +70,7 @@ static void restored(struct api_req *q, enum result result, const struct msg_adm
 }
 
 /* from: "Backup" or "Source"; time: 0, or microseconds since 1970 */
-static void restore(struct api_req *q, struct bytes source, const char *from, struct bytes name, uint64_t time)
+static void start_restore(struct api_req *q, struct bytes source, const char *from, struct bytes name, uint64_t time)
 {
 	struct item_build *b = &q->item, definition;
 
@@ -87,28 +87,28 @@ static void restore(struct api_req *q, struct bytes source, const char *from, st
 		if (time > 0)
 			item_build_name(b, BYTES_LIT("Time")), item_build_u64(b, time);
 		item_build_close(b);
-		api_archive(q, "restore", q->m[API_TARGET_TABLE].s, item_build_view(b), 0, restored);
+		api_archive(q, "restore", q->m[API_TARGET_TABLE].s, item_build_view(b), 0, on_restore_started);
 	}
 	item_build_fini(&definition);
 }
 
 /* --- from a backup ------------------------------------------------------------------------------------------------ */
 
-static void found(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_backup_found(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (api_archive_ok(q, result, m))
-		restore(q, op_backup_definition(m->body), "Backup", q->m[API_BACKUP_ARN].s, 0);
+		start_restore(q, op_backup_definition(m->body), "Backup", q->m[API_BACKUP_ARN].s, 0);
 }
 
 void op_restore_backup(struct api_req *q)
 {
-	if (is_supported(q) && op_backup_named(q))
-		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, found);
+	if (is_supported(q) && op_backup_arn_ok(q))
+		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, on_backup_found);
 }
 
 /* --- to a time ---------------------------------------------------------------------------------------------------- */
 
-static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_window(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct op_table_pitr r = op_table_settings_pitr(buf_view(&s->old));
@@ -122,26 +122,26 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		           "An invalid restore time was specified. RestoreDateTime must be between "
 		           "EarliestRestorableDateTime and LatestRestorableDateTime.");
 	else
-		restore(q, buf_view(&s->old), "Source", s->name, time);
+		start_restore(q, buf_view(&s->old), "Source", s->name, time);
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_source_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 
-	if (!op_recovery_table(q, s->name, result, m) || !op_recovery_on(q, s->name, m->body))
+	if (!op_recovery_table(q, s->name, result, m) || !op_recovery_require(q, s->name, m->body))
 		return;
 	if (!q->m[API_RESTORE_TIME].given) {
-		restore(q, m->body, "Source", s->name, 0);
+		start_restore(q, m->body, "Source", s->name, 0);
 		return;
 	}
 	buf_clear(&s->old);
 	buf_bytes(&s->old, m->body);
-	op_recovery_ask(q, m->body, NULL, looked);
+	op_recovery_ask(q, m->body, NULL, on_window);
 }
 
-/* What is wrong with the source or the time; NULL: nothing. */
-static const char *mistake(const struct api_req *q)
+/* The message if the source or the time is missing or given twice; else NULL. */
+static const char *find_conflict(const struct api_req *q)
 {
 	bool latest = api_true(q, API_USE_LATEST, false), time = q->m[API_RESTORE_TIME].given;
 	const struct api_value *name = &q->m[API_SOURCE_NAME], *arn = &q->m[API_SOURCE_ARN];
@@ -158,7 +158,7 @@ static const char *mistake(const struct api_req *q)
 void op_restore_time(struct api_req *q)
 {
 	struct bytes arn = q->m[API_SOURCE_ARN].s;
-	const char *wrong = mistake(q);
+	const char *wrong = find_conflict(q);
 	enum result r = wrong != NULL ? RESULT_INVALID : RESULT_OK;
 
 	if (!is_supported(q))
@@ -172,5 +172,5 @@ void op_restore_time(struct api_req *q)
 		return;
 	}
 	op_table_spec_of(q)->name = arn.n > 0 ? api_table_name(arn) : q->m[API_SOURCE_NAME].s;
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, described);
+	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, on_source_described);
 }

@@ -1,4 +1,4 @@
-/* op_restore: new tables that begin with the items of another one. */
+/* op_restore: creates a table from a backup, or from another table at a point in time. */
 #ifndef ROUTER_OP_BACKUP_OP_RESTORE_H
 #define ROUTER_OP_BACKUP_OP_RESTORE_H
 
@@ -8,12 +8,11 @@
 void op_restore_backup(struct api_req *q); /* RestoreTableFromBackup */
 void op_restore_time(struct api_req *q);   /* RestoreTableToPointInTime */
 extern const uint8_t op_restore_backup_members[], op_restore_time_members[];
-void op_restore_test(struct api_req *q);
+void op_restore_validate(struct api_req *q);
 
 /*
- * op_restore_define.c: the definition of the new table: the source's, with what the request overrides.
- *   b  reset; has the item then
- * RESULT_OK, or RESULT_INVALID with the reason appended to err.
+ * Build the new table's definition in b, which the caller has reset: the source's definition with the request's
+ * overrides.  Returns RESULT_OK, or RESULT_INVALID with the reason appended to err.
  */
 enum result op_restore_define(struct api_req *q, struct bytes source, struct item_build *b, struct buf *err);
 

@@ -19,7 +19,7 @@ struct define {
 	struct buf *err;
 };
 
-static void copy(struct item_build *b, struct bytes from, const char *name)
+static void copy_attribute(struct item_build *b, struct bytes from, const char *name)
 {
 	struct value v;
 
@@ -32,9 +32,9 @@ static struct op_table_number number(uint64_t v)
 	return (struct op_table_number){ v > 0, (int64_t)v };
 }
 
-/* What was asked for, and the rest as it was. */
-static struct op_table_throughput merge(const struct define *d, const struct op_table_throughput *asked,
-                                        const struct op_table_settings *was)
+/* The requested throughput, with the source's values for what the request leaves out. */
+static struct op_table_throughput merge_throughput(const struct define *d, const struct op_table_throughput *asked,
+                                                   const struct op_table_settings *was)
 {
 	struct op_table_throughput t = *asked;
 
@@ -63,7 +63,7 @@ static void put_throughput(const struct define *d, const struct op_table_through
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-static bool has(struct bytes list, struct bytes name)
+static bool list_has(struct bytes list, struct bytes name)
 {
 	struct item_iter it = item_iter(list);
 	struct value v;
@@ -86,7 +86,7 @@ static bool same_projection(const struct op_index_spec *x, struct bytes index)
 	if (!bytes_eq(x->projection, type.body) || x->nincluded != item_count(list.body))
 		return false;
 	for (size_t i = 0; i < op_index_spec_included(x); i++)
-		if (!has(list.body, x->included[i]))
+		if (!list_has(list.body, x->included[i]))
 			return false;
 	return true;
 }
@@ -113,10 +113,8 @@ static struct bytes list_of(struct bytes source, const char *name)
 	return item_get(source, bytes_str(name), &v) && v.tag == ITEM_L ? v.body : ITEM_EMPTY;
 }
 
-/*
- * The index of the source that has the keys and the projection of x, be it under another name.  Empty: there is none.
- */
-static struct bytes original(struct bytes list, const struct op_index_spec *x)
+/* The source's index with the keys and the projection of x, even if its name differs.  Empty: there is none. */
+static struct bytes source_index(struct bytes list, const struct op_index_spec *x)
 {
 	struct item_iter it = item_iter(list);
 	struct bytes found = BYTES_NONE;
@@ -153,14 +151,14 @@ static bool is_inherited(const struct define *d, const char *list, enum api_memb
 	return false;
 }
 
-/* The source may have more indexes than the request, but no others. */
-static void test_known(const struct define *d, const struct op_index_list *asked, const char *name)
+/* The request may drop indexes of the source, but may not add any. */
+static void check_overrides(const struct define *d, const struct op_index_list *asked, const char *name)
 {
 	struct bytes list = list_of(d->source, name);
 	bool known = asked->n == asked->kept && asked->n <= item_count(list);
 
 	for (size_t i = 0; i < asked->kept; i++)
-		known &= original(list, &asked->v[i]).n > 0;
+		known &= source_index(list, &asked->v[i]).n > 0;
 	if (d->err->n == 0 && !known)
 		buf_fmt(d->err, DJSON_PREFIX "The %s provided should match existing secondary indexes", name);
 	for (size_t i = 0; i < asked->kept && d->err->n == 0; i++) {
@@ -180,9 +178,9 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 
 	if (asked == NULL || d->on_demand)
 		/* a provisioned index that is named needs its throughput, as in CreateTable */
-		x.t = merge(d, &x.t, &was);
+		x.t = merge_throughput(d, &x.t, &was);
 	if (d->err->n == 0)
-		op_index_test_throughput(&x, d->on_demand, d->err);
+		op_index_validate_throughput(&x, d->on_demand, d->err);
 	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
 	put_throughput(d, &x.t);
 }
@@ -193,8 +191,8 @@ static void put_index(const struct define *d, struct bytes index, const struct o
 	item_build_open(d->b, ITEM_M);
 	item_build_name(d->b, BYTES_LIT("IndexName")),
 		item_build_s(d->b, asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
-	copy(d->b, index, "KeySchema");
-	copy(d->b, index, "Projection");
+	copy_attribute(d->b, index, "KeySchema");
+	copy_attribute(d->b, index, "Projection");
 	if (global)
 		put_global(d, index, asked);
 	item_build_close(d->b);
@@ -209,9 +207,9 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 	struct value v;
 
 	if (chosen)
-		test_known(d, asked, name);
+		check_overrides(d, asked, name);
 	for (size_t i = 0; d->err->n == 0 && (chosen ? i < asked->kept : item_next_value(&it, &v)); i++) {
-		struct bytes index = chosen ? original(list, &asked->v[i]) : v.body;
+		struct bytes index = chosen ? source_index(list, &asked->v[i]) : v.body;
 
 		if (!chosen && bytes_is(api_admin_string(index, "IndexStatus"), "DELETING"))
 			continue;
@@ -227,7 +225,7 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
 /* The messages are those of CreateTable. */
-static void test_units(const struct define *d, const struct op_table_throughput *t)
+static void check_units(const struct define *d, const struct op_table_throughput *t)
 {
 	if (d->on_demand && t->units_given)
 		buf_str(d->err, DJSON_PREFIX
@@ -238,15 +236,15 @@ static void test_units(const struct define *d, const struct op_table_throughput 
 		        "ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is "
 		        "PROVISIONED");
 	else
-		op_table_units_test(t, BYTES_NONE, d->err);
+		op_table_units_validate(t, BYTES_NONE, d->err);
 	if (d->err->n == 0)
-		op_table_units_test_limits(t, BYTES_NONE, d->on_demand, false, d->err);
+		op_table_units_validate_limits(t, BYTES_NONE, d->on_demand, false, d->err);
 }
 
 static void put_encryption(const struct define *d)
 {
 	if (!d->q->m[API_SSE_OVERRIDE].given)
-		copy(d->b, d->source, "SSEDescription");
+		copy_attribute(d->b, d->source, "SSEDescription");
 	else if (op_table_change_encrypts(d->s))
 		op_table_settings_put_sse(d->b, d->s, d->q->region);
 }
@@ -260,21 +258,21 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 
 	d.on_demand = q->m[API_BILLING_OVERRIDE].given ? api_is(q, API_BILLING_OVERRIDE, "PAY_PER_REQUEST")
 	                                               : was.on_demand;
-	t = merge(&d, &d.s->t, &was);
-	test_units(&d, &t);
+	t = merge_throughput(&d, &d.s->t, &was);
+	check_units(&d, &t);
 	if (err->n == 0)
-		op_table_change_test_sse(d.s, err);
+		op_table_change_validate_sse(d.s, err);
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TARGET_TABLE].s);
-	copy(b, source, "AttributeDefinitions");
-	copy(b, source, "KeySchema");
+	copy_attribute(b, source, "AttributeDefinitions");
+	copy_attribute(b, source, "KeySchema");
 	item_build_name(b, BYTES_LIT("BillingMode")),
 		item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
 	put_throughput(&d, &t);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local, false);
 	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global, true);
 	put_encryption(&d);
-	copy(b, source, "TableClass");
+	copy_attribute(b, source, "TableClass");
 	item_build_close(b);
 	return err->n == 0 ? RESULT_OK : RESULT_INVALID;
 }

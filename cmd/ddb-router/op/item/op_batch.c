@@ -44,7 +44,7 @@ enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct jso
 	struct op_batch *b;
 
 	(void)m;
-	if (q->own_free != NULL) /* RequestItems twice: the reader will say so */
+	if (q->own_free != NULL) /* RequestItems occurs twice; the JSON reader will report that */
 		q->own_free(q->own);
 	b = mem_new(sizeof *b);
 	b->table = mem_new(OP_BATCH_TABLES_MAX * sizeof *b->table);
@@ -66,8 +66,8 @@ struct bytes op_batch_key(const struct op_batch_row *row)
 
 /* --- throughput --------------------------------------------------------------------------------------------------- */
 
-/* Rows beyond the throughput of their table are left for the client to try again. */
-static bool admit(struct op_batch_row *row, enum throttle_kind kind)
+/* Rows beyond their table's throughput are returned as unprocessed. */
+static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
 {
 	const struct route_table *t = row->table->table;
 	struct api_req *q = row->batch->q;
@@ -76,10 +76,10 @@ static bool admit(struct op_batch_row *row, enum throttle_kind kind)
 	                                        : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
 	const struct index *by;
 
-	if (!throttle_holds(q->r, t))
+	if (!throttle_applies(q->r, t))
 		return true;
-	if (!throttle_take(q->r, t, NULL, kind, item, halves, &by)) {
-		op_batch_settle(row, RESULT_THROTTLED, throttle_say(q, t, by, kind));
+	if (!throttle_try_pay(q->r, t, NULL, kind, item, halves, &by)) {
+		op_batch_row_done(row, RESULT_THROTTLED, throttle_message(q, t, by, kind));
 		return false;
 	}
 	row->table->paid += halves;
@@ -91,31 +91,30 @@ static void settle_units(const struct op_batch *b)
 	enum throttle_kind kind = b->q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ;
 
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
-		if (throttle_holds(b->q->r, t->table))
+		if (throttle_applies(b->q->r, t->table))
 			throttle_settle(b->q->r, t->table, NULL, kind, &t->units, t->paid);
 }
 
-/* --- many things at once ------------------------------------------------------------------------------------------ */
+/* --- concurrent calls --------------------------------------------------------------------------------------------- */
 
 /* The loop that starts the calls counts as pending, too, because answers may come while it runs. */
-static void begin(struct op_batch *b, void (*next)(struct op_batch *b))
+static void begin_phase(struct op_batch *b, void (*next)(struct op_batch *b))
 {
 	b->pending = 1;
 	b->next = next;
 }
 
-static void settled(struct op_batch *b)
+static void count_down(struct op_batch *b)
 {
 	if (--b->pending == 0)
 		b->next(b);
 }
 
-static bool for_good(enum result result)
+static bool is_permanent(enum result result)
 {
 	return result != RESULT_OK && result_info(result)->retry == RESULT_NOBODY;
 }
 
-/* A node refuses a row whose partition may have no more. */
 struct bytes op_batch_text(const struct op_batch_row *row, enum result result, struct bytes text, struct bytes units)
 {
 	const struct route_table *t = row->table->table;
@@ -123,26 +122,26 @@ struct bytes op_batch_text(const struct op_batch_row *row, enum result result, s
 
 	if (result != RESULT_THROTTLED)
 		return text;
-	return throttle_say_cap(q, t, throttle_short(t, units),
-	                        q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
+	return throttle_cap_message(q, t, throttle_exhausted_index(t, units),
+	                            q->op->kind == API_OP_WRITES ? THROTTLE_WRITE : THROTTLE_READ);
 }
 
-void op_batch_settle(struct op_batch_row *row, enum result result, struct bytes text)
+void op_batch_row_done(struct op_batch_row *row, enum result result, struct bytes text)
 {
 	struct op_batch *b = row->batch;
 
 	row->result = result;
-	if (result != RESULT_OK && (b->failed == RESULT_OK || (for_good(result) && !for_good(b->failed)))) {
+	if (result != RESULT_OK && (b->failed == RESULT_OK || (is_permanent(result) && !is_permanent(b->failed)))) {
 		b->failed = result;
 		buf_clear(&b->why);
 		buf_bytes(&b->why, text);
 	}
-	settled(b);
+	count_down(b);
 }
 
 bool op_batch_unprocessed(const struct op_batch_row *row)
 {
-	return row->result != RESULT_OK && !for_good(row->result);
+	return row->result != RESULT_OK && !is_permanent(row->result);
 }
 
 bool op_batch_succeeded(struct op_batch *b)
@@ -152,7 +151,7 @@ bool op_batch_succeeded(struct op_batch *b)
 	settle_units(b);
 	for (size_t i = 0; i < b->nrows; i++)
 		some |= b->row[i].result == RESULT_OK;
-	if (some && !for_good(b->failed))
+	if (some && !is_permanent(b->failed))
 		return true;
 	api_fail(b->q, b->failed, buf_view(&b->why));
 	return false;
@@ -164,7 +163,7 @@ void op_batch_call(struct op_batch *b, unsigned type,
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b))
 {
-	begin(b, next);
+	begin_phase(b, next);
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_row *row = &b->row[i];
 		struct call_request call = { .type = type,
@@ -175,19 +174,19 @@ void op_batch_call(struct op_batch *b, unsigned type,
 			                     .arg = row };
 
 		b->pending++;
-		if (!admit(row, type == MSG_write ? THROTTLE_WRITE : THROTTLE_READ))
+		if (!admit_row(row, type == MSG_write ? THROTTLE_WRITE : THROTTLE_READ))
 			continue;
 		call.kind = type == MSG_write                                     ? CALL_WRITE
 		            : call_is_consistent(b->q->r, row->table->consistent) ? CALL_READ_LEADER
 		                                                                  : CALL_READ_ANY;
 		call_start(b->q->r, row->table->table, &call);
 	}
-	settled(b);
+	count_down(b);
 }
 
 /* --- tables and keys ---------------------------------------------------------------------------------------------- */
 
-bool op_batch_twice(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row))
+bool op_batch_is_duplicate(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row))
 {
 	for (const struct op_batch_row *other = row->batch->row; other < row; other++)
 		if (other->table == row->table && bytes_eq(what(other), what(row)))
@@ -207,7 +206,7 @@ static bool fits_indexes(struct op_batch *b, const struct op_batch_row *row)
 }
 
 /* The keys of all rows; false after refusing. */
-static bool keys(struct op_batch *b)
+static bool compute_keys(struct op_batch *b)
 {
 	struct api_req *q = b->q;
 
@@ -220,7 +219,7 @@ static bool keys(struct op_batch *b)
 		row->key_at = b->keys.n;
 		result = (row->put ? key_of_item : key_of_exact)(&b->keys, q->r->hasher, s, op_batch_item(row), &part);
 		if (result != KEY_OK) {
-			/* Items get the messages for keys here; PutItem has others. */
+			/* In a batch an Item gets the messages for a Key.  PutItem has different ones. */
 			bool unlike = result == KEY_MISSING || result == KEY_WRONG_TYPE;
 
 			api_key_message(&b->why, s, result, part, op_batch_item(row), !row->put || unlike);
@@ -230,7 +229,7 @@ static bool keys(struct op_batch *b)
 		row->key_n = b->keys.n - row->key_at;
 		if (!fits_indexes(b, row))
 			return false;
-		if (q->op->kind == API_OP_WRITES && op_batch_twice(row, op_batch_key)) {
+		if (q->op->kind == API_OP_WRITES && op_batch_is_duplicate(row, op_batch_key)) {
 			api_refuse(q, RESULT_INVALID, OP_BATCH_TWICE);
 			return false;
 		}
@@ -238,7 +237,7 @@ static bool keys(struct op_batch *b)
 	return true;
 }
 
-static void routed(struct op_batch *b)
+static void on_tables_found(struct op_batch *b)
 {
 	void (*next)(struct op_batch * b) = b->then;
 
@@ -247,28 +246,28 @@ static void routed(struct op_batch *b)
 			api_refuse(b->q, b->table[i].result, NULL);
 			return;
 		}
-	if (!keys(b))
+	if (!compute_keys(b))
 		return;
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_table *t = b->row[i].table;
 
-		if (t->refresh_due) /* once a table, be there as many rows as there may */
+		if (t->refresh_due) /* one lookup for each table, however many rows it has */
 			route_refresh(b->q->r, t->table, op_batch_key(&b->row[i]));
 		t->refresh_due = false;
 	}
 	next(b);
 }
 
-static void fetched(void *arg, enum result result, struct route_table *found)
+static void on_table_fetched(void *arg, enum result result, struct route_table *found)
 {
 	struct op_batch_table *t = arg;
 
 	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
 	if (t->result == RESULT_OK) {
 		t->table = route_hold(found);
-		api_for(t->batch->q, found);
+		api_count_table(t->batch->q, found);
 	}
-	settled(t->batch);
+	count_down(t->batch);
 }
 
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
@@ -276,28 +275,29 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 	struct router *r = b->q->r;
 
 	b->then = next;
-	begin(b, routed);
+	begin_phase(b, on_tables_found);
 	for (size_t i = 0; i < b->ntables; i++) {
 		struct op_batch_table *t = &b->table[i];
 		struct route_table *cached = route_cached(r, t->name);
 
 		if (cached != NULL && route_serves(cached)) {
 			t->table = route_hold(cached);
-			api_for(b->q, cached);
+			api_count_table(b->q, cached);
 			t->refresh_due = true;
 			continue;
 		}
 		b->pending++;
-		route_fetch(r, t->name, BYTES_NONE, fetched, t);
+		route_fetch(r, t->name, BYTES_NONE, on_table_fetched, t);
 	}
-	settled(b);
+	count_down(b);
 }
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-void op_batch_left(const struct op_batch *b, struct json_write *w, const char *name, void (*open)(struct json_write *w),
-                   void (*row)(struct json_write *w, const struct op_batch_row *row),
-                   void (*close)(struct json_write *w, const struct op_batch_table *t))
+void op_batch_put_unprocessed(const struct op_batch *b, struct json_write *w, const char *name,
+                              void (*open)(struct json_write *w),
+                              void (*row)(struct json_write *w, const struct op_batch_row *row),
+                              void (*close)(struct json_write *w, const struct op_batch_table *t))
 {
 	json_write_name(w, name);
 	json_write_object(w);

@@ -29,13 +29,13 @@ struct op_batch;
 
 struct op_batch_table {
 	struct op_batch *batch;
-	struct bytes given, name;  /* as in the request; without the ARN around it */
+	struct bytes given, name;  /* given: as in the request, perhaps an ARN; name: the plain name */
 	struct route_table *table; /* held */
 	bool refresh_due;
-	enum result result;     /* of finding it */
-	unsigned rows;          /* given, may be more than were kept */
+	enum result result;     /* of the lookup */
+	unsigned rows;          /* in the request; may be more than were kept */
 	struct api_units units; /* consumed */
-	uint64_t paid;          /* of them, in advance, in halves (throttle.h) */
+	uint64_t paid;          /* half units paid in advance (throttle.h) */
 
 	/* BatchGetItem */
 	bool consistent, consistent_given, projection_given, names_given;
@@ -43,7 +43,7 @@ struct op_batch_table {
 	struct expr_subst names;
 	struct bytes *attributes; /* AttributesToGet; owned, API_NAMES_MAX at most */
 	size_t attributes_n;
-	struct buf program; /* what both come to */
+	struct buf program; /* the compiled projection, from either parameter */
 };
 
 struct op_batch_row {
@@ -63,13 +63,13 @@ struct op_batch {
 	struct op_batch_table *table; /* OP_BATCH_TABLES_MAX of them */
 	struct op_batch_row row[OP_BATCH_ROWS_MAX];
 	size_t ntables, nrows;
-	bool too_many; /* tables or rows, not all kept */
+	bool too_many; /* the request has more tables or rows than were kept */
 	struct buf items, keys;
 	unsigned pending;
-	void (*next)(struct op_batch *b); /* when nothing is pending */
-	void (*then)(struct op_batch *b); /* when the tables are found and the keys made */
-	size_t got_bytes;                 /* of row.got, as the API counts */
-	size_t held_bytes;                /* of row.got, as in memory */
+	void (*next)(struct op_batch *b); /* called when nothing is pending */
+	void (*then)(struct op_batch *b); /* called when the tables are found and the keys are computed */
+	size_t got_bytes;                 /* size of all row.got, as the API counts */
+	size_t held_bytes;                /* size of all row.got in memory */
 	enum result failed; /* the first failure that cannot be retried, or else the first one; RESULT_OK: none */
 	struct buf why;     /* its text */
 };
@@ -79,7 +79,7 @@ struct bytes op_batch_key(const struct op_batch_row *row);
 
 #define OP_BATCH_TWICE "Provided list of item keys contains duplicates"
 /* Does an earlier row of the same table have the same `what`? */
-bool op_batch_twice(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row));
+bool op_batch_is_duplicate(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row));
 
 /*
  * Find the tables, asking memds once for each, make the keys, and go on with next.  Refuses unknown tables, wrong keys,
@@ -88,31 +88,35 @@ bool op_batch_twice(const struct op_batch_row *row, struct bytes (*what)(const s
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b));
 
 /*
- * One message of this type for each row, all at once; done's arg is the row, and it calls op_batch_settle.  After the
- * last one: next.
+ * Send one message of this type for each row, all at once.  `done` gets the row as its arg, and must call
+ * op_batch_row_done.  `next` is called after the last row.
  */
 void op_batch_call(struct op_batch *b, unsigned type,
                    void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
                                   struct buf *out),
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b));
-/* Why a node has refused the row, for op_batch_settle; text and units (throttle_short) are what the node says. */
+/*
+ * The error text for a row that a node has refused.  text and units are from the node's answer
+ * (throttle_exhausted_index).
+ */
 struct bytes op_batch_text(const struct op_batch_row *row, enum result result, struct bytes text, struct bytes units);
-/* The row has its result; text is why, if it is a failure. */
-void op_batch_settle(struct op_batch_row *row, enum result result, struct bytes text);
+/* Record the row's result.  text is the message if it failed. */
+void op_batch_row_done(struct op_batch_row *row, enum result result, struct bytes text);
 
 /* Was row left for the client to try again? */
 bool op_batch_unprocessed(const struct op_batch_row *row);
 /*
- * Write the member name: each table with unprocessed rows, under its name in the request, and between open and close
- * these rows.
+ * Write the member `name`: for each table with unprocessed rows, its name as in the request, then open, these rows, and
+ * close.
  */
-void op_batch_left(const struct op_batch *b, struct json_write *w, const char *name, void (*open)(struct json_write *w),
-                   void (*row)(struct json_write *w, const struct op_batch_row *row),
-                   void (*close)(struct json_write *w, const struct op_batch_table *t));
+void op_batch_put_unprocessed(const struct op_batch *b, struct json_write *w, const char *name,
+                              void (*open)(struct json_write *w),
+                              void (*row)(struct json_write *w, const struct op_batch_row *row),
+                              void (*close)(struct json_write *w, const struct op_batch_table *t));
 /*
- * Call it when all rows are settled.  False after failing the request, if a row cannot be retried, or if no row was
- * processed.
+ * Call this when all rows are done.  It fails the request and returns false if a row has an error that cannot be
+ * retried, or if no row was processed.
  */
 bool op_batch_succeeded(struct op_batch *b);
 

@@ -16,10 +16,10 @@ const uint8_t op_batch_get_members[] = {
 /* --- projections -------------------------------------------------------------------------------------------------- */
 
 /*
- * The rule is for the whole request: two tables may not differ in this, either (ExtendDB/extenddb#178 asked the
- * service).
+ * The rule covers the whole request: one table may not use AttributesToGet and another ProjectionExpression
+ * (ExtendDB/extenddb#178 tested that against DynamoDB).
  */
-static bool unmixed(const struct op_batch *b, struct buf *err)
+static bool check_unmixed(const struct op_batch *b, struct buf *err)
 {
 	bool old = false, new = false;
 
@@ -34,7 +34,7 @@ static bool unmixed(const struct op_batch *b, struct buf *err)
 	return !(old && new);
 }
 
-static bool compile(struct op_batch_table *t, struct buf *err)
+static bool compile_projection(struct op_batch_table *t, struct buf *err)
 {
 	const char *limit;
 
@@ -52,10 +52,10 @@ static bool compile(struct op_batch_table *t, struct buf *err)
 }
 
 /* Equal keys can be found before the table is known, because equal items have equal bytes. */
-static bool distinct(const struct op_batch *b, struct buf *err)
+static bool check_distinct(const struct op_batch *b, struct buf *err)
 {
 	for (const struct op_batch_row *row = b->row; row < b->row + b->nrows; row++)
-		if (op_batch_twice(row, op_batch_item)) {
+		if (op_batch_is_duplicate(row, op_batch_item)) {
 			buf_str(err, OP_BATCH_TWICE);
 			return false;
 		}
@@ -64,7 +64,7 @@ static bool distinct(const struct op_batch *b, struct buf *err)
 
 /* --- the answer --------------------------------------------------------------------------------------------------- */
 
-/* One item, unless the answer is full: then its key is handed back. */
+/* Write one item.  If the answer is full, its key becomes unprocessed. */
 static void write_item(struct json_write *w, struct op_batch_row *row)
 {
 	struct json_write before = *w;
@@ -97,7 +97,7 @@ static void write_responses(struct json_write *w, struct op_batch *b)
 	json_write_object_end(w);
 }
 
-/* The rest of the table's entry, as it was. */
+/* Repeat the other members of the table's entry in the request. */
 static void write_parameters(struct json_write *w, const struct op_batch_table *t)
 {
 	if (t->consistent_given) {
@@ -126,19 +126,19 @@ static void write_parameters(struct json_write *w, const struct op_batch_table *
 	}
 }
 
-static void left_open(struct json_write *w)
+static void unprocessed_open(struct json_write *w)
 {
 	json_write_object(w);
 	json_write_name(w, "Keys");
 	json_write_array(w);
 }
 
-static void left_row(struct json_write *w, const struct op_batch_row *row)
+static void unprocessed_row(struct json_write *w, const struct op_batch_row *row)
 {
 	djson_write_item(w, op_batch_item(row));
 }
 
-static void left_close(struct json_write *w, const struct op_batch_table *t)
+static void unprocessed_close(struct json_write *w, const struct op_batch_table *t)
 {
 	json_write_array_end(w);
 	write_parameters(w, t);
@@ -153,19 +153,19 @@ static void answer(struct op_batch *b)
 		return;
 	w = api_begin(b->q);
 	write_responses(w, b);
-	op_batch_left(b, w, "UnprocessedKeys", left_open, left_row, left_close);
+	op_batch_put_unprocessed(b, w, "UnprocessedKeys", unprocessed_open, unprocessed_row, unprocessed_close);
 	op_batch_consumed(b, w);
 	api_end(b->q);
 }
 
 /* --- the rows ----------------------------------------------------------------------------------------------------- */
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                   struct buf *out)
+static void encode_get(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                       struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 
-	/* The table's id is the one that the key was made for, not that of a successor of the same name. */
+	/* Send the id of the table for which the key was computed, not that of a newer table with the same name. */
 	msg_put_get(out,
 	            &(struct msg_get){ .group = part->group,
 	                               .table = row->table->table->table.id,
@@ -177,8 +177,8 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	            version);
 }
 
-/* Keep the item until all are there, if there is room in the answer and in memory. */
-static bool keep(struct op_batch_row *row, struct bytes item)
+/* Keep the item until all rows are done, if there is room in the answer and in memory. */
+static bool keep_item(struct op_batch_row *row, struct bytes item)
 {
 	struct op_batch *b = row->batch;
 	struct router *r = b->q->r;
@@ -194,7 +194,7 @@ static bool keep(struct op_batch_row *row, struct bytes item)
 	return true;
 }
 
-static void got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_got m = { .result = RESULT_OK };
@@ -203,11 +203,11 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	(void)t;
 	if (result == RESULT_OK && !readable)
 		result = RESULT_INTERNAL;
-	if (result == RESULT_OK && m.found && !keep(row, m.item))
+	if (result == RESULT_OK && m.found && !keep_item(row, m.item))
 		result = RESULT_OVERLOADED;
 	if (result == RESULT_OK)
 		row->table->units.table += capacity_read_halves(m.item_bytes, row->table->consistent);
-	op_batch_settle(row, result, op_batch_text(row, result, readable ? m.text : BYTES_NONE, BYTES_NONE));
+	op_batch_row_done(row, result, op_batch_text(row, result, readable ? m.text : BYTES_NONE, BYTES_NONE));
 }
 
 static void read_all(struct op_batch *b)
@@ -217,17 +217,17 @@ static void read_all(struct op_batch *b)
 			api_fail(b->q, RESULT_INVALID, buf_view(&b->why));
 			return;
 		}
-	op_batch_call(b, MSG_get, encode, got, answer);
+	op_batch_call(b, MSG_get, encode_get, on_got, answer);
 }
 
 void op_batch_get(struct api_req *q)
 {
 	struct op_batch *b = q->own;
-	bool ok = unmixed(b, &b->why);
+	bool ok = check_unmixed(b, &b->why);
 
 	for (size_t i = 0; ok && i < b->ntables; i++)
-		ok = compile(&b->table[i], &b->why);
-	if (ok && distinct(b, &b->why))
+		ok = compile_projection(&b->table[i], &b->why);
+	if (ok && check_distinct(b, &b->why))
 		op_batch_route(b, read_all);
 	else
 		api_fail(q, RESULT_INVALID, buf_view(&b->why));

@@ -28,14 +28,14 @@ struct reading {
 	bool bad_name; /* of some table of BatchGetItem */
 };
 
-static bool writes(const struct op_batch *b)
+static bool is_write_batch(const struct op_batch *b)
 {
 	return b->q->op->kind == API_OP_WRITES;
 }
 
-/* A constraint at "requestItems.TABLE.member" and what follows; value NULL: null. */
+/* Report a failed constraint at "requestItems.TABLE.member" followed by fmt.  value NULL: null. */
 static void __attribute__((format(printf, 4, 5)))
-constraint(const struct reading *x, const char *value, const char *what, const char *fmt, ...)
+fail_constraint(const struct reading *x, const char *value, const char *what, const char *fmt, ...)
 {
 	char where[WHERE_MAX], rest[WHERE_MAX];
 	va_list ap;
@@ -65,7 +65,7 @@ static enum djson_result read_row(struct reading *x, bool put)
 		api_invalid(b->q, "%s", x->e->message);
 		return DJSON_OK;
 	}
-	if (b->nrows == (writes(b) ? OP_BATCH_WRITE_MAX : OP_BATCH_GET_MAX)) {
+	if (b->nrows == (is_write_batch(b) ? OP_BATCH_WRITE_MAX : OP_BATCH_GET_MAX)) {
 		b->too_many = true;
 		return DJSON_OK;
 	}
@@ -109,9 +109,9 @@ static enum djson_result read_attributes(struct reading *x)
 		MEM_PUSH(x->t->attributes, x->t->attributes_n, name);
 	}
 	if (too_many)
-		constraint(x, "[...]", "Member must have length less than or equal to 255", ".attributesToGet");
+		fail_constraint(x, "[...]", "Member must have length less than or equal to 255", ".attributesToGet");
 	else if (x->t->attributes_n == 0)
-		constraint(x, "[]", "Member must have length greater than or equal to 1", ".attributesToGet");
+		fail_constraint(x, "[]", "Member must have length greater than or equal to 1", ".attributesToGet");
 	api_names_check(x->b->q, x->t->attributes, x->t->attributes_n);
 	return djson_ended(x->r, x->e);
 }
@@ -150,7 +150,7 @@ static enum djson_result read_get(struct reading *x)
 			return x->e->result;
 	}
 	if (!keys)
-		constraint(x, NULL, "Member must not be null", ".keys");
+		fail_constraint(x, NULL, "Member must not be null", ".keys");
 	else if (x->t->rows == 0)
 		api_invalid(x->b->q, KEYS_LENGTH "greater than or equal to 1", SHOWN(x->t));
 	else if (x->t->rows > OP_BATCH_GET_MAX)
@@ -161,7 +161,7 @@ static enum djson_result read_get(struct reading *x)
 /* --- BatchWriteItem ----------------------------------------------------------------------------------------------- */
 
 /* { "Item": {..} } or { "Key": {..} } */
-static enum djson_result read_half(struct reading *x, bool put)
+static enum djson_result read_put_or_delete(struct reading *x, bool put)
 {
 	bool given = false;
 
@@ -180,8 +180,8 @@ static enum djson_result read_half(struct reading *x, bool put)
 		}
 	}
 	if (!given && x->r->token != JSON_ERROR)
-		constraint(x, NULL, "Member must not be null", ".%u.member.%s", x->t->rows + 1,
-		           put ? "putRequest.item" : "deleteRequest.key");
+		fail_constraint(x, NULL, "Member must not be null", ".%u.member.%s", x->t->rows + 1,
+		                put ? "putRequest.item" : "deleteRequest.key");
 	return djson_ended(x->r, x->e);
 }
 
@@ -197,7 +197,7 @@ static enum djson_result read_write(struct reading *x)
 		json_read_next(x->r);
 		if ((put || delete) && x->r->token != JSON_NULL) {
 			halves++;
-			if (read_half(x, put) != DJSON_OK)
+			if (read_put_or_delete(x, put) != DJSON_OK)
 				return x->e->result;
 		} else if (djson_skip(x->r, x->e) != DJSON_OK) {
 			return x->e->result;
@@ -206,7 +206,7 @@ static enum djson_result read_write(struct reading *x)
 	if (halves != 1 && x->r->token != JSON_ERROR)
 		api_invalid(x->b->q,
 		            "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the "
-		            "supported datatypes"); /* sic, also of none */
+		            "supported datatypes"); /* sic, also if neither is given */
 	return djson_ended(x->r, x->e);
 }
 
@@ -231,7 +231,7 @@ static enum djson_result read_writes(struct reading *x)
 /* --- tables ------------------------------------------------------------------------------------------------------- */
 
 /* BatchGetItem quotes all of RequestItems, without the white space between its tokens. */
-static void bad_names(struct op_batch *b, struct bytes json)
+static void report_bad_names(struct op_batch *b, struct bytes json)
 {
 	struct buf tight = { 0 };
 	bool quoted = false, escaped = false;
@@ -255,7 +255,7 @@ static void check_name(struct reading *x)
 
 	if (!api_arn_ok(b->q, t->given))
 		return;
-	if (bad && writes(b))
+	if (bad && is_write_batch(b))
 		api_invalid(b->q,
 		            API_ONE_ERROR "Value '%.*s' at 'requestItems' failed to satisfy constraint: " NAME_RULE,
 		            SHOWN(t));
@@ -266,7 +266,7 @@ static void check_name(struct reading *x)
 			api_invalid(b->q, DJSON_PREFIX "A table is named twice, by its name and by its ARN");
 }
 
-/* One table of the object, its name just read. */
+/* Read one table of the object, whose name has just been read. */
 static enum djson_result read_table(struct reading *x)
 {
 	struct op_batch *b = x->b;
@@ -281,8 +281,8 @@ static enum djson_result read_table(struct reading *x)
 	*x->t = (struct op_batch_table){ .batch = b, .given = name, .name = api_table_name(name) };
 	check_name(x);
 	if (x->r->token != JSON_NULL)
-		return writes(b) ? read_writes(x) : read_get(x);
-	constraint(x, NULL, "Member must not be null", "%s", "");
+		return is_write_batch(b) ? read_writes(x) : read_get(x);
+	fail_constraint(x, NULL, "Member must not be null", "%s", "");
 	return DJSON_OK;
 }
 
@@ -298,7 +298,7 @@ enum djson_result op_batch_read_tables(struct op_batch *b, struct json_read *r, 
 		if (read_table(&x) != DJSON_OK)
 			return e->result;
 	if (x.bad_name && r->token != JSON_ERROR)
-		bad_names(b, json_read_text(r, from));
+		report_bad_names(b, json_read_text(r, from));
 	if (!any && r->token != JSON_ERROR)
 		api_invalid(b->q, "The requestItems parameter is required for %s", b->q->op->name);
 	if (b->too_many)

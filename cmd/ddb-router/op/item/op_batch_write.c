@@ -10,7 +10,7 @@ const uint8_t op_batch_write_members[] = {
 	API_NO_MEMBER,
 };
 
-static void left_row(struct json_write *w, const struct op_batch_row *row)
+static void unprocessed_row(struct json_write *w, const struct op_batch_row *row)
 {
 	json_write_object(w);
 	json_write_name(w, row->put ? "PutRequest" : "DeleteRequest");
@@ -21,7 +21,7 @@ static void left_row(struct json_write *w, const struct op_batch_row *row)
 	json_write_object_end(w);
 }
 
-static void left_close(struct json_write *w, const struct op_batch_table *t)
+static void unprocessed_close(struct json_write *w, const struct op_batch_table *t)
 {
 	(void)t;
 	json_write_array_end(w);
@@ -35,7 +35,7 @@ static struct bytes partition_of(const struct op_batch_row *row)
 }
 
 /* ItemCollectionMetrics has each collection once, with its first row that was written. */
-static bool tells(const struct op_batch *b, const struct op_batch_row *row)
+static bool is_first_of_collection(const struct op_batch *b, const struct op_batch_row *row)
 {
 	if (row->result != RESULT_OK)
 		return false;
@@ -45,7 +45,7 @@ static bool tells(const struct op_batch *b, const struct op_batch_row *row)
 	return true;
 }
 
-static void collections(const struct op_batch *b, struct json_write *w)
+static void write_collections(const struct op_batch *b, struct json_write *w)
 {
 	bool any = false;
 
@@ -60,7 +60,7 @@ static void collections(const struct op_batch *b, struct json_write *w)
 		json_write_key(w, t->name);
 		json_write_array(w);
 		for (const struct op_batch_row *r = b->row; r < b->row + b->nrows; r++)
-			if (r->table == t && tells(b, r))
+			if (r->table == t && is_first_of_collection(b, r))
 				api_collection(w, t->table, op_batch_item(r), r->group_bytes);
 		json_write_array_end(w);
 	}
@@ -75,26 +75,26 @@ static void answer(struct op_batch *b)
 	if (!op_batch_succeeded(b))
 		return;
 	w = api_begin(b->q);
-	op_batch_left(b, w, "UnprocessedItems", json_write_array, left_row, left_close);
+	op_batch_put_unprocessed(b, w, "UnprocessedItems", json_write_array, unprocessed_row, unprocessed_close);
 	op_batch_consumed(b, w);
-	collections(b, w);
+	write_collections(b, w);
 	api_end(b->q);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                   struct buf *out)
+static void encode_write(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                         struct buf *out)
 {
 	const struct op_batch_row *row = arg;
 	const struct msg_op op = {
 		.kind = row->put ? MSG_OP_PUT : MSG_OP_DELETE,
 		.key = op_batch_key(row),
 		.item = row->put ? op_batch_item(row) : BYTES_NONE,
-		.measure = api_wants_capacity(row->batch->q) || throttle_holds(row->batch->q->r, t),
+		.measure = api_wants_capacity(row->batch->q) || throttle_applies(row->batch->q->r, t),
 	};
 	struct buf ops = { .p = NULL };
 
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
-	/* The table's id is the one that the key was made for, not that of a successor of the same name. */
+	/* Send the id of the table for which the key was computed, not that of a newer table with the same name. */
 	msg_put_write(out,
 	              &(struct msg_write){ .group = part->group,
 	                                   .table = row->table->table->table.id,
@@ -105,7 +105,7 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	buf_fini(&ops);
 }
 
-static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_batch_row *row = arg;
 	struct msg_written m = { .result = RESULT_OK };
@@ -121,13 +121,14 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 		api_units_written(&of->units, &of->table->indexes, m.indexes);
 		row->group_bytes = m.group_bytes;
 	}
-	op_batch_settle(row, result,
-	                op_batch_text(row, result, readable ? m.text : BYTES_NONE, readable ? m.indexes : BYTES_NONE));
+	op_batch_row_done(row, result,
+	                  op_batch_text(row, result, readable ? m.text : BYTES_NONE,
+	                                readable ? m.indexes : BYTES_NONE));
 }
 
 static void write_all(struct op_batch *b)
 {
-	op_batch_call(b, MSG_write, encode, written, answer);
+	op_batch_call(b, MSG_write, encode_write, on_written, answer);
 }
 
 void op_batch_write(struct api_req *q)

@@ -14,8 +14,6 @@
 #include "throttle/throttle.h"
 
 /* clang-format off */
-/* clang-format off */
-/* clang-format off */
 const uint8_t op_item_put_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED,
 	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
@@ -25,10 +23,6 @@ const uint8_t op_item_put_members[] = {
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
 /* clang-format on */
-/* clang-format on */
-/* clang-format on */
-/* clang-format off */
-/* clang-format off */
 /* clang-format off */
 const uint8_t op_item_delete_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,
@@ -38,8 +32,6 @@ const uint8_t op_item_delete_members[] = {
 	API_RETURN_COLLECTION_METRICS, API_EXPECTED,
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
-/* clang-format on */
-/* clang-format on */
 /* clang-format on */
 const uint8_t op_item_update_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
@@ -58,14 +50,10 @@ const uint8_t op_item_update_members[] = {
 	API_NO_MEMBER,
 };
 /* clang-format off */
-/* clang-format off */
-/* clang-format off */
 const uint8_t op_item_get_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,       API_CONSISTENT_READ,   API_PROJECTION_EXPRESSION,
 	API_EXPRESSION_NAMES,          API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER,
 };
-/* clang-format on */
-/* clang-format on */
 /* clang-format on */
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
@@ -78,16 +66,10 @@ static uint8_t kind_of(const struct api_req *q)
 static uint8_t returns_of(const struct api_req *q)
 {
 	/* clang-format off */
-	/* clang-format off */
-	/* clang-format off */
-	/* clang-format off */
 	static const char *const names[] = {
 		[MSG_RETURN_NONE] = "NONE",           [MSG_RETURN_ALL_OLD] = "ALL_OLD",         [MSG_RETURN_UPDATED_OLD] = "UPDATED_OLD",
 		[MSG_RETURN_ALL_NEW] = "ALL_NEW",     [MSG_RETURN_UPDATED_NEW] = "UPDATED_NEW",
 	};
-	/* clang-format on */
-	/* clang-format on */
-	/* clang-format on */
 	/* clang-format on */
 
 	for (uint8_t i = 0; i < ARRAY_LEN(names); i++)
@@ -98,7 +80,7 @@ static uint8_t returns_of(const struct api_req *q)
 
 static bool updates_nothing(const struct api_req *q)
 {
-	return q->told == NULL && !q->m[API_UPDATE_EXPRESSION].given &&
+	return q->on_outcome == NULL && !q->m[API_UPDATE_EXPRESSION].given &&
 	       (q->legacy == NULL || q->legacy->map[LEGACY_UPDATES].n == 0);
 }
 
@@ -116,7 +98,7 @@ static void encode_write(void *arg, const struct route_table *t, const struct ro
 		.item = kind == MSG_OP_PUT ? q->m[API_ITEM].s : q->m[API_KEY].s,
 		.update = q->prog[API_PROG_UPDATE],
 		.condition = q->prog[API_PROG_CONDITION],
-		.measure = api_wants_capacity(q) || throttle_holds(q->r, t),
+		.measure = api_wants_capacity(q) || throttle_applies(q->r, t),
 	};
 
 	if (kind == MSG_OP_DELETE)
@@ -159,10 +141,10 @@ static void write_costs(struct json_write *w, const struct api_req *q, const str
 }
 
 /*
- * What a write costs at least, whatever was there before.  An item is measured once, and only if its table is
+ * The least that a write can cost, whatever item it replaces.  An item is measured once, and only if its table is
  * throttled.
  */
-static uint64_t least_of(const struct api_req *q)
+static uint64_t least_cost(const struct api_req *q)
 {
 	return capacity_write_halves((size_t)q->m[API_ITEM].i);
 }
@@ -171,36 +153,36 @@ static void settle_write(const struct api_req *q, const struct msg_written *m)
 {
 	struct api_units u;
 
-	if (!throttle_holds(q->r, q->table))
+	if (!throttle_applies(q->r, q->table))
 		return;
 	u = costs_of(q, m);
-	throttle_settle(q->r, q->table, NULL, THROTTLE_WRITE, &u, least_of(q));
+	throttle_settle(q->r, q->table, NULL, THROTTLE_WRITE, &u, least_cost(q));
 	api_units_fini(&u);
 }
 
-/* For a request inside another one.  An item without attributes is none. */
-static void tell(struct api_req *q, struct bytes item, bool found, uint64_t read_bytes, const struct api_units *u)
+/* End an inner request with this item. */
+static void end_inner(struct api_req *q, struct bytes item, bool found, uint64_t read_bytes, const struct api_units *u)
 {
 	buf_clear(&q->failed);
 	if (found)
 		buf_lenbytes(&q->failed, item);
-	api_told(q, &(struct api_outcome){ .result = RESULT_OK,
-	                                   .items = buf_view(&q->failed),
-	                                   .looked_at = found,
-	                                   .read_bytes = read_bytes,
-	                                   .last_key = q->m[API_KEY].s,
-	                                   .units = u });
+	api_inner_end(q, &(struct api_outcome){ .result = RESULT_OK,
+	                                        .items = buf_view(&q->failed),
+	                                        .looked_at = found,
+	                                        .read_bytes = read_bytes,
+	                                        .last_key = q->m[API_KEY].s,
+	                                        .units = u });
 }
 
-static void tell_written(struct api_req *q, const struct msg_written *m)
+static void end_inner_write(struct api_req *q, const struct msg_written *m)
 {
 	struct api_units u = costs_of(q, m);
 
-	tell(q, m->attributes, m->attributes.n > 0 && item_count(m->attributes) > 0, 0, &u);
+	end_inner(q, m->attributes, m->attributes.n > 0 && item_count(m->attributes) > 0, 0, &u);
 	api_units_fini(&u);
 }
 
-static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct msg_written m = { .text = BYTES_NONE };
 	struct api_req *q = arg;
@@ -210,7 +192,7 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 	if (body.n > 0 && !msg_get_written(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
 	if (result == RESULT_STALE_SCHEMA) {
-		api_again(q);
+		api_reroute(q);
 		return;
 	}
 	if (result == RESULT_CONDITION_FAILED && m.attributes.n > 0) {
@@ -221,7 +203,7 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 	if (q->m[API_ATTRIBUTE_UPDATES].given && bytes_is(m.text, EXPR_WRONG_TYPE))
 		m.text = BYTES_LIT("Type mismatch for attribute to update");
 	if (result == RESULT_THROTTLED) {
-		throttle_refuse_cap(q, throttle_short(q->table, m.indexes), THROTTLE_WRITE, least_of(q));
+		throttle_refuse_cap(q, throttle_exhausted_index(q->table, m.indexes), THROTTLE_WRITE, least_cost(q));
 		return;
 	}
 	if (result != RESULT_OK) {
@@ -229,8 +211,8 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 		return;
 	}
 	settle_write(q, &m);
-	if (q->told != NULL) {
-		tell_written(q, &m);
+	if (q->on_outcome != NULL) {
+		end_inner_write(q, &m);
 		return;
 	}
 	w = api_begin(q);
@@ -246,7 +228,7 @@ static void written(void *arg, enum result result, struct route_table *t, struct
  * An update without any change creates an item that has only the key, if there is no item.  The program for this sets
  * the partition key to its own value.  It is compiled without the schema, which forbids changes of the key.
  */
-static bool update_nothing(struct api_req *q)
+static bool compile_empty_update(struct api_req *q)
 {
 	struct expr_subst s = { 0 };
 	struct buf *prog = &q->progs[API_PROG_UPDATE], err = { 0 };
@@ -289,20 +271,20 @@ static void write_routed(struct api_req *q)
 		return;
 	if (put && q->table->indexes.n > 0 && !fits_indexes(q))
 		return;
-	if (kind_of(q) == MSG_OP_UPDATE && updates_nothing(q) && !update_nothing(q))
+	if (kind_of(q) == MSG_OP_UPDATE && updates_nothing(q) && !compile_empty_update(q))
 		return;
-	if (put && throttle_holds(q->r, q->table))
+	if (put && throttle_applies(q->r, q->table))
 		q->m[API_ITEM].i = (int64_t)item_size(q->m[API_ITEM].s);
-	if (!throttle_admit(q, NULL, THROTTLE_WRITE, put ? q->m[API_ITEM].s : BYTES_NONE, least_of(q)))
+	if (!throttle_admit(q, NULL, THROTTLE_WRITE, put ? q->m[API_ITEM].s : BYTES_NONE, least_cost(q)))
 		return;
-	api_routed(q, buf_view(&q->key));
+	api_refresh_route(q, buf_view(&q->key));
 	call_start(q->r, q->table,
 	           &(struct call_request){ .kind = CALL_WRITE,
 	                                   .type = MSG_write,
 	                                   .key = buf_view(&q->key),
 	                                   .deadline_ms = q->deadline_ms,
 	                                   .encode = encode_write,
-	                                   .done = written,
+	                                   .done = on_written,
 	                                   .arg = q });
 }
 
@@ -352,7 +334,7 @@ static void encode_get(void *arg, const struct route_table *t, const struct rout
 	            version);
 }
 
-static void got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct msg_got m = { .text = BYTES_NONE };
 	struct api_req *q = arg;
@@ -363,7 +345,7 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	if (body.n > 0 && !msg_get_got(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
 	if (result == RESULT_STALE_SCHEMA) {
-		api_again(q);
+		api_reroute(q);
 		return;
 	}
 	if (result == RESULT_THROTTLED) {
@@ -377,11 +359,11 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	}
 	units = (struct api_units){ .table = capacity_read_halves(m.item_bytes,
 		                                                  api_true(q, API_CONSISTENT_READ, false)) };
-	if (throttle_holds(q->r, q->table))
+	if (throttle_applies(q->r, q->table))
 		throttle_settle(q->r, q->table, NULL, THROTTLE_READ, &units,
 		                capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false)));
-	if (q->told != NULL) {
-		tell(q, m.item, m.found, m.item_bytes, &units);
+	if (q->on_outcome != NULL) {
+		end_inner(q, m.item, m.found, m.item_bytes, &units);
 		return;
 	}
 	w = api_begin(q);
@@ -399,7 +381,7 @@ static void get_routed(struct api_req *q)
 	    !throttle_admit(q, NULL, THROTTLE_READ, BYTES_NONE,
 	                    capacity_read_halves(0, api_true(q, API_CONSISTENT_READ, false))))
 		return;
-	api_routed(q, buf_view(&q->key));
+	api_refresh_route(q, buf_view(&q->key));
 	call_start(q->r, q->table,
 	           &(struct call_request){ .kind = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false))
 	                                                   ? CALL_READ_LEADER
@@ -408,7 +390,7 @@ static void get_routed(struct api_req *q)
 	                                   .key = buf_view(&q->key),
 	                                   .deadline_ms = q->deadline_ms,
 	                                   .encode = encode_get,
-	                                   .done = got,
+	                                   .done = on_got,
 	                                   .arg = q });
 }
 

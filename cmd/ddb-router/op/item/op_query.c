@@ -27,8 +27,11 @@ const uint8_t op_query_members[] = {
 	API_NO_MEMBER,
 };
 
-/* Append the key prefix, with another component if there is one; or the first key behind all that start with it. */
-static void bound(struct buf *out, struct bytes prefix, struct bytes component, bool open, bool after)
+/*
+ * Append the prefix, followed by the component if there is one.  With `after`: the first key after all keys that begin
+ * so.
+ */
+static void append_bound(struct buf *out, struct bytes prefix, struct bytes component, bool open, bool after)
 {
 	struct buf key = { .p = NULL };
 
@@ -38,12 +41,12 @@ static void bound(struct buf *out, struct bytes prefix, struct bytes component, 
 	if (!after)
 		buf_bytes(out, buf_view(&key));
 	else
-		key_after(out, buf_view(&key)); /* there is one: a component starts with a small tag */
+		key_after(out, buf_view(&key)); /* such a key exists, because a component starts with a small tag */
 	buf_fini(&key);
 }
 
-/* The beginning that all keys with this partition key have. */
-static void partition(const struct op_query_page *p, const struct expr_key_condition *c, struct buf *out)
+/* Append the prefix that all keys with this partition key share. */
+static void append_partition_prefix(const struct op_query_page *p, const struct expr_key_condition *c, struct buf *out)
 {
 	struct value v[KEY_PARTS_MAX];
 
@@ -54,14 +57,14 @@ static void partition(const struct op_query_page *p, const struct expr_key_condi
 		buf_u8(out, (uint8_t)(KEY_LOCAL | p->index->id));
 }
 
-/* The keys that the key condition allows, all of one partition key. */
-static void range(struct op_query_page *p, const struct expr_key_condition *c)
+/* Set the page's range to the keys that the key condition allows. */
+static void set_range(struct op_query_page *p, const struct expr_key_condition *c)
 {
 	struct bytes lo = BYTES_NONE, hi = BYTES_NONE, common;
 	struct buf prefix = { .p = NULL };
 	enum expr_op op = EXPR_OP_EQ;
 
-	partition(p, c, &prefix);
+	append_partition_prefix(p, c, &prefix);
 	for (size_t i = 0; i + 1 < c->range_n; i++)
 		key_add(&prefix, item_value(c->range[i].lo));
 	if (c->range_n > 0) {
@@ -71,19 +74,19 @@ static void range(struct op_query_page *p, const struct expr_key_condition *c)
 	}
 	common = buf_view(&prefix);
 	if (op == EXPR_OP_LT || op == EXPR_OP_LE)
-		bound(&p->low, common, BYTES_NONE, false, false);
+		append_bound(&p->low, common, BYTES_NONE, false, false);
 	else
-		bound(&p->low, common, lo, op == EXPR_OP_BEGINS, op == EXPR_OP_GT);
+		append_bound(&p->low, common, lo, op == EXPR_OP_BEGINS, op == EXPR_OP_GT);
 	if (op == EXPR_OP_GT || op == EXPR_OP_GE)
-		bound(&p->high, common, BYTES_NONE, false, true);
+		append_bound(&p->high, common, BYTES_NONE, false, true);
 	else
-		bound(&p->high, common, hi, op == EXPR_OP_BEGINS, op != EXPR_OP_LT);
+		append_bound(&p->high, common, hi, op == EXPR_OP_BEGINS, op != EXPR_OP_LT);
 	p->one_row = op == EXPR_OP_EQ && p->key->hash_n + c->range_n == p->key->n;
 	buf_fini(&prefix);
 }
 
-/* The start key with the partition key of the query in place of its own. */
-static void moved(const struct op_query_page *p, struct bytes prefix, struct buf *out)
+/* Append the start key, with the query's partition key instead of its own. */
+static void rebase_start_key(const struct op_query_page *p, struct bytes prefix, struct buf *out)
 {
 	struct cur c = cur_of(buf_view(&p->start));
 
@@ -97,26 +100,26 @@ static void moved(const struct op_query_page *p, struct bytes prefix, struct buf
 }
 
 /* Can this key be the last one of a page of this query, with more pages to come? */
-static bool within(const struct op_query_page *p, struct bytes key)
+static bool may_end_page(const struct op_query_page *p, struct bytes key)
 {
 	return bytes_cmp(key, buf_view(&p->low)) >= 0 && bytes_cmp(key, buf_view(&p->high)) < 0 &&
 	       (p->one_row || !op_query_page_over(p, key));
 }
 
 /*
- * p->start must be a key that this query could have returned.  Returns what is wrong with it, or NULL.  As in the
- * service, the sort key is checked first.  If the query has a condition on the sort key, a start key of another
- * partition gets the message of a second row.
+ * p->start must be a key that this query could have returned.  Returns the error message, or NULL.  As in DynamoDB, the
+ * sort key is checked first.  If the query has a condition on the sort key, a start key with another partition key gets
+ * the message "can return at most one row".
  */
-static const char *outside(const struct op_query_page *p)
+static const char *start_key_error(const struct op_query_page *p)
 {
 	bool ranged = p->q->key_condition.range_n > 0, other, fits;
 	struct buf prefix = { .p = NULL }, key = { .p = NULL };
 
-	partition(p, &p->q->key_condition, &prefix);
-	moved(p, buf_view(&prefix), &key);
+	append_partition_prefix(p, &p->q->key_condition, &prefix);
+	rebase_start_key(p, buf_view(&prefix), &key);
 	other = !bytes_starts(buf_view(&p->start), buf_view(&prefix));
-	fits = within(p, buf_view(&key));
+	fits = may_end_page(p, buf_view(&key));
 	buf_fini(&prefix);
 	buf_fini(&key);
 	if (ranged && !fits)
@@ -128,11 +131,11 @@ static const char *outside(const struct op_query_page *p)
 	return other || p->one_row ? "The query can return at most one row and cannot be restarted" : NULL;
 }
 
-static bool start(struct op_query_page *p)
+static bool check_start_key(struct op_query_page *p)
 {
 	struct buf why = { .p = NULL };
 	bool ok = op_query_page_start(p, &why);
-	const char *wrong = ok && p->start.n > 0 ? outside(p) : NULL;
+	const char *wrong = ok && p->start.n > 0 ? start_key_error(p) : NULL;
 
 	if (wrong != NULL)
 		buf_str(&why, wrong);
@@ -142,19 +145,19 @@ static bool start(struct op_query_page *p)
 	return ok && wrong == NULL;
 }
 
-static void run(struct op_query_page *p)
+static void run_query(struct op_query_page *p)
 {
 	struct api_req *q = p->q;
 
 	p->reverse = !api_true(q, API_SCAN_INDEX_FORWARD, true);
-	range(p, &q->key_condition);
-	if (start(p))
+	set_range(p, &q->key_condition);
+	if (check_start_key(p))
 		op_query_page_run(p);
 }
 
-static void query(struct api_req *q)
+static void open_index(struct api_req *q)
 {
-	op_query_index_open(q, run);
+	op_query_index_open(q, run_query);
 }
 
 void op_query(struct api_req *q)
@@ -167,11 +170,11 @@ void op_query(struct api_req *q)
 	}
 	if (!op_query_page_select(q))
 		return;
-	if (q->told == NULL && !q->m[API_KEY_CONDITION_EXPRESSION].given && !q->m[API_KEY_CONDITIONS].given) {
+	if (q->on_outcome == NULL && !q->m[API_KEY_CONDITION_EXPRESSION].given && !q->m[API_KEY_CONDITIONS].given) {
 		api_refuse(q, RESULT_INVALID,
 		           "Either the KeyConditions or KeyConditionExpression parameter must be "
 		           "specified in the request.");
 		return;
 	}
-	api_table(q, query);
+	api_table(q, open_index);
 }

@@ -16,13 +16,13 @@
 
 /* --- what may be asked -------------------------------------------------------------------------------------------- */
 
-static bool no(struct api_req *q, const char *before, struct bytes name, const char *after)
+static bool refuse_naming(struct api_req *q, const char *before, struct bytes name, const char *after)
 {
 	api_refuse(q, RESULT_INVALID, "%s%.*s%s", before, BYTES_ARG(name), after);
 	return false;
 }
 
-/* Appends the attributes that are asked for and that x does not project.  How many they are. */
+/* Append the requested attributes that x does not project.  Returns their number. */
 static size_t unprojected(const struct api_req *q, const struct index *x, struct buf *out)
 {
 	struct bytes *names = mem_new(EXPR_PROJECTION_NAMES_MAX * sizeof *names);
@@ -39,7 +39,7 @@ static size_t unprojected(const struct api_req *q, const struct index *x, struct
 	return missing;
 }
 
-static bool projects(struct api_req *q, const struct index *x)
+static bool check_projection(struct api_req *q, const struct index *x)
 {
 	struct buf *err = &q->failed;
 
@@ -73,7 +73,7 @@ static void note_lacking(void *arg, struct bytes name)
 	l->names[l->n++] = name;
 }
 
-bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf *err)
+bool op_query_index_projects(const struct index *x, struct bytes filter, struct buf *err)
 {
 	struct bytes names[LACKING_SHOWN_MAX];
 	struct lacking l = { .x = x, .names = names };
@@ -92,12 +92,12 @@ bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf
 	return false;
 }
 
-/* False after refusing.  A statement has a rule of its own, which it applies before it makes queries. */
-static bool filters(struct api_req *q, const struct index *x)
+/* False after refusing.  A PartiQL statement has its own rule, which it applies before it makes inner queries. */
+static bool check_filter(struct api_req *q, const struct index *x)
 {
 	buf_clear(&q->failed);
-	if (q->op->kind != API_OP_QUERY || q->told != NULL ||
-	    op_query_index_holds(x, q->prog[API_PROG_FILTER], &q->failed))
+	if (q->op->kind != API_OP_QUERY || q->on_outcome != NULL ||
+	    op_query_index_projects(x, q->prog[API_PROG_FILTER], &q->failed))
 		return true;
 	api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	return false;
@@ -107,12 +107,12 @@ static bool filters(struct api_req *q, const struct index *x)
  * False after refusing.  A local index can return any attribute, because the items of its rows are in the same
  * partition.
  */
-static bool allowed(struct api_req *q, const struct index *x)
+static bool check_index_allows(struct api_req *q, const struct index *x)
 {
 	bool all = x->projection == INDEX_ALL;
 
 	if (x->status == INDEX_CREATING)
-		return no(q, "Cannot read from backfilling global secondary index: ", x->name, "");
+		return refuse_naming(q, "Cannot read from backfilling global secondary index: ", x->name, "");
 	if (x->local)
 		return true;
 	if (api_true(q, API_CONSISTENT_READ, false)) {
@@ -120,12 +120,14 @@ static bool allowed(struct api_req *q, const struct index *x)
 		return false;
 	}
 	if (!all && api_is(q, API_SELECT, "ALL_ATTRIBUTES"))
-		return no(q, DJSON_PREFIX "Select type ALL_ATTRIBUTES is not supported for global secondary index ",
-		          x->name, " because its projection type is not ALL");
-	return all || q->prog[API_PROG_PROJECTION].n == 0 || projects(q, x);
+		return refuse_naming(q,
+		                     DJSON_PREFIX
+		                     "Select type ALL_ATTRIBUTES is not supported for global secondary index ",
+		                     x->name, " because its projection type is not ALL");
+	return all || q->prog[API_PROG_PROJECTION].n == 0 || check_projection(q, x);
 }
 
-static bool fetches(struct api_req *q, const struct index *x)
+static bool needs_fetch(struct api_req *q, const struct index *x)
 {
 	struct buf names = { .p = NULL };
 	bool yes = api_is(q, API_SELECT, "ALL_ATTRIBUTES");
@@ -140,16 +142,16 @@ static bool fetches(struct api_req *q, const struct index *x)
 
 /* --- where its rows are ------------------------------------------------------------------------------------------- */
 
-bool op_query_index_again(struct api_req *q)
+bool op_query_index_refetch(struct api_req *q)
 {
 	if (!q->refresh_due)
 		return false;
 	q->refresh_due = false; /* memds is asked now */
-	api_again(q);
+	api_reroute(q);
 	return true;
 }
 
-static void found(void *arg, enum result result, struct route_table *t)
+static void on_index_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct op_query_page *p = arg;
 	struct api_req *q = p->q;
@@ -157,7 +159,7 @@ static void found(void *arg, enum result result, struct route_table *t)
 	if (result == RESULT_OK) {
 		p->rows = route_hold(t);
 		p->next(p);
-	} else if (result != RESULT_NO_TABLE || !op_query_index_again(q)) {
+	} else if (result != RESULT_NO_TABLE || !op_query_index_refetch(q)) {
 		api_fail(q, RESULT_UNAVAILABLE, BYTES_NONE);
 	}
 }
@@ -167,7 +169,7 @@ static void find_rows(struct op_query_page *p)
 	struct route_table *t = route_cached(p->q->r, p->index->table);
 
 	if (t == NULL) {
-		route_fetch(p->q->r, p->index->table, BYTES_NONE, found, p);
+		route_fetch(p->q->r, p->index->table, BYTES_NONE, on_index_table_fetched, p);
 		return;
 	}
 	p->rows = route_hold(t);
@@ -188,16 +190,16 @@ void op_query_index_open(struct api_req *q, void (*next)(struct op_query_page *p
 	x = index_set_find(&q->table->indexes, name);
 	if (x != NULL && x->status == INDEX_DELETING)
 		x = NULL;
-	if ((x == NULL || x->status == INDEX_CREATING) && op_query_index_again(q))
+	if ((x == NULL || x->status == INDEX_CREATING) && op_query_index_refetch(q))
 		return;
 	if (x == NULL) {
-		no(q, "The table does not have the specified index: ", name, "");
+		refuse_naming(q, "The table does not have the specified index: ", name, "");
 		return;
 	}
-	if (!allowed(q, x) || !filters(q, x))
+	if (!check_index_allows(q, x) || !check_filter(q, x))
 		return;
 	p = op_query_page_new(q, x);
-	p->fetch = fetches(q, x);
+	p->fetch = needs_fetch(q, x);
 	p->next = next;
 	if (x->local)
 		next(p);

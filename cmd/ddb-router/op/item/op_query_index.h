@@ -17,16 +17,16 @@
 void op_query_index_open(struct api_req *q, void (*next)(struct op_query_page *p));
 
 /*
- * Does x project every attribute that the filter names?  If not, the API's text is appended to err.  A Query needs this
- * of local indexes too, because the service filters rows before it fetches their items.  To a Scan such an attribute is
- * missing.
+ * True if x projects every attribute that the filter names.  Otherwise DynamoDB's message is appended to err.  A Query
+ * needs this for local indexes too, because DynamoDB filters rows before it fetches their items.  A Scan treats such an
+ * attribute as missing.
  */
-bool op_query_index_holds(const struct index *x, struct bytes filter, struct buf *err);
+bool op_query_index_projects(const struct index *x, struct bytes filter, struct buf *err);
 
 /*
- * The request does not fit the table's definition.  If the definition is from the cache, get it anew and begin again.
- * False if it is new.
+ * For a request that does not fit the table's definition: if the definition came from the cache, fetch it and start
+ * again.  Returns false if it has just been fetched.
  */
-bool op_query_index_again(struct api_req *q);
+bool op_query_index_refetch(struct api_req *q);
 
 #endif

@@ -12,7 +12,7 @@
 #include "proto/msg.h"
 #include "throttle/throttle.h"
 
-/* Longer than what can follow a partition's first key in a key of an item: see below(). */
+/* Longer than anything that can follow a partition's first key in an item's key; see append_key_below. */
 #define ITEM_TAIL_MAX (2 * (KEY_PARTITION_BYTES_MAX + KEY_SORT_BYTES_MAX) + 64)
 
 /* --- what was asked for ------------------------------------------------------------------------------------------- */
@@ -67,7 +67,7 @@ static void page_free(void *own)
 	struct op_query_page *p = own;
 
 	p->q->r->held_bytes -= p->items.n;
-	if (p->refresh_due) /* refused before its place was known */
+	if (p->refresh_due) /* refused before its first key was known */
 		route_refresh(p->q->r, p->rows, BYTES_NONE);
 	route_release(p->rows);
 	buf_fini(&p->low);
@@ -84,7 +84,7 @@ struct op_query_page *op_query_page_new(struct api_req *q, const struct index *x
 	struct op_query_page *p = mem_new(sizeof *p);
 	int64_t limit = q->m[API_LIMIT].given ? q->m[API_LIMIT].i : 0;
 
-	if (q->own_free != NULL) /* of an attempt that found the table outdated */
+	if (q->own_free != NULL) /* left from an attempt with an outdated table */
 		q->own_free(q->own);
 	p->q = q;
 	p->index = x;
@@ -100,8 +100,8 @@ struct op_query_page *op_query_page_new(struct api_req *q, const struct index *x
 
 /* --- where a page starts ------------------------------------------------------------------------------------------ */
 
-/* How many attributes the key has: the index's may be the table's as well. */
-static size_t attributes(const struct key_schema *s)
+/* A key attribute of the index may also be one of the table, and then counts once. */
+static size_t count_key_attributes(const struct key_schema *s)
 {
 	size_t n = 0;
 
@@ -113,10 +113,10 @@ static size_t attributes(const struct key_schema *s)
 /*
  * Does item have valid values for the parts of the key by which rows are read?  If not, the reason is appended to why.
  */
-static bool own_parts(const struct op_query_page *p, struct bytes item, struct buf *why)
+static bool check_key_parts(const struct op_query_page *p, struct bytes item, struct buf *why)
 {
 	size_t n = p->index != NULL ? p->index->own : p->key->n;
-	enum key_result result = item_count(item) == attributes(p->key) ? KEY_OK : KEY_MISSING;
+	enum key_result result = item_count(item) == count_key_attributes(p->key) ? KEY_OK : KEY_MISSING;
 
 	for (size_t i = 0; result == KEY_OK && i < n; i++) {
 		struct value v;
@@ -131,7 +131,7 @@ static bool own_parts(const struct op_query_page *p, struct bytes item, struct b
 	return result == KEY_OK;
 }
 
-/* The service checks the key twice, with different messages; for the scan of a table only once. */
+/* DynamoDB checks the key twice, with different messages; for the scan of a table only once. */
 bool op_query_page_start(struct op_query_page *p, struct buf *why)
 {
 	const struct api_value *given = &p->q->m[API_EXCLUSIVE_START_KEY];
@@ -142,7 +142,7 @@ bool op_query_page_start(struct op_query_page *p, struct buf *why)
 
 	if (!given->given)
 		return true;
-	if ((p->index != NULL || p->q->op->kind == API_OP_QUERY) && !own_parts(p, given->s, why))
+	if ((p->index != NULL || p->q->op->kind == API_OP_QUERY) && !check_key_parts(p, given->s, why))
 		return false;
 	result = (p->index != NULL ? key_of_item : key_of_exact)(&key, p->q->r->hasher, base, given->s, &part);
 	if (result == KEY_OK && p->index == NULL)
@@ -170,10 +170,10 @@ static void write_items(struct json_write *w, struct bytes items)
 	}
 }
 
-/* LastEvaluatedKey, or BYTES_NONE: no row was looked at, or it has no key of this table, and the peer is at fault. */
+/* Build LastEvaluatedKey.  BYTES_NONE if no row was read, or if the node has sent a key that does not fit the table. */
 static struct bytes last_key(struct op_query_page *p)
 {
-	struct item_build *b = &p->q->item; /* ExclusiveStartKey was there, and is p->start now */
+	struct item_build *b = &p->q->item; /* it held ExclusiveStartKey, which is in p->start now */
 
 	item_build_reset(b);
 	item_build_item(b);
@@ -182,7 +182,7 @@ static struct bytes last_key(struct op_query_page *p)
 	return item_build_view(b);
 }
 
-static struct api_units consumed(const struct op_query_page *p)
+static struct api_units consumed_units(const struct op_query_page *p)
 {
 	uint64_t halves = p->half_units + p->part_half_units;
 	struct api_units u = { .table = halves };
@@ -194,43 +194,43 @@ static struct api_units consumed(const struct op_query_page *p)
 	return u;
 }
 
-/* The limit that is read from: a global index has its own. */
+/* The global index whose throughput the read uses, or NULL for the table's. */
 static const struct index *limited_by(const struct op_query_page *p)
 {
 	return p->index != NULL && !p->index->local ? p->index : NULL;
 }
 
-static void settle(const struct op_query_page *p)
+static void settle_units(const struct op_query_page *p)
 {
 	const struct api_req *q = p->q;
 	struct api_units u;
 
-	if (!throttle_holds(q->r, q->table))
+	if (!throttle_applies(q->r, q->table))
 		return;
-	u = consumed(p);
+	u = consumed_units(p);
 	throttle_settle(q->r, q->table, limited_by(p), THROTTLE_READ, &u, capacity_read_halves(0, p->consistent));
 	api_units_fini(&u);
 }
 
-static void tell(struct op_query_page *p, struct bytes items, bool more)
+static void end_inner(struct op_query_page *p, struct bytes items, bool more)
 {
-	struct api_units u = consumed(p);
+	struct api_units u = consumed_units(p);
 
-	api_told(p->q, &(struct api_outcome){ .result = RESULT_OK,
-	                                      .items = buf_view(&p->items),
-	                                      .more = items,
-	                                      .looked_at = p->scanned,
-	                                      .read_bytes = p->read_bytes - p->q->page_bytes,
-	                                      .last_key = last_key(p),
-	                                      .unfinished = more,
-	                                      .units = &u });
+	api_inner_end(p->q, &(struct api_outcome){ .result = RESULT_OK,
+	                                           .items = buf_view(&p->items),
+	                                           .more = items,
+	                                           .looked_at = p->scanned,
+	                                           .read_bytes = p->read_bytes - p->q->page_bytes,
+	                                           .last_key = last_key(p),
+	                                           .unfinished = more,
+	                                           .units = &u });
 	api_units_fini(&u);
 }
 
 static void write_consumed(struct json_write *w, const struct op_query_page *p)
 {
 	const struct api_req *q = p->q;
-	struct api_units u = consumed(p);
+	struct api_units u = consumed_units(p);
 
 	api_consumed(w, q, q->table_name, &q->table->indexes, &u);
 	api_units_fini(&u);
@@ -242,9 +242,9 @@ static void answer(struct op_query_page *p, struct bytes items, bool more)
 	struct json_write *w;
 	struct bytes last;
 
-	settle(p);
-	if (q->told != NULL) {
-		tell(p, items, more);
+	settle_units(p);
+	if (q->on_outcome != NULL) {
+		end_inner(p, items, more);
 		return;
 	}
 	w = api_begin(q);
@@ -270,14 +270,14 @@ static void answer(struct op_query_page *p, struct bytes items, bool more)
 
 /* --- from partition to partition ---------------------------------------------------------------------------------- */
 
-static void set(struct buf *b, struct bytes v)
+static void set_buf(struct buf *b, struct bytes v)
 {
 	buf_clear(b);
 	buf_bytes(b, v);
 }
 
-/* Where the page begins: behind the start key, or at the beginning of the range. */
-static struct bytes from(const struct op_query_page *p)
+/* Where the page begins: after the start key, or at the beginning of the range. */
+static struct bytes first_key(const struct op_query_page *p)
 {
 	return buf_view(p->start.n > 0 ? &p->start : p->reverse ? &p->high : &p->low);
 }
@@ -286,30 +286,30 @@ static struct bytes from(const struct op_query_page *p)
  * How much of API_PAGE_BYTES_MAX the page uses, with n more bytes of items.  For fetched items their own size counts,
  * not that of the rows.
  */
-static uint64_t filled(const struct op_query_page *p, size_t n)
+static uint64_t page_bytes_used(const struct op_query_page *p, size_t n)
 {
 	return p->read_bytes + (p->fetch ? p->items.n + n : 0);
 }
 
 /* The lower of two ends of ranges; empty: to the end. */
-static struct bytes lower(struct bytes a, struct bytes b)
+static struct bytes lower_end(struct bytes a, struct bytes b)
 {
 	return a.n == 0 || (b.n > 0 && bytes_cmp(b, a) < 0) ? b : a;
 }
 
 /*
- * No scan asks for keys behind the end of its partition.  So a partition that has been split refuses the scan, and
- * tells where the others are.  It would end the page early otherwise, and the keys behind it would be missed.
+ * A scan names the end of the partition as the router knows it.  So a partition that has been split refuses the scan,
+ * and reports its child.  Otherwise the router would continue at the old end, and miss the child's keys.
  */
-static void encode(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
-                   struct buf *out)
+static void encode_scan(void *arg, const struct route_table *t, const struct route_part *part, unsigned version,
+                        struct buf *out)
 {
 	struct op_query_page *p = arg;
 	const struct api_req *q = p->q;
 	const struct route_table *rows = p->rows != NULL ? p->rows : q->table;
-	struct bytes begin = p->reverse ? lower(from(p), part->high) : from(p);
+	struct bytes begin = p->reverse ? lower_end(first_key(p), part->high) : first_key(p);
 
-	set(&p->edge, p->reverse ? part->low : part->high);
+	set_buf(&p->edge, p->reverse ? part->low : part->high);
 	msg_put_scan(out,
 	             &(struct msg_scan){ .group = part->group,
 	                                 .table = rows->table.id,
@@ -318,10 +318,11 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	                                 .reverse = p->reverse,
 	                                 .count_only = p->count_only,
 	                                 .from = begin,
-	                                 .to = p->reverse ? buf_view(&p->low) : lower(buf_view(&p->high), part->high),
+	                                 .to = p->reverse ? buf_view(&p->low)
+	                                                  : lower_end(buf_view(&p->high), part->high),
 	                                 .from_exclusive = p->reverse || p->start.n > 0,
 	                                 .limit = p->limit > 0 ? p->limit - p->scanned : 0,
-	                                 .bytes_max = (uint32_t)(API_PAGE_BYTES_MAX - filled(p, 0)),
+	                                 .bytes_max = (uint32_t)(API_PAGE_BYTES_MAX - page_bytes_used(p, 0)),
 	                                 .filter = q->prog[API_PROG_FILTER],
 	                                 .projection = q->prog[API_PROG_PROJECTION],
 	                                 .index = p->index != NULL && p->index->local ? p->index->id : 0,
@@ -342,10 +343,10 @@ static bool at_end(const struct op_query_page *p)
 }
 
 /*
- * Append a string that is less than edge, and not less than any key below edge.  So it lies in the partition before
+ * Append a key that is less than edge, and not less than any valid key below edge.  So it lies in the partition before
  * edge.  edge is not empty.
  */
-static void below(struct buf *out, struct bytes edge, size_t tail)
+static void append_key_below(struct buf *out, struct bytes edge, size_t tail)
 {
 	uint8_t last = edge.p[edge.n - 1];
 
@@ -357,44 +358,44 @@ static void below(struct buf *out, struct bytes edge, size_t tail)
 	out->n += tail;
 }
 
-static void got(void *arg, enum result result, struct route_table *t, struct bytes body);
+static void on_page(void *arg, enum result result, struct route_table *t, struct bytes body);
 
-static void ask(struct op_query_page *p, struct bytes key)
+static void scan_partition(struct op_query_page *p, struct bytes key)
 {
 	struct call_request call = {
 		.kind = call_is_consistent(p->q->r, p->consistent) ? CALL_READ_LEADER : CALL_READ_ANY,
 		.type = MSG_scan,
 		.key = key,
 		.deadline_ms = p->q->deadline_ms,
-		.encode = encode,
-		.done = got,
+		.encode = encode_scan,
+		.done = on_page,
 		.arg = p,
 	};
 
 	call_start(p->q->r, p->rows != NULL ? p->rows : p->q->table, &call);
 }
 
-static void next(struct op_query_page *p)
+static void scan_next_partition(struct op_query_page *p)
 {
 	struct buf key = { .p = NULL };
 
 	p->half_units += p->part_half_units;
 	p->part_bytes = p->part_half_units = 0;
 	if (p->reverse)
-		below(&key, buf_view(&p->edge), p->index != NULL ? KEY_BYTES_MAX : ITEM_TAIL_MAX);
+		append_key_below(&key, buf_view(&p->edge), p->index != NULL ? KEY_BYTES_MAX : ITEM_TAIL_MAX);
 	else
 		buf_bytes(&key, buf_view(&p->edge));
-	ask(p, buf_view(&key));
+	scan_partition(p, buf_view(&key));
 	buf_fini(&key);
 }
 
-static void failed(struct op_query_page *p, enum result result, struct bytes text)
+static void on_scan_failed(struct op_query_page *p, enum result result, struct bytes text)
 {
 	struct api_req *q = p->q;
 
 	/* The name belongs to another table now, or the index was deleted; and nothing was read yet. */
 	if (p->last_key.n == 0 && (result == RESULT_STALE_SCHEMA || (result == RESULT_NO_TABLE && p->index != NULL))) {
-		api_again(q);
+		api_reroute(q);
 		return;
 	}
 	/*
@@ -411,13 +412,13 @@ static void failed(struct op_query_page *p, enum result result, struct bytes tex
 /* Must the page end here, with n more bytes of items?  A page without a last key goes on. */
 static bool no_room(const struct op_query_page *p, size_t n)
 {
-	return p->last_key.n > 0 &&
-	       (filled(p, n) >= API_PAGE_BYTES_MAX || (n > 0 && p->q->r->held_bytes + n > ROUTER_HELD_BYTES_MAX));
+	return p->last_key.n > 0 && (page_bytes_used(p, n) >= API_PAGE_BYTES_MAX ||
+	                             (n > 0 && p->q->r->held_bytes + n > ROUTER_HELD_BYTES_MAX));
 }
 
 /*
- * Each partition is rounded up by itself, and costs one step even if it is empty: the service charges 4 units for a
- * consistent Scan of a new table on demand, which has four.
+ * Each partition is rounded up separately, and costs the minimum even if it is empty.  DynamoDB charges 4 units for a
+ * consistent Scan of a new on-demand table, which has four partitions.
  */
 static void add_read(struct op_query_page *p, uint64_t bytes)
 {
@@ -426,7 +427,7 @@ static void add_read(struct op_query_page *p, uint64_t bytes)
 	p->part_half_units = capacity_read_halves(p->part_bytes, p->consistent);
 }
 
-static void got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_page(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_query_page *p = arg;
 	struct msg_page m = { .result = RESULT_OK };
@@ -434,7 +435,7 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 
 	(void)t;
 	if (result != RESULT_OK || !readable) {
-		failed(p, result != RESULT_OK ? result : RESULT_INTERNAL, readable ? m.text : BYTES_NONE);
+		on_scan_failed(p, result != RESULT_OK ? result : RESULT_INTERNAL, readable ? m.text : BYTES_NONE);
 		return;
 	}
 	p->count += m.count;
@@ -442,9 +443,9 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	add_read(p, m.read_bytes);
 	p->fetched_units += m.fetched_units;
 	if (m.last_key.n > 0)
-		set(&p->last_key, m.last_key);
+		set_buf(&p->last_key, m.last_key);
 	/*
-	 * A page that has reached its Limit gets a LastEvaluatedKey even if no items follow, because the service does
+	 * A page that has reached its Limit gets a LastEvaluatedKey even if no items follow, because DynamoDB does
 	 * not look ahead.  It gets none if that key would be refused as the start of the next page.
 	 */
 	limited = p->limit > 0 && p->scanned >= p->limit && !op_query_page_over(p, buf_view(&p->last_key));
@@ -457,10 +458,10 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 	buf_bytes(&p->items, m.items);
 	p->q->r->held_bytes += m.items.n;
 	if (m.paused.n > 0) {
-		set(&p->start, m.paused);
-		ask(p, buf_view(&p->start));
+		set_buf(&p->start, m.paused);
+		scan_partition(p, buf_view(&p->start));
 	} else {
-		next(p);
+		scan_next_partition(p);
 	}
 }
 
@@ -468,9 +469,9 @@ void op_query_page_run(struct op_query_page *p)
 {
 	if (!throttle_admit(p->q, limited_by(p), THROTTLE_READ, BYTES_NONE, capacity_read_halves(0, p->consistent)))
 		return;
-	api_routed(p->q, p->rows == NULL ? from(p) : BYTES_NONE);
+	api_refresh_route(p->q, p->rows == NULL ? first_key(p) : BYTES_NONE);
 	if (p->refresh_due)
-		route_refresh(p->q->r, p->rows, from(p));
+		route_refresh(p->q->r, p->rows, first_key(p));
 	p->refresh_due = false;
-	ask(p, from(p));
+	scan_partition(p, first_key(p));
 }

@@ -14,8 +14,8 @@
 
 struct op_query_page {
 	struct api_req *q;
-	const struct index *index;    /* of q->table, whose rows and keys are meant; NULL: items */
-	const struct key_schema *key; /* of these */
+	const struct index *index;    /* the index of q->table that is read; NULL: the table itself */
+	const struct key_schema *key; /* of that index or table */
 	struct buf low, high;         /* low <= key < high; high empty: to the end */
 	struct buf start;             /* key of ExclusiveStartKey, within low..high; empty: none */
 	bool reverse;
@@ -23,33 +23,33 @@ struct op_query_page {
 
 	/* private */
 	bool count_only, consistent;
-	bool fetch;                            /* of the items behind a local index's rows */
-	struct route_table *rows;              /* held: of a global index; NULL: they are the table's */
-	bool refresh_due;                      /* memds has not been asked about rows */
-	void (*next)(struct op_query_page *p); /* when rows are found */
+	bool fetch;               /* fetch the items that a local index's rows refer to */
+	struct route_table *rows; /* held: the hidden table of a global index; NULL: the rows are in q->table */
+	bool refresh_due;         /* memds has not been asked about `rows` yet */
+	void (*next)(struct op_query_page *p); /* called when `rows` is found */
 	uint32_t limit;                        /* 0: none */
 	uint32_t count, scanned;
 	uint64_t read_bytes, fetched_units;
 	uint64_t part_bytes, part_half_units; /* of the partition asked last */
 	uint64_t half_units;                  /* of those before it */
 	struct buf items;                     /* of the partitions before the last one asked */
-	struct buf last_key;                  /* looked at; empty: none yet */
+	struct buf last_key;                  /* of the last row read; empty: none yet */
 	struct buf edge;                      /* end, in the page's direction, of the partition asked last */
 };
 
-/* The rules of Select.  False after refusing. */
+/* Check Select against the projection and IndexName.  False after refusing. */
 bool op_query_page_select(struct api_req *q);
 
-/* The page of q, to be filled in.  It becomes q->own. */
+/* Make the page of q, for the caller to fill in.  It becomes q->own. */
 struct op_query_page *op_query_page_new(struct api_req *q, const struct index *x);
 
 /*
- * Encode ExclusiveStartKey, if there is one, as p->start.  Of an index it has the attributes of the index's key and of
- * the table's.  False if it is none, with the API's text appended to why.
+ * Encode ExclusiveStartKey, if given, into p->start.  For an index it has the key attributes of the index and of the
+ * table.  If it is invalid: false, with DynamoDB's message appended to why.
  */
 bool op_query_page_start(struct op_query_page *p, struct buf *why);
 
-/* Is there no room in the range, in the page's direction, for a key behind this one of its keys?  No key: false. */
+/* True if no key can follow this one in the range, in the page's direction.  False for an empty key. */
 bool op_query_page_over(const struct op_query_page *p, struct bytes key);
 
 /* Collect the page and answer the request. */

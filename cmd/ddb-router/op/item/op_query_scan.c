@@ -35,7 +35,7 @@ static void segment_low(struct buf *out, uint64_t segment, uint64_t total)
 	}
 }
 
-static bool segments_make_sense(struct api_req *q)
+static bool check_segments(struct api_req *q)
 {
 	const struct api_value *segment = &q->m[API_SEGMENT], *total = &q->m[API_TOTAL_SEGMENTS];
 
@@ -57,7 +57,7 @@ static bool segments_make_sense(struct api_req *q)
 	return false;
 }
 
-static bool start(struct op_query_page *p)
+static bool check_start_key(struct op_query_page *p)
 {
 	struct api_req *q = p->q;
 	struct buf why = { .p = NULL };
@@ -76,7 +76,7 @@ static bool start(struct op_query_page *p)
 	return ok && within;
 }
 
-static void run(struct op_query_page *p)
+static void run_scan(struct op_query_page *p)
 {
 	const struct api_value *segment = &p->q->m[API_SEGMENT], *total = &p->q->m[API_TOTAL_SEGMENTS];
 
@@ -84,17 +84,17 @@ static void run(struct op_query_page *p)
 		segment_low(&p->low, (uint64_t)segment->i, (uint64_t)total->i);
 	if (segment->given && segment->i + 1 < total->i)
 		segment_low(&p->high, (uint64_t)segment->i + 1, (uint64_t)total->i);
-	if (start(p))
+	if (check_start_key(p))
 		op_query_page_run(p);
 }
 
-static void scan(struct api_req *q)
+static void open_index(struct api_req *q)
 {
-	op_query_index_open(q, run);
+	op_query_index_open(q, run_scan);
 }
 
 void op_query_scan(struct api_req *q)
 {
-	if (op_query_page_select(q) && segments_make_sense(q))
-		api_table(q, scan);
+	if (op_query_page_select(q) && check_segments(q))
+		api_table(q, open_index);
 }

@@ -16,17 +16,15 @@
 #define HASH_N 16
 
 /* clang-format off */
-/* clang-format off */
 const uint8_t op_partiql_members[] = {
 	API_STATEMENT | API_REQUIRED, API_PARAMETERS, API_CONSISTENT_READ,          API_NEXT_TOKEN,
 	API_RETURN_CONSUMED_CAPACITY, API_LIMIT,      API_RETURN_VALUES_ON_FAILURE, API_NO_MEMBER,
 };
 /* clang-format on */
-/* clang-format on */
 
 /* --- NextToken ---------------------------------------------------------------------------------------------------- */
 
-static void hash(const struct op_partiql_given *g, struct buf *out)
+static void append_statement_hash(const struct op_partiql_given *g, struct buf *out)
 {
 	uint8_t digest[EVP_MAX_MD_SIZE], n[8];
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
@@ -44,7 +42,7 @@ static void write_token(struct json_write *w, const struct op_partiql_run *r)
 	struct buf token = { 0 };
 
 	buf_u8(&token, VERSION);
-	hash(r->given, &token);
+	append_statement_hash(r->given, &token);
 	buf_varint(&token, r->at);
 	buf_bytes(&token, buf_view(&r->start));
 	json_write_name(w, "NextToken");
@@ -60,7 +58,7 @@ static bool read_token(struct op_partiql_run *r, struct bytes text)
 	bool ok = json_base64_decode(text, bytes, &n);
 	struct cur c = cur_of((struct bytes){ bytes, n });
 
-	hash(r->given, &wanted);
+	append_statement_hash(r->given, &wanted);
 	ok = ok && cur_u8(&c) == VERSION && bytes_eq(cur_bytes(&c, HASH_N), buf_view(&wanted));
 	r->at = cur_varint(&c);
 	ok = ok && !c.bad && r->at < PARTIQL_READS_MAX && (cur_rest(&c).n == 0 || item_check(cur_rest(&c)));
@@ -98,7 +96,7 @@ static void refuse(struct api_req *q, const struct op_partiql_run *r)
 		api_fail(q, r->result, buf_view(&r->text));
 }
 
-static void done(struct op_partiql *all)
+static void on_executed(struct op_partiql *all)
 {
 	struct op_partiql_run *r = all->run;
 	struct api_req *q = all->q;
@@ -121,9 +119,9 @@ static void done(struct op_partiql *all)
 	api_end(q);
 }
 
-static void prepared(struct op_partiql *all)
+static void on_prepared(struct op_partiql *all)
 {
-	op_partiql_start(all, done);
+	op_partiql_start(all, on_executed);
 }
 
 void op_partiql(struct api_req *q)
@@ -136,5 +134,5 @@ void op_partiql(struct api_req *q)
 	if (q->m[API_NEXT_TOKEN].given && !read_token(all->run, q->m[API_NEXT_TOKEN].s))
 		api_refuse(q, RESULT_INVALID, "Invalid NextToken");
 	else
-		op_partiql_prepare(all, prepared);
+		op_partiql_prepare(all, on_prepared);
 }

@@ -1,11 +1,13 @@
 /*
- * op_partiql: ExecuteStatement, BatchExecuteStatement and ExecuteTransaction.  A statement becomes requests to the
- * older operations, which are carried out inside this one (api_inner), one after the other; a transaction becomes an
- * op_tx.
+ * op_partiql: ExecuteStatement, BatchExecuteStatement and ExecuteTransaction.  A statement runs as a sequence of inner
+ * requests (api_inner) to GetItem, Query and the like.  A transaction becomes an op_tx.
  *
- *   op_partiql.c        ExecuteStatement                op_partiql_read.c   what all three find in a request
- *   op_partiql_batch.c  BatchExecuteStatement           op_partiql_run.c    carries out one statement
+ *   op_partiql.c        ExecuteStatement
+ *   op_partiql_batch.c  BatchExecuteStatement
  *   op_partiql_tx.c     ExecuteTransaction
+ *   op_partiql_read.c   reads and validates the requests of all three
+ *   op_partiql_run.c    executes one statement
+ *
  * Source: API reference of the three; partiql/partiql.h has the language.
  * Does not: talk to nodes.
  */
@@ -26,7 +28,7 @@ void op_partiql_batch(struct api_req *q); /* BatchExecuteStatement */
 void op_partiql_tx(struct api_req *q);    /* ExecuteTransaction */
 extern const uint8_t op_partiql_members[], op_partiql_batch_members[], op_partiql_tx_members[];
 enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
-void op_partiql_test(struct api_req *q);
+void op_partiql_validate(struct api_req *q);
 
 /* A statement as the request has it. */
 struct op_partiql_given {
@@ -35,7 +37,7 @@ struct op_partiql_given {
 	bool values_given;
 	struct buf bytes;            /* what the parameters point to */
 	struct bytes *value;         /* at most PARTIQL_TEXT_MAX of them */
-	size_t values_n, values_cap; /* values_n: as given */
+	size_t values_n, values_cap; /* values_n: in the request; may be more than were kept */
 	struct buf invalid;          /* what is wrong with the first bad parameter; empty: all are good */
 };
 
@@ -50,24 +52,24 @@ struct op_partiql_run {
 	struct bytes table_name;
 	struct route_table *table; /* held */
 	bool refresh_due;
-	bool single;                /* of a batch: a SELECT must name one key, and nothing else */
+	bool single;                /* in a batch: a SELECT must name one key, and nothing else */
 	uint32_t limit;             /* 0: none */
 	struct partiql_plan plan;   /* of a SELECT */
-	struct item_build key;      /* of the read or write in hand; not of an INSERT */
-	struct buf condition, what; /* programs: WHERE; the projection or the changes */
+	struct item_build key;      /* of the current read or write; not used by INSERT */
+	struct buf condition, what; /* compiled: WHERE; the projection or the update */
 	unsigned restarts;
 
-	/* Where a SELECT begins, from a NextToken, and afterwards where the next page does. */
+	/* Where a SELECT starts, from a NextToken.  Afterwards: where its next page starts. */
 	size_t at;        /* index in plan.read */
 	struct buf start; /* ExclusiveStartKey; empty: none */
 
 	/* The outcome */
 	enum result result;
-	struct buf text;     /* why not; empty: as result.def says */
+	struct buf text;     /* error message; empty: the one from result.def */
 	struct buf items;    /* each with its length; or one that failed a condition */
-	struct buf last_key; /* of the last item that was looked at */
+	struct buf last_key; /* of the last item read */
 	uint32_t looked_at;
-	/* of the page: what nodes have read, and the conditions that they were sent */
+	/* for this page: bytes that nodes have read, and bytes of conditions sent to them */
 	uint64_t read_bytes, filter_bytes;
 	bool unfinished; /* there are more pages */
 	struct api_units units;
@@ -76,11 +78,11 @@ struct op_partiql_run {
 struct op_partiql {
 	struct api_req *q;
 	struct op_partiql_given *given;
-	size_t n, cap;              /* n: as given, may be more than are kept */
+	size_t n, cap;              /* n: in the request; may be more than were kept */
 	struct op_partiql_run *run; /* n of them, or NULL */
 	unsigned pending;
 	bool started;                         /* false: the statements are being prepared */
-	void (*done)(struct op_partiql *all); /* when all statements are prepared, or carried out */
+	void (*done)(struct op_partiql *all); /* called when all statements are prepared, or executed */
 };
 
 void op_partiql_free(void *own);
@@ -89,26 +91,27 @@ void op_partiql_free(void *own);
 void op_partiql_runs(struct op_partiql *all);
 void op_partiql_runs_free(struct op_partiql *all);
 /*
- * Parse all statements, find their tables and plan them, then call done.  No item is read or written.  A refused run
- * has its result.
+ * Parse all statements, find their tables and plan them, then call done.  No item is read or written.  A refused
+ * statement has its error in `result`.
  */
 void op_partiql_prepare(struct op_partiql *all, void (*done)(struct op_partiql *all));
-/* After that: carry out, all at once, those that were not refused, then call done. */
+/* After op_partiql_prepare: execute the statements that were not refused, all at once, then call done. */
 void op_partiql_start(struct op_partiql *all, void (*done)(struct op_partiql *all));
-/*
- * Between the two, of a write or a single SELECT that was not refused: an item with the attributes of its key.  An
- * INSERT's may lack them.
- */
+/* An item with the key attributes of a prepared write or `single` SELECT.  The item of an INSERT may lack them. */
 struct bytes op_partiql_row(const struct op_partiql_run *r);
-/* Add u to sum.  Each counts by its own definition of the table's indexes. */
+/* Add u to sum.  Each of the two numbers its indexes by its own index_set. */
 void op_partiql_add_units(struct api_units *sum, const struct index_set *sum_indexes, const struct api_units *u,
                           const struct index_set *indexes);
 
-/* Parse s, whose text and parameters are given; false with the message.  Call partiql_fini in either case. */
+/*
+ * Parse a statement with its parameters into s.  On failure: false, with the message in err.  Call partiql_fini in
+ * either case.
+ */
 bool op_partiql_parse(struct partiql *s, const struct op_partiql_given *given, struct buf *err);
 /*
- * Append the program of a write's condition, or nothing if it has none.  An INSERT needs that there is no item.  A
- * DELETE succeeds then, whatever WHERE says.  Call it once, after partiql_key.  False with the message.
+ * Append the program of a write's condition, if it has one.  An INSERT requires that the item does not exist.  A DELETE
+ * of a missing item succeeds, whatever WHERE says.  Call this once, after partiql_key.  On failure: false, with the
+ * message in err.
  */
 bool op_partiql_condition(struct partiql *s, const struct key_schema *key, struct buf *out, struct buf *err);
 

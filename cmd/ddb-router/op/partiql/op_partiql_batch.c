@@ -57,8 +57,8 @@ static struct bytes message_of(const struct op_partiql_run *r)
 }
 
 /*
- * Without room for its item a SELECT fails.  A write keeps its outcome, because it must not be sent again, and only
- * lacks the item.
+ * A SELECT fails if its item does not fit.  A write keeps its outcome, because the client must not repeat it, and only
+ * omits the item.
  */
 static void write_response(struct json_write *w, const struct op_partiql_run *r, bool room)
 {
@@ -102,8 +102,8 @@ static bool same_table(const struct op_partiql_run *a, const struct op_partiql_r
 }
 
 /*
- * The entry of a table, unless an earlier statement has written it.  first has succeeded; writes that failed their
- * conditions count, too.
+ * Write the entry of first's table, unless an earlier statement has done so.  first has succeeded.  Writes that failed
+ * their conditions count, too.
  */
 static void write_consumed(struct json_write *w, const struct op_partiql *all, const struct op_partiql_run *first)
 {
@@ -120,7 +120,7 @@ static void write_consumed(struct json_write *w, const struct op_partiql *all, c
 	api_units_fini(&sum);
 }
 
-static void done(struct op_partiql *all)
+static void on_executed(struct op_partiql *all)
 {
 	struct api_req *q = all->q;
 	struct json_write *w = api_begin(q);
@@ -162,16 +162,16 @@ static bool has_duplicates(const struct op_partiql *all)
 	return twice;
 }
 
-static void prepared(struct op_partiql *all)
+static void on_prepared(struct op_partiql *all)
 {
 	if (has_duplicates(all))
 		api_refuse(all->q, RESULT_INVALID, "Provided list of item keys contains duplicates");
 	else
-		op_partiql_start(all, done);
+		op_partiql_start(all, on_executed);
 }
 
-/* Reads and writes do not mix.  Statements that cannot be read count as neither. */
-static bool mixed(const struct op_partiql *all)
+/* Statements that cannot be parsed count as neither reads nor writes. */
+static bool mixes_reads_and_writes(const struct op_partiql *all)
 {
 	bool some[2] = { false, false };
 
@@ -191,7 +191,7 @@ void op_partiql_batch(struct api_req *q)
 {
 	struct op_partiql *all = q->own;
 
-	if (mixed(all)) {
+	if (mixes_reads_and_writes(all)) {
 		/* unconfirmed */
 		api_refuse(q, RESULT_INVALID, "A batch must consist of either read statements or write statements");
 		return;
@@ -199,5 +199,5 @@ void op_partiql_batch(struct api_req *q)
 	op_partiql_runs(all);
 	for (size_t i = 0; i < all->n; i++)
 		all->run[i].single = true;
-	op_partiql_prepare(all, prepared);
+	op_partiql_prepare(all, on_prepared);
 }

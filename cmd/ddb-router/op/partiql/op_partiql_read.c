@@ -23,8 +23,8 @@ void op_partiql_free(void *own)
 	free(all);
 }
 
-/* ExecuteStatement has one statement, which is there from the start. */
-static struct op_partiql *own(struct api_req *q)
+/* Allocate the request's state on first use. */
+static struct op_partiql *state_of(struct api_req *q)
 {
 	struct op_partiql *all = q->own;
 
@@ -37,7 +37,7 @@ static struct op_partiql *own(struct api_req *q)
 	return all;
 }
 
-static struct op_partiql_given *add(struct op_partiql *all)
+static struct op_partiql_given *add_statement(struct op_partiql *all)
 {
 	if (all->n == all->cap) {
 		all->cap = all->cap > 0 ? 2 * all->cap : 1;
@@ -130,16 +130,16 @@ static enum djson_result read_element(struct api_req *q, struct op_partiql_given
 
 enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
-	struct op_partiql *all = own(q);
+	struct op_partiql *all = state_of(q);
 	enum djson_result result = DJSON_OK;
 
 	if (m == API_PARAMETERS)
-		return read_values(q, all->n > 0 ? &all->given[0] : add(all), r, e);
+		return read_values(q, all->n > 0 ? &all->given[0] : add_statement(all), r, e);
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
 	while (result == DJSON_OK && djson_more(r)) {
 		if (all->n < KEPT_MAX) {
-			result = read_element(q, add(all), r, e);
+			result = read_element(q, add_statement(all), r, e);
 		} else {
 			all->n++;
 			result = djson_skip(r, e);
@@ -150,7 +150,7 @@ enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct j
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-static size_t characters(struct bytes text)
+static size_t count_characters(struct bytes text)
 {
 	size_t n = 0;
 
@@ -159,32 +159,32 @@ static size_t characters(struct bytes text)
 	return n;
 }
 
-static void test_length(struct api_req *q, const char *where, struct bytes text, size_t max)
+static void validate_length(struct api_req *q, const char *where, struct bytes text, size_t max)
 {
 	char what[80];
 
 	snprintf(what, sizeof what, "Member must have length less than or equal to %zu", max);
 	if (text.n == 0)
 		api_constraint(q, where, BYTES_LIT(""), "Member must have length greater than or equal to 1");
-	else if (characters(text) > max)
+	else if (count_characters(text) > max)
 		api_constraint(q, where, text, what);
 }
 
-static void test_given(struct api_req *q, const char *list, size_t i, const struct op_partiql_given *g)
+static void validate_statement(struct api_req *q, const char *list, size_t i, const struct op_partiql_given *g)
 {
 	char where[96], values[96];
 
 	snprintf(where, sizeof where, list != NULL ? "%s.%zu.member.statement" : "statement", list, i + 1);
 	snprintf(values, sizeof values, list != NULL ? "%s.%zu.member.parameters" : "parameters", list, i + 1);
 	if (g->text_given)
-		test_length(q, where, g->text, PARTIQL_TEXT_MAX);
+		validate_length(q, where, g->text, PARTIQL_TEXT_MAX);
 	else if (list != NULL)
 		api_constraint(q, where, BYTES_NONE, "Member must not be null");
 	if (g->values_given && g->values_n == 0)
 		api_constraint(q, values, BYTES_LIT("[]"), "Member must have length greater than or equal to 1");
 }
 
-static void test_list(struct api_req *q, const struct op_partiql *all, const char *name, size_t max)
+static void validate_list(struct api_req *q, const struct op_partiql *all, const char *name, size_t max)
 {
 	char what[80];
 
@@ -194,26 +194,26 @@ static void test_list(struct api_req *q, const struct op_partiql *all, const cha
 	else if (all->n > max)
 		api_constraint(q, name, BYTES_LIT("[...]"), what);
 	for (size_t i = 0; i < all->n && i < max; i++)
-		test_given(q, name, i, &all->given[i]);
+		validate_statement(q, name, i, &all->given[i]);
 }
 
-void op_partiql_test(struct api_req *q)
+void op_partiql_validate(struct api_req *q)
 {
-	struct op_partiql *all = own(q);
+	struct op_partiql *all = state_of(q);
 
 	if (q->m[API_STATEMENTS].given)
-		test_list(q, all, "statements", OP_PARTIQL_BATCH_MAX);
+		validate_list(q, all, "statements", OP_PARTIQL_BATCH_MAX);
 	if (q->m[API_TRANSACT_STATEMENTS].given)
-		test_list(q, all, "transactStatements", OP_PARTIQL_TX_MAX);
+		validate_list(q, all, "transactStatements", OP_PARTIQL_TX_MAX);
 	if (!api_op_takes(q->op, API_STATEMENT))
 		return;
 	if (all->n == 0)
-		add(all);
+		add_statement(all);
 	all->given[0].text = q->m[API_STATEMENT].s;
 	all->given[0].text_given = q->m[API_STATEMENT].given;
 	all->given[0].consistent = api_true(q, API_CONSISTENT_READ, false);
 	all->given[0].return_item = api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD");
-	test_given(q, NULL, 0, &all->given[0]);
+	validate_statement(q, NULL, 0, &all->given[0]);
 	if (q->m[API_NEXT_TOKEN].given)
-		test_length(q, "nextToken", q->m[API_NEXT_TOKEN].s, OP_PARTIQL_TOKEN_MAX);
+		validate_length(q, "nextToken", q->m[API_NEXT_TOKEN].s, OP_PARTIQL_TOKEN_MAX);
 }

@@ -1,6 +1,6 @@
 /*
- * One statement.  Its table is found first, because only the table's key tells what WHERE asks for.  If a request
- * inside finds that the table has changed, the table is found again, and the statement goes on where it was.
+ * Executes one statement.  Its table is found first, because only the key schema tells what WHERE asks for.  If an
+ * inner request finds that the table has changed, the table is fetched again, and the statement continues where it was.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "throttle/throttle.h"
 
 #define RESTARTS_MAX 3
-#define FILTER_BYTES_MAX (16u << 20) /* sent for one page: each read of a plan takes the whole condition along */
+#define FILTER_BYTES_MAX (16u << 20) /* sent for one page; each read of a plan carries the whole condition */
 #define SINGLE "Select statements within BatchExecuteStatement must specify the primary key in the where clause."
 
 /* --- lifetime ----------------------------------------------------------------------------------------------------- */
@@ -59,18 +59,18 @@ static void run_fini(struct op_partiql_run *r)
 	api_units_fini(&r->units);
 }
 
-static void settled(struct op_partiql *all)
+static void count_down(struct op_partiql *all)
 {
 	if (--all->pending == 0)
 		all->done(all);
 }
 
-/* The statement is done, or refused for this reason. */
-static void end(struct op_partiql_run *r, enum result result, struct bytes text)
+/* The statement has succeeded, or was refused with this text. */
+static void end_statement(struct op_partiql_run *r, enum result result, struct bytes text)
 {
 	r->result = result;
 	buf_bytes(&r->text, text);
-	settled(r->all);
+	count_down(r->all);
 }
 
 static bool refuse(struct op_partiql_run *r, const char *text)
@@ -79,7 +79,7 @@ static bool refuse(struct op_partiql_run *r, const char *text)
 	return false;
 }
 
-static void set(struct buf *b, struct bytes v)
+static void set_buf(struct buf *b, struct bytes v)
 {
 	buf_clear(b);
 	buf_bytes(b, v);
@@ -88,7 +88,7 @@ static void set(struct buf *b, struct bytes v)
 /* --- programs ----------------------------------------------------------------------------------------------------- */
 
 /* attribute_not_exists(name) */
-static uint16_t absent(struct expr_ast *a, struct bytes name)
+static uint16_t not_exists_node(struct expr_ast *a, struct bytes name)
 {
 	uint16_t step = expr_ast_step(a, (struct expr_step){ .name = name }),
 		 path = expr_ast_node(a, EXPR_N_PATH, BYTES_NONE), node;
@@ -108,9 +108,9 @@ bool op_partiql_condition(struct partiql *s, const struct key_schema *key, struc
 	const char *why = NULL;
 
 	if (s->kind == PARTIQL_INSERT) {
-		a->root = absent(a, key->part[0].name);
+		a->root = not_exists_node(a, key->part[0].name);
 	} else if (s->kind == PARTIQL_DELETE && rest != 0) {
-		uint16_t no_item = absent(a, key->part[0].name);
+		uint16_t no_item = not_exists_node(a, key->part[0].name);
 
 		a->root = expr_ast_node(a, EXPR_N_OR, BYTES_LIT("OR"));
 		a->nodes[rest].next = 0;
@@ -125,19 +125,20 @@ bool op_partiql_condition(struct partiql *s, const struct key_schema *key, struc
 }
 
 /* Is an operand of the test, or of a function in it, a path that begins with an attribute that x does not project? */
-static bool lacks(const struct expr_ast *a, const struct expr_node *n, const struct index *x)
+static bool uses_unprojected(const struct expr_ast *a, const struct expr_node *n, const struct index *x)
 {
 	if (n->kind == EXPR_N_PATH)
 		return !index_projects(x, a->steps[n->step].name);
 	for (uint16_t kid = n->first, left = n->kids; left > 0; kid = a->nodes[kid].next, left--)
-		if (lacks(a, &a->nodes[kid], x))
+		if (uses_unprojected(a, &a->nodes[kid], x))
 			return true;
 	return false;
 }
 
 /*
- * To a filter, what the index does not project is missing.  But a node that fetches items for the columns filters
- * these.  So each test of such an attribute becomes its outcome, written NULL = NULL or NULL <> NULL.
+ * A filter must treat attributes that the index does not project as missing.  But a node that fetches whole items would
+ * apply the filter to those.  So each test of such an attribute is replaced by its outcome, written as NULL = NULL or
+ * NULL <> NULL.
  */
 static void hide_unprojected(struct expr_ast *a, uint16_t node, const struct index *x)
 {
@@ -150,7 +151,7 @@ static void hide_unprojected(struct expr_ast *a, uint16_t node, const struct ind
 			hide_unprojected(a, kid, x);
 		return;
 	}
-	if (!lacks(a, n, x))
+	if (!uses_unprojected(a, n, x))
 		return;
 	holds = n->kind == EXPR_N_COMPARE ? n->op == EXPR_T_NE : bytes_is(n->text, "attribute_not_exists");
 	*n = (struct expr_node){ .kind = EXPR_N_COMPARE, .op = holds ? EXPR_T_EQ : EXPR_T_NE, .next = n->next };
@@ -162,7 +163,7 @@ static void hide_unprojected(struct expr_ast *a, uint16_t node, const struct ind
 	}
 }
 
-/* What is read or changed. */
+/* Compile the projection or the update. */
 static void compile_what(struct op_partiql_run *r)
 {
 	struct bytes names[EXPR_PROJECTION_NAMES_MAX];
@@ -180,13 +181,13 @@ static void compile_what(struct op_partiql_run *r)
 
 /* --- requests inside ---------------------------------------------------------------------------------------------- */
 
-static void find(struct op_partiql_run *r);
-static void step(struct op_partiql_run *r);
+static void refetch_table(struct op_partiql_run *r);
+static void read_next(struct op_partiql_run *r);
 
-static struct api_req *inner(struct op_partiql_run *r, const char *op,
-                             void (*told)(void *arg, const struct api_outcome *o))
+static struct api_req *new_inner(struct op_partiql_run *r, const char *op,
+                                 void (*on_outcome)(void *arg, const struct api_outcome *o))
 {
-	struct api_req *q = api_inner(r->q, op, told, r);
+	struct api_req *q = api_inner(r->q, op, on_outcome, r);
 
 	q->table = route_hold(r->table);
 	q->refresh_due = r->refresh_due;
@@ -197,12 +198,12 @@ static struct api_req *inner(struct op_partiql_run *r, const char *op,
 	return q;
 }
 
-static void give(struct api_req *q, enum api_member m, struct bytes s)
+static void set_member(struct api_req *q, enum api_member m, struct bytes s)
 {
 	q->m[m] = (struct api_value){ .given = true, .s = s };
 }
 
-static void give_int(struct api_req *q, enum api_member m, int64_t i)
+static void set_int_member(struct api_req *q, enum api_member m, int64_t i)
 {
 	q->m[m] = (struct api_value){ .given = true, .i = i };
 }
@@ -220,7 +221,7 @@ static void add_units(struct op_partiql_run *r, const struct api_units *u)
 	op_partiql_add_units(&r->units, &r->table->indexes, u, &r->table->indexes);
 }
 
-/* A SELECT of paths has to make each item anew. */
+/* A SELECT of nested paths must rebuild each item. */
 static void add_items(struct op_partiql_run *r, struct bytes items)
 {
 	bool paths = r->s.kind == PARTIQL_SELECT && !partiql_is_flat(&r->s);
@@ -239,21 +240,21 @@ static void add_items(struct op_partiql_run *r, struct bytes items)
 	r->q->r->held_bytes += r->items.n - before;
 }
 
-/* Refused.  If the table has changed, it is found again, and the same step is tried with it. */
-static void refused(struct op_partiql_run *r, const struct api_outcome *o)
+/* If the table has changed, fetch it again and repeat the step. */
+static void on_inner_refused(struct op_partiql_run *r, const struct api_outcome *o)
 {
 	if (o->result == RESULT_STALE_SCHEMA && r->restarts++ < RESTARTS_MAX && clock_ms() < r->q->deadline_ms) {
-		find(r);
+		refetch_table(r);
 		return;
 	}
 	if (o->throttled != NULL)
 		throttle_blame(r->q, o->throttled);
-	end(r, o->result == RESULT_STALE_SCHEMA ? RESULT_UNAVAILABLE : o->result, o->text);
+	end_statement(r, o->result == RESULT_STALE_SCHEMA ? RESULT_UNAVAILABLE : o->result, o->text);
 }
 
 /* --- writes ------------------------------------------------------------------------------------------------------- */
 
-/* A write that fails its condition costs as much as one of the item that is there. */
+/* A write that fails its condition costs as much as writing the existing item. */
 static void condition_failed(struct op_partiql_run *r, const struct api_outcome *o)
 {
 	struct cur c = cur_of(o->items);
@@ -262,27 +263,27 @@ static void condition_failed(struct op_partiql_run *r, const struct api_outcome 
 	if (r->given->return_item)
 		add_items(r, o->items);
 	if (r->s.kind == PARTIQL_INSERT)
-		end(r, RESULT_DUPLICATE_ITEM, BYTES_NONE);
+		end_statement(r, RESULT_DUPLICATE_ITEM, BYTES_NONE);
 	else
-		end(r, o->result, o->text);
+		end_statement(r, o->result, o->text);
 }
 
-static void written(void *arg, const struct api_outcome *o)
+static void on_written(void *arg, const struct api_outcome *o)
 {
 	struct op_partiql_run *r = arg;
 
 	if (o->result == RESULT_CONDITION_FAILED) {
 		condition_failed(r, o);
 	} else if (o->result != RESULT_OK) {
-		refused(r, o);
+		on_inner_refused(r, o);
 	} else {
 		add_units(r, o->units);
 		add_items(r, o->items);
-		end(r, RESULT_OK, BYTES_NONE);
+		end_statement(r, RESULT_OK, BYTES_NONE);
 	}
 }
 
-/* False with the message. */
+/* On failure: false, with the message in r->text. */
 static bool prepare_write(struct op_partiql_run *r)
 {
 	const struct key_schema *key = &r->table->table.key;
@@ -300,18 +301,18 @@ struct bytes op_partiql_row(const struct op_partiql_run *r)
 	return r->s.kind == PARTIQL_INSERT ? r->s.item : item_build_view(&r->key);
 }
 
-static void change(struct op_partiql_run *r)
+static void start_write(struct op_partiql_run *r)
 {
 	bool insert = r->s.kind == PARTIQL_INSERT;
 	struct api_req *q;
 
-	q = inner(r, insert ? "PutItem" : r->s.kind == PARTIQL_UPDATE ? "UpdateItem" : "DeleteItem", written);
-	give(q, insert ? API_ITEM : API_KEY, op_partiql_row(r));
+	q = new_inner(r, insert ? "PutItem" : r->s.kind == PARTIQL_UPDATE ? "UpdateItem" : "DeleteItem", on_written);
+	set_member(q, insert ? API_ITEM : API_KEY, op_partiql_row(r));
 	if (r->s.returns != NULL)
-		give(q, API_RETURN_VALUES, bytes_str(r->s.returns));
-	/* only the item tells what a failure costs */
+		set_member(q, API_RETURN_VALUES, bytes_str(r->s.returns));
+	/* the cost of a failed condition depends on the existing item */
 	if (r->given->return_item || (r->single && api_wants_capacity(r->q)))
-		give(q, API_RETURN_VALUES_ON_FAILURE, BYTES_LIT("ALL_OLD"));
+		set_member(q, API_RETURN_VALUES_ON_FAILURE, BYTES_LIT("ALL_OLD"));
 	q->prog[API_PROG_CONDITION] = buf_view(&r->condition);
 	q->prog[API_PROG_UPDATE] = buf_view(&r->what);
 	q->op->run(q);
@@ -327,8 +328,8 @@ static bool is_full(const struct op_partiql_run *r)
 }
 
 /*
- * Has the page before read all rows of this key of a local index?  Then the service goes on with the next key, and
- * charges only that.
+ * True if the previous page has read all rows of this key of a local index.  DynamoDB then continues with the next key,
+ * and charges only for that.
  */
 static bool was_exhausted(const struct op_partiql_run *r, const struct api_outcome *o)
 {
@@ -338,12 +339,12 @@ static bool was_exhausted(const struct op_partiql_run *r, const struct api_outco
 	       r->plan.read[r->at].whole;
 }
 
-static void got(void *arg, const struct api_outcome *o)
+static void on_read(void *arg, const struct api_outcome *o)
 {
 	struct op_partiql_run *r = arg;
 
 	if (o->result != RESULT_OK) {
-		refused(r, o);
+		on_inner_refused(r, o);
 		return;
 	}
 	if (!was_exhausted(r, o))
@@ -357,14 +358,14 @@ static void got(void *arg, const struct api_outcome *o)
 		r->read_bytes = r->items.n;
 	r->filter_bytes += r->condition.n;
 	if (o->last_key.n > 0)
-		set(&r->last_key, o->last_key);
-	set(&r->start, o->unfinished ? o->last_key : BYTES_NONE);
+		set_buf(&r->last_key, o->last_key);
+	set_buf(&r->start, o->unfinished ? o->last_key : BYTES_NONE);
 	r->at += !o->unfinished;
 	r->unfinished = o->unfinished || (r->at < r->plan.n && is_full(r));
 	if (r->unfinished || r->at >= r->plan.n)
-		end(r, RESULT_OK, BYTES_NONE);
+		end_statement(r, RESULT_OK, BYTES_NONE);
 	else
-		step(r);
+		read_next(r);
 }
 
 static void build_key(struct op_partiql_run *r, const struct partiql_read *read)
@@ -380,44 +381,44 @@ static void build_key(struct op_partiql_run *r, const struct partiql_read *read)
 	item_build_close(&r->key);
 }
 
-static void get(struct op_partiql_run *r, const struct partiql_read *read)
+static void start_get(struct op_partiql_run *r, const struct partiql_read *read)
 {
-	struct api_req *q = inner(r, "GetItem", got);
+	struct api_req *q = new_inner(r, "GetItem", on_read);
 
 	build_key(r, read);
-	give(q, API_KEY, item_build_view(&r->key));
-	give_int(q, API_CONSISTENT_READ, r->given->consistent);
+	set_member(q, API_KEY, item_build_view(&r->key));
+	set_int_member(q, API_CONSISTENT_READ, r->given->consistent);
 	q->prog[API_PROG_PROJECTION] = buf_view(&r->what);
 	q->op->run(q);
 }
 
-/* The next read of the plan; without one, a scan. */
-static void step(struct op_partiql_run *r)
+/* Start the next read of the plan, or a scan if the plan has none. */
+static void read_next(struct op_partiql_run *r)
 {
 	const struct partiql_read *read = r->plan.n > 0 ? &r->plan.read[r->at] : NULL;
 	struct api_req *q;
 
 	if (read != NULL && read->whole && r->plan.exact && r->s.index.p == NULL) {
-		get(r, read);
+		start_get(r, read);
 		return;
 	}
-	q = inner(r, read != NULL ? "Query" : "Scan", got);
+	q = new_inner(r, read != NULL ? "Query" : "Scan", on_read);
 	if (read != NULL)
 		q->key_condition = read->range;
 	if (r->s.index.p != NULL)
-		give(q, API_INDEX_NAME, r->s.index);
+		set_member(q, API_INDEX_NAME, r->s.index);
 	if (r->start.n > 0)
-		give(q, API_EXCLUSIVE_START_KEY, buf_view(&r->start));
+		set_member(q, API_EXCLUSIVE_START_KEY, buf_view(&r->start));
 	if (r->limit > 0)
-		give_int(q, API_LIMIT, r->limit - r->looked_at);
-	give_int(q, API_SCAN_INDEX_FORWARD, !r->plan.reverse);
-	give_int(q, API_CONSISTENT_READ, r->given->consistent);
+		set_int_member(q, API_LIMIT, r->limit - r->looked_at);
+	set_int_member(q, API_SCAN_INDEX_FORWARD, !r->plan.reverse);
+	set_int_member(q, API_CONSISTENT_READ, r->given->consistent);
 	q->prog[API_PROG_FILTER] = buf_view(&r->condition);
 	q->prog[API_PROG_PROJECTION] = buf_view(&r->what);
 	q->op->run(q);
 }
 
-/* x: the index that is read, or NULL.  False with the message. */
+/* x: the index that is read, or NULL.  On failure: false, with the message in r->text. */
 static bool prepare_read(struct op_partiql_run *r, const struct index *x)
 {
 	struct key_schema key = x != NULL ? x->key : r->table->table.key;
@@ -447,28 +448,28 @@ static bool prepare_read(struct op_partiql_run *r, const struct index *x)
 	why = expr_code_condition(&r->s.where, &none, &r->condition);
 	if (why != NULL)
 		return refuse(r, why);
-	return !keyed || op_query_index_holds(x, buf_view(&r->condition), &r->text);
+	return !keyed || op_query_index_projects(x, buf_view(&r->condition), &r->text);
 }
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
-static void carry_out(struct op_partiql_run *r)
+static void execute(struct op_partiql_run *r)
 {
 	if (r->s.kind == PARTIQL_SELECT)
-		step(r);
+		read_next(r);
 	else
-		change(r);
+		start_write(r);
 }
 
-static void found(struct op_partiql_run *r)
+static void plan_statement(struct op_partiql_run *r)
 {
 	bool on_index = r->s.kind == PARTIQL_SELECT && r->s.index.p != NULL, ok;
 	const struct index *x = on_index ? index_set_find(&r->table->indexes, r->s.index) : NULL;
 
 	if (x != NULL && x->status == INDEX_DELETING)
 		x = NULL;
-	if (on_index && x == NULL && r->refresh_due) { /* the cache may be behind */
-		find(r);
+	if (on_index && x == NULL && r->refresh_due) { /* the cache may be outdated */
+		refetch_table(r);
 		return;
 	}
 	buf_clear(&r->condition);
@@ -480,43 +481,43 @@ static void found(struct op_partiql_run *r)
 	if (ok)
 		compile_what(r);
 	if (ok && r->all->started)
-		carry_out(r);
+		execute(r);
 	else
-		end(r, ok ? RESULT_OK : RESULT_INVALID, BYTES_NONE);
+		end_statement(r, ok ? RESULT_OK : RESULT_INVALID, BYTES_NONE);
 }
 
-static void fetched(void *arg, enum result result, struct route_table *t)
+static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct op_partiql_run *r = arg;
 
 	if (result == RESULT_OK && !route_serves(t))
 		result = RESULT_NO_TABLE;
 	if (result != RESULT_OK) {
-		end(r, result, BYTES_NONE);
+		end_statement(r, result, BYTES_NONE);
 		return;
 	}
 	r->table = route_hold(t);
-	api_for(r->q, t);
-	found(r);
+	api_count_table(r->q, t);
+	plan_statement(r);
 }
 
-/* Ask memds.  What was planned for the old table is forgotten. */
-static void find(struct op_partiql_run *r)
+/* Fetch the table from memds, and discard the plan for the old definition. */
+static void refetch_table(struct op_partiql_run *r)
 {
 	struct buf err = { 0 };
 
 	for (size_t i = 0; r->units.index != NULL && i < r->table->indexes.n; i++)
-		r->units.table += r->units.index[i]; /* its indexes may be others now */
+		r->units.table += r->units.index[i]; /* the new definition may have other indexes */
 	api_units_fini(&r->units);
 	route_release(r->table);
 	r->table = NULL;
 	r->refresh_due = false;
 	partiql_plan_fini(&r->plan);
 	partiql_fini(&r->s);
-	op_partiql_parse(&r->s, r->given, &err); /* it was good the first time */
+	op_partiql_parse(&r->s, r->given, &err); /* cannot fail: it was parsed before */
 	buf_fini(&err);
 	r->table_name = api_table_name(r->s.table);
-	route_fetch(r->q->r, r->table_name, BYTES_NONE, fetched, r);
+	route_fetch(r->q->r, r->table_name, BYTES_NONE, on_table_fetched, r);
 }
 
 static void prepare(struct op_partiql_run *r)
@@ -525,30 +526,31 @@ static void prepare(struct op_partiql_run *r)
 	enum result result;
 
 	if (!op_partiql_parse(&r->s, r->given, &r->text)) {
-		end(r, RESULT_INVALID, BYTES_NONE);
+		end_statement(r, RESULT_INVALID, BYTES_NONE);
 		return;
 	}
 	result = api_arn_table(r->s.table, r->q->op->name, api_arn_region(r->q), &r->text);
 	if (result != RESULT_OK) {
-		end(r, result, BYTES_NONE);
+		end_statement(r, result, BYTES_NONE);
 		return;
 	}
 	r->table_name = api_table_name(r->s.table);
 	t = table_name_like(r->table_name) ? route_cached(r->q->r, r->table_name) : NULL;
 	if (t == NULL && !table_name_like(r->table_name)) {
-		end(r, RESULT_NO_TABLE, BYTES_NONE);
+		end_statement(r, RESULT_NO_TABLE, BYTES_NONE);
 	} else if (t == NULL || !route_serves(t)) {
-		route_fetch(r->q->r, r->table_name, BYTES_NONE, fetched, r);
+		route_fetch(r->q->r, r->table_name, BYTES_NONE, on_table_fetched, r);
 	} else {
 		r->table = route_hold(t);
-		api_for(r->q, t);
+		api_count_table(r->q, t);
 		r->refresh_due = true;
-		found(r);
+		plan_statement(r);
 	}
 }
 
 /* The loop counts as pending, too, because statements may end while it runs. */
-static void each(struct op_partiql *all, void (*begin)(struct op_partiql_run *r), void (*done)(struct op_partiql *all))
+static void run_phase(struct op_partiql *all, void (*begin)(struct op_partiql_run *r),
+                      void (*done)(struct op_partiql *all))
 {
 	all->done = done;
 	all->pending = 1;
@@ -557,18 +559,18 @@ static void each(struct op_partiql *all, void (*begin)(struct op_partiql_run *r)
 			all->pending++;
 			begin(r);
 		}
-	settled(all);
+	count_down(all);
 }
 
 void op_partiql_prepare(struct op_partiql *all, void (*done)(struct op_partiql *all))
 {
-	each(all, prepare, done);
+	run_phase(all, prepare, done);
 }
 
 void op_partiql_start(struct op_partiql *all, void (*done)(struct op_partiql *all))
 {
 	all->started = true;
-	each(all, carry_out, done);
+	run_phase(all, execute, done);
 }
 
 void op_partiql_runs_free(struct op_partiql *all)

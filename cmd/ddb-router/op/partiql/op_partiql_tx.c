@@ -10,7 +10,7 @@
 #include "op/partiql/op_partiql.h"
 #include "op/tx/op_tx.h"
 
-/* Of all statements.  A program may repeat a long name, so the limit on the request does not bound it. */
+/* For all statements together.  A program may repeat a long name, so the request's size does not bound it. */
 #define PROGRAMS_BYTES_MAX (2 * (size_t)LEDGER_TX_BYTES_MAX)
 #define TOO_LARGE "Transaction request size cannot exceed %u bytes"
 
@@ -33,7 +33,7 @@ static const struct op_partiql_given *given_of(const struct op_tx *tx, const str
 	return &all->given[i - tx->item];
 }
 
-static void blame(const struct op_tx *tx, const struct op_tx_item *i, struct buf *err)
+static void begin_error(const struct op_tx *tx, const struct op_tx_item *i, struct buf *err)
 {
 	buf_fmt(err, "Validation failed in TransactStatements[%zu]: ", (size_t)(i - tx->item));
 }
@@ -58,7 +58,7 @@ static bool is_get(const struct partiql *s, const struct key_schema *key, struct
 	return ok;
 }
 
-/* The row, and the programs: of a SELECT none, because its item is read whole. */
+/* Make the item's row and programs.  A SELECT has no program, because its item is read whole. */
 static bool resolve(struct op_tx *tx, struct op_tx_item *i, struct partiql *s, struct buf *err)
 {
 	const struct route_table *t = i->table->route;
@@ -96,7 +96,9 @@ static bool resolve(struct op_tx *tx, struct op_tx_item *i, struct partiql *s, s
 	return true;
 }
 
-/* Do the programs up to those of this item fit into a message to a node?  False with the message. */
+/*
+ * Do the programs up to those of this item fit into a message to a node?  On failure: false, with the message in err.
+ */
 static bool programs_fit(const struct op_tx *tx, const struct op_tx_item *last, struct buf *err)
 {
 	size_t bytes = 0;
@@ -108,7 +110,7 @@ static bool programs_fit(const struct op_tx *tx, const struct op_tx_item *last, 
 	return bytes <= PROGRAMS_BYTES_MAX;
 }
 
-static bool found(struct op_tx *tx, struct op_tx_item *i, struct buf *err)
+static bool on_table_found(struct op_tx *tx, struct op_tx_item *i, struct buf *err)
 {
 	struct partiql s;
 	bool ok;
@@ -118,7 +120,7 @@ static bool found(struct op_tx *tx, struct op_tx_item *i, struct buf *err)
 	buf_clear(&i->program);
 	buf_clear(&i->condition_program);
 	buf_clear(err);
-	blame(tx, i, err);
+	begin_error(tx, i, err);
 	ok = op_partiql_parse(&s, given_of(tx, i), err) && resolve(tx, i, &s, err);
 	partiql_fini(&s);
 	if (!ok)
@@ -129,7 +131,7 @@ static bool found(struct op_tx *tx, struct op_tx_item *i, struct buf *err)
 
 /* --- what a SELECT shows ------------------------------------------------------------------------------------------ */
 
-static void show(struct op_tx *tx, struct op_tx_item *i)
+static void project_item(struct op_tx *tx, struct op_tx_item *i)
 {
 	struct buf text = { 0 }, made = { 0 };
 	struct partiql s;
@@ -144,18 +146,20 @@ static void show(struct op_tx *tx, struct op_tx_item *i)
 	buf_fini(&made);
 }
 
-static const struct op_tx_statements statements = { .found = found, .show = show, .free = op_partiql_free };
+static const struct op_tx_statements statements = { .found = on_table_found,
+	                                            .show = project_item,
+	                                            .free = op_partiql_free };
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
-/* Make the item of a statement; false with the message. */
-static bool add(struct op_tx *tx, const struct op_partiql_given *given, struct buf *err)
+/* Make the item of a statement; on failure false, with the message in err. */
+static bool add_statement(struct op_tx *tx, const struct op_partiql_given *given, struct buf *err)
 {
 	struct op_tx_item *i = op_tx_add(tx, OP_TX_GET);
 	struct partiql s;
 	bool ok;
 
-	blame(tx, i, err);
+	begin_error(tx, i, err);
 	ok = op_partiql_parse(&s, given, err) &&
 	     api_arn_table(s.table, tx->q->op->name, api_arn_region(tx->q), err) == RESULT_OK;
 	if (ok && s.returns != NULL)
@@ -165,7 +169,7 @@ static bool add(struct op_tx *tx, const struct op_partiql_given *given, struct b
 		i->kind = kinds[s.kind];
 		i->insert = s.kind == PARTIQL_INSERT;
 		i->return_item = given->return_item;
-		/* The name may have been written with doubled quotes, so it must outlive s. */
+		/* The name may have been unquoted into memory of s, so copy it. */
 		buf_bytes(&i->values, api_table_name(s.table));
 		i->table_name = buf_view(&i->values);
 		tx->bytes += given->text.n + given->bytes.n;
@@ -185,13 +189,13 @@ void op_partiql_tx(struct api_req *q)
 	tx->statements = &statements;
 	tx->statements_arg = all;
 	for (size_t i = 0; i < all->n; i++)
-		if (all->given[i].invalid.n > 0) { /* the service does not say whose parameter it is */
+		if (all->given[i].invalid.n > 0) { /* DynamoDB does not say whose parameter it is */
 			api_fail(q, RESULT_INVALID, buf_view(&all->given[i].invalid));
 			return;
 		}
 	buf_clear(&q->failed);
 	for (size_t i = 0; i < all->n; i++) {
-		if (!add(tx, &all->given[i], &q->failed)) {
+		if (!add_statement(tx, &all->given[i], &q->failed)) {
 			api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 			return;
 		}

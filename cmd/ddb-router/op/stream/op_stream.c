@@ -29,8 +29,11 @@ static size_t limit_of(const struct api_req *q)
 
 /* --- ListStreams -------------------------------------------------------------------------------------------------- */
 
-/* Each: label as u64, table's name.  The last one's ARN is told whenever the page is full, also if nothing follows. */
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/*
+ * m->body has for each stream its label as u64, and its table's name.  A full page has LastEvaluatedStreamArn even if
+ * nothing follows.
+ */
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct cur c = cur_of(m->body);
 	struct buf arn = { 0 }, label = { 0 };
@@ -86,13 +89,14 @@ void op_stream_list(struct api_req *q)
 		buf_u64(&q->values, at.label_ms);
 		buf_bytes(&q->values, at.table);
 	}
-	api_admin(q, "streams", q->m[API_TABLE_NAME].s, buf_view(&q->values), (uint32_t)limit_of(q), listed);
+	api_admin(q, "streams", q->m[API_TABLE_NAME].s, buf_view(&q->values), (uint32_t)limit_of(q), answer_list);
 }
 
 /* --- DescribeStream ----------------------------------------------------------------------------------------------- */
 
 /*
- * The filter's Type is kept as the member's value, its ShardId as that of a member that this operation does not have.
+ * The filter's Type is stored as the member's value.  Its ShardId is stored as API_SHARD_ID, which DescribeStream does
+ * not otherwise use.
  */
 enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
@@ -104,7 +108,7 @@ enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct js
 	return result;
 }
 
-void op_stream_test(struct api_req *q)
+void op_stream_validate(struct api_req *q)
 {
 	struct bytes type = q->m[API_SHARD_FILTER].s;
 
@@ -210,7 +214,8 @@ static void write_key(struct json_write *w, struct bytes definition)
 	json_write_array_end(w);
 }
 
-static void found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *s)
+static void answer_description(struct api_req *q, enum result result, const struct route_whole *t,
+                               const struct op_stream *s)
 {
 	struct bytes arn = q->m[API_STREAM_ARN].s;
 	struct op_stream_arn at;
@@ -256,5 +261,5 @@ void op_stream_describe(struct api_req *q)
 	else if (limit_of(q) > LIST_MAX)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum: %d", LIST_MAX);
 	else
-		op_stream_table(q, &at, found);
+		op_stream_table(q, &at, answer_description);
 }

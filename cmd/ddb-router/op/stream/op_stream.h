@@ -1,20 +1,19 @@
 /*
- * op_stream: the streams of tables.  Source: the API reference of DynamoDB Streams; DESIGN, Streams.
+ * op_stream: DynamoDB Streams.  Source: its API reference; cmd/ddb-router/DESIGN, Streams.
  *
- * A shard has the changes of one group of a table between two times: from the beginning of the stream, or from the
- * split that made the group or took a part of its range, to the next such split, or to the end of the stream.  Nothing
- * stores shards: they follow from the definition of the table, which lists its streams and its splits, and from its
- * partitions.
- * A position in a shard is that of the last change that a reader has: the time of the entry that made it, and its place
- * there.  Iterators and sequence numbers hold positions, so the router keeps nothing about readers.
+ * A shard has the changes of one partition between two times.  It begins with the stream, or with a split of which the
+ * partition is the parent or the child.  It ends with the partition's next split, or with the stream.  Shards are not
+ * stored.  They are derived from the table's partitions and its definition, which lists streams and splits.  A position
+ * in a shard names the last change that a reader has: the time of the log entry that made it, and its index in that
+ * entry.  Iterators and sequence numbers contain positions, so the router keeps no state about readers.
  */
 #ifndef ROUTER_OP_STREAM_OP_STREAM_H
 #define ROUTER_OP_STREAM_OP_STREAM_H
 
 #include "api/api_req.h"
 
-#define OP_STREAM_KEPT_MS ((uint64_t)24 * 3600 * 1000) /* so long changes can be read */
-#define OP_STREAM_LAST UINT16_MAX                      /* place behind all changes of an entry */
+#define OP_STREAM_KEPT_MS ((uint64_t)24 * 3600 * 1000) /* retention of changes */
+#define OP_STREAM_LAST UINT16_MAX                      /* the index after all changes of an entry */
 
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_stream_describe(struct api_req *q); /* DescribeStream */
@@ -24,20 +23,20 @@ void op_stream_records(struct api_req *q);  /* GetRecords */
 extern const uint8_t op_stream_describe_members[], op_stream_iterator_members[], op_stream_list_members[],
 	op_stream_records_members[];
 enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
-void op_stream_test(struct api_req *q);
+void op_stream_validate(struct api_req *q);
 
 /* --- op_stream_shards.c: which streams and shards there are; reads no clock --------------------------------------- */
 
 struct op_stream {
 	uint64_t label_ms, ended_ms; /* ended_ms 0: it is enabled */
 	struct bytes view;           /* StreamViewType */
-	uint64_t first_split; /* it has seen the table's splits from this one on, the oldest being 1; 0: not known */
-	bool ids_in_ms;       /* else the ids of its shards have microseconds */
+	uint64_t first_split;        /* the first split of the table during this stream, counted from 1; 0: unknown */
+	bool ids_in_ms;              /* shard ids have milliseconds, not microseconds */
 };
 
 struct op_stream_shard {
-	uint64_t after, group;               /* its name: the changes are later than `after`, in microseconds */
-	uint64_t upto;                       /* and not later than this; 0: it is open */
+	uint64_t after, group; /* these identify the shard; its changes are later than `after`, in microseconds */
+	uint64_t upto;         /* and not later than this; 0: it is open */
 	uint64_t parent_after, parent_group; /* 0: it has none */
 	struct bytes low, high;              /* of the group's partition, as it is now */
 };
@@ -47,11 +46,11 @@ struct op_stream_shards {
 	size_t n;
 };
 
-/* Streams that nobody can read any more are left out. */
+/* Iterate over a table's streams, without those whose retention has ended. */
 bool op_stream_next(struct item_iter *it, uint64_t now_ms, struct op_stream *out);
 struct item_iter op_stream_all(struct bytes definition);
 bool op_stream_find(struct bytes definition, uint64_t label_ms, uint64_t now_ms, struct op_stream *out);
-/* t must outlive out.  Shards that closed too long ago are left out; then their children still name them. */
+/* List the shards.  t must outlive out.  Expired shards are left out, but their children still name them. */
 void op_stream_shards(const struct route_whole *t, const struct op_stream *s, uint64_t now_ms,
                       struct op_stream_shards *out);
 void op_stream_shards_fini(struct op_stream_shards *s);
@@ -67,14 +66,15 @@ struct op_stream_at {
 	uint16_t n;
 };
 
-#define OP_STREAM_END ((struct op_stream_at){ UINT64_MAX - 1, OP_STREAM_LAST }) /* behind a closed shard */
+/* the position after the end of a closed shard */
+#define OP_STREAM_END ((struct op_stream_at){ UINT64_MAX - 1, OP_STREAM_LAST })
 
 struct op_stream_arn {
 	struct bytes table;
 	uint64_t label_ms;
 };
 
-/* region as of api_arn_region.  False: it is no ARN of a stream here. */
+/* region: see api_arn_region.  False if text is not the ARN of a stream in this cluster. */
 bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_arn *out);
 void op_stream_label(struct buf *out, uint64_t ms); /* 2026-12-23T16:00:00.000 */
 void op_stream_arn(struct buf *out, const char *region, struct bytes table, uint64_t label_ms);
@@ -87,12 +87,10 @@ bool op_stream_sequence_read(struct bytes text, struct op_stream_at *out);
 bool op_stream_is_before(struct op_stream_at a, struct op_stream_at b);
 /* the position from which the change at `at` is the next one */
 struct op_stream_at op_stream_before(struct op_stream_at at);
-/*
- * Of the shard that begins at `after`: the position before all its changes, and what its StartingSequenceNumber says.
- */
+/* For the shard that begins at `after`: the position before all its changes, and its StartingSequenceNumber. */
 struct op_stream_at op_stream_start(uint64_t after, const struct op_stream *s);
 struct op_stream_at op_stream_first(uint64_t after, const struct op_stream *s);
-/* What the EndingSequenceNumber of a closed shard says. */
+/* The EndingSequenceNumber of a closed shard. */
 struct op_stream_at op_stream_last(uint64_t upto, const struct op_stream *s);
 
 struct op_stream_iterator {
@@ -100,30 +98,30 @@ struct op_stream_iterator {
 	uint64_t after, group; /* the shard */
 	struct op_stream_at at;
 	uint64_t issued_ms;
-	uint8_t key[KEY_HASH_N + 1], key_n; /* op_stream_key: leads to the group */
-	uint32_t range;                     /* op_stream_range: of the group's partition while the shard is open */
-	bool oldest;  /* TRIM_HORIZON: if the changes behind `at` are gone, the oldest that are left will do */
-	bool checked; /* it was read, and had a checksum; those of earlier versions have none */
+	uint8_t key[KEY_HASH_N + 1], key_n; /* a key in the shard's partition, for routing (op_stream_key) */
+	uint32_t range;                     /* op_stream_range of the partition when the iterator was made */
+	bool oldest;  /* TRIM_HORIZON: if changes after `at` are trimmed, start at the oldest remaining one */
+	bool checked; /* the iterator had a checksum; those from earlier versions have none */
 };
 
 void op_stream_iterator_put(struct buf *out, const struct op_stream_iterator *i);
 bool op_stream_iterator_read(struct bytes text, struct op_stream_iterator *out); /* false: malformed, or changed */
-/* a checksum of a partition's last key; other ones for closed shards */
+/* A checksum of a partition's upper bound.  It differs between open and closed shards. */
 uint32_t op_stream_range(struct bytes high, bool open);
-/* A short key that belongs to the partition which begins with low, also after it has split. */
+/* Set i->key to a short key in the partition that begins at low.  The key stays in that partition after splits. */
 void op_stream_key(struct bytes low, struct op_stream_iterator *i);
 
 /* --- op_stream_table.c: the table that has a stream; it may be deleted, and another one may have its name --------- */
 
-/* RESULT_NO_TABLE: there is no such stream.  t and s are valid during the call, if the result is OK. */
+/* RESULT_NO_TABLE: there is no such stream.  With RESULT_OK, t and s are valid during the call. */
 typedef void op_stream_found(struct api_req *q, enum result result, const struct route_whole *t,
                              const struct op_stream *s);
 
-/* uses q->own until it calls done */
+/* Find the table that has this stream.  Uses q->own until it calls done. */
 void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done);
 /*
- * Ask autoadmin for the hidden table that is left of a deleted one.  done hands its result to op_stream_deleted_result;
- * m->body is the name.
+ * Ask autoadmin for the hidden table that keeps the stream of a deleted table.  m->body is its name.  `done` must
+ * translate its result with op_stream_deleted_result.
  */
 void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));

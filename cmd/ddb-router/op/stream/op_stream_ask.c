@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 
-#define ASK_MS 3000       /* a leader that dies has a successor by then */
+#define ASK_MS 3000       /* enough for a failover */
 #define NEWEST UINT64_MAX /* as changes.after_time */
 
 void op_stream_ask_init(struct op_stream_ask *a, struct api_req *q, uint64_t group, uint64_t label_ms)
@@ -24,7 +24,10 @@ static bool may_ask(const struct op_stream_ask *a, uint32_t replica)
 	return replica != 0 && a->nasked < PX_MEMBERS_MAX && route_peer(a->q->r, replica) != NULL;
 }
 
-/* A replica that was not asked yet and is up; 0: there is none.  The leader has a new change first. */
+/*
+ * A reachable replica that has not been asked yet, or 0.  With --any-key the leader comes first, because it has new
+ * changes first.
+ */
 static uint32_t next_replica(const struct op_stream_ask *a)
 {
 	const struct route_part *p = route_part(a->q->table, buf_view(&a->q->key));
@@ -32,7 +35,7 @@ static uint32_t next_replica(const struct op_stream_ask *a)
 	if (p != NULL && call_is_consistent(a->q->r, false) && may_ask(a, p->leader))
 		return p->leader;
 	for (uint32_t i = 0; p != NULL && i < p->nmembers; i++) {
-		uint32_t m = p->member[(a->q->r->turn + i) % p->nmembers];
+		uint32_t m = p->member[(a->q->r->round_robin + i) % p->nmembers];
 
 		if (may_ask(a, m))
 			return m;
@@ -40,8 +43,8 @@ static uint32_t next_replica(const struct op_stream_ask *a)
 	return 0;
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                   struct buf *out)
+static void encode_changes(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                           struct buf *out)
 {
 	struct op_stream_ask *a = arg;
 
@@ -50,9 +53,9 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	msg_put_changes(out, &a->m, version);
 }
 
-static void ask_next(struct op_stream_ask *a);
+static void ask_next_replica(struct op_stream_ask *a);
 
-static void answered(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_changes(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_stream_ask *a = arg;
 	struct msg_changes_page m;
@@ -66,16 +69,16 @@ static void answered(void *arg, enum result result, struct route_table *t, struc
 		a->oldest = m.oldest_time;
 	}
 	if (a->best.n == 0) {
-		a->told(a->q, result, NULL);
+		a->done(a->q, result, NULL);
 	} else if (a->m.after_time < a->oldest && next_replica(a) != 0) {
-		ask_next(a);
+		ask_next_replica(a);
 	} else {
 		msg_get_changes_page(buf_view(&a->best), &m, MSG_VERSION);
-		a->told(a->q, RESULT_OK, &m);
+		a->done(a->q, RESULT_OK, &m);
 	}
 }
 
-static void ask_next(struct op_stream_ask *a)
+static void ask_next_replica(struct op_stream_ask *a)
 {
 	struct api_req *q = a->q;
 	uint64_t by_ms = clock_ms() + ASK_MS;
@@ -83,32 +86,32 @@ static void ask_next(struct op_stream_ask *a)
 
 	if (replica != 0)
 		a->asked[a->nasked++] = replica;
-	q->r->turn++;
+	q->r->round_robin++;
 	call_start(q->r, q->table,
 	           &(struct call_request){ .kind = a->m.after_time == NEWEST ? CALL_READ_LEADER : CALL_READ_ANY,
 	                                   .type = MSG_changes,
 	                                   .key = buf_view(&q->key),
 	                                   .replica = replica,
 	                                   .deadline_ms = by_ms < q->deadline_ms ? by_ms : q->deadline_ms,
-	                                   .encode = encode,
-	                                   .done = answered,
+	                                   .encode = encode_changes,
+	                                   .done = on_changes,
 	                                   .arg = a });
 }
 
 void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max,
-                           op_stream_told *told)
+                           op_stream_ask_done *done)
 {
 	a->m.after_time = at.time;
 	a->m.after_n = at.n;
 	a->m.limit = limit;
 	a->m.bytes_max = bytes_max;
-	a->told = told;
+	a->done = done;
 	a->nasked = 0;
 	buf_clear(&a->best);
-	ask_next(a);
+	ask_next_replica(a);
 }
 
-void op_stream_ask_newest(struct op_stream_ask *a, op_stream_told *told)
+void op_stream_ask_newest(struct op_stream_ask *a, op_stream_ask_done *done)
 {
-	op_stream_ask_changes(a, (struct op_stream_at){ NEWEST, 0 }, 0, 0, told);
+	op_stream_ask_changes(a, (struct op_stream_at){ NEWEST, 0 }, 0, 0, done);
 }

@@ -1,9 +1,9 @@
 /*
- * op_stream_ask: questions to the replicas of a shard's group.
+ * op_stream_ask: fetches changes from the replicas of a shard's partition.
  *
- * Any replica has the changes of its group, but one that was healed lacks the older ones for a while.  So if a replica
- * says that it may lack some that were asked for, the others are asked, too, and the one that goes back furthest
- * counts.
+ * Every replica has the partition's change log, but a replica that got a snapshot lacks the older changes for a while.
+ * If a replica reports that it may lack requested changes, the others are asked, too.  The answer that reaches back
+ * furthest is used.
  * Does not: know where a shard ends, answer the client.
  */
 #ifndef ROUTER_OP_STREAM_OP_STREAM_ASK_H
@@ -15,28 +15,28 @@
  * Called once, later.  m is NULL unless the result is RESULT_OK, and valid until the next question or
  * op_stream_ask_fini.
  */
-typedef void op_stream_told(struct api_req *q, enum result result, const struct msg_changes_page *m);
+typedef void op_stream_ask_done(struct api_req *q, enum result result, const struct msg_changes_page *m);
 
 struct op_stream_ask {
-	struct api_req *q; /* its table and key lead to the group */
+	struct api_req *q; /* its table and key select the partition */
 	struct msg_changes m;
-	op_stream_told *told;
+	op_stream_ask_done *done;
 	uint32_t asked[PX_MEMBERS_MAX]; /* replicas */
 	size_t nasked;
 	struct buf best; /* the best answer so far, a changes_page */
-	uint64_t oldest; /* of it */
+	uint64_t oldest; /* the oldest_time of `best` */
 };
 
 void op_stream_ask_init(struct op_stream_ask *a, struct api_req *q, uint64_t group, uint64_t label_ms);
-void op_stream_ask_fini(struct op_stream_ask *a); /* also if it is all zeros */
+void op_stream_ask_fini(struct op_stream_ask *a); /* harmless if *a is all zeros */
 
 /*
- * The changes behind `at`, at most `limit` and bytes_max; the first may be larger.  If at.time < m->oldest_time, some
- * are gone.
+ * Fetch the changes after `at`: at most `limit` changes and bytes_max bytes, but at least one change if there is any.
+ * If at.time < m->oldest_time, some have been trimmed.
  */
 void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max,
-                           op_stream_told *told);
-/* The leader tells, as m->next_time and m->next_n, a position behind all writes that were answered. */
-void op_stream_ask_newest(struct op_stream_ask *a, op_stream_told *told);
+                           op_stream_ask_done *done);
+/* Ask the leader for a position after all acknowledged writes.  It arrives as m->next_time and m->next_n. */
+void op_stream_ask_newest(struct op_stream_ask *a, op_stream_ask_done *done);
 
 #endif

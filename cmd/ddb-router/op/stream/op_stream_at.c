@@ -1,10 +1,10 @@
 /*
- * A shard's id is "shardId-", the time at which it begins in 20 digits, "-", and at least 8 hex digits.  If the time is
- * in milliseconds, the first 3 of these are its microseconds, because a group may split twice in a millisecond.  The
- * others are the group.
- * A sequence number is 1, the time in 18 digits, the place in 5: all have 24 digits.  An iterator is the ARN, "|1|" and
- * 57 bytes in hex.  An iterator's checksum is in the upper bits of the time at which it was issued, so that routers of
- * earlier versions can read it.
+ * A shard's id is "shardId-", its start time in 20 digits, "-", and at least 8 hex digits.  If the time is in
+ * milliseconds, the first 3 hex digits are its microseconds, because a partition may split twice in a millisecond.  The
+ * other hex digits are the group.  A sequence number has 24 digits: 1, the time in 18 digits, and the index within the
+ * log entry in 5.
+ * An iterator is the ARN, "|1|" and 57 bytes in hex.  Its checksum is in the upper bits of its issue time, so that
+ * routers of earlier versions can read it.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,16 +25,13 @@
 #define SHARD_MICROS 3
 #define SHARD_GROUP_MAX 16
 #define SEQUENCE_TIME 18
-#define SEQUENCE_PLACE 5
+#define SEQUENCE_INDEX 5
 #define MARK "|1|"
 #define ITERATOR_BYTES 57
 #define ISSUED_BITS 44 /* enough until the year 2527 */
 #define ISSUED_MASK (((uint64_t)1 << ISSUED_BITS) - 1)
 #define CHECKSUM_MAX (UINT64_MAX >> ISSUED_BITS)
-/*
- * The groups of a table learn that its stream has ended a little later.  What they have recorded until then belongs to
- * it.
- */
+/* Partitions learn that the stream has ended a little late.  What they record until then belongs to the stream. */
 #define ENDING_US 1000000u
 
 /* Digits alone: no sign, no blank. */
@@ -54,7 +51,7 @@ static bool read_number(struct bytes text, unsigned base, uint64_t *out)
 	return text.n > 0;
 }
 
-static struct bytes part(struct bytes v, size_t from, size_t n)
+static struct bytes slice(struct bytes v, size_t from, size_t n)
 {
 	return (struct bytes){ v.p + from, n };
 }
@@ -84,13 +81,13 @@ bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_
 	bool ok;
 
 	if (text.n <= end || !bytes_starts(text, BYTES_LIT("arn:")) ||
-	    !bytes_starts(part(text, text.n - end, end), BYTES_LIT(STREAM)))
+	    !bytes_starts(slice(text, text.n - end, end), BYTES_LIT(STREAM)))
 		return false;
-	table = part(text, 0, text.n - end);
+	table = slice(text, 0, text.n - end);
 	ok = api_arn_table(table, "DescribeStream", region, &why) == RESULT_OK;
 	buf_fini(&why);
 	out->table = api_table_name(table);
-	return ok && read_label(part(text, text.n - LABEL_BYTES, LABEL_BYTES), &out->label_ms);
+	return ok && read_label(slice(text, text.n - LABEL_BYTES, LABEL_BYTES), &out->label_ms);
 }
 
 void op_stream_label(struct buf *out, uint64_t ms)
@@ -128,12 +125,12 @@ bool op_stream_id_read(struct bytes id, const struct op_stream *s, uint64_t *aft
 	uint64_t micros;
 
 	if (!bytes_starts(id, BYTES_LIT(SHARD)) || id.n < suffix + SHARD_SUFFIX_MIN || id.n > rest + SHARD_GROUP_MAX ||
-	    id.p[suffix - 1] != '-' || !read_number(part(id, head, SHARD_TIME), 10, after) ||
-	    !read_number(part(id, rest, id.n - rest), 16, group))
+	    id.p[suffix - 1] != '-' || !read_number(slice(id, head, SHARD_TIME), 10, after) ||
+	    !read_number(slice(id, rest, id.n - rest), 16, group))
 		return false;
 	if (!s->ids_in_ms)
 		return true;
-	if (!read_number(part(id, suffix, SHARD_MICROS), 16, &micros) || micros >= 1000 || *after >= UINT64_MAX / 1000)
+	if (!read_number(slice(id, suffix, SHARD_MICROS), 16, &micros) || micros >= 1000 || *after >= UINT64_MAX / 1000)
 		return false;
 	*after = *after * 1000 + micros;
 	return true;
@@ -143,16 +140,16 @@ bool op_stream_id_read(struct bytes id, const struct op_stream *s, uint64_t *aft
 
 void op_stream_sequence(struct buf *out, struct op_stream_at at)
 {
-	buf_fmt(out, "1%0*" PRIu64 "%0*u", SEQUENCE_TIME, at.time, SEQUENCE_PLACE, (unsigned)at.n);
+	buf_fmt(out, "1%0*" PRIu64 "%0*u", SEQUENCE_TIME, at.time, SEQUENCE_INDEX, (unsigned)at.n);
 }
 
 bool op_stream_sequence_read(struct bytes text, struct op_stream_at *out)
 {
 	uint64_t n;
 
-	if (text.n != 1 + SEQUENCE_TIME + SEQUENCE_PLACE || text.p[0] != '1' ||
-	    !read_number(part(text, 1, SEQUENCE_TIME), 10, &out->time) ||
-	    !read_number(part(text, 1 + SEQUENCE_TIME, SEQUENCE_PLACE), 10, &n) || n > OP_STREAM_LAST)
+	if (text.n != 1 + SEQUENCE_TIME + SEQUENCE_INDEX || text.p[0] != '1' ||
+	    !read_number(slice(text, 1, SEQUENCE_TIME), 10, &out->time) ||
+	    !read_number(slice(text, 1 + SEQUENCE_TIME, SEQUENCE_INDEX), 10, &n) || n > OP_STREAM_LAST)
 		return false;
 	out->n = (uint16_t)n;
 	return true;
@@ -170,7 +167,7 @@ struct op_stream_at op_stream_before(struct op_stream_at at)
 	return at.time > 0 ? (struct op_stream_at){ at.time - 1, OP_STREAM_LAST } : at;
 }
 
-/* A group that is older than the stream has its first changes from whatever moment on it knew of the stream. */
+/* A partition that is older than the stream records changes from whenever it learned of the stream. */
 struct op_stream_at op_stream_start(uint64_t after, const struct op_stream *s)
 {
 	return after == s->label_ms * 1000 ? (struct op_stream_at){ 0, 0 }
@@ -236,9 +233,9 @@ bool op_stream_iterator_read(struct bytes text, struct op_stream_iterator *out)
 	uint8_t oldest;
 
 	if (text.n <= tail || memcmp(text.p + text.n - tail, MARK, sizeof MARK - 1) != 0 ||
-	    !bytes_hex(part(text, text.n - 2 * ITERATOR_BYTES, 2 * ITERATOR_BYTES), raw, sizeof raw))
+	    !bytes_hex(slice(text, text.n - 2 * ITERATOR_BYTES, 2 * ITERATOR_BYTES), raw, sizeof raw))
 		return false;
-	*out = (struct op_stream_iterator){ .arn = part(text, 0, text.n - tail) };
+	*out = (struct op_stream_iterator){ .arn = slice(text, 0, text.n - tail) };
 	out->after = cur_u64(&c);
 	out->group = cur_u64(&c);
 	out->at.time = cur_u64(&c);
@@ -269,7 +266,7 @@ void op_stream_key(struct bytes low, struct op_stream_iterator *i)
 {
 	i->key_n = (uint8_t)(low.n < KEY_HASH_N ? low.n : KEY_HASH_N);
 	memcpy(i->key, low.p != NULL ? low.p : (const uint8_t *)"", i->key_n);
-	/* Behind all items whose partition key has this hash, and before those of the next one. */
+	/* After all items whose partition key has this hash, and before those of the next hash. */
 	if (low.n > KEY_HASH_N)
 		i->key[i->key_n++] = 0xff;
 }

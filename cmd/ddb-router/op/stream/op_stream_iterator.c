@@ -1,6 +1,6 @@
 /*
- * GetShardIterator.  LATEST and sequence numbers need to ask a node.  Source: the API reference; the order of the
- * checks and their words are as others have recorded them of the service.
+ * GetShardIterator.  LATEST and sequence numbers need a request to a node.
+ * Source: the API reference.  The order of the checks and their messages are DynamoDB's, as others have recorded them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,14 +13,14 @@
 #include "op/stream/op_stream_ask.h"
 #include "op/stream/op_stream_queue.h"
 
-#define FUTURE_US 1000000u                 /* by which AT_TIMESTAMP may lie ahead */
-#define FLINK "DynamoDb Streams Connector" /* in its User-Agent */
+#define FUTURE_US 1000000u                 /* AT_TIMESTAMP may be this far in the future */
+#define FLINK "DynamoDb Streams Connector" /* in the User-Agent of Flink's connector */
 
-struct placing {
+struct seek {
 	struct op_stream_iterator i;
 	struct op_stream_at sequence; /* that the client has named */
 	struct op_stream_ask ask;
-	struct op_stream_queue_turn turn;
+	struct op_stream_queue_permit permit;
 };
 
 const uint8_t op_stream_iterator_members[] = {
@@ -32,26 +32,26 @@ const uint8_t op_stream_iterator_members[] = {
 	API_NO_MEMBER,
 };
 
-static bool is_of(const struct api_req *q, const char *type)
+static bool has_type(const struct api_req *q, const char *type)
 {
 	return api_is(q, API_SHARD_ITERATOR_TYPE, type);
 }
 
 static bool wants_sequence(const struct api_req *q)
 {
-	return is_of(q, "AT_SEQUENCE_NUMBER") || is_of(q, "AFTER_SEQUENCE_NUMBER");
+	return has_type(q, "AT_SEQUENCE_NUMBER") || has_type(q, "AFTER_SEQUENCE_NUMBER");
 }
 
-/* In milliseconds, rounded to the next one. */
+/* Timestamp, rounded to the nearest millisecond. */
 static uint64_t time_of(const struct api_req *q)
 {
 	return ((uint64_t)q->m[API_TIMESTAMP].i + 500) / 1000;
 }
 
 /* What is wrong with the members for this type of iterator; NULL: nothing. */
-static const char *mismatch(const struct api_req *q)
+static const char *find_conflict(const struct api_req *q)
 {
-	bool timestamp = is_of(q, "AT_TIMESTAMP"), sequence = q->m[API_SEQUENCE_NUMBER].given;
+	bool timestamp = has_type(q, "AT_TIMESTAMP"), sequence = q->m[API_SEQUENCE_NUMBER].given;
 
 	if (timestamp && (!q->m[API_TIMESTAMP].given || time_of(q) == 0))
 		return "Valid timestamp must be provided when the iterator type is AT_TIMESTAMP";
@@ -81,13 +81,13 @@ static void answer(struct api_req *q, struct op_stream_iterator *i)
 /* --- the position ------------------------------------------------------------------------------------------------- */
 
 /* TRIM_HORIZON. */
-static void place_first(const struct op_stream_shard *s, const struct op_stream *stream, struct op_stream_iterator *i)
+static void seek_first(const struct op_stream_shard *s, const struct op_stream *stream, struct op_stream_iterator *i)
 {
 	i->at = op_stream_start(s->after, stream);
 	i->oldest = true;
 }
 
-static void place_time(const struct api_req *q, struct op_stream_iterator *i)
+static void seek_time(const struct api_req *q, struct op_stream_iterator *i)
 {
 	struct op_stream_at at = { time_of(q) * 1000 - 1, OP_STREAM_LAST };
 
@@ -96,11 +96,11 @@ static void place_time(const struct api_req *q, struct op_stream_iterator *i)
 }
 
 /*
- * False: the number is outside of the shard.  There is no change at its StartingSequenceNumber, so that stands for the
- * oldest that is left.
+ * False if the sequence number is outside the shard.  No change has the shard's StartingSequenceNumber, so that number
+ * means the oldest remaining change.
  */
-static bool place_sequence(const struct api_req *q, const struct op_stream_shard *s, const struct op_stream *stream,
-                           struct placing *x)
+static bool seek_sequence(const struct api_req *q, const struct op_stream_shard *s, const struct op_stream *stream,
+                          struct seek *x)
 {
 	struct op_stream_at at, first = op_stream_first(s->after, stream);
 	bool split = s->upto > 0 && s->upto != stream->ended_ms * 1000;
@@ -111,7 +111,7 @@ static bool place_sequence(const struct api_req *q, const struct op_stream_shard
 	if (at.time == first.time && at.n == first.n)
 		return true;
 	x->sequence = at;
-	x->i.at = is_of(q, "AT_SEQUENCE_NUMBER") ? op_stream_before(at) : at;
+	x->i.at = has_type(q, "AT_SEQUENCE_NUMBER") ? op_stream_before(at) : at;
 	x->i.oldest = false;
 	return true;
 }
@@ -123,9 +123,9 @@ static void refuse_sequence(struct api_req *q)
 
 /* --- what only replicas know -------------------------------------------------------------------------------------- */
 
-static void told_latest(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_latest(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
-	struct placing *x = q->own;
+	struct seek *x = q->own;
 
 	if (result == RESULT_OK)
 		x->i.at = (struct op_stream_at){ m->next_time, m->next_n };
@@ -136,29 +136,29 @@ static void told_latest(struct api_req *q, enum result result, const struct msg_
 		api_refuse(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result, NULL);
 }
 
-/* The changes of an entry are trimmed together.  So whoever wants the change itself needs all of its entry. */
-static struct op_stream_at needed(const struct api_req *q)
+/* The changes of one log entry are trimmed together.  So AT_SEQUENCE_NUMBER needs the whole entry. */
+static struct op_stream_at oldest_needed(const struct api_req *q)
 {
-	const struct placing *x = q->own;
+	const struct seek *x = q->own;
 
-	return is_of(q, "AT_SEQUENCE_NUMBER") ? op_stream_before((struct op_stream_at){ x->sequence.time, 0 })
-	                                      : x->sequence;
+	return has_type(q, "AT_SEQUENCE_NUMBER") ? op_stream_before((struct op_stream_at){ x->sequence.time, 0 })
+	                                         : x->sequence;
 }
 
 /* If no replica answers, GetRecords will find out. */
-static void told_oldest(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_oldest(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
-	struct placing *x = q->own;
+	struct seek *x = q->own;
 
-	if (result == RESULT_OK && needed(q).time < m->oldest_time)
+	if (result == RESULT_OK && oldest_needed(q).time < m->oldest_time)
 		api_refuse(q, RESULT_TRIMMED, NULL);
 	else
 		answer(q, &x->i);
 }
 
 /*
- * Flink would give the shard up after a refusal here.  After one of GetRecords it goes on with what is left (DESIGN,
- * Streams).
+ * Flink abandons a shard if GetShardIterator refuses.  If GetRecords refuses, it continues with the remaining changes
+ * (cmd/ddb-router/DESIGN, Streams).
  */
 static bool is_flink(const struct api_req *q)
 {
@@ -169,17 +169,17 @@ static bool is_flink(const struct api_req *q)
 
 static void check_trimmed(struct api_req *q)
 {
-	struct placing *x = q->own;
+	struct seek *x = q->own;
 
 	if (is_flink(q))
 		answer(q, &x->i);
 	else
-		op_stream_ask_changes(&x->ask, needed(q), 1, 1, told_oldest);
+		op_stream_ask_changes(&x->ask, oldest_needed(q), 1, 1, on_oldest);
 }
 
-static void told_newest(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_newest(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
-	const struct placing *x = q->own;
+	const struct seek *x = q->own;
 
 	if (result == RESULT_OK && x->sequence.time > m->next_time)
 		refuse_sequence(q);
@@ -187,21 +187,24 @@ static void told_newest(struct api_req *q, enum result result, const struct msg_
 		check_trimmed(q);
 }
 
-/* A number from the future would hide all changes until then.  But the group's time may be ahead of our clock. */
+/*
+ * A sequence number from the future would hide all changes until then.  But the partition's time may be ahead of the
+ * router's clock, so ask the leader.
+ */
 static void check_sequence(struct api_req *q)
 {
-	struct placing *x = q->own;
+	struct seek *x = q->own;
 
 	if (x->sequence.time > clock_wall_us())
-		op_stream_ask_newest(&x->ask, told_newest);
+		op_stream_ask_newest(&x->ask, on_newest);
 	else
 		check_trimmed(q);
 }
 
-static void routed(void *arg, enum result result, struct route_table *t)
+static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
-	struct placing *x = q->own;
+	struct seek *x = q->own;
 
 	if (result != RESULT_OK) {
 		api_refuse(q, result, NULL);
@@ -209,33 +212,33 @@ static void routed(void *arg, enum result result, struct route_table *t)
 	}
 	q->table = route_hold(t);
 	if (wants_sequence(q))
-		op_stream_queue_enter(&x->turn, q, check_sequence);
+		op_stream_queue_enter(&x->permit, q, check_sequence);
 	else
-		op_stream_ask_newest(&x->ask, told_latest);
+		op_stream_ask_newest(&x->ask, on_latest);
 }
 
-static void free_placing(void *own)
+static void free_seek(void *own)
 {
-	struct placing *x = own;
+	struct seek *x = own;
 
-	op_stream_queue_leave(&x->turn);
+	op_stream_queue_leave(&x->permit);
 	op_stream_ask_fini(&x->ask);
 	free(x);
 }
 
-static void ask_replicas(struct api_req *q, const struct placing *like, const struct route_whole *t,
+static void ask_replicas(struct api_req *q, const struct seek *like, const struct route_whole *t,
                          const struct op_stream *stream)
 {
-	struct placing *x = mem_copy(like, sizeof *like);
+	struct seek *x = mem_copy(like, sizeof *like);
 	struct bytes table = BYTES_NONE;
 
 	q->own = x;
-	q->own_free = free_placing;
+	q->own_free = free_seek;
 	op_stream_ask_init(&x->ask, q, x->i.group, stream->label_ms);
 	buf_clear(&q->key);
 	buf_put(&q->key, x->i.key, x->i.key_n);
-	attr_s(t->definition, "TableName", &table); /* of a deleted table it is not that in the ARN */
-	route_fetch(q->r, table, buf_view(&q->key), routed, q);
+	attr_s(t->definition, "TableName", &table); /* for a deleted table this differs from the name in the ARN */
+	route_fetch(q->r, table, buf_view(&q->key), on_table_fetched, q);
 }
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
@@ -252,7 +255,7 @@ static const struct op_stream_shard *shard_of(const struct api_req *q, const str
 	return NULL;
 }
 
-/* Is it the shard's EndingSequenceNumber?  No change has that, and none comes behind it. */
+/* True for the shard's EndingSequenceNumber.  No change has that number or a later one. */
 static bool is_ending(const struct op_stream_shard *s, const struct op_stream *stream, struct op_stream_at at)
 {
 	struct op_stream_at last = op_stream_last(s->upto, stream);
@@ -260,21 +263,21 @@ static bool is_ending(const struct op_stream_shard *s, const struct op_stream *s
 	return s->upto > 0 && at.time == last.time && at.n == last.n;
 }
 
-static void begin(struct api_req *q, const struct op_stream_shard *s, const struct route_whole *t,
-                  const struct op_stream *stream)
+static void make_iterator(struct api_req *q, const struct op_stream_shard *s, const struct route_whole *t,
+                          const struct op_stream *stream)
 {
-	struct placing x = {
+	struct seek x = {
 		.i = { .after = s->after, .group = s->group, .range = op_stream_range(s->high, s->upto == 0) },
 	};
-	bool latest = is_of(q, "LATEST"), closed = s->upto > 0;
+	bool latest = has_type(q, "LATEST"), closed = s->upto > 0;
 
 	op_stream_key(s->low, &x.i);
-	place_first(s, stream, &x.i);
-	if (is_of(q, "AT_TIMESTAMP"))
-		place_time(q, &x.i);
+	seek_first(s, stream, &x.i);
+	if (has_type(q, "AT_TIMESTAMP"))
+		seek_time(q, &x.i);
 	if (latest && closed)
 		x.i.at = OP_STREAM_END;
-	if (wants_sequence(q) && !place_sequence(q, s, stream, &x))
+	if (wants_sequence(q) && !seek_sequence(q, s, stream, &x))
 		refuse_sequence(q);
 	else if (!wants_sequence(q) && q->m[API_SEQUENCE_NUMBER].given)
 		api_refuse(q, RESULT_INVALID,
@@ -285,7 +288,8 @@ static void begin(struct api_req *q, const struct op_stream_shard *s, const stru
 		answer(q, &x.i);
 }
 
-static void found(struct api_req *q, enum result result, const struct route_whole *t, const struct op_stream *stream)
+static void on_stream_found(struct api_req *q, enum result result, const struct route_whole *t,
+                            const struct op_stream *stream)
 {
 	struct op_stream_shards all = { .n = 0 };
 	uint64_t now_ms = clock_wall_us() / 1000;
@@ -304,13 +308,13 @@ static void found(struct api_req *q, enum result result, const struct route_whol
 	if (s == NULL)
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Shard does not exist");
 	else
-		begin(q, s, t, stream);
+		make_iterator(q, s, t, stream);
 	op_stream_shards_fini(&all);
 }
 
 void op_stream_iterator(struct api_req *q)
 {
-	const char *why = mismatch(q);
+	const char *why = find_conflict(q);
 	struct op_stream_arn at;
 
 	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_region(q), &at))
@@ -318,5 +322,5 @@ void op_stream_iterator(struct api_req *q)
 	else if (why != NULL)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "%s", why);
 	else
-		op_stream_table(q, &at, found);
+		op_stream_table(q, &at, on_stream_found);
 }

@@ -7,14 +7,14 @@
 #include "base/mem.h"
 #include "route/pause.h"
 
-#define LOOK_MS 10 /* nobody tells the queue when answers have been sent */
+#define POLL_MS 10 /* the queue must poll: it is not notified when answers have been sent */
 
 struct op_stream_queue {
 	uv_loop_t *loop;
 	const struct http_counts *http;
-	STAILQ_HEAD(, op_stream_queue_turn) waiting;
-	unsigned nwaiting, nturns;
-	bool looking; /* a call of look is due */
+	STAILQ_HEAD(, op_stream_queue_permit) waiting;
+	unsigned nwaiting, npermits;
+	bool polling; /* a call of poll_queue is scheduled */
 };
 
 struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_counts *http)
@@ -34,7 +34,7 @@ void op_stream_queue_free(struct op_stream_queue *s)
 
 static bool has_room(const struct op_stream_queue *s)
 {
-	return s->nturns < OP_STREAM_QUEUE_TURNS_MAX && s->http->unsent_bytes < OP_STREAM_QUEUE_UNSENT_BYTES_MAX;
+	return s->npermits < OP_STREAM_QUEUE_PERMITS_MAX && s->http->unsent_bytes < OP_STREAM_QUEUE_UNSENT_BYTES_MAX;
 }
 
 static bool may_wait(const struct api_req *q)
@@ -42,9 +42,9 @@ static bool may_wait(const struct api_req *q)
 	return clock_ms() < q->start_us / 1000 + OP_STREAM_QUEUE_WAIT_MS_MAX && !http_gone(q->http);
 }
 
-static void grant(struct op_stream_queue *s, struct op_stream_queue_turn *t)
+static void grant(struct op_stream_queue *s, struct op_stream_queue_permit *t)
 {
-	s->nturns++;
+	s->npermits++;
 	t->granted = true;
 	t->run(t->q);
 }
@@ -56,10 +56,10 @@ static void refuse(struct api_req *q)
 		"Rate exceeded: this router has too many readers of streams; try again later, or use another router");
 }
 
-static void admit(void *queue)
+static void admit_waiting(void *queue)
 {
 	struct op_stream_queue *s = queue;
-	struct op_stream_queue_turn *t;
+	struct op_stream_queue_permit *t;
 
 	while ((t = STAILQ_FIRST(&s->waiting)) != NULL) {
 		bool wanted = may_wait(t->q);
@@ -75,21 +75,21 @@ static void admit(void *queue)
 	}
 }
 
-static void look(void *queue)
+static void poll_queue(void *queue)
 {
 	struct op_stream_queue *s = queue;
 
-	admit(s);
-	s->looking = s->nwaiting > 0;
-	if (s->looking)
-		pause_for(s->loop, LOOK_MS, look, s);
+	admit_waiting(s);
+	s->polling = s->nwaiting > 0;
+	if (s->polling)
+		pause_for(s->loop, POLL_MS, poll_queue, s);
 }
 
-void op_stream_queue_enter(struct op_stream_queue_turn *t, struct api_req *q, void (*run)(struct api_req *q))
+void op_stream_queue_enter(struct op_stream_queue_permit *t, struct api_req *q, void (*run)(struct api_req *q))
 {
 	struct op_stream_queue *s = q->r->readers;
 
-	*t = (struct op_stream_queue_turn){ .q = q, .run = run };
+	*t = (struct op_stream_queue_permit){ .q = q, .run = run };
 	if (s == NULL) {
 		run(q);
 	} else if (s->nwaiting == 0 && has_room(s)) {
@@ -99,20 +99,20 @@ void op_stream_queue_enter(struct op_stream_queue_turn *t, struct api_req *q, vo
 	} else {
 		STAILQ_INSERT_TAIL(&s->waiting, t, next);
 		s->nwaiting++;
-		if (!s->looking)
-			pause_for(s->loop, LOOK_MS, look, s);
-		s->looking = true;
+		if (!s->polling)
+			pause_for(s->loop, POLL_MS, poll_queue, s);
+		s->polling = true;
 	}
 }
 
-/* The next request runs from the loop: this one is only half freed. */
-void op_stream_queue_leave(struct op_stream_queue_turn *t)
+/* The next request starts from the event loop, because this one is only half freed. */
+void op_stream_queue_leave(struct op_stream_queue_permit *t)
 {
 	struct op_stream_queue *s = t->granted ? t->q->r->readers : NULL;
 
 	if (s == NULL)
 		return;
-	s->nturns--;
+	s->npermits--;
 	if (s->nwaiting > 0)
-		pause_for(s->loop, 0, admit, s);
+		pause_for(s->loop, 0, admit_waiting, s);
 }

@@ -1,9 +1,10 @@
 /*
- * op_stream_queue: bounds the memory that readers of streams take, and what they ask of nodes at once.
+ * op_stream_queue: admission control for readers of streams.  It bounds their memory and their concurrent requests to
+ * nodes.
  *
- * A request that fetches changes needs a turn.  Only a few have one at a time, and none gets one while clients have
- * left too much of their answers unread.  The others wait in order of arrival, and hold no records meanwhile.  A
- * request that finds the queue full, or has waited too long, gets LimitExceededException, which the SDKs retry.
+ * A request that fetches changes needs a permit.  There are only a few, and none is granted while clients have left too
+ * much of their answers unread.  Other requests wait in order of arrival, and hold no records meanwhile.  A request
+ * that finds the queue full, or has waited too long, gets LimitExceededException, which the SDKs retry.
  */
 #ifndef ROUTER_OP_STREAM_OP_STREAM_QUEUE_H
 #define ROUTER_OP_STREAM_OP_STREAM_QUEUE_H
@@ -12,15 +13,15 @@
 
 #include "api/api_req.h"
 
-#define OP_STREAM_QUEUE_TURNS_MAX 32
+#define OP_STREAM_QUEUE_PERMITS_MAX 32
 #define OP_STREAM_QUEUE_WAITING_MAX 1024
 #define OP_STREAM_QUEUE_WAIT_MS_MAX (ROUTER_DEADLINE_MS / 2) /* from the request's arrival on */
 #define OP_STREAM_QUEUE_UNSENT_BYTES_MAX ((size_t)64 << 20)  /* of all answers of the router */
 
 struct op_stream_queue;
 
-struct op_stream_queue_turn { /* part of the request's own state; all zeros at first */
-	STAILQ_ENTRY(op_stream_queue_turn) next;
+struct op_stream_queue_permit { /* part of the request's own state; all zeros at first */
+	STAILQ_ENTRY(op_stream_queue_permit) next;
 	struct api_req *q;
 	void (*run)(struct api_req *q);
 	bool granted;
@@ -31,8 +32,8 @@ struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_c
 void op_stream_queue_free(struct op_stream_queue *s); /* NULL is harmless */
 
 /* Calls run(q), now or later, or refuses q.  A router without a queue lets everybody in. */
-void op_stream_queue_enter(struct op_stream_queue_turn *t, struct api_req *q, void (*run)(struct api_req *q));
-/* When the request has ended, whether it had a turn or not. */
-void op_stream_queue_leave(struct op_stream_queue_turn *t);
+void op_stream_queue_enter(struct op_stream_queue_permit *t, struct api_req *q, void (*run)(struct api_req *q));
+/* Call this when the request ends, whether it got the permit or not. */
+void op_stream_queue_leave(struct op_stream_queue_permit *t);
 
 #endif

@@ -49,7 +49,7 @@ static void write_sequence(const struct op_stream_writer *x, const struct msg_ch
 	buf_fini(&text);
 }
 
-/* The same for every reader, and no other record has it. */
+/* The eventID is unique, and the same for every reader. */
 static void write_id(const struct op_stream_writer *x, const struct msg_change *c)
 {
 	struct buf text = { 0 };

@@ -1,18 +1,18 @@
 /*
  * GetRecords.
  *
- * A group may have split before the router's map shows that.  What it tells then may belong to the next shard.  The
- * replica also tells the range that it has: if that is smaller than the shard's, and no split is known, the client gets
- * an empty page until the map has the split.
+ * A partition may have split before the router's map shows that.  Its newest changes may then belong to the next shard.
+ * So the replica also reports its key range.  If that is smaller than the shard's, and no split is known, the client
+ * gets an empty page until the map has the split.
  *
- * What others have read of the end of a shard a moment ago comes from its tail (op_stream_tail.h); only what is behind
- * that is asked for.
+ * Records that other readers have just fetched come from the shard's cached tail (op_stream_tail.h).  Replicas are
+ * asked only for later ones.
  *
- * A client's page may have 1 MB.  Replicas are asked for small parts of it, one after the other: a large message would
- * keep everybody waiting whose answer comes behind it, and so would writing all of its records at once.
+ * A client's page may have 1 MB.  The router fetches it in small parts, one after the other.  One large message would
+ * delay all answers queued behind it, and so would encoding all its records at once.
  *
- * With --any-key a page has every write that was answered before it was asked for.  The leader tells how far its log
- * reaches, and is asked for changes until its store is there, too.
+ * With --any-key a page has every write that was acknowledged before the request.  The router asks the leader for its
+ * newest position, and then fetches changes until it has reached that.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -29,14 +29,14 @@
 #include "route/pause.h"
 
 #define INVALID "Invalid ShardIterator"
-#define ITERATOR_MS 900000 /* so long one can be used */
+#define ITERATOR_MS 900000 /* lifetime of an iterator */
 #define RECORDS_MAX 1000
 #define PART_BYTES 65536u
 /* a page with so much JSON gets no further record; small values grow tenfold in JSON */
 #define TEXT_BYTES_MAX (4u << 20)
-#define CATCH_UP_MS 3000 /* with --any-key, a page waits so long for the newest changes */
-#define STORE_PAUSE_MS 1 /* until a replica is asked again for them, */
-#define MAP_PAUSE_MS 10  /* and memds for a split */
+#define CATCH_UP_MS 3000 /* with --any-key, the longest wait for the newest changes */
+#define STORE_PAUSE_MS 1 /* pause before a replica is asked for them again */
+#define MAP_PAUSE_MS 10  /* pause before memds is asked for a split again */
 
 const uint8_t op_stream_records_members[] = { API_SHARD_ITERATOR, API_LIMIT, API_NO_MEMBER };
 
@@ -45,11 +45,11 @@ struct reading {
 	struct op_stream_arn arn;
 	struct op_stream stream;
 	uint64_t closed; /* when the shard closed; 0: it is open */
-	bool ended;      /* it did so because the stream has ended */
-	bool deleted;    /* the table with the ARN's name, if there is one, does not have the stream */
-	/* the page is to have all changes up to that time, if they come by then; 0: it need not */
+	bool ended;      /* the shard closed because the stream has ended */
+	bool deleted;    /* no existing table has the stream, so look for a deleted one */
+	/* wait until newest_by_ms for all changes up to the time `newest`; 0: do not wait */
 	uint64_t newest, newest_by_ms;
-	struct op_stream_queue_turn turn;
+	struct op_stream_queue_permit permit;
 	struct op_stream_ask ask;
 	struct buf text;     /* the answer: the records so far, and an open list for more */
 	struct json_write w; /* writes it */
@@ -61,7 +61,7 @@ static void free_reading(void *own)
 {
 	struct reading *x = own;
 
-	op_stream_queue_leave(&x->turn);
+	op_stream_queue_leave(&x->permit);
 	op_stream_ask_fini(&x->ask);
 	buf_fini(&x->text);
 	free(x);
@@ -92,7 +92,7 @@ static unsigned limit_of(const struct api_req *q)
 	return q->m[API_LIMIT].given ? (unsigned)q->m[API_LIMIT].i : RECORDS_MAX;
 }
 
-/* A replica that lags behind the one that answered before does not take the reader back. */
+/* The position never goes back, even if this replica lags behind the one that answered before. */
 static void advance(struct reading *x, struct op_stream_at to)
 {
 	if (!op_stream_is_before(x->i.at, to))
@@ -101,10 +101,10 @@ static void advance(struct reading *x, struct op_stream_at to)
 	x->i.oldest = false;
 }
 
-static void ask(void *request);
-static void fetch(void *request);
+static void fetch_changes(void *request);
+static void fetch_table(void *request);
 
-/* NULL: none is kept.  Records name the region, and only with --any-key may that be another one than ours. */
+/* The shard's cached tail, or NULL.  Records contain the region, which with --any-key may differ from the router's. */
 static struct op_stream_tail *tail_of(const struct api_req *q)
 {
 	const struct reading *x = q->own;
@@ -114,14 +114,14 @@ static struct op_stream_tail *tail_of(const struct api_req *q)
 	               : NULL;
 }
 
-/* TRIM_HORIZON asks for all changes, and gets what is left. */
+/* TRIM_HORIZON asks for all changes, and gets those that are not trimmed. */
 static struct op_stream_at begin_of(const struct reading *x, const struct msg_changes_page *m)
 {
 	return x->i.oldest && x->i.at.time <= m->oldest_time ? (struct op_stream_at){ m->oldest_time, OP_STREAM_LAST }
 	                                                     : x->i.at;
 }
 
-/* Others may have read it since we asked. */
+/* Another reader may have put the record into the tail since this request asked for it. */
 static void write_record(struct reading *x, const struct op_stream_writer *out, struct op_stream_tail *tail,
                          const struct msg_change *c)
 {
@@ -147,7 +147,7 @@ static bool has_room(const struct api_req *q, size_t bytes)
 }
 
 /* Adds the changes up to the time `last` to the page.  False: it has no room for all of them. */
-static bool take_changes(struct api_req *q, const struct msg_changes_page *m, uint64_t last)
+static bool add_changes(struct api_req *q, const struct msg_changes_page *m, uint64_t last)
 {
 	struct reading *x = q->own;
 	struct op_stream_tail *tail = tail_of(q);
@@ -169,32 +169,32 @@ static bool take_changes(struct api_req *q, const struct msg_changes_page *m, ui
 	return true;
 }
 
-/* Is the page to wait for changes that it does not have yet? */
+/* True if the page should wait for changes that it still lacks. */
 static bool lags(const struct reading *x)
 {
 	return x->i.at.time < x->newest && clock_ms() < x->newest_by_ms;
 }
 
-static void take_part(struct api_req *q, const struct msg_changes_page *m)
+static void add_part(struct api_req *q, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 	uint64_t last = x->closed > 0 && !x->ended ? x->closed : UINT64_MAX;
-	bool all = take_changes(q, m, last), room = all && has_room(q, 1);
+	bool all = add_changes(q, m, last), room = all && has_room(q, 1);
 
 	if (all && ((m->ended && !m->more) || m->next_time >= last))
 		answer(q, false);
 	else if (room && m->more && m->changes.n > 0)
-		ask(q);
+		fetch_changes(q);
 	else if (room && lags(x))
-		pause_for(q->r->loop, STORE_PAUSE_MS, ask, q);
+		pause_for(q->r->loop, STORE_PAUSE_MS, fetch_changes, q);
 	else
 		answer(q, true);
 }
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
-/* Has the group's range shrunk since the shard was open, by a split that the map does not show yet? */
-static bool is_cut(const struct reading *x, struct bytes partition)
+/* True if the partition's range has shrunk, by a split that the map does not show yet. */
+static bool has_unknown_split(const struct reading *x, struct bytes partition)
 {
 	struct msg_partition p;
 
@@ -202,7 +202,7 @@ static bool is_cut(const struct reading *x, struct bytes partition)
 	       op_stream_range(p.high, true) != x->i.range;
 }
 
-/* What was read before is not lost: the client learns of the trouble when it asks for more. */
+/* Records that are already read are delivered.  The client gets the error with its next request. */
 static void refuse(struct api_req *q, enum result result)
 {
 	const struct reading *x = q->own;
@@ -213,50 +213,50 @@ static void refuse(struct api_req *q, enum result result)
 		api_refuse(q, result, NULL);
 }
 
-static void told(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_changes(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 
 	/*
-	 * The group has not begun the stream yet, or no replica has anything new.  Or the table was deleted just now,
-	 * and the next request looks for what is left of it.
+	 * The partition has not begun the stream yet, or no replica has anything new.  Or the table has just been
+	 * deleted; then the next request looks for its hidden table.
 	 */
 	if (result == RESULT_NOT_READY || (!x->deleted && (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)))
 		answer(q, true);
 	else if (result != RESULT_OK)
 		refuse(q, result == RESULT_STALE_SCHEMA ? RESULT_NO_TABLE : result);
-	else if (is_cut(x, m->partition) && lags(x))
-		pause_for(q->r->loop, MAP_PAUSE_MS, fetch, q);
-	else if (is_cut(x, m->partition))
+	else if (has_unknown_split(x, m->partition) && lags(x))
+		pause_for(q->r->loop, MAP_PAUSE_MS, fetch_table, q);
+	else if (has_unknown_split(x, m->partition))
 		answer(q, true);
 	else if (x->i.at.time < m->oldest_time && !x->i.oldest)
 		refuse(q, RESULT_TRIMMED);
 	else
-		take_part(q, m);
+		add_part(q, m);
 }
 
-static void ask(void *request)
+static void fetch_changes(void *request)
 {
 	struct api_req *q = request;
 	struct reading *x = q->own;
 
-	op_stream_ask_changes(&x->ask, x->i.at, limit_of(q) - x->nrecords, PART_BYTES, told);
+	op_stream_ask_changes(&x->ask, x->i.at, limit_of(q) - x->nrecords, PART_BYTES, on_changes);
 }
 
 /* Without a leader the page has what the other replicas have. */
-static void told_newest(struct api_req *q, enum result result, const struct msg_changes_page *m)
+static void on_newest(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
 
 	x->newest = result == RESULT_OK ? m->next_time : 0;
 	x->newest_by_ms = clock_ms() + CATCH_UP_MS;
-	ask(q);
+	fetch_changes(q);
 }
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
 /* True: the client's page is full. */
-static bool take_tail(const struct api_req *q)
+static bool add_from_tail(const struct api_req *q)
 {
 	struct reading *x = q->own;
 	struct op_stream_part p;
@@ -270,19 +270,19 @@ static bool take_tail(const struct api_req *q)
 	return p.more || !has_room(q, 1);
 }
 
-static void fill(struct api_req *q)
+static void build_page(struct api_req *q)
 {
 	struct reading *x = q->own;
 
-	if (take_tail(q))
+	if (add_from_tail(q))
 		answer(q, true);
 	else if (call_is_consistent(q->r, false))
-		op_stream_ask_newest(&x->ask, told_newest);
+		op_stream_ask_newest(&x->ask, on_newest);
 	else
-		ask(q);
+		fetch_changes(q);
 }
 
-static void begin(struct api_req *q)
+static void read_shard(struct api_req *q)
 {
 	struct reading *x = q->own;
 	uint64_t now_ms = clock_wall_us() / 1000;
@@ -293,13 +293,13 @@ static void begin(struct api_req *q)
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Shard does not exist");
 		return;
 	}
-	api_routed(q, buf_view(&q->key));
+	api_refresh_route(q, buf_view(&q->key));
 	if (x->closed > 0 && x->i.at.time >= (x->ended ? OP_STREAM_END.time : x->closed))
 		answer(q, false);
 	else if (x->newest > 0)
-		ask(q); /* it has its turn, and has waited for the map */
+		fetch_changes(q); /* the request has its permit already, and has waited for the map */
 	else
-		op_stream_queue_enter(&x->turn, q, fill);
+		op_stream_queue_enter(&x->permit, q, build_page);
 }
 
 static bool has_stream(struct reading *x, const struct route_table *t)
@@ -317,7 +317,7 @@ static bool has_shard(const struct api_req *q, const struct route_table *t)
 	       op_stream_begins(t->table.definition, &x->stream, x->i.group, x->i.after);
 }
 
-static void take(struct api_req *q, struct route_table *t)
+static void use_table(struct api_req *q, struct route_table *t)
 {
 	const struct reading *x = q->own;
 
@@ -325,14 +325,14 @@ static void take(struct api_req *q, struct route_table *t)
 	route_release(q->table);
 	q->table = t;
 	if (!x->deleted)
-		api_for(q, t);
-	begin(q);
+		api_count_table(q, t);
+	read_shard(q);
 }
 
-static void named(struct api_req *q, enum result result, const struct msg_admin_done *m);
+static void on_deleted_table_named(struct api_req *q, enum result result, const struct msg_admin_done *m);
 
 /* The stream was not found.  It may be that of a deleted table. */
-static void missing(struct api_req *q, enum result result)
+static void on_stream_missing(struct api_req *q, enum result result)
 {
 	struct reading *x = q->own;
 
@@ -342,46 +342,45 @@ static void missing(struct api_req *q, enum result result)
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream does not exist");
 	} else {
 		x->deleted = true;
-		op_stream_deleted(q, &x->arn, named);
+		op_stream_deleted(q, &x->arn, on_deleted_table_named);
 	}
 }
 
-static void fetched(void *arg, enum result result, struct route_table *t)
+static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 	struct reading *x = q->own;
 
 	if (result != RESULT_OK)
-		missing(q, result);
+		on_stream_missing(q, result);
 	else if (!has_stream(x, t))
-		missing(q, RESULT_NO_TABLE);
+		on_stream_missing(q, RESULT_NO_TABLE);
 	else if (has_shard(q, t))
-		take(q, t);
+		use_table(q, t);
 	else if (x->i.checked)
 		answer(q, true); /* the router that made the iterator has a newer map */
 	else
 		api_refuse(q, RESULT_INVALID, INVALID);
 }
 
-static void named(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_deleted_table_named(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		route_fetch(q->r, m->body, buf_view(&q->key), fetched, q);
+		route_fetch(q->r, m->body, buf_view(&q->key), on_table_fetched, q);
 	else
-		missing(q, op_stream_deleted_result(result));
+		on_stream_missing(q, op_stream_deleted_result(result));
 }
 
-static void fetch(void *request)
+static void fetch_table(void *request)
 {
 	struct api_req *q = request;
 	struct reading *x = q->own;
 
 	x->deleted = false;
-	route_fetch(q->r, x->arn.table, buf_view(&q->key), fetched, q);
+	route_fetch(q->r, x->arn.table, buf_view(&q->key), on_table_fetched, q);
 }
 
-/* What is wrong with the iterator. */
-static enum result check(const struct api_req *q, struct reading *x)
+static enum result check_iterator(const struct api_req *q, struct reading *x)
 {
 	uint64_t now_ms = clock_wall_us() / 1000;
 
@@ -395,7 +394,7 @@ void op_stream_records(struct api_req *q)
 {
 	struct reading *x = mem_new(sizeof *x);
 	struct route_table *t;
-	enum result r = check(q, x);
+	enum result r = check_iterator(q, x);
 
 	x->w = (struct json_write){ .b = &x->text };
 	json_write_object(&x->w);
@@ -417,8 +416,8 @@ void op_stream_records(struct api_req *q)
 	t = route_cached(q->r, x->arn.table);
 	if (t != NULL && has_stream(x, t) && has_shard(q, t)) {
 		q->refresh_due = true;
-		take(q, t);
+		use_table(q, t);
 	} else {
-		fetch(q);
+		fetch_table(q);
 	}
 }

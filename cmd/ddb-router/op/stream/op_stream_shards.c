@@ -55,19 +55,19 @@ static struct splits splits_of(struct bytes definition, const struct op_stream *
 	struct item_iter it = lineage_begin(definition);
 	struct lineage one;
 
-	for (uint64_t place = 1; lineage_next(&it, &one); place++) {
-		/* The label is by a router's clock, which may have been ahead of the groups'. */
+	for (uint64_t number = 1; lineage_next(&it, &one); number++) {
+		/* The label comes from a router's clock, which may have been ahead of the partitions' clocks. */
 		bool later = one.time > x.begun ||
-		             (one.time < x.begun && s->first_split > 0 && place >= s->first_split);
+		             (one.time < x.begun && s->first_split > 0 && number >= s->first_split);
 
 		if (!later || (x.ended > 0 && one.time >= x.ended))
-			continue; /* the stream did not see it */
+			continue; /* the split happened before or after the stream */
 		MEM_PUSH(x.v, x.n, one);
 	}
 	return x;
 }
 
-/* The first split of this group behind `after`, or the end of the stream; 0: neither has come. */
+/* The time of this group's first split after `after`, or of the stream's end; 0: neither has happened. */
 static uint64_t end_of(const struct splits *x, uint64_t group, uint64_t after)
 {
 	uint64_t first = x->ended;
@@ -88,7 +88,7 @@ static const struct lineage *birth_of(const struct splits *x, uint64_t group)
 	return NULL;
 }
 
-/* Where the shard of this group begins that ended at `upto`. */
+/* The start time of this group's shard that ended at `upto`. */
 static uint64_t start_of(const struct splits *x, uint64_t group, uint64_t upto)
 {
 	const struct lineage *birth = birth_of(x, group);
@@ -100,7 +100,7 @@ static uint64_t start_of(const struct splits *x, uint64_t group, uint64_t upto)
 	return last;
 }
 
-static void add(struct op_stream_shards *out, const struct op_stream_shard *s)
+static void add_shard(struct op_stream_shards *out, const struct op_stream_shard *s)
 {
 	MEM_PUSH(out->v, out->n, *s);
 }
@@ -111,7 +111,10 @@ static void add_group(const struct splits *x, const struct route_range *p, uint6
 {
 	const struct lineage *birth = birth_of(x, p->group);
 	struct op_stream_shard s = {
-		.after = birth != NULL ? birth->time : x->begun, .group = p->group, .low = p->low, .high = p->high
+		.after = birth != NULL ? birth->time : x->begun,
+		.group = p->group,
+		.low = p->low,
+		.high = p->high,
 	};
 
 	if (birth != NULL) {
@@ -121,7 +124,7 @@ static void add_group(const struct splits *x, const struct route_range *p, uint6
 	for (;;) {
 		s.upto = end_of(x, p->group, s.after);
 		if (s.upto == 0 || s.upto / 1000 + OP_STREAM_KEPT_MS >= now_ms)
-			add(out, &s);
+			add_shard(out, &s);
 		if (s.upto == x->ended)
 			return;
 		s.parent_group = p->group;

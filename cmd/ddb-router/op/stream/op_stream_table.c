@@ -8,7 +8,7 @@
 struct finding {
 	struct op_stream_arn arn;
 	op_stream_found *done;
-	bool deleted; /* the table with the ARN's name, if there is one, does not have the stream */
+	bool deleted; /* no existing table has the stream, so look for a deleted one */
 };
 
 void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
@@ -20,7 +20,10 @@ void op_stream_deleted(struct api_req *q, const struct op_stream_arn *arn,
 	api_admin(q, "stream", arn->table, (struct bytes){ label, sizeof label }, 0, done);
 }
 
-/* An autoadmin of an earlier version keeps no such streams.  A question that was not answered has changed nothing. */
+/*
+ * An autoadmin of an earlier version keeps no streams of deleted tables.  The verb changes nothing, so a lost answer is
+ * not an unknown outcome.
+ */
 enum result op_stream_deleted_result(enum result result)
 {
 	return result == RESULT_NOT_SUPPORTED ? RESULT_NO_TABLE
@@ -38,17 +41,17 @@ static void finish(struct api_req *q, enum result result, const struct route_who
 	done(q, result, t, s);
 }
 
-static void mapped(void *arg, enum result result, const struct route_whole *t);
+static void on_table_fetched(void *arg, enum result result, const struct route_whole *t);
 
-static void named(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_deleted_table_named(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_OK)
-		route_whole(q->r, m->body, q->deadline_ms, mapped, q);
+		route_whole(q->r, m->body, q->deadline_ms, on_table_fetched, q);
 	else
 		finish(q, op_stream_deleted_result(result), NULL, NULL);
 }
 
-static void mapped(void *arg, enum result result, const struct route_whole *t)
+static void on_table_fetched(void *arg, enum result result, const struct route_whole *t)
 {
 	struct api_req *q = arg;
 	struct finding *x = q->own;
@@ -61,12 +64,12 @@ static void mapped(void *arg, enum result result, const struct route_whole *t)
 		return;
 	}
 	x->deleted = true;
-	op_stream_deleted(q, &x->arn, named);
+	op_stream_deleted(q, &x->arn, on_deleted_table_named);
 }
 
 void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done)
 {
 	q->own = mem_copy(&(struct finding){ .arn = *arn, .done = done }, sizeof(struct finding));
 	q->own_free = free;
-	route_whole(q->r, arn->table, q->deadline_ms, mapped, q);
+	route_whole(q->r, arn->table, q->deadline_ms, on_table_fetched, q);
 }

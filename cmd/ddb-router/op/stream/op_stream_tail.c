@@ -20,7 +20,7 @@ struct op_stream_tail {
 	struct shard shard;
 	struct op_stream_tails *all;
 	uint64_t used_ms;
-	struct op_stream_at from, upto; /* it has all records behind `from`, up to `upto` */
+	struct op_stream_at from, upto; /* the tail has all records after `from`, up to `upto` */
 	struct buf text;
 	struct record *v;
 	size_t n, cap;
@@ -35,7 +35,7 @@ struct op_stream_tails *op_stream_tails_new(void)
 	return mem_new(sizeof(struct op_stream_tails));
 }
 
-static void drop(struct op_stream_tails *all, struct op_stream_tail *t)
+static void drop_tail(struct op_stream_tails *all, struct op_stream_tail *t)
 {
 	HASH_DEL(all->v, t);
 	buf_fini(&t->text);
@@ -46,7 +46,7 @@ static void drop(struct op_stream_tails *all, struct op_stream_tail *t)
 void op_stream_tails_free(struct op_stream_tails *all)
 {
 	while (all != NULL && all->v != NULL)
-		drop(all, all->v);
+		drop_tail(all, all->v);
 	free(all);
 }
 
@@ -56,16 +56,15 @@ void op_stream_tails_tick(struct op_stream_tails *all, uint64_t now_ms)
 
 	HASH_ITER(hh, all->v, t, next)
 		if (now_ms >= t->used_ms + OP_STREAM_TAIL_IDLE_MS)
-			drop(all, t);
+			drop_tail(all, t);
 }
 
-/* Of the bytes of all tails. */
-static size_t share(const struct op_stream_tails *all)
+static size_t bytes_per_tail(const struct op_stream_tails *all)
 {
 	return OP_STREAM_TAILS_BYTES / HASH_COUNT(all->v);
 }
 
-static void begin_anew(struct op_stream_tail *t, struct op_stream_at from)
+static void reset_tail(struct op_stream_tail *t, struct op_stream_at from)
 {
 	buf_fini(&t->text);
 	free(t->v);
@@ -74,12 +73,12 @@ static void begin_anew(struct op_stream_tail *t, struct op_stream_at from)
 	t->from = t->upto = from;
 }
 
-/* There is one tail more.  A buffer grows by doubling, so it may have twice the share. */
+/* A new tail has made every share smaller.  A buffer grows by doubling, so its capacity may be twice the share. */
 static void make_room(struct op_stream_tails *all)
 {
 	for (struct op_stream_tail *t = all->v; t != NULL; t = t->hh.next)
-		if (t->text.n > share(all) || t->text.cap > 2 * share(all))
-			begin_anew(t, t->upto);
+		if (t->text.n > bytes_per_tail(all) || t->text.cap > 2 * bytes_per_tail(all))
+			reset_tail(t, t->upto);
 }
 
 struct op_stream_tail *op_stream_tail(struct op_stream_tails *all, uint64_t after, uint64_t group, uint64_t now_ms)
@@ -105,8 +104,8 @@ struct op_stream_tail *op_stream_tail(struct op_stream_tails *all, uint64_t afte
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-/* The first record behind `at`. */
-static size_t behind(const struct op_stream_tail *t, struct op_stream_at at)
+/* The index of the first record after `at`. */
+static size_t first_after(const struct op_stream_tail *t, struct op_stream_at at)
 {
 	size_t low = 0, high = t->n;
 
@@ -134,7 +133,7 @@ bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at,
 	if (t == NULL || op_stream_is_before(at, t->from))
 		return false;
 	*out = (struct op_stream_part){ .n = 0 };
-	first = behind(t, at);
+	first = first_after(t, at);
 	for (end = first; end < t->n && out->n < limit && (out->n == 0 || out->bytes + t->v[end].bytes <= bytes_max);
 	     end++) {
 		out->bytes += t->v[end].bytes;
@@ -150,7 +149,7 @@ bool op_stream_tail_read(const struct op_stream_tail *t, struct op_stream_at at,
 
 struct bytes op_stream_tail_find(const struct op_stream_tail *t, struct op_stream_at at)
 {
-	size_t i = t != NULL ? behind(t, at) : 0;
+	size_t i = t != NULL ? first_after(t, at) : 0;
 
 	if (i == 0 || op_stream_is_before(t->v[i - 1].at, at))
 		return BYTES_NONE;
@@ -159,7 +158,7 @@ struct bytes op_stream_tail_find(const struct op_stream_tail *t, struct op_strea
 
 /* --- adding ------------------------------------------------------------------------------------------------------- */
 
-static void forget(struct op_stream_tail *t, size_t n)
+static void drop_oldest(struct op_stream_tail *t, size_t n)
 {
 	size_t bytes = begin_of(t, n);
 
@@ -174,19 +173,19 @@ static void forget(struct op_stream_tail *t, size_t n)
 void op_stream_tail_begin(struct op_stream_tail *t, struct op_stream_at from)
 {
 	if (t != NULL && op_stream_is_before(t->upto, from))
-		begin_anew(t, from); /* there would be a gap */
+		reset_tail(t, from); /* there would be a gap */
 }
 
 void op_stream_tail_add(struct op_stream_tail *t, struct op_stream_at at, struct bytes text, size_t bytes)
 {
 	if (t == NULL || !op_stream_is_before(t->upto, at))
 		return;
-	if (text.n >= share(t->all)) {
-		begin_anew(t, at);
+	if (text.n >= bytes_per_tail(t->all)) {
+		reset_tail(t, at);
 		return;
 	}
-	while (t->text.n + text.n >= share(t->all))
-		forget(t, (t->n + 1) / 2);
+	while (t->text.n + text.n >= bytes_per_tail(t->all))
+		drop_oldest(t, (t->n + 1) / 2);
 	if (t->n == t->cap) {
 		t->cap = t->cap > 0 ? 2 * t->cap : 64;
 		t->v = mem_resize(t->v, t->cap * sizeof *t->v);

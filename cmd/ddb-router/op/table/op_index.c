@@ -15,7 +15,7 @@ static bool is_defined(const struct op_table_spec *s, struct bytes name)
 	return false;
 }
 
-static void names(const struct op_table_pair *p, size_t n, const char *mark, struct buf *out)
+static void append_names(const struct op_table_pair *p, size_t n, const char *mark, struct buf *out)
 {
 	buf_str(out, mark);
 	for (size_t i = 0; i < n; i++) {
@@ -25,7 +25,7 @@ static void names(const struct op_table_pair *p, size_t n, const char *mark, str
 	buf_str(out, "]");
 }
 
-static bool in(const struct op_table_pair *p, size_t n, struct bytes name)
+static bool has_attribute(const struct op_table_pair *p, size_t n, struct bytes name)
 {
 	for (size_t i = 0; i < n; i++)
 		if (bytes_eq(p[i].a, name))
@@ -33,18 +33,19 @@ static bool in(const struct op_table_pair *p, size_t n, struct bytes name)
 	return false;
 }
 
-void op_index_test_definitions(const struct op_table_spec *s, struct buf *err)
+void op_index_validate_definitions(const struct op_table_spec *s, struct buf *err)
 {
 	if (s->definitions > OP_TABLE_DEFINITIONS_MAX)
 		buf_str(err, DJSON_PREFIX "Number of attributes in AttributeDefinitions exceeds the limit");
 	for (size_t i = 0; err->n == 0 && i < s->definitions; i++)
-		if (in(s->definition, i, s->definition[i].a)) {
+		if (has_attribute(s->definition, i, s->definition[i].a)) {
 			buf_str(err, "Attribute Name is duplicated: ");
 			buf_bytes(err, s->definition[i].a);
 		}
 }
 
-void op_index_test_keys(const struct op_table_pair *schema, size_t n, const struct op_table_spec *s, struct buf *err)
+void op_index_validate_keys(const struct op_table_pair *schema, size_t n, const struct op_table_spec *s,
+                            struct buf *err)
 {
 	if (n > s->definitions)
 		buf_str(err, "Invalid KeySchema: Some index key attribute have no definition");
@@ -52,16 +53,16 @@ void op_index_test_keys(const struct op_table_pair *schema, size_t n, const stru
 		if (is_defined(s, schema[i].a))
 			continue;
 		buf_str(err, DJSON_PREFIX "Some index key attributes are not defined in AttributeDefinitions. Keys: ");
-		names(schema, n, "[", err);
-		names(s->definition, s->definitions, ", AttributeDefinitions: [", err);
+		append_names(schema, n, "[", err);
+		append_names(s->definition, s->definitions, ", AttributeDefinitions: [", err);
 	}
 	for (size_t i = 1; err->n == 0 && i < n; i++)
-		if (in(schema, i, schema[i].a))
+		if (has_attribute(schema, i, schema[i].a))
 			buf_str(err, "Both the Hash Key and the Range Key element in the KeySchema have the same name");
 }
 
 /* At least one partition key, and all of them before the sort keys. */
-static void test_order(const struct op_index_spec *x, struct buf *err)
+static void check_order(const struct op_index_spec *x, struct buf *err)
 {
 	size_t n = op_index_spec_keys(x), hashes = 0;
 
@@ -79,13 +80,13 @@ static void test_order(const struct op_index_spec *x, struct buf *err)
 	buf_bytes(err, x->name);
 }
 
-static void test_local(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
+static void check_local(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
 {
-	op_index_test_keys(x->schema, x->schemas, s, err);
+	op_index_validate_keys(x->schema, x->schemas, s, err);
 	if (err->n == 0 && is_hash(&x->schema[0]) && x->schemas == 2 && is_hash(&x->schema[1]))
 		buf_str(err, "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type");
 	if (err->n == 0)
-		test_order(x, err);
+		check_order(x, err);
 	if (err->n > 0)
 		return;
 	if (x->schemas < 2) {
@@ -113,7 +114,7 @@ static bool includes_twice(const struct op_index_spec *x)
 	return false;
 }
 
-static void test_projection(const struct op_index_spec *x, struct buf *err)
+static void check_projection(const struct op_index_spec *x, struct buf *err)
 {
 	bool include = bytes_is(x->projection, "INCLUDE");
 
@@ -129,23 +130,23 @@ static void test_projection(const struct op_index_spec *x, struct buf *err)
 	}
 }
 
-void op_index_test_included(size_t n, struct buf *err)
+void op_index_validate_included(size_t n, struct buf *err)
 {
 	if (n > INDEX_PROJECTED_MAX)
 		buf_fmt(err, DJSON_PREFIX "NonKeyAttributes count exceeds the per-table limit of %d",
 		        INDEX_PROJECTED_MAX);
 }
 
-void op_index_test_global(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
+void op_index_validate_global(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
 {
-	op_index_test_keys(x->schema, op_index_spec_keys(x), s, err);
+	op_index_validate_keys(x->schema, op_index_spec_keys(x), s, err);
 	if (err->n == 0)
-		test_order(x, err);
+		check_order(x, err);
 	if (err->n == 0)
-		test_projection(x, err);
+		check_projection(x, err);
 }
 
-void op_index_test_throughput(const struct op_index_spec *x, bool on_demand, struct buf *err)
+void op_index_validate_throughput(const struct op_index_spec *x, bool on_demand, struct buf *err)
 {
 	if (on_demand && x->t.units_given) {
 		buf_str(err, DJSON_PREFIX "ProvisionedThroughput should not be specified for index: ");
@@ -155,12 +156,12 @@ void op_index_test_throughput(const struct op_index_spec *x, bool on_demand, str
 		buf_str(err, DJSON_PREFIX "ProvisionedThroughput is not specified for index: ");
 		buf_bytes(err, x->name);
 	} else {
-		op_table_units_test(&x->t, x->name, err);
+		op_table_units_validate(&x->t, x->name, err);
 	}
 	if (err->n == 0)
-		op_table_units_test_warm(&x->t, x->name, on_demand, err);
+		op_table_units_validate_warm(&x->t, x->name, on_demand, err);
 	if (err->n == 0)
-		op_table_units_test_limits(&x->t, x->name, on_demand, false, err);
+		op_table_units_validate_limits(&x->t, x->name, on_demand, false, err);
 }
 
 /* --- a new table -------------------------------------------------------------------------------------------------- */
@@ -173,13 +174,13 @@ static bool is_named(const struct op_index_list *list, size_t n, struct bytes na
 	return false;
 }
 
-static void duplicate(struct buf *err, struct bytes name)
+static void duplicate_name(struct buf *err, struct bytes name)
 {
 	buf_str(err, DJSON_PREFIX "Duplicate index name: ");
 	buf_bytes(err, name);
 }
 
-static void test_locals(const struct op_table_spec *s, struct buf *err)
+static void check_locals(const struct op_table_spec *s, struct buf *err)
 {
 	if (s->local.n == 0)
 		buf_str(err, DJSON_PREFIX "List of LocalSecondaryIndexes is empty");
@@ -190,53 +191,53 @@ static void test_locals(const struct op_table_spec *s, struct buf *err)
 	for (size_t i = 0; err->n == 0 && i < s->local.kept; i++) {
 		const struct op_index_spec *x = &s->local.v[i];
 
-		test_local(x, s, err);
+		check_local(x, s, err);
 		if (err->n == 0)
-			test_projection(x, err);
+			check_projection(x, err);
 		if (err->n == 0 && is_named(&s->local, i, x->name))
-			duplicate(err, x->name);
+			duplicate_name(err, x->name);
 	}
 	if (err->n == 0 && s->local.n > INDEX_LOCAL_MAX)
 		buf_fmt(err, DJSON_PREFIX "Number of LocalSecondaryIndexes exceeds per-table limit of %d",
 		        INDEX_LOCAL_MAX);
 }
 
-static void test_globals(const struct op_table_spec *s, bool on_demand, struct buf *err)
+static void check_globals(const struct op_table_spec *s, bool on_demand, struct buf *err)
 {
 	if (s->global.n == 0)
 		buf_str(err, DJSON_PREFIX "List of GlobalSecondaryIndexes is empty");
 	for (size_t i = 0; err->n == 0 && i < s->global.kept; i++) {
 		const struct op_index_spec *x = &s->global.v[i];
 
-		op_index_test_global(x, s, err);
+		op_index_validate_global(x, s, err);
 		if (err->n == 0)
-			op_index_test_throughput(x, on_demand, err);
+			op_index_validate_throughput(x, on_demand, err);
 		if (err->n == 0 && (is_named(&s->global, i, x->name) || is_named(&s->local, s->local.kept, x->name)))
-			duplicate(err, x->name);
+			duplicate_name(err, x->name);
 	}
 	if (err->n == 0 && s->global.n > INDEX_GLOBAL_MAX)
 		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
 		        INDEX_GLOBAL_MAX);
 }
 
-static void use(struct op_table_pair *used, size_t *n, const struct op_table_pair *schema, size_t schemas)
+static void add_used(struct op_table_pair *used, size_t *n, const struct op_table_pair *schema, size_t schemas)
 {
 	for (size_t i = 0; i < schemas; i++)
-		if (!in(used, *n, schema[i].a))
+		if (!has_attribute(used, *n, schema[i].a))
 			used[(*n)++] = schema[i];
 }
 
 /* All keys are defined.  So if there are as many definitions as keys, none is unused. */
-static void test_used(const struct op_table_spec *s, struct buf *err)
+static void check_used(const struct op_table_spec *s, struct buf *err)
 {
 	struct op_table_pair used[OP_TABLE_DEFINITIONS_MAX];
 	size_t n = 0;
 
-	use(used, &n, s->schema, s->schemas);
+	add_used(used, &n, s->schema, s->schemas);
 	for (size_t i = 0; i < s->local.kept; i++)
-		use(used, &n, s->local.v[i].schema, s->local.v[i].schemas);
+		add_used(used, &n, s->local.v[i].schema, s->local.v[i].schemas);
 	for (size_t i = 0; i < s->global.kept; i++)
-		use(used, &n, s->global.v[i].schema, s->global.v[i].schemas);
+		add_used(used, &n, s->global.v[i].schema, s->global.v[i].schemas);
 	if (n == s->definitions)
 		return;
 	if (s->local.v == NULL && s->global.v == NULL) {
@@ -246,26 +247,26 @@ static void test_used(const struct op_table_spec *s, struct buf *err)
 		return;
 	}
 	buf_str(err, DJSON_PREFIX "Some AttributeDefinitions are not used. AttributeDefinitions: ");
-	names(s->definition, s->definitions, "[", err);
-	names(used, n, ", keys used: [", err);
+	append_names(s->definition, s->definitions, "[", err);
+	append_names(used, n, ", keys used: [", err);
 }
 
-void op_index_test(const struct op_table_spec *s, bool on_demand, struct buf *err)
+void op_index_validate(const struct op_table_spec *s, bool on_demand, struct buf *err)
 {
 	size_t included = 0;
 
 	if (s->local.v != NULL)
-		test_locals(s, err);
+		check_locals(s, err);
 	if (err->n == 0 && s->global.v != NULL)
-		test_globals(s, on_demand, err);
+		check_globals(s, on_demand, err);
 	for (size_t i = 0; i < s->local.kept; i++)
 		included += s->local.v[i].nincluded;
 	for (size_t i = 0; i < s->global.kept; i++)
 		included += s->global.v[i].nincluded;
 	if (err->n == 0)
-		op_index_test_included(included, err);
+		op_index_validate_included(included, err);
 	if (err->n == 0)
-		test_used(s, err);
+		check_used(s, err);
 }
 
 /* --- into a definition -------------------------------------------------------------------------------------------- */

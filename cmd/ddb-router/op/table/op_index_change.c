@@ -9,9 +9,9 @@ struct change {
 	struct buf *err;
 };
 
-/* --- by itself ---------------------------------------------------------------------------------------------------- */
+/* --- checks of the request alone ---------------------------------------------------------------------------------- */
 
-static void say(struct buf *err, const char *text, struct bytes name)
+static void append_named(struct buf *err, const char *text, struct bytes name)
 {
 	buf_str(err, text);
 	buf_bytes(err, name);
@@ -30,12 +30,12 @@ static bool is_one(unsigned actions)
 	return actions != 0 && (actions & (actions - 1)) == 0;
 }
 
-void op_index_change_test(const struct op_table_spec *s, struct buf *err)
+void op_index_change_validate(const struct op_table_spec *s, struct buf *err)
 {
 	const struct op_index_list *list = &s->updates;
 
 	if (op_index_change_creates(s))
-		op_index_test_definitions(s, err);
+		op_index_validate_definitions(s, err);
 	for (size_t i = 0; err->n == 0 && i < list->kept; i++) {
 		const struct op_index_spec *x = &list->v[i];
 
@@ -49,35 +49,36 @@ void op_index_change_test(const struct op_table_spec *s, struct buf *err)
 			        "GlobalSecondaryIndexUpdate.Delete can be specified");
 		for (size_t j = 0; err->n == 0 && j < i; j++)
 			if (bytes_eq(list->v[j].name, x->name))
-				say(err,
-				    DJSON_PREFIX "Only one global secondary index update per index is allowed "
-				                 "simultaneously. Index: ",
-				    x->name);
+				append_named(err,
+				             DJSON_PREFIX "Only one global secondary index update per index is allowed "
+				                          "simultaneously. Index: ",
+				             x->name);
 		if (err->n == 0 && x->actions == OP_INDEX_CREATE)
-			op_index_test_global(x, s, err);
+			op_index_validate_global(x, s, err);
 		if (err->n == 0 && x->actions == OP_INDEX_UPDATE && !x->t.units_given && !x->t.limits_given &&
 		    !x->t.warm_given)
-			say(err,
-			    DJSON_PREFIX "At least one of ProvisionedThroughput, OnDemandThroughput or WarmThroughput "
-			                 "is required for "
-			                 "index: ",
-			    x->name);
+			append_named(err,
+			             DJSON_PREFIX
+			             "At least one of ProvisionedThroughput, OnDemandThroughput or WarmThroughput "
+			             "is required for "
+			             "index: ",
+			             x->name);
 	}
 	if (err->n == 0 && list->n > list->kept)
 		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
 		        INDEX_GLOBAL_MAX);
 }
 
-/* --- at this moment ----------------------------------------------------------------------------------------------- */
+/* --- checks against changes in progress --------------------------------------------------------------------------- */
 
-static struct item_iter indexes(struct bytes definition, const char *list)
+static struct item_iter iterate_list(struct bytes definition, const char *list)
 {
 	struct value v;
 
 	return item_iter(item_get(definition, bytes_str(list), &v) && v.tag == ITEM_L ? v.body : ITEM_EMPTY);
 }
 
-static bool has(struct bytes map, const char *name, const char *text)
+static bool has_string(struct bytes map, const char *name, const char *text)
 {
 	struct value v;
 
@@ -100,7 +101,7 @@ static const struct op_index_spec *update_of(const struct op_table_spec *s, stru
 }
 
 /* How many indexes the request creates or deletes, not counting the index `but`. */
-static size_t online(const struct op_table_spec *s, struct bytes but)
+static size_t count_online_changes(const struct op_table_spec *s, struct bytes but)
 {
 	size_t n = 0;
 
@@ -110,26 +111,27 @@ static size_t online(const struct op_table_spec *s, struct bytes but)
 }
 
 /*
- * A table cannot be updated before a new index is being filled, and while an index is deleted.  An index that is being
- * filled may be deleted.
+ * A table cannot be updated while a new index waits for its backfill to start, or while an index is being deleted.  An
+ * index may be deleted during its backfill.
  */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err)
 {
-	struct item_iter it = indexes(old, "GlobalSecondaryIndexes");
-	bool busy = false, filling = online(s, BYTES_NONE) > 1;
+	struct item_iter it = iterate_list(old, "GlobalSecondaryIndexes");
+	bool busy = false, filling = count_online_changes(s, BYTES_NONE) > 1;
 	struct value v, backfilling;
 
 	while (item_next_value(&it, &v)) {
-		bool creating = has(v.body, "IndexStatus", "CREATING");
+		bool creating = has_string(v.body, "IndexStatus", "CREATING");
 
 		if (creating && item_get(v.body, BYTES_LIT("Backfilling"), &backfilling) &&
 		    backfilling.tag == ITEM_TRUE)
-			filling |= online(s, name_of(v.body)) > 0;
+			filling |= count_online_changes(s, name_of(v.body)) > 0;
 		else
-			busy |= creating || has(v.body, "IndexStatus", "DELETING");
+			busy |= creating || has_string(v.body, "IndexStatus", "DELETING");
 	}
 	if (busy) {
-		say(err, "Attempt to change a resource which is still in use: Table is being updated: ", table);
+		append_named(err,
+		             "Attempt to change a resource which is still in use: Table is being updated: ", table);
 		return RESULT_IN_USE;
 	}
 	if (filling) {
@@ -140,11 +142,11 @@ enum result op_index_change_may(const struct op_table_spec *s, struct bytes tabl
 	return RESULT_OK;
 }
 
-/* --- against what is there ---------------------------------------------------------------------------------------- */
+/* --- checks against the existing indexes -------------------------------------------------------------------------- */
 
-static bool is_there(const struct change *c, const char *list, struct bytes name)
+static bool index_exists(const struct change *c, const char *list, struct bytes name)
 {
-	struct item_iter it = indexes(c->old, list);
+	struct item_iter it = iterate_list(c->old, list);
 	struct value v;
 
 	while (item_next_value(&it, &v))
@@ -157,11 +159,11 @@ static enum result refuse_missing(struct change *c)
 {
 	for (size_t i = 0; i < c->s->updates.kept; i++) {
 		const struct op_index_spec *x = &c->s->updates.v[i];
-		bool global = is_there(c, "GlobalSecondaryIndexes", x->name);
+		bool global = index_exists(c, "GlobalSecondaryIndexes", x->name);
 
 		if (x->actions != OP_INDEX_CREATE && !global)
 			return RESULT_NO_TABLE;
-		if (x->actions != OP_INDEX_CREATE || !(global || is_there(c, "LocalSecondaryIndexes", x->name)))
+		if (x->actions != OP_INDEX_CREATE || !(global || index_exists(c, "LocalSecondaryIndexes", x->name)))
 			continue;
 		buf_str(c->err, "Attempting to create an index which already exists");
 		return RESULT_INVALID;
@@ -169,9 +171,9 @@ static enum result refuse_missing(struct change *c)
 	return RESULT_OK;
 }
 
-static void count(const struct change *c, const char *list, size_t *n, size_t *included)
+static void count_indexes(const struct change *c, const char *list, size_t *n, size_t *included)
 {
-	struct item_iter it = indexes(c->old, list);
+	struct item_iter it = iterate_list(c->old, list);
 	struct value v, projection, names;
 
 	for (; item_next_value(&it, &v); ++*n)
@@ -180,12 +182,12 @@ static void count(const struct change *c, const char *list, size_t *n, size_t *i
 			*included += item_count(names.body);
 }
 
-static void test_room(const struct change *c)
+static void check_index_limits(const struct change *c)
 {
 	size_t locals = 0, n = 0, included = 0;
 
-	count(c, "LocalSecondaryIndexes", &locals, &included);
-	count(c, "GlobalSecondaryIndexes", &n, &included);
+	count_indexes(c, "LocalSecondaryIndexes", &locals, &included);
+	count_indexes(c, "GlobalSecondaryIndexes", &n, &included);
 	for (size_t i = 0; i < c->s->updates.kept; i++)
 		if (c->s->updates.v[i].actions == OP_INDEX_CREATE) {
 			included += c->s->updates.v[i].nincluded;
@@ -195,13 +197,13 @@ static void test_room(const struct change *c)
 		buf_fmt(c->err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
 		        INDEX_GLOBAL_MAX);
 	else
-		op_index_test_included(included, c->err);
+		op_index_validate_included(included, c->err);
 }
 
 /* If an on-demand table becomes provisioned, the request must give the throughput of every index. */
-static void test_units(const struct change *c)
+static void check_units(const struct change *c)
 {
-	struct item_iter it = indexes(c->old, "GlobalSecondaryIndexes");
+	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
 	struct value v;
 
 	for (bool first = true; c->was_on_demand && !c->on_demand && item_next_value(&it, &v);) {
@@ -209,21 +211,21 @@ static void test_units(const struct change *c)
 
 		if (x != NULL && (x->actions == OP_INDEX_DELETE || x->t.units_given))
 			continue;
-		say(c->err, first ? DJSON_PREFIX "ProvisionedThroughput must be specified for index: " : ",",
-		    name_of(v.body));
+		append_named(c->err, first ? DJSON_PREFIX "ProvisionedThroughput must be specified for index: " : ",",
+		             name_of(v.body));
 		first = false;
 	}
 	for (size_t i = 0; c->err->n == 0 && i < c->s->updates.kept; i++) {
 		const struct op_index_spec *x = &c->s->updates.v[i];
 
 		if (c->on_demand && x->t.units_given) {
-			say(c->err,
-			    DJSON_PREFIX
-			    "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: ",
-			    x->name);
+			append_named(c->err,
+			             DJSON_PREFIX
+			             "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: ",
+			             x->name);
 			buf_str(c->err, " when BillingMode is PAY_PER_REQUEST");
 		} else if (x->actions == OP_INDEX_CREATE) {
-			op_index_test_throughput(x, c->on_demand, c->err);
+			op_index_validate_throughput(x, c->on_demand, c->err);
 		} else if (x->t.units_given &&
 		           (x->t.read.v > OP_TABLE_UNITS_MAX || x->t.write.v > OP_TABLE_UNITS_MAX)) {
 			buf_str(c->err, "This operation cannot be performed with given input values. Please contact "
@@ -238,7 +240,7 @@ static void test_units(const struct change *c)
 /* The type that the table's own keys and indexes give an attribute; false: they do not use it. */
 static bool type_of(const struct change *c, struct bytes attribute, struct value *type)
 {
-	struct item_iter it = indexes(c->old, "AttributeDefinitions");
+	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name;
 
 	while (item_next_value(&it, &v))
@@ -259,7 +261,7 @@ static bool creates_with(const struct op_table_spec *s, struct bytes attribute)
 /* Write the old definitions that a key still uses, and those of the new index. */
 static enum result put_attributes(struct change *c)
 {
-	struct item_iter it = indexes(c->old, "AttributeDefinitions");
+	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name, type;
 
 	item_build_name(c->b, BYTES_LIT("AttributeDefinitions"));
@@ -289,7 +291,7 @@ static enum result put_attributes(struct change *c)
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-static enum result set(struct change *c, const struct op_index_spec *x, struct op_table_settings *t)
+static enum result set_throughput(struct change *c, const struct op_index_spec *x, struct op_table_settings *t)
 {
 	enum result r = RESULT_OK;
 
@@ -319,7 +321,7 @@ static enum result put_old(struct change *c, struct bytes map)
 	struct item_iter it = item_iter(map);
 	struct bytes name;
 	struct value v;
-	enum result r = set(c, x, &t);
+	enum result r = set_throughput(c, x, &t);
 
 	if (r != RESULT_OK)
 		return r;
@@ -344,7 +346,7 @@ static enum result put_old(struct change *c, struct bytes map)
 
 static enum result put_indexes(struct change *c)
 {
-	struct item_iter it = indexes(c->old, "GlobalSecondaryIndexes");
+	struct item_iter it = iterate_list(c->old, "GlobalSecondaryIndexes");
 	enum result r = RESULT_OK;
 	struct value v;
 
@@ -369,16 +371,16 @@ enum result op_index_change(const struct op_table_spec *s, struct bytes old, boo
 		            .now_ms = now_ms,
 		            .b = b,
 		            .err = err };
-	struct item_iter it = indexes(old, "GlobalSecondaryIndexes");
+	struct item_iter it = iterate_list(old, "GlobalSecondaryIndexes");
 	enum result r;
 
 	if (s->updates.kept == 0 && (on_demand == c.was_on_demand || it.left == 0))
 		return RESULT_OK;
 	r = refuse_missing(&c);
 	if (r == RESULT_OK)
-		test_units(&c);
+		check_units(&c);
 	if (err->n == 0 && r == RESULT_OK && op_index_change_creates(s))
-		test_room(&c);
+		check_index_limits(&c);
 	if (r != RESULT_OK || err->n > 0)
 		return r != RESULT_OK ? r : RESULT_INVALID;
 	if (op_index_change_creates(s))

@@ -1,4 +1,4 @@
-/* Source: the service's model. */
+/* Source: DynamoDB's model. */
 #include "api/api_validate.h"
 #include "api/api_words.h"
 #include "op/table/op_index_spec.h"
@@ -57,8 +57,8 @@ static enum djson_result read_projection(struct json_read *r, void *to, struct d
 	return result;
 }
 
-/* One index, or what is to be done with one. */
-static enum djson_result read_one(struct json_read *r, void *to, struct djson_error *e)
+/* Read an index, or one action of GlobalSecondaryIndexUpdates. */
+static enum djson_result read_index(struct json_read *r, void *to, struct djson_error *e)
 {
 	struct op_index_spec *x = to;
 	struct op_table_field f[] = {
@@ -75,13 +75,13 @@ static enum djson_result read_one(struct json_read *r, void *to, struct djson_er
 	return result;
 }
 
-/* Of an element with two actions only one is kept, because the element is refused anyway. */
+/* If an element has two actions, only one is kept, because the element is refused anyway. */
 static enum djson_result read_update(struct json_read *r, void *to, struct djson_error *e)
 {
 	struct op_index_spec *x = to;
-	struct op_table_field f[] = { OP_TABLE_FIELD_OF("Update", read_one, x),
-		                      OP_TABLE_FIELD_OF("Create", read_one, x),
-		                      OP_TABLE_FIELD_OF("Delete", read_one, x) };
+	struct op_table_field f[] = { OP_TABLE_FIELD_OF("Update", read_index, x),
+		                      OP_TABLE_FIELD_OF("Create", read_index, x),
+		                      OP_TABLE_FIELD_OF("Delete", read_index, x) };
 	enum djson_result result = op_table_model_read(r, f, 3, e);
 
 	for (size_t i = 0; i < 3; i++)
@@ -112,7 +112,7 @@ static enum djson_result read_list(struct json_read *r, struct op_index_list *li
 
 enum djson_result op_index_spec_read(struct json_read *r, struct op_index_list *list, size_t max, struct djson_error *e)
 {
-	return read_list(r, list, max, read_one, e);
+	return read_list(r, list, max, read_index, e);
 }
 
 enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_index_list *list, struct djson_error *e)
@@ -122,7 +122,7 @@ enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_inde
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-static void test_index_name(struct api_req *q, const char *where, struct bytes name)
+static void check_index_name(struct api_req *q, const char *where, struct bytes name)
 {
 	size_t length = api_words_length(name, API_LENGTH_CHARACTERS);
 	char path[OP_TABLE_WHERE_MAX];
@@ -138,8 +138,8 @@ static void test_index_name(struct api_req *q, const char *where, struct bytes n
 		api_constraint(q, path, name, "Member must have length less than or equal to 255");
 }
 
-/* Names of attributes as the service prints a list. */
-static void test_included_length(struct api_req *q, const char *path, const struct op_index_spec *x)
+/* The message prints the list of attribute names as DynamoDB does. */
+static void check_included_length(struct api_req *q, const char *path, const struct op_index_spec *x)
 {
 	struct buf list = { 0 };
 
@@ -156,7 +156,7 @@ static void test_included_length(struct api_req *q, const char *path, const stru
 	buf_fini(&list);
 }
 
-static void test_projection(struct api_req *q, const char *where, const struct op_index_spec *x)
+static void check_projection(struct api_req *q, const char *where, const struct op_index_spec *x)
 {
 	static const char *const types[] = { "ALL", "INCLUDE", "KEYS_ONLY", NULL };
 	char path[OP_TABLE_WHERE_MAX];
@@ -166,50 +166,50 @@ static void test_projection(struct api_req *q, const char *where, const struct o
 		api_constraint(q, path, BYTES_NONE, "Member must not be null");
 	snprintf(path, sizeof path, "%s.projection.projectionType", where);
 	if (x->projection.p != NULL)
-		op_table_model_test_word(q, path, x->projection, types,
-		                         "Member must satisfy enum value set: [ALL, INCLUDE, KEYS_ONLY]");
+		op_table_model_validate_word(q, path, x->projection, types,
+		                             "Member must satisfy enum value set: [ALL, INCLUDE, KEYS_ONLY]");
 	snprintf(path, sizeof path, "%s.projection.nonKeyAttributes", where);
 	if (x->included_given)
-		test_included_length(q, path, x);
+		check_included_length(q, path, x);
 	for (size_t i = 0; i < op_index_spec_included(x); i++) {
 		snprintf(path, sizeof path, "%s.projection.nonKeyAttributes.%zu.member", where, i + 1);
-		op_table_model_test_name(q, path, x->included[i]);
+		op_table_model_validate_name(q, path, x->included[i]);
 	}
 }
 
-static void test_whole(struct api_req *q, const char *where, const struct op_index_spec *x, size_t keys)
+static void check_index(struct api_req *q, const char *where, const struct op_index_spec *x, size_t keys)
 {
 	char path[OP_TABLE_WHERE_MAX];
 
-	test_index_name(q, where, x->name);
+	check_index_name(q, where, x->name);
 	snprintf(path, sizeof path, "%s.keySchema", where);
 	if (x->schema_given)
-		op_table_model_test_schema(q, path, x->schema, x->schemas, OP_INDEX_SCHEMA_MAX, keys);
+		op_table_model_validate_schema(q, path, x->schema, x->schemas, OP_INDEX_SCHEMA_MAX, keys);
 	else
 		api_constraint(q, path, BYTES_NONE, "Member must not be null");
-	test_projection(q, where, x);
+	check_projection(q, where, x);
 }
 
-static void test_units(struct api_req *q, const char *where, const struct op_index_spec *x)
+static void check_units(struct api_req *q, const char *where, const struct op_index_spec *x)
 {
 	char path[OP_TABLE_WHERE_MAX];
 
 	snprintf(path, sizeof path, "%s.provisionedThroughput", where);
-	op_table_model_test_units(q, path, &x->t);
+	op_table_model_validate_units(q, path, &x->t);
 }
 
-void op_index_spec_test(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys)
+void op_index_spec_validate(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys)
 {
 	char path[PREFIX_MAX];
 
 	for (size_t i = 0; i < list->kept; i++) {
 		snprintf(path, sizeof path, "%s.%zu.member", where, i + 1);
-		test_whole(q, path, &list->v[i], keys);
-		test_units(q, path, &list->v[i]);
+		check_index(q, path, &list->v[i], keys);
+		check_units(q, path, &list->v[i]);
 	}
 }
 
-void op_index_spec_test_updates(struct api_req *q, const struct op_index_list *list)
+void op_index_spec_validate_updates(struct api_req *q, const struct op_index_list *list)
 {
 	static const char *const names[] = { "update", "create", "delete" };
 	char path[PREFIX_MAX];
@@ -222,10 +222,10 @@ void op_index_spec_test_updates(struct api_req *q, const struct op_index_list *l
 				continue;
 			snprintf(path, sizeof path, "globalSecondaryIndexUpdates.%zu.member.%s", i + 1, names[a]);
 			if (1u << a == OP_INDEX_CREATE)
-				test_whole(q, path, x, OP_INDEX_SCHEMA_MAX);
+				check_index(q, path, x, OP_INDEX_SCHEMA_MAX);
 			else
-				test_index_name(q, path, x->name);
+				check_index_name(q, path, x->name);
 			if (1u << a != OP_INDEX_DELETE)
-				test_units(q, path, x);
+				check_units(q, path, x);
 		}
 }

@@ -10,8 +10,8 @@
 #include "op/table/op_table_model.h"
 
 #define OP_INDEX_SCHEMA_MAX (2 * INDEX_KEY_PARTS_MAX)
-#define OP_INDEX_INCLUDED_MAX 20 /* NonKeyAttributes of one index: of the model */
-#define OP_INDEX_UPDATES_MAX 32  /* of a request, that are looked at: one for each index, and then some */
+#define OP_INDEX_INCLUDED_MAX 20 /* NonKeyAttributes of one index, by the API's model */
+#define OP_INDEX_UPDATES_MAX 32  /* updates of a request that are kept; more than a table can have indexes */
 
 enum op_index_action { OP_INDEX_UPDATE = 1, OP_INDEX_CREATE = 2, OP_INDEX_DELETE = 4 };
 
@@ -22,19 +22,16 @@ struct op_index_spec {
 	bool schema_given, projection_given, included_given;
 	struct op_table_pair schema[OP_INDEX_SCHEMA_MAX];
 	struct bytes projection, included[OP_INDEX_INCLUDED_MAX]; /* ProjectionType, NonKeyAttributes */
-	size_t schemas, nincluded;                                /* as many as were there */
+	size_t schemas, nincluded; /* counts in the request; may be more than were kept */
 	struct op_table_throughput t;
 };
 
 struct op_index_list {
 	struct op_index_spec *v; /* owned; NULL: no list was given */
-	size_t n, kept;          /* as many as were there, and as many as v holds */
+	size_t n, kept;          /* n: in the request; kept: in v */
 };
 
-/*
- * A list of indexes: LocalSecondaryIndexes, GlobalSecondaryIndexes; of at most max of them more than the number is
- * known.
- */
+/* Read LocalSecondaryIndexes or GlobalSecondaryIndexes.  Indexes beyond the first `max` are only counted. */
 enum djson_result op_index_spec_read(struct json_read *r, struct op_index_list *list, size_t max,
                                      struct djson_error *e);
 /* GlobalSecondaryIndexUpdates. */
@@ -42,11 +39,11 @@ enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_inde
 void op_index_spec_free(struct op_index_list *list);
 
 /*
- * Constraints that fail are told to api_constraint; where: "globalSecondaryIndexes"; keys: elements of a KeySchema at
- * most.
+ * Report failed constraints to api_constraint.  where: "globalSecondaryIndexes"; keys: the most elements of a
+ * KeySchema.
  */
-void op_index_spec_test(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys);
-void op_index_spec_test_updates(struct api_req *q, const struct op_index_list *list);
+void op_index_spec_validate(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys);
+void op_index_spec_validate_updates(struct api_req *q, const struct op_index_list *list);
 
 /* How many elements of the KeySchema are kept, and how many of NonKeyAttributes. */
 size_t op_index_spec_keys(const struct op_index_spec *x);

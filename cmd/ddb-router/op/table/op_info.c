@@ -1,4 +1,3 @@
-/* Questions about the service, and those that Terraform, CloudFormation and similar tools ask about each table. */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "base/mem.h"
@@ -35,7 +34,7 @@ void op_info_limits(struct api_req *q)
 	static const char *const names[] = { "AccountMaxReadCapacityUnits", "AccountMaxWriteCapacityUnits",
 		                             "TableMaxReadCapacityUnits", "TableMaxWriteCapacityUnits" };
 	static const uint64_t usual[] = { 80000, 80000, 40000, 40000 };
-	const struct throughput_limits *f = &q->r->figures;
+	const struct throughput_limits *f = &q->r->limits;
 	const uint64_t given[] = { f->account_read, f->account_write, f->table_read, f->table_write };
 	struct json_write *w = api_begin(q);
 
@@ -46,7 +45,7 @@ void op_info_limits(struct api_req *q)
 	api_end(q);
 }
 
-/* --- what no table has: nothing here can make it, and that is the answer ------------------------------------------ */
+/* --- features that ddb lacks: the answer is that the table does not use them -------------------------------------- */
 
 void op_info_none(struct api_req *q)
 {
@@ -67,12 +66,12 @@ static struct json_write *begin_table(struct api_req *q)
 	return w;
 }
 
-static void insights(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_insights(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes index = q->m[API_INDEX_NAME].s;
 	struct json_write *w;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	if (index.n > 0 && item_count(op_index_in(m->body, index)) == 0) {
 		api_fail(q, RESULT_NO_TABLE, BYTES_NONE);
@@ -90,14 +89,14 @@ static void insights(struct api_req *q, enum result result, const struct msg_adm
 
 void op_info_insights(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, insights);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_insights);
 }
 
-static void kinesis(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_kinesis(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	w = begin_table(q);
 	json_write_name(w, "KinesisDataStreamDestinations");
@@ -108,14 +107,14 @@ static void kinesis(struct api_req *q, enum result result, const struct msg_admi
 
 void op_info_kinesis(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, kinesis);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_kinesis);
 }
 
-static void policy(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_policy(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes arn = q->m[API_RESOURCE_ARN].s;
 
-	if (op_table_given(q, result, m))
+	if (op_table_definition_ok(q, result, m))
 		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s",
 		           BYTES_ARG(arn));
 }
@@ -125,5 +124,5 @@ void op_info_policy(struct api_req *q)
 	struct bytes name;
 
 	if (op_table_resource(q, &name))
-		api_admin(q, "describe", name, BYTES_NONE, 0, policy);
+		api_admin(q, "describe", name, BYTES_NONE, 0, answer_policy);
 }

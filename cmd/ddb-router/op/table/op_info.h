@@ -1,5 +1,5 @@
 /*
- * op_info: describes the service, and features of tables that ddb lacks.  Terraform and CloudFormation ask for these.
+ * op_info: describes DynamoDB, and features of tables that ddb lacks.  Terraform and CloudFormation ask for these.
  */
 #ifndef ROUTER_OP_TABLE_OP_INFO_H
 #define ROUTER_OP_TABLE_OP_INFO_H

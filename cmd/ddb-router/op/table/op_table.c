@@ -1,6 +1,6 @@
 /*
- * DescribeTable, ListTables.  Autoadmin reads and changes the catalogue.  A table is ACTIVE when the routing map
- * says so, too.
+ * DescribeTable, ListTables, and changes of definitions.  autoadmin reads and changes the catalogue.  A table is shown
+ * as ACTIVE only when the routing map agrees.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,7 +30,7 @@ static void free_definition(void *own)
 	free(b);
 }
 
-static void keep(struct api_req *q, struct bytes definition)
+static void keep_definition(struct api_req *q, struct bytes definition)
 {
 	q->own = mem_new(sizeof(struct buf));
 	q->own_free = free_definition;
@@ -59,7 +59,7 @@ bool op_table_resource(struct api_req *q, struct bytes *name)
 	return false;
 }
 
-/* These are the service's messages, with a missing letter, and a shorter one for UntagResource. */
+/* These are DynamoDB's messages, including the missing letter.  UntagResource has a shorter one. */
 static void refuse_arn(struct api_req *q, struct bytes arn)
 {
 	if (q->m[API_TAG_KEYS].given)
@@ -69,7 +69,7 @@ static void refuse_arn(struct api_req *q, struct bytes arn)
 		           BYTES_ARG(arn));
 }
 
-bool op_table_given(struct api_req *q, enum result result, const struct msg_admin_done *m)
+bool op_table_definition_ok(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	bool given = result == RESULT_OK && item_check(m->body);
 	struct bytes arn = q->m[API_RESOURCE_ARN].s;
@@ -92,9 +92,9 @@ static bool is_older(const struct route_table *t, struct bytes definition)
 }
 
 /*
- * Autoadmin may know a table, or an index, before memds does.  Until memds knows it, requests for its items would fail.
+ * autoadmin may know a table, or an index, before memds does.  Until memds knows it, requests for its items would fail.
  */
-static void mapped(void *arg, enum result result, struct route_table *t)
+static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 	bool serves = result != RESULT_NO_TABLE && (t == NULL || t->table.status != TABLE_CREATING);
@@ -108,44 +108,44 @@ static void mapped(void *arg, enum result result, struct route_table *t)
 	                                     .map = waits ? &t->indexes : NULL });
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct value status;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	if (!item_get(m->body, BYTES_LIT("TableStatus"), &status) || !bytes_is(status.body, "ACTIVE")) {
 		answer_table(q, m->body, (struct op_table_view){ .status = NULL });
 		return;
 	}
-	keep(q, m->body);
-	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, mapped, q);
+	keep_definition(q, m->body);
+	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, on_table_fetched, q);
 }
 
 void op_table_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, described);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
 }
 
 /* --- change ------------------------------------------------------------------------------------------------------- */
 
-static void ask(struct api_req *q);
+static void begin_edit(struct api_req *q);
 
-static void edited(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_edited(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	if (result == RESULT_STALE_SCHEMA && clock_ms() < q->deadline_ms)
-		ask(q);
-	else if (op_table_given(q, result, m))
+		begin_edit(q);
+	else if (op_table_definition_ok(q, result, m))
 		op_table_spec_of(q)->changed(q, m->body);
 }
 
-static void to_edit(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void apply_edit(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 	struct value status;
 	enum result r;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	if (item_get(m->body, BYTES_LIT("TableStatus"), &status) && bytes_is(status.body, "CREATING")) {
 		api_refuse(q, RESULT_IN_USE,
@@ -158,12 +158,12 @@ static void to_edit(struct api_req *q, enum result result, const struct msg_admi
 	if (r != RESULT_OK)
 		api_fail(q, r, buf_view(&q->failed));
 	else
-		api_admin(q, "update", s->name, item_build_view(&q->item), 0, edited);
+		api_admin(q, "update", s->name, item_build_view(&q->item), 0, on_edited);
 }
 
-static void ask(struct api_req *q)
+static void begin_edit(struct api_req *q)
 {
-	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, to_edit);
+	api_admin(q, "describe", op_table_spec_of(q)->name, BYTES_NONE, 0, apply_edit);
 }
 
 void op_table_edit(struct api_req *q, struct bytes name, enum result (*change)(struct api_req *q, struct bytes old),
@@ -174,12 +174,12 @@ void op_table_edit(struct api_req *q, struct bytes name, enum result (*change)(s
 	s->name = name;
 	s->change = change;
 	s->changed = changed;
-	ask(q);
+	begin_edit(q);
 }
 
 /* --- list --------------------------------------------------------------------------------------------------------- */
 
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct cur c = cur_of(m->body);
 	struct bytes name = BYTES_NONE;
@@ -216,8 +216,8 @@ void op_table_list(struct api_req *q)
 	if (limit > LIST_MAX) {
 		snprintf(text, sizeof text, "%lld", (long long)limit);
 		api_constraint(q, "limit", bytes_str(text), "Member must have value less than or equal to 100");
-		api_settled(q);
+		api_valid_or_refuse(q);
 		return;
 	}
-	api_admin(q, "list", q->m[API_EXCLUSIVE_START_TABLE_NAME].s, BYTES_NONE, (uint32_t)limit, listed);
+	api_admin(q, "list", q->m[API_EXCLUSIVE_START_TABLE_NAME].s, BYTES_NONE, (uint32_t)limit, answer_list);
 }

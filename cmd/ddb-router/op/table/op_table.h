@@ -1,4 +1,4 @@
-/* op_table: what the operations on tables share.  A table is its definition, an item (common/data/table.h). */
+/* op_table: the operations on tables, and what they share.  A table's definition is an item (common/data/table.h). */
 #ifndef ROUTER_OP_TABLE_OP_TABLE_H
 #define ROUTER_OP_TABLE_OP_TABLE_H
 
@@ -13,12 +13,14 @@ void op_table_update(struct api_req *q);   /* UpdateTable */
 extern const uint8_t op_table_create_members[], op_table_delete_members[], op_table_describe_members[],
 	op_table_list_members[], op_table_update_members[];
 
-/* Where a TableDescription differs from the table's definition; NULL: it does not. */
+/* How a TableDescription is to differ from the definition.  NULL or empty fields change nothing. */
 struct op_table_view {
 	const char *region; /* of ARNs; never NULL */
 	const char *status;
-	const struct index_set *map; /* of an older routing map: global indexes that do not serve there are CREATING */
-	struct bytes old; /* the definition before an update that is shown as going on: the units are taken from it */
+	/* from an older routing map; global indexes that cannot be queried there are shown as CREATING */
+	const struct index_set *map;
+	/* the definition before an update that is shown as in progress; its capacity units are shown */
+	struct bytes old;
 };
 
 /* Write a definition as the API's TableDescription. */
@@ -27,15 +29,15 @@ void op_table_write(struct json_write *w, struct bytes definition, struct op_tab
 void op_table_write_deleted(struct json_write *w, struct bytes definition, const char *region);
 
 /*
- * Make the definition of a new table from the members of CreateTable, in q->item.  Their constraints are met.  False:
- * the first mistake is appended to q->failed.
+ * Build the definition of a new table in q->item, from members of CreateTable that meet their constraints.  On failure:
+ * false, with the first error appended to q->failed.
  */
 bool op_table_create_define(struct api_req *q);
 
 /* The name of the table in ResourceArn; false after refusing. */
 bool op_table_resource(struct api_req *q, struct bytes *name);
-/* Did autoadmin answer with a definition?  If not, q has been answered. */
-bool op_table_given(struct api_req *q, enum result result, const struct msg_admin_done *m);
+/* True if autoadmin answered with a definition.  Otherwise this function fails the request. */
+bool op_table_definition_ok(struct api_req *q, enum result result, const struct msg_admin_done *m);
 
 /*
  * Change the definition of a table that is active.  q->own is a struct op_table_spec.

@@ -12,13 +12,13 @@ struct change {
 	const struct op_table_spec *s;
 	struct bytes old;
 	struct op_table_settings now;
-	bool on_demand; /* afterwards */
+	bool on_demand; /* after the update */
 	uint64_t now_ms;
 	struct item_build *b;
 	struct buf *err;
 };
 
-/* --- what belongs together ---------------------------------------------------------------------------------------- */
+/* --- which members may be combined -------------------------------------------------------------------------------- */
 
 static bool given(const struct api_req *q, enum api_member m)
 {
@@ -26,7 +26,7 @@ static bool given(const struct api_req *q, enum api_member m)
 }
 
 /* Does the request have members other than these two? */
-static bool others(const struct api_req *q, enum api_member a, enum api_member b)
+static bool has_others(const struct api_req *q, enum api_member a, enum api_member b)
 {
 	static const uint8_t all[] = { API_PROVISIONED_THROUGHPUT,
 		                       API_BILLING_MODE,
@@ -50,18 +50,18 @@ static bool others(const struct api_req *q, enum api_member a, enum api_member b
 	return false;
 }
 
-/* Some members must be the only one.  The service's message names the first of them that is not. */
-static const char *not_alone(const struct api_req *q)
+/* Some members may not be combined with others.  DynamoDB's message names the first member that breaks this rule. */
+static const char *find_conflict(const struct api_req *q)
 {
-	if (given(q, API_SSE) && others(q, API_SSE, API_NO_MEMBER))
+	if (given(q, API_SSE) && has_others(q, API_SSE, API_NO_MEMBER))
 		return "Server-Side Encryption modification must be the only operation in the request";
-	if (given(q, API_TABLE_CLASS) && others(q, API_TABLE_CLASS, API_NO_MEMBER))
+	if (given(q, API_TABLE_CLASS) && has_others(q, API_TABLE_CLASS, API_NO_MEMBER))
 		return "TableClass modification must be the only operation in the request";
-	if (given(q, API_DELETION_PROTECTION) && others(q, API_DELETION_PROTECTION, API_NO_MEMBER))
+	if (given(q, API_DELETION_PROTECTION) && has_others(q, API_DELETION_PROTECTION, API_NO_MEMBER))
 		return "DeletionProtection modification must be the only operation in the request";
-	if (given(q, API_WARM_THROUGHPUT) && others(q, API_WARM_THROUGHPUT, API_GLOBAL_INDEX_UPDATES))
+	if (given(q, API_WARM_THROUGHPUT) && has_others(q, API_WARM_THROUGHPUT, API_GLOBAL_INDEX_UPDATES))
 		return "WarmThroughput must be the only operation in the request";
-	if (given(q, API_REPLICA_UPDATES) && others(q, API_REPLICA_UPDATES, API_NO_MEMBER))
+	if (given(q, API_REPLICA_UPDATES) && has_others(q, API_REPLICA_UPDATES, API_NO_MEMBER))
 		return "Replica modification must be the only operation in the request";
 	if (given(q, API_ON_DEMAND_THROUGHPUT) && (given(q, API_STREAM) || given(q, API_PROVISIONED_THROUGHPUT)))
 		return "OnDemandThroughput can only be combined with BillingMode in an UpdateTable request";
@@ -71,7 +71,7 @@ static const char *not_alone(const struct api_req *q)
 	return NULL;
 }
 
-static void test_stream(const struct api_req *q, const struct op_table_spec *s, struct buf *err)
+static void check_stream(const struct api_req *q, const struct op_table_spec *s, struct buf *err)
 {
 	if (!given(q, API_STREAM) || s->stream == (s->view.p != NULL))
 		return;
@@ -79,12 +79,12 @@ static void test_stream(const struct api_req *q, const struct op_table_spec *s, 
 	                       : DJSON_PREFIX "If stream is being disabled, then UpdateViewType must not be specified");
 }
 
-void op_table_change_test(struct api_req *q, struct buf *err)
+void op_table_change_validate(struct api_req *q, struct buf *err)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
-	const char *alone = not_alone(q);
+	const char *alone = find_conflict(q);
 
-	if (!others(q, API_NO_MEMBER, API_NO_MEMBER))
+	if (!has_others(q, API_NO_MEMBER, API_NO_MEMBER))
 		buf_str(err, "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, "
 		             "GlobalSecondaryIndexUpdates, "
 		             "SSESpecification, ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, "
@@ -98,13 +98,13 @@ void op_table_change_test(struct api_req *q, struct buf *err)
 		buf_str(err,
 		        DJSON_PREFIX "ProvisionedThroughput cannot be specified when BillingMode is PAY_PER_REQUEST");
 	else
-		op_table_units_test(&s->t, BYTES_NONE, err);
+		op_table_units_validate(&s->t, BYTES_NONE, err);
 	if (err->n == 0)
-		op_index_change_test(s, err);
+		op_index_change_validate(s, err);
 	if (err->n == 0)
-		test_stream(q, s, err);
+		check_stream(q, s, err);
 	if (err->n == 0)
-		op_table_change_test_sse(s, err);
+		op_table_change_validate_sse(s, err);
 }
 
 bool op_table_change_encrypts(const struct op_table_spec *s)
@@ -112,7 +112,7 @@ bool op_table_change_encrypts(const struct op_table_spec *s)
 	return s->sse_given ? s->sse : s->sse_type.p != NULL || s->sse_key.p != NULL;
 }
 
-void op_table_change_test_sse(const struct op_table_spec *s, struct buf *err)
+void op_table_change_validate_sse(const struct op_table_spec *s, struct buf *err)
 {
 	if (!op_table_change_encrypts(s)) {
 		if (s->sse_type.p != NULL || s->sse_key.p != NULL)
@@ -159,7 +159,7 @@ static enum result to_on_demand(struct change *c)
 	return RESULT_OK;
 }
 
-static enum result to_units(struct change *c)
+static enum result to_provisioned(struct change *c)
 {
 	bool on_demand = c->now.on_demand;
 	enum result r = op_table_units_set(&c->now, &c->s->t, BYTES_NONE, c->now_ms, c->err);
@@ -179,7 +179,7 @@ static enum result to_units(struct change *c)
 	return RESULT_OK;
 }
 
-static enum result limits(struct change *c)
+static enum result change_limits(struct change *c)
 {
 	enum result r = op_table_units_limit(&c->now, &c->s->t, BYTES_NONE, c->on_demand, c->err);
 
@@ -192,7 +192,7 @@ static enum result limits(struct change *c)
 	return RESULT_OK;
 }
 
-static enum result warm(struct change *c)
+static enum result change_warm(struct change *c)
 {
 	enum result r = op_table_units_warm(&c->now, &c->s->t, BYTES_NONE, c->err);
 
@@ -214,7 +214,7 @@ static uint64_t next_label_ms(const struct change *c)
 	return timestamp_parse(text, 0, &us) && us / 1000 >= c->now_ms ? us / 1000 + 1 : c->now_ms;
 }
 
-static enum result stream(struct change *c)
+static enum result change_stream(struct change *c)
 {
 	struct bytes name = c->q->m[API_TABLE_NAME].s;
 	struct value v;
@@ -233,7 +233,7 @@ static enum result stream(struct change *c)
 	return RESULT_OK;
 }
 
-static enum result encryption(struct change *c)
+static enum result change_encryption(struct change *c)
 {
 	struct value old, arn;
 	bool encrypted = item_get(c->old, BYTES_LIT("SSEDescription"), &old) && old.tag == ITEM_M;
@@ -254,7 +254,7 @@ static enum result encryption(struct change *c)
 	return RESULT_OK;
 }
 
-static void class(struct change *c)
+static void change_class(struct change *c)
 {
 	struct bytes wanted = c->q->m[API_TABLE_CLASS].s;
 	struct value old;
@@ -280,7 +280,7 @@ static bool is_defined(struct bytes list, const struct op_table_pair *p)
 	return false;
 }
 
-static enum result unused(const struct change *c, struct bytes list)
+static enum result refuse_unused(const struct change *c, struct bytes list)
 {
 	struct item_iter it = item_iter(list);
 	struct value v, name;
@@ -301,8 +301,8 @@ static enum result unused(const struct change *c, struct bytes list)
 	return RESULT_INVALID;
 }
 
-/* AttributeDefinitions of the request that no key uses are left out. */
-static enum result definitions(const struct change *c)
+/* Without a new index, AttributeDefinitions of the request must be ones that the table has. */
+static enum result check_definitions(const struct change *c)
 {
 	struct value list;
 
@@ -312,7 +312,7 @@ static enum result definitions(const struct change *c)
 		return RESULT_OK;
 	for (size_t i = 0; i < c->s->definitions && i < OP_TABLE_DEFINITIONS_MAX; i++)
 		if (!is_defined(list.body, &c->s->definition[i]))
-			return unused(c, list.body);
+			return refuse_unused(c, list.body);
 	return RESULT_OK;
 }
 
@@ -329,22 +329,22 @@ enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms
 
 	c.on_demand = given(q, API_BILLING_MODE) ? api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST") : c.now.on_demand;
 	if (r == RESULT_OK)
-		r = definitions(&c);
+		r = check_definitions(&c);
 	op_table_settings_begin(b, old);
 	if (r == RESULT_OK && (given(q, API_BILLING_MODE) || given(q, API_PROVISIONED_THROUGHPUT)))
-		r = c.on_demand ? to_on_demand(&c) : to_units(&c);
+		r = c.on_demand ? to_on_demand(&c) : to_provisioned(&c);
 	if (r == RESULT_OK)
 		r = op_index_change(c.s, old, c.on_demand, now_ms, b, err);
 	if (r == RESULT_OK && given(q, API_ON_DEMAND_THROUGHPUT))
-		r = limits(&c);
+		r = change_limits(&c);
 	if (r == RESULT_OK && given(q, API_WARM_THROUGHPUT))
-		r = warm(&c);
+		r = change_warm(&c);
 	if (r == RESULT_OK && given(q, API_STREAM))
-		r = stream(&c);
+		r = change_stream(&c);
 	if (r == RESULT_OK && given(q, API_SSE))
-		r = encryption(&c);
+		r = change_encryption(&c);
 	if (r == RESULT_OK && given(q, API_TABLE_CLASS))
-		class(&c);
+		change_class(&c);
 	if (r == RESULT_OK && given(q, API_DELETION_PROTECTION))
 		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")),
 			item_build_bool(b, q->m[API_DELETION_PROTECTION].i != 0);

@@ -1,14 +1,15 @@
 /*
- * op_table_change: applies UpdateTable to a table's definition; and the checks that CreateTable has in common with it.
- * Source: the API reference, UpdateTable; its messages are the service's.  Does not: read a clock, ask anybody.
+ * op_table_change: applies UpdateTable to a table's definition.  CreateTable shares some of its checks.
+ * Source: the API reference, UpdateTable; the messages are DynamoDB's.
+ * Does not: read a clock, send messages.
  */
 #ifndef ROUTER_OP_TABLE_OP_TABLE_CHANGE_H
 #define ROUTER_OP_TABLE_OP_TABLE_CHANGE_H
 
 #include "op/table/op_table_spec.h"
 
-/* Check that the request has members, and that they may be used together.  The first mistake is appended to err. */
-void op_table_change_test(struct api_req *q, struct buf *err);
+/* Check that the request has members, and that they may be used together.  The first error is appended to err. */
+void op_table_change_validate(struct api_req *q, struct buf *err);
 /*
  * Make an item in b with the attributes that autoadmin shall set in the definition old, and with the Version of old.
  *   now_ms  since 1970
@@ -17,8 +18,9 @@ void op_table_change_test(struct api_req *q, struct buf *err);
 enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms, struct item_build *b,
                             struct buf *err);
 
-/* Check a specification by itself.  Mistakes are appended to err. */
-void op_table_change_test_sse(const struct op_table_spec *s, struct buf *err);
-bool op_table_change_encrypts(const struct op_table_spec *s); /* with a key that somebody asked for */
+/* Check an SSESpecification.  Errors are appended to err. */
+void op_table_change_validate_sse(const struct op_table_spec *s, struct buf *err);
+/* true if the request asks for encryption with a KMS key */
+bool op_table_change_encrypts(const struct op_table_spec *s);
 
 #endif

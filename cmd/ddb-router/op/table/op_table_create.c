@@ -1,6 +1,6 @@
 /*
- * CreateTable: makes a definition from the request.  Autoadmin creates the table, or refuses if it exists.  Messages
- * are those of the service.
+ * CreateTable: makes a definition from the request.  autoadmin creates the table, or refuses if it exists.  Messages
+ * are those of DynamoDB.
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -32,9 +32,9 @@ const uint8_t op_table_create_members[] = {
 	API_NO_MEMBER,
 };
 
-/* --- what belongs together ---------------------------------------------------------------------------------------- */
+/* --- which members may be combined -------------------------------------------------------------------------------- */
 
-static void test_stream(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
+static void check_stream(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
 {
 	if (!q->m[API_STREAM].given || c->stream == (c->view.p != NULL))
 		return;
@@ -43,8 +43,8 @@ static void test_stream(const struct api_req *q, const struct op_table_spec *c, 
 	                     "Table is being created with a stream disabled, UpdateViewType should not be specified");
 }
 
-/* The first mistake, appended; nothing if there is none. */
-static void test_billing(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
+/* Append the first error, if any. */
+static void check_billing(const struct api_req *q, const struct op_table_spec *c, struct buf *err)
 {
 	bool on_demand = api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST"), units = q->m[API_PROVISIONED_THROUGHPUT].given;
 
@@ -55,18 +55,18 @@ static void test_billing(const struct api_req *q, const struct op_table_spec *c,
 		buf_str(err, DJSON_PREFIX "ReadCapacityUnits and WriteCapacityUnits must both be specified when "
 		                          "BillingMode is PROVISIONED");
 	else
-		op_table_units_test(&c->t, BYTES_NONE, err);
+		op_table_units_validate(&c->t, BYTES_NONE, err);
 	if (err->n == 0)
-		op_table_units_test_warm(&c->t, BYTES_NONE, on_demand, err);
+		op_table_units_validate_warm(&c->t, BYTES_NONE, on_demand, err);
 	if (err->n == 0)
-		op_table_units_test_limits(&c->t, BYTES_NONE, on_demand, false, err);
+		op_table_units_validate_limits(&c->t, BYTES_NONE, on_demand, false, err);
 }
 
-static void test_keys(const struct op_table_spec *c, struct buf *err)
+static void check_keys(const struct op_table_spec *c, struct buf *err)
 {
-	op_index_test_definitions(c, err);
+	op_index_validate_definitions(c, err);
 	if (err->n == 0)
-		op_index_test_keys(c->schema, c->schemas, c, err);
+		op_index_validate_keys(c->schema, c->schemas, c, err);
 	if (err->n > 0)
 		return;
 	if (!bytes_is(c->schema[0].b, "HASH"))
@@ -77,7 +77,7 @@ static void test_keys(const struct op_table_spec *c, struct buf *err)
 
 /* --- the definition ----------------------------------------------------------------------------------------------- */
 
-static void build(struct api_req *q, const struct op_table_spec *c)
+static void build_definition(struct api_req *q, const struct op_table_spec *c)
 {
 	struct item_build *b = &q->item;
 	bool on_demand = api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST");
@@ -115,27 +115,27 @@ bool op_table_create_define(struct api_req *q)
 	bool on_demand = api_is(q, API_BILLING_MODE, "PAY_PER_REQUEST");
 	struct buf *err = &q->failed;
 
-	test_billing(q, c, err);
+	check_billing(q, c, err);
 	if (err->n == 0)
-		test_keys(c, err);
+		check_keys(c, err);
 	if (err->n == 0)
-		op_index_test(c, on_demand, err);
+		op_index_validate(c, on_demand, err);
 	if (err->n == 0)
-		test_stream(q, c, err);
+		check_stream(q, c, err);
 	if (err->n == 0)
-		op_table_change_test_sse(c, err);
+		op_table_change_validate_sse(c, err);
 	if (err->n == 0 && c->tags > 0)
-		op_tag_test(c, true, err);
+		op_tag_validate(c, true, err);
 	if (err->n == 0)
-		build(q, c);
+		build_definition(q, c);
 	return err->n == 0;
 }
 
-static void created(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_created(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
@@ -154,5 +154,5 @@ void op_table_create(struct api_req *q)
 	else if (q->m[API_VECTOR_INDEXES].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Vector indexes are not supported yet");
 	else
-		api_admin(q, "create", q->m[API_TABLE_NAME].s, item_build_view(&q->item), 0, created);
+		api_admin(q, "create", q->m[API_TABLE_NAME].s, item_build_view(&q->item), 0, on_created);
 }

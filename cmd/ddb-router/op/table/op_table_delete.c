@@ -1,7 +1,7 @@
 /*
- * DeleteTable.  A table with point-in-time recovery leaves a backup: it is made first, because the log of a deleted
- * table is gone.  For the same reason it waits for the backups that users have asked for.
- * Source: developer guide, point-in-time recovery, for its name.
+ * DeleteTable.  Deleting a table discards its log, which backups need.  So DeleteTable first waits for the backups that
+ * users have requested.  If the table has point-in-time recovery, it then makes a final backup.
+ * Source: the developer guide on point-in-time recovery, for that backup's name.
  */
 #include <stdlib.h>
 
@@ -13,17 +13,17 @@
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
-#define LOOK_MS 50      /* how often one looks whether the backup is complete */
-#define DROP_MS 3000    /* kept for what comes behind the backup */
-#define PENDING_MS 6000 /* kept for what comes behind the backups of users */
-#define ASK_MS 1000     /* so long ddb-archive has to say that there are some */
+#define POLL_MS 50      /* interval for asking whether a backup is complete */
+#define DROP_MS 3000    /* time reserved for the steps after the final backup */
+#define PENDING_MS 6000 /* time reserved for the steps after the users' backups */
+#define ASK_MS 1000     /* time for ddb-archive to say whether backups are pending */
 
 const uint8_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 struct deletion {
 	struct buf definition; /* of the deleted table */
 	struct buf backup;     /* ARN */
-	uint64_t deadline_ms;  /* the request's, while it has a shorter one */
+	uint64_t deadline_ms;  /* the request's real deadline, while q has a shorter one */
 };
 
 static void free_deletion(void *own)
@@ -38,7 +38,7 @@ static void free_deletion(void *own)
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
 /* memds has answered, so the table is deleted from this router's cache, or will be soon. */
-static void unmapped(void *arg, enum result result, struct route_table *t)
+static void on_cache_updated(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 	struct deletion *d = q->own;
@@ -51,25 +51,25 @@ static void unmapped(void *arg, enum result result, struct route_table *t)
 	api_end(q);
 }
 
-static void deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	buf_bytes(&d->definition, m->body);
-	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, unmapped, q);
+	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, on_cache_updated, q);
 }
 
-static void delete (struct api_req *q)
+static void delete_table(struct api_req *q)
 {
-	api_admin(q, "delete", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, deleted);
+	api_admin(q, "delete", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_deleted);
 }
 
 /* --- the backup --------------------------------------------------------------------------------------------------- */
 
 /* The next attempt has less to archive. */
-static void given_up(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_backup_abandoned(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	(void)result;
 	(void)m;
@@ -77,9 +77,9 @@ static void given_up(struct api_req *q, enum result result, const struct msg_adm
 	           "The table has point-in-time recovery, and its last changes are not archived yet. Please retry");
 }
 
-static void look(void *arg);
+static void poll_backup(void *arg);
 
-static void looked(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_backup_polled(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 	struct bytes lost;
@@ -88,7 +88,7 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		return;
 	lost = api_admin_string(m->body, "Lost");
 	if (bytes_is(api_admin_string(m->body, "Status"), "AVAILABLE"))
-		delete (q);
+		delete_table(q);
 	else if (lost.n > 0)
 		api_refuse(q, RESULT_NO_BACKUPS,
 		           "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery "
@@ -96,27 +96,27 @@ static void looked(struct api_req *q, enum result result, const struct msg_admin
 		           "it without one",
 		           BYTES_ARG(lost));
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
-		pause_for(q->r->loop, LOOK_MS, look, q);
+		pause_for(q->r->loop, POLL_MS, poll_backup, q);
 	else
-		api_archive(q, "backup-delete", buf_view(&d->backup), BYTES_NONE, 0, given_up);
+		api_archive(q, "backup-delete", buf_view(&d->backup), BYTES_NONE, 0, on_backup_abandoned);
 }
 
-static void look(void *arg)
+static void poll_backup(void *arg)
 {
 	struct api_req *q = arg;
 	struct deletion *d = q->own;
 
-	api_archive(q, "backup-get", buf_view(&d->backup), BYTES_NONE, 0, looked);
+	api_archive(q, "backup-get", buf_view(&d->backup), BYTES_NONE, 0, on_backup_polled);
 }
 
-static void begun(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_backup_started(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct deletion *d = q->own;
 
 	if (!api_archive_ok(q, result, m))
 		return;
 	buf_bytes(&d->backup, api_admin_string(m->body, "BackupArn"));
-	pause_for(q->r->loop, LOOK_MS, look, q);
+	pause_for(q->r->loop, POLL_MS, poll_backup, q);
 }
 
 static void back_up(struct api_req *q, struct bytes definition)
@@ -134,11 +134,11 @@ static void back_up(struct api_req *q, struct bytes definition)
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, definition);
 	item_build_close(b);
 	buf_fini(&name);
-	api_archive(q, "backup-create", table, item_build_view(b), 0, begun);
+	api_archive(q, "backup-create", table, item_build_view(b), 0, on_backup_started);
 }
 
-/* Autoadmin refuses to delete a table that is protected, or being changed; then there is no backup. */
-static bool can_go(struct bytes definition)
+/* autoadmin refuses to delete a table that is protected, or being changed; then there is no backup. */
+static bool is_deletable(struct bytes definition)
 {
 	struct value v;
 
@@ -146,31 +146,31 @@ static bool can_go(struct bytes definition)
 	       !(item_get(definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE);
 }
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
-	if (op_table_settings_pitr(m->body).enabled && can_go(m->body))
+	if (op_table_settings_pitr(m->body).enabled && is_deletable(m->body))
 		back_up(q, m->body);
 	else
-		delete (q);
+		delete_table(q);
 }
 
-/* --- backups that wait for their turn ----------------------------------------------------------------------------- */
+/* --- pending backups of users ------------------------------------------------------------------------------------- */
 
-static void ask_pending(void *arg);
+static void poll_pending_backups(void *arg);
 
-/* Any other answer, or none, lets the table go: deleting does not depend on ddb-archive. */
-static void told_pending(struct api_req *q, enum result result, const struct msg_admin_done *m)
+/* After any other answer, or none, the deletion proceeds: it must not depend on ddb-archive. */
+static void on_pending_backups(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct bytes name = q->m[API_TABLE_NAME].s;
 
 	(void)m;
 	q->deadline_ms = ((struct deletion *)q->own)->deadline_ms;
 	if (result != RESULT_BACKUP_IN_USE)
-		api_admin(q, "describe", name, BYTES_NONE, 0, described);
+		api_admin(q, "describe", name, BYTES_NONE, 0, on_table_described);
 	else if (clock_ms() + PENDING_MS < q->deadline_ms)
-		pause_for(q->r->loop, LOOK_MS, ask_pending, q);
+		pause_for(q->r->loop, POLL_MS, poll_pending_backups, q);
 	else
 		api_refuse(q, RESULT_IN_USE,
 		           "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry "
@@ -179,7 +179,7 @@ static void told_pending(struct api_req *q, enum result result, const struct msg
 		           BYTES_ARG(name));
 }
 
-static void ask_pending(void *arg)
+static void poll_pending_backups(void *arg)
 {
 	struct api_req *q = arg;
 	struct deletion *d = q->own;
@@ -187,12 +187,12 @@ static void ask_pending(void *arg)
 	d->deadline_ms = q->deadline_ms;
 	if (clock_ms() + ASK_MS < q->deadline_ms)
 		q->deadline_ms = clock_ms() + ASK_MS;
-	api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, told_pending);
+	api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_pending_backups);
 }
 
 void op_table_delete(struct api_req *q)
 {
 	q->own = mem_new(sizeof(struct deletion));
 	q->own_free = free_deletion;
-	ask_pending(q);
+	poll_pending_backups(q);
 }

@@ -1,4 +1,4 @@
-/* Source: the service's model, for names and constraints; their order is the service's. */
+/* Source: DynamoDB's model, for names and constraints; their order is DynamoDB's. */
 #include "api/api_read.h"
 #include "api/api_validate.h"
 #include "op/table/op_table_model.h"
@@ -8,12 +8,6 @@
 #include <string.h>
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
-
-enum djson_result op_table_model_syntax(struct djson_error *e)
-{
-	*e = (struct djson_error){ .result = DJSON_SYNTAX };
-	return DJSON_SYNTAX;
-}
 
 static enum djson_result read_field(struct json_read *r, struct op_table_field *f, struct djson_error *e)
 {
@@ -43,11 +37,11 @@ enum djson_result op_table_model_read(struct json_read *r, struct op_table_field
 				to = &f[i];
 		json_read_next(r);
 		if (to == NULL && !json_read_skip(r))
-			return op_table_model_syntax(e);
+			return api_read_syntax_error(e);
 		if (to != NULL && read_field(r, to, e) != DJSON_OK)
 			return e->result;
 	}
-	return r->token == JSON_OBJECT_END ? DJSON_OK : op_table_model_syntax(e);
+	return r->token == JSON_OBJECT_END ? DJSON_OK : api_read_syntax_error(e);
 }
 
 enum djson_result op_table_model_read_pairs(struct json_read *r, const char *a, const char *b,
@@ -120,7 +114,7 @@ enum djson_result op_table_model_read_warm(struct json_read *r, void *throughput
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-void op_table_model_test_name(struct api_req *q, const char *where, struct bytes name)
+void op_table_model_validate_name(struct api_req *q, const char *where, struct bytes name)
 {
 	if (name.p == NULL)
 		api_constraint(q, where, name, "Member must not be null");
@@ -130,8 +124,8 @@ void op_table_model_test_name(struct api_req *q, const char *where, struct bytes
 		api_constraint(q, where, name, "Member must have length less than or equal to 255");
 }
 
-void op_table_model_test_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
-                              const char *set)
+void op_table_model_validate_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
+                                  const char *set)
 {
 	for (; *words != NULL; words++)
 		if (bytes_is(v, *words))
@@ -139,7 +133,7 @@ void op_table_model_test_word(struct api_req *q, const char *where, struct bytes
 	api_constraint(q, where, v, v.p == NULL ? "Member must not be null" : set);
 }
 
-/* As the service prints a list. */
+/* As DynamoDB prints a list. */
 static void print_schema(const struct op_table_pair *schema, size_t n, struct buf *out)
 {
 	buf_str(out, "[");
@@ -153,8 +147,8 @@ static void print_schema(const struct op_table_pair *schema, size_t n, struct bu
 	buf_str(out, "]");
 }
 
-static void test_length(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t kept,
-                        const char *what)
+static void check_length(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t kept,
+                         const char *what)
 {
 	struct buf list = { 0 };
 
@@ -163,8 +157,8 @@ static void test_length(struct api_req *q, const char *where, const struct op_ta
 	buf_fini(&list);
 }
 
-void op_table_model_test_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
-                                size_t max, size_t most)
+void op_table_model_validate_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
+                                    size_t max, size_t most)
 {
 	static const char *const kinds[] = { "HASH", "RANGE", NULL };
 	size_t kept = n < max ? n : max;
@@ -172,19 +166,19 @@ void op_table_model_test_schema(struct api_req *q, const char *where, const stru
 
 	snprintf(what, sizeof what, "Member must have length less than or equal to %zu", most);
 	if (n == 0)
-		test_length(q, where, schema, 0, "Member must have length greater than or equal to 1");
+		check_length(q, where, schema, 0, "Member must have length greater than or equal to 1");
 	else if (n > most)
-		test_length(q, where, schema, kept, what);
+		check_length(q, where, schema, kept, what);
 	for (size_t i = 0; i < kept; i++) {
 		snprintf(path, sizeof path, "%s.%zu.member.attributeName", where, i + 1);
-		op_table_model_test_name(q, path, schema[i].a);
+		op_table_model_validate_name(q, path, schema[i].a);
 		snprintf(path, sizeof path, "%s.%zu.member.keyType", where, i + 1);
-		op_table_model_test_word(q, path, schema[i].b, kinds,
-		                         "Member must satisfy enum value set: [HASH, RANGE]");
+		op_table_model_validate_word(q, path, schema[i].b, kinds,
+		                             "Member must satisfy enum value set: [HASH, RANGE]");
 	}
 }
 
-static void test_one(struct api_req *q, const char *where, const char *name, struct op_table_number units)
+static void check_unit_count(struct api_req *q, const char *where, const char *name, struct op_table_number units)
 {
 	char path[OP_TABLE_WHERE_MAX], text[32];
 
@@ -196,10 +190,10 @@ static void test_one(struct api_req *q, const char *where, const char *name, str
 		api_constraint(q, path, bytes_str(text), "Member must have value greater than or equal to 1");
 }
 
-void op_table_model_test_units(struct api_req *q, const char *where, const struct op_table_throughput *t)
+void op_table_model_validate_units(struct api_req *q, const char *where, const struct op_table_throughput *t)
 {
 	if (!t->units_given)
 		return;
-	test_one(q, where, "writeCapacityUnits", t->write);
-	test_one(q, where, "readCapacityUnits", t->read);
+	check_unit_count(q, where, "writeCapacityUnits", t->write);
+	check_unit_count(q, where, "readCapacityUnits", t->read);
 }

@@ -1,7 +1,6 @@
 /*
- * op_table_model: structures of the operations on tables, as the service's model has them: read from JSON, and their
- * constraints.
- * Does not: know which operation wants them.
+ * op_table_model: reads the structures of table operations from JSON, and checks the constraints of DynamoDB's model.
+ * Does not: know which operation uses them.
  */
 #ifndef ROUTER_OP_TABLE_OP_TABLE_MODEL_H
 #define ROUTER_OP_TABLE_OP_TABLE_MODEL_H
@@ -19,7 +18,7 @@ struct op_table_number {
 	int64_t v;
 };
 
-struct op_table_throughput { /* asked for, of a table or of an index */
+struct op_table_throughput { /* as requested for a table or an index */
 	bool units_given, limits_given, warm_given;
 	struct op_table_number read, write;           /* ProvisionedThroughput */
 	struct op_table_number max_read, max_write;   /* OnDemandThroughput */
@@ -31,7 +30,7 @@ struct op_table_throughput { /* asked for, of a table or of an index */
 struct op_table_field {
 	const char *name;
 	const char *type; /* of a number: see djson_mismatch_number */
-	/* JSON_STRING, JSON_NUMBER, JSON_TRUE; of others, `read` reads a value that is not null */
+	/* JSON_STRING, JSON_NUMBER or JSON_TRUE; for other types `read` is called, unless the value is null */
 	enum json_token want;
 	enum djson_result (*read)(struct json_read *r, void *to, struct djson_error *e);
 	void *to;
@@ -40,43 +39,38 @@ struct op_table_field {
 	int64_t i;
 };
 
-#define OP_TABLE_FIELD(name, want)                                         \
-	{                                                                  \
-		name, NULL, want, NULL, NULL, false, false, { NULL, 0 }, 0 \
-	}
-#define OP_TABLE_NUMBER(name, type)                                               \
-	{                                                                         \
-		name, type, JSON_NUMBER, NULL, NULL, false, false, { NULL, 0 }, 0 \
-	}
-#define OP_TABLE_FIELD_OF(name, read, to)                                       \
-	{                                                                       \
-		name, NULL, JSON_OBJECT, read, to, false, false, { NULL, 0 }, 0 \
-	}
+/* clang-format off */
+#define OP_TABLE_FIELD(member, token)         { .name = member, .want = token }
+#define OP_TABLE_NUMBER(member, java_type)    { .name = member, .want = JSON_NUMBER, .type = java_type }
+#define OP_TABLE_FIELD_OF(member, reader, at) { .name = member, .want = JSON_OBJECT, .read = reader, .to = at }
+/* clang-format on */
 
-enum djson_result op_table_model_syntax(struct djson_error *e);
-/* One structure; members it does not know are ignored. */
+/* Read one structure.  Unknown members are ignored. */
 enum djson_result op_table_model_read(struct json_read *r, struct op_table_field *f, size_t n, struct djson_error *e);
-/* A list of structures of two strings, or of strings.  *n: how many there are; those beyond max are not kept. */
+/*
+ * Read a list of structures with the two strings a and b, or a list of strings.  *n counts all elements; those beyond
+ * max are not kept.
+ */
 enum djson_result op_table_model_read_pairs(struct json_read *r, const char *a, const char *b,
                                             struct op_table_pair *out, size_t max, size_t *n, struct djson_error *e);
 enum djson_result op_table_model_read_strings(struct json_read *r, struct bytes *out, size_t max, size_t *n,
                                               struct djson_error *e);
-/* What the names say, into a struct op_table_throughput. */
+/* Read ProvisionedThroughput, OnDemandThroughput or WarmThroughput into a struct op_table_throughput. */
 enum djson_result op_table_model_read_units(struct json_read *r, void *throughput, struct djson_error *e);
 enum djson_result op_table_model_read_limits(struct json_read *r, void *throughput, struct djson_error *e);
 enum djson_result op_table_model_read_warm(struct json_read *r, void *throughput, struct djson_error *e);
 
-/* --- constraints: what fails is told to api_constraint ------------------------------------------------------------ */
+/* --- constraints: failures are reported to api_constraint --------------------------------------------------------- */
 
 /* A required name of an attribute. */
-void op_table_model_test_name(struct api_req *q, const char *where, struct bytes name);
+void op_table_model_validate_name(struct api_req *q, const char *where, struct bytes name);
 /* A required member of an enumeration; set: "Member must satisfy enum value set: [..]". */
-void op_table_model_test_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
-                              const char *set);
-/* A KeySchema of n elements, of which max are kept; more than most are refused. */
-void op_table_model_test_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
-                                size_t max, size_t most);
+void op_table_model_validate_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
+                                  const char *set);
+/* A KeySchema of n elements, of which `max` were kept.  More than `most` fail the constraint. */
+void op_table_model_validate_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
+                                    size_t max, size_t most);
 /* ProvisionedThroughput, if it is given. */
-void op_table_model_test_units(struct api_req *q, const char *where, const struct op_table_throughput *t);
+void op_table_model_validate_units(struct api_req *q, const char *where, const struct op_table_throughput *t);
 
 #endif

@@ -128,7 +128,7 @@ void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t
 	item_build_name(b, bytes_str(name)), item_build_n(b, &n);
 }
 
-/* 0: nothing */
+/* A number that is 0 is left out. */
 static void put_pair(struct item_build *b, const char *name, const char *first, uint64_t a, const char *second,
                      uint64_t c)
 {
@@ -179,7 +179,7 @@ void op_table_settings_put_stream(struct item_build *b, const struct op_table_sp
 	put_s(b, "LatestStreamLabel", bytes_str(text));
 }
 
-/* The key's ARN, as far as one can say without asking KMS. */
+/* The key's ARN, as far as it can be derived without KMS. */
 static void key_arn(const struct op_table_spec *s, const char *region, struct buf *out)
 {
 	struct bytes key = s->sse_key.n > 0 ? s->sse_key : BYTES_LIT("alias/aws/dynamodb");

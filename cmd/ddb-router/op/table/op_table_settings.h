@@ -15,7 +15,7 @@
 
 #include "op/table/op_table_spec.h"
 
-#define OP_TABLE_WARM_READ 12000 /* what an on-demand table can do from the start */
+#define OP_TABLE_WARM_READ 12000 /* warm throughput of a new on-demand table */
 #define OP_TABLE_WARM_WRITE 4000
 
 struct op_table_settings {
@@ -35,14 +35,16 @@ struct op_table_pitr {
 
 struct op_table_pitr op_table_settings_pitr(struct bytes definition);
 struct op_table_settings op_table_settings_of(struct bytes definition, uint64_t now_ms);
-/* Of a global index, which the definition has as this map. */
+/* The settings of a global index.  map: its entry in the definition. */
 struct op_table_settings op_table_settings_of_index(struct bytes definition, struct bytes map, uint64_t now_ms);
 uint64_t op_table_settings_time(struct bytes item, const char *name); /* 0: none */
 
-/* Reset b and open an item in it: a change of the definition old and of no other, for autoadmin's verb update. */
+/*
+ * Reset b and begin an item for autoadmin's verb `update`.  It has the Version of old, so it changes only that version.
+ */
 void op_table_settings_begin(struct item_build *b, struct bytes old);
 /* Attributes for an open item. */
-void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t ms); /* 0: nothing */
+void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t ms); /* writes nothing if ms is 0 */
 void op_table_settings_put_throughput(struct item_build *b, const struct op_table_settings *t);
 void op_table_settings_put_warm(struct item_build *b, const struct op_table_settings *t);
 void op_table_settings_put_limits(struct item_build *b, const struct op_table_settings *t);

@@ -1,4 +1,5 @@
-/* Source: the service's model, for names and constraints; their order is the service's. */
+/* Source: DynamoDB's model, for names and constraints; their order is DynamoDB's. */
+#include "api/api_read.h"
 #include "api/api_validate.h"
 #include "op/table/op_table_spec.h"
 
@@ -97,7 +98,7 @@ static enum djson_result read_count(struct json_read *r, size_t *n, struct djson
 		return djson_mismatch(e, r->token, JSON_ARRAY);
 	while (json_read_next(r) != JSON_ARRAY_END) {
 		if (!json_read_skip(r))
-			return op_table_model_syntax(e);
+			return api_read_syntax_error(e);
 		++*n;
 	}
 	return DJSON_OK;
@@ -152,7 +153,7 @@ enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struc
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-void op_table_spec_test_sse(struct api_req *q, const char *where)
+void op_table_spec_validate_sse(struct api_req *q, const char *where)
 {
 	static const char *const types[] = { "AES256", "KMS", NULL };
 	const struct op_table_spec *s = op_table_spec_of(q);
@@ -160,8 +161,8 @@ void op_table_spec_test_sse(struct api_req *q, const char *where)
 
 	snprintf(path, sizeof path, "%s.sSEType", where);
 	if (s->sse_type.p != NULL)
-		op_table_model_test_word(q, path, s->sse_type, types,
-		                         "Member must satisfy enum value set: [AES256, KMS]");
+		op_table_model_validate_word(q, path, s->sse_type, types,
+		                             "Member must satisfy enum value set: [AES256, KMS]");
 	snprintf(path, sizeof path, "%s.kMSMasterKeyId", where);
 	if (s->sse_key.p != NULL && s->sse_key.n == 0)
 		api_constraint(q, path, s->sse_key, "Member must have length greater than or equal to 1");
@@ -169,33 +170,33 @@ void op_table_spec_test_sse(struct api_req *q, const char *where)
 		api_constraint(q, path, s->sse_key, "Member must have length less than or equal to 2048");
 }
 
-void op_table_spec_test(struct api_req *q)
+void op_table_spec_validate(struct api_req *q)
 {
 	static const char *const types[] = { "B", "N", "S", NULL };
 	static const char *const views[] = { "OLD_IMAGE", "KEYS_ONLY", "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };
 	const struct op_table_spec *s = op_table_spec_of(q);
 	char where[OP_TABLE_WHERE_MAX];
 
-	op_table_model_test_units(q, "provisionedThroughput", &s->t);
+	op_table_model_validate_units(q, "provisionedThroughput", &s->t);
 	for (size_t i = 0; i < s->definitions && i < OP_TABLE_DEFINITIONS_MAX; i++) {
 		snprintf(where, sizeof where, "attributeDefinitions.%zu.member.attributeName", i + 1);
-		op_table_model_test_name(q, where, s->definition[i].a);
+		op_table_model_validate_name(q, where, s->definition[i].a);
 		snprintf(where, sizeof where, "attributeDefinitions.%zu.member.attributeType", i + 1);
-		op_table_model_test_word(q, where, s->definition[i].b, types,
-		                         "Member must satisfy enum value set: [B, N, S]");
+		op_table_model_validate_word(q, where, s->definition[i].b, types,
+		                             "Member must satisfy enum value set: [B, N, S]");
 	}
 	if (q->m[API_KEY_SCHEMA].given)
-		op_table_model_test_schema(q, "keySchema", s->schema, s->schemas, OP_TABLE_SCHEMA_MAX, 2);
-	op_index_spec_test(q, "globalSecondaryIndexes", &s->global, OP_INDEX_SCHEMA_MAX);
-	op_index_spec_test(q, "localSecondaryIndexes", &s->local, 2);
-	op_index_spec_test_updates(q, &s->updates);
+		op_table_model_validate_schema(q, "keySchema", s->schema, s->schemas, OP_TABLE_SCHEMA_MAX, 2);
+	op_index_spec_validate(q, "globalSecondaryIndexes", &s->global, OP_INDEX_SCHEMA_MAX);
+	op_index_spec_validate(q, "localSecondaryIndexes", &s->local, 2);
+	op_index_spec_validate_updates(q, &s->updates);
 	if (q->m[API_STREAM].given && !s->stream_given)
 		api_constraint(q, "streamSpecification.streamEnabled", BYTES_NONE, "Member must not be null");
 	if (s->view.p != NULL)
-		op_table_model_test_word(
+		op_table_model_validate_word(
 			q, "streamSpecification.streamViewType", s->view, views,
 			"Member must satisfy enum value set: [OLD_IMAGE, KEYS_ONLY, NEW_AND_OLD_IMAGES, NEW_IMAGE]");
-	op_table_spec_test_sse(q, "sSESpecification");
+	op_table_spec_validate_sse(q, "sSESpecification");
 	if (q->m[API_REPLICA_UPDATES].given && s->replica_updates == 0)
 		api_constraint(q, "replicaUpdates", BYTES_LIT("[]"),
 		               "Member must have length greater than or equal to 1");

@@ -11,13 +11,13 @@
 #define OP_TABLE_DEFINITIONS_MAX (2 + INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX * OP_INDEX_SCHEMA_MAX)
 #define OP_TABLE_SCHEMA_MAX 8      /* read; more than 2 are refused */
 #define OP_TABLE_TAGS_MAX 50       /* of a table */
-#define OP_TABLE_TAGS_READ_MAX 100 /* of a request; what is beyond is counted */
+#define OP_TABLE_TAGS_READ_MAX 100 /* of a request; further ones are only counted */
 
-/* Views of the request's text.  Whether a member as a whole is given, q->m says. */
+/* Views of the request's text.  q->m says which top-level members are given. */
 struct op_table_spec {
 	struct op_table_pair definition[OP_TABLE_DEFINITIONS_MAX], schema[OP_TABLE_SCHEMA_MAX],
 		tag[OP_TABLE_TAGS_READ_MAX];
-	size_t definitions, schemas, tags; /* as many as were there; TagKeys are tags without a value */
+	size_t definitions, schemas, tags; /* counts in the request; TagKeys are tags without a value */
 	struct op_table_throughput t;
 	struct op_index_list local, global, updates;
 	bool stream_given, stream; /* StreamEnabled */
@@ -30,17 +30,20 @@ struct op_table_spec {
 	struct op_table_number recovery_days;
 	uint64_t wait_until_ms; /* for the first snapshot */
 	size_t replica_updates;
-	struct buf old;    /* op_table_update's: the definition that it changes; or one that is wanted later */
-	struct bytes name; /* from here on op_table_edit's */
+	struct buf old;    /* a definition kept for a later step, such as the one that UpdateTable changes */
+	struct bytes name; /* this field and the following ones belong to op_table_edit */
 	enum result (*change)(struct api_req *q, struct bytes old);
 	void (*changed)(struct api_req *q, struct bytes definition);
 };
 
-/* A row's op->read (and op->test, op_table_spec_test): into q->own, a struct op_table_spec made when first needed. */
+/*
+ * op->read and op->validate of these operations.  They use q->own, a struct op_table_spec that op_table_spec_of
+ * allocates on first use.
+ */
 enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
-void op_table_spec_test(struct api_req *q);
+void op_table_spec_validate(struct api_req *q);
 struct op_table_spec *op_table_spec_of(struct api_req *q);
 /* The constraints of an SSESpecification; where: "sSESpecification". */
-void op_table_spec_test_sse(struct api_req *q, const char *where);
+void op_table_spec_validate_sse(struct api_req *q, const char *where);
 
 #endif

@@ -8,15 +8,15 @@
 #define HOUR_MS 3600000u
 
 /* "table", or "index NAME". */
-static void whose(struct buf *err, struct bytes index)
+static void append_owner(struct buf *err, struct bytes index)
 {
 	buf_str(err, index.p == NULL ? "table" : "index ");
 	buf_bytes(err, index);
 }
 
-/* --- by itself ---------------------------------------------------------------------------------------------------- */
+/* --- checks of the request alone ---------------------------------------------------------------------------------- */
 
-void op_table_units_test(const struct op_table_throughput *t, struct bytes index, struct buf *err)
+void op_table_units_validate(const struct op_table_throughput *t, struct bytes index, struct buf *err)
 {
 	bool read = t->read.v > OP_TABLE_UNITS_MAX;
 
@@ -28,8 +28,8 @@ void op_table_units_test(const struct op_table_throughput *t, struct bytes index
 	buf_bytes(err, index);
 }
 
-void op_table_units_test_limits(const struct op_table_throughput *t, struct bytes index, bool on_demand, bool clears,
-                                struct buf *err)
+void op_table_units_validate_limits(const struct op_table_throughput *t, struct bytes index, bool on_demand,
+                                    bool clears, struct buf *err)
 {
 	const struct op_table_number *const n[] = { &t->max_read, &t->max_write };
 
@@ -43,7 +43,7 @@ void op_table_units_test_limits(const struct op_table_throughput *t, struct byte
 			        name);
 		} else if (n[i]->given && (n[i]->v < 1 || n[i]->v > OP_TABLE_UNITS_MAX) && !(clears && n[i]->v == -1)) {
 			buf_fmt(err, DJSON_PREFIX "Requested %s for OnDemandThroughput for ", name);
-			whose(err, index);
+			append_owner(err, index);
 			buf_str(err, " is outside of valid range");
 		}
 	}
@@ -52,11 +52,12 @@ void op_table_units_test_limits(const struct op_table_throughput *t, struct byte
 static void refuse_warm(struct buf *err, struct bytes index, bool read, const char *why)
 {
 	buf_fmt(err, DJSON_PREFIX "Requested %sUnitsPerSecond for WarmThroughput for ", read ? "Read" : "Write");
-	whose(err, index);
+	append_owner(err, index);
 	buf_fmt(err, " is %s", why);
 }
 
-void op_table_units_test_warm(const struct op_table_throughput *t, struct bytes index, bool on_demand, struct buf *err)
+void op_table_units_validate_warm(const struct op_table_throughput *t, struct bytes index, bool on_demand,
+                                  struct buf *err)
 {
 	const struct op_table_number *const n[] = { &t->warm_read, &t->warm_write };
 	const int64_t least[] = { on_demand ? OP_TABLE_WARM_READ : t->read.v,
@@ -73,7 +74,7 @@ void op_table_units_test_warm(const struct op_table_throughput *t, struct bytes 
 	}
 }
 
-static uint64_t given(struct op_table_number n)
+static uint64_t value_or_zero(struct op_table_number n)
 {
 	return n.given ? (uint64_t)n.v : 0;
 }
@@ -82,18 +83,18 @@ struct op_table_settings op_table_units_new(const struct op_table_throughput *t,
 {
 	return (struct op_table_settings){
 		.on_demand = on_demand,
-		.read = given(t->read),
-		.write = given(t->write),
-		.warm_read = given(t->warm_read),
-		.warm_write = given(t->warm_write),
-		.max_read = given(t->max_read),
-		.max_write = given(t->max_write),
+		.read = value_or_zero(t->read),
+		.write = value_or_zero(t->write),
+		.warm_read = value_or_zero(t->warm_read),
+		.warm_write = value_or_zero(t->warm_write),
+		.max_read = value_or_zero(t->max_read),
+		.max_write = value_or_zero(t->max_write),
 	};
 }
 
 /* --- changes ------------------------------------------------------------------------------------------------------ */
 
-/* A table keeps what it has grown to. */
+/* Warm throughput never decreases. */
 static void warm_up(struct op_table_settings *now, uint64_t read, uint64_t write)
 {
 	now->warm_read = read > now->warm_read ? read : now->warm_read;
@@ -139,7 +140,7 @@ static void refuse_same(const struct op_table_settings *now, struct bytes index,
 	const uint64_t units[] = { now->read, now->write };
 
 	buf_str(err, "The provisioned throughput for the ");
-	whose(err, index);
+	append_owner(err, index);
 	buf_str(err, " will not change. The requested value equals the current value. ");
 	for (size_t i = 0; i < 2; i++)
 		buf_fmt(err,
@@ -186,7 +187,7 @@ static uint64_t limit_of(struct op_table_number asked, uint64_t old)
 enum result op_table_units_limit(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,
                                  bool on_demand, struct buf *err)
 {
-	op_table_units_test_limits(t, index, on_demand, true, err);
+	op_table_units_validate_limits(t, index, on_demand, true, err);
 	if (err->n > 0)
 		return RESULT_INVALID;
 	now->max_read = limit_of(t->max_read, now->max_read);

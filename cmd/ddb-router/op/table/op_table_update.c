@@ -1,14 +1,12 @@
 /*
- * UpdateTable.  When it answers, all changes but those of indexes are in force.  The answer says UPDATING, as that of
- * the service.
+ * UpdateTable.  When it answers, all changes except those of indexes are in effect.  The answer still says UPDATING, as
+ * DynamoDB's does.
  */
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_change.h"
 
-/* clang-format off */
-/* clang-format off */
 /* clang-format off */
 const uint8_t op_table_update_members[] = {
 	API_ATTRIBUTE_DEFINITIONS, API_TABLE_NAME, API_BILLING_MODE, API_PROVISIONED_THROUGHPUT,
@@ -17,10 +15,8 @@ const uint8_t op_table_update_members[] = {
 	API_WARM_THROUGHPUT, API_DISASSOCIATION_PROTECTION, API_VECTOR_INDEX_UPDATES, API_NO_MEMBER,
 };
 /* clang-format on */
-/* clang-format on */
-/* clang-format on */
 
-static enum result change(struct api_req *q, struct bytes old)
+static enum result change_definition(struct api_req *q, struct bytes old)
 {
 	struct op_table_spec *s = op_table_spec_of(q);
 
@@ -29,7 +25,7 @@ static enum result change(struct api_req *q, struct bytes old)
 	return op_table_change(q, old, clock_wall_us() / 1000, &q->item, &q->failed);
 }
 
-static void changed(struct api_req *q, struct bytes definition)
+static void on_changed(struct api_req *q, struct bytes definition)
 {
 	bool slow = q->m[API_BILLING_MODE].given || q->m[API_PROVISIONED_THROUGHPUT].given || q->m[API_STREAM].given ||
 	            q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0;
@@ -53,11 +49,11 @@ static const char *unsupported(struct api_req *q)
 
 void op_table_update(struct api_req *q)
 {
-	op_table_change_test(q, &q->failed);
+	op_table_change_validate(q, &q->failed);
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	else if (unsupported(q) != NULL)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "%s", unsupported(q));
 	else
-		op_table_edit(q, q->m[API_TABLE_NAME].s, change, changed);
+		op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
 }

@@ -9,12 +9,12 @@
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
 
-static void copy(struct json_write *w, struct bytes item, const char *name)
+static void copy_member(struct json_write *w, struct bytes item, const char *name)
 {
 	pjson_write_member(w, item, name, name);
 }
 
-/* was: the settings before an update that is shown as going on; all zero: there is no such update. */
+/* was: the settings before an update that is shown as in progress; all zeros if there is none. */
 static void write_throughput(struct json_write *w, struct bytes d, const struct op_table_settings *t,
                              const struct op_table_settings *was)
 {
@@ -24,8 +24,8 @@ static void write_throughput(struct json_write *w, struct bytes d, const struct 
 	json_write_name(w, "ProvisionedThroughput");
 	json_write_object(w);
 	if (item_get(d, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
-		copy(w, v.body, "LastIncreaseDateTime");
-		copy(w, v.body, "LastDecreaseDateTime");
+		copy_member(w, v.body, "LastIncreaseDateTime");
+		copy_member(w, v.body, "LastDecreaseDateTime");
 	}
 	json_write_name(w, "NumberOfDecreasesToday");
 	json_write_u64(w, u->decreases);
@@ -70,7 +70,7 @@ static void write_warm(struct json_write *w, const struct op_table_settings *t, 
 	json_write_object_end(w);
 }
 
-/* The table's ARN, or that of something of it: kind is "/stream/" or "/index/", or "". */
+/* Write the ARN of the table (kind ""), or of its stream or index (kind "/stream/" or "/index/"). */
 static void write_arn(struct json_write *w, const char *name, struct bytes d, const char *region, const char *kind,
                       struct bytes which)
 {
@@ -91,8 +91,8 @@ static void write_stream(struct json_write *w, struct bytes d, const char *regio
 {
 	struct value label;
 
-	copy(w, d, "StreamSpecification");
-	copy(w, d, "LatestStreamLabel");
+	copy_member(w, d, "StreamSpecification");
+	copy_member(w, d, "LatestStreamLabel");
 	if (item_get(d, BYTES_LIT("LatestStreamLabel"), &label))
 		write_arn(w, "LatestStreamArn", d, region, "/stream/", label.body);
 }
@@ -116,7 +116,7 @@ static void write_size(struct json_write *w, struct bytes d, const char *name)
 	struct value v;
 
 	if (item_get(d, bytes_str(name), &v)) {
-		copy(w, d, name);
+		copy_member(w, d, name);
 	} else {
 		json_write_name(w, name);
 		json_write_u64(w, 0);
@@ -133,7 +133,7 @@ static int by_name(const void *a, const void *b)
 	return bytes_cmp(name[0].body, name[1].body);
 }
 
-/* In the order of their names.  What no key uses any more belongs to an index that is gone. */
+/* Sorted by name.  An attribute that no key uses belonged to a deleted index, and is left out. */
 static void write_attributes(struct json_write *w, struct bytes d)
 {
 	struct value list, name, v[OP_TABLE_DEFINITIONS_MAX];
@@ -170,7 +170,7 @@ static void write_index_state(struct json_write *w, struct bytes index, bool cre
 	}
 	json_write_string(w, v.body);
 	if (bytes_is(v.body, "CREATING"))
-		copy(w, index, "Backfilling");
+		copy_member(w, index, "Backfilling");
 }
 
 static void write_local(struct json_write *w, struct bytes d, struct bytes index, const char *region)
@@ -195,7 +195,7 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 	write_index_state(w, index, creating, was.read != t.read || was.write != t.write, view.map);
 	write_throughput(w, index, &t, &was);
 	write_local(w, d, index, view.region);
-	copy(w, index, "OnDemandThroughput");
+	copy_member(w, index, "OnDemandThroughput");
 	write_warm(w, &t, &was);
 }
 
@@ -211,9 +211,9 @@ static void write_indexes(struct json_write *w, struct bytes d, const char *name
 	json_write_array(w);
 	for (it = item_iter(list.body); item_next_value(&it, &v);) {
 		json_write_object(w);
-		copy(w, v.body, "IndexName");
-		copy(w, v.body, "KeySchema");
-		copy(w, v.body, "Projection");
+		copy_member(w, v.body, "IndexName");
+		copy_member(w, v.body, "KeySchema");
+		copy_member(w, v.body, "Projection");
 		if (global)
 			write_global(w, d, v.body, creating, view);
 		else
@@ -230,7 +230,7 @@ static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
 
 	if (old.n == 0 || item_get(old, BYTES_LIT("SSEDescription"), &v) ||
 	    !item_get(d, BYTES_LIT("SSEDescription"), &v)) {
-		copy(w, d, "SSEDescription");
+		copy_member(w, d, "SSEDescription");
 		return;
 	}
 	json_write_name(w, "SSEDescription");
@@ -279,7 +279,7 @@ static void write_counts(struct json_write *w, struct bytes d, const struct op_t
 	write_size(w, d, "TableSizeBytes");
 	write_size(w, d, "ItemCount");
 	write_arn(w, "TableArn", d, region, "", BYTES_NONE);
-	copy(w, d, "TableId");
+	copy_member(w, d, "TableId");
 	write_billing(w, d, t, creating);
 }
 
@@ -304,10 +304,10 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 
 	json_write_object(w);
 	write_attributes(w, d);
-	copy(w, d, "TableName");
-	copy(w, d, "KeySchema");
+	copy_member(w, d, "TableName");
+	copy_member(w, d, "KeySchema");
 	write_status(w, status);
-	copy(w, d, "CreationDateTime");
+	copy_member(w, d, "CreationDateTime");
 	write_counts(w, d, &t, &was, creating, view.region);
 	write_indexes(w, d, "LocalSecondaryIndexes", false, creating, view);
 	write_indexes(w, d, "GlobalSecondaryIndexes", true, creating, view);
@@ -315,7 +315,7 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	write_stream(w, d, view.region);
 	write_sse(w, d, view.old);
 	write_restore(w, d, view.region);
-	copy(w, d, "OnDemandThroughput");
+	copy_member(w, d, "OnDemandThroughput");
 	write_protection(w, d);
 	write_warm(w, &t, &was);
 	json_write_object_end(w);
@@ -326,7 +326,7 @@ void op_table_write_deleted(struct json_write *w, struct bytes d, const char *re
 	struct op_table_settings t = op_table_settings_of(d, clock_wall_us() / 1000);
 
 	json_write_object(w);
-	copy(w, d, "TableName");
+	copy_member(w, d, "TableName");
 	write_status(w, BYTES_LIT("DELETING"));
 	write_counts(w, d, &t, &t, false, region);
 	write_protection(w, d);

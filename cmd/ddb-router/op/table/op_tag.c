@@ -1,4 +1,4 @@
-/* Source: the API reference, and "Tagging restrictions in DynamoDB" of the guide; the messages are the service's. */
+/* Source: the API reference, and "Tagging restrictions in DynamoDB" of the guide; the messages are DynamoDB's. */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "op/table/op_tag.h"
@@ -25,8 +25,8 @@ static bool is_ascii_ok(uint32_t c)
 }
 
 /*
- * Letters and digits of any script.  There is no table of them, so all characters outside the blocks of symbols and
- * pictures pass.
+ * DynamoDB allows letters and digits of any script.  ddb has no Unicode tables, so it accepts every character outside
+ * the blocks of symbols and pictographs.
  */
 static bool is_ok(uint32_t c)
 {
@@ -56,32 +56,33 @@ static bool is_valid(struct bytes s, size_t min, size_t max)
 	return n >= min && n <= max;
 }
 
-static void say(struct buf *err, const char *what, struct bytes s)
+static void append_quoted(struct buf *err, const char *what, struct bytes s)
 {
 	buf_str(err, what);
 	buf_bytes(err, s.p != NULL ? s : BYTES_LIT("null"));
 }
 
-static void test_one(const struct op_table_spec *s, size_t i, bool values, struct buf *err)
+static void check_tag(const struct op_table_spec *s, size_t i, bool values, struct buf *err)
 {
 	struct bytes key = s->tag[i].a;
 
 	if (!is_valid(key, 1, KEY_MAX)) {
-		say(err, "The Tag Key provided is invalid, Key: ", key);
+		append_quoted(err, "The Tag Key provided is invalid, Key: ", key);
 	} else if (bytes_starts(key, BYTES_LIT("aws:"))) {
-		say(err, "Tag Key cannot be prefixed with aws:, Key: ", key);
+		append_quoted(err, "Tag Key cannot be prefixed with aws:, Key: ", key);
 	} else if (values && !is_valid(s->tag[i].b, 0, VALUE_MAX)) {
-		say(err, "The Tag Value provided is invalid, Value: ", s->tag[i].b);
+		append_quoted(err, "The Tag Value provided is invalid, Value: ", s->tag[i].b);
 	} else {
 		for (size_t j = 0; j < i && values; j++)
 			if (bytes_eq(s->tag[j].a, key)) {
-				say(err, "Duplicate Tag Keys provided as input: Duplicate Tag Key found ", key);
+				append_quoted(err, "Duplicate Tag Keys provided as input: Duplicate Tag Key found ",
+				              key);
 				break;
 			}
 	}
 }
 
-void op_tag_test(const struct op_table_spec *s, bool values, struct buf *err)
+void op_tag_validate(const struct op_table_spec *s, bool values, struct buf *err)
 {
 	if (s->tags == 0)
 		buf_str(err, values ? "Atleast one Tag needs to be provided as Input."
@@ -89,12 +90,12 @@ void op_tag_test(const struct op_table_spec *s, bool values, struct buf *err)
 	else if (s->tags > OP_TABLE_TAGS_MAX)
 		buf_str(err, "Number of Tags exceed the current limit for the provided ResourceArn");
 	for (size_t i = 0; err->n == 0 && i < s->tags; i++)
-		test_one(s, i, values, err);
+		check_tag(s, i, values, err);
 }
 
 /* --- changing ----------------------------------------------------------------------------------------------------- */
 
-static bool is_asked(const struct op_table_spec *s, struct bytes key)
+static bool is_in_request(const struct op_table_spec *s, struct bytes key)
 {
 	for (size_t i = 0; i < s->tags; i++)
 		if (bytes_eq(s->tag[i].a, key))
@@ -111,7 +112,7 @@ static void put_tag(struct item_build *b, struct bytes key, struct bytes value)
 }
 
 /* Keep the old tags that the request does not name, then add the request's tags, if they have values. */
-static enum result change(struct api_req *q, struct bytes old)
+static enum result change_definition(struct api_req *q, struct bytes old)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	bool values = q->m[API_TAGS].given;
@@ -124,7 +125,8 @@ static enum result change(struct api_req *q, struct bytes old)
 	item_build_open(b, ITEM_L);
 	if (item_get(old, BYTES_LIT("Tags"), &list) && list.tag == ITEM_L)
 		for (struct item_iter it = item_iter(list.body); item_next_value(&it, &tag);) {
-			if (tag.tag != ITEM_M || !item_get(tag.body, BYTES_LIT("Key"), &key) || is_asked(s, key.body))
+			if (tag.tag != ITEM_M || !item_get(tag.body, BYTES_LIT("Key"), &key) ||
+			    is_in_request(s, key.body))
 				continue;
 			item_build_raw(b, tag.raw);
 			n++;
@@ -139,33 +141,33 @@ static enum result change(struct api_req *q, struct bytes old)
 	return RESULT_INVALID;
 }
 
-static void changed(struct api_req *q, struct bytes definition)
+static void on_changed(struct api_req *q, struct bytes definition)
 {
 	(void)definition;
 	api_answer_nothing(q);
 }
 
-static void edit(struct api_req *q, bool values)
+static void edit_tags(struct api_req *q, bool values)
 {
 	struct bytes name;
 
 	if (!op_table_resource(q, &name))
 		return;
-	op_tag_test(op_table_spec_of(q), values, &q->failed);
+	op_tag_validate(op_table_spec_of(q), values, &q->failed);
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	else
-		op_table_edit(q, name, change, changed);
+		op_table_edit(q, name, change_definition, on_changed);
 }
 
 void op_tag(struct api_req *q)
 {
-	edit(q, true);
+	edit_tags(q, true);
 }
 
 void op_tag_remove(struct api_req *q)
 {
-	edit(q, false);
+	edit_tags(q, false);
 }
 
 /* --- listing ------------------------------------------------------------------------------------------------------ */
@@ -185,13 +187,13 @@ static void write_tag(struct json_write *w, struct bytes tag)
 	json_write_object_end(w);
 }
 
-static void listed(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct json_write *w;
 	struct item_iter it;
 	struct value list, tag;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
 	w = api_begin(q);
 	json_write_name(w, "Tags");
@@ -209,9 +211,9 @@ void op_tag_list(struct api_req *q)
 
 	if (!op_table_resource(q, &name))
 		return;
-	/* All tags of a table fit on one page, so no answer has ever had a token. */
+	/* All tags of a table fit on one page, so no valid token exists. */
 	if (q->m[API_NEXT_TOKEN].given)
 		api_refuse(q, RESULT_INVALID, "Invalid NextToken");
 	else
-		api_admin(q, "describe", name, BYTES_NONE, 0, listed);
+		api_admin(q, "describe", name, BYTES_NONE, 0, answer_list);
 }

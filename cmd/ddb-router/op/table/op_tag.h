@@ -10,7 +10,10 @@ void op_tag_list(struct api_req *q);   /* ListTagsOfResource */
 void op_tag_remove(struct api_req *q); /* UntagResource */
 extern const uint8_t op_tag_members[], op_tag_list_members[], op_tag_remove_members[];
 
-/* Tags (values) or TagKeys as a request has them, one at least: the first mistake, appended.  For CreateTable too. */
-void op_tag_test(const struct op_table_spec *s, bool values, struct buf *err);
+/*
+ * Check Tags (values true) or TagKeys, of which there must be at least one, and append the first error.  CreateTable
+ * uses this, too.
+ */
+void op_tag_validate(const struct op_table_spec *s, bool values, struct buf *err);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * DescribeTimeToLive and UpdateTimeToLive.  A table's definition says which attribute it is (common/data/table.h);
- * autoadmin tells the nodes.  Source: the API reference; the refusals are in the words that users of the service quote.
+ * The table's definition names the attribute (common/data/table.h), and autoadmin passes it to the nodes.
+ * Source: the API reference.  The error messages are as DynamoDB's users quote them.
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
@@ -21,7 +21,7 @@ struct setting {
 };
 
 /* The setting in a definition; by default nothing expires. */
-static struct setting present(struct bytes definition)
+static struct setting ttl_of(struct bytes definition)
 {
 	struct setting s = { .changed_ms = 0 };
 	struct value ttl, v;
@@ -39,14 +39,14 @@ static struct setting present(struct bytes definition)
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
-static void described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct setting s;
 	struct json_write *w;
 
-	if (!op_table_given(q, result, m))
+	if (!op_table_definition_ok(q, result, m))
 		return;
-	s = present(m->body);
+	s = ttl_of(m->body);
 	w = api_begin(q);
 	json_write_name(w, "TimeToLiveDescription");
 	json_write_object(w);
@@ -62,12 +62,12 @@ static void described(struct api_req *q, enum result result, const struct msg_ad
 
 void op_ttl_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, described);
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_description);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
 
-void op_ttl_test(struct api_req *q)
+void op_ttl_validate(struct api_req *q)
 {
 	static const char where[] = "timeToLiveSpecification.attributeName";
 	const struct op_table_spec *s = op_table_spec_of(q);
@@ -84,7 +84,8 @@ void op_ttl_test(struct api_req *q)
 		api_constraint(q, "timeToLiveSpecification.enabled", BYTES_NONE, "Member must not be null");
 }
 
-static enum result refuse(struct api_req *q, const struct op_table_spec *s, const struct setting *old, uint64_t now_ms)
+static enum result check_change(struct api_req *q, const struct op_table_spec *s, const struct setting *old,
+                                uint64_t now_ms)
 {
 	if (old->enabled && !bytes_eq(old->name, s->ttl_attribute)) {
 		buf_str(&q->failed, "TimeToLive is active on a different AttributeName: current AttributeName is ");
@@ -99,14 +100,14 @@ static enum result refuse(struct api_req *q, const struct op_table_spec *s, cons
 	return RESULT_INVALID;
 }
 
-static enum result change(struct api_req *q, struct bytes definition)
+static enum result change_definition(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	uint64_t now_ms = clock_wall_us() / 1000;
-	struct setting old = present(definition);
+	struct setting old = ttl_of(definition);
 	struct item_build *b = &q->item;
 
-	if (refuse(q, s, &old, now_ms) != RESULT_OK)
+	if (check_change(q, s, &old, now_ms) != RESULT_OK)
 		return RESULT_INVALID;
 	op_table_settings_begin(b, definition);
 	item_build_name(b, BYTES_LIT("TimeToLive")), item_build_open(b, ITEM_M);
@@ -118,7 +119,7 @@ static enum result change(struct api_req *q, struct bytes definition)
 	return RESULT_OK;
 }
 
-static void changed(struct api_req *q, struct bytes definition)
+static void on_changed(struct api_req *q, struct bytes definition)
 {
 	const struct op_table_spec *s = op_table_spec_of(q);
 	struct json_write *w = api_begin(q);
@@ -136,5 +137,5 @@ static void changed(struct api_req *q, struct bytes definition)
 
 void op_ttl_update(struct api_req *q)
 {
-	op_table_edit(q, q->m[API_TABLE_NAME].s, change, changed);
+	op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
 }

@@ -8,6 +8,6 @@
 void op_ttl_describe(struct api_req *q); /* DescribeTimeToLive */
 void op_ttl_update(struct api_req *q);   /* UpdateTimeToLive */
 extern const uint8_t op_ttl_describe_members[], op_ttl_update_members[];
-void op_ttl_test(struct api_req *q);
+void op_ttl_validate(struct api_req *q);
 
 #endif

@@ -47,14 +47,14 @@ static void free_tables(struct op_tx *tx)
 		api_units_fini(&tx->table[i].units);
 	}
 	free(tx->table);
-	free(tx->share);
+	free(tx->participant);
 	tx->table = NULL;
-	tx->share = NULL;
-	tx->ntables = tx->nshares = 0;
+	tx->participant = NULL;
+	tx->ntables = tx->nparticipants = 0;
 }
 
-/* All but what the ledger's row needs. */
-static void strip(struct op_tx *tx)
+/* Keep only what is needed to write the ledger row. */
+static void free_all_but_ledger(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->nitems; i++)
 		free_item(&tx->item[i]);
@@ -72,9 +72,9 @@ static void strip(struct op_tx *tx)
 	buf_fini(&tx->why);
 }
 
-static void destroy(struct op_tx *tx)
+static void free_tx(struct op_tx *tx)
 {
-	strip(tx);
+	free_all_but_ledger(tx);
 	route_release(tx->ledger.route);
 	buf_fini(&tx->ledger.pk);
 	buf_fini(&tx->ledger.key);
@@ -87,7 +87,7 @@ void op_tx_free(struct op_tx *tx)
 	struct router *r = tx->r;
 
 	r->tx_behind--;
-	destroy(tx);
+	free_tx(tx);
 	if (r->tx_behind == 0 && r->tx_idle != NULL)
 		r->tx_idle(r);
 }
@@ -98,11 +98,11 @@ static void request_ended(void *own)
 
 	tx->q = NULL;
 	if (!tx->behind) {
-		destroy(tx);
+		free_tx(tx);
 		return;
 	}
 	tx->r->tx_behind++;
-	strip(tx);
+	free_all_but_ledger(tx);
 }
 
 struct op_tx *op_tx_new(struct api_req *q)
@@ -129,37 +129,37 @@ struct op_tx_item *op_tx_add(struct op_tx *tx, uint8_t kind)
 enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
 	(void)m;
-	if (q->own_free != NULL) /* TransactItems twice: the reader will say so */
+	if (q->own_free != NULL) /* TransactItems occurs twice; the JSON reader will report that */
 		q->own_free(q->own);
 	return op_tx_read_items(op_tx_new(q), r, e);
 }
 
-/* --- many things at once ------------------------------------------------------------------------------------------ */
+/* --- concurrent calls --------------------------------------------------------------------------------------------- */
 
 /* The loop that starts the calls counts as pending, too, because answers may come while it runs. */
-static void begin(struct op_tx *tx, void (*next)(struct op_tx *tx))
+static void begin_phase(struct op_tx *tx, void (*next)(struct op_tx *tx))
 {
 	tx->pending = 1;
 	tx->next = next;
 }
 
-static void settled(struct op_tx *tx)
+static void count_down(struct op_tx *tx)
 {
 	if (--tx->pending == 0)
 		tx->next(tx);
 }
 
-void op_tx_settle(struct op_tx_share *s, enum result result)
+void op_tx_participant_done(struct op_tx_participant *s, enum result result)
 {
 	s->result = result;
 	s->due = result != RESULT_OK;
-	settled(s->tx);
+	count_down(s->tx);
 }
 
 void op_tx_due(struct op_tx *tx)
 {
-	for (size_t i = 0; i < tx->nshares; i++)
-		tx->share[i].due = true;
+	for (size_t i = 0; i < tx->nparticipants; i++)
+		tx->participant[i].due = true;
 }
 
 static bool is_in(const struct route_part *p, struct bytes key)
@@ -169,7 +169,7 @@ static bool is_in(const struct route_part *p, struct bytes key)
 
 static bool is_whole(void *arg, const struct route_part *p)
 {
-	const struct op_tx_share *s = arg;
+	const struct op_tx_participant *s = arg;
 
 	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next)
 		if (!is_in(p, op_tx_key(s->tx, i)))
@@ -177,30 +177,30 @@ static bool is_whole(void *arg, const struct route_part *p)
 	return true;
 }
 
-static void send_share(struct op_tx_share *s);
+static void send_to_participant(struct op_tx_participant *s);
 
 /*
- * The partition was split.  The items that are not with the first one any more become a share of their own, which may
- * be parted again.
+ * The partition was split.  Items that are no longer in the first item's partition become a new participant, which may
+ * be split again.
  */
-static void part(struct op_tx_share *s, struct route_table *t)
+static void split_participant(struct op_tx_participant *s, struct route_table *t)
 {
 	struct op_tx *tx = s->tx;
 	const struct route_part *p = route_part(t, op_tx_key(tx, s->first));
-	struct op_tx_share *other = &tx->share[tx->nshares];
+	struct op_tx_participant *other = &tx->participant[tx->nparticipants];
 	struct op_tx_item *i = s->first->next, *next;
 
-	assert(tx->nshares < tx->nitems); /* each share has an item at least */
+	assert(tx->nparticipants < tx->nitems); /* each participant has at least one item */
 	if (t != s->table->route) {
 		route_hold(t);
 		route_release(s->table->route);
 		s->table->route = t;
 	}
-	*other = (struct op_tx_share){ .tx = tx, .table = s->table, .last = &other->first, .due = true };
+	*other = (struct op_tx_participant){ .tx = tx, .table = s->table, .last = &other->first, .due = true };
 	s->last = &s->first->next;
 	s->first->next = NULL;
 	for (; i != NULL; i = next) {
-		struct op_tx_share *to = p != NULL && is_in(p, op_tx_key(tx, i)) ? s : other;
+		struct op_tx_participant *to = p != NULL && is_in(p, op_tx_key(tx, i)) ? s : other;
 
 		next = i->next;
 		i->next = NULL;
@@ -208,30 +208,30 @@ static void part(struct op_tx_share *s, struct route_table *t)
 		to->last = &i->next;
 	}
 	if (other->first != NULL) {
-		tx->nshares++;
-		send_share(other);
+		tx->nparticipants++;
+		send_to_participant(other);
 	}
-	send_share(s);
+	send_to_participant(s);
 }
 
-static void answered(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_answer(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
-	struct op_tx_share *s = arg;
+	struct op_tx_participant *s = arg;
 
 	if (result == RESULT_NO_GROUP && s->first->next != NULL) {
-		part(s, t);
-		settled(s->tx);
+		split_participant(s, t);
+		count_down(s->tx);
 	} else {
 		s->tx->sending.done(s, result, t, body);
 	}
 }
 
-static void send_share(struct op_tx_share *s)
+static void send_to_participant(struct op_tx_participant *s)
 {
 	struct op_tx *tx = s->tx;
 
 	tx->pending++;
-	/* All of them may be done twice. */
+	/* All these messages are idempotent. */
 	call_start(tx->r, s->table->route,
 	           &(struct call_request){ .kind = CALL_READ_LEADER,
 	                                   .type = tx->sending.type,
@@ -239,7 +239,7 @@ static void send_share(struct op_tx_share *s)
 	                                   .deadline_ms = tx->sending.deadline_ms,
 	                                   .encode = tx->sending.encode,
 	                                   .whole = is_whole,
-	                                   .done = answered,
+	                                   .done = on_answer,
 	                                   .arg = s });
 }
 
@@ -249,14 +249,14 @@ void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx))
 {
-	size_t n = tx->nshares; /* a share that is parted sends both parts itself */
+	size_t n = tx->nparticipants; /* split_participant sends to new participants itself */
 
-	begin(tx, next);
+	begin_phase(tx, next);
 	tx->sending = (struct op_tx_sending){ type, deadline_ms, encode, done };
 	for (size_t i = 0; i < n; i++)
-		if (tx->share[i].due)
-			send_share(&tx->share[i]);
-	settled(tx);
+		if (tx->participant[i].due)
+			send_to_participant(&tx->participant[i]);
+	count_down(tx);
 }
 
 bool op_tx_keep(struct op_tx *tx, struct op_tx_item *i, struct bytes item)
@@ -291,59 +291,59 @@ bool op_tx_has_reason(const struct op_tx *tx)
 
 enum result op_tx_failure(const struct op_tx *tx)
 {
-	for (size_t i = 0; i < tx->nshares; i++)
-		if (tx->share[i].result != RESULT_OK && !is_reason(tx->share[i].result))
-			return tx->share[i].result;
+	for (size_t i = 0; i < tx->nparticipants; i++)
+		if (tx->participant[i].result != RESULT_OK && !is_reason(tx->participant[i].result))
+			return tx->participant[i].result;
 	return RESULT_OK;
 }
 
 /* --- throughput --------------------------------------------------------------------------------------------------- */
 
-static struct bytes written(const struct op_tx *tx, const struct op_tx_item *i)
+static struct bytes put_item_of(const struct op_tx *tx, const struct op_tx_item *i)
 {
 	return i->kind == MSG_OP_PUT ? op_tx_row(tx, i) : BYTES_NONE;
 }
 
 /* Transactions cost twice as much as other requests. */
-static uint64_t least_of(const struct op_tx *tx, const struct op_tx_item *i, enum throttle_kind kind)
+static uint64_t least_cost(const struct op_tx *tx, const struct op_tx_item *i, enum throttle_kind kind)
 {
-	struct bytes item = written(tx, i);
+	struct bytes item = put_item_of(tx, i);
 
 	return 2 * (kind == THROTTLE_READ ? capacity_read_halves(0, true)
 	                                  : capacity_write_halves(item.n > 0 ? item_size(item) : 0));
 }
 
-static bool is_left(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
+static bool has_capacity(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
 {
 	const struct route_table *t = i->table->route;
 	const struct index *by;
 
-	if (!throttle_holds(tx->r, t) ||
-	    throttle_left(tx->r, t, NULL, kind, written(tx, i), least_of(tx, i, kind), &by))
+	if (!throttle_applies(tx->r, t) ||
+	    throttle_has_capacity(tx->r, t, NULL, kind, put_item_of(tx, i), least_cost(tx, i, kind), &by))
 		return true;
 	i->result = RESULT_THROTTLED;
 	buf_clear(&i->text);
-	buf_bytes(&i->text, throttle_say(tx->q, t, by, kind));
+	buf_bytes(&i->text, throttle_message(tx->q, t, by, kind));
 	return false;
 }
 
 static void pay(struct op_tx *tx, struct op_tx_item *i, enum throttle_kind kind)
 {
-	uint64_t halves = least_of(tx, i, kind);
+	uint64_t halves = least_cost(tx, i, kind);
 
-	if (!throttle_holds(tx->r, i->table->route))
+	if (!throttle_applies(tx->r, i->table->route))
 		return;
 	throttle_pay(tx->r, i->table->route, NULL, kind, halves);
 	i->table->paid += halves;
 }
 
-static void count(const struct op_tx *tx, const struct op_tx_item *i, bool write)
+static void count_hot_key(const struct op_tx *tx, const struct op_tx_item *i, bool write)
 {
 	const struct route_table *t = i->table->route;
 	const struct route_part *p = route_part(t, op_tx_key(tx, i));
 
 	if (p != NULL)
-		hot_keys_add(tx->r->heat, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
+		hot_keys_add(tx->r->hot_keys, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
 }
 
 bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
@@ -351,10 +351,10 @@ bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 	bool ok = true;
 
 	for (size_t n = 0; n < tx->nitems; n++)
-		ok &= is_left(tx, &tx->item[n], kind);
+		ok &= has_capacity(tx, &tx->item[n], kind);
 	for (size_t n = 0; ok && n < tx->nitems; n++) {
 		pay(tx, &tx->item[n], kind);
-		count(tx, &tx->item[n], kind == THROTTLE_WRITE);
+		count_hot_key(tx, &tx->item[n], kind == THROTTLE_WRITE);
 	}
 	if (!ok)
 		op_tx_cancelled(tx);
@@ -364,13 +364,13 @@ bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind)
 {
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
-		if (throttle_holds(tx->r, t->route))
+		if (throttle_applies(tx->r, t->route))
 			throttle_settle(tx->r, t->route, NULL, kind, &t->units, t->paid);
 }
 
 /* --- expressions -------------------------------------------------------------------------------------------------- */
 
-/* What depends on the key could not be seen before. */
+/* Compile again, now with the checks that need the key schema. */
 static bool compile_keyed(struct op_tx_item *i, struct buf *err)
 {
 	const struct route_table *t = i->table->route;
@@ -384,7 +384,10 @@ static bool compile_keyed(struct op_tx_item *i, struct buf *err)
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-/* An empty or too long key is refused like other malformed input; one that does not fit the schema cancels. */
+/*
+ * An empty or overlong key is refused like other malformed input.  A key that does not fit the schema cancels the
+ * transaction.
+ */
 static bool make_key(struct op_tx *tx, struct op_tx_item *i)
 {
 	const struct key_schema *s = &i->table->route->table.key;
@@ -404,7 +407,7 @@ static bool make_key(struct op_tx *tx, struct op_tx_item *i)
 	return result == KEY_MISSING || result == KEY_WRONG_TYPE || result == KEY_EXTRA;
 }
 
-/* The same of the keys of indexes. */
+/* The same rule holds for the keys of indexes. */
 static bool fits_indexes(struct op_tx *tx, struct op_tx_item *i)
 {
 	const struct index_set *s = &i->table->route->indexes;
@@ -417,7 +420,7 @@ static bool fits_indexes(struct op_tx *tx, struct op_tx_item *i)
 	return result == KEY_OK || result == KEY_WRONG_TYPE;
 }
 
-static bool duplicate(const struct op_tx *tx, const struct op_tx_item *i)
+static bool is_duplicate(const struct op_tx *tx, const struct op_tx_item *i)
 {
 	for (const struct op_tx_item *other = tx->item; other < i; other++)
 		if (i->result == RESULT_OK && other->result == RESULT_OK && other->table == i->table &&
@@ -426,7 +429,7 @@ static bool duplicate(const struct op_tx *tx, const struct op_tx_item *i)
 	return false;
 }
 
-/* Of several keys that do not fit the service tells the first. */
+/* If several keys do not fit, DynamoDB reports only the first. */
 static void keep_first_reason(struct op_tx *tx)
 {
 	bool told = false;
@@ -439,7 +442,7 @@ static void keep_first_reason(struct op_tx *tx)
 }
 
 /* False after refusing. */
-static bool keys(struct op_tx *tx)
+static bool compute_keys(struct op_tx *tx)
 {
 	buf_clear(&tx->keys);
 	for (size_t n = 0; n < tx->nitems; n++) {
@@ -453,7 +456,7 @@ static bool keys(struct op_tx *tx)
 			api_fail(tx->q, RESULT_INVALID, buf_view(&i->text));
 			return false;
 		}
-		if (duplicate(tx, i)) {
+		if (is_duplicate(tx, i)) {
 			api_refuse(tx->q, RESULT_INVALID,
 			           "Transaction request cannot include multiple operations on one item");
 			return false;
@@ -466,27 +469,27 @@ static bool keys(struct op_tx *tx)
 	return false;
 }
 
-/* --- shares ------------------------------------------------------------------------------------------------------- */
+/* --- participants ------------------------------------------------------------------------------------------------- */
 
-static struct op_tx_share *share_of(struct op_tx *tx, const struct op_tx_item *i)
+static struct op_tx_participant *participant_of(struct op_tx *tx, const struct op_tx_item *i)
 {
 	uint64_t group = route_part(i->table->route, op_tx_key(tx, i))->group;
-	struct op_tx_share *s;
+	struct op_tx_participant *s;
 
-	for (s = tx->share; s < tx->share + tx->nshares; s++)
+	for (s = tx->participant; s < tx->participant + tx->nparticipants; s++)
 		if (s->group == group)
 			return s;
-	tx->nshares++;
-	*s = (struct op_tx_share){ .tx = tx, .table = i->table, .group = group, .last = &s->first, .due = true };
+	tx->nparticipants++;
+	*s = (struct op_tx_participant){ .tx = tx, .table = i->table, .group = group, .last = &s->first, .due = true };
 	return s;
 }
 
-static void divide(struct op_tx *tx)
+static void group_by_partition(struct op_tx *tx)
 {
-	tx->share = mem_new(tx->nitems * sizeof *tx->share);
+	tx->participant = mem_new(tx->nitems * sizeof *tx->participant);
 	for (size_t n = 0; n < tx->nitems; n++) {
 		struct op_tx_item *i = &tx->item[n];
-		struct op_tx_share *s = share_of(tx, i);
+		struct op_tx_participant *s = participant_of(tx, i);
 
 		i->next = NULL;
 		*s->last = i;
@@ -495,7 +498,7 @@ static void divide(struct op_tx *tx)
 	tx->then(tx);
 }
 
-static void located(void *arg, enum result result, struct route_table *found)
+static void on_partition_fetched(void *arg, enum result result, struct route_table *found)
 {
 	struct op_tx_table *t = arg;
 
@@ -504,15 +507,15 @@ static void located(void *arg, enum result result, struct route_table *found)
 		route_release(t->route);
 		t->route = found;
 	}
-	settled(t->tx);
+	count_down(t->tx);
 }
 
 /* The partition of every item must be known, because all items of a partition go in one message. */
-static void locate(struct op_tx *tx)
+static void locate_partitions(struct op_tx *tx)
 {
 	bool missing = false;
 
-	begin(tx, locate);
+	begin_phase(tx, locate_partitions);
 	for (size_t n = 0; n < tx->nitems; n++) {
 		struct op_tx_item *i = &tx->item[n];
 
@@ -522,49 +525,50 @@ static void locate(struct op_tx *tx)
 		if (tx->rounds == LOCATE_MAX)
 			continue;
 		tx->pending++;
-		route_fetch_by(tx->r, i->table->name, op_tx_key(tx, i), tx->deadline_ms, located, i->table);
+		route_fetch_by(tx->r, i->table->name, op_tx_key(tx, i), tx->deadline_ms, on_partition_fetched,
+		               i->table);
 	}
 	if (!missing)
-		tx->next = divide;
+		tx->next = group_by_partition;
 	else if (tx->rounds++ == LOCATE_MAX) {
 		api_refuse(tx->q, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	settled(tx);
+	count_down(tx);
 }
 
 /* --- tables ------------------------------------------------------------------------------------------------------- */
 
-static void routed(struct op_tx *tx)
+static void on_tables_found(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->ntables; i++)
 		if (tx->table[i].result != RESULT_OK) {
 			api_refuse(tx->q, tx->table[i].result, NULL);
 			return;
 		}
-	if (!keys(tx))
+	if (!compute_keys(tx))
 		return;
 	for (size_t n = 0; n < tx->nitems; n++) {
 		struct op_tx_table *t = tx->item[n].table;
 
-		if (t->refresh_due) /* once a table */
+		if (t->refresh_due) /* one lookup for each table */
 			route_refresh(tx->r, t->route, op_tx_key(tx, &tx->item[n]));
 		t->refresh_due = false;
 	}
 	tx->rounds = 0;
-	locate(tx);
+	locate_partitions(tx);
 }
 
-static void fetched(void *arg, enum result result, struct route_table *found)
+static void on_table_fetched(void *arg, enum result result, struct route_table *found)
 {
 	struct op_tx_table *t = arg;
 
 	t->result = result == RESULT_OK && !route_serves(found) ? RESULT_NO_TABLE : result;
 	if (t->result == RESULT_OK) {
 		t->route = route_hold(found);
-		api_for(t->tx->q, found);
+		api_count_table(t->tx->q, found);
 	}
-	settled(t->tx);
+	count_down(t->tx);
 }
 
 static void name_tables(struct op_tx *tx)
@@ -588,21 +592,21 @@ static void find_tables(struct op_tx *tx)
 {
 	free_tables(tx);
 	name_tables(tx);
-	begin(tx, routed);
+	begin_phase(tx, on_tables_found);
 	for (size_t i = 0; i < tx->ntables; i++) {
 		struct op_tx_table *t = &tx->table[i];
 		struct route_table *cached = route_cached(tx->r, t->name);
 
 		if (cached != NULL && route_serves(cached)) {
 			t->route = route_hold(cached);
-			api_for(tx->q, cached);
+			api_count_table(tx->q, cached);
 			t->refresh_due = true;
 			continue;
 		}
 		tx->pending++;
-		route_fetch(tx->r, t->name, BYTES_NONE, fetched, t);
+		route_fetch(tx->r, t->name, BYTES_NONE, on_table_fetched, t);
 	}
-	settled(tx);
+	count_down(tx);
 }
 
 void op_tx_route(struct op_tx *tx, void (*next)(struct op_tx *tx))
@@ -612,7 +616,7 @@ void op_tx_route(struct op_tx *tx, void (*next)(struct op_tx *tx))
 	find_tables(tx);
 }
 
-bool op_tx_again(struct op_tx *tx, void (*next)(struct op_tx *tx))
+bool op_tx_restart(struct op_tx *tx, void (*next)(struct op_tx *tx))
 {
 	if (tx->restarts == RESTARTS_MAX || clock_ms() >= tx->deadline_ms)
 		return false;

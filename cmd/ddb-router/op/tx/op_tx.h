@@ -1,8 +1,9 @@
 /*
- * op_tx: TransactWriteItems and TransactGetItems.  This router is the coordinator; messages.def says what nodes do
- * (tx_*).  The steps of a transaction are in DESIGN, Transactions.  The first one to change the state P in the ledger
- * decides: this router, or a node that has waited too long for it.  Each step may be carried out twice, so the router
- * repeats a step whose outcome is unknown.
+ * op_tx: TransactWriteItems and TransactGetItems.  This router is the coordinator; the messages tx_* in messages.def
+ * say what nodes do.  The steps are in cmd/ddb-router/DESIGN, Transactions.
+ *
+ * Whoever first changes the ledger row's state P decides the outcome: this router, or a node that has waited too long.
+ * Every step is idempotent, so the router repeats a step whose outcome is unknown.
  * Source: Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", USENIX ATC 2023.
  * Does not: finish the transactions of a router that died; the nodes do that.
  */
@@ -15,12 +16,12 @@
 
 #define OP_TX_ITEMS_MAX 100
 #define OP_TX_STEP_MS 4000      /* time for a step; after 2 s nodes ask the ledger, and cancel the transaction */
-#define OP_TX_FINISH_MS 1000    /* least time for the step that changes or unlocks the items */
+#define OP_TX_FINISH_MS 1000    /* minimum time for the step that changes or unlocks the items */
 #define OP_TX_BEHIND_MS 3000    /* time to mark the ledger's row as done, after the answer */
 #define OP_TX_BEHIND_MAX 4096   /* transactions whose row is being marked */
 #define OP_TX_ROUNDS_MAX 8      /* rounds of reading, or of preparing with a later timestamp */
 #define OP_TX_WINDOW_S 600      /* how long a repeated token gets the outcome of its transaction */
-#define OP_TX_STALE_US 3000000u /* the coordinator of an older pending row is taken to be dead */
+#define OP_TX_STALE_US 3000000u /* a pending row older than this is taken to have a dead coordinator */
 #define OP_TX_TOKEN_MAX 36      /* characters; keys of rows without a token are longer */
 #define OP_TX_HASH_N 32
 
@@ -30,16 +31,19 @@ void op_tx_write(struct api_req *q); /* TransactWriteItems */
 extern const uint8_t op_tx_get_members[], op_tx_write_members[];
 enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
-enum { OP_TX_GET = 0 }; /* beside enum msg_op_kind */
+enum { OP_TX_GET = 0 }; /* an item's kind, in addition to enum msg_op_kind */
 
 struct op_tx;
 struct op_tx_item;
 
-/* ExecuteTransaction: what its statements do in place of the items' expressions. */
+/* Hooks for ExecuteTransaction, whose items have statements instead of expressions. */
 struct op_tx_statements {
-	/* The item's table is found: make its row and its programs.  False with the message. */
+	/*
+	 * Called when the item's table is found, to make its row and programs.  On failure: false, with the message in
+	 * err.
+	 */
 	bool (*found)(struct op_tx *tx, struct op_tx_item *i, struct buf *err);
-	/* make what the client sees of what was read; may set found to false */
+	/* Apply the statement's projection to the item that was read.  May set i->found to false. */
 	void (*show)(struct op_tx *tx, struct op_tx_item *i);
 	void (*free)(void *arg);
 };
@@ -54,9 +58,9 @@ struct op_tx_table {
 	struct bytes name;         /* a view into the request */
 	struct route_table *route; /* held */
 	bool refresh_due;
-	enum result result;     /* of finding it */
+	enum result result;     /* of the lookup */
 	struct api_units units; /* consumed */
-	uint64_t paid;          /* of them, in advance, in halves (throttle.h) */
+	uint64_t paid;          /* half units paid in advance (throttle.h) */
 };
 
 struct op_tx_item {
@@ -72,41 +76,41 @@ struct op_tx_item {
 	struct buf program, condition_program; /* program: the update's or the projection's */
 	size_t item_at, item_n;                /* in tx->items: an Item or a Key */
 	size_t key_at, key_n;                  /* in tx->keys */
-	struct op_tx_item *next;               /* in its share */
+	struct op_tx_item *next;               /* the participant's next item */
 
-	enum result result;            /* RESULT_OK, or why the transaction cannot be */
-	struct buf text;               /* that in words */
+	enum result result;            /* RESULT_OK, or the cancellation reason */
+	struct buf text;               /* its message */
 	struct bytes got;              /* owned; the item that failed the condition, or was read */
-	uint64_t locked_us;            /* it was locked by then; 0: its leader does not tell */
-	uint32_t old_bytes, new_bytes; /* old_bytes: also of what was read */
+	uint64_t locked_us;            /* time of the entry that locked it; 0: the leader did not report one */
+	uint32_t old_bytes, new_bytes; /* old_bytes is also the size of an item that was read */
 	struct buf indexes;            /* index_units: what writing it costs in the indexes of its table */
-	bool found, locked, steady;    /* reading; steady: nothing has changed since the round before */
+	bool found, locked, steady;    /* for reads; steady: unchanged since the previous round */
 	uint64_t slot;
 };
 
-struct op_tx_share { /* the items of one partition, which go in one message */
+struct op_tx_participant { /* the items in one partition, which are sent in one message */
 	struct op_tx *tx;
 	struct op_tx_table *table;
 	struct op_tx_item *first, **last;
 	uint64_t group;
 	enum result result;   /* of the last message */
 	uint64_t group_bytes; /* of the partition, if the table has local indexes */
-	bool due;             /* the next message is for it, too */
+	bool due;             /* the next op_tx_send includes it */
 };
 
 struct op_tx {
 	struct api_req *q; /* NULL once it is answered */
 	struct router *r;
-	bool behind; /* goes on after the answer, until the ledger's row is marked as done */
+	bool behind; /* outlives the answer, until the ledger row is marked as done */
 	uint64_t deadline_ms;
 	struct op_tx_item *item;
 	struct op_tx_table *table;
-	struct op_tx_share *share;
-	size_t nitems, items_cap, ntables, nshares;
+	struct op_tx_participant *participant;
+	size_t nitems, items_cap, ntables, nparticipants;
 	unsigned given;    /* elements in the request, may be more than nitems */
-	size_t bytes;      /* against LEDGER_TX_BYTES_MAX */
-	size_t held_bytes; /* of items' got, in router.held_bytes */
-	bool second;       /* reading: this round follows another without a pause */
+	size_t bytes;      /* counts towards LEDGER_TX_BYTES_MAX */
+	size_t held_bytes; /* size of all item.got; included in router.held_bytes */
+	bool second;       /* for reads: this round follows another without a pause */
 	struct buf items, keys, why;
 	const struct op_tx_statements *statements; /* or NULL */
 	void *statements_arg;                      /* owned */
@@ -118,13 +122,13 @@ struct op_tx {
 		               struct buf *out);
 		void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body);
 	} sending;
-	void (*next)(struct op_tx *tx); /* when nothing is pending */
-	void (*then)(struct op_tx *tx); /* when the shares are made */
+	void (*next)(struct op_tx *tx); /* called when nothing is pending */
+	void (*then)(struct op_tx *tx); /* called when the current step is complete */
 
 	/* Writes */
 	uint8_t id[LEDGER_ID_N], hash[OP_TX_HASH_N];
 	enum result failed;
-	uint64_t timestamp, later; /* microseconds; later: what CONFLICTs ask for, 0 for nothing */
+	uint64_t timestamp, later; /* microseconds; later: the timestamp that conflicts demand for a retry, or 0 */
 	uint64_t commit;           /* the commit timestamp, once all items are locked; 0: there is none */
 	struct {
 		struct route_table *route; /* held */
@@ -132,9 +136,9 @@ struct op_tx {
 		uint64_t group; /* once the row is there */
 		unsigned step, attempts;
 		uint64_t asked_us; /* clock_us of the last attempt */
-		bool doubt;        /* an attempt of this step may have been carried out */
-		struct buf reads;  /* an earlier request's row: as in ledger.h */
-		bool finished;     /* an earlier request's row: every item has changed */
+		bool doubt;        /* an attempt of this step may have been executed */
+		struct buf reads;  /* from the row of an earlier request: its read units (ledger.h) */
+		bool finished;     /* from the row of an earlier request: all items have been changed */
 		void (*then)(struct op_tx *tx, unsigned fate);
 		enum result failed; /* with OP_TX_FAILED */
 	} ledger;
@@ -142,60 +146,63 @@ struct op_tx {
 
 /* --- op_tx.c ------------------------------------------------------------------------------------------------------ */
 
-/* A transaction without items, which becomes q->own; and an item more, whose address may change with the next one. */
+/*
+ * op_tx_new makes an empty transaction, which becomes q->own.  op_tx_add appends an item, and may move the earlier
+ * ones.
+ */
 struct op_tx *op_tx_new(struct api_req *q);
 struct op_tx_item *op_tx_add(struct op_tx *tx, uint8_t kind);
 struct bytes op_tx_row(const struct op_tx *tx, const struct op_tx_item *i); /* the Item or Key as an item */
 struct bytes op_tx_key(const struct op_tx *tx, const struct op_tx_item *i);
 /*
- * Find tables and partitions, make keys and shares, and go on with next.  Refuses a wrong request.  A
- * key of the wrong type cancels the transaction.  May be called again, after RESULT_STALE_SCHEMA.
+ * Find tables and partitions, compute keys, group the items into participants, and call next.  Refuses an invalid
+ * request.  A key of the wrong type cancels the transaction.  May be called again after RESULT_STALE_SCHEMA.
  */
 void op_tx_route(struct op_tx *tx, void (*next)(struct op_tx *tx));
 /*
- * Send a message of this type for each share that is due, all at once.  done gets the share as arg, and calls
- * op_tx_settle.
+ * Send a message of this type to each participant that is due, all at once.  `done` gets the participant as its arg,
+ * and must call op_tx_participant_done.
  */
 void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
                 void (*encode)(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
                                struct buf *out),
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx));
-void op_tx_settle(struct op_tx_share *s, enum result result);
-void op_tx_due(struct op_tx *tx); /* set due for every share */
+void op_tx_participant_done(struct op_tx_participant *s, enum result result);
+void op_tx_due(struct op_tx *tx); /* mark every participant as due */
 /* Keeps an item for the answer; false if there is no memory for it. */
 bool op_tx_keep(struct op_tx *tx, struct op_tx_item *i, struct bytes item);
-/* The first result of a share that is not a reason for TransactionCanceledException; RESULT_OK: there is none. */
+/* The first error of a participant that is not a cancellation reason; RESULT_OK if there is none. */
 enum result op_tx_failure(const struct op_tx *tx);
 /*
- * A name belongs to another table now, and nothing was carried out: begin again with next.  False if that has happened
+ * Start again with next, after a table turned out to be outdated and nothing was executed.  False if that has happened
  * too often.
  */
-bool op_tx_again(struct op_tx *tx, void (*next)(struct op_tx *tx));
-void op_tx_free(struct op_tx *tx); /* for a transaction that was behind */
+bool op_tx_restart(struct op_tx *tx, void (*next)(struct op_tx *tx));
+void op_tx_free(struct op_tx *tx); /* only for a transaction with `behind` set */
 
 /* --- op_tx_read.c ------------------------------------------------------------------------------------------------- */
 
-/* Read TransactItems, and compile their expressions.  Mistakes go to api_constraint and api_invalid. */
+/* Read TransactItems, and compile their expressions.  Errors go to api_constraint and api_invalid. */
 enum djson_result op_tx_read_items(struct op_tx *tx, struct json_read *r, struct djson_error *e);
 
 /* --- op_tx_ledger.c ----------------------------------------------------------------------------------------------- */
 
 /*
- * A time that has passed by two clocks: the router's, and that of the ledger's leader.  0: the ledger has not answered
- * this router yet.
+ * The earlier of two times: the router's, and the estimated time of the ledger's leader.  0: the ledger has not
+ * answered this router yet.
  */
-uint64_t op_tx_ledger_passed(const struct router *r);
+uint64_t op_tx_ledger_safe_time(const struct router *r);
 
 enum op_tx_step { OP_TX_BEGIN, OP_TX_COMMIT, OP_TX_CANCEL, OP_TX_DONE };
 enum op_tx_fate {
-	OP_TX_WRITTEN,  /* the step is carried out */
+	OP_TX_WRITTEN,  /* the step is done */
 	OP_TX_REPEATED, /* BEGIN: the token's transaction is committed; tx->id is now its id */
 	OP_TX_RUNNING,
 	OP_TX_MISMATCH, /* BEGIN: another request has the token */
-	OP_TX_LOST,     /* COMMIT: somebody has cancelled it */
-	OP_TX_FAILED,   /* certainly not written: tx->ledger.failed */
-	OP_TX_DOUBT,    /* may be written, or be written yet */
+	OP_TX_LOST,     /* COMMIT: the transaction has been cancelled */
+	OP_TX_FAILED,   /* certainly not written; the error is in tx->ledger.failed */
+	OP_TX_DOUBT,    /* may have been written, or may still be */
 };
 
 /*
@@ -204,30 +211,30 @@ enum op_tx_fate {
  */
 void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx));
 /*
- * Write one step to the ledger, again and again until deadline_ms while its outcome is unknown; then(tx, enum
+ * Write one step to the ledger, and retry until deadline_ms while its outcome is unknown.  Then call then(tx, enum
  * op_tx_fate).
  */
 void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadline_ms,
                         void (*then)(struct op_tx *tx, unsigned fate));
-/* After OP_TX_REPEATED: what this request consumes, into table->units.  False: the row does not say. */
+/*
+ * After OP_TX_REPEATED: put the capacity that this request consumes into table->units.  False if the row does not have
+ * it.
+ */
 bool op_tx_ledger_reads(struct op_tx *tx);
 
 /* --- op_tx_get.c, op_tx_answer.c ---------------------------------------------------------------------------------- */
 
-/*
- * The same where the ledger's row of an earlier request does not have the units (op_tx_ledger_reads): by the items'
- * present sizes.
- */
+/* Fallback for op_tx_ledger_reads: compute the capacity from the items' present sizes. */
 void op_tx_measure(struct op_tx *tx, void (*next)(struct op_tx *tx));
 
 /*
- * Pay the least that the items cost.  If that is too much for one of their tables or indexes, the transaction is
- * cancelled for that reason: false.  op_tx_settle_units pays the rest, once the tables' units are known.
+ * Pay the least that the items can cost.  If a table or index has no capacity left, cancel the transaction and return
+ * false.  op_tx_settle_units pays the rest, once the real cost is known.
  */
 bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind);
 void op_tx_settle_units(const struct op_tx *tx, enum throttle_kind kind);
 
-/* TransactionCanceledException, with the items' results as reasons. */
+/* Answer with TransactionCanceledException.  The items' results are the reasons. */
 void op_tx_cancelled(struct op_tx *tx);
 bool op_tx_has_reason(const struct op_tx *tx);
 /* "ItemCollectionMetrics", if wanted, of a transaction that has been carried out. */

@@ -4,7 +4,7 @@
 #include "api/api_answer.h"
 #include "op/tx/op_tx.h"
 
-/* Of a cancellation, up to the end of its last Item.  The rest of an answer is left for the reasons that follow. */
+/* A cancellation may have this size up to the end of its last Item.  The rest is reserved for the remaining reasons. */
 #define WITH_ITEMS_BYTES_MAX (HTTP_ANSWER_BYTES_MAX - ((size_t)1 << 20))
 
 /* The reason of one item; an item without a reason gets "None". */
@@ -42,8 +42,8 @@ static const char *message_of(const struct op_tx_item *i)
 	return message != NULL ? message : "One or more parameter values were invalid.";
 }
 
-/* An item that does not fit is left out: the client needs the reasons more. */
-static void old_item(struct json_write *w, struct bytes item)
+/* An item that does not fit is left out, because the reasons matter more. */
+static void write_old_item(struct json_write *w, struct bytes item)
 {
 	struct buf json = { 0 };
 
@@ -55,7 +55,7 @@ static void old_item(struct json_write *w, struct bytes item)
 	buf_fini(&json);
 }
 
-static void reason(struct json_write *w, const struct op_tx_item *i)
+static void write_reason(struct json_write *w, const struct op_tx_item *i)
 {
 	const char *code = code_of(i);
 
@@ -70,7 +70,7 @@ static void reason(struct json_write *w, const struct op_tx_item *i)
 			json_write_str(w, message_of(i));
 	}
 	if (i->result == RESULT_CONDITION_FAILED && i->got.p != NULL)
-		old_item(w, i->got);
+		write_old_item(w, i->got);
 	json_write_object_end(w);
 }
 
@@ -87,7 +87,7 @@ void op_tx_cancelled(struct op_tx *tx)
 	json_write_name(w, "CancellationReasons");
 	json_write_array(w);
 	for (size_t i = 0; i < tx->nitems; i++)
-		reason(w, &tx->item[i]);
+		write_reason(w, &tx->item[i]);
 	json_write_array_end(w);
 	api_end_error(tx->q);
 }
@@ -113,7 +113,8 @@ static struct bytes partition_of(const struct op_tx *tx, const struct op_tx_item
 }
 
 /* ItemCollectionMetrics has each collection once, with its first item that was written. */
-static bool tells(const struct op_tx *tx, const struct op_tx_share *s, const struct op_tx_item *i)
+static bool is_first_of_collection(const struct op_tx *tx, const struct op_tx_participant *s,
+                                   const struct op_tx_item *i)
 {
 	if (i->kind == MSG_OP_CHECK)
 		return false;
@@ -123,7 +124,7 @@ static bool tells(const struct op_tx *tx, const struct op_tx_share *s, const str
 	return true;
 }
 
-static bool written(const struct op_tx *tx, const struct op_tx_table *t)
+static bool has_writes(const struct op_tx *tx, const struct op_tx_table *t)
 {
 	for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++)
 		if (i->table == t && i->kind != MSG_OP_CHECK)
@@ -131,13 +132,13 @@ static bool written(const struct op_tx *tx, const struct op_tx_table *t)
 	return false;
 }
 
-static void table_collections(const struct op_tx *tx, const struct op_tx_table *t, struct json_write *w)
+static void write_collections(const struct op_tx *tx, const struct op_tx_table *t, struct json_write *w)
 {
 	json_write_key(w, t->name);
 	json_write_array(w);
-	for (const struct op_tx_share *s = tx->share; s < tx->share + tx->nshares; s++)
+	for (const struct op_tx_participant *s = tx->participant; s < tx->participant + tx->nparticipants; s++)
 		for (const struct op_tx_item *i = s->first; s->table == t && i != NULL; i = i->next)
-			if (tells(tx, s, i))
+			if (is_first_of_collection(tx, s, i))
 				api_collection(w, t->route, op_tx_row(tx, i), s->group_bytes);
 	json_write_array_end(w);
 }
@@ -147,14 +148,14 @@ void op_tx_collections(const struct op_tx *tx, struct json_write *w)
 	bool any = false;
 
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
-		if (!api_wants_collection(tx->q, t->route) || !written(tx, t))
+		if (!api_wants_collection(tx->q, t->route) || !has_writes(tx, t))
 			continue;
 		if (!any) {
 			json_write_name(w, "ItemCollectionMetrics");
 			json_write_object(w);
 		}
 		any = true;
-		table_collections(tx, t, w);
+		write_collections(tx, t, w);
 	}
 	if (any)
 		json_write_object_end(w);

@@ -18,8 +18,8 @@ const uint8_t op_tx_get_members[] = {
 	API_NO_MEMBER,
 };
 
-static void put(const struct op_tx_share *s, const struct route_table *t, const struct route_part *p, uint32_t cap,
-                unsigned version, struct buf *out)
+static void put_tx_get(const struct op_tx_participant *s, const struct route_table *t, const struct route_part *p,
+                       uint32_t cap, unsigned version, struct buf *out)
 {
 	struct buf gets = { 0 };
 
@@ -41,7 +41,7 @@ static void put(const struct op_tx_share *s, const struct route_table *t, const 
 	buf_fini(&gets);
 }
 
-static enum result take(struct op_tx *tx, struct op_tx_item *i, const struct msg_tx_item *m)
+static enum result record_item(struct op_tx *tx, struct op_tx_item *i, const struct msg_tx_item *m)
 {
 	i->steady = tx->rounds > 1 && !m->locked && !i->locked && i->found == (m->found != 0) && i->slot == m->slot;
 	i->locked = m->locked;
@@ -57,21 +57,21 @@ static enum result take(struct op_tx *tx, struct op_tx_item *i, const struct msg
 static void encode_first(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
                          struct buf *out)
 {
-	const struct op_tx_share *s = arg;
+	const struct op_tx_participant *s = arg;
 
-	put(s, t, p, throttle_cap(s->tx->r, t, NULL, t, THROTTLE_READ), version, out);
+	put_tx_get(s, t, p, throttle_cap(s->tx->r, t, NULL, t, THROTTLE_READ), version, out);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                   struct buf *out)
+static void encode_uncharged(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                             struct buf *out)
 {
-	put(arg, t, p, 0, version, out);
+	put_tx_get(arg, t, p, 0, version, out);
 }
 
-static void got(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_got(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct msg_tx_got m = { .result = RESULT_OK };
-	struct op_tx_share *s = arg;
+	struct op_tx_participant *s = arg;
 	struct msg_tx_item one;
 	struct bytes part;
 
@@ -82,12 +82,12 @@ static void got(void *arg, enum result result, struct route_table *t, struct byt
 		if (!msg_list_next(&m.results, &part) || !msg_get_tx_item(part, &one, MSG_VERSION))
 			result = RESULT_INTERNAL;
 		else
-			result = take(s->tx, i, &one);
+			result = record_item(s->tx, i, &one);
 	}
-	op_tx_settle(s, result);
+	op_tx_participant_done(s, result);
 }
 
-static void count(struct op_tx *tx)
+static void add_read_units(struct op_tx *tx)
 {
 	for (size_t i = 0; i < tx->nitems; i++)
 		tx->item[i].table->units.table += 2 * capacity_read_halves(tx->item[i].old_bytes, true);
@@ -95,7 +95,7 @@ static void count(struct op_tx *tx)
 
 /* --- the answer --------------------------------------------------------------------------------------------------- */
 
-static void too_large(struct op_tx *tx)
+static void refuse_too_large(struct op_tx *tx)
 {
 	api_refuse(tx->q, RESULT_INVALID, LEDGER_TX_TOO_LARGE);
 }
@@ -109,10 +109,10 @@ static void answer(struct op_tx *tx)
 	for (size_t i = 0; i < tx->nitems; i++)
 		bytes += tx->item[i].old_bytes;
 	if (bytes > LEDGER_TX_BYTES_MAX) {
-		too_large(tx);
+		refuse_too_large(tx);
 		return;
 	}
-	count(tx);
+	add_read_units(tx);
 	op_tx_settle_units(tx, THROTTLE_READ);
 	w = api_begin(q);
 	json_write_name(w, "Responses");
@@ -129,7 +129,7 @@ static void answer(struct op_tx *tx)
 	}
 	json_write_array_end(w);
 	op_tx_consumed(tx, w, "ReadCapacityUnits");
-	if (w->b->over || w->b->n >= HTTP_ANSWER_BYTES_MAX) /* JSON can take six bytes for one of an item */
+	if (w->b->over || w->b->n >= HTTP_ANSWER_BYTES_MAX) /* one byte of an item can take six in JSON */
 		api_refuse(q, RESULT_INVALID,
 		           "The items have more than %zu MB as JSON.  Read fewer items at once, or fewer of their "
 		           "attributes",
@@ -141,7 +141,7 @@ static void answer(struct op_tx *tx)
 /* --- rounds ------------------------------------------------------------------------------------------------------- */
 
 static void round_done(struct op_tx *tx);
-static void start(struct op_tx *tx);
+static void start_reading(struct op_tx *tx);
 
 static void read_all(void *arg)
 {
@@ -149,11 +149,12 @@ static void read_all(void *arg)
 
 	tx->rounds++;
 	op_tx_due(tx);
-	op_tx_send(tx, MSG_tx_get, tx->q->deadline_ms, tx->rounds == 1 ? encode_first : encode, got, round_done);
+	op_tx_send(tx, MSG_tx_get, tx->q->deadline_ms, tx->rounds == 1 ? encode_first : encode_uncharged, on_got,
+	           round_done);
 }
 
 /* Two rounds agree more often if the second follows the first at once.  So after a pause there are two new rounds. */
-static void look_again(struct op_tx *tx, bool several, bool locked)
+static void next_round(struct op_tx *tx, bool several, bool locked)
 {
 	bool pause = tx->second || locked;
 
@@ -171,29 +172,30 @@ static void look_again(struct op_tx *tx, bool several, bool locked)
 	op_tx_cancelled(tx);
 }
 
-static enum result failure(const struct op_tx *tx)
+static enum result first_failure(const struct op_tx *tx)
 {
-	for (size_t i = 0; i < tx->nshares; i++)
-		if (tx->share[i].result != RESULT_OK)
-			return tx->share[i].result;
+	for (size_t i = 0; i < tx->nparticipants; i++)
+		if (tx->participant[i].result != RESULT_OK)
+			return tx->participant[i].result;
 	return RESULT_OK;
 }
 
 static void round_done(struct op_tx *tx)
 {
-	enum result result = failure(tx);
-	bool several = tx->nshares > 1, locked = false, steady = true;
+	enum result result = first_failure(tx);
+	bool several = tx->nparticipants > 1, locked = false, steady = true;
 
-	if (result == RESULT_STALE_SCHEMA && op_tx_again(tx, start))
+	if (result == RESULT_STALE_SCHEMA && op_tx_restart(tx, start_reading))
 		return;
 	if (result == RESULT_INVALID) {
-		too_large(tx);
+		refuse_too_large(tx);
 		return;
 	}
 	if (result == RESULT_THROTTLED) {
-		for (size_t i = 0; i < tx->nshares; i++)
-			tx->share[i].first->result = tx->share[i].result == RESULT_THROTTLED ? RESULT_THROTTLED
-			                                                                     : RESULT_OK;
+		for (size_t i = 0; i < tx->nparticipants; i++)
+			tx->participant[i].first->result = tx->participant[i].result == RESULT_THROTTLED
+			                                           ? RESULT_THROTTLED
+			                                           : RESULT_OK;
 		op_tx_cancelled(tx);
 		return;
 	}
@@ -208,10 +210,10 @@ static void round_done(struct op_tx *tx)
 	if (!locked && (steady || !several))
 		answer(tx);
 	else
-		look_again(tx, several, locked);
+		next_round(tx, several, locked);
 }
 
-static void start(struct op_tx *tx)
+static void start_reading(struct op_tx *tx)
 {
 	if (!op_tx_admit(tx, THROTTLE_READ))
 		return;
@@ -222,22 +224,22 @@ static void start(struct op_tx *tx)
 
 void op_tx_get(struct api_req *q)
 {
-	op_tx_route(q->own, start);
+	op_tx_route(q->own, start_reading);
 }
 
 /* --- sizes alone -------------------------------------------------------------------------------------------------- */
 
-static void measured(struct op_tx *tx)
+static void on_measured(struct op_tx *tx)
 {
-	count(tx);
+	add_read_units(tx);
 	tx->then(tx);
 }
 
-/* For a transaction that was carried out before: the present sizes of its items, or 0 if an item cannot be read. */
+/* An item that cannot be read counts with size 0. */
 void op_tx_measure(struct op_tx *tx, void (*next)(struct op_tx *tx))
 {
 	tx->then = next;
 	tx->rounds = 1;
 	op_tx_due(tx);
-	op_tx_send(tx, MSG_tx_get, clock_ms() + OP_TX_FINISH_MS, encode, got, measured);
+	op_tx_send(tx, MSG_tx_get, clock_ms() + OP_TX_FINISH_MS, encode_uncharged, on_got, on_measured);
 }

@@ -16,13 +16,13 @@
 
 #define ATTEMPT_MS 2000
 #define ATTEMPTS_MAX 16
-#define FIND_MS 20                /* between questions whether the ledger is there by now */
+#define FIND_MS 20                /* interval for asking whether the ledger exists yet */
 #define AHEAD_US_MAX 86400000000u /* a day: if the ledger is further ahead, its clock was wrong once */
 #define VALUES_MAX 1024           /* bytes of a condition's values */
 
-/* --- finding it --------------------------------------------------------------------------------------------------- */
+/* --- finding the ledger ------------------------------------------------------------------------------------------- */
 
-static void key(struct op_tx *tx)
+static void compute_row_key(struct op_tx *tx)
 {
 	struct item_build b;
 	size_t part;
@@ -36,25 +36,25 @@ static void key(struct op_tx *tx)
 	item_build_fini(&b);
 }
 
-static void found(struct op_tx *tx, struct route_table *t)
+static void use_ledger(struct op_tx *tx, struct route_table *t)
 {
 	void (*next)(struct op_tx * tx) = tx->next;
 
 	route_hold(t);
 	route_release(tx->ledger.route);
 	tx->ledger.route = t;
-	key(tx);
+	compute_row_key(tx);
 	next(tx);
 }
 
-static void fetch(void *arg);
+static void fetch_ledger(void *arg);
 
-static void made(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void on_ledger_created(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
 	struct op_tx *tx = q->own;
 
 	if (result == RESULT_OK || result == RESULT_IN_USE)
-		pause_for(tx->r->loop, FIND_MS, fetch, tx);
+		pause_for(tx->r->loop, FIND_MS, fetch_ledger, tx);
 	else
 		api_fail(q, result == RESULT_UNKNOWN ? RESULT_UNAVAILABLE : result, m->text);
 }
@@ -62,25 +62,25 @@ static void made(struct api_req *q, enum result result, const struct msg_admin_d
 /*
  * The first transaction of a cluster has the ledger created.  Until memds knows the ledger, autoadmin answers IN_USE.
  */
-static void fetched(void *arg, enum result result, struct route_table *t)
+static void on_ledger_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct op_tx *tx = arg;
 
 	if (result == RESULT_OK && route_serves(t))
-		found(tx, t);
+		use_ledger(tx, t);
 	else if (result == RESULT_UNAVAILABLE || clock_ms() >= tx->deadline_ms)
 		api_fail(tx->q, RESULT_UNAVAILABLE, BYTES_NONE);
 	else if (result == RESULT_NO_TABLE)
-		api_admin(tx->q, "ledger", BYTES_NONE, BYTES_NONE, 0, made);
+		api_admin(tx->q, "ledger", BYTES_NONE, BYTES_NONE, 0, on_ledger_created);
 	else
-		pause_for(tx->r->loop, FIND_MS, fetch, tx);
+		pause_for(tx->r->loop, FIND_MS, fetch_ledger, tx);
 }
 
-static void fetch(void *arg)
+static void fetch_ledger(void *arg)
 {
 	struct op_tx *tx = arg;
 
-	route_fetch(tx->r, BYTES_LIT(LEDGER_TABLE), BYTES_NONE, fetched, tx);
+	route_fetch(tx->r, BYTES_LIT(LEDGER_TABLE), BYTES_NONE, on_ledger_fetched, tx);
 }
 
 void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
@@ -89,26 +89,26 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
 
 	tx->next = next;
 	if (t == NULL || !route_serves(t)) {
-		fetch(tx);
+		fetch_ledger(tx);
 		return;
 	}
 	route_hold(t);
 	route_release(tx->ledger.route);
 	tx->ledger.route = t;
-	key(tx);
+	compute_row_key(tx);
 	route_refresh(tx->r, t, buf_view(&tx->ledger.key));
 	next(tx);
 }
 
-/* --- its time ----------------------------------------------------------------------------------------------------- */
+/* --- the ledger's clock ------------------------------------------------------------------------------------------- */
 
-/* By the clock of the ledger's leader, estimated from its last answer.  0: this router has had none. */
+/* The time on the ledger's leader, estimated from its last answer.  0: this router has had none. */
 static uint64_t ledger_now(const struct router *r)
 {
 	return r->ledger_us > 0 ? r->ledger_us + (clock_us() - r->ledger_at_us) : 0;
 }
 
-uint64_t op_tx_ledger_passed(const struct router *r)
+uint64_t op_tx_ledger_safe_time(const struct router *r)
 {
 	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(r);
 
@@ -116,7 +116,7 @@ uint64_t op_tx_ledger_passed(const struct router *r)
 }
 
 /* If a row expired early, a repeated request would be carried out again.  So the later of the two clocks counts. */
-static uint64_t until(const struct op_tx *tx)
+static uint64_t row_expiry(const struct op_tx *tx)
 {
 	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(tx->r);
 
@@ -126,18 +126,18 @@ static uint64_t until(const struct op_tx *tx)
 
 /* --- one step ----------------------------------------------------------------------------------------------------- */
 
-struct words { /* of a condition or an update */
+struct bindings { /* names and values of a condition or an update */
 	struct expr_subst s;
 	struct buf values;
 };
 
-static void word_name(struct words *w, const char *alias, const char *name)
+static void bind_name(struct bindings *w, const char *alias, const char *name)
 {
 	expr_subst_name(&w->s, bytes_str(alias), bytes_str(name));
 }
 
-/* Views into values must stay: there is room for all of them from the start. */
-static void word_value(struct words *w, const char *alias, struct bytes raw)
+/* Views into `values` stay valid, because encode_step reserves room for all values first. */
+static void bind_raw(struct bindings *w, const char *alias, struct bytes raw)
 {
 	size_t at = w->values.n;
 
@@ -145,28 +145,28 @@ static void word_value(struct words *w, const char *alias, struct bytes raw)
 	expr_subst_value(&w->s, bytes_str(alias), (struct bytes){ w->values.p + at, raw.n });
 }
 
-static void word(struct words *w, const char *alias, uint8_t tag, struct bytes v)
+static void bind_value(struct bindings *w, const char *alias, uint8_t tag, struct bytes v)
 {
 	struct item_build b;
 
 	item_build_init(&b);
 	tag == ITEM_S ? item_build_s(&b, v) : item_build_b(&b, v);
-	word_value(w, alias, item_build_view(&b));
+	bind_raw(w, alias, item_build_view(&b));
 	item_build_fini(&b);
 }
 
-static void word_number(struct words *w, const char *alias, uint64_t v)
+static void bind_number(struct bindings *w, const char *alias, uint64_t v)
 {
 	struct item_build b;
 
 	item_build_init(&b);
 	item_build_u64(&b, v);
-	word_value(w, alias, item_build_view(&b));
+	bind_raw(w, alias, item_build_view(&b));
 	item_build_fini(&b);
 }
 
-/* The texts are ours: that they compile is tested. */
-static void compile(struct words *w, const char *condition, const char *update, struct buf *c, struct buf *u)
+/* The expressions are constants, and tests show that they compile. */
+static void compile(struct bindings *w, const char *condition, const char *update, struct buf *c, struct buf *u)
 {
 	struct buf err = { 0 };
 	bool ok = expr_subst_seal(&w->s, &err) && expr_compile_condition(bytes_str(condition), &w->s, c, &err) &&
@@ -190,7 +190,7 @@ static void whole_row(const struct op_tx *tx, struct item_build *b)
 	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
 	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, BYTES_LIT(LEDGER_PENDING));
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
-	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, until(tx));
+	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, row_expiry(tx));
 	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
 	item_build_close(b);
 }
@@ -201,19 +201,19 @@ static bool has_token(const struct op_tx *tx)
 	return tx->ledger.pk.n <= OP_TX_TOKEN_MAX;
 }
 
-static void begin_condition(const struct op_tx *tx, struct words *w, struct buf *c)
+static void begin_condition(const struct op_tx *tx, struct bindings *w, struct buf *c)
 {
 	uint64_t now_us = clock_wall_us();
 
-	word_name(w, "#pk", LEDGER_PK);
-	word_name(w, "#state", LEDGER_STATE);
-	word_name(w, "#time", LEDGER_TIME);
-	word_name(w, "#until", LEDGER_UNTIL);
-	word(w, ":x", ITEM_S, BYTES_LIT(LEDGER_CANCELLED));
-	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
-	word_number(w, ":stale", now_us - OP_TX_STALE_US);
-	word_number(w, ":soon", now_us + OP_TX_STALE_US); /* or else clocks have been put back since */
-	word_number(w, ":now", op_tx_ledger_passed(tx->r) / 1000000);
+	bind_name(w, "#pk", LEDGER_PK);
+	bind_name(w, "#state", LEDGER_STATE);
+	bind_name(w, "#time", LEDGER_TIME);
+	bind_name(w, "#until", LEDGER_UNTIL);
+	bind_value(w, ":x", ITEM_S, BYTES_LIT(LEDGER_CANCELLED));
+	bind_value(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
+	bind_number(w, ":stale", now_us - OP_TX_STALE_US);
+	bind_number(w, ":soon", now_us + OP_TX_STALE_US); /* a later time means that clocks were set back */
+	bind_number(w, ":now", op_tx_ledger_safe_time(tx->r) / 1000000);
 	compile(w,
 	        "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
 	        "#until < :now",
@@ -235,22 +235,22 @@ static void put_reads(const struct op_tx *tx, struct buf *out)
 	}
 }
 
-static void commit(const struct op_tx *tx, struct words *w, struct buf *c, struct buf *u)
+static void commit_programs(const struct op_tx *tx, struct bindings *w, struct buf *c, struct buf *u)
 {
 	struct buf reads = { 0 };
 
-	word_name(w, "#id", LEDGER_ID);
-	word_name(w, "#state", LEDGER_STATE);
-	word_name(w, "#until", LEDGER_UNTIL);
-	word(w, ":id", ITEM_B, id_of(tx));
-	word(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
-	word(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
-	word_name(w, "#commit", LEDGER_COMMIT);
-	word_number(w, ":commit", tx->commit);
+	bind_name(w, "#id", LEDGER_ID);
+	bind_name(w, "#state", LEDGER_STATE);
+	bind_name(w, "#until", LEDGER_UNTIL);
+	bind_value(w, ":id", ITEM_B, id_of(tx));
+	bind_value(w, ":p", ITEM_S, BYTES_LIT(LEDGER_PENDING));
+	bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	bind_name(w, "#commit", LEDGER_COMMIT);
+	bind_number(w, ":commit", tx->commit);
 	if (has_token(tx)) {
 		put_reads(tx, &reads);
-		word_name(w, "#reads", LEDGER_READS);
-		word(w, ":reads", ITEM_B, buf_view(&reads));
+		bind_name(w, "#reads", LEDGER_READS);
+		bind_value(w, ":reads", ITEM_B, buf_view(&reads));
 	}
 	compile(w, "#id = :id AND #state = :p",
 	        has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until"
@@ -270,7 +270,7 @@ bool op_tx_ledger_reads(struct op_tx *tx)
 	return true;
 }
 
-static void put_op(const struct op_tx *tx, struct words *w, struct item_build *row, struct buf *c, struct buf *u,
+static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build *row, struct buf *c, struct buf *u,
                    struct msg_op *op)
 {
 	switch (tx->ledger.step) {
@@ -281,24 +281,24 @@ static void put_op(const struct op_tx *tx, struct words *w, struct item_build *r
 		op->item = item_build_view(row);
 		break;
 	case OP_TX_COMMIT:
-		commit(tx, w, c, u);
+		commit_programs(tx, w, c, u);
 		op->kind = MSG_OP_UPDATE;
 		break;
 	case OP_TX_DONE:
-		word_name(w, "#id", LEDGER_ID);
-		word(w, ":id", ITEM_B, id_of(tx));
+		bind_name(w, "#id", LEDGER_ID);
+		bind_value(w, ":id", ITEM_B, id_of(tx));
 		if (has_token(tx)) {
-			word_name(w, "#until", LEDGER_UNTIL);
-			word_number(w, ":until", until(tx));
+			bind_name(w, "#until", LEDGER_UNTIL);
+			bind_number(w, ":until", row_expiry(tx));
 		}
 		compile(w, "#id = :id", has_token(tx) ? "SET #until = :until" : NULL, c, u);
 		op->kind = has_token(tx) ? MSG_OP_UPDATE : MSG_OP_DELETE;
 		break;
 	case OP_TX_CANCEL:
-		word_name(w, "#id", LEDGER_ID);
-		word_name(w, "#state", LEDGER_STATE);
-		word(w, ":id", ITEM_B, id_of(tx));
-		word(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+		bind_name(w, "#id", LEDGER_ID);
+		bind_name(w, "#state", LEDGER_STATE);
+		bind_value(w, ":id", ITEM_B, id_of(tx));
+		bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 		compile(w, "#id = :id AND #state <> :c", NULL, c, u);
 		op->kind = MSG_OP_DELETE;
 		break;
@@ -313,12 +313,12 @@ static void key_item(const struct op_tx *tx, struct item_build *b)
 	item_build_close(b);
 }
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                   struct buf *out)
+static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                        struct buf *out)
 {
 	struct op_tx *tx = arg;
 	struct buf c = { 0 }, u = { 0 }, ops = { 0 };
-	struct words w = { .s = { 0 } };
+	struct bindings w = { .s = { 0 } };
 	struct item_build row;
 	struct msg_op op = { .return_on_fail = 1, .key = buf_view(&tx->ledger.key) };
 
@@ -346,7 +346,7 @@ static void encode(void *arg, const struct route_table *t, const struct route_pa
 	buf_fini(&ops);
 }
 
-/* --- what came of it ---------------------------------------------------------------------------------------------- */
+/* --- the outcome -------------------------------------------------------------------------------------------------- */
 
 static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes v)
 {
@@ -355,10 +355,8 @@ static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes
 	return item_get(row, bytes_str(name), &found_v) && found_v.tag == tag && bytes_eq(found_v.body, v);
 }
 
-/*
- * The condition of the step has failed, perhaps because an earlier attempt was carried out.  The row tells which it is.
- */
-static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
+/* The step's condition has failed, perhaps because an earlier attempt succeeded.  The row shows which. */
+static enum op_tx_fate fate_from_row(struct op_tx *tx, struct bytes row)
 {
 	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
 	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
@@ -369,7 +367,7 @@ static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 		return ours && committed ? OP_TX_WRITTEN : OP_TX_LOST;
 	case OP_TX_CANCEL:
 	case OP_TX_DONE:
-		return OP_TX_WRITTEN; /* it is gone */
+		return OP_TX_WRITTEN; /* the row is gone */
 	}
 	if (ours)
 		return OP_TX_WRITTEN;
@@ -389,9 +387,9 @@ static enum op_tx_fate judge(struct op_tx *tx, struct bytes row)
 	return OP_TX_REPEATED;
 }
 
-static void attempt(struct op_tx *tx);
+static void send_step(struct op_tx *tx);
 
-static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_tx *tx = arg;
 	struct msg_written m = { .result = RESULT_OK };
@@ -413,9 +411,9 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 		tx->r->ledger_at_us = tx->ledger.asked_us;
 		tx->ledger.then(tx, OP_TX_WRITTEN);
 	} else if (result == RESULT_CONDITION_FAILED) {
-		tx->ledger.then(tx, judge(tx, m.attributes));
+		tx->ledger.then(tx, fate_from_row(tx, m.attributes));
 	} else if ((result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE) && !tried_enough) {
-		attempt(tx);
+		send_step(tx);
 	} else {
 		tx->ledger.failed = result;
 		tx->ledger.then(tx, tx->ledger.doubt ? OP_TX_DOUBT : OP_TX_FAILED);
@@ -423,7 +421,7 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 }
 
 /* call.c never repeats a write that was sent.  These writes may be repeated, so each attempt is short. */
-static void attempt(struct op_tx *tx)
+static void send_step(struct op_tx *tx)
 {
 	uint64_t by = clock_ms() + ATTEMPT_MS;
 
@@ -433,9 +431,9 @@ static void attempt(struct op_tx *tx)
 	           &(struct call_request){ .kind = CALL_WRITE,
 	                                   .type = MSG_write,
 	                                   .key = buf_view(&tx->ledger.key),
-	                                   .encode = encode,
+	                                   .encode = encode_step,
 	                                   .deadline_ms = by < tx->deadline_ms ? by : tx->deadline_ms,
-	                                   .done = written,
+	                                   .done = on_written,
 	                                   .arg = tx });
 }
 
@@ -448,5 +446,5 @@ void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadlin
 	tx->ledger.failed = RESULT_OK;
 	tx->ledger.then = then;
 	tx->deadline_ms = deadline_ms;
-	attempt(tx);
+	send_step(tx);
 }

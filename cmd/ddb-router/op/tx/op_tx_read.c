@@ -35,13 +35,13 @@ struct reading {
 	bool key_too_deep; /* reported after the action's expressions */
 };
 
-static bool writes(const struct op_tx *tx)
+static bool is_write_tx(const struct op_tx *tx)
 {
 	return tx->q->op->kind == API_OP_WRITES;
 }
 
-/* A constraint at "transactItems.1.member.put.tableName"; value p NULL: null. */
-static void constraint(const struct reading *x, const char *member, struct bytes value, const char *what)
+/* Report a failed constraint at a path like "transactItems.1.member.put.tableName".  value.p NULL: null. */
+static void fail_constraint(const struct reading *x, const char *member, struct bytes value, const char *what)
 {
 	char where[WHERE_MAX];
 
@@ -60,7 +60,8 @@ static void bad_row(struct reading *x)
 		x->key_too_deep = true;
 	else
 		api_invalid(x->tx->q, "%s",
-		            writes(x->tx) && strcmp(message, ITEM_NAME_EMPTY) == 0 ? "Empty attribute name" : message);
+		            is_write_tx(x->tx) && strcmp(message, ITEM_NAME_EMPTY) == 0 ? "Empty attribute name"
+		                                                                        : message);
 }
 
 static enum djson_result read_row(struct reading *x)
@@ -120,8 +121,8 @@ static enum djson_result read_return(struct reading *x)
 		return x->e->result;
 	x->i->return_item = bytes_is(v, "ALL_OLD");
 	if (given && !x->i->return_item && !bytes_is(v, "NONE"))
-		constraint(x, "returnValuesOnConditionCheckFailure", v,
-		           "Member must satisfy enum value set: [ALL_OLD, NONE]");
+		fail_constraint(x, "returnValuesOnConditionCheckFailure", v,
+		                "Member must satisfy enum value set: [ALL_OLD, NONE]");
 	return DJSON_OK;
 }
 
@@ -162,18 +163,19 @@ static void check_table(const struct reading *x)
 	if (!x->table_ok)
 		return;
 	if (!x->table_given)
-		constraint(x, "tableName", BYTES_NONE, "Member must not be null");
+		fail_constraint(x, "tableName", BYTES_NONE, "Member must not be null");
 	else if (name.n == 0)
-		constraint(x, "tableName", BYTES_LIT(""), "Member must have length greater than or equal to 1");
+		fail_constraint(x, "tableName", BYTES_LIT(""), "Member must have length greater than or equal to 1");
 	else if (length < TABLE_NAME_MIN)
-		constraint(x, "tableName", name, "Member must have length greater than or equal to 3");
+		fail_constraint(x, "tableName", name, "Member must have length greater than or equal to 3");
 	else if (length > TABLE_NAME_MAX)
-		constraint(x, "tableName", name, "Member must have length less than or equal to 255");
+		fail_constraint(x, "tableName", name, "Member must have length less than or equal to 255");
 	else if (!spelt)
-		constraint(x, "tableName", name, "Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+");
+		fail_constraint(x, "tableName", name,
+		                "Member must satisfy regular expression pattern: [a-zA-Z0-9_.-]+");
 }
 
-static bool sound(const struct op_tx_item *i, struct buf *err)
+static bool check_unused_substitutions(const struct op_tx_item *i, struct buf *err)
 {
 	const char *expression = i->kind == OP_TX_GET ? "ProjectionExpression" : "ConditionExpression";
 
@@ -185,15 +187,15 @@ static bool sound(const struct op_tx_item *i, struct buf *err)
 }
 
 /* All that can be checked without the table. */
-static bool compile(struct op_tx_item *i, struct buf *err)
+static bool compile_action(struct op_tx_item *i, struct buf *err)
 {
 	struct expr_subst *s = &i->subst;
 
-	if (!sound(i, err) || (s->names_n + s->values_n > 0 && !expr_subst_seal(s, err)))
+	if (!check_unused_substitutions(i, err) || (s->names_n + s->values_n > 0 && !expr_subst_seal(s, err)))
 		return false;
 	if (i->projection.given && !expr_compile_projection(i->projection.s, s, &i->program, err))
 		return false;
-	if (i->update.s.n > EXPR_TEXT_BYTES_MAX) { /* only here the service does not tell the size */
+	if (i->update.s.n > EXPR_TEXT_BYTES_MAX) { /* only here DynamoDB's message omits the size */
 		buf_str(err, "Invalid UpdateExpression: Expression size has exceeded the maximum allowed size;");
 		return false;
 	}
@@ -204,20 +206,20 @@ static bool compile(struct op_tx_item *i, struct buf *err)
 	return expr_unused(s, err);
 }
 
-/* An action is checked wholly before the next one is read, so the first mistake of the request is the answer. */
-static void check(const struct reading *x)
+/* An action is checked completely before the next one is read, so the request's first error is the one reported. */
+static void check_action(const struct reading *x)
 {
 	struct api_req *q = x->tx->q;
 	struct op_tx_item *i = x->i;
 
 	if (!x->row_given)
-		constraint(x, i->kind == MSG_OP_PUT ? "item" : "key", BYTES_NONE, "Member must not be null");
+		fail_constraint(x, i->kind == MSG_OP_PUT ? "item" : "key", BYTES_NONE, "Member must not be null");
 	check_table(x);
 	if (i->kind == MSG_OP_UPDATE && !i->update.given)
-		constraint(x, "updateExpression", BYTES_NONE, "Member must not be null");
+		fail_constraint(x, "updateExpression", BYTES_NONE, "Member must not be null");
 	if (i->kind == MSG_OP_CHECK && !i->condition.given)
-		constraint(x, "conditionExpression", BYTES_NONE, "Member must not be null");
-	if (q->invalid.n == 0 && compile(i, &q->invalid) && x->key_too_deep)
+		fail_constraint(x, "conditionExpression", BYTES_NONE, "Member must not be null");
+	if (q->invalid.n == 0 && compile_action(i, &q->invalid) && x->key_too_deep)
 		api_invalid(q, ITEM_TOO_DEEP);
 }
 
@@ -238,7 +240,7 @@ static enum djson_result read_action(struct reading *x)
 			return x->e->result;
 	}
 	if (x->r->token != JSON_ERROR)
-		check(x);
+		check_action(x);
 	return djson_ended(x->r, x->e);
 }
 
@@ -246,15 +248,15 @@ static const struct action *action_of(const struct op_tx *tx, struct bytes name)
 {
 	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
 		if (bytes_is(name, actions[i].name))
-			return (actions[i].kind == OP_TX_GET) == !writes(tx) ? &actions[i] : NULL;
+			return (actions[i].kind == OP_TX_GET) == !is_write_tx(tx) ? &actions[i] : NULL;
 	return NULL;
 }
 
 static void check_actions(struct reading *x, unsigned n)
 {
-	if (n == 0 && !writes(x->tx)) {
+	if (n == 0 && !is_write_tx(x->tx)) {
 		x->action = &actions[4];
-		constraint(x, "", BYTES_NONE, "Member must not be null");
+		fail_constraint(x, "", BYTES_NONE, "Member must not be null");
 	} else if (n == 0) {
 		api_invalid(x->tx->q, "Invalid Request: TransactWriteRequest should contain Delete or Put or Update "
 		                      "request");

@@ -25,10 +25,10 @@ const uint8_t op_tx_write_members[] = {
 	API_NO_MEMBER,
 };
 
-static void start(struct op_tx *tx);
+static void start_tx(struct op_tx *tx);
 
 /* A test can stop the coordinator between two steps, as if it had died; the nodes must then finish the transaction. */
-static bool stopped(struct op_tx *tx, const char *fault)
+static bool is_stopped_by_fault(struct op_tx *tx, const char *fault)
 {
 	if (fault_hit(fault) == 0)
 		return false;
@@ -36,8 +36,8 @@ static bool stopped(struct op_tx *tx, const char *fault)
 	return true;
 }
 
-/* What the client hears of a transaction that is certainly cancelled. */
-static enum result why(enum result failed)
+/* The error that the client gets for a transaction that is certainly cancelled. */
+static enum result client_result(enum result failed)
 {
 	return failed == RESULT_NO_TABLE || failed == RESULT_OVERLOADED || failed == RESULT_DISK_FULL
 	               ? failed
@@ -46,8 +46,8 @@ static enum result why(enum result failed)
 
 /* --- finish ------------------------------------------------------------------------------------------------------- */
 
-static void encode_finish(const struct op_tx_share *s, const struct route_part *p, unsigned version, struct buf *out,
-                          bool commit)
+static void encode_finish(const struct op_tx_participant *s, const struct route_part *p, unsigned version,
+                          struct buf *out, bool commit)
 {
 	struct buf keys = { 0 };
 
@@ -78,7 +78,7 @@ static void encode_abort(void *arg, const struct route_table *t, const struct ro
 	encode_finish(arg, p, version, out, false);
 }
 
-static void finished(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_finished(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct msg_tx_finished m;
 
@@ -86,38 +86,42 @@ static void finished(void *arg, enum result result, struct route_table *t, struc
 	if (result == RESULT_OK && !msg_get_tx_finished(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
 	if (result == RESULT_NO_TABLE || result == RESULT_STALE_SCHEMA)
-		result = RESULT_OK; /* its items went with their table */
-	op_tx_settle(arg, result);
+		result = RESULT_OK; /* the items were deleted with their table */
+	op_tx_participant_done(arg, result);
 }
 
 static bool all_finished(const struct op_tx *tx)
 {
-	for (size_t i = 0; i < tx->nshares; i++)
-		if (tx->share[i].due)
+	for (size_t i = 0; i < tx->nparticipants; i++)
+		if (tx->participant[i].due)
 			return false;
 	return true;
 }
 
 static void send_finish(void *arg);
 
-static void sent_finish(struct op_tx *tx)
+static void on_finish_round(struct op_tx *tx)
 {
 	if (all_finished(tx))
 		tx->then(tx);
 	else if (clock_ms() + FINISH_PAUSE_MS < tx->deadline_ms)
 		pause_for(tx->r->loop, FINISH_PAUSE_MS, send_finish, tx);
 	else
-		api_refuse(tx->q, RESULT_UNKNOWN, NULL); /* nodes ask the ledger, and the client may by its token */
+		/* nodes will ask the ledger, and the client can retry with its token */
+		api_refuse(tx->q, RESULT_UNKNOWN, NULL);
 }
 
 static void send_finish(void *arg)
 {
 	struct op_tx *tx = arg;
 
-	op_tx_send(tx, MSG_tx_finish, tx->deadline_ms, encode_commit, finished, sent_finish);
+	op_tx_send(tx, MSG_tx_finish, tx->deadline_ms, encode_commit, on_finished, on_finish_round);
 }
 
-/* A strong read after the answer must see what was committed, so the client waits as long as it may. */
+/*
+ * A strongly consistent read after the answer must see the commit.  So the answer waits for this step until the
+ * deadline.
+ */
 static void finish(struct op_tx *tx, void (*then)(struct op_tx *tx))
 {
 	uint64_t by = clock_ms() + OP_TX_FINISH_MS;
@@ -130,7 +134,7 @@ static void finish(struct op_tx *tx, void (*then)(struct op_tx *tx))
 
 /* --- after the answer --------------------------------------------------------------------------------------------- */
 
-static void done(struct op_tx *tx, unsigned fate)
+static void on_marked_done(struct op_tx *tx, unsigned fate)
 {
 	(void)fate; /* if it was not written, the row stays */
 	op_tx_free(tx);
@@ -138,7 +142,7 @@ static void done(struct op_tx *tx, unsigned fate)
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
-/* repeated: the transaction was carried out before, and is read by this request. */
+/* repeated: an earlier request has executed the transaction, and this one is charged as a read. */
 static void answer(struct op_tx *tx, bool repeated)
 {
 	struct api_req *q = tx->q;
@@ -163,12 +167,12 @@ static void answer_done(struct op_tx *tx, bool repeated)
 	tx->behind = behind;
 	answer(tx, repeated);
 	if (behind)
-		op_tx_ledger_write(tx, OP_TX_DONE, clock_ms() + OP_TX_BEHIND_MS, done);
+		op_tx_ledger_write(tx, OP_TX_DONE, clock_ms() + OP_TX_BEHIND_MS, on_marked_done);
 }
 
-static void committed(struct op_tx *tx)
+static void answer_committed(struct op_tx *tx)
 {
-	if (stopped(tx, "tx.finished"))
+	if (is_stopped_by_fault(tx, "tx.finished"))
 		return;
 	for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
 		struct op_tx_table *t = i->table;
@@ -181,7 +185,7 @@ static void committed(struct op_tx *tx)
 	answer_done(tx, false);
 }
 
-static void repeated(struct op_tx *tx)
+static void answer_repeated(struct op_tx *tx)
 {
 	metrics_add(&tx->r->metrics.tx_repeated, 1);
 	if (tx->ledger.finished)
@@ -194,35 +198,35 @@ static void repeated(struct op_tx *tx)
  * The transaction is certainly cancelled, so the client never hears that the outcome is unknown, whatever the nodes
  * answered.
  */
-static void refuse(struct op_tx *tx)
+static void answer_cancelled(struct op_tx *tx)
 {
 	metrics_add(&tx->r->metrics.tx_cancelled, 1);
 	if (op_tx_has_reason(tx))
 		op_tx_cancelled(tx);
-	else if (tx->failed == RESULT_STALE_SCHEMA && op_tx_again(tx, start))
+	else if (tx->failed == RESULT_STALE_SCHEMA && op_tx_restart(tx, start_tx))
 		return;
 	else
-		api_refuse(tx->q, why(tx->failed), NULL);
+		api_refuse(tx->q, client_result(tx->failed), NULL);
 }
 
 /* --- cancel ------------------------------------------------------------------------------------------------------- */
 
-static void let_go(struct op_tx *tx, unsigned fate)
+static void release_locks(struct op_tx *tx, unsigned fate)
 {
 	(void)fate; /* only this router could write C, so the transaction is cancelled in any case */
-	op_tx_send(tx, MSG_tx_finish, clock_ms() + OP_TX_FINISH_MS, encode_abort, finished, refuse);
+	op_tx_send(tx, MSG_tx_finish, clock_ms() + OP_TX_FINISH_MS, encode_abort, on_finished, answer_cancelled);
 }
 
-/* failed is what the client is told, unless items have reasons. */
+/* The client gets the error `failed`, unless items have cancellation reasons. */
 static void cancel(struct op_tx *tx, enum result failed)
 {
 	tx->failed = failed;
-	op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, let_go);
+	op_tx_ledger_write(tx, OP_TX_CANCEL, clock_ms() + OP_TX_FINISH_MS, release_locks);
 }
 
 /* --- commit ------------------------------------------------------------------------------------------------------- */
 
-static void decided(struct op_tx *tx, unsigned fate)
+static void on_decided(struct op_tx *tx, unsigned fate)
 {
 	if (fate == OP_TX_DOUBT) {
 		metrics_add(&tx->r->metrics.unknown, 1);
@@ -231,11 +235,11 @@ static void decided(struct op_tx *tx, unsigned fate)
 	}
 	if (fate != OP_TX_WRITTEN) {
 		op_tx_due(tx);
-		cancel(tx, why(tx->ledger.failed));
+		cancel(tx, client_result(tx->ledger.failed));
 		return;
 	}
-	if (!stopped(tx, "tx.committed"))
-		finish(tx, committed);
+	if (!is_stopped_by_fault(tx, "tx.committed"))
+		finish(tx, answer_committed);
 }
 
 /* --- prepare ------------------------------------------------------------------------------------------------------ */
@@ -243,7 +247,7 @@ static void decided(struct op_tx *tx, unsigned fate)
 static void encode_prepare(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
                            struct buf *out)
 {
-	const struct op_tx_share *s = arg;
+	const struct op_tx_participant *s = arg;
 	const struct op_tx *tx = s->tx;
 	struct buf ops = { 0 };
 
@@ -274,20 +278,21 @@ static void encode_prepare(void *arg, const struct route_table *t, const struct 
 	buf_fini(&ops);
 }
 
-static void take_result(struct op_tx *tx, struct op_tx_item *i, const struct msg_tx_result *m)
+static void record_result(struct op_tx *tx, struct op_tx_item *i, const struct msg_tx_result *m)
 {
 	i->result = m->result;
 	i->locked_us = m->result == RESULT_OK ? m->time : 0;
 	i->old_bytes = m->old_bytes;
 	i->new_bytes = m->new_bytes;
 	buf_clear(&i->text);
-	/* UpdateItem tells the types; the cancellation reasons of the API reference do not. */
+	/* UpdateItem's message names the types; the cancellation reasons in the API reference do not. */
 	if (i->kind == MSG_OP_UPDATE && bytes_starts(m->text, BYTES_LIT(INDEX_WRONG_TYPE)))
 		buf_str(&i->text,
 		        "The update expression attempted to update the secondary index key to unsupported type");
 	else if (m->result == RESULT_THROTTLED)
-		buf_bytes(&i->text, throttle_say_cap(tx->q, i->table->route,
-		                                     throttle_short(i->table->route, m->indexes), THROTTLE_WRITE));
+		buf_bytes(&i->text,
+		          throttle_cap_message(tx->q, i->table->route,
+		                               throttle_exhausted_index(i->table->route, m->indexes), THROTTLE_WRITE));
 	else
 		buf_bytes(&i->text, m->text);
 	buf_clear(&i->indexes);
@@ -300,7 +305,7 @@ static void take_result(struct op_tx *tx, struct op_tx_item *i, const struct msg
 }
 
 /* False if the answer does not have a result for each item. */
-static bool take_results(struct op_tx_share *s, struct bytes results)
+static bool record_results(struct op_tx_participant *s, struct bytes results)
 {
 	struct msg_tx_result m;
 	struct bytes part;
@@ -308,15 +313,15 @@ static bool take_results(struct op_tx_share *s, struct bytes results)
 	for (struct op_tx_item *i = s->first; i != NULL; i = i->next) {
 		if (!msg_list_next(&results, &part) || !msg_get_tx_result(part, &m, MSG_VERSION))
 			return false;
-		take_result(s->tx, i, &m);
+		record_result(s->tx, i, &m);
 	}
 	return results.n == 0;
 }
 
-static void prepared_one(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_prepared(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct msg_tx_prepared m = { .result = RESULT_OK };
-	struct op_tx_share *s = arg;
+	struct op_tx_participant *s = arg;
 
 	(void)t;
 	s->group_bytes = 0;
@@ -326,28 +331,29 @@ static void prepared_one(void *arg, enum result result, struct route_table *t, s
 		result = RESULT_INTERNAL;
 	} else if (m.results.n > 0) {
 		s->group_bytes = m.group_bytes;
-		if (!take_results(s, m.results))
+		if (!record_results(s, m.results))
 			result = RESULT_INTERNAL;
 	} else if (result == RESULT_OK) {
 		result = RESULT_INTERNAL;
 	} else if (result == RESULT_INVALID || result == RESULT_THROTTLED || result == RESULT_CONFLICT) {
-		s->first->result = result; /* the share as a whole, such as too large an entry */
+		/* the participant failed as a whole, for example because its entry is too large */
+		s->first->result = result;
 		buf_clear(&s->first->text);
 		buf_bytes(&s->first->text, m.text);
 	}
-	op_tx_settle(s, result);
+	op_tx_participant_done(s, result);
 }
 
 /*
- * Can another round of prepares succeed?  Yes, if items only had a later time than the transaction, or leaders have
- * changed.
+ * Another round of prepares can succeed if the only failures were items with a later time than the transaction, or
+ * changes of leaders.
  */
-static bool worth_another(const struct op_tx *tx)
+static bool may_retry_prepare(const struct op_tx *tx)
 {
 	bool conflict = false;
 
-	for (size_t i = 0; i < tx->nshares; i++) {
-		enum result result = tx->share[i].result;
+	for (size_t i = 0; i < tx->nparticipants; i++) {
+		enum result result = tx->participant[i].result;
 
 		conflict |= result == RESULT_CONFLICT;
 		if (result != RESULT_OK && result != RESULT_CONFLICT && result != RESULT_UNKNOWN)
@@ -379,7 +385,8 @@ static bool is_too_large(struct op_tx *tx)
 }
 
 /*
- * Later than every lock, by the clocks of the groups.  So no group has called that time complete (DESIGN, The archive).
+ * The commit timestamp is later than every lock, by the groups' own clocks.  So no group has reported its log complete
+ * up to that time, which restores rely on (cmd/ddb-router/DESIGN, Transactions).
  */
 static uint64_t commit_time(const struct op_tx *tx)
 {
@@ -396,37 +403,37 @@ static uint64_t commit_time(const struct op_tx *tx)
 
 static void prepare(struct op_tx *tx);
 
-static void prepared(struct op_tx *tx)
+static void on_prepare_round(struct op_tx *tx)
 {
 	bool ok = true;
 
-	if (stopped(tx, "tx.prepared"))
+	if (is_stopped_by_fault(tx, "tx.prepared"))
 		return;
-	for (size_t i = 0; i < tx->nshares; i++)
-		ok &= tx->share[i].result == RESULT_OK;
+	for (size_t i = 0; i < tx->nparticipants; i++)
+		ok &= tx->participant[i].result == RESULT_OK;
 	if (ok && is_too_large(tx)) {
 		op_tx_due(tx);
 		cancel(tx, RESULT_OK);
 	} else if (ok) {
 		tx->commit = commit_time(tx);
-		op_tx_ledger_write(tx, OP_TX_COMMIT, clock_ms() + OP_TX_STEP_MS, decided);
-	} else if (worth_another(tx)) {
+		op_tx_ledger_write(tx, OP_TX_COMMIT, clock_ms() + OP_TX_STEP_MS, on_decided);
+	} else if (may_retry_prepare(tx)) {
 		prepare(tx);
 	} else {
-		for (size_t i = 0; i < tx->nshares; i++) /* those that refused have locked nothing */
-			tx->share[i].due = tx->share[i].result == RESULT_OK ||
-			                   result_info(tx->share[i].result)->applied == RESULT_MAYBE;
+		for (size_t i = 0; i < tx->nparticipants; i++) /* those that refused have locked nothing */
+			tx->participant[i].due = tx->participant[i].result == RESULT_OK ||
+			                         result_info(tx->participant[i].result)->applied == RESULT_MAYBE;
 		cancel(tx, op_tx_failure(tx));
 	}
 }
 
 /*
  * The timestamp is taken as late as possible, because an item that was written after it refuses the prepare.  But it
- * moves the clocks of the groups, which never go back.  So the router's clock alone does not decide it.
+ * advances the groups' clocks, which never go back.  So it must not depend on the router's clock alone.
  */
 static void prepare(struct op_tx *tx)
 {
-	uint64_t by = clock_ms() + OP_TX_STEP_MS, now_us = op_tx_ledger_passed(tx->r);
+	uint64_t by = clock_ms() + OP_TX_STEP_MS, now_us = op_tx_ledger_safe_time(tx->r);
 
 	if (tx->later > tx->timestamp)
 		tx->timestamp = tx->later;
@@ -434,18 +441,18 @@ static void prepare(struct op_tx *tx)
 		tx->timestamp = now_us;
 	tx->rounds++;
 	tx->later = 0;
-	op_tx_send(tx, MSG_tx_prepare, by < tx->q->deadline_ms ? by : tx->q->deadline_ms, encode_prepare, prepared_one,
-	           prepared);
+	op_tx_send(tx, MSG_tx_prepare, by < tx->q->deadline_ms ? by : tx->q->deadline_ms, encode_prepare, on_prepared,
+	           on_prepare_round);
 }
 
 /* --- begin -------------------------------------------------------------------------------------------------------- */
 
-static void measured(struct op_tx *tx)
+static void finish_repeated(struct op_tx *tx)
 {
 	if (tx->ledger.finished)
-		repeated(tx);
+		answer_repeated(tx);
 	else
-		finish(tx, repeated);
+		finish(tx, answer_repeated);
 }
 
 static void refuse_token(struct op_tx *tx, const char *type, const char *text)
@@ -454,11 +461,11 @@ static void refuse_token(struct op_tx *tx, const char *type, const char *text)
 	api_end_error(tx->q);
 }
 
-static void begun(struct op_tx *tx, unsigned fate)
+static void on_begun(struct op_tx *tx, unsigned fate)
 {
 	switch (fate) {
 	case OP_TX_WRITTEN:
-		if (stopped(tx, "tx.begun"))
+		if (is_stopped_by_fault(tx, "tx.begun"))
 			return;
 		tx->rounds = 0;
 		op_tx_due(tx);
@@ -466,9 +473,9 @@ static void begun(struct op_tx *tx, unsigned fate)
 		return;
 	case OP_TX_REPEATED:
 		if (api_wants_capacity(tx->q) && !op_tx_ledger_reads(tx))
-			op_tx_measure(tx, measured);
+			op_tx_measure(tx, finish_repeated);
 		else
-			measured(tx);
+			finish_repeated(tx);
 		return;
 	case OP_TX_RUNNING:
 		refuse_token(tx, "TransactionInProgressException",
@@ -480,11 +487,11 @@ static void begun(struct op_tx *tx, unsigned fate)
 		             "with an idempotent token that was already used.");
 		return;
 	default: /* nothing is locked, and nobody will commit it */
-		api_refuse(tx->q, why(tx->ledger.failed), NULL);
+		api_refuse(tx->q, client_result(tx->ledger.failed), NULL);
 	}
 }
 
-static void add(EVP_MD_CTX *ctx, struct bytes v)
+static void hash_bytes(EVP_MD_CTX *ctx, struct bytes v)
 {
 	uint8_t n[8];
 
@@ -492,8 +499,8 @@ static void add(EVP_MD_CTX *ctx, struct bytes v)
 	assert(EVP_DigestUpdate(ctx, n, sizeof n) == 1 && EVP_DigestUpdate(ctx, v.p, v.n) == 1);
 }
 
-/* A hash of what the request does, whatever its spelling. */
-static void hash(struct op_tx *tx)
+/* Hash what the request does, independent of how its JSON is written. */
+static void hash_request(struct op_tx *tx)
 {
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 
@@ -501,47 +508,47 @@ static void hash(struct op_tx *tx)
 	for (const struct op_tx_item *i = tx->item; i < tx->item + tx->nitems; i++) {
 		uint8_t what[2] = { i->kind, i->return_item };
 
-		add(ctx, (struct bytes){ what, sizeof what });
-		add(ctx, i->table->name);
-		add(ctx, op_tx_row(tx, i));
-		add(ctx, buf_view(&i->program));
-		add(ctx, buf_view(&i->condition_program));
+		hash_bytes(ctx, (struct bytes){ what, sizeof what });
+		hash_bytes(ctx, i->table->name);
+		hash_bytes(ctx, op_tx_row(tx, i));
+		hash_bytes(ctx, buf_view(&i->program));
+		hash_bytes(ctx, buf_view(&i->condition_program));
 	}
 	assert(EVP_DigestFinal_ex(ctx, tx->hash, NULL) == 1);
 	EVP_MD_CTX_free(ctx);
 }
 
-static void throw(uint8_t * p, size_t n)
+static void random_bytes(uint8_t *p, size_t n)
 {
 	assert(getrandom(p, n, 0) == (ssize_t)n);
 }
 
-static void enter(struct op_tx *tx)
+static void write_begin(struct op_tx *tx)
 {
-	op_tx_ledger_write(tx, OP_TX_BEGIN, tx->q->deadline_ms, begun);
+	op_tx_ledger_write(tx, OP_TX_BEGIN, tx->q->deadline_ms, on_begun);
 }
 
-static void start(struct op_tx *tx)
+static void start_tx(struct op_tx *tx)
 {
 	const struct api_value *token = &tx->q->m[API_CLIENT_REQUEST_TOKEN];
 	uint8_t random[RANDOM_KEY_N];
 
 	if (!op_tx_admit(tx, THROTTLE_WRITE))
 		return;
-	throw(tx->id, sizeof tx->id);
+	random_bytes(tx->id, sizeof tx->id);
 	tx->timestamp = tx->commit = 0;
 	buf_clear(&tx->ledger.pk);
 	if (token->given) {
 		buf_bytes(&tx->ledger.pk, token->s);
-		hash(tx);
+		hash_request(tx);
 	} else {
-		throw(random, sizeof random);
+		random_bytes(random, sizeof random);
 		buf_hex(&tx->ledger.pk, (struct bytes){ random, sizeof random });
 	}
-	op_tx_ledger_find(tx, enter);
+	op_tx_ledger_find(tx, write_begin);
 }
 
 void op_tx_write(struct api_req *q)
 {
-	op_tx_route(q->own, start);
+	op_tx_route(q->own, start_tx);
 }

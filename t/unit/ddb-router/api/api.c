@@ -506,7 +506,7 @@ TEST(a_write_is_answered_when_its_global_indexes_have_it)
 	cluster.indexes = INDEX_TWO;
 	warm_by(&f, put);
 	memds_answers();
-	f.r.guard.any_key = true;
+	f.r.origin_check.any_key = true;
 	for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
 		struct buf out = { 0 };
 

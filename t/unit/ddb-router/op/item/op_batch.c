@@ -135,7 +135,7 @@ bool api_arn_ok(struct api_req *q, struct bytes name)
 	return true;
 }
 
-void api_for(struct api_req *q, const struct route_table *t)
+void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	(void)q;
 	(void)t;

@@ -94,7 +94,7 @@ void api_refuse(struct api_req *q, enum result result, const char *fmt, ...)
 	api_fail(q, result, bytes_str(text));
 }
 
-void api_told(struct api_req *q, const struct api_outcome *o)
+void api_inner_end(struct api_req *q, const struct api_outcome *o)
 {
 	(void)q;
 	(void)o;
@@ -123,14 +123,14 @@ void api_table(struct api_req *q, void (*next)(struct api_req *q))
 	next(q);
 }
 
-void api_routed(struct api_req *q, struct bytes key)
+void api_refresh_route(struct api_req *q, struct bytes key)
 {
 	(void)key;
 	fake.refreshes += q->refresh_due;
 	q->refresh_due = false;
 }
 
-void api_again(struct api_req *q)
+void api_reroute(struct api_req *q)
 {
 	(void)q;
 	fake.again++;

@@ -497,7 +497,7 @@ static void records_of_any_key(struct fixture *f, struct http_req *req)
 {
 	const char *from = iterator(f, AFTER(SEQUENCE("4798041600200000")));
 
-	f->r.guard.any_key = true;
+	f->r.origin_check.any_key = true;
 	records(f, req, from);
 	CHECK(asked(sent_find(MSG_changes)).after_time == UINT64_MAX);
 	page(sent_find(MSG_changes), (struct msg_changes_page){ .next_time = BEGUN + 3000000 }, 1);
@@ -579,7 +579,7 @@ static void end_with_queue(struct fixture *f)
 
 TEST(readers_take_turns_and_those_beyond_the_queue_are_refused)
 {
-	size_t n = OP_STREAM_QUEUE_TURNS_MAX + OP_STREAM_QUEUE_WAITING_MAX;
+	size_t n = OP_STREAM_QUEUE_PERMITS_MAX + OP_STREAM_QUEUE_WAITING_MAX;
 	struct http_req *req = mem_new((n + 1) * sizeof *req);
 	struct http_counts http = { 0 };
 	struct fixture f;
@@ -590,10 +590,10 @@ TEST(readers_take_turns_and_those_beyond_the_queue_are_refused)
 	f.r.readers = op_stream_queue_new(&f.loop, &http);
 	for (size_t i = 0; i <= n; i++)
 		records(&f, &req[i], from);
-	CHECK_INT(cluster.n, OP_STREAM_QUEUE_TURNS_MAX);
+	CHECK_INT(cluster.n, OP_STREAM_QUEUE_PERMITS_MAX);
 	CHECK(strstr(body_of(&req[n]), "#LimitExceededException") != NULL);
 	for (size_t i = 0; i < n && run_until(&f, a_replica_is_asked); i++) {
-		CHECK(cluster.n <= OP_STREAM_QUEUE_TURNS_MAX);
+		CHECK(cluster.n <= OP_STREAM_QUEUE_PERMITS_MAX);
 		page(sent_find(MSG_changes), (struct msg_changes_page){ .next_time = BEGUN + 5 }, 1);
 		CHECK_INT(req[i].status, 200);
 	}

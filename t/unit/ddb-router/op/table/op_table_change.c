@@ -69,7 +69,7 @@ static void units(struct fixture *f, int64_t read, int64_t write)
 
 static enum result ask(struct fixture *f)
 {
-	op_table_change_test(f->q, &f->err);
+	op_table_change_validate(f->q, &f->err);
 	return f->err.n > 0 ? RESULT_INVALID : op_table_change(f->q, buf_view(&f->old), f->now_ms, &f->b, &f->err);
 }
 

@@ -76,7 +76,7 @@ static void end(struct api_req *q)
 	q->own_free = NULL;
 }
 
-void api_for(struct api_req *q, const struct route_table *t)
+void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	(void)q;
 	(void)t;

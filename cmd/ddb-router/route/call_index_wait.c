@@ -9,30 +9,30 @@
 #include "proto/msg.h"
 #include "route/call.h"
 
-#define WAIT_MS 5000 /* enough for a change of leaders, and for a machine that is busy */
+#define WAIT_MS 5000 /* enough for a failover on a busy machine */
 
-struct settle {
+struct index_wait {
 	struct router *r;
 	struct call_request q; /* as the caller made it; the key is owned */
 	struct bytes answer;   /* owned */
 };
 
-static void encode(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
-                   struct buf *out)
+static void encode_wrapped(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
+                           struct buf *out)
 {
-	struct settle *s = arg;
+	struct index_wait *s = arg;
 
 	s->q.encode(s->q.arg, t, p, version, out);
 }
 
-static bool whole(void *arg, const struct route_part *p)
+static bool is_whole(void *arg, const struct route_part *p)
 {
-	struct settle *s = arg;
+	struct index_wait *s = arg;
 
 	return s->q.whole == NULL || s->q.whole(s->q.arg, p);
 }
 
-static void finish(struct settle *s, enum result result, struct route_table *t, struct bytes body)
+static void finish(struct index_wait *s, enum result result, struct route_table *t, struct bytes body)
 {
 	s->q.done(s->q.arg, result, t, body);
 	free((void *)s->answer.p);
@@ -40,10 +40,10 @@ static void finish(struct settle *s, enum result result, struct route_table *t, 
 	free(s);
 }
 
-/* The indexes have the write, or time is over.  The write itself was carried out in any case. */
-static void settled(void *arg, enum result result, struct route_table *t, struct bytes body)
+/* The indexes have the write, or the wait has timed out.  The write itself succeeded in either case. */
+static void on_indexes_updated(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
-	struct settle *s = arg;
+	struct index_wait *s = arg;
 
 	(void)result;
 	(void)body;
@@ -58,9 +58,9 @@ static void encode_wait(void *arg, const struct route_table *t, const struct rou
 	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
 }
 
-static void written(void *arg, enum result result, struct route_table *t, struct bytes body)
+static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
-	struct settle *s = arg;
+	struct index_wait *s = arg;
 
 	if (result != RESULT_OK) {
 		finish(s, result, t, body);
@@ -73,24 +73,24 @@ static void written(void *arg, enum result result, struct route_table *t, struct
 	                                   .key = s->q.key,
 	                                   .deadline_ms = clock_ms() + WAIT_MS,
 	                                   .encode = encode_wait,
-	                                   .done = settled,
+	                                   .done = on_indexes_updated,
 	                                   .arg = s });
 }
 
-struct call_request call_settle(struct router *r, const struct route_table *t, const struct call_request *q)
+struct call_request call_index_wait(struct router *r, const struct route_table *t, const struct call_request *q)
 {
 	bool writes = q->type == MSG_write || q->type == MSG_tx_finish;
 	struct call_request out = *q;
-	struct settle *s;
+	struct index_wait *s;
 
-	if (!r->guard.any_key || !writes || t->indexes.n == t->indexes.locals)
+	if (!r->origin_check.any_key || !writes || t->indexes.n == t->indexes.locals)
 		return out;
 	s = mem_new(sizeof *s);
-	*s = (struct settle){ .r = r, .q = *q };
+	*s = (struct index_wait){ .r = r, .q = *q };
 	s->q.key = bytes_copy(q->key);
-	out.encode = encode;
-	out.whole = whole;
-	out.done = written;
+	out.encode = encode_wrapped;
+	out.whole = is_whole;
+	out.done = on_written;
 	out.arg = s;
 	return out;
 }
