@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
@@ -28,20 +28,10 @@ static bool parse_address(const char *where, struct http_options *o, struct endp
 /* Scripts read this file.  It is written atomically, before the router reports that it is ready. */
 static bool write_port(const char *path, int port)
 {
-	char *temp = mem_fmt("%s.%ld", path, (long)getpid());
-	FILE *f = fopen(temp, "w");
-	bool ok = f != NULL && fprintf(f, "%d\n", port) > 0;
+	char text[16];
 
-	if (f != NULL)
-		ok = fclose(f) == 0 && ok;
-	if (ok && rename(temp, path) != 0)
-		ok = false;
-	if (!ok) {
-		log_err("%s: %m", path);
-		unlink(temp);
-	}
-	free(temp);
-	return ok;
+	snprintf(text, sizeof text, "%d\n", port);
+	return file_replace(path, bytes_str(text), 0) == 0;
 }
 
 bool listen_ok(const char *where)

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "net/net_timer.h"
 #include "proto/msg.h"
 #include "route/call.h"
@@ -67,10 +68,8 @@ static void finish(struct call *c, enum result result, struct bytes body)
 /* Try again after a pause, if there is time; otherwise finish with `result`. */
 static void retry_or_finish(struct call *c, enum result result, struct bytes body)
 {
-	uint64_t pause = BACKOFF_MS_MIN << (c->attempts < 6 ? c->attempts : 6);
+	uint64_t pause = wait_backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX, c->attempts);
 
-	if (pause > BACKOFF_MS_MAX)
-		pause = BACKOFF_MS_MAX;
 	if (clock_ms() + pause >= c->q.deadline_ms) {
 		finish(c, result, body);
 		return;

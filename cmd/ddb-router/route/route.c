@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "route/pause.h"
 #include "route/route.h"
 
@@ -285,7 +286,7 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 struct lookup {
 	struct router *r;
 	struct bytes name, key; /* owned */
-	uint64_t deadline_ms, pause_ms;
+	uint64_t deadline_ms, retries;
 	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
 };
@@ -307,10 +308,7 @@ static void retry_or_give_up(struct lookup *a)
 		finish(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	a->pause_ms = a->pause_ms == 0                      ? MISS_RETRY_MS_MIN
-	              : 2 * a->pause_ms < MISS_RETRY_MS_MAX ? 2 * a->pause_ms
-	                                                    : MISS_RETRY_MS_MAX;
-	pause_for(a->r->loop, a->pause_ms, send_lookup, a);
+	pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++), send_lookup, a);
 }
 
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)

@@ -7,10 +7,12 @@
 
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "base/wait.h"
 #include "op/tx/op_tx.h"
 #include "route/pause.h"
 
 #define PAUSE_MS_MIN 2 /* after a conflict; twice as long each time */
+#define PAUSE_MS_MAX 256
 
 const uint8_t op_tx_get_members[] = {
 	API_TRANSACT_ITEMS | API_REQUIRED,
@@ -161,7 +163,7 @@ static void next_round(struct op_tx *tx, bool several, bool locked)
 	if (tx->rounds < OP_TX_ROUNDS_MAX) {
 		tx->second = !pause;
 		if (pause)
-			pause_for(tx->r->loop, (uint64_t)PAUSE_MS_MIN << tx->rounds, read_all, tx);
+			pause_for(tx->r->loop, wait_backoff(PAUSE_MS_MIN, PAUSE_MS_MAX, tx->rounds), read_all, tx);
 		else
 			read_all(tx);
 		return;
