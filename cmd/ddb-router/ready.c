@@ -19,7 +19,7 @@ struct zone {
 
 struct check {
 	struct ready *ready; /* NULL: the verdict is given, and only silent nodes are still waited for */
-	struct zone zone[ROUTER_NODES_MAX];
+	struct zone zone[CLUSTER_NODES_MAX];
 	size_t zones, answered;
 	size_t nodes_due;
 	bool memds_due, memds_answered;

@@ -222,7 +222,7 @@ static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 	}
 	while (msg_list_next(&rest, &part))
 		if (msg_get_node(part, &m, MSG_VERSION) && !m.retired && node_of(r, m.incarnation) == NULL &&
-		    r->nnodes < ROUTER_NODES_MAX)
+		    r->nnodes < CLUSTER_NODES_MAX)
 			add_node(r, &m);
 }
 

@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "base/metrics.h"
+#include "cluster/cluster.h"
 #include "data/key.h"
 #include "http/http.h"
 #include "http/origin_check.h"
@@ -12,7 +13,6 @@
 #include "proto/result.h"
 #include "proto/throughput_limits.h"
 
-#define ROUTER_NODES_MAX 256
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
 #define ROUTER_DEADLINE_MS 10000    /* of a user's request, retries included */
@@ -44,7 +44,7 @@ struct router {
 	struct net_peer *memds, *autoadmin, *archive;
 	bool no_archive;            /* the cluster has no archive, so `ddb up` starts no agent */
 	struct route_table *tables; /* the cache, by name */
-	struct route_node node[ROUTER_NODES_MAX];
+	struct route_node node[CLUSTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
 	uint32_t round_robin; /* a counter for choosing replicas */

@@ -1,0 +1,111 @@
+/* route: the nodes that a router learns from memds.  This file stands in for net. */
+#include <stdlib.h>
+
+#include "check.h"
+#include "base/mem.h"
+#include "cmd/ddb-router/route/route.h"
+#include "proto/msg.h"
+
+struct net_peer {
+	uint32_t incarnation;
+};
+
+static struct net_peer peers[CLUSTER_NODES_MAX + 1]; /* by incarnation, which is also the address */
+static struct {
+	struct buf body;
+	void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
+	void *arg;
+} lookup;
+
+struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
+                        void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg)
+{
+	(void)p, (void)type, (void)deadline_ms;
+	lookup.done = done;
+	lookup.arg = arg;
+	return &lookup.body;
+}
+
+struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg)
+{
+	uint32_t incarnation = (uint32_t)strtoul(addr, NULL, 10);
+
+	(void)n, (void)up, (void)arg;
+	peers[incarnation].incarnation = incarnation;
+	return &peers[incarnation];
+}
+
+void net_requested(struct net_peer *p)
+{
+	(void)p;
+}
+
+void net_requested_lazily(struct net_peer *p)
+{
+	(void)p;
+}
+
+void net_expect(struct net_peer *p, enum net_role role)
+{
+	(void)p, (void)role;
+}
+
+void net_hangup(struct net_peer *p)
+{
+	p->incarnation = 0;
+}
+
+bool net_is_up(const struct net_peer *p)
+{
+	return p->incarnation != 0;
+}
+
+uint32_t net_peer_incarnation(const struct net_peer *p)
+{
+	return p->incarnation;
+}
+
+/* The router looks a table up, and memds answers with the nodes 1..n. */
+static void learn_nodes(struct router *r, uint32_t n)
+{
+	struct buf nodes = { 0 }, answer = { 0 };
+	struct msg_route route = { .result = RESULT_NO_TABLE, .nodes_version = r->nodes_version + 1 };
+	char addr[16];
+
+	for (uint32_t i = 1; i <= n; i++) {
+		snprintf(addr, sizeof addr, "%u", i);
+		MSG_LIST_PUT(&nodes, node, (&(struct msg_node){ .incarnation = i, .addr = bytes_str(addr) }), MSG_VERSION);
+	}
+	route.nodes = buf_view(&nodes);
+	msg_put_route(&answer, &route, MSG_VERSION);
+	route_fetch(r, BYTES_LIT("tab"), BYTES_NONE, NULL, NULL);
+	lookup.done(lookup.arg, NET_ANSWERED, MSG_route, buf_view(&answer));
+	buf_fini(&lookup.body);
+	buf_fini(&nodes);
+	buf_fini(&answer);
+}
+
+static unsigned count_reachable(const struct router *r)
+{
+	unsigned n = 0;
+
+	for (uint32_t i = 1; i <= CLUSTER_NODES_MAX; i++)
+		n += route_peer(r, i) == &peers[i];
+	return n;
+}
+
+TEST(every_node_of_the_largest_cluster_is_reached_until_it_is_removed)
+{
+	struct router *r = mem_new(sizeof *r);
+
+	route_init(r);
+	learn_nodes(r, CLUSTER_NODES_MAX);
+	CHECK_INT(count_reachable(r), CLUSTER_NODES_MAX);
+	learn_nodes(r, CLUSTER_NODES_MAX - 1);
+	CHECK_INT(count_reachable(r), CLUSTER_NODES_MAX - 1);
+	CHECK(route_peer(r, CLUSTER_NODES_MAX) == NULL);
+	route_fini(r);
+	free(r);
+}
+
+CHECK_MAIN(X(every_node_of_the_largest_cluster_is_reached_until_it_is_removed))
