@@ -192,7 +192,7 @@ readable() {
 	assert_output --partial 'not supported yet'
 	run -0 post PutItem '{}' -X PUT -w '\n%{http_code}'
 	assert_line 404
-	assert_output --partial 'PutItem wants method POST'
+	assert_output --partial 'PutItem needs the HTTP method POST'
 }
 
 @test "door: what is not JSON, or not of the right type, cannot be deserialised" {

@@ -134,7 +134,7 @@ is_there() {
 		run -0 bare ListTables '{}' -H "Host: $name"
 		assert_output --partial TableNames
 	done
-	run -0 grep -c 'refused a request: .*--host-name' "$DDB_HOME/log/router.log"
+	run -0 grep -c 'Refused a request .*--host-name' "$DDB_HOME/log/router.log"
 	assert_output 1
 }
 
@@ -144,7 +144,7 @@ is_there() {
 		assert_output --partial TableNames
 		run -0 bare ListTables '{}' -i -H "Host: $name" -H "Origin: http://$name"
 		assert_line --partial 403
-		assert_output --partial "Not served to pages of http://$name"
+		assert_output --partial "Refused a request from a web page at http://$name"
 		refute_output --partial Access-Control
 	done
 }

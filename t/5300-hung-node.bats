@@ -16,6 +16,6 @@ load helpers
 	# Reads were asked again elsewhere.  Of a write that the node had in hand nobody can say whether it counts.
 	run -1 grep -E '(GetItem|Scan) .* [^2]..:' <<<"$output"
 	run -1 grep -E ' (4..|50[^0]):' <<<"$output"
-	run -0 grep -c 'hangs; its requests are taken back' "$DDB_HOME/log/router.log"
+	run -0 grep -c 'the node hangs; closing the connection' "$DDB_HOME/log/router.log"
 	wait_for eval "ddb status --json | jq -e '[.cluster.nodes[].up] | all'"
 }

@@ -107,7 +107,7 @@ void listen_control(struct daemon *d, struct router *r)
 		return;
 	addr = daemon_addr(d, daemon_own(d, &d->cluster.router));
 	if (net_listen(d->net, addr, on_message, r) == NULL)
-		log_warn("goes on without answering tools at %s", addr);
+		log_warn("cannot listen at %s; continuing without metrics and hot keys for tools", addr);
 	free(addr);
 }
 
@@ -124,7 +124,7 @@ void listen_metrics(const struct http_server *s, struct buf *out)
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_http_accepted_total", NULL, "connections accepted", &v[0]),
 		METRICS_COUNT("ddb_http_full_total", NULL, "connections beyond --connections", &v[1]),
-		METRICS_COUNT("ddb_http_refused_total", NULL, "requests that were not HTTP as we take it", &v[2]),
+		METRICS_COUNT("ddb_http_refused_total", NULL, "requests refused as invalid HTTP", &v[2]),
 		METRICS_COUNT("ddb_http_timeouts_total", NULL, "connections that were too slow", &v[3]),
 		METRICS_COUNT("ddb_http_received_bytes_total", NULL, "bytes from clients", &v[4]),
 		METRICS_COUNT("ddb_http_sent_bytes_total", NULL, "bytes to clients", &v[5]),

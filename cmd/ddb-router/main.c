@@ -28,23 +28,23 @@ static bool no_throttle;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_STR('l', "listen", "HOST:PORT", "where to serve, or unix:PATH (127.0.0.1:8000; port 0: any)", &where),
+	OPT_STR('l', "listen", "HOST:PORT", "address to listen at, or unix:PATH (127.0.0.1:8000; port 0: any)", &where),
 	OPT_STR(0, "port-file", "FILE", "write the bound port there (HOME/port)", &port_file),
 	OPT_STR(0, "credentials", "FILE", "access keys, in AWS's format (HOME/credentials)", &credentials),
 	OPT_STR(0, "region", "NAME", "region that requests must name (the cluster's)", &region),
 	ORIGIN_CHECK_OPTS(router.origin_check),
 	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
-	OPT_FLAG(0, "no-throttle", "let tables have more than their throughput", &no_throttle),
+	OPT_FLAG(0, "no-throttle", "do not enforce the throughput limits of tables", &no_throttle),
 	THROUGHPUT_LIMITS_OPTS(router.limits),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
-	OPT_STR(0, "tls-key", "FILE", "its private key, PEM", &tls_key),
-	OPT_STR(0, "tls-password", "FILE", "the first line decrypts the private key", &tls_password),
-	OPT_U64(0, "connections", "N", "clients at once (4096)", &connections, 1, 1 << 20),
-	OPT_U64(0, "inflight", "N", "requests in hand at once (8192)", &inflight, 1, 1 << 20),
-	OPT_MS(0, "drain-wait", "TIME", "before leaving, say so at GET /ready for this long, and go on serving (0)",
+	OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &tls_key),
+	OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &tls_password),
+	OPT_U64(0, "connections", "N", "maximum number of client connections (4096)", &connections, 1, 1 << 20),
+	OPT_U64(0, "inflight", "N", "maximum number of requests in progress (8192)", &inflight, 1, 1 << 20),
+	OPT_MS(0, "drain-wait", "TIME", "after SIGTERM, keep serving this long while GET /ready fails (0)",
 	       &drain_wait_ms, 0, 30000),
-	OPT_MS(0, "ttl-change", "TIME", "a table's time to live changes at most this often (1h)", &ttl_change_ms, 0,
-	       86400000),
+	OPT_MS(0, "ttl-change", "TIME", "minimum time between changes of a table's time to live (1h)", &ttl_change_ms,
+	       0, 86400000),
 	OPT_END,
 };
 static const struct opt_usage usage = {
@@ -98,8 +98,8 @@ static void on_probe(void *arg, enum result result, struct route_table *t)
 		return;
 	}
 	daemon_ready(&d);
-	log_info("serves at %s%s", where,
-	         router.origin_check.any_key ? ", requests of any key and region, signed or not (--any-key)" : "");
+	log_info("serving at %s%s", where,
+	         router.origin_check.any_key ? "; signatures are not checked (--any-key)" : "");
 }
 
 static void on_tx_idle(struct router *r)
@@ -136,7 +136,8 @@ static void drain(void *arg)
 {
 	(void)arg;
 	if (drain_wait_ms > 0)
-		log_info("serves for %.1f s more, and says at GET / that it leaves", (double)drain_wait_ms / 1000);
+		log_info("draining: serving for %.1f s more, while GET / and GET /ready answer 503",
+		         (double)drain_wait_ms / 1000);
 	api_drain(router.api);
 	daemon_linger(&d, drain_wait_ms);
 	uv_timer_init(&d.loop, &linger);
@@ -257,9 +258,9 @@ int main(int argc, char **argv)
 	log_open("ddb-router");
 	opt_parse(&usage, argc, argv);
 	if ((tls_cert == NULL) != (tls_key == NULL))
-		opt_fail(&usage, "--tls-cert and --tls-key go together");
+		opt_fail(&usage, "--tls-cert and --tls-key must be given together");
 	if (tls_password != NULL && tls_key == NULL)
-		opt_fail(&usage, "--tls-password is for --tls-key");
+		opt_fail(&usage, "--tls-password needs --tls-key");
 	if (!listen_ok(where))
 		opt_fail(&usage, "--listen %s: neither HOST:PORT nor unix:PATH", where);
 	if (!listen_origin_ok(where, &router.origin_check, &why))

@@ -77,9 +77,9 @@ static void give_verdict(struct check *c)
 	else if (!may_reach_quorum(c))
 		why = mem_fmt("nodes answer in %zu of %zu zones, which is too few for a quorum", c->answered, c->zones);
 	if (why != NULL && (y->why == NULL || strcmp(why, y->why) != 0))
-		log_warn("is not ready: %s", why);
+		log_warn("not ready: %s", why);
 	else if (why == NULL && y->why != NULL)
-		log_info("is ready again");
+		log_info("ready again");
 	free(y->why);
 	y->why = why;
 	y->kept_until_ms = clock_ms() + READY_KEPT_MS;

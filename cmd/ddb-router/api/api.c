@@ -33,7 +33,7 @@ static void refuse_unknown_op(struct api *a, struct http_req *http, const struct
 	if (op != NULL && op->run == NULL)
 		snprintf(text, sizeof text, "%s is not supported yet", op->name);
 	else if (op != NULL)
-		snprintf(text, sizeof text, "%s wants method POST", op->name);
+		snprintf(text, sizeof text, "%s needs the HTTP method POST", op->name);
 	api_answer_error(a, http, status, API_SPACE_SERVICE, "UnknownOperationException", op != NULL ? text : NULL);
 }
 
@@ -90,10 +90,10 @@ void api_handle(struct http_req *http, void *arg)
 	if (bad != 0) {
 		if (bad == 413)
 			api_answer_error(a, http, bad, API_SPACE_SERVICE, "RequestEntityTooLargeException",
-			                 "the unpacked body has more than 16 MB");
+			                 "the decompressed body is larger than 16 MB");
 		else
 			api_answer_error(a, http, bad, API_SPACE_SERVICE, "SerializationException",
-			                 "the body is not packed as Content-Encoding says, or damaged");
+			                 "the body is damaged, or not compressed as Content-Encoding says");
 		return;
 	}
 	metrics_add(&a->r->metrics.requests, 1);
@@ -170,7 +170,7 @@ void api_reload(struct api *a)
 	int rc = cred_reload(a->keys, error);
 
 	if (rc < 0)
-		log_err("%s; the old keys stay", error);
+		log_err("%s; keeping the old access keys", error);
 	else if (rc > 0)
 		log_info("read %zu access keys", cred_count(a->keys));
 }
@@ -221,24 +221,24 @@ void api_metrics(struct api *a, struct buf *out)
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_router_requests_total", NULL, "authentic requests for known operations",
 		              &m->requests),
-		METRICS_COUNT("ddb_router_lookups_total", NULL, "questions to memds", &m->lookups),
-		METRICS_COUNT("ddb_router_lookups_missed_total", NULL, "of these, for what was not cached",
+		METRICS_COUNT("ddb_router_lookups_total", NULL, "lookups sent to memds", &m->lookups),
+		METRICS_COUNT("ddb_router_lookups_missed_total", NULL, "lookups that missed the cache",
 		              &m->lookups_missed),
 		METRICS_COUNT("ddb_router_misroutes_total", NULL, "routes that proved wrong or missing", &m->misroutes),
 		METRICS_COUNT("ddb_router_retries_total", NULL, "requests sent to a node again", &m->retries),
 		METRICS_COUNT("ddb_router_unknown_total", NULL, "writes whose outcome is unknown", &m->unknown),
 		METRICS_COUNT("ddb_router_hung_total", NULL, "times that a node was found to hang", &m->hung),
-		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"",
-		              "TransactWriteItems carried out, or not", &m->tx_committed),
+		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"", "TransactWriteItems by outcome",
+		              &m->tx_committed),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"cancelled\"", NULL, &m->tx_cancelled),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"repeated\"", NULL, &m->tx_repeated),
-		METRICS_CALL("ddb_router_transactions_behind", NULL, "answered, and not marked as done in the ledger",
-		             read_tx_behind, a),
-		METRICS_COUNT("ddb_router_refused_total", NULL, "requests that were not authentic", &a->refused),
+		METRICS_CALL("ddb_router_transactions_behind", NULL,
+		             "transactions answered, but not yet marked as done in the ledger", read_tx_behind, a),
+		METRICS_COUNT("ddb_router_refused_total", NULL, "requests that failed authentication", &a->refused),
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
-		METRICS_COUNT("ddb_router_unknown_operations_total", NULL, "requests for operations we do not have",
-		              &a->unknown),
-		METRICS_CALL("ddb_router_inflight", NULL, "requests in hand", read_inflight, a),
+		METRICS_COUNT("ddb_router_unknown_operations_total", NULL,
+		              "requests for unknown or unsupported operations", &a->unknown),
+		METRICS_CALL("ddb_router_inflight", NULL, "requests in progress", read_inflight, a),
 		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", read_any_key, a),
 	};
 

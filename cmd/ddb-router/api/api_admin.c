@@ -12,10 +12,10 @@
 #define ARCHIVE_DOWN                                                                                    \
 	"Backups, restores, exports and imports are unavailable, because ddb-archive does not answer. " \
 	"Its log, log/archive.log in the home, says why"
-#define ARCHIVE_NONE                                                                                                   \
-	"This cluster has no archive for backups, restores, exports and imports. On several hosts it needs a bucket: " \
-	"add the line \"archive s3://BUCKET\" to the cluster file of each host, and start ddb again; see "             \
-	"ddb-cluster(7)"
+#define ARCHIVE_NONE                                                                                   \
+	"This cluster has no archive. Point-in-time recovery, backups, exports and imports need one: " \
+	"add the line \"archive s3://BUCKET\" to the cluster file of each host, and restart ddb; "     \
+	"see ddb-archive(8)"
 
 struct admin {
 	struct api_req *q;
@@ -63,7 +63,11 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct rpc_admin_async request = {
-		.peer = q->r->archive, .verb = verb, .name = name, .body = body, .limit = limit
+		.peer = q->r->archive,
+		.verb = verb,
+		.name = name,
+		.body = body,
+		.limit = limit,
 	};
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */

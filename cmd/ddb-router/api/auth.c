@@ -26,7 +26,7 @@ static bool refuse_stranger(struct api *a, struct http_req *http, const char *be
 
 	snprintf(text, sizeof text, "%s %.*s%s", before, n, (const char *)given.p, after);
 	if (!a->stranger_logged)
-		log_warn("refused a request: %s", text);
+		log_warn("%s", text);
 	a->stranger_logged = true;
 	metrics_add(&a->refused, 1);
 	api_answer_error(a, http, 403, API_SPACE_SERVICE, result_info(RESULT_ACCESS_DENIED)->api, text);
@@ -62,19 +62,17 @@ bool auth_check_origin(struct api *a, struct http_req *http)
 	/* Health checks of load balancers speak HTTP/1.0 and name no host; browsers always do. */
 	if (host.n > 0 && !origin_check_name_ok(g, host))
 		return refuse_stranger(
-			a, http, "Not served under the name", host,
-			": with --any-key this server answers to addresses, names without a dot, names under "
-			".localhost, .internal, .svc "
-			"and .cluster.local, and what --host-name gives");
+			a, http, "Refused a request for the host name", host,
+			": with --any-key this server accepts only addresses, names without a dot, and names under "
+			".localhost, .internal, .svc and .cluster.local; add others with --host-name");
 	/*
 	 * Withholding CORS headers from the answer is not enough: the browser may have cached a preflight of an earlier
 	 * server on this port, which allowed every page.
 	 */
 	if (origin.n > 0 && !origin_check_origin_ok(g, origin))
-		return refuse_stranger(
-			a, http, "Not served to pages of", origin,
-			": with --any-key only those of this machine and of what --origin (in ddb local, -cors) "
-			"gives are");
+		return refuse_stranger(a, http, "Refused a request from a web page at", origin,
+		                       ": with --any-key this server accepts only pages from this machine; add others "
+		                       "with --origin (in ddb local: -cors)");
 	return !g->like_local || passes_like_local(a, http);
 }
 

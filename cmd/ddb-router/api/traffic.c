@@ -109,10 +109,11 @@ void traffic_metrics(const struct traffic *t, struct buf *out)
 			counts[i * TRAFFIC_ENDS + e] = (struct metrics_row)METRICS_COUNT(
 				"ddb_table_requests_total",
 				mem_fmt("table=\"%.*s\",status=\"%s\"", name, (const char *)c->name.p, ends[e]),
-				"requests answered, by table; one for several tables counts for each", &c->ended[e]);
+				"requests answered, by table; a batch or transaction counts for each of its tables",
+				&c->ended[e]);
 		times[i] = (struct metrics_row)METRICS_TIME("ddb_table_request_seconds_total",
 		                                            mem_fmt("table=\"%.*s\"", name, (const char *)c->name.p),
-		                                            "time that answering them took, added up", &c->us);
+		                                            "total time to answer requests, by table", &c->us);
 	}
 	metrics_print(counts, n * TRAFFIC_ENDS, out);
 	metrics_print(times, n, out);

@@ -182,7 +182,7 @@ static void disconnect_hung(struct call *c, struct net_peer *peer)
 {
 	for (size_t i = 0; i < c->r->nnodes; i++)
 		if (c->r->node[i].peer == peer)
-			log_warn("%s: hangs; its requests are taken back", c->r->node[i].addr);
+			log_warn("%s: the node hangs; closing the connection to it", c->r->node[i].addr);
 	metrics_add(&c->r->metrics.hung, 1);
 	net_redial(peer);
 }

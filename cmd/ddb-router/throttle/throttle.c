@@ -114,9 +114,9 @@ void throttle_metrics(const struct router *r, struct buf *out)
 		              "requests, or parts of batches, beyond the provisioned throughput",
 		              &h->refused[THROTTLE_READ]),
 		METRICS_COUNT("ddb_router_throttled_total", "kind=\"write\"", NULL, &h->refused[THROTTLE_WRITE]),
-		METRICS_COUNT("ddb_router_shares_asked_total", NULL, "questions to ddb-gac", &h->asked),
-		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL, "of these, and those that could not be sent",
-		              &h->unanswered),
+		METRICS_COUNT("ddb_router_shares_asked_total", NULL, "requests for shares sent to ddb-gac", &h->asked),
+		METRICS_COUNT("ddb_router_shares_unanswered_total", NULL,
+		              "requests for shares that got no valid answer", &h->unanswered),
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);

@@ -91,9 +91,8 @@ static void on_backup_polled(struct api_req *q, enum result result, const struct
 		delete_table(q);
 	else if (lost.n > 0)
 		api_refuse(q, RESULT_NO_BACKUPS,
-		           "The table has point-in-time recovery, and its last backup has failed: %.*s. Turn recovery "
-		           "off to delete "
-		           "it without one",
+		           "The table has point-in-time recovery, and its last backup has failed: %.*s. Disable "
+		           "point-in-time recovery to delete the table without a backup",
 		           BYTES_ARG(lost));
 	else if (clock_ms() + DROP_MS < q->deadline_ms)
 		pause_for(q->r->loop, POLL_MS, poll_backup, q);
@@ -174,8 +173,7 @@ static void on_pending_backups(struct api_req *q, enum result result, const stru
 	else
 		api_refuse(q, RESULT_IN_USE,
 		           "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry "
-		           "when the backup "
-		           "is AVAILABLE, or delete the backup",
+		           "when the backup is AVAILABLE, or delete the backup",
 		           BYTES_ARG(name));
 }
 
