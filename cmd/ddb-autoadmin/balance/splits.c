@@ -243,6 +243,7 @@ struct asking {
 	struct aa *a;
 	struct aa_node *leader;
 	uint64_t child;
+	uint64_t indexes; /* the IndexVersion that the leader has reported */
 };
 
 static void set_result(struct aa_split *s, enum result r, struct bytes text)
@@ -285,6 +286,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	struct asking *q = arg;
 	struct aa *a = q->a;
 	struct aa_split *s = *split_rows_find(&a->split_rows->pending, q->child);
+	uint64_t indexes = q->indexes;
 	struct msg_group_parted m;
 
 	q->leader->commands -= q->leader->commands > 0;
@@ -300,6 +302,8 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	if (m.result == RESULT_FENCED)
 		lease_doubt(a);
 	set_result(s, m.result, m.text);
+	if (m.result == RESULT_NOT_READY && indexes > s->indexes)
+		s->indexes = indexes;
 	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
 		log_err("group %llu: its leader reports a split, but the key range of the new group %llu is wrong",
 		        (unsigned long long)s->group, (unsigned long long)s->child);
@@ -325,7 +329,7 @@ static void ask_leader(struct aa *a, struct aa_split *s)
 		return;
 	}
 	q = mem_new(sizeof *q);
-	*q = (struct asking){ a, leader, s->child };
+	*q = (struct asking){ a, leader, s->child, replicas_on(leader, s->group)->indexes };
 	if (!PEER_CALL(leader->peer, group_split, &m, COMMAND_MS, on_leader_answer, q)) {
 		free(q);
 		return;

@@ -16,6 +16,7 @@ struct aa_split {
 	enum result result;     /* what the leader said last */
 	char *text;             /* owned */
 	struct bytes partition; /* owned: the child's, once the leader has split */
+	uint64_t indexes;       /* the parent had this IndexVersion when its leader last said that it is not split */
 	uint64_t time, slot;    /* of the split (lineage.h) */
 };
 

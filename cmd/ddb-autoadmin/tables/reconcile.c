@@ -7,6 +7,7 @@
 #include "catalog/catalogue.h"
 #include "catalog/changes.h"
 #include "catalog/lease.h"
+#include "catalog/split_rows.h"
 #include "catalog/state.h"
 #include "control/groups.h"
 #include "control/level.h"
@@ -97,8 +98,22 @@ static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 	return all;
 }
 
+/*
+ * Could t have a group that its row does not list yet, and that began without the newest index?  A group does not split
+ * while it backfills.  So there is none if the parent was still whole when it had that index.
+ */
+static bool may_have_unlisted_child(const struct aa *a, const struct aa_table *t)
+{
+	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+		if (s->table == t->t.id && s->indexes < t->indexes.version)
+			return true;
+	return false;
+}
+
 static bool is_backfilled(struct aa *a, const struct aa_table *t, uint32_t id)
 {
+	if (may_have_unlisted_child(a, t))
+		return false;
 	for (size_t i = 0; i < t->nparts; i++) {
 		struct aa_node *n = replicas_leader(a, t->part[i].group);
 		const struct replica_report *s = n != NULL ? replicas_on(n, t->part[i].group) : NULL;
