@@ -153,7 +153,7 @@ static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_part
 	if (n != NULL) {
 		pass->changing++;
 		groups_replace(a, p, s, at, n, PX_STORAGE);
-	} else if (log == NULL || is_away(log)) {
+	} else if (log == NULL || is_away(log) || log->wanted != NODE_ACTIVE) {
 		add_log_replica(a, pass, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
 		pass->changing++; /* it is being created */
