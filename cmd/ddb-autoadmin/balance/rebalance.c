@@ -31,6 +31,7 @@ struct group_view {
 
 struct pass {
 	size_t moves, leads;
+	size_t leaving;           /* replicas that wait for their leader's word before they leave */
 	const struct aa_node *of; /* for rebalance_can_drain: the node */
 	size_t stuck;             /* and how many of its replicas no other node can take */
 };
@@ -258,7 +259,7 @@ static bool can_join(const struct group_view *g, const struct replica_report *s)
  * Of the nodes that have the group without being members, the first to which a move is wanted joins.  The others are
  * told to leave.
  */
-static struct aa_node *choose_joiner(struct aa *a, struct group_view *g, uint32_t *from)
+static struct aa_node *choose_joiner(struct aa *a, struct pass *pass, struct group_view *g, uint32_t *from)
 {
 	struct aa_node *to = NULL;
 
@@ -273,8 +274,10 @@ static struct aa_node *choose_joiner(struct aa *a, struct group_view *g, uint32_
 			to = n;
 			*from = of;
 		} else if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->leave_at + ASK_MS) {
-			g->p->leave_at = a->now;
-			groups_leave(a, n, g->p->group);
+			if (proposed_is_none(a, g->p, g->leader))
+				groups_leave(a, n, g->p);
+			else
+				pass->leaving++;
 		}
 	}
 	return to;
@@ -310,7 +313,7 @@ static void continue_move(struct aa *a, struct pass *pass, struct group_view *g)
 		proposed_ask(a, g->p->group);
 	if (!g->whole)
 		return; /* it is healed first (groups.c, log_replicas.c) */
-	to = choose_joiner(a, g, &from);
+	to = choose_joiner(a, pass, g, &from);
 	if (to != NULL)
 		advance_move(a, pass, g, from, to);
 	else if (from < g->n && g->leader == g->node[from])
@@ -412,7 +415,7 @@ void rebalance_tick(struct aa *a)
 		if (pass.moves == 0 && pass.leads == 0)
 			visit_groups(a, &pass, balance_leaders);
 	}
-	a->rebalance->under_way = pass.moves + pass.leads;
+	a->rebalance->under_way = pass.moves + pass.leads + pass.leaving;
 	took = aa_cpu_ms(a) - began;
 	if (a->rebalance->under_way > 0)
 		a->rebalance->next_at = a->now + PASS_MS + aa_rest_ms(took, PASS_REST);

@@ -253,10 +253,11 @@ bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition 
 	return send_create(a, n, p, t, true, MSG_group_log);
 }
 
-void groups_leave(struct aa *a, struct aa_node *n, uint64_t group)
+void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p)
 {
-	msg_put_group_leave(peer_scratch(n->peer), &(struct msg_group_leave){ a->lease->epoch, group, n->incarnation },
-	                    MSG_VERSION);
+	p->leave_at = a->now;
+	msg_put_group_leave(peer_scratch(n->peer),
+	                    &(struct msg_group_leave){ a->lease->epoch, p->group, n->incarnation }, MSG_VERSION);
 	send_command(n, MSG_group_leave, on_command_done, NULL);
 }
 
@@ -281,6 +282,14 @@ static void on_configured(void *arg, enum core_outcome outcome, unsigned type, s
 	command_free(c);
 }
 
+/* A command to leave, of this autoadmin or an earlier one, may be on its way to n.  Then n must not get a vote. */
+static bool may_be_leaving(const struct aa_node *n, const struct aa_partition *p)
+{
+	const struct replica_report *s = replicas_on(n, p->group);
+
+	return s != NULL && (s->epoch != n->a->lease->epoch || s->asked_at <= p->leave_at);
+}
+
 void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
                     struct aa_node *new, uint8_t role)
 {
@@ -291,7 +300,12 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 
 	if (leader == NULL || a->now < p->reconfigure_at + RECONFIGURE_EVERY_MS)
 		return;
+	if (may_be_leaving(new, p)) {
+		new->poll.done_at = 0;
+		return;
+	}
 	p->reconfigure_at = a->now;
+	p->reconfigurations++;
 	memcpy(member, s->member, sizeof member);
 	memcpy(roles, s->roles, sizeof roles);
 	member[at] = new->incarnation;

@@ -29,7 +29,8 @@ bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_p
 /* n is no member yet, and gets a replica without a vote: from a snapshot, or only for the log.  False: not sent. */
 bool groups_join(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
 bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition *p, const struct aa_table *t);
-void groups_leave(struct aa *a, struct aa_node *n, uint64_t group); /* n is no member, and drops its replica */
+/* n drops its replica.  It must be no member, and no proposed one (proposed_is_none). */
+void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p);
 void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to);
 /* Ask the leader to replace member `at` of the configuration s by `new` in that role; at most once a second. */
 void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,

@@ -59,6 +59,7 @@ static void request_status(struct aa_node *n)
 		return;
 	n->poll.asking = true;
 	n->poll.asked_at = n->a->now;
+	n->poll.asked_epoch = n->a->lease->epoch;
 	n->poll.asked_clean = n->commands == 0;
 }
 

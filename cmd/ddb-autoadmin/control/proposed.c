@@ -1,5 +1,7 @@
 #include "control/proposed.h"
 
+#include <stdlib.h>
+
 #include "base/log.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
@@ -8,6 +10,7 @@
 #include "nodes/replicas.h"
 
 #define ANSWER_MS 5000
+#define ASK_MS 300 /* between two questions to a leader */
 
 static void create_missing(struct aa *a, const struct aa_partition *p, const struct aa_table *t, struct bytes members)
 {
@@ -50,4 +53,60 @@ void proposed_ask(struct aa *a, uint64_t group)
 		if (node_is_up(s->node))
 			PEER_CALL(s->node->peer, group_proposal, &(struct msg_group_proposal){ group }, ANSWER_MS,
 			          on_proposed, a);
+}
+
+/* --- before a replica leaves -------------------------------------------------------------------------------------- */
+
+struct question {
+	struct aa_node *leader;
+	uint64_t group;
+	struct no_proposal word; /* if the answer is that nothing is proposed */
+};
+
+/* Nodes of earlier versions do not know the question, and answer with MSG_done. */
+static bool says_none(unsigned type, struct bytes body)
+{
+	struct msg_group_proposed m;
+
+	return type == MSG_done ||
+	       (type == MSG_group_proposed && msg_get_group_proposed(body, &m, MSG_VERSION) && m.members.n == 0);
+}
+
+static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	struct question *q = arg;
+	const struct aa_table *t;
+	struct aa_partition *p = state_partition_of(q->leader->a, q->group, &t);
+
+	if (p != NULL && outcome == CORE_ANSWERED && says_none(type, body)) {
+		p->no_proposal = q->word;
+		p->no_proposal.status = q->leader->statuses;
+		q->leader->poll.done_at = 0;
+	}
+	free(q);
+}
+
+/*
+ * Three answers of one leader in one ballot prove it.  A status of this epoch has fenced earlier autoadmins.  Then no
+ * change was proposed.  A later status shows any change that was chosen before.
+ */
+bool proposed_is_none(struct aa *a, struct aa_partition *p, struct aa_node *leader)
+{
+	const struct replica_report *s = replicas_on(leader, p->group);
+	const struct no_proposal *word = &p->no_proposal;
+	struct question *q;
+
+	if (s->leading != 2 || s->epoch != a->lease->epoch)
+		return false;
+	if (word->epoch == s->epoch && word->ballot == s->ballot && word->reconfigurations == p->reconfigurations)
+		return s->status > word->status && s->config_slot == replicas_newest(a, p->group)->config_slot;
+	if (a->now < word->ask_at)
+		return false;
+	p->no_proposal.ask_at = a->now + ASK_MS;
+	q = mem_new(sizeof *q);
+	*q = (struct question){ leader, p->group, { s->epoch, s->ballot, p->reconfigurations, 0, 0 } };
+	if (!PEER_CALL(leader->peer, group_proposal, &(struct msg_group_proposal){ p->group }, ANSWER_MS,
+	               on_leader_answer, q))
+		free(q);
+	return false;
 }

@@ -40,8 +40,9 @@ struct aa_node {
 	struct {
 		bool asking;
 		uint64_t asked_at, answered_at;
-		uint64_t done_at; /* of the last request; 0: ask again as soon as possible */
-		uint64_t took_ms; /* CPU time for working through the last status */
+		uint64_t asked_epoch; /* of the last request */
+		uint64_t done_at;     /* of the last request; 0: ask again as soon as possible */
+		uint64_t took_ms;     /* CPU time for working through the last status */
 		/*
 		 * A request is clean if no command was outstanding when it was sent.  A group that its answer lacks was
 		 * not being created either.

@@ -25,6 +25,13 @@ struct aa_partition {
 	uint64_t leave_at;                  /* drop a replica that is no member */
 	uint64_t log_at;                    /* create a log replica */
 
+	uint64_t reconfigurations; /* how often a leader was asked to change the members */
+	struct no_proposal {       /* a leader's word that no such change is under way (proposed.c) */
+		uint64_t epoch, ballot, reconfigurations; /* when it was asked */
+		uint64_t status;                          /* how many its node had sent when it answered */
+		uint64_t ask_at;
+	} no_proposal;
+
 	struct {
 		uint32_t leader;      /* the incarnation that led last */
 		uint64_t unled_at;    /* since when nobody leads; 0: somebody does */

@@ -114,6 +114,8 @@ static void store_report(struct aa_node *n, const struct msg_group_state *m)
 	struct bytes rest = m->members, part;
 
 	s->status = n->statuses;
+	s->asked_at = n->poll.asked_at;
+	s->epoch = n->poll.asked_epoch;
 	s->table = m->table;
 	s->role = m->role;
 	s->ballot = m->ballot;

@@ -27,6 +27,7 @@ struct replica_report {
 	struct bytes locals;           /* owned: list of local_size */
 	uint64_t told_at;              /* when the answer to a command made this report; 0: a status did */
 	uint64_t status;               /* the number of that status */
+	uint64_t asked_at, epoch;      /* of the request for that status */
 };
 
 struct replicas {
