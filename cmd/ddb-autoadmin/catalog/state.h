@@ -34,7 +34,7 @@ struct aa_table {
 struct aa_drop {
 	struct aa_drop *next;
 	uint64_t table;  /* id */
-	uint64_t since;  /* when this autoadmin learned of it */
+	uint64_t since;  /* when this autoadmin learned of it, or last knew of one of its replicas */
 	bool due;        /* no node has been told yet */
 	uint64_t *group; /* owned */
 	size_t n;

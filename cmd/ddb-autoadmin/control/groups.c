@@ -418,7 +418,7 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 }
 
 /* A node that is down is told when it is back. */
-bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent)
+bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent)
 {
 	bool left = false;
 
@@ -427,6 +427,7 @@ bool groups_drop(struct aa *a, const struct aa_drop *d, unsigned *sent)
 	for (size_t i = 0; i < d->n; i++)
 		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next) {
 			left = true;
+			d->since = a->now; /* this replica may still split, and only a later status shows the child */
 			if (node_is_up(s->node) && *sent < GROUPS_COMMANDS_MAX)
 				*sent += send_drop(a, s->node, d, d->group[i]);
 		}
