@@ -121,6 +121,7 @@ void create_durable(struct node *n)
 		group_act(n, g, NULL);
 		free(g->start);
 		g->start = NULL;
+		split_chosen(n, g); /* after a restart its log may already have a split of its own */
 		n->env.changed(n->env.ctx, g->id);
 		/* the leader's first message may have come before we were ready */
 		if (g->split.parent != 0 && g->px.state == PX_FOLLOWER) {
