@@ -172,23 +172,29 @@ void log_replica_on_want(struct node *n, struct bytes body)
 
 /* --- the log replica's side --------------------------------------------------------------------------------------- */
 
+static void send_want(struct node *n, const struct group *g, uint32_t to)
+{
+	struct buf b = { 0 };
+
+	msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, to, g->log_only->begun }, MSG_VERSION);
+	turn_send(n, to, MSG_log_want, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
 void log_replica_ask(struct node *n, struct group *g)
 {
 	const struct px_config *c = &g->px.config[g->px.nconfig - 1];
+	uint32_t leader = g->log_only->leader;
 
 	if (n->now < g->log_only->asked + n->opt.retry_us)
 		return;
 	g->log_only->asked = n->now;
-	for (uint32_t i = 0; i < c->n; i++) {
-		struct buf b = { 0 };
-
-		if (c->m[i].replica == n->self || c->m[i].role != PX_STORAGE)
-			continue;
-		msg_put_log_want(&b, &(struct msg_log_want){ g->id, n->self, c->m[i].replica, g->log_only->begun },
-		                 MSG_VERSION);
-		turn_send(n, c->m[i].replica, MSG_log_want, buf_view(&b), 0);
-		buf_fini(&b);
-	}
+	for (uint32_t i = 0; i < c->n; i++)
+		if (c->m[i].replica != n->self && c->m[i].role == PX_STORAGE)
+			send_want(n, g, c->m[i].replica);
+	/* Only the leader says where the log begins, and it may be newer than our configuration. */
+	if (!g->log_only->begun && leader != 0 && !px_is_member(c, leader))
+		send_want(n, g, leader);
 }
 
 static uint64_t stored_by(const struct log_only *o, uint32_t replica)

@@ -171,6 +171,8 @@ static void on_px(struct node *n, struct bytes body)
 			return;
 		if (in->m.type == PX_RELEASE && n->stopping > 0)
 			in->m.target = 0; /* we are stopping, too: let another member lead */
+		if (g != NULL && in->m.type == PX_ACCEPT && log_replica_waits(g))
+			g->log_only->leader = in->m.from;
 		/*
 		 * A replica does not vote while it installs a snapshot.  A log replica accepts nothing before it knows
 		 * where its log begins.

@@ -84,8 +84,9 @@ struct split {
 
 /* The state of a log replica (log_replica.c). */
 struct log_only {
-	bool begun;     /* it knows where its log begins; until then it accepts nothing */
-	uint64_t asked; /* when it last asked the others */
+	bool begun;      /* it knows where its log begins; until then it accepts nothing */
+	uint64_t asked;  /* when it last asked the others */
+	uint32_t leader; /* who last sent it entries before it had begun; 0: nobody */
 	/* its log will begin after slot `begin` when the WAL is durable up to `end`; end 0: nothing is pending */
 	uint64_t begin, end;
 	struct px_config config; /* as of slot `begin` */
