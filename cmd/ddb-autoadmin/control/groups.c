@@ -15,6 +15,7 @@
 #define RECONFIGURE_EVERY_MS 1000
 #define REFUSED_MS 100 /* the pause before a leader that has refused to change its members is asked again */
 #define CREATE_EVERY_MS 200
+#define DROP_LINGER_MS 10000 /* a status lacks a new replica until its creation is on the node's disk */
 
 bool groups_are_up(struct aa *a, const struct aa_partition *p)
 {
@@ -422,8 +423,11 @@ bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent)
 {
 	bool left = false;
 
-	for (size_t i = 0; i < a->nodes->n; i++)
-		left |= !a->nodes->v[i]->known || a->nodes->v[i]->poll.clean_at <= d->since;
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *n = a->nodes->v[i];
+
+		left |= !n->known || n->sick || n->poll.clean_at <= d->since + DROP_LINGER_MS;
+	}
 	for (size_t i = 0; i < d->n; i++)
 		for (const struct replica_report *s = replicas_of(a, d->group[i]); s != NULL; s = s->next) {
 			left = true;
