@@ -16,6 +16,7 @@
 #define ASK_MS 300 /* between two requests to a node about one group */
 #define IDLE_MS 1000
 #define PASS_REST 10  /* the pause after a pass, in multiples of its CPU time */
+#define IDLE_REST 100 /* the same while all nodes are up and there is no log replica */
 #define FILLING_MAX 2 /* log replicas that copy rows at the same time; each loads two disks */
 
 struct pass {
@@ -193,10 +194,7 @@ static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p,
 		add_log_replica(a, pass, p, t, s, at);
 }
 
-/*
- * There is nothing to do while all nodes are up and no group has a log replica.  A new epoch needs one pass to learn
- * that.
- */
+/* Passes go on while all nodes are up: a log replica may be chosen long after it was proposed. */
 void log_replicas_tick(struct aa *a)
 {
 	bool away = update_presence(a), news = away && !a->log_replicas->away;
@@ -206,9 +204,7 @@ void log_replicas_tick(struct aa *a)
 	a->log_replicas->away = away;
 	if (lease_active(a) && a->nodes->n > CATALOGUE_REPLICAS)
 		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* early: when a node is away, every moment counts */
-	if (!lease_active(a) || !nodes_all_known(a) ||
-	    (!away && a->log_replicas->count == 0 && a->log_replicas->epoch == a->lease->epoch) ||
-	    (a->now < a->log_replicas->next_at && !news))
+	if (!lease_active(a) || !nodes_all_known(a) || (a->now < a->log_replicas->next_at && !news))
 		return;
 	check_group(a, &pass, &a->state->catalogue, NULL);
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
@@ -217,7 +213,7 @@ void log_replicas_tick(struct aa *a)
 	a->log_replicas->count = pass.logs;
 	a->log_replicas->changing = pass.changing;
 	a->log_replicas->filling = pass.filling + pass.promoted;
-	a->log_replicas->epoch = a->lease->epoch;
 	took = aa_cpu_ms(a) - began;
-	a->log_replicas->next_at = a->now + (pass.changing > 0 ? PASS_MS : IDLE_MS) + aa_rest_ms(took, PASS_REST);
+	a->log_replicas->next_at = a->now + (pass.changing > 0 ? PASS_MS : IDLE_MS) +
+	                           aa_rest_ms(took, away || pass.logs > 0 ? PASS_REST : IDLE_REST);
 }

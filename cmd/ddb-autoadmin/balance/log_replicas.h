@@ -16,8 +16,7 @@
 struct log_replicas {
 	bool away; /* some node is away now */
 	uint64_t next_at;
-	/* As of the last pass over all groups, which was in this epoch. */
-	uint64_t epoch;
+	/* As of the last pass over all groups. */
 	size_t count;    /* log replicas that are members */
 	size_t changing; /* changes under way */
 	size_t filling;  /* former log replicas that are getting their rows */
