@@ -373,8 +373,9 @@ bool split_is_near(const struct group *g); /* a split is pending, so batches for
 struct bytes split_apply(struct node *n, struct group *g, uint64_t slot, const struct entry *e, struct store_batch *b);
 /* The store has applied the split.  child: the group that got rows; 0: it is not on this node. */
 void split_applied(struct node *n, struct group *g, uint64_t child);
-void split_installed(struct node *n, struct group *g);            /* a snapshot has replaced all rows */
-void split_heard(struct node *n, struct group *g, uint32_t from); /* a member has accepted something */
+void split_orphan_children(struct node *n, const struct group *g); /* g goes before it has given them their rows */
+void split_installed(struct node *n, struct group *g);             /* a snapshot has replaced all rows */
+void split_heard(struct node *n, struct group *g, uint32_t from);  /* a member has accepted something */
 void split_fini(struct group *g);
 
 /* --- reply.c */

@@ -466,6 +466,13 @@ static void orphan(struct group *c)
 	log_info("group %llu: fetching the rows from another replica", (unsigned long long)c->id);
 }
 
+void split_orphan_children(struct node *n, const struct group *g)
+{
+	for (struct group *c = n->creating > 0 ? n->groups : NULL; c != NULL; c = c->hh.next)
+		if (c->split.unborn && c->split.parent == g->id)
+			orphan(c);
+}
+
 void split_installed(struct node *n, struct group *g)
 {
 	forget_children(g);
@@ -488,7 +495,7 @@ void split_installed(struct node *n, struct group *g)
 
 bool split_needs_checkpoint(struct node *n, struct group *g)
 {
-	if (g->split.last <= g->checkpointed || log_replica_is(n, g))
+	if (g->split.last <= g->checkpointed || g->rowless)
 		return false;
 	if (!g->checkpointing && g->meta.applied > g->checkpointed) {
 		g->checkpointing = true;
